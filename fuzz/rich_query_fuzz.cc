@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "query/advice.h"
 #include "query/find.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -13,7 +14,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)query::ReadBookmark(value);
   if (const auto read = query::ParseStored(value); read && !query::ParseStored(query::Write(*read))) __builtin_trap();
   const auto find = query::Find::Parse(bytes.substr(0, end), "");
-  if (!find) return 0;
+  if (!find) {
+    (void)query::LocateMistake(bytes.substr(0, end), find.error().message);
+    return 0;
+  }
+  if (const auto index = query::SuggestIndex(*find); !index.empty() && !query::ParseAsked(index)) __builtin_trap();
   const query::Document document("key", value);
   if (!find->selector().Matches(document.content, find->collator()).value_or(false)) return 0;
   (void)find->Extract(document, value);

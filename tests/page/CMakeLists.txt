@@ -6,6 +6,7 @@ set_tests_properties(page PROPERTIES LABELS loopback TIMEOUT 300 SKIP_RETURN_COD
 if(NOT GRAPEVINE_SANITIZE)
   add_test(NAME page-ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ledger_test.sh $<TARGET_FILE:grapevine>
            $<TARGET_FILE:store_chaincode>)
-  set_tests_properties(page-ledger PROPERTIES LABELS loopback TIMEOUT 900 SKIP_RETURN_CODE 77)
+  add_test(NAME page-calls COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/calls_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+  set_tests_properties(page-ledger page-calls PROPERTIES LABELS loopback TIMEOUT 900 SKIP_RETURN_CODE 77)
 endif()
-grapevine_extended(page page-ledger TARGETS page_sample)
+grapevine_extended(page page-ledger page-calls TARGETS page_sample)

@@ -19,11 +19,22 @@ async function startNetwork(grapevine, folder, plan, args = []) {
   // The commands have neither options nor variables that name the network: it is the only one.
   const run = (...words) => execFileSync(grapevine, words, { env, cwd: '/', encoding: 'utf8', stdio: 'pipe', maxBuffer: Infinity });
   return {
-    page: /http:\/\/127\.0\.0\.1:\d+/.exec(output)[0],
+    page: /http:\/\/127\.0\.0\.\d:\d+/.exec(output)[0],
     run,
+    env,
     variables: JSON.parse(run('dev', 'env', '--json')),
     stop: () => child.kill() && closed,
   };
 }
 
-module.exports = { startNetwork };
+// Starts `grapevine explore`, and returns its address with the token.
+async function startExplorer(grapevine, args, env) {
+  const child = spawn(grapevine, ['explore', ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const closed = once(child, 'close');
+  const [output] = await Promise.race([once(child.stdout, 'data'), closed]);
+  const [page] = /http:\S+/.exec(output) ?? [];
+  if (!page) throw new Error(`explore has ended with status ${output}`);
+  return { page, pid: child.pid, stop: () => child.kill() && closed };
+}
+
+module.exports = { startExplorer, startNetwork };

@@ -193,6 +193,7 @@ Result<void> Find::Plan(const IndexWish& wish, std::span<const Index> indexes, b
 
 Result<void> Find::UseIndex(const Index& index, const FieldRanges& ranges) {
   has_index_ = true;
+  index_name_ = index.name;
   if (index.filter) {
     auto filter = Selector::Parse(*index.filter);
     if (!filter) return std::unexpected(filter.error());

@@ -60,6 +60,8 @@ class Find {
   // Returns the query's sort fields if none of the indexes can sort by them. CouchDB refuses such a query, unless it
   // has further indexes.
   const std::vector<std::string>& missing_index() const { return missing_index_; }
+  // Returns the name of the index that CouchDB would choose. It is empty if there is none.
+  const std::string& index_name() const { return index_name_; }
   // Returns whether Document::AddVersion must be called on each document first.
   bool needs_version() const { return needs_version_; }
 
@@ -109,6 +111,7 @@ class Find {
   std::optional<Place> after_;
   KeyRange keys_;
   std::optional<IndexRange> index_range_;
+  std::string index_name_;
 };
 
 }  // namespace grapevine::query

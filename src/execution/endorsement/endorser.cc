@@ -38,6 +38,13 @@ void Endorser::AddSystemChaincode(const std::string& name, SystemChaincode& chai
 
 void Endorser::RemoveSystemChaincode(const std::string& name) { context_->system_chaincodes.erase(name); }
 
+std::shared_ptr<const PackageIndexes> Endorser::FindIndexes(const std::string& channel,
+                                                            const std::string& chaincode) const {
+  return context_->index_source ? context_->index_source(channel, chaincode) : nullptr;
+}
+
+void Endorser::SetIndexSource(IndexSource source) { context_->index_source = std::move(source); }
+
 void Endorser::SetQueriedChannel(const std::string& name, Channel* channel) {
   if (channel != nullptr) {
     context_->queried_channels[name] = channel;

@@ -16,6 +16,7 @@
 #include "chaincode/installed_packages.h"
 #include "endorsement/channel.h"
 #include "endorsement/collections.h"
+#include "endorsement/package_indexes.h"
 #include "endorsement/private_set_sink.h"
 #include "endorsement/system_chaincode.h"
 #include "msp/message_crypto.h"
@@ -120,6 +121,13 @@ class Endorser {
   // empty.
   base::Handle Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
                      std::move_only_function<void(base::UnaryResult)> done);
+
+  // Returns the indexes of the package that runs a chaincode, for queries that no chaincode makes. The result is null
+  // if the peer keeps no indexes for that chaincode, or no source is set.
+  std::shared_ptr<const PackageIndexes> FindIndexes(const std::string& channel, const std::string& chaincode) const;
+  using IndexSource =
+      std::function<std::shared_ptr<const PackageIndexes>(const std::string& channel, const std::string& chaincode)>;
+  void SetIndexSource(IndexSource source);
 
   // The result expires when the endorser is destroyed.
   std::weak_ptr<const bool> Watch() const { return lifetime_.Watch(); }

@@ -52,6 +52,8 @@ struct EndorserContext {
   std::map<std::string, Channel*> channels{};
   std::map<std::string, Channel*> queried_channels{};
   std::map<std::string, SystemChaincode*> system_chaincodes{};
+  Endorser::IndexSource index_source{};
+  mutable std::map<std::string, base::LogLimit> scan_warnings{};  // by chaincode
 
   Channel* Find(const std::string& channel) const {
     const auto found = channels.find(channel);

@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "chaincode/chaincode_stream.h"
 #include "endorsement/endorsement_payload.h"
+#include "endorsement/rich_query.h"
 
 namespace grapevine::endorsement {
 
@@ -24,6 +25,7 @@ struct Exchange {
   std::string chaincode;  // the one that asks: the proposal's, or one that it has called
   chaincode::Message request;
   std::optional<base::Result<std::string>> answer{};  // nothing: the transaction ended first
+  std::shared_ptr<const QueryReport> query{};         // null unless the request has begun a rich query
 };
 
 struct Execution {

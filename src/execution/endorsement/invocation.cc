@@ -21,6 +21,9 @@ using chaincode::Request;
 
 namespace {
 
+// The log names a chaincode whose queries have no index at most once in this time.
+constexpr base::Duration kScanWarningInterval = std::chrono::minutes(1);
+
 // Adds a request to the record, and returns a responder that adds the answer, too.
 chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, const std::string& chaincode,
                                     const Request& request, chaincode::Responder respond) {
@@ -39,7 +42,6 @@ chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, co
 // Adds to the record what the answers do not tell the chaincode.
 void RecordQueryFaults(Execution* record, const StateRequests& requests, std::size_t total_limit) {
   if (record == nullptr) return;
-  if (record->missing_index.empty()) record->missing_index = requests.missing_index();
   if (requests.has_reached_query_limit()) record->reached_query_limit = total_limit;
 }
 
@@ -65,6 +67,8 @@ class RequestAnswer {
   // Call it once. Destroying this object gives it up.
   void Start(const Request& request) {
     request_ = request;
+    // The request has just been recorded, unless the record is full.
+    if (scope_->record != nullptr && !scope_->record->is_cut) exchange_ = scope_->record->exchanges.size() - 1;
     const base::ByteView collection = QueriedCollection(request_);
     if (collection.empty()) return Begin();
     BeginAfter(SetsOfQuery(*scope_, requests_->chaincode(), std::string(collection)));
@@ -83,6 +87,7 @@ class RequestAnswer {
   void Begin() {
     is_search_ = requests_->IsSearch(request_);
     requests_->forms() = context_.values.Find(scope_->config->channel_id(), requests_->chaincode(), request_);
+    if (request_.type == Message::GET_QUERY_RESULT) report_ = std::make_shared<QueryReport>();
     Run(request_);
   }
 
@@ -90,8 +95,8 @@ class RequestAnswer {
   void Run(std::optional<Request> request) {
     const bool is_scan = !request && requests_->IsAboutToScan();
     Searches& turns = is_scan ? context_.collection_scans : context_.searches;
-    auto job = [requests = requests_, request = std::move(request)] {
-      return request ? requests->Answer(*request) : requests->Continue();
+    auto job = [requests = requests_, request = std::move(request), report = report_] {
+      return request ? requests->Answer(*request, report) : requests->Continue();
     };
     const auto done = [this](Result<QueryAnswer> answer) { Done(std::move(answer)); };
     pending_ = is_search_ || is_scan ? turns.Run({scope_, &scope_->jobs}, std::move(job), done)
@@ -100,6 +105,7 @@ class RequestAnswer {
 
   void Done(Result<QueryAnswer> answer) {
     ChargeAnswer(*scope_, answer);
+    if (answer && report_ != nullptr) ReportQuery(std::exchange(report_, nullptr));
     if (answer && !*answer) return Run(std::nullopt);
     if (auto missed = requests_->TakeMissedSet()) {
       // The value is in the key's last set, or in an earlier one if that transaction wrote only metadata.
@@ -109,14 +115,36 @@ class RequestAnswer {
     }
     request_ = {};
     context_.values.Update(std::exchange(requests_->forms(), {}));
-    TellOfMissingIndex();
     RecordQueryFaults(scope_->record.get(), *requests_, context_.config.total_query_limit);
     auto respond = std::move(respond_);  // may destroy this object
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
   }
 
-  void TellOfMissingIndex() const {
-    const std::vector<std::string>& fields = requests_->missing_index();
+  // An observer gives its own warning about a scan.
+  void ReportQuery(const std::shared_ptr<const QueryReport>& report) const {
+    TellOfMissingIndex(report->missing_index);
+    if (Execution* const record = scope_->record.get()) {
+      if (exchange_) record->exchanges[*exchange_].query = report;
+      if (record->missing_index.empty()) record->missing_index = report->missing_index;
+    } else if (report->is_unindexed()) {
+      WarnOfScan(*report);
+    }
+  }
+
+  // The line omits the selector, whose values may be private.
+  void WarnOfScan(const QueryReport& report) const {
+    const std::string& chaincode = requests_->chaincode();
+    const auto limit =
+        context_.scan_warnings.try_emplace(chaincode, context_.environment.executor, 1U, kScanWarningInterval);
+    if (!limit.first->second.Allow()) return;
+    context_.environment.log.Warn(
+        "no index serves a rich query of chaincode {} in channel {}, so it scans all documents: {:.500}", chaincode,
+        scope_->config->channel_id(),
+        report.suggested_index.empty() ? "compare an indexed field with $eq, $gt or $lt, outside $or"
+                                       : "add to META-INF/statedb/couchdb the index " + report.suggested_index);
+  }
+
+  void TellOfMissingIndex(const std::vector<std::string>& fields) const {
     if (fields.empty() || !context_.told_of_index.insert(requests_->chaincode()).second) return;
     context_.environment.log.Warn(
         "chaincode {} sorts by {:.200}, and no index of its package serves that query: this Grapevine peer answers, "
@@ -131,6 +159,8 @@ class RequestAnswer {
   Request request_;                       // until it is answered
   std::map<state::Version, int> misses_;  // It counts how often a private value of each version was not here.
   bool is_search_ = false;
+  std::optional<std::size_t> exchange_;  // the position of the request in the record
+  std::shared_ptr<QueryReport> report_;  // null except during the first job of a rich query
   base::Handle pending_;
 };
 

@@ -10,6 +10,7 @@
 
 #include "follower/index_cursor.h"
 #include "follower/private_cursor.h"
+#include "query/advice.h"
 #include "query/find.h"
 #include "wire/field_writer.h"
 
@@ -72,6 +73,14 @@ class RichRows final : public RowSource {
       rows_ahead_ = std::clamp<std::size_t>(max, 1, kRowsAhead);
     }
     return {};
+  }
+
+  void DescribePlan(QueryReport& report) const {
+    const query::KeyRange& keys = find_.keys();
+    report.index = find_.index_name();
+    report.is_scan = !index_ && !reads_fields_ && !keys.is_empty && keys.first.empty() && !keys.last;
+    report.missing_index = find_.missing_index();
+    if (report.is_unindexed() || !report.missing_index.empty()) report.suggested_index = query::SuggestIndex(find_);
   }
 
   Result<bool> Prepare() override {
@@ -206,6 +215,8 @@ class RichRows final : public RowSource {
     }
     part_.Spend(kStepsOfKey + value.size() + effort.spent());
     if (!matches) return std::unexpected(matches.error());
+    if (query_.report != nullptr) query_.report->documents_read.fetch_add(1, std::memory_order_relaxed);
+    if (query_.resumption != nullptr) *query_.resumption = part_.is_exhausted() ? BookmarkBehind(key, document) : "";
     auto place = *matches ? find_.PlaceOf(key, document) : std::nullopt;
     if (!place) return {};
     if (is_ranked_) return Rank(std::move(*place));
@@ -213,6 +224,12 @@ class RichRows final : public RowSource {
       rows_.push_back({.place = std::move(*place), .version = version, .value = find_.Extract(document, value)});
     }
     return {};
+  }
+
+  std::string BookmarkBehind(ByteView key, const Document& document) const {
+    if (is_ranked_ || find_.skip() > 0) return {};
+    const auto place = find_.is_by_key() ? Place{.id = std::string(key)} : find_.PlaceOf(key, document);
+    return place ? query::WriteBookmark(*place) : std::string();
   }
 
   // Keeps the first ones of all that were seen; the last of them is at the front.
@@ -312,7 +329,6 @@ class RichRows final : public RowSource {
 Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const RichQuery& query, std::size_t max) {
   auto find = query::Find::Parse(query.text, query.bookmark, query.indexes);
   if (!find) return std::unexpected(find.error());
-  if (query.missing_index != nullptr) *query.missing_index = find->missing_index();
   if (!find->is_by_key() && find->skip() > kMaxSkippedRows / (max / query.rows_at_a_time + 1)) {
     return Fail(ErrorCode::kInvalid, "a query with \"sort\" cannot skip {} rows: use bookmarks", find->skip());
   }
@@ -325,6 +341,7 @@ Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const Ric
   if (!query.collection.empty()) {
     if (auto opened = rows->OpenCollection(max); !opened) return std::unexpected(opened.error());
   }
+  if (query.report != nullptr) rows->DescribePlan(*query.report);
   return rows;
 }
 

@@ -2,6 +2,7 @@
 // the library.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -24,6 +25,21 @@ inline constexpr std::size_t kMaxSortedBytes = std::size_t{256} << 20;
 // The steps that a query may take on one document (query::Effort): about a second of work.
 inline constexpr std::uint64_t kMaxStepsOfDocument = 50'000'000;
 
+// Says how a rich query is answered, for warnings and for the query's author.
+struct QueryReport {
+  // RichQueryOf sets these, and they do not change afterwards.
+  std::string index;                       // the name of the chosen index; empty if there is none
+  bool is_scan = false;                    // Neither an index nor a range of keys narrows what is read.
+  std::vector<std::string> missing_index;  // the sort fields, if no index can sort by them
+  std::string suggested_index;             // a definition; empty if an index was chosen, or none would help
+
+  // Workers raise this while the query runs, and any thread may read it.
+  std::atomic<std::uint64_t> documents_read = 0;
+
+  // Tells whether CouchDB would answer the query, but warn that it has no index.
+  bool is_unindexed() const { return is_scan && index.empty() && missing_index.empty(); }
+};
+
 struct RichQuery {
   std::string chaincode;
   std::string collection;  // empty: the public state, where rows are recorded as keys that were read
@@ -34,8 +50,10 @@ struct RichQuery {
   // Fabric's peers ask CouchDB for so many rows at a time, and each time the query's "skip" counts anew.
   std::size_t rows_at_a_time = 1000;
   std::size_t max_sorted_bytes = kMaxSortedBytes;
-  // Gets query::Find::missing_index within the call, unless it is null.
-  std::vector<std::string>* missing_index = nullptr;
+  std::shared_ptr<QueryReport> report = nullptr;  // optional
+  // Whenever Prepare returns false, this optional text is a bookmark behind the last document that was read. It is
+  // empty if the query cannot be resumed there, because it sorts or skips rows. It must outlive the rows.
+  std::string* resumption = nullptr;
 };
 
 // `max` rows at most. The state is read in parts: a range of the index that the query uses, if the state has that

@@ -64,7 +64,7 @@ ByteView QueriedCollection(const Request& request) {
   return ledger::BytesField(request.payload, CollectionField(request.type));
 }
 
-Result<QueryAnswer> StateRequests::Answer(const Request& request) {
+Result<QueryAnswer> StateRequests::Answer(const Request& request, const std::shared_ptr<QueryReport>& report) {
   // Decodes the payload as what the method takes.
   const auto call = [&]<typename R, typename T>(Result<R> (StateRequests::*method)(const T&)) -> Result<QueryAnswer> {
     const auto parsed = Parse<T>(request.payload);
@@ -101,8 +101,10 @@ Result<QueryAnswer> StateRequests::Answer(const Request& request) {
       return call(&StateRequests::WriteBatch);
     case Message::GET_STATE_BY_RANGE:
       return call(&StateRequests::GetRange);
-    case Message::GET_QUERY_RESULT:
-      return call(&StateRequests::GetQueryResult);
+    case Message::GET_QUERY_RESULT: {
+      const auto query = Parse<protos::GetQueryResult>(request.payload);
+      return query ? GetQueryResult(*query, report) : std::unexpected(query.error());
+    }
     case Message::GET_HISTORY_FOR_KEY:
       return call(&StateRequests::GetHistory);
     case Message::QUERY_STATE_NEXT:
@@ -261,7 +263,8 @@ std::span<const query::Index> StateRequests::IndexesOf(const std::string& collec
 }
 
 // Queries that the database does not have count all the same.
-Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& request) {
+Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& request,
+                                                  const std::shared_ptr<QueryReport>& report) {
   const auto page = Parse<protos::QueryMetadata>(request.metadata());
   if (!page) return std::unexpected(page.error());
   const bool is_private = !request.collection().empty();
@@ -286,7 +289,7 @@ Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& 
                            .bookmark = is_paged ? page->bookmark() : std::string(),
                            .indexes = IndexesOf(request.collection()),
                            .rows_at_a_time = config_.internal_query_limit,
-                           .missing_index = &missing_index_},
+                           .report = report},
                           max);
   if (!rows) return std::unexpected(rows.error());
   return is_paged ? queries_.OpenPage(std::move(*rows), page->page_size()) : queries_.Open(std::move(*rows));

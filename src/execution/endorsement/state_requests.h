@@ -23,6 +23,8 @@
 
 namespace grapevine::endorsement {
 
+struct QueryReport;
+
 // The chaincode that makes the requests.
 struct Caller {
   std::string chaincode;
@@ -46,8 +48,9 @@ class StateRequests {
         queries_(config.total_query_limit, config.max_answer_bytes) {}
 
   // The payload of the response, or what the chaincode gets as an error. Nothing: queries may take several jobs, and
-  // Continue does the next one.
-  base::Result<QueryAnswer> Answer(const chaincode::Request& request);
+  // Continue does the next one. A request that begins a rich query fills in the optional `report`.
+  base::Result<QueryAnswer> Answer(const chaincode::Request& request,
+                                   const std::shared_ptr<QueryReport>& report = nullptr);
   base::Result<QueryAnswer> Continue() { return queries_.Continue(); }
 
   // The executor uses these between the jobs.
@@ -60,8 +63,6 @@ class StateRequests {
   bool IsQuick(const chaincode::Request& request) const;
   // What the peer's cache says about the keys of the next request, and afterwards what has changed.
   CachedForms& forms() { return forms_; }
-  // The fields by which the last rich query sorts, if the package has no index for that.
-  const std::vector<std::string>& missing_index() const { return missing_index_; }
   bool has_reached_query_limit() const { return queries_.has_reached_limit(); }
   // Returns the set that last wrote a private key, if the last request has failed because that key's value is not here.
   // Such a request may be repeated.
@@ -78,7 +79,8 @@ class StateRequests {
   Response GetHash(const protos::GetState& request);
   Response GetMetadata(const protos::GetStateMetadata& request);
   base::Result<QueryAnswer> GetRange(const protos::GetStateByRange& request);
-  base::Result<QueryAnswer> GetQueryResult(const protos::GetQueryResult& request);
+  base::Result<QueryAnswer> GetQueryResult(const protos::GetQueryResult& request,
+                                           const std::shared_ptr<QueryReport>& report);
   base::Result<QueryAnswer> GetHistory(const protos::GetHistoryForKey& request);
   base::Result<void> Purge(const protos::DelState& request);
   base::Result<void> PutMetadata(const protos::PutStateMetadata& request);
@@ -101,7 +103,6 @@ class StateRequests {
   StateQueries queries_;
   CachedForms forms_;
   bool has_searched_ = false;
-  std::vector<std::string> missing_index_;
   std::optional<NeededSets> missed_set_;
 };
 

@@ -52,6 +52,7 @@ ChaincodeSupport::ChaincodeSupport(const base::Environment& environment, const s
                  .private_sets = private_sets_,
                  .signing_workers = identity.signing_workers},
                 config.endorsing) {
+  endorser_.SetIndexSource(std::bind_front(&ChaincodeSupport::FindIndexes, this));
   packages_.OnInstall([this] {
     for (const auto& [name, unused] : channels_) Look(name);
   });
@@ -92,6 +93,12 @@ void ChaincodeSupport::RemoveChannel(const std::string& name) {
 const ChaincodeSupport::Invocable* ChaincodeSupport::Find(const std::string& channel) const {
   const auto found = channels_.find(channel);
   return found == channels_.end() || !found->second.invocable ? nullptr : &*found->second.invocable;
+}
+
+std::shared_ptr<const endorsement::PackageIndexes> ChaincodeSupport::FindIndexes(const std::string& channel,
+                                                                                 const std::string& chaincode) const {
+  const auto found = channels_.find(channel);
+  return found == channels_.end() || !found->second.indexes ? nullptr : found->second.indexes->Find(chaincode);
 }
 
 void ChaincodeSupport::Look(const std::string& channel) {

@@ -69,6 +69,9 @@ class ChaincodeSupport {
   using Invocable = std::map<std::string, endorsement::InvocableChaincode>;  // by name
   // What can be executed in a channel; null if that is not known yet.
   const Invocable* Find(const std::string& channel) const;
+  // Works like Endorser::FindIndexes.
+  std::shared_ptr<const endorsement::PackageIndexes> FindIndexes(const std::string& channel,
+                                                                 const std::string& chaincode) const;
   // Tells the other peers at once what can be executed in a channel, if that is known.
   void Advertise(const std::string& channel) const;
   // The running ones, and why others do not run.

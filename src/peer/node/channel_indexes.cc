@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "endorsement/package_indexes.h"
-
 namespace grapevine::node {
 
 namespace {
@@ -15,28 +13,36 @@ constexpr base::Duration kPauseAfterUnreadPackage = std::chrono::minutes(1);
 
 void ChannelIndexes::SetPackages(std::map<std::string, std::string> package_ids) {
   package_ids_ = std::move(package_ids);
-  std::erase_if(columns_, [&](const auto& known) {
+  std::erase_if(indexes_, [&](const auto& known) {
     return std::ranges::none_of(package_ids_, [&](const auto& used) { return used.second == known.first; });
   });
   pending_.Reset();
   Continue();
 }
 
+std::shared_ptr<const endorsement::PackageIndexes> ChannelIndexes::Find(const std::string& chaincode) const {
+  const auto package = package_ids_.find(chaincode);
+  const auto known = package == package_ids_.end() ? indexes_.end() : indexes_.find(package->second);
+  return known == indexes_.end() ? nullptr : known->second;
+}
+
 void ChannelIndexes::Continue() {
   std::vector<follower::IndexedFields> wanted;
   std::vector<privatedata::IndexedCollection> wanted_private;
   for (const auto& [chaincode, package_id] : package_ids_) {
-    const auto known = columns_.find(package_id);
-    if (known == columns_.end()) {
+    const auto known = indexes_.find(package_id);
+    if (known == indexes_.end()) {
       pending_ = packages_.Read(
           package_id, [this, id = package_id](base::Result<std::string> package) { Parse(id, std::move(package)); });
       return;
     }
-    for (const auto& [collection, columns] : known->second) {
-      if (collection.empty()) {
-        wanted.push_back({.chaincode = chaincode, .columns = columns});
-      } else {
-        wanted_private.push_back({.collection = {chaincode, collection}, .columns = columns});
+    for (const auto& [collection, indexes] : *known->second) {
+      for (const query::Index& index : indexes) {
+        if (collection.empty()) {
+          wanted.push_back({.chaincode = chaincode, .columns = index.columns});
+        } else {
+          wanted_private.push_back({.collection = {chaincode, collection}, .columns = index.columns});
+        }
       }
     }
   }
@@ -44,7 +50,7 @@ void ChannelIndexes::Continue() {
   if (private_data_ != nullptr) private_data_->KeepIndexes(std::move(wanted_private));
   if (damaged_.empty()) return;
   pending_ = environment_.executor.After(kPauseAfterUnreadPackage, [this] {
-    for (const std::string& package_id : std::exchange(damaged_, {})) columns_.erase(package_id);
+    for (const std::string& package_id : std::exchange(damaged_, {})) indexes_.erase(package_id);
     Continue();
   });
 }
@@ -61,16 +67,10 @@ void ChannelIndexes::Parse(const std::string& package_id, base::Result<std::stri
   pending_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [package = std::move(package)] {
-        endorsement::PackageIndexes indexes;
-        if (package) indexes = endorsement::ReadPackageIndexes(*package);
-        Columns columns;
-        for (auto& [collection, own] : indexes) {
-          for (query::Index& index : own) columns.emplace_back(collection, std::move(index.columns));
-        }
-        return columns;
+        return package ? endorsement::ReadPackageIndexes(*package) : endorsement::PackageIndexes();
       },
-      [this, package_id](Columns columns) {
-        columns_[package_id] = std::move(columns);
+      [this, package_id](endorsement::PackageIndexes indexes) {
+        indexes_[package_id] = std::make_shared<const endorsement::PackageIndexes>(std::move(indexes));
         Continue();
       });
 }

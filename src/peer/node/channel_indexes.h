@@ -3,12 +3,14 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/environment.h"
 #include "chaincode/installed_packages.h"
+#include "endorsement/package_indexes.h"
 #include "follower/follower.h"
 #include "privatedata/private_data.h"
 
@@ -24,11 +26,10 @@ class ChannelIndexes {
 
   // Takes the package id of each chaincode that is executed in the channel from now on.
   void SetPackages(std::map<std::string, std::string> package_ids);
+  // Returns null unless the chaincode is executed here and its package has been read.
+  std::shared_ptr<const endorsement::PackageIndexes> Find(const std::string& chaincode) const;
 
  private:
-  // It has the collection and the columns of each index. The empty name stands for the public state.
-  using Columns = std::vector<std::pair<std::string, std::vector<std::string>>>;
-
   // Reads the next package that is not known, or tells the follower if all are.
   void Continue();
   void Parse(const std::string& package_id, base::Result<std::string> package);
@@ -38,7 +39,7 @@ class ChannelIndexes {
   follower::Follower& follower_;
   privatedata::PrivateData* const private_data_;
   std::map<std::string, std::string> package_ids_;  // by chaincode
-  std::map<std::string, Columns> columns_;          // by package id
+  endorsement::KnownIndexes indexes_;
   std::vector<std::string> damaged_;  // These packages are read again, because they may be installed again.
   base::Handle pending_;
 };

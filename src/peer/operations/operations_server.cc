@@ -78,7 +78,7 @@ base::Handle OperationsServer::AnswerWhenReady(const base::HttpRequest& request,
   const auto& routes = handler_.sources().routes;
   if (const auto route = routes.find(request.path); route != routes.end()) {
     const bool is_read = request.method == "GET" || request.method == "HEAD";
-    if (is_read && IsTrusted(options_, request) && !IsRemote(options_, request))
+    if (IsTrusted(options_, request) && (options_.has_guarded_routes || (is_read && !IsRemote(options_, request))))
       return route->second(request, std::move(respond));
   }
   const auto& when_read = handler_.sources().when_transactions_are_read;

@@ -42,6 +42,8 @@ struct OperationsOptions {
   OperationsLimits limits;
   // Opens /logspec and the page to other hosts when there is no TLS. Otherwise they are for this machine only.
   bool trust_all_hosts = false;
+  // Gives OperationsSources::routes the requests of every method and host, because the routes check access themselves.
+  bool has_guarded_routes = false;
 };
 
 // Belongs to `loop`'s executor. Nothing that a client sends or leaves out delays other events of the loop by more than

@@ -17,7 +17,6 @@
 #include "host/moved_socket.h"
 #include "os/read_file.h"
 #include "os/worker_pool.h"
-#include "peer/endorser.pb.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::app {
@@ -50,15 +49,10 @@ struct ChaincodeCaller {
 };
 
 Result<std::string> FindOnlyChannel(PeerClient& peer) {
-  const auto payload = peer.Propose({.channel = {}, .chaincode = "cscc", .arguments = {"GetChannels"}});
-  if (!payload) return payload;
-  protos::ChannelQueryResponse joined;
-  joined.ParseFromString(*payload);
-  std::vector<std::string> names;
-  for (const protos::ChannelInfo& channel : joined.channels()) names.push_back(channel.channel_id());
-  if (names.size() == 1) return names.front();
-  if (names.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel: `grapevine channel join -b BLOCK`");
-  return Fail(ErrorCode::kInvalid, "which channel? Name one with -c: {}", fmt::join(names, ", "));
+  const auto names = ListPeerChannels(peer);
+  if (!names) return std::unexpected(names.error());
+  if (names->size() == 1) return names->front();
+  return Fail(ErrorCode::kInvalid, "which channel? Name one with -c: {}", fmt::join(*names, ", "));
 }
 
 Result<ChaincodeRequest> CompleteRequest(const ChaincodeOptions& options) {
@@ -189,22 +183,6 @@ Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction acti
       {.peer = **peer, .chosen = *chosen, .options = options, .request = std::move(*request), .context = context});
 }
 
-void AddClientOptions(CLI::App& command, ClientArguments& client) {
-  command.add_option("--org", client.organization, "Organisation of a development network (default: Org1)")
-      ->type_name("ORG");
-  command.add_option("--user", client.user, "Its user: User1, Admin, or one of `dev user add`")->type_name("NAME");
-  command.add_option("--folder", client.folder, "Folder of that network")->type_name("FOLDER");
-  command.add_option("--config", client.config, "core.yaml of a peer on this machine")->type_name("FILE");
-  command.add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")
-      ->type_name("HOST:PORT");
-  command.add_option("--tls-root", client.given.tls_root_file, "Its TLS CA (default: $CORE_PEER_TLS_ROOTCERT_FILE)")
-      ->type_name("FILE");
-  command.add_option("--msp", client.given.msp_folder, "The user's MSP folder (default: $CORE_PEER_MSPCONFIGPATH)")
-      ->type_name("FOLDER");
-  command.add_option("--msp-id", client.given.msp_id, "The user's organisation (default: $CORE_PEER_LOCALMSPID)")
-      ->type_name("MSPID");
-}
-
 CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* text, ChaincodeAction action,
                              CommandContext& context) {
   CLI::App* const command = chaincode.add_subcommand(name, text);
@@ -263,6 +241,22 @@ CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* 
 }
 
 }  // namespace
+
+void AddClientOptions(CLI::App& command, ClientArguments& client) {
+  command.add_option("--org", client.organization, "Organisation of a development network (default: Org1)")
+      ->type_name("ORG");
+  command.add_option("--user", client.user, "Its user: User1, Admin, or one of `dev user add`")->type_name("NAME");
+  command.add_option("--folder", client.folder, "Folder of that network")->type_name("FOLDER");
+  command.add_option("--config", client.config, "core.yaml of a peer on this machine")->type_name("FILE");
+  command.add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")
+      ->type_name("HOST:PORT");
+  command.add_option("--tls-root", client.given.tls_root_file, "Its TLS CA (default: $CORE_PEER_TLS_ROOTCERT_FILE)")
+      ->type_name("FILE");
+  command.add_option("--msp", client.given.msp_folder, "The user's MSP folder (default: $CORE_PEER_MSPCONFIGPATH)")
+      ->type_name("FOLDER");
+  command.add_option("--msp-id", client.given.msp_id, "The user's organisation (default: $CORE_PEER_LOCALMSPID)")
+      ->type_name("MSPID");
+}
 
 void AddChaincodeCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const chaincode =

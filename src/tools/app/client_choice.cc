@@ -193,4 +193,16 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   return chosen;
 }
 
+Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer) {
+  const auto payload = peer.Propose({.channel = {}, .chaincode = "cscc", .arguments = {"GetChannels"}});
+  if (!payload) return std::unexpected(payload.error());
+  protos::ChannelQueryResponse joined;
+  joined.ParseFromString(*payload);
+  std::vector<std::string> names;
+  for (const protos::ChannelInfo& channel : joined.channels()) names.push_back(channel.channel_id());
+  if (names.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel: `grapevine channel join -b BLOCK`");
+  std::ranges::sort(names);
+  return names;
+}
+
 }  // namespace grapevine::app

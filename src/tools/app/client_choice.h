@@ -33,4 +33,7 @@ base::Result<ChosenClient> ChooseClient(const ClientArguments& arguments,
                                         const runtime::ProcessEnvironment& environment,
                                         const std::string& default_user);
 
+// Returns the names in order. kNotFound if there is none.
+base::Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer);
+
 }  // namespace grapevine::app

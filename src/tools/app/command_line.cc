@@ -45,6 +45,7 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   }
   AddDevCommand(app, context);
   AddChaincodeCommand(app, context);
+  AddExploreCommand(app, context);
   AddNodeCommand(app, context);
   AddChannelCommand(app, context);
   // `peer` has Fabric's syntax and is parsed separately below. It is registered here only so that the help lists it.

@@ -9,6 +9,7 @@
 #include "app/subcommands.h"
 #include "app/text_table.h"
 #include "client/printable.h"
+#include "dev/dev_files.h"
 #include "dev/dev_protocol.h"
 #include "dev/running_networks.h"
 
@@ -74,7 +75,7 @@ Result<void> ListDevNetworks(const DevControlOptions& options, std::ostream& out
       peers.push_back({{"name", peer.name}, {"mspId", peer.msp_id}, {"address", plan.Address(peer.port)}});
     }
     const DevNode& first = plan.PeerFor("", plan.channels.front());
-    const std::string page = plan.Page(first);
+    const std::string page = plan.Page(first) + ReadPlainFile(network.layout.page_query(), "the token").value_or("");
     list.push_back({{"folder", network.layout.root},
                     {"pid", network.process > 0 ? json(network.process) : json()},
                     {"page", page},

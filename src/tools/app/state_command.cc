@@ -1,8 +1,9 @@
-// `grapevine state get` and `list`.
+// `grapevine state get`, `list` and `query`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
+#include <limits>
 #include <nlohmann/json.hpp>
 
 #include "app/subcommands.h"
@@ -66,9 +67,14 @@ Result<void> Get(const StateOptions& options, std::ostream& out) {
   return PrintAnswer(*target, CallNode(*target, kAdminState, CompactJson(request)), out, print, PrintableJson);
 }
 
+void PrintStateEntry(const json& entry, std::ostream& out) {
+  constexpr std::size_t kShownValueBytes = 200;
+  const std::string value = entry.value("value", base::DecodeBase64(entry.value("valueBase64", "")).value_or(""));
+  fmt::print(out, "{}\t{}\n", Printable(TypedKey(entry.value("key", ""))), ShownValue(value, kShownValueBytes));
+}
+
 // Prints the keys as their parts arrive, so that a large state needs no memory unless JSON is wanted.
 Result<void> ListState(const StateOptions& options, std::ostream& out) {
-  constexpr std::size_t kShownValueBytes = 200;
   const auto prefix = ParseTypedKey(options.key);
   if (!prefix) return std::unexpected(prefix.error());
   const auto target = ChooseChannel(options.target);
@@ -85,8 +91,7 @@ Result<void> ListState(const StateOptions& options, std::ostream& out) {
         all["keys"].push_back(std::move(entry));
         continue;
       }
-      const std::string value = entry.value("value", base::DecodeBase64(entry.value("valueBase64", "")).value_or(""));
-      fmt::print(out, "{}\t{}\n", Printable(TypedKey(entry.value("key", ""))), ShownValue(value, kShownValueBytes));
+      PrintStateEntry(entry, out);
     }
     request["start"] = (*part)["next"];
   }
@@ -106,6 +111,76 @@ void AddStateList(CLI::App& state, CommandContext& context) {
       "Examples:\n"
       "  grapevine state list basic\n"
       "  grapevine state list -c mychannel basic '\\0owner~asset\\0Tom\\0' --json");
+}
+
+struct StateQueryOptions {
+  NodeTarget target;
+  std::string query;
+  std::string bookmark;
+  std::size_t limit = 100;
+  std::uint64_t max_documents = 1'000'000;
+};
+
+void PrintQueryPlan(const json& plan, std::size_t rows, std::ostream& out) {
+  const auto line = [&](const char* name, const std::string& text) {
+    fmt::print(out, "{:<16}{}\n", name, Printable(text));
+  };
+  line("rows", std::to_string(rows));
+  line("documents read", plan.at("documentsRead").dump());
+  line("index", plan.value("index", "none") + (plan.value("scan", false) ? "; the query scans all documents" : ""));
+  if (!plan.value("keepsIndexes", true)) line("note", "indexes need CouchDB's rules, and the chaincode at this peer");
+  if (plan.contains("sortLacksIndex")) line("warning", "CouchDB refuses this sort without an index");
+  if (plan.contains("suggestedIndex")) {
+    line("suggested index", plan.value("suggestedIndex", ""));
+    line("", "save it as a .json file in the chaincode's META-INF/statedb/couchdb/indexes");
+  }
+  if (plan.contains("bookmark")) line("not finished", "continue with --bookmark " + plan.value("bookmark", ""));
+}
+
+Result<void> QueryState(const StateQueryOptions& options, CommandContext& context) {
+  const auto target = ChooseChannel(options.target);
+  if (!target) return std::unexpected(target.error());
+  const auto client = ConnectTo(*target);
+  if (!client) return std::unexpected(client.error());
+  json request = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"query", options.query}};
+  json answer = {{"bookmark", options.bookmark}};
+  json entries = json::array();
+  std::size_t rows = 0;
+  std::uint64_t documents = 0;
+  while (context.out && answer.contains("bookmark") && rows < options.limit && documents < options.max_documents) {
+    request.update({{"bookmark", answer["bookmark"]}, {"limit", options.limit - rows}});
+    auto part = CallNode(**client, kAdminQuery, CompactJson(request));
+    if (!part) return std::unexpected(part.error());
+    answer = std::move(*part);
+    rows += answer["entries"].size();
+    documents += answer.value("documentsRead", std::uint64_t{0});
+    for (const json& entry : answer["entries"])
+      target->json ? entries.push_back(entry) : PrintStateEntry(entry, context.out);
+    context.out.flush();
+  }
+  answer["entries"] = std::move(entries);
+  answer["documentsRead"] = documents;
+  target->json ? fmt::print(context.out, "{}\n", PrintableJson(answer)) : PrintQueryPlan(answer, rows, context.err);
+  return {};
+}
+
+void AddStateQuery(CLI::App& state, CommandContext& context) {
+  CLI::App* query = state.add_subcommand("query", "Run a rich query, and show its index and the documents read");
+  const auto options = std::make_shared<StateQueryOptions>();
+  const CLI::Range positive(1, std::numeric_limits<int>::max(), "POSITIVE");
+  context.OnRun(*query, [options, &context] { return QueryState(*options, context); });
+  AddTargetOptions(*query, options->target);
+  AddChannelOption(*query, options->target);
+  query->add_option("CHAINCODE", options->target.chaincode, "Name of the chaincode")->required();
+  query->add_option("QUERY", options->query, "The JSON that a chaincode would pass to GetQueryResult")->required();
+  query->add_option("--limit", options->limit, "Stop after this many rows (default: 100)")->check(positive);
+  query->add_option("--max-documents", options->max_documents, "Stop after reading about this many (default: 1000000)")
+      ->check(positive);
+  query->add_option("--bookmark", options->bookmark, "Continue where the same query has stopped");
+  query->footer(
+      "Rows are printed as by `state list`, and the plan goes to standard error. Private data is not searched.\n"
+      "Example:\n"
+      R"(  grapevine state query basic '{"selector":{"owner":"Tom"}}')");
 }
 
 }  // namespace
@@ -128,6 +203,7 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
       "  grapevine state get -c mychannel basic asset1 --history --json\n"
       "  grapevine state get -c mychannel basic '\\0owner~asset\\0Tom\\0asset1\\0'");
   AddStateList(*state, context);
+  AddStateQuery(*state, context);
 }
 
 }  // namespace grapevine::app

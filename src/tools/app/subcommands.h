@@ -5,10 +5,13 @@
 
 namespace grapevine::app {
 
+struct ClientArguments;
+
 void AddChaincodeCommand(CLI::App& app, CommandContext& context);
 void AddChannelCommand(CLI::App& app, CommandContext& context);
 void AddDemoCommand(CLI::App& app, CommandContext& context);
 void AddDevCommand(CLI::App& app, CommandContext& context);
+void AddExploreCommand(CLI::App& app, CommandContext& context);
 void AddLedgerCommand(CLI::App& app, CommandContext& context);
 void AddNodeCommand(CLI::App& app, CommandContext& context);
 void AddOrdererCommand(CLI::App& app, CommandContext& context);
@@ -28,6 +31,8 @@ void AddManualCommands(CLI::App& app, CommandContext& context);
 void AddDevControlCommands(CLI::App& dev, CommandContext& context);
 // Adds --folder, which names a running development network.
 CLI::Option* AddDevFolderOption(CLI::App& command, std::string& folder);
+// Adds the options that name any peer, and the user who calls it.
+void AddClientOptions(CLI::App& command, ClientArguments& client);
 void AddTailCommand(CLI::App& channel, CommandContext& context);
 void AddImportCommand(CLI::App& node, CommandContext& context);
 void AddPrepareCommand(CLI::App& node, CommandContext& context);

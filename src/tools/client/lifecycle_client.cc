@@ -1,5 +1,6 @@
 #include "client/lifecycle_client.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include "validation/validation_code.h"
@@ -66,6 +67,7 @@ Result<std::vector<std::string>> LifecycleClient::Defined() {
   if (!answer) return std::unexpected(answer.error());
   std::vector<std::string> names;
   for (const auto& definition : answer->chaincode_definitions()) names.push_back(definition.name());
+  std::ranges::sort(names);
   return names;
 }
 

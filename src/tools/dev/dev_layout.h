@@ -35,6 +35,8 @@ struct DevLayout {
 
   std::string own() const { return root + "/grapevine-dev"; }
   std::string plan_file() const { return own() + "/network.json"; }
+  // The file holds "?token=...", and exists only if the web UI needs a token.
+  std::string page_query() const { return own() + "/page-query"; }
   // A new chain begins with an empty folder here.
   std::string nodes() const { return own() + "/nodes"; }
   std::string Node(const std::string& name) const { return nodes() + "/" + name; }

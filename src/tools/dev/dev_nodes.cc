@@ -11,6 +11,7 @@
 #include "dev/control/cut_blocks.h"
 #include "dev/control/install_guard.h"
 #include "dev/dev_addresses.h"
+#include "dev/dev_files.h"
 #include "dev/page/ledger_page.h"
 #include "dev/running_networks.h"
 #include "node/channel_peer.h"
@@ -103,6 +104,12 @@ runtime::PeerHost DevNodes::HostOf(DevLog& log) const {
 }
 
 Result<void> DevNodes::Start() {
+  std::error_code ignored;
+  std::filesystem::remove(world_.layout.page_query(), ignored);
+  if (world_.plan.is_exposed()) {
+    page_token_ = MakePageToken();
+    if (auto put = PutFile(world_.layout.page_query(), "?token=" + page_token_, kSecretFile); !put) return put;
+  }
   auto log = OpenLog(world_.plan.orderer().name, "orderer", nullptr);
   if (!log) return std::unexpected(log.error());
   orderer_log_ = std::move(*log);
@@ -180,7 +187,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
       {.configuration = std::move(configuration), .files = std::move(*files), .hooks = std::move(hooks), .seed = {}},
       {.log = node.log->output(),
        .program = options_.program,
-       .extend = [this, index](runtime::OperationsSources& sources) { AddPage(index, sources); },
+       .extend = [this, index](auto& options, auto& sources) { AddPage(index, options, sources); },
        .fallback_socket = FallbackAdminSocket(options_.control_socket, index)});
   if (!hosted) return std::unexpected(hosted.error());
   node.hosted = std::move(*hosted);
@@ -190,7 +197,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   return started;
 }
 
-void DevNodes::AddPage(std::size_t index, runtime::OperationsSources& sources) {
+void DevNodes::AddPage(std::size_t index, runtime::OperationsOptions& options, runtime::OperationsSources& sources) {
   const auto list_peers = [this, index] {
     std::vector<BrowsedPeer> peers = {{world_.plan.peers[index].name, &peer(index)}};
     for (std::size_t i = 0; i < peers_.size(); ++i) {
@@ -198,12 +205,12 @@ void DevNodes::AddPage(std::size_t index, runtime::OperationsSources& sources) {
     }
     return peers;
   };
-  LedgerPageSources page{.peers = list_peers,
-                         .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
-                         .list_calls = [this](std::string_view cursor) { return calls_.List(cursor); },
-                         .describe_call = [this](std::uint64_t number) { return calls_.Describe(number); }};
-  for (const DevChannel& channel : world_.plan.channels) page.planned_channels.push_back(channel.name);
-  AddLedgerPage(std::move(page), sources);
+  AddLedgerPage({.world = world_,
+                 .calls = calls_,
+                 .peers = list_peers,
+                 .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
+                 .token = page_token_},
+                options, sources);
 }
 
 // The peers join all channels at once, so that one contact with an anchor peer serves them all.

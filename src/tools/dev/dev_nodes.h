@@ -93,7 +93,7 @@ class DevNodes {
   runtime::PeerHost HostOf(DevLog& log) const;
   base::Result<void> StartOrderer();
   base::Result<void> StartPeer(std::size_t index);
-  void AddPage(std::size_t index, runtime::OperationsSources& sources);
+  void AddPage(std::size_t index, runtime::OperationsOptions& options, runtime::OperationsSources& sources);
   // Says why a peer of the plan takes no part in a channel, and is empty if it does.
   std::string FindAbsence(std::size_t index, const std::string& channel) const;
   std::string FindTrouble(std::size_t index, const std::string& channel) const;
@@ -114,6 +114,7 @@ class DevNodes {
                     return CorrectCall(world_.plan, error, call.channel, call.chaincode);
                   }}};
   std::map<std::string, std::vector<std::size_t>> planned_;  // the peers of each channel
+  std::string page_token_;                                   // empty while the web UI listens only on loopback
   std::set<std::string> told_absences_;
   bool shows_warnings_ = false;  // nodes that come and go warn of each other for no reason
   bool is_broken_ = false;

@@ -11,6 +11,7 @@
 #include "client/printable.h"
 #include "dev/control/control_socket.h"
 #include "dev/coverage.h"
+#include "dev/dev_files.h"
 #include "dev/user_command.h"
 #include "os/signal_watch.h"
 
@@ -47,7 +48,7 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
     row("channel", fmt::format("{:<16} height {}; {}", channel.name, network.nodes().height(channel.name),
                                fmt::join(channel.members, ", ")));
   }
-  row("page", plan.Page(plan.PeerFor("", first)));
+  row("page", plan.Page(plan.PeerFor("", first)) + ReadPlainFile(layout.page_query(), "the token").value_or(""));
   for (const DevChaincode& chaincode : network.chaincodes()) {
     std::string name = chaincode.name();
     for (const std::string& line : chaincode.Describe()) row(std::exchange(name, ""), line);

@@ -71,6 +71,8 @@ inline constexpr const char* kAdminState = "/grapevine.Admin/State";
 // {"channel", "chaincode", "prefix": optional, "start": optional, the first key} ->
 // {"keys": [{"key", "value" or "valueBase64", "block", "transaction"}], "next": the start of the rest, if there is one}
 inline constexpr const char* kAdminKeys = "/grapevine.Admin/Keys";
+// {"channel", "chaincode", "query", "bookmark": optional, "limit": optional} -> what services::RunDirectQuery returns
+inline constexpr const char* kAdminQuery = "/grapevine.Admin/Query";
 // {"channel"} ->
 // {"channel", "height": private data of blocks below it was looked for, "pushed": {"sets", "bytes"}: not committed yet,
 //  "collections": [{"chaincode", "collection", "sets", "bytes", "missing", "expired": sets, "purged": keys,

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <ranges>
 #include <utility>
@@ -21,6 +22,7 @@
 #include "msp/block.h"
 #include "node/config_channel.h"
 #include "rpc/server.h"
+#include "services/queries/direct_query.h"
 #include "storage/snapshot_maker.h"
 
 namespace grapevine::app {
@@ -117,6 +119,7 @@ AdminService::AdminService(base::IoLoop& loop, runtime::Peer& peer, std::string 
   served_.push_back(server_->ServeUnary(kAdminTransactions, [this](auto call) { feed_.Serve(std::move(call)); }));
   Serve(kAdminState, &AdminService::State);
   Serve(kAdminKeys, &AdminService::Keys);
+  Serve(kAdminQuery, &AdminService::Query);
   Serve(kAdminPrivateData, &AdminService::PrivateData);
   Serve(kAdminSnapshot, &AdminService::Snapshot);
   Serve(kAdminRelay, &AdminService::Relay);
@@ -290,6 +293,18 @@ void AdminService::Keys(const CallPtr& call) {
                               .start = TextOf(*call, "start")};
   AnswerFromState(call, question.channel,
                   [question](const follower::JudgedBlocks& blocks) { return DescribeKeys(blocks, question); });
+}
+
+void AdminService::Query(const CallPtr& call) {
+  const std::string channel = TextOf(*call, "channel");
+  services::DirectQuery query{
+      .chaincode = TextOf(*call, "chaincode"), .text = TextOf(*call, "query"), .bookmark = TextOf(*call, "bookmark")};
+  if (const json limit = EntryOf(*call, "limit"); limit.is_number_unsigned()) {
+    query.max_rows = std::clamp<std::size_t>(limit.get<std::size_t>(), 1, services::kMaxDirectQueryRows);
+  }
+  if (peer_.chaincodes() != nullptr) query.indexes = peer_.chaincodes()->FindIndexes(channel, query.chaincode);
+  AnswerFromState(call, channel,
+                  [query](const follower::JudgedBlocks& blocks) { return services::RunDirectQuery(blocks, query); });
 }
 
 void AdminService::PrivateData(const CallPtr& call) {

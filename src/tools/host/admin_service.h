@@ -53,6 +53,7 @@ class AdminService {
   void Transaction(const CallPtr& call);
   void State(const CallPtr& call);
   void Keys(const CallPtr& call);
+  void Query(const CallPtr& call);
   void PrivateData(const CallPtr& call);
   void Snapshot(const CallPtr& call);
   void Relay(const CallPtr& call);

@@ -70,9 +70,9 @@ Result<void> HostedPeer::ListenForOperations() {
   const config::OperationsConfig& config = peer_->configuration().operations;
   if (config.listen_address.empty()) return {};
   runtime::OperationsSources sources = runtime::ShowPeer(loop_, *peer_, services_.log, services_.program);
-  if (services_.extend) services_.extend(sources);
-  auto operations = runtime::OperationsServer::Listen(loop_, runtime::OperationsOptionsOf(config, operations_tls_),
-                                                      std::move(sources));
+  runtime::OperationsOptions options = runtime::OperationsOptionsOf(config, operations_tls_);
+  if (services_.extend) services_.extend(options, sources);
+  auto operations = runtime::OperationsServer::Listen(loop_, std::move(options), std::move(sources));
   if (!operations) return std::unexpected(operations.error());
   operations_ = std::move(*operations);
   return {};

@@ -20,7 +20,7 @@ class HostedPeer {
     runtime::ProgramVersion program{};
     // This optional callback adds to what the operations endpoint serves. It runs each time the endpoint starts
     // listening.
-    std::function<void(runtime::OperationsSources&)> extend{};
+    std::function<void(runtime::OperationsOptions&, runtime::OperationsSources&)> extend{};
     // The admin socket moves here if the file system refuses the configured one. If the path is empty, MoveAdminSocket
     // chooses one.
     std::string fallback_socket{};

@@ -47,6 +47,20 @@ TEST(CouchDbQueries, TheLogSaysOnceThatAnIndexIsMissing) {
   EXPECT_THAT(peer.log(), ElementsAre(HasSubstr("chaincode cc sorts by c, and no index")));
 }
 
+TEST(CouchDbQueries, TheLogNamesAScanWithoutRepeatingItOrItsValues) {
+  Peer peer({.name = "cc", .files = {{"META-INF/statedb/couchdb/indexes/a.json", R"({"index":{"fields":["a"]}})"}}});
+  const auto select = [&](const std::string& field) {
+    return peer.Endorse(RunPassThrough, {"query", R"({"selector":{")" + field + R"(":"secret"}})"}).status;
+  };
+  EXPECT_EQ(select("a"), 200);
+  EXPECT_EQ(select("_id"), 200);
+  EXPECT_THAT(peer.log(), ElementsAre());
+  EXPECT_EQ(select("b"), 200);
+  EXPECT_EQ(select("c"), 200);
+  ASSERT_THAT(peer.log(), ElementsAre(HasSubstr(R"(the index {"index":{"fields":["b"]})")));
+  EXPECT_FALSE(peer.log().front().contains("secret"));
+}
+
 TEST(CouchDbQueries, ThePublicIndexesOfThePackageAreStored) {
   Peer peer({.name = "cc",
              .files = {{"META-INF/statedb/couchdb/indexes/a.json", R"({"index":{"fields":["a"]}})"},

@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "endorsement/invocable.h"
+#include "services/queries/direct_query.h"
 #include "validation/system_chaincodes.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
@@ -28,14 +29,6 @@ constexpr std::size_t kMaxEntryBytes = 16UL << 20;
 
 json DescribeVersion(const state::Version& version) {
   return {{"block", version.block}, {"transaction", version.transaction}};
-}
-
-void AddValue(base::ByteView value, json& description) {
-  if (wire::IsUtf8(value)) {
-    description["value"] = value;
-  } else {
-    description["valueBase64"] = base::EncodePaddedBase64(value);
-  }
 }
 
 // Keys are text, or the world state would not have them.
@@ -70,7 +63,7 @@ Result<std::string> GetRange(const StateCall& question) {
                                              bytes += key.size() + value.value.size();
                                              json entry = DescribeVersion(value.version);
                                              entry["key"] = key;
-                                             AddValue(value.value, entry);
+                                             AddStateValue(value.value, entry);
                                              entries.push_back(std::move(entry));
                                              return true;
                                            });
@@ -89,10 +82,23 @@ Result<std::string> GetHistory(const StateCall& question) {
     described["id"] = change.transaction_id;
     if (change.seconds) described["seconds"] = *change.seconds;
     described["deleted"] = !change.value;
-    if (change.value) AddValue(*change.value, described);
+    if (change.value) AddStateValue(*change.value, described);
     changes.push_back(std::move(described));
   }
   return Serialize({{"history", std::move(changes)}, {"historyComplete", history->is_complete}});
+}
+
+Result<std::string> AnswerRichQuery(const StateCall& question) {
+  const auto& arguments = question.arguments;
+  const auto limit = arguments.size() > 3 ? ParseLimit(arguments[3]) : Result<std::size_t>(kMaxEntries);
+  if (!limit) return std::unexpected(limit.error());
+  const auto answer = RunDirectQuery(question.state, {.chaincode = arguments[0],
+                                                      .text = arguments[1],
+                                                      .bookmark = arguments.size() > 2 ? arguments[2] : "",
+                                                      .indexes = question.indexes,
+                                                      .max_rows = *limit});
+  if (!answer) return std::unexpected(answer.error());
+  return Serialize(*answer);
 }
 
 // Returns a protos.ChaincodeQueryResponse, for explorers that know no other way to list chaincodes.
@@ -119,9 +125,18 @@ constexpr std::array kStateFunctions = {
     StateFunction{kStateChaincode, "Get", kReadBlocks, 2, 2, GetValue},
     StateFunction{kStateChaincode, "GetRange", kReadBlocks, 3, 4, GetRange},
     StateFunction{kStateChaincode, "GetHistory", kReadBlocks, 2, 2, GetHistory},
+    StateFunction{kStateChaincode, kRichQueryFunction, kReadBlocks, 2, 4, AnswerRichQuery},
 };
 
 }  // namespace
+
+void AddStateValue(base::ByteView value, json& description) {
+  if (wire::IsUtf8(value)) {
+    description["value"] = value;
+  } else {
+    description["valueBase64"] = base::EncodePaddedBase64(value);
+  }
+}
 
 const StateFunction* FindStateFunction(const std::string& chaincode, const std::string& function) {
   const auto* const found = std::ranges::find_if(kStateFunctions, [&](const StateFunction& query) {

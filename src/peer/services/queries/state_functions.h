@@ -2,17 +2,23 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
+#include "endorsement/package_indexes.h"
 #include "follower/judged_state.h"
 
 namespace grapevine::services {
 
+inline constexpr char kRichQueryFunction[] = "Query";
+
 struct StateCall {
   const follower::JudgedState& state;
-  const std::vector<std::string>& arguments;  // behind the function
+  const std::vector<std::string>& arguments;                     // behind the function
+  std::shared_ptr<const endorsement::PackageIndexes> indexes{};  // for a rich query
 };
 
 struct StateFunction {
@@ -24,6 +30,9 @@ struct StateFunction {
   // Returns the payload of the response. It runs on a worker.
   base::Result<std::string> (*answer)(const StateCall& question);
 };
+
+// Adds "value" if the bytes are UTF-8, and else "valueBase64".
+void AddStateValue(base::ByteView value, nlohmann::json& description);
 
 // Returns null if there is no such function.
 const StateFunction* FindStateFunction(const std::string& chaincode, const std::string& function);

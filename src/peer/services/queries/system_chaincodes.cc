@@ -21,6 +21,9 @@ using endorsement::ErrorResponse;
 
 namespace {
 
+// More rich queries of `_state` at a time are refused, so that they leave workers for other proposals.
+constexpr int kMaxRichStateQueries = 2;
+
 // The endorser simulates `_lifecycle` itself.
 bool NeedsNoSimulation(base::ByteView name) {
   return endorsement::IsSystemChaincode(name) && name != validation::kLifecycleNamespace;
@@ -188,14 +191,23 @@ base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, c
     return Refuse(std::move(done), fmt::format("{} of {} takes {} arguments, not {}", function, proposal.chaincode,
                                                expected, arguments.size()));
   }
+  std::shared_ptr<const endorsement::PackageIndexes> indexes;
+  std::shared_ptr<const void> slot;
+  if (function == kRichQueryFunction) {
+    if (rich_queries_.use_count() > kMaxRichStateQueries) {
+      return Refuse(std::move(done), "too many rich queries of _state at a time: try again", kUnavailable);
+    }
+    slot = std::make_shared<std::shared_ptr<const int>>(rich_queries_);
+    if (!endorser_lives_.expired()) indexes = endorser_->FindIndexes(proposal.channel, arguments[0]);
+  }
   return Reading::Start(
       *this, channel->first, /*needs_current=*/true,
-      [query, arguments = std::move(arguments), request = proposal.request](
+      [query, indexes, slot, arguments = std::move(arguments), request = proposal.request](
           const follower::JudgedState& state, const msp::ChannelConfig& config, std::uint64_t) {
         if (const auto allowed = CheckReadAccess(config, query->resource, request); !allowed) {
           return ErrorResponse("Failed to authorize invocation due to failed ACL check: " + allowed.error().message);
         }
-        return ResponseOf(query->answer({.state = state, .arguments = arguments}));
+        return ResponseOf(query->answer({.state = state, .arguments = arguments, .indexes = indexes}));
       },
       std::move(done));
 }

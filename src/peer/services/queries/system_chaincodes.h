@@ -57,6 +57,8 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
   ChannelControl* const control_;
   std::map<std::string, JudgedChannel*> channels_;
   std::map<std::string, std::unique_ptr<JudgedChannel>> adapters_;
+  // Each rich query holds a copy until its job has ended, even if its client has left.
+  const std::shared_ptr<const int> rich_queries_ = std::make_shared<const int>();
   base::Lifetime lifetime_;
 };
 

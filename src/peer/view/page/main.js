@@ -131,7 +131,9 @@ function showStatus(text, isTrouble = false) {
 }
 
 async function ask(cursor) {
-  const response = await fetch(`network.json?since=${encodeURIComponent(cursor)}`, {signal: AbortSignal.timeout(8000), cache: 'no-store'});
+  // A development network that listens beyond loopback has its token in the page's address.
+  const address = `network.json?since=${encodeURIComponent(cursor)}${location.search.replace('?', '&')}`;
+  const response = await fetch(address, {signal: AbortSignal.timeout(8000), cache: 'no-store'});
   if (response.status === 401) throw new Error('The peer shows its network only to clients with a certificate that it trusts');
   if (!response.ok) throw new Error(`The peer answers with status ${response.status}`);
   return response.json();
@@ -206,5 +208,6 @@ if (embedded.startsWith('{')) {
   watch();
   // A development network has this page at /network, and its ledger at /.
   document.getElementById('ledger').hidden = !location.pathname.endsWith('/network');
+  document.getElementById('ledger').search = location.search;
 }
 requestAnimationFrame(drawFrame);

@@ -66,6 +66,15 @@ void AddAccessRows(json& details, const std::vector<LedgerAccess>& accesses, boo
   if (shown < accesses.size()) details["leftOut"] = details.value("leftOut", std::size_t{0}) + accesses.size() - shown;
 }
 
+void AddQueryRows(json& details, const endorsement::Execution& execution) {
+  for (const endorsement::Exchange& exchange : execution.exchanges) {
+    if (exchange.query == nullptr) continue;
+    json plan = {{"scan", exchange.query->is_scan}, {"documentsRead", exchange.query->documents_read.load()}};
+    if (!exchange.query->index.empty()) plan["index"] = ShownValue(exchange.query->index, kBriefBytes);
+    AddDetailRow(details, "queries", std::move(plan));
+  }
+}
+
 void AddInputRows(json& details, const endorsement::Proposal& proposal) {
   details["arguments"] = json::array();
   for (int i = 1; i < proposal.input.args_size(); ++i) {
@@ -162,6 +171,7 @@ json CallDetails(const LoggedCall& call) {
   const Effects effects = EffectsOf(*call.execution);
   AddAccessRows(details, effects.reads, false);
   AddAccessRows(details, effects.writes, true);
+  AddQueryRows(details, *call.execution);
   if (call.execution->is_cut) details["leftOut"] = details.value("leftOut", 0) + 1;
   const endorsement::Outcome& outcome = call.execution->outcome;
   details["response"] = ShownValue(outcome.response.payload(), kDetailBytes);

@@ -24,6 +24,9 @@ enum class CallState : std::uint8_t { kRunning, kAnswered, kEndorsed, kSubmitted
 inline constexpr char kFirstExecutionName[] = "at the peer";
 inline constexpr char kCheckExecutionName[] = "new process";
 
+// The web UI gives this transient key to its own proposals for a contract's metadata, and they are not logged.
+inline constexpr char kUnloggedCallKey[] = "~grapevine-dev-reads-metadata";
+
 // The texts are printable, and their length is bounded.
 struct LoggedCall {
   // One execution at one peer.
@@ -89,7 +92,8 @@ const char* KindName(CallKind kind);
 // "notable".
 nlohmann::json CallSummary(const LoggedCall& call);
 // Adds longer "arguments", "transient" (names), "reads" and "writes": [{"place", "key", "text"}], "response", "event",
-// "output", and "leftOut" (a number of rows) or "detailsDropped" if they apply.
+// "output", "queries": [{"index", "scan", "documentsRead"}], and "leftOut" (a number of rows) or "detailsDropped" if
+// they apply.
 nlohmann::json CallDetails(const LoggedCall& call);
 
 }  // namespace grapevine::app

@@ -449,6 +449,11 @@ std::string CallLog::DescribeById(std::string_view start) const {
   return matches(found) && !matches(std::next(found)) ? CompactJson(CallDetails(*found->second)) : "null";
 }
 
+std::shared_ptr<const endorsement::Proposal> CallLog::FindProposal(std::uint64_t number) const {
+  const std::uint64_t first = next_number_ - calls_.size();
+  return number < first || number >= next_number_ ? nullptr : calls_[number - first]->proposal;
+}
+
 std::string CallLog::Describe(std::uint64_t number) const {
   if (const auto old = notable_.find(number); old != notable_.end()) return CompactJson(CallDetails(*old->second));
   const std::uint64_t first = next_number_ - calls_.size();

@@ -97,6 +97,8 @@ class CallLog {
   std::string Describe(std::uint64_t number) const;
   // Does the same for the newest call of the only id that begins with `start`.
   std::string DescribeById(std::string_view start) const;
+  // Returns null if the log no longer has the proposal of that call.
+  std::shared_ptr<const endorsement::Proposal> FindProposal(std::uint64_t number) const;
 
  private:
   using CallPtr = std::shared_ptr<LoggedCall>;

@@ -29,6 +29,7 @@ bool PeerTap::ShouldReplace(const std::string& package_id, const std::string& tr
 }
 
 endorsement::ExecutionObserver::Ended PeerTap::Begin(const base::Bytes& signed_proposal) {
+  if (base::ByteView(signed_proposal).contains(kUnloggedCallKey)) return [](const auto&) {};
   return calls_.BeginAtPeer(peer_, signed_proposal);
 }
 

@@ -28,6 +28,7 @@ enum class FindingKind : std::uint8_t {
   kLateRequest,
   kIgnoredLimit,
   kCutQuery,
+  kQueryWithoutIndex,
   kQueryFromMemory,
   kReadsClock,
   kReadsRandom,

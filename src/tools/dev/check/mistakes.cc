@@ -145,6 +145,24 @@ std::optional<Finding> FindSortWithoutIndex(const Execution& execution) {
           ": this network answers, but a Fabric peer with CouchDB refuses. Add the index to META-INF/statedb/couchdb"};
 }
 
+std::optional<Finding> FindQueryWithoutIndex(const Execution& execution) {
+  constexpr std::size_t kShownIndexBytes = 1000;
+  for (const Exchange& exchange : execution.exchanges) {
+    if (exchange.query == nullptr || !exchange.query->is_unindexed()) continue;
+    const auto request = wire::Decode<protos::GetQueryResult>(exchange.request.payload());
+    if (!request) continue;
+    const std::string folder = request->collection().empty() ? "" : "collections/" + request->collection() + "/";
+    const std::string& index = exchange.query->suggested_index;
+    const std::string remedy =
+        index.empty() ? "Compare an indexed field with $eq, $gt or $lt, outside $or"
+                      : fmt::format("Add a file to META-INF/statedb/couchdb/{}indexes with {}", folder, index);
+    return Finding{
+        FindingKind::kQueryWithoutIndex, "with a rich query that no index serves",
+        "no index serves its rich query, so it scans all documents. " + ShownValue(remedy, kShownIndexBytes)};
+  }
+  return {};
+}
+
 std::optional<Finding> FindCutQuery(const Execution& execution) {
   if (execution.reached_query_limit == 0) return {};
   const std::string brief = fmt::format("reached the limit of {} rows in a query", execution.reached_query_limit);

@@ -17,8 +17,9 @@ std::optional<Finding> FindWriteOfQuery(const Effects& effects);
 std::optional<Finding> FindWriteInOtherChannel(const std::string& channel, const endorsement::Execution& execution);
 std::optional<Finding> FindEventOfCalledChaincode(const endorsement::Execution& execution);
 std::optional<Finding> FindIgnoredLimit(const endorsement::Execution& execution);
-// These two only look at what the peer has noted, so they cost nothing.
+// These three only look at what the peer has noted, so they cost nothing.
 std::optional<Finding> FindSortWithoutIndex(const endorsement::Execution& execution);
+std::optional<Finding> FindQueryWithoutIndex(const endorsement::Execution& execution);
 std::optional<Finding> FindCutQuery(const endorsement::Execution& execution);
 
 Finding DescribeReplacedEvent(const std::string& name);

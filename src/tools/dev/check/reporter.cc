@@ -8,8 +8,9 @@ Reporter::Reporter(const DevWorld& world, CallLog& calls)
     : world_(world), calls_(calls), findings_(world.plan.chaincodes) {
   const auto executed = [this](const LoggedCall& call, const endorsement::Execution& execution) {
     const bool is_answered = call.kind == CallKind::kQuery && execution.error.empty();
-    for (const auto& finding : {FindSortWithoutIndex(execution), FindCutQuery(execution),
-                                is_answered ? FindWriteOfQuery(EffectsOf(execution)) : std::nullopt}) {
+    for (const auto& finding :
+         {FindSortWithoutIndex(execution), FindQueryWithoutIndex(execution), FindCutQuery(execution),
+          is_answered ? FindWriteOfQuery(EffectsOf(execution)) : std::nullopt}) {
       if (finding) Report({call.id, call.chaincode, call.function}, finding);
     }
   };

@@ -42,11 +42,12 @@ Result<json> WalkTransactions(const BrowsedLedger& ledger, const LedgerQuestion&
   json answer = {{"rows", json::array()}, {"height", ledger.blocks.height()}};
   json& rows = answer["rows"];
   std::size_t examined = 0;
+  std::size_t read_blocks = 0;
   std::size_t read_bytes = 0;
   const auto is_full = [&] { return rows.size() >= bounds.rows || examined >= bounds.examined_transactions; };
   const std::uint64_t oldest = std::max(question.since, ledger.blocks.first_block());
   for (std::uint64_t number = EndOfList(ledger, question); number-- > oldest;) {
-    if (is_full() || read_bytes >= bounds.read_bytes) {
+    if (is_full() || read_bytes >= bounds.read_bytes || read_blocks++ == bounds.read_blocks) {
       answer["next"] = std::to_string(number);
       break;
     }
@@ -90,7 +91,8 @@ Result<json> ViewBlocks(const BrowsedLedger& ledger, const LedgerQuestion& quest
   std::size_t read_bytes = 0;
   const std::uint64_t oldest = std::max(question.since, ledger.blocks.first_block());
   for (std::uint64_t number = EndOfList(ledger, question); number-- > oldest;) {
-    if (answer["rows"].size() >= ledger.bounds.rows || read_bytes >= ledger.bounds.read_bytes) {
+    if (answer["rows"].size() >= std::min(ledger.bounds.rows, ledger.bounds.read_blocks) ||
+        read_bytes >= ledger.bounds.read_bytes) {
       answer["next"] = std::to_string(number);
       break;
     }
@@ -118,7 +120,8 @@ Result<json> ViewNewestTransactions(const BrowsedLedger& ledger) {
 Result<json> ViewTransaction(const BrowsedLedger& ledger, const LedgerQuestion& question) {
   std::optional<state::Version> place = question.from;
   if (!question.id.empty()) {
-    const auto location = ledger.blocks.FindTransaction(question.id);
+    const auto location = ledger.local() != nullptr ? ledger.blocks.FindTransaction(question.id)
+                                                    : ledger.blocks.FindValidated(question.id);
     if (!location && location.error().code != ErrorCode::kNotFound) return std::unexpected(location.error());
     if (!location) return Fail(ErrorCode::kNotFound, "this ledger has no transaction '{}'", Printable(question.id));
     place = {.block = location->block, .transaction = location->index};

@@ -3,18 +3,20 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <ranges>
 #include <utility>
 
 #include "base/ascii.h"
+#include "base/base64.h"
 #include "client/printable.h"
-#include "dev/page/browser_parts.h"
+#include "dev/calls/shown_text.h"
 #include "dev/page/ledger_views.h"
 #include "node/channel_peer.h"
-#include "view/assembled_page.h"
+#include "os/read_file.h"
+#include "services/nested_fields.h"
+#include "validation/validation_code.h"
 #include "view/page.h"
 
 namespace grapevine::app {
@@ -22,67 +24,15 @@ namespace grapevine::app {
 using base::ErrorCode;
 using base::Fail;
 using base::HttpRequest;
-using base::HttpResponse;
 using base::Result;
 using nlohmann::json;
 
 namespace {
 
-using RespondToPage = runtime::OperationsSources::Respond;
+// This bounds the arguments and the transient data of a call.
+constexpr std::size_t kMaxPageBodyBytes = 4UL << 20;
 
-struct LedgerView {
-  const char* name;
-  Result<json> (*answer)(const BrowsedLedger&, const LedgerQuestion&);
-};
-constexpr std::array<LedgerView, 7> kLedgerViews = {{{"blocks", ViewBlocks},
-                                                     {"transactions", ViewTransactions},
-                                                     {"transaction", ViewTransaction},
-                                                     {"chaincodes", ViewChaincodes},
-                                                     {"keys", ViewKeys},
-                                                     {"key", ViewKey},
-                                                     {"search", ViewSearch}}};
-
-std::string EntryOrEmpty(const std::map<std::string, std::string>& entries, const char* name) {
-  const auto entry = entries.find(name);
-  return entry == entries.end() ? std::string() : entry->second;
-}
-
-// A foreign page can make its own name lead to 127.0.0.1, but the browser still sends that name as Host. It sends
-// Origin when a script asks across origins, and Sec-Fetch-Site also when an element does.
-bool IsFromOwnPage(const HttpRequest& request) {
-  const std::string host = EntryOrEmpty(request.headers, "host");
-  const std::string name = base::ToLower(host.substr(0, host.rfind(':')));
-  const std::string site = EntryOrEmpty(request.headers, "sec-fetch-site");
-  return (name == "127.0.0.1" || name == "localhost" || name == "[::1]") &&
-         (!request.headers.contains("origin") || request.headers.at("origin") == "http://" + host) &&
-         (site.empty() || site == "same-origin" || site == "none");
-}
-
-HttpResponse PageResponse(std::string body, const char* type = "application/json", unsigned status = 200) {
-  return {.status = status,
-          .headers = {{"Content-Type", type},
-                      {"Cache-Control", "no-store"},
-                      {"X-Content-Type-Options", "nosniff"},
-                      {"Cross-Origin-Resource-Policy", "same-origin"}},
-          .body = std::move(body)};
-}
-
-HttpResponse PageError(const base::Error& error) {
-  const unsigned status = error.code == ErrorCode::kInvalid    ? 400
-                          : error.code == ErrorCode::kDenied   ? 403
-                          : error.code == ErrorCode::kNotFound ? 404
-                                                               : 503;
-  return PageResponse(CompactJson({{"error", error.message}}), "application/json", status);
-}
-
-runtime::OperationsSources::Route HtmlRoute(const std::string& html, const std::string& policy) {
-  return [&html, &policy](const HttpRequest&, RespondToPage respond) {
-    HttpResponse response = PageResponse(html, "text/html; charset=utf-8");
-    response.headers.emplace_back("Content-Security-Policy", policy + "; frame-ancestors 'none'");
-    respond(std::move(response));
-    return base::Handle();
-  };
-}
+PageAccess AccessOf(const LedgerPageSources& page) { return {.token = page.token, .is_exposed = !page.token.empty()}; }
 
 // Returns null unless the peer validates the channel's blocks.
 node::ChannelPeer* FindBrowsedChannel(const BrowsedPeer& one, const std::string& channel) {
@@ -92,7 +42,8 @@ node::ChannelPeer* FindBrowsedChannel(const BrowsedPeer& one, const std::string&
 
 // Returns the planned channels, and those that peers have joined since.
 std::vector<std::string> BrowsedChannels(const LedgerPageSources& page) {
-  std::vector<std::string> names = page.planned_channels;
+  std::vector<std::string> names;
+  for (const DevChannel& channel : page.world.plan.channels) names.push_back(channel.name);
   for (const BrowsedPeer& one : page.peers()) {
     for (const std::string& name : one.peer->Channels()) {
       if (std::ranges::count(names, name) == 0) names.push_back(name);
@@ -102,13 +53,12 @@ std::vector<std::string> BrowsedChannels(const LedgerPageSources& page) {
 }
 
 // Returns the peer that is named, or else the first one in the channel.
-Result<node::ChannelPeer*> ChooseBrowsedChannel(const LedgerPageSources& page, const HttpRequest& request) {
+Result<BrowsedPeer> ChooseBrowsedPeer(const LedgerPageSources& page, const HttpRequest& request) {
   const std::string channel = EntryOrEmpty(request.arguments, "channel");
   const std::string name = EntryOrEmpty(request.arguments, "peer");
   if (channel.empty()) return Fail(ErrorCode::kInvalid, "name the channel with 'channel'");
   for (const BrowsedPeer& one : page.peers()) {
-    node::ChannelPeer* const joined = name.empty() || one.name == name ? FindBrowsedChannel(one, channel) : nullptr;
-    if (joined != nullptr) return joined;
+    if ((name.empty() || one.name == name) && FindBrowsedChannel(one, channel) != nullptr) return one;
   }
   return Fail(ErrorCode::kNotFound, "no peer{} is in channel '{}'", name.empty() ? "" : " named " + Printable(name),
               Printable(channel));
@@ -140,23 +90,21 @@ json DescribeOverview(const LedgerPageSources& page, const HttpRequest& request)
 
 base::Handle AnswerView(const LedgerPageSources& page, const LedgerView& view, const HttpRequest& request,
                         RespondToPage respond) {
-  const auto joined = ChooseBrowsedChannel(page, request);
+  const auto peer = ChooseBrowsedPeer(page, request);
   const auto question = ParseLedgerQuestion(request.arguments);
-  if (!joined || !question) {
-    respond(PageError(joined ? question.error() : joined.error()));
-    return {};
-  }
-  const follower::Follower& follower = *(*joined)->follower();
-  BrowsedLedger ledger{.blocks = follower.blocks()};
-  if ((*joined)->private_data() != nullptr) ledger.private_sets = (*joined)->private_data()->reader();
+  if (!peer || !question) return RefusePage(respond, peer ? question.error() : peer.error());
+  node::ChannelPeer& joined = *FindBrowsedChannel(*peer, question->channel);
+  const follower::Follower& follower = *joined.follower();
+  std::optional<privatedata::CommittedReader> private_sets;
+  if (joined.private_data() != nullptr) private_sets = joined.private_data()->reader();
+  std::vector<std::string> organizations;
   if (follower.config() != nullptr) {
-    for (const auto& [msp_id, unused] : follower.config()->application_organizations())
-      ledger.organizations.push_back(msp_id);
+    for (const auto& [msp_id, unused] : follower.config()->application_organizations()) organizations.push_back(msp_id);
   }
   return follower.Read(
-      [ledger = std::move(ledger), question = *question, answer = view.answer](const follower::JudgedBlocks&) {
-        const auto answered = answer(ledger, question);
-        return answered ? PageResponse(CompactJson(*answered)) : PageError(answered.error());
+      [private_sets, organizations, question = *question, answer = view.answer](const follower::JudgedBlocks& blocks) {
+        return PageAnswer(
+            answer({.blocks = blocks, .private_sets = private_sets, .organizations = organizations}, question));
       },
       std::move(respond));
 }
@@ -168,7 +116,7 @@ base::Handle AnswerNewest(const LedgerPageSources& page, const HttpRequest& requ
     node::ChannelPeer* const joined = FindBrowsedChannel(page.peers().front(), channel);
     if (follower == nullptr && joined != nullptr) follower = joined->follower();
   }
-  if (follower == nullptr || !IsFromOwnPage(request)) {
+  if (follower == nullptr || !AccessOf(page).Check(request)) {
     respond(PageResponse("null"));
     return {};
   }
@@ -182,45 +130,183 @@ base::Handle AnswerNewest(const LedgerPageSources& page, const HttpRequest& requ
       std::move(respond));
 }
 
+// ---- The routes that act as a user. Keys stay in this process.
+
+struct PageCall {
+  ChaincodeRequest request{};
+  std::string msp_id{};
+  std::string user{};
+  bool submits = false;
+};
+
+// The folders also have the users that `dev user add` has made.
+std::vector<std::string> UsersWithFolders(const DevLayout& layout, const DevOrganization& organization) {
+  const std::string suffix = "@" + organization.domain();
+  std::vector<std::string> users = {organization.default_user()};
+  const auto paths = runtime::ListFolder(layout.Organization(organization) + "/users");
+  for (const std::string& path : paths.value_or(std::vector<std::string>())) {
+    const std::string name = path.substr(path.rfind('/') + 1);
+    if (name.ends_with(suffix) && name != users.front() + suffix) users.push_back(name.substr(0, name.rfind(suffix)));
+  }
+  return users;
+}
+
+json DescribePageUsers(const DevWorld& world, const std::string& channel) {
+  const auto planned = std::ranges::find(world.plan.channels, channel, &DevChannel::name);
+  json answer = {{"users", json::array()}};
+  for (const DevOrganization& organization : world.plan.organizations) {
+    if (planned != world.plan.channels.end() && std::ranges::count(planned->members, organization.msp_id) == 0)
+      continue;
+    for (const std::string& user : UsersWithFolders(world.layout, organization)) {
+      answer["users"].push_back({{"name", user}, {"mspId", organization.msp_id}, {"domain", organization.domain()}});
+    }
+  }
+  for (const DevNode& peer : world.plan.peers) answer["peers"][peer.name] = peer.msp_id;
+  return answer;
+}
+
+// A user calls the own organisation's peer, or `fallback` in a channel that the plan does not have.
+Result<ClientProfile> ProfileOfCaller(const DevWorld& world, const PageCall& call, const DevNode& fallback) {
+  const auto organization = FindDevOrganization(world.plan, call.msp_id);
+  if (!organization) return std::unexpected(organization.error());
+  if (std::ranges::count(UsersWithFolders(world.layout, **organization), call.user) == 0) {
+    return Fail(ErrorCode::kNotFound, "{} has no user '{}'", (*organization)->msp_id, Printable(call.user));
+  }
+  const auto planned = std::ranges::find(world.plan.channels, call.request.channel, &DevChannel::name);
+  const DevNode& peer =
+      planned == world.plan.channels.end() ? fallback : world.plan.PeerFor((*organization)->msp_id, *planned);
+  return DevProfile(world.layout, world.plan, peer, **organization, call.user);
+}
+
+Result<json> ViewMetadata(const LedgerQuestion& question, PeerClient& peer) {
+  const auto text = peer.Propose({.channel = question.channel,
+                                  .chaincode = question.chaincode,
+                                  .arguments = {"org.hyperledger.fabric:GetMetadata"},
+                                  .transient = {{kUnloggedCallKey, ""}}});
+  if (!text) return std::unexpected(text.error());
+  return json{{"text", *text}};
+}
+
+Result<json> DescribeCallInput(const CallLog& calls, const std::string& number) {
+  const auto proposal = calls.FindProposal(base::ParseNumber<std::uint64_t>(number).value_or(UINT64_MAX));
+  if (proposal == nullptr) return Fail(ErrorCode::kNotFound, "the input of call {} is not kept", Printable(number));
+  json input = {{"arguments", json::array()}, {"transient", json::object()}, {"init", proposal->input.is_init()}};
+  for (const std::string& argument : proposal->input.args())
+    input["arguments"].push_back(base::EncodePaddedBase64(argument));
+  // The path leads through SignedProposal and Proposal.
+  protos::ChaincodeProposalPayload payload;
+  payload.ParseFromString(services::Follow(proposal->bytes, {{1}, {2}}).value_or(""));
+  for (const auto& entry : payload.transientmap())
+    input["transient"][entry.first] = base::EncodePaddedBase64(entry.second);
+  return input;
+}
+
+Result<json> SendPageCall(const PageCall& call, PeerClient& peer) {
+  const auto shown = [max_bytes = LedgerViewBounds().whole_value_bytes](const std::string& result) {
+    return result.size() <= max_bytes && IsText(result) ? result : ShownValue(result, max_bytes);
+  };
+  if (!call.submits) {
+    const auto result = peer.Evaluate(call.request);
+    if (!result) return std::unexpected(result.error());
+    return json{{"result", shown(*result)}};
+  }
+  const auto committed = peer.Submit(call.request);
+  if (!committed) return std::unexpected(committed.error());
+  return json{{"result", shown(committed->result)},
+              {"id", committed->id},
+              {"block", committed->block},
+              {"codeName", validation::CodeName(static_cast<std::uint8_t>(committed->code))}};
+}
+
+// Arguments and transient values are in base64.
+Result<PageCall> ParsePageCall(const std::string& body) {
+  PageCall call;
+  try {
+    const json sent = json::parse(body);
+    sent.at("chaincode").get_to(call.request.chaincode);
+    sent.at("arguments").get_to(call.request.arguments);
+    sent.at("transient").get_to(call.request.transient);
+    sent.at("endorsers").get_to(call.request.organizations);
+    sent.at("init").get_to(call.request.is_init);
+    sent.at("mspId").get_to(call.msp_id);
+    sent.at("user").get_to(call.user);
+    sent.at("submit").get_to(call.submits);
+  } catch (const json::exception& error) {
+    return Fail(ErrorCode::kInvalid, "the call cannot be read: {}", error.what());
+  }
+  std::vector<std::string*> values;
+  for (std::string& argument : call.request.arguments) values.push_back(&argument);
+  for (auto& entry : call.request.transient) values.push_back(&entry.second);
+  for (std::string* const value : values) {
+    auto bytes = base::DecodeBase64(*value);
+    if (!bytes) return Fail(ErrorCode::kInvalid, "an argument or transient value is not base64");
+    *value = std::move(*bytes);
+  }
+  return call;
+}
+
+void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRoutes& routes) {
+  const DevWorld& world = page->world;
+  const auto add = [&](const PeerView& view) {
+    routes.AddJob(view.name, [&world, page, view](const auto& request, const auto& question) -> Result<PeerJob> {
+      const auto peer = ChooseBrowsedPeer(*page, request);
+      if (!peer) return std::unexpected(peer.error());
+      const DevNode& node = world.plan.peers[world.plan.PeerIndex(peer->name)];
+      return PeerJob{DevProfile(world.layout, world.plan, node, world.plan.organization(node.msp_id), kDevAdmin),
+                     std::bind_front(view.answer, question)};
+    });
+  };
+  for (const PeerView& view : kPeerViews) add(view);
+  add({"metadata", ViewMetadata});
+  routes.AddImmediate("users", [&world](const HttpRequest& request) {
+    return PageAnswer(DescribePageUsers(world, EntryOrEmpty(request.arguments, "channel")));
+  });
+  routes.AddImmediate("input", [page](const HttpRequest& request) {
+    return PageAnswer(DescribeCallInput(page->calls, EntryOrEmpty(request.arguments, "number")));
+  });
+  const auto send = [&world, page](const HttpRequest& request, const LedgerQuestion& question) -> Result<PeerJob> {
+    const auto peer = ChooseBrowsedPeer(*page, request);
+    auto call = peer ? ParsePageCall(request.body) : std::unexpected(peer.error());
+    if (!call) return std::unexpected(call.error());
+    call->request.channel = question.channel;
+    const auto profile = ProfileOfCaller(world, *call, world.plan.peers[world.plan.PeerIndex(peer->name)]);
+    if (!profile) return std::unexpected(profile.error());
+    return PeerJob{*profile, std::bind_front(SendPageCall, std::move(*call))};
+  };
+  routes.AddJob("send", send, "POST");
+}
+
 }  // namespace
 
-void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsSources& sources) {
-  static const std::string policy = view::PolicyOf(kBrowserParts);
-  static const std::string html = view::Assemble(kBrowserParts);
+void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& options,
+                   runtime::OperationsSources& sources) {
+  options.has_guarded_routes = true;
+  options.limits.max_body_bytes = kMaxPageBodyBytes;
+  options.limits.connection_time = PeerClient::kCallTimeout;
   const auto page = std::make_shared<const LedgerPageSources>(std::move(page_sources));
-  sources.routes["/"] = HtmlRoute(html, policy);
-  sources.routes["/network"] = HtmlRoute(view::Page(), view::PagePolicy());
+  PageRoutes routes(page->world.waiter.loop(), sources.routes, AccessOf(*page));
+  routes.AddHtml("/network", view::Page(), view::PagePolicy());
+  routes.AddImmediate("/network.json", [network = sources.network](const HttpRequest& request) {
+    return PageResponse(network ? network(EntryOrEmpty(request.arguments, "since")) : "null");
+  });
   sources.routes["/transactions.json"] = [page](const HttpRequest& request, RespondToPage respond) {
     return AnswerNewest(*page, request, std::move(respond));
   };
-  const auto add = [&](const char* name, runtime::OperationsSources::Route route) {
-    sources.routes[fmt::format("/ledger/{}.json", name)] = [route = std::move(route)](const HttpRequest& request,
-                                                                                      RespondToPage respond) {
-      if (IsFromOwnPage(request)) return route(request, std::move(respond));
-      respond(PageError({ErrorCode::kDenied, "the ledger is shown only to the page at 127.0.0.1 or localhost"}));
-      return base::Handle();
-    };
-  };
-  const auto add_immediate = [&](const char* name, std::function<std::string(const HttpRequest&)> answer) {
-    add(name, [answer = std::move(answer)](const HttpRequest& request, RespondToPage respond) {
-      respond(PageResponse(answer(request)));
-      return base::Handle();
-    });
-  };
   for (const LedgerView& view : kLedgerViews) {
-    add(view.name, [page, &view](const HttpRequest& request, RespondToPage respond) {
+    routes.Add(view.name, [page, &view](const HttpRequest& request, RespondToPage respond) {
       return AnswerView(*page, view, request, std::move(respond));
     });
   }
-  add_immediate("overview",
-                [page](const HttpRequest& request) { return CompactJson(DescribeOverview(*page, request)); });
-  add_immediate("calls", [page](const HttpRequest& request) {
-    return page->list_calls(EntryOrEmpty(request.arguments, "since"));
+  routes.AddImmediate("overview",
+                      [page](const HttpRequest& request) { return PageAnswer(DescribeOverview(*page, request)); });
+  routes.AddImmediate("calls", [page](const HttpRequest& request) {
+    return PageResponse(page->calls.List(EntryOrEmpty(request.arguments, "since")));
   });
-  add_immediate("call", [page](const HttpRequest& request) {
+  routes.AddImmediate("call", [page](const HttpRequest& request) {
     const auto number = base::ParseNumber<std::uint64_t>(EntryOrEmpty(request.arguments, "number"));
-    return number ? page->describe_call(*number) : "null";
+    return PageResponse(number ? page->calls.Describe(*number) : "null");
   });
+  AddUserRoutes(page, routes);
 }
 
 }  // namespace grapevine::app

@@ -41,9 +41,14 @@ Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::stri
                           .collection = argument("collection"),
                           .text = argument("text"),
                           .only_invalid = only == "invalid",
-                          .only_events = only == "events"};
+                          .only_events = only == "events",
+                          .only_chain = only == "chain",
+                          .channel = argument("channel"),
+                          .query = argument("query"),
+                          .bookmark = argument("bookmark")};
   if (!question.from && !argument("from").empty()) return refuse("from", "BLOCK or BLOCK.TRANSACTION");
-  if (!only.empty() && !question.only_invalid && !question.only_events) return refuse("only", "invalid or events");
+  if (!only.empty() && !question.only_invalid && !question.only_events && !question.only_chain)
+    return refuse("only", "invalid or events");
   const auto since = base::ParseNumber<std::uint64_t>(argument("since"));
   if (!since && !argument("since").empty()) return refuse("since", "the number of a block");
   question.since = since.value_or(0);

@@ -1,10 +1,12 @@
-// The views of a ledger that the page of a development network shows (docs/develop/development.md#the-web-ui). Each
+// The views of a ledger that the web UI shows, in a development network and in `explore` (docs/develop/web-ui.md). Each
 // answers one request with the JSON that browser/answers.d.ts describes, and does a bounded amount of work however long
 // the ledger is. A list that ends early has "next", where the following request goes on.
 //
-// Any thread; all views block on the disk. Errors: kInvalid and kNotFound for the request, and those of reading.
+// Any thread; all views block on the disk or the network. Errors: kInvalid and kNotFound for the request, and those of
+// reading.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -14,6 +16,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "client/peer_client.h"
 #include "follower/judged_blocks.h"
 #include "privatedata/committed_store.h"
 
@@ -31,14 +34,18 @@ struct LedgerViewBounds {
   std::size_t detail_value_bytes = 2000;
   std::size_t whole_value_bytes = 100'000;  // in the view of one key
   std::size_t linked_key_bytes = 2000;      // a longer key does not fit into an address
+  std::size_t read_blocks = 1000;
 };
 
-// One channel at one peer. It is a value that a job may keep.
+// One channel at one peer. It serves one request.
 struct BrowsedLedger {
-  follower::JudgedBlocks blocks;
+  const follower::JudgedState& blocks;
   std::optional<privatedata::CommittedReader> private_sets{};  // nothing: the peer holds none
   std::vector<std::string> organizations{};                    // the channel's MSP ids, for implicit collections
   LedgerViewBounds bounds{};
+
+  // Returns null if the ledger is read over the network, which offers neither collections nor a search for ids.
+  const follower::JudgedBlocks* local() const { return dynamic_cast<const follower::JudgedBlocks*>(&blocks); }
 };
 
 // The arguments of a request. Each view says which ones it takes.
@@ -53,6 +60,10 @@ struct LedgerQuestion {
   std::string text{};
   bool only_invalid = false;  // only=invalid
   bool only_events = false;   // only=events
+  bool only_chain = false;    // only=chain: a search leaves out the keys
+  std::string channel{};
+  std::string query{};  // a rich query
+  std::string bookmark{};
 };
 base::Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::string>& arguments);
 
@@ -74,6 +85,31 @@ base::Result<nlohmann::json> ViewKeys(const BrowsedLedger& ledger, const LedgerQ
 base::Result<nlohmann::json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question);
 // Finds the block with the number `text`, and the transaction ids and keys that begin with it.
 base::Result<nlohmann::json> ViewSearch(const BrowsedLedger& ledger, const LedgerQuestion& question);
+
+template <typename... Arguments>
+struct NamedView {
+  const char* name;
+  base::Result<nlohmann::json> (*answer)(Arguments...);
+};
+using LedgerView = NamedView<const BrowsedLedger&, const LedgerQuestion&>;
+inline constexpr std::array kLedgerViews = {LedgerView{"blocks", ViewBlocks},
+                                            LedgerView{"transactions", ViewTransactions},
+                                            LedgerView{"transaction", ViewTransaction},
+                                            LedgerView{"chaincodes", ViewChaincodes},
+                                            LedgerView{"keys", ViewKeys},
+                                            LedgerView{"key", ViewKey},
+                                            LedgerView{"search", ViewSearch}};
+
+using PeerView = NamedView<const LedgerQuestion&, PeerClient&>;  // It asks a peer, and fails as PeerClient does.
+// "definitions" and "members" describe the channel. "query" runs a part of `query` on `chaincode`, from `bookmark` on.
+extern const std::array<PeerView, 3> kPeerViews;
+
+// Calls a function of `_state`, which only Grapevine's peers have. `read` takes its JSON apart, and may throw the
+// library's exceptions.
+base::Result<void> AskState(PeerClient& peer, const std::string& channel, std::vector<std::string> arguments,
+                            const std::function<void(nlohmann::json&)>& read);
+// Returns the bytes of the member "value" or "valueBase64". It throws if that is not a text.
+std::string BytesOfEntry(const nlohmann::json& entry);
 
 // Returns "BLOCK.TRANSACTION".
 std::string PlaceText(const state::Version& place);

@@ -29,6 +29,7 @@ constexpr char kNotHeld[] = "(this peer holds only its hash)";
 // Returns the collections that the chaincode defines, and the implicit ones that have keys.
 std::vector<std::string> BrowsedCollections(const BrowsedLedger& ledger, const std::string& chaincode) {
   std::vector<std::string> names;
+  if (ledger.local() == nullptr) return names;
   validation::ChaincodeDefinitions definitions(ledger.blocks, state::StateDatabase::kLevelDb, false);
   if (const auto* const definition = definitions.Find(chaincode).value_or(nullptr)) {
     for (const auto& [name, unused] : definition->collections) names.push_back(name);
@@ -114,7 +115,7 @@ Result<json> ListPrivateKeys(const BrowsedLedger& ledger, const LedgerQuestion& 
   return answer;
 }
 
-// Returns the places of a key's changes, one more than a page has rows. A public key has the newest first. The store of
+// Returns the places of a key's changes, more than a page has rows. A public key has the newest first. The store of
 // private data has the oldest first, and also knows the transactions that are invalid.
 Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& question,
                                                    ByteView key_hash) {
@@ -124,9 +125,13 @@ Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, 
     return places.size() <= ledger.bounds.rows;
   };
   Result<void> scanned;
-  if (question.collection.empty()) {
-    const state::Version newest = question.from.value_or(state::Version{.block = ledger.blocks.height()});
-    scanned = ledger.blocks.state()->HistoryFrom(question.chaincode, question.key, newest, take);
+  const state::Version newest = question.from.value_or(state::Version{.block = ledger.blocks.height()});
+  if (ledger.local() == nullptr) {
+    auto all = ledger.blocks.VersionsOf(question.chaincode, question.key, ledger.bounds.examined_transactions);
+    if (!all) return all;
+    std::for_each(std::ranges::lower_bound(*all, newest, std::greater()), all->end(), take);
+  } else if (question.collection.empty()) {
+    scanned = ledger.local()->state()->HistoryFrom(question.chaincode, question.key, newest, take);
   } else if (ledger.private_sets) {
     scanned = ledger.private_sets->ScanTransactionsWith({question.chaincode, question.collection}, key_hash,
                                                         question.from.value_or(state::Version()), take);
@@ -145,7 +150,8 @@ Result<json> ListKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& q
   std::size_t read_bytes = 0;
   for (std::size_t i = 0; i < places->size(); ++i) {
     const state::Version& place = (*places)[i];
-    if (i == ledger.bounds.rows || read_bytes >= ledger.bounds.read_bytes || (i > 0 && writes.is_exhausted())) {
+    if (i == std::min(ledger.bounds.rows, ledger.bounds.read_blocks) || read_bytes >= ledger.bounds.read_bytes ||
+        (i > 0 && writes.is_exhausted())) {
       answer["next"] = PlaceText(place);
       break;
     }
@@ -224,6 +230,9 @@ Result<json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question
   if (!stored) return std::unexpected(stored.error());
   PrivateWrites writes(ledger);
   auto answer = ListKeyChanges(ledger, question, key_hash, writes);
+  // A peer may offer keys without their history.
+  if (!answer && ledger.local() == nullptr)
+    answer = json{{"rows", json::array()}, {"historyError", answer.error().message}};
   if (!answer) return answer;
   (*answer)["key"] = ShownKey(question.key, ledger.bounds.linked_key_bytes);
   (*answer)["first"] = ledger.blocks.first_block();
@@ -243,18 +252,23 @@ Result<json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question
 
 Result<json> ViewSearch(const BrowsedLedger& ledger, const LedgerQuestion& question) {
   constexpr std::size_t kMinIdCharacters = 6;
-  const follower::JudgedBlocks& blocks = ledger.blocks;
+  constexpr std::size_t kWholeIdCharacters = 64;
+  const follower::JudgedState& blocks = ledger.blocks;
   if (question.text.empty()) return Fail(ErrorCode::kInvalid, "name what to search for with 'text'");
   json answer = {{"ids", json::array()}, {"keys", json::array()}};
   const auto number = base::ParseNumber<std::uint64_t>(question.text);
   if (number && *number >= blocks.first_block() && *number < blocks.height()) answer["block"] = *number;
-  if (question.text.size() >= kMinIdCharacters) {
-    const auto scanned = blocks.FindTransactionIds(base::ToLower(question.text), [&](ByteView id) {
+  if (ledger.local() == nullptr) {
+    const std::string id = base::ToLower(question.text);
+    if (id.size() == kWholeIdCharacters && blocks.FindValidated(id)) answer["ids"].push_back(Printable(id));
+  } else if (question.text.size() >= kMinIdCharacters) {
+    const auto scanned = ledger.local()->FindTransactionIds(base::ToLower(question.text), [&](ByteView id) {
       answer["ids"].push_back(Printable(id));
       return answer["ids"].size() < ledger.bounds.rows;
     });
     if (!scanned) return std::unexpected(scanned.error());
   }
+  if (question.only_chain) return answer;
   const auto chaincodes = blocks.Chaincodes();
   if (!chaincodes) return std::unexpected(chaincodes.error());
   std::size_t read_bytes = 0;

@@ -54,7 +54,7 @@ std::optional<ByteView> FindMissedWrite(const state::NamespaceSet& set, state::V
 
 }  // namespace
 
-Result<BrowsedBlock> BrowsedBlock::Read(const follower::JudgedBlocks& blocks, std::uint64_t number) {
+Result<BrowsedBlock> BrowsedBlock::Read(const follower::JudgedState& blocks, std::uint64_t number) {
   if (number >= blocks.height()) {
     return Fail(ErrorCode::kNotFound, "there is no block {}: the ledger's height is {}", number, blocks.height());
   }
@@ -171,6 +171,7 @@ void TransactionDescriber::ExplainPhantom(ByteView chaincode, const state::Range
   std::set<std::string> later;
   for (std::uint64_t number = place_.block + 1; number-- > 0;) {
     if (searched_transactions_ >= most || searched_bytes_ >= bounds.read_bytes) return;
+    if (++searched_blocks_ > bounds.read_blocks) return;
     const auto block = BrowsedBlock::Read(ledger_.blocks, number);
     if (!block) return;
     searched_bytes_ += block->bytes.size();
@@ -228,7 +229,8 @@ void TransactionDescriber::AddCollection(ByteView chaincode, const state::Collec
 
 // Returns the last change of a key before this transaction, if the transaction has read something else.
 std::optional<state::Version> TransactionDescriber::FindLaterChange(ByteView chaincode, const state::KeyRead& read) {
-  const follower::JudgedBlocks& blocks = ledger_.blocks;
+  if (ledger_.local() == nullptr) return std::nullopt;
+  const follower::JudgedBlocks& blocks = *ledger_.local();
   if (blocks.state() == nullptr || ++searched_keys_ > ledger_.bounds.examined_keys) return std::nullopt;
   std::optional<state::Version> last;
   const auto scanned = blocks.state()->HistoryFrom(chaincode, read.key, place_, [&](const state::Version& version) {

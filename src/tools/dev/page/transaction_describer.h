@@ -23,7 +23,7 @@ struct BrowsedBlock {
   base::ByteView codes;  // one for each transaction
 
   // Blocks on the disk. kNotFound says which blocks the ledger has.
-  static base::Result<BrowsedBlock> Read(const follower::JudgedBlocks& blocks, std::uint64_t number);
+  static base::Result<BrowsedBlock> Read(const follower::JudgedState& blocks, std::uint64_t number);
   std::uint8_t code(std::size_t index) const { return static_cast<std::uint8_t>(codes[index]); }
 };
 
@@ -61,6 +61,7 @@ class TransactionDescriber {
   std::size_t parsed_transactions_ = 0;
   std::size_t searched_transactions_ = 0;
   std::size_t searched_bytes_ = 0;
+  std::size_t searched_blocks_ = 0;
   state::Version place_;
   std::uint8_t code_ = 0;
   nlohmann::json described_;

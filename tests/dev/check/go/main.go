@@ -254,7 +254,7 @@ func (c call) losing(function string) (response string) {
 		c.put(fmt.Sprint(list, "-", count(c.GetStateByRange(list+"-", list+"."))), "open")
 	case "Search", "History":
 		if function == "Search" {
-			count(c.GetQueryResult(`{"selector":{"owner":"Tom"}}`))
+			count(c.GetQueryResult(`{"selector":{"kg":5}}`))
 		} else {
 			check(must(c.GetHistoryForKey("rate")).Close())
 		}
@@ -262,7 +262,7 @@ func (c call) losing(function string) (response string) {
 			c.put("searched", "yes")
 		}
 	case "GetFirst":
-		count(c.GetQueryResult(choose(c, `{"selector":{},"limit":1}`, `{"selector":{"limit":1}}`)))
+		count(c.GetQueryResult(choose(c, `{"selector":{"kg":5},"limit":1}`, `{"selector":{"kg":5,"limit":1}}`)))
 	case "GetSorted":
 		count(c.GetQueryResult(fmt.Sprintf(`{"selector":{%[1]q:{"$gt":0}},"sort":[%[1]q]}`, choose(c, "price", "kg"))))
 	}

@@ -12,6 +12,7 @@ interface Part<Row> {
 }
 
 interface Overview {
+  explorer?: boolean; // the server is `grapevine explore`
   generation: string; // changes with each start, save and restore
   stamp: number; // changes with the chosen channel's ledgers
   channels: string[];
@@ -88,6 +89,7 @@ interface KeyDetails extends Part<TransactionRow & { value?: string }> {
   value?: string;
   version?: string;
   first: number; // the ledger's first block
+  historyError?: string;
 }
 
 interface Found {
@@ -136,9 +138,24 @@ interface Call extends CallRow {
   response?: string;
   event?: string;
   output?: string;
+  queries?: QueryPlan[];
   leftOut?: number;
   detailsDropped?: boolean;
 }
+
+/** peer/services/queries/direct_query.h explains these two. */
+type QueryPlan = { index?: string; scan: boolean; documentsRead: number };
+type QueryPart = QueryPlan & { entries: KeyRow[]; keepsIndexes: boolean; suggestedIndex?: string; sortLacksIndex?: boolean; bookmark?: string };
+
+type Definition = { name: string; committed: { version: string; sequence: number; policy: string; collections: string[]; approvals: Record<string, boolean> } };
+type Members = { consensus: string; rows: { mspId: string; anchors?: string[]; orderers?: string[] }[] };
+type Users = { users: { name: string; mspId: string; domain: string }[]; peers: Record<string, string> };
+
+/** The first argument is the function. All arguments and transient values are in base64. */
+type CallInput = { arguments: string[]; transient: Record<string, string>; init: boolean };
+type SentCall = CallInput & { chaincode: string; mspId: string; user: string; endorsers: string[]; submit: boolean };
+type CallResult = { result: string; id?: string; block?: number; codeName?: string };
+type ContractFunction = { name: string; parameters: string[]; evaluates: boolean };
 
 interface CallChanges {
   next: string;

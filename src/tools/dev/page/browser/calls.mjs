@@ -2,6 +2,7 @@
 import {accessText, callText} from './chain.mjs';
 import {choice, code, counted, facts, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {calls, findingFacts} from './known_calls.mjs';
+import {indexText} from './query.mjs';
 import {PAGE_ROWS, request} from './visit.mjs';
 
 /** @type {(call: CallRow) => boolean} */
@@ -35,6 +36,8 @@ function callDetails(visit, call, transaction) {
     ...findingFacts(call),
     ['Arguments', ...call.arguments.map((argument) => code(argument || '""'))],
     ['Transient data', ...(call.transient ?? []).map(code)],
+    ['Again', !call.detailsDropped && link(visit.address('call', {channel: call.channel, chaincode: call.chaincode, repeat: call.number}), 'Repeat, or copy as a command')],
+    ['Rich queries', ...(call.queries ?? []).map((plan) => `${counted(plan.documentsRead, 'document')} read; index: ${indexText(plan)}`)],
     ['Read', ...(call.reads ?? []).map(access)],
     [call.state === 'valid' ? 'Written' : ['endorsed', 'submitted'].includes(call.state) ? 'To be written' : 'Not written', ...(call.writes ?? []).map(access)],
     ['Response', call.response && code(call.response)],

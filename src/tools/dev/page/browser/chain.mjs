@@ -34,7 +34,7 @@ export function callText(row, summary) {
 export function accessText(visit, access, called) {
   const {place, chaincode, collection, link: key, version, changedBy} = access;
   return span('', place !== called && span('muted', `${place} `),
-    key === undefined ? keyText(access.key) : link(visit.address('keys', {chaincode, collection, key}), keyText(access.key)), ' ',
+    key === undefined || !visit.hasState ? keyText(access.key) : link(visit.address('keys', {chaincode, collection, key}), keyText(access.key)), ' ',
     version === undefined ? code(access.text) : span('muted', 'as of ', placeLink(visit, version)),
     changedBy !== undefined && span('', ', ', span('bad', 'changed by '), placeLink(visit, changedBy)));
 }
@@ -99,7 +99,7 @@ export async function showTransactions(visit) {
   });
   const showTools = async () => {
     /** @type {Chaincodes} */
-    const {chaincodes} = await visit.ask('chaincodes', {});
+    const {chaincodes} = await visit.ask('chaincodes', {}).catch(() => ({chaincodes: []})); // A reader may not list them.
     const filtered = (/** @type {Query} */ changes) => visit.with({...unchosen, from: undefined, ...changes});
     visit.fill('tools', chaincodes, () => [
       choice('Chaincode', [['', 'all'], ...optionsOf(chaincodes)], chaincode, (value) => filtered({chaincode: value})),
@@ -149,7 +149,7 @@ const blockColumns = [
   {title: 'Content', className: 'grow', cell: (block) => span('', block.configuration ? 'configuration' : counted(block.transactions, 'transaction'),
     block.invalid > 0 && span('bad', `, ${count(block.invalid)} invalid`))},
   {title: 'Time', cell: (block) => timeText(block.time)},
-  {title: 'Bytes', className: 'number', cell: (block) => count(block.bytes)},
+  {title: 'Bytes', className: 'number wide', cell: (block) => count(block.bytes)},
   {title: 'Hash', className: 'wide', cell: (block) => code(block.hash.slice(0, 12))},
 ];
 

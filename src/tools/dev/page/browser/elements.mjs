@@ -30,6 +30,9 @@ export const link = (href, ...contents) => make('a', {href}, ...contents);
 /** @type {(...contents: Content[]) => HTMLElement} */
 export const note = (...contents) => make('p', {className: 'note'}, ...contents);
 
+/** @type {(text: string, onclick: () => unknown, className?: string) => HTMLButtonElement} */
+export const button = (text, onclick, className = '') => make('button', {type: 'button', onclick, className}, text);
+
 /** @type {(number: number) => string} */
 export const count = (number) => number.toLocaleString('en');
 

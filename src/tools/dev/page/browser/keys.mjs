@@ -27,6 +27,8 @@ async function showKey(visit, chaincode, key) {
       link(visit.address('transactions', naming(row)), `Block ${row.block}`), ' ', callText(row),
       span('muted', ` \u00b7 ${shortUser(row.creator)} \u00b7 ${timeText(row.time)}`),
       row.value === undefined ? make('div', {className: 'warning'}, 'deleted') : code(row.value))),
+    details.historyError && note(details.historyError),
+    visit.overview.explorer && changes !== undefined && details.next === undefined && note('A peer gives at most the newest 1,000 changes.'),
     details.first > 0 && details.next === undefined && note(`The ledger begins with block ${count(details.first)}, after a snapshot.`),
     make('nav', {}, ...visit.pageLinks('changes', details.next, isOldestFirst ? ['Oldest', 'Newer'] : ['Newest', 'Older'], {chaincode, key}))]);
 }
@@ -50,7 +52,7 @@ function keyTools(visit, {chaincodes, chaincode, collections}) {
 }
 
 /** @type {import('./elements.mjs').Column<KeyRow>[]} */
-const keyColumns = [
+export const keyColumns = [
   {title: 'Key', className: 'half', cell: (row) => keyText(row.key)},
   {title: 'Value', className: 'grow', cell: (row) => code(row.value)},
   {title: 'Block', className: 'number', cell: (row) => count(Number.parseInt(row.version, 10))},
@@ -115,7 +117,7 @@ const hitColumns = [
 ];
 
 /**
- * Searches all channels, the chosen one first. A single hit takes the place of the search in the browser's history.
+ * Searches the chosen channel, and in `dev` the others. A single hit takes the place of the search in the browser's history.
  * @param {import('./visit.mjs').Visit} visit
  */
 export async function showSearch(visit) {
@@ -125,9 +127,9 @@ export async function showSearch(visit) {
   const hits = [];
   let hasMore = false;
   let unlisted = text.length < MIN_ID_CHARACTERS ? [] : [...calls.values()].filter(({id}) => id.startsWith(text.toLowerCase()));
-  for (const channel of new Set([visit.channel, ...visit.overview.channels])) {
+  for (const channel of new Set([visit.channel, ...(visit.overview.explorer ? [] : visit.overview.channels)])) {
     /** @type {Found} */
-    const found = await visit.ask('search', channel === visit.channel ? {text} : {text, channel, peer: undefined});
+    const found = await visit.ask('search', channel === visit.channel ? {text, only: visit.hasState ? '' : 'chain'} : {text, channel, peer: undefined});
     if (visit.isOver) return;
     hits.push(...hitsOf(visit, channel, found));
     hasMore ||= found.more === true;
@@ -137,6 +139,6 @@ export async function showSearch(visit) {
     ({kind: 'Call', what: code(id), value: state, where: channel, address: visit.address('calls', {from: number, call: number})})));
   if (hits.length === 1 && hits[0].address !== undefined) return location.replace(hits[0].address);
   visit.fill('list', hits.map((hit) => [hit.address, hit.value]), () => [hits.length > 0 ? table(hitColumns, hits, (hit) => hit.address)
-    : note(`No block has the number '${text}', and no key or transaction id begins so.`)]);
-  visit.fill('pages', hasMore, () => [hasMore && span('muted', 'There are more keys.'), link(visit.address('keys', {text}), `Keys that contain '${text}' \u203a`)]);
+    : note(`No block has the number '${text}', and no key or transaction id begins so.${visit.overview.explorer ? ' Ids must be whole here.' : ''}`)]);
+  visit.fill('pages', hasMore, () => [hasMore && span('muted', 'There are more keys.'), visit.hasState && link(visit.address('keys', {text}), `Keys that contain '${text}' \u203a`)]);
 }

@@ -1,20 +1,28 @@
 // Shows what the address names, and shows it again when the network has changed. The address is #VIEW?ARGUMENTS.
+import {showCallForm} from './call_form.mjs';
 import {hasFailed, showCalls} from './calls.mjs';
 import {showBlocks, showTransactions} from './chain.mjs';
+import {showDefinitions, showMembers} from './channel.mjs';
 import {byId, choice, count, counted, link, make, optionsOf, span} from './elements.mjs';
 import {showKeys, showSearch} from './keys.mjs';
 import {calls, refusals, updateCalls} from './known_calls.mjs';
+import {showQuery} from './query.mjs';
 import {fillRegion, request, Visit} from './visit.mjs';
 
 const POLL_INTERVAL = 500; // milliseconds
+const EXPLORER_POLL_INTERVAL = 2000; // The peer logs each request.
 
-/** @type {Map<string, {title: string, show: (visit: Visit) => Promise<void>}>} */
+/** @type {Map<string, {title: string, show: (visit: Visit) => Promise<void>, needs?: 'dev' | 'state', ignoresBlocks?: boolean}>} */
 const views = new Map([
-  ['calls', {title: 'Calls', show: showCalls}],
+  ['calls', {title: 'Calls', show: showCalls, needs: 'dev'}],
+  ['call', {title: 'New call', show: showCallForm, needs: 'dev', ignoresBlocks: true}],
   ['transactions', {title: 'Transactions', show: showTransactions}],
-  ['keys', {title: 'Keys', show: showKeys}],
+  ['keys', {title: 'Keys', show: showKeys, needs: 'state'}],
+  ['query', {title: 'Query', show: showQuery, needs: 'state', ignoresBlocks: true}],
   ['events', {title: 'Events', show: showTransactions}],
   ['blocks', {title: 'Blocks', show: showBlocks}],
+  ['chaincodes', {title: 'Chaincodes', show: showDefinitions, ignoresBlocks: true}],
+  ['members', {title: 'Members', show: showMembers, ignoresBlocks: true}],
   ['search', {title: 'Search', show: showSearch}],
 ]);
 
@@ -26,6 +34,13 @@ let current;
 let currentData = ''; // what the network had said when the current visit began
 let isCurrentFinished = true;
 let navigations = 0;
+/** @type {Map<string, boolean>} Whether an explored peer offers keys, by channel. */
+const offers = new Map();
+/** @type {(visit: Visit) => Promise<boolean>} Only a refusal counts; other errors may pass. */
+const offersState = (visit) => visit.ask('keys', {chaincode: '_lifecycle', start: '~'}).then(() => true, (error) => error.cause !== 400);
+
+/** @type {(visit: Visit, view: string) => boolean} */
+const isOffered = (visit, view) => views.has(view) && {dev: !visit.overview.explorer, state: visit.hasState, nothing: true}[views.get(view)?.needs ?? 'nothing'];
 
 function readAddress() {
   const [, view, query] = /^#?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
@@ -40,15 +55,15 @@ function showHead(visit) {
   const warnings = [...calls.values()].reduce((sum, call) => sum + (call.warnings?.length ?? 0), 0);
   document.title = `${views.get(view)?.title} \u2013 ${channel} \u2013 Grapevine`;
   fillRegion('tabs', [view, channel, query.peer, failures, warnings], () => [
-    ...[...views].filter(([name]) => name !== 'search').map(([name, {title}]) => make('a', {href: visit.address(name), ariaCurrent: name === view ? 'page' : null},
+    ...[...views].filter(([name]) => name !== 'search' && isOffered(visit, name)).map(([name, {title}]) => make('a', {href: visit.address(name), ariaCurrent: name === view ? 'page' : null},
       title, name === 'calls' && failures > 0 && span('bad', `${count(failures)} failed`),
       name === 'calls' && warnings > 0 && span('warning', counted(warnings, 'warning')))),
-    link('network', 'Network')]);
+    !visit.overview.explorer && link(`network${location.search}`, 'Network')]);
   fillRegion('choices', [view, channel, query, channels, peers.map(({name}) => name)], () => [
     choice('Channel', optionsOf(channels), channel, (value) => visit.address(view === 'calls' || view === 'search' ? 'transactions' : view, {channel: value})),
     peers.length > 1 && choice('Peer', optionsOf(peers.map(({name}) => name)), peer.name, (value) => visit.with({peer: value}))]);
   fillRegion('refusals', refusals, () => refusals.map((line) => make('p', {}, span('bad', 'Fabric would refuse '), line)));
-  fillRegion('status', peer?.height ?? null, () => [peer && `Live \u00b7 height ${count(peer.height)}`]);
+  fillRegion('status', peer?.height ?? null, () => [visit.overview.explorer && `${peer.name} \u00b7 read-only \u00b7 `, peer && `Live \u00b7 height ${count(peer.height)}`]);
 }
 
 /**
@@ -59,12 +74,17 @@ async function refresh(isNavigation) {
   const navigation = isNavigation ? ++navigations : navigations;
   if (isNavigation && current) current.isOver = true;
   const {view, query} = readAddress();
-  /** @type {[Overview, string]} */
-  const [overview, callsState] = await Promise.all([request('overview', {channel: query.channel}), updateCalls()]);
+  /** @type {Overview} */
+  const overview = await request('overview', {channel: query.channel});
+  const callsState = !overview.explorer && await updateCalls();
+  const visit = new Visit(view, query, overview);
+  if (overview.explorer && !offers.has(visit.channel)) offers.set(visit.channel, await offersState(visit));
   if (navigation !== navigations) return;
-  const visit = new Visit(views.has(view) ? view : calls.size > 0 ? 'calls' : 'transactions', query, overview);
+  visit.hasState = offers.get(visit.channel) ?? true;
+  if (!isOffered(visit, view)) visit.view = overview.explorer ? 'blocks' : calls.size > 0 ? 'calls' : 'transactions';
   showHead(visit);
-  const data = JSON.stringify([visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
+  panels.dataset.view = visit.view;
+  const data = JSON.stringify(views.get(visit.view)?.ignoresBlocks ? overview.generation : [visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
   if (current && !current.isOver && !current.hasError && data === currentData) return;
   currentData = data;
   if (current) current.isOver = true;
@@ -111,6 +131,6 @@ byId('search').addEventListener('submit', (event) => {
 
 await refreshOrReport(true);
 for (;;) {
-  await new Promise((resolve) => { setTimeout(resolve, POLL_INTERVAL); });
+  await new Promise((resolve) => { setTimeout(resolve, offers.size > 0 ? EXPLORER_POLL_INTERVAL : POLL_INTERVAL); });
   if (isCurrentFinished && !document.hidden) await refreshOrReport(false);
 }

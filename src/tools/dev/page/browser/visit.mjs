@@ -15,14 +15,18 @@ function encode(query) {
  * @template Answer
  * @param {string} route
  * @param {Query} query
+ * @param {SentCall} [call] is posted, and may take as long as a debugger holds it
  * @returns {Promise<Answer>}
  */
-export async function request(route, query) {
-  const response = await fetch(`ledger/${route}.json?${encode(query)}`, {signal: AbortSignal.timeout(ANSWER_TIMEOUT)}).catch(() => undefined);
-  if (response === undefined) throw new Error('the network does not answer');
+export async function request(route, query, call) {
+  const token = new URLSearchParams(location.search).get('token') ?? '';
+  const options = call ? {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(call)} : {signal: AbortSignal.timeout(ANSWER_TIMEOUT)};
+  const response = await fetch(`ledger/${route}.json?${encode({...query, token})}`, options).catch(() => undefined);
+  if (response === undefined) throw new Error(`the network does not answer${call?.submit ? '; the transaction may still be committed' : ''}`);
+  if (response.status === 413 || response.status === 414) throw new Error('the request is too large for the web UI: use the command line');
   if (response.ok) return response.json();
   const refusal = await response.json().catch(() => ({}));
-  throw new Error(refusal.error ?? `the network answers with status ${response.status}`);
+  throw new Error(refusal.error ?? `the network answers with status ${response.status}`, {cause: response.status});
 }
 
 /** @type {Map<string, string>} What each region was made from. */
@@ -54,6 +58,8 @@ export class Visit {
   isOver = false;
   /** A region shows an error, which may have gone at the next attempt. */
   hasError = false;
+  /** The peer offers keys and queries to this user. */
+  hasState = true;
 
   /**
    * @param {string} view

@@ -1,0 +1,127 @@
+// The view that lists a chaincode's functions, and calls one. Only a click sends a call; an address never does.
+import {button, choice, facts, indented, link, make, note, optionsOf, span, table} from './elements.mjs';
+import {calls} from './known_calls.mjs';
+import {request} from './visit.mjs';
+
+let lastUser = ''; // The next form begins with this user.
+
+/** @type {(text: string) => string} */
+const toBase64 = (text) => btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));
+
+/** @type {(base64: string) => string | undefined} Returns nothing for bytes that a text field would change or hide. */
+function fromBase64(base64) {
+  const text = new TextDecoder().decode(Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)));
+  return toBase64(text) === base64 && !/[^\P{C}\n\t]/u.test(text) ? text : undefined;
+}
+
+/** @type {(base64: string) => string} Returns one word of Bash or zsh, without control characters. */
+function shellWord(base64) {
+  const text = fromBase64(base64);
+  if (text !== undefined && !/[\n\t\\]/.test(text)) return /^[\w-][\w.:=-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  if (atob(base64).includes('\0')) throw new Error('a command line cannot hold an argument with a zero byte');
+  return `$'${atob(base64).replace(/[^ -~]|['\\!]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)}'`;
+}
+
+/** @type {(channel: string, call: SentCall) => string} */
+function commandOf(channel, call) {
+  const word = (/** @type {string} */ text) => shellWord(toBase64(text));
+  const transient = Object.entries(call.transient).map(([key, value]) => {
+    if (key.includes('=')) throw new Error('a command line cannot hold a transient key with "="');
+    // The command would take a value that begins with @ for the name of a file.
+    return `--transient=${word(key)}=${/^@|\0/.test(atob(value)) ? `@<(echo ${word(value)} | base64 -d)` : shellWord(value)}`;
+  });
+  return ['grapevine chaincode', call.submit ? 'invoke' : 'query', '-c', word(channel), '--org', word(call.mspId), '--user', word(call.user), ...transient,
+    ...call.endorsers.map((mspId) => `--endorser=${word(mspId)}`), call.init && call.submit && '--init', '--', word(call.chaincode), ...call.arguments.map(shellWord)].filter(Boolean).join(' ');
+}
+
+/** @type {(answer: {text: string}) => ContractFunction[]} Throws if the text is not the metadata of contracts. */
+function functionsOf({text}) {
+  /** @type {[string, {transactions?: {name: unknown, tag?: unknown, tags?: unknown, parameters?: {name: unknown, schema?: {type?: unknown}}[]}[]}][]} */
+  const contracts = Object.entries(JSON.parse(text).contracts).filter(([name]) => name !== 'org.hyperledger.fabric');
+  return contracts.flatMap(([contract, {transactions}]) => (transactions ?? []).map(({name, tag, tags = tag, parameters}) => ({
+    name: contracts.length > 1 ? `${contract}:${name}` : `${name}`, evaluates: /evaluate/i.test(`${tags}`),
+    parameters: (parameters ?? []).map((one) => `${one.name}: ${one.schema?.type ?? 'JSON'}`)})));
+}
+
+/** @type {(title: string, name: string, base64?: string) => HTMLElement} */
+function field(title, name, base64 = '') {
+  const text = fromBase64(base64);
+  return make('label', {}, title, text === undefined && ' (base64)', make('textarea', {name, rows: 1, value: text ?? base64, className: text === undefined ? 'base64' : '', spellcheck: false}));
+}
+
+/** @type {(...fields: HTMLElement[]) => HTMLElement} */
+function removableRow(...fields) {
+  const row = make('div', {className: 'row'}, ...fields, button('Remove', () => { row.remove(); }));
+  return row;
+}
+
+/** @type {(visit: import('./visit.mjs').Visit, first: SentCall, parameters: string[], users: string[]) => HTMLElement[]} */
+function callForm(visit, first, parameters, users) {
+  const argumentRow = (value = '', index = -1) => removableRow(field(parameters[index] ?? 'Argument', 'argument', value));
+  const transientRow = ([key, value] = ['', '']) => removableRow(field('Transient key', 'key', toBase64(key)), field('Value', 'value', value));
+  const argumentRows = make('div', {}, ...first.arguments.slice(1).map(argumentRow));
+  const transientRows = make('div', {}, ...Object.entries(first.transient).map(transientRow));
+  const user = make('select', {name: 'user'}, ...users.map((value) => make('option', {value}, value)));
+  user.value = first.user;
+  const init = make('input', {type: 'checkbox', checked: first.init});
+  const outcome = make('div', {id: 'outcome', role: 'status'});
+  /** @type {(name: string) => string[]} */
+  const values = (name) => [...form.querySelectorAll('textarea')].filter((one) => one.name === name).map(({className, value}) => (className ? value : toBase64(value)));
+  /** @type {(submit: boolean, work: (call: SentCall) => Promise<HTMLElement>) => () => Promise<void>} */
+  const action = (submit, work) => async () => {
+    const [, name, mspId] = /^(.*) \((.*)\)$/.exec(lastUser = user.value) ?? [];
+    if (name === undefined) return outcome.replaceChildren(span('bad', 'Choose a user: the network has no key of the one who made this call.'));
+    form.disabled = true;
+    outcome.replaceChildren('Waiting for the network\u2026');
+    outcome.replaceChildren(await work({chaincode: first.chaincode, user: name, mspId, submit, init: init.checked, arguments: [...values('function'), ...values('argument')],
+      transient: Object.fromEntries(values('key').map((key, i) => [fromBase64(key) ?? atob(key), values('value')[i]])),
+      endorsers: atob(values('endorsers')[0]).match(/[^\s,]+/g) ?? []}).catch((error) => make('pre', {className: 'bad'}, error.message)));
+    form.disabled = false;
+    outcome.scrollIntoView({block: 'nearest'});
+  };
+  const send = async (/** @type {SentCall} */ call) => {
+    first.submit = call.submit;
+    const {result, id, block, codeName} = /** @type {CallResult} */ (await request('send', {channel: visit.channel}, call));
+    return facts([['Outcome', id ? span(codeName === 'VALID' ? '' : 'bad', `${codeName} in `, link(visit.address('transactions', {id}), `block ${block}`)) : 'evaluated; nothing was stored'],
+      ['Response', result ? make('pre', {}, indented(result)) : 'empty']]);
+  };
+  const copy = async (/** @type {SentCall} */ call) => {
+    const command = commandOf(visit.channel, call);
+    const isCopied = await navigator.clipboard?.writeText(command).then(() => true, () => false);
+    return make('div', {}, isCopied ? 'Copied:' : 'Select and copy:', make('pre', {}, command));
+  };
+  /** @type {HTMLFieldSetElement} */
+  const form = make('fieldset', {}, make('div', {className: 'row'}, field('Function', 'function', first.arguments[0]), make('label', {}, 'User', user)), argumentRows, transientRows,
+    make('div', {className: 'row'}, button('Add argument', () => argumentRows.append(argumentRow())), button('Add transient data', () => transientRows.append(transientRow()))),
+    make('div', {className: 'row'}, field('Endorsing MSP ids (optional)', 'endorsers', toBase64(first.endorsers.join(' '))), make('label', {}, init, ' Call Init')),
+    make('div', {className: 'row'}, button('Evaluate', action(false, send), first.submit ? '' : 'primary'), button('Submit', action(true, send), first.submit ? 'primary' : ''),
+      button('Copy as command', () => action(first.submit, copy)())));
+  return [form, outcome];
+}
+
+/** @param {import('./visit.mjs').Visit} visit */
+export async function showCallForm(visit) {
+  const {chaincodes, chaincode} = /** @type {Chaincodes} */ (await visit.ask('chaincodes', {chaincode: visit.query.chaincode}));
+  visit.fill('tools', chaincodes, () => [choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('call', {chaincode: value}))]);
+  if (chaincode === '') throw new Error('This channel has no chaincode.');
+  const {users, peers} = /** @type {Users} */ (await visit.ask('users', {}));
+  // A peer that is unavailable is asked again at the next poll.
+  const declared = await visit.ask('metadata', {chaincode}).then(functionsOf).catch((error) => (error.cause === 503 ? Promise.reject(error) : undefined));
+  const called = [...calls.values()].filter((call) => call.chaincode === chaincode && call.state !== 'failed');
+  const functions = declared ?? [...new Map(called.map((call) => [call.function, {name: call.function, parameters: call.arguments.map((_, i) => `argument ${i + 1}`), evaluates: call.kind === 'query'}])).values()];
+  const past = calls.get(Number(visit.query.repeat));
+  const chosen = functions.find(({name}) => name === (past?.function ?? visit.query.function ?? name));
+  visit.fill('list', functions, () => [functions.length === 0 ? note('Type the name of a function into the form.')
+    : table([{title: 'Function', className: 'grow', cell: (one) => span('', one.name, span('muted', `(${one.parameters.join(', ')})`))}],
+      functions, (one) => visit.address('call', {chaincode, function: one.name}), chosen)]);
+  visit.fill('pages', !declared, () => [!declared && span('muted', 'The chaincode has given no metadata, so only functions that were called are listed.')]);
+  /** @type {CallInput} */
+  const input = visit.query.repeat ? await request('input', {number: visit.query.repeat})
+    : {arguments: [toBase64(chosen?.name ?? ''), ...(chosen?.parameters ?? []).map(() => '')], transient: {}, init: false};
+  const names = users.map(({name, mspId}) => `${name} (${mspId})`);
+  const user = past ? names.find((name, i) => name === past.creator.replace(`@${users[i].domain} (`, ' (')) ?? '' : names.find((name) => name === lastUser) ?? names[0];
+  // Transient data goes to the same organisations as before.
+  const endorsers = past && Object.keys(input.transient).length > 0 ? [...new Set(past.peers.map((peer) => peers[peer]))] : [];
+  const submit = past ? past.kind !== 'query' && past.state !== 'answered' : !chosen?.evaluates;
+  visit.fill('detail', [input, names], () => callForm(visit, {...input, chaincode, user, mspId: '', endorsers, submit}, chosen?.parameters ?? [], names));
+}

@@ -1,0 +1,20 @@
+// The views of a channel's chaincodes and members.
+import {code, facts, make, note} from './elements.mjs';
+
+/** @param {import('./visit.mjs').Visit} visit */
+export async function showDefinitions(visit) {
+  for (const region of /** @type {const} */ (['tools', 'pages', 'detail'])) visit.fill(region, null, () => []);
+  const {chaincodes} = /** @type {{chaincodes: Definition[]}} */ (await visit.ask('definitions', {}));
+  visit.fill('list', chaincodes, () => [chaincodes.length === 0 && note('This channel has no chaincode.'),
+    ...chaincodes.map(({name, committed: {version, sequence, policy, collections, approvals}}) => make('article', {}, make('h2', {}, name), facts([
+      ['Version', `${version}, sequence ${sequence}`], ['Policy', code(policy)], ['Collections', ...collections],
+      ['Approved by', Object.keys(approvals).filter((mspId) => approvals[mspId]).join(', ')]])))]);
+}
+
+/** @param {import('./visit.mjs').Visit} visit */
+export async function showMembers(visit) {
+  for (const region of /** @type {const} */ (['tools', 'pages', 'detail'])) visit.fill(region, null, () => []);
+  const {rows, consensus} = /** @type {Members} */ (await visit.ask('members', {}));
+  visit.fill('list', rows, () => rows.map(({mspId, anchors = ['none'], orderers}) => make('article', {}, make('h2', {}, mspId),
+    facts(orderers ? [['Orderers', ...orderers], ['Consensus', consensus]] : [['Anchor peers', ...anchors]]))));
+}

@@ -1,0 +1,44 @@
+// The view that runs a rich query, and shows how the peer has answered it.
+import {button, choice, code, count, facts, indented, make, note, optionsOf, span, table} from './elements.mjs';
+import {keyColumns} from './keys.mjs';
+import {PAGE_ROWS} from './visit.mjs';
+
+const MAX_DOCUMENTS = 100_000; // Beyond these, a scan continues only on request.
+
+/** @type {(plan: QueryPlan) => string} */
+export const indexText = ({index = 'none', scan}) => (scan ? `${index}; the query scans all documents` : index);
+
+/** @type {(plan: QueryPart) => HTMLElement} */
+const planFacts = (plan) => facts([['Rows', count(plan.entries.length)], ['Documents read', count(plan.documentsRead)],
+  ['Index', span(plan.scan ? 'warning' : '', indexText(plan)), plan.sortLacksIndex && span('bad', 'CouchDB refuses this sort without an index.'),
+    !plan.keepsIndexes && "Indexes need CouchDB's rules, and the chaincode at this peer."],
+  ['Suggested index', plan.suggestedIndex && span('', 'Save it as a .json file in ', code('META-INF/statedb/couchdb/indexes'), make('pre', {}, indented(plan.suggestedIndex)))]]);
+
+/** @param {import('./visit.mjs').Visit} visit */
+export async function showQuery(visit) {
+  const {query, run = '0'} = visit.query;
+  const {chaincodes, chaincode} = /** @type {Chaincodes} */ (await visit.ask('chaincodes', {chaincode: visit.query.chaincode}));
+  const editor = make('textarea', {name: 'query', value: query ?? '{"selector": {}}', ariaLabel: 'Rich query', spellcheck: false});
+  visit.fill('tools', chaincodes, () => [editor, choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('query', {chaincode: value, query: editor.value})),
+    button('Run', () => { location.hash = visit.address('query', {chaincode, query: editor.value, run: (Number(run) || 0) + 1}); }, 'primary')]);
+  visit.fill('detail', null, () => []);
+  visit.fill('list', null, () => [query === undefined && note('Enter a query such as ', code('{"selector": {"owner": "Tom"}}'))]);
+  let isRunning = query !== undefined;
+  visit.fill('pages', true, () => [isRunning && button('Cancel', () => { isRunning = false; })]);
+  /** @type {QueryPart} */
+  let found = {entries: [], documentsRead: 0, scan: false, keepsIndexes: true, bookmark: visit.query.bookmark};
+  while (isRunning && !visit.isOver) {
+    // The error is caught here, because the page would otherwise repeat the query at each poll.
+    const part = /** @type {QueryPart | Error} */ (await visit.ask('query', {chaincode, query, bookmark: found.bookmark}).catch((error) => error));
+    if (part instanceof Error) {
+      visit.fill('list', part.message, () => [note(span('bad', part.message))]);
+      break;
+    }
+    found = {...part, entries: [...found.entries, ...part.entries], documentsRead: found.documentsRead + part.documentsRead};
+    isRunning &&= found.bookmark !== undefined && found.entries.length < PAGE_ROWS && found.documentsRead < MAX_DOCUMENTS;
+    visit.fill('list', found, () => [found.entries.length === 0 ? note(`No document matches${found.bookmark ? ' so far' : ''}.`)
+      : table(keyColumns.slice(0, 2), found.entries, (row) => row.link && visit.address('keys', {chaincode, key: row.link}))]);
+    visit.fill('detail', found, () => [make('h2', {}, 'Plan'), planFacts(found)]);
+  }
+  visit.fill('pages', false, () => visit.pageLinks('bookmark', found.bookmark, ['First', 'Continue']));
+}

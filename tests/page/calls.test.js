@@ -1,0 +1,203 @@
+// Calls and rich queries from the web UI, `state query` and `explore`. $SCREENSHOTS may name a folder for pictures.
+//   node calls.test.js GRAPEVINE FOLDER_WITH_THE_CONTRACT
+'use strict';
+const assert = require('node:assert/strict');
+const { execFileSync } = require('node:child_process');
+const { once } = require('node:events');
+const fs = require('node:fs');
+const http = require('node:http');
+const path = require('node:path');
+const consumers = require('node:stream/consumers');
+const { test } = require('node:test');
+const { Browser } = require('./browser');
+const { fill } = require('./fill');
+const { startExplorer, startNetwork } = require('./network');
+
+const [grapevine, folder] = process.argv.slice(2);
+const plan = `tls: false
+organizations: [{msp_id: Org1MSP, peers: [peer0.org1.example.com], ca: false}]
+chaincodes: [{name: lots, path: contract}]
+`;
+// A scan of these takes more than one request.
+const LOTS = 120;
+const lot = (i) => [`lot${String(i).padStart(3, '0')}`, JSON.stringify({ farm: i % 60 === 59 ? 'north' : 'south', kg: i, odd: i % 2, text: 'x'.repeat(25_000) })];
+const base64 = (bytes) => Buffer.from(bytes).toString('base64');
+const callOf = (changes) => JSON.stringify({ chaincode: 'lots', mspId: 'Org1MSP', user: 'User1', arguments: [base64('Echo')], transient: {}, endorsers: [], init: false, submit: false, ...changes });
+
+async function ask(address, headers = {}, body = undefined) {
+  const request = http.request(address, { method: body === undefined ? 'GET' : 'POST', headers: { 'Content-Type': 'application/json', ...headers } });
+  const [response] = await once(request.end(body), 'response');
+  return `${response.statusCode} ${await consumers.text(response)}`;
+}
+
+test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
+  const network = await startNetwork(grapevine, folder, plan, ['--couchdb']);
+  t.after(() => network.stop());
+  const browser = await Browser.start(path.join(folder, 'browser'));
+  t.after(() => browser.stop());
+  const ids = await fill(network.variables, 'lots', LOTS / 10, (i) => ({ args: ['Import', `part${i}`], writes: Object.fromEntries(Array.from({ length: 10 }, (_, j) => lot(i * 10 + j))) }));
+  await browser.open(`${network.page}/#transactions?id=${ids.at(-1)}`);
+  await browser.shows('#detail', /^lots Import/, 300_000);
+  const send = `${network.page}/ledger/send.json?channel=mychannel`;
+  const query = (text, ...options) => JSON.parse(network.run('state', 'query', 'lots', text, '--json', ...options));
+  const type = (name, ...values) => browser.run((wanted, texts) => globalThis.document.getElementsByName(wanted).forEach((one, i) => { one.value = texts[i]; }), name, values);
+  const tab = async (title, selector, pattern) => {
+    await browser.click('#tabs a', title);
+    await browser.shows('#tabs [aria-current]', new RegExp(title));
+    await browser.settled();
+    await browser.shows(selector, pattern);
+  };
+  const run = async (text) => {
+    await browser.settled();
+    await type('query', text);
+    await browser.click('button', 'Run');
+  };
+  const fitsScreens = async (name) => {
+    for (const [width, height] of [[390, 800], [1100, 560]]) {
+      await browser.send('Emulation.setDeviceMetricsOverride', { width, height, deviceScaleFactor: 1, mobile: false });
+      assert.ok(await browser.run(() => [...globalThis.document.querySelectorAll('html, #tools, #detail')].every((one) => one.scrollWidth <= one.clientWidth)), `${name} at ${width}`);
+      if (process.env.SCREENSHOTS) fs.writeFileSync(`${process.env.SCREENSHOTS}/${name}-${width}.png`, (await browser.send('Page.captureScreenshot')).data, 'base64');
+    }
+  };
+
+  await t.test('the form submits a function of the metadata as the chosen user', async () => {
+    network.run('dev', 'user', 'add', 'alice');
+    await browser.open(`${network.page}/#call`);
+    await browser.shows('#list', /Create\(id: string, farm: string\) Count\(query: string\) Echo\(\) <img src=x>/);
+    await browser.settled();
+    assert.match(await ask(`${network.page}/ledger/calls.json`), /"calls":\[\]/);
+    await type('argument', 'lot7', 'west');
+    await type('user', 'alice (Org1MSP)');
+    await browser.click('button', 'Submit');
+    await browser.shows('#outcome', /VALID in block \d+ .*"owner": "alice/);
+    assert.match(network.run('state', 'get', 'lots', 'lot7'), /west/);
+    await fitsScreens('call');
+    await type('function', 'Echo');
+    await browser.click('button', 'Add transient');
+    await type('key', 'k');
+    await type('value', '\u00e4');
+    await browser.click('button', 'Evaluate');
+    await browser.shows('#outcome', /nothing was stored .*-6b-c3a4$/);
+    await type('function', '<b>');
+    await browser.click('button', 'Evaluate');
+    await browser.shows('#outcome', /does not exist: <b>/);
+    assert.equal(await browser.run(() => globalThis.document.querySelectorAll('img, b').length), 0);
+  });
+
+  await t.test('a repeated call and its command have the same bytes', async () => {
+    const words = ['Echo', "it's $(echo a) `echo b` !! \\", "$HOME'", '', '--json', '--', 'query', '[1,2]', '~', 'a\r\nb\n', '\u202e\ufeff', [0xff, 0x1b]];
+    const transient = { file: base64('@package.json'), "a 'b": base64([0, 1]), text: base64('x=y z') };
+    const { result } = JSON.parse((await ask(send, {}, callOf({ arguments: words.map(base64), transient, user: 'Admin' }))).slice(4));
+    await tab('Calls', '#detail', /^lots Echo .*Admin/);
+    await browser.click('#detail a', 'Repeat');
+    await browser.shows('#detail', /Argument \(base64\)/);
+    await browser.click('button', 'Evaluate');
+    await browser.shows('#outcome pre', new RegExp(`^${result}$`));
+    await browser.click('button', 'Copy');
+    const command = await browser.shows('#outcome pre', /^grapevine chaincode query .*--user Admin [ -~]*$/);
+    assert.equal(execFileSync('bash', ['-c', `grapevine() { "$0" "$@"; }; ${command}`, grapevine], { env: network.env, encoding: 'utf8' }), `${result}\n`);
+    await fitsScreens('repeat');
+  });
+
+  await t.test('other sites cannot call, and a wrong call names its mistake', async () => {
+    for (const headers of [{ Host: 'foreign.example.com' }, { Origin: 'http://127.0.0.1:1' }, { Origin: 'null' }, { 'Sec-Fetch-Site': 'cross-site' }]) {
+      assert.match(await ask(send, headers, callOf()), /^403 /);
+      for (const route of ['ledger/input', 'ledger/users', 'ledger/query', 'network']) assert.match(await ask(`${network.page}/${route}.json`, headers), /^403 /);
+    }
+    assert.match(await ask(send), /^400 .*must be POST/);
+    assert.match(await ask(send, { 'Content-Type': 'text/plain' }, callOf()), /^400 .*Content-Type/);
+    for (const [body, error] of [['{', /cannot be read/], ['[]', /cannot be read/], [callOf({ arguments: [1] }), /must be string/], [callOf({ arguments: ['?'] }), /not base64/],
+      [callOf({ user: '../users/Admin' }), /has no user/], [callOf({ mspId: 'Org9' }), /Org1MSP/], ['x'.repeat(5 << 20), /^413 /]]) {
+      assert.match(await ask(send, {}, body), error);
+    }
+  });
+
+  await t.test('state query shows its plan, and its parts leave nothing out', () => {
+    const indexed = query('{"selector":{"farm":"north","kg":{"$gt":0}}}');
+    assert.deepEqual([indexed.index, indexed.scan, indexed.documentsRead, indexed.suggestedIndex], ['farms', false, 2, undefined]);
+    const odd = Array.from({ length: LOTS / 2 }, (_, i) => 2 * i + 1);
+    for (const [selector, expected] of [['"odd":1', odd], ['"odd":1,"farm":"south","kg":{"$gte":0}', odd.filter((kg) => kg % 60 !== 59)]]) {
+      const text = `{"selector":{${selector}},"fields":["kg"]}`;
+      for (const bound of [['--max-documents', '1'], ['--limit', '7']]) {
+        const first = query(text, ...bound);
+        assert.ok(first.documentsRead < LOTS);
+        assert.deepEqual([...first.entries, ...query(text, '--bookmark', first.bookmark).entries].map(({ value }) => JSON.parse(value).kg), expected);
+      }
+    }
+    const sorted = query('{"selector":{},"sort":[{"kg":"desc"}]}', '--limit', '1');
+    assert.deepEqual([sorted.entries[0].key, sorted.sortLacksIndex], ['lot119', true]);
+    assert.throws(() => query('{"selector":\n{kg:1}}'), /line 2, column 2/);
+    assert.throws(() => query('{"kg":1}'), /no "selector"/);
+    assert.throws(() => query('{"selector":{}}', '--bookmark', 'x'), /[Bb]ookmark/);
+    assert.throws(() => network.run('state', 'query', 'none', '{"selector":{}}'), /no chaincode "none"/);
+  });
+
+  await t.test('a query in the page offers an index, and can be cancelled', async () => {
+    await tab('Query', '#list', /Enter a query/);
+    await run('{"selector":{"kg":{"$gtt":1}}}');
+    await browser.shows('#list', /wrong at selector\.kg\.\$gtt: Invalid operator/);
+    await run('{"selector":{"kg":{"$gt":115}}}');
+    await browser.shows('#detail', /Rows 4 Documents read 121 Index none.*"fields": \[ "kg" \]/);
+    await browser.settled();
+    await fitsScreens('query');
+    await browser.run(() => {
+      const pages = globalThis.document.getElementById('pages');
+      new globalThis.MutationObserver((_, observer) => { observer.disconnect(); pages.querySelector('button').click(); }).observe(pages, { childList: true });
+    });
+    await browser.click('button', 'Run');
+    await browser.shows('main', /No document matches so far\. Continue/);
+    await browser.click('#pages a', 'Continue');
+    await browser.shows('#list', /lot116 .*lot119/);
+  });
+
+  await t.test("a chaincode's scan gets a warning", async () => {
+    network.run('chaincode', 'query', 'lots', 'Count', '{"selector":{"farm":"north","kg":59}}');
+    await tab('Calls', '#detail', /^(?!.*Warnings).*1 document read; index: farms/);
+    network.run('chaincode', 'query', 'lots', 'Count', '{"selector":{"kg":5}}');
+    await browser.shows('#detail', /"fields":\["kg"\].*\[query-without-index\].*121 documents read; index: none/);
+    await fitsScreens('calls');
+  });
+
+  await t.test('explore shows the ledger to the holder of its token, and cannot call', async () => {
+    assert.throws(() => network.run('explore', '-c', 'none'), /none/);
+    const explorer = await startExplorer(grapevine, [], network.env);
+    t.after(() => explorer.stop());
+    const { origin, search } = new URL(explorer.page);
+    for (const wrong of ['', '?token=', `${search}0`]) assert.match(await ask(`${origin}/ledger/overview.json${wrong}`), /^403 .*token/);
+    assert.match(await ask(`${origin}/ledger/overview.json${search}`, { Host: 'foreign.example.com' }), /^403 /);
+    assert.match(await ask(`${origin}/ledger/send.json${search}`, {}, callOf()), /^404 /);
+    await browser.open(explorer.page);
+    await browser.shows('#tabs', /^Transactions Keys Query Events Blocks Chaincodes Members$/);
+    for (const [title, pattern] of [['Transactions', /Import\(part0\).*Written lot7/], ['Blocks', /0 configuration .*Data hash/], ['Events', /Created lot7/],
+      ['Keys', /lot049 .*History, newest first .*Import/], ['Chaincodes', /lots Version .*Approved by Org1MSP/], ['Members', /Org1MSP Anchor peers localhost.*Orderers localhost/]]) {
+      await tab(title, 'main', pattern);
+      await fitsScreens(title);
+    }
+    await tab('Query', '#list', /Enter a query/);
+    await run('{"selector":{"farm":"north","kg":59}}');
+    await browser.shows('main', /lot059 .*Documents read 1 Index farms/);
+    await browser.enter('#search input', ids[3]);
+    await browser.shows('#detail', /Arguments part3/);
+    network.run('chaincode', 'invoke', 'lots', 'Create', 'lot8', 'east');
+    await browser.shows('#list', /Create\(lot8, east\)/);
+    assert.deepEqual(browser.problems, []);
+    await network.stop();
+    await browser.shows('#status', /Not live: cannot reach the peer/);
+    assert.deepEqual(await explorer.stop(), [0, null]);
+  });
+
+  await t.test('a network on another address needs its token under any name', async () => {
+    const exposed = await startNetwork(grapevine, fs.mkdtempSync(path.join(folder, 'exposed')), plan.replace(/chaincodes.*/, ''), ['--listen', '127.0.0.2']);
+    t.after(() => exposed.stop());
+    const { search } = new URL(JSON.parse(exposed.run('dev', 'list', '--json'))[0].page);
+    for (const route of ['ledger/overview', 'ledger/users', 'network']) {
+      assert.match(await ask(`${exposed.page}/${route}.json`), /^403 .*token/);
+      assert.match(await ask(`${exposed.page}/${route}.json${search}`, { Host: 'box.example.com:80' }), /^200 /);
+    }
+    assert.match(await ask(`${exposed.page}/ledger/send.json`, {}, callOf()), /^403 .*token/);
+    assert.equal(await ask(`${exposed.page}/transactions.json`), '200 null');
+    await browser.open(`${exposed.page}/${search}`);
+    await Promise.all([once(browser, 'Page.loadEventFired'), browser.click('#tabs a', 'Network')]);
+    await browser.shows('header', /knows of its network Ledger and calls/);
+  });
+});
