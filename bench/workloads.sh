@@ -7,6 +7,8 @@
 # ROWS=aged measures a used ledger instead: KEYS private keys, as many deleted entries of a queue, and a key with a tenth
 # as many versions. Each size purges 302 random private keys. ROWS=users calls as KEYS different users in turns.
 # ROWS=chain adds KEYS transaction ids to the block index, with long_chain_bench, which must be in $FABRIC_BIN.
+# ROWS=blocks commits KEYS transactions of 1,000 users, and measures disk, reads of old blocks and the scrub. Use it with
+# the kind "compressed". The newest file stays plain, so give short chains a small CORE_GRAPEVINE_BLOCKS_FILEKILOBYTES.
 # $ONLY is a regular expression for the rows to run, for example "private|purge".
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
 # workload of bench/go, which use the same Go packages as labcc and labload.
@@ -34,7 +36,7 @@ trap finish EXIT
 fail() { echo "$*" >&2; exit 1; }
 for program in labload workcc workload; do [ -x "$FABRIC/$program" ] || fail "$FABRIC has no $program"; done
 
-[[ ${ROWS:-} == ?(aged|users|chain) ]] || fail "ROWS must be aged, users, chain or empty"
+[[ ${ROWS:-} == ?(aged|users|chain|blocks) ]] || fail "ROWS must be aged, users, chain, blocks or empty"
 
 peer=peer0.org1
 calls() { FABRIC_LOGGING_SPEC=warn "$FABRIC/workload" -peer "127.0.0.1:$(port_of $peer)" -ca "$ORG1_CA" -user "$(user_dir User1 org1)" "$@"; }
@@ -74,7 +76,7 @@ use_peers() { # use_peers KIND: the network's `peer node start` runs that progra
   local program=$1
   rm "$FABRIC_BIN/peer"
   [ "$1" != fabric ] || { ln -s "$FABRIC/peer" "$FABRIC_BIN/peer"; return; }
-  [[ $1 != @(grapevine|indexed) ]] || program=$GRAPEVINE
+  [[ $1 != @(grapevine|indexed|compressed) ]] || program=$GRAPEVINE
   # shellcheck disable=SC2016  # The written script expands these.
   printf '#!/usr/bin/env bash\n[ "$1" != node ] || exec %q "$@"\nexec %q "$@"\n' "$(realpath "$program")" "$FABRIC/peer" > "$FABRIC_BIN/peer"
   chmod +x "$FABRIC_BIN/peer"
@@ -175,11 +177,41 @@ measure_chain() { # measure_chain IDS_BEFORE
   next=$((next + 4000))
 }
 
+restart_with() { # restart_with [VARIABLE=VALUE]
+  stop_one $peer
+  set_up $peer "$@"
+  start_peer $peer
+  until_true 120 answers > /dev/null || fail "the peer does not answer after the restart"
+  await_quiet "$(pid_of $peer)"
+}
+
+idle_row() { # idle_row NAME: notes the share of a core that the peer takes without calls
+  local pid before seconds=30
+  pid=$(pid_of $peer) before=$(cpu_of "$pid")
+  observe_for $seconds
+  note "$1, % of a core" "$(awk -v ticks=$(($(cpu_of "$pid") - before)) -v all=$((seconds * $(getconf CLK_TCK))) 'BEGIN {printf "%.2f", 100 * ticks / all}')"
+}
+
+measure_blocks() { # measure_blocks TRANSACTIONS_BEFORE
+  row "submit, one new key" -users 1000 -submit -f create -first "$1" -n $((keys - $1)) -c 400 -ids "$WORK/ids" -limit 3h
+  restart_with CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=0s # A start turns the databases' logs into tables.
+  note "ledger, bytes for each transaction" $(($(du -sb "$DATA/$peer/ledgersData" | cut -f1) / keys))
+  row "evaluate, a key's history" -f history -among "$keys" -n 2000
+  row "a transaction by its id" -f transaction -ids "$WORK/ids" -n 2000
+  row "a replay of all events" -f replay -n 3 -c 1
+  [ "$kind" != fabric ] || return 0
+  idle_row "idle"
+  restart_with CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=1ms
+  idle_row "idle and scrubbing"
+  set_up $peer
+}
+
 mkdir -p "$WORK/META-INF/statedb/couchdb/indexes"
 echo '{"index":{"fields":["owner"]},"ddoc":"owner","name":"owner","type":"json"}' > "$WORK/META-INF/statedb/couchdb/indexes/owner.json"
 for kind in ${PEER_KINDS:-fabric grapevine indexed}; do
   use_peers "$kind"
-  unset CORE_LEDGER_STATE_STATEDATABASE CC_META_INF
+  unset CORE_LEDGER_STATE_STATEDATABASE CC_META_INF CORE_GRAPEVINE_BLOCKS_COMPRESS
+  [ "$kind" != compressed ] || export CORE_GRAPEVINE_BLOCKS_COMPRESS=true
   [ "$kind" != indexed ] || export CORE_LEDGER_STATE_STATEDATABASE=CouchDB CC_META_INF=$WORK/META-INF
   fresh_network || exit 1
   "$INTEROP/network/config-update.sh" orderer \

@@ -58,6 +58,7 @@ seed_corpus() {
         find "$example" -type f -printf '=== %P\n' -exec cat {} \; -printf '\n' >"$2/$(basename "${example%/*}")"
       done ;;
     rpc_frame) build/$preset/fuzz/rpc_frame_seeds "$2" ;;
+    sealed_file) head -c 70000 $data/blocks/peer.blockfile_000000 >"$2/peer" ;;
     block_file) head -c 200000 $data/blocks/peer.blockfile_000000 >"$2/peer"; head -c 200000 $data/blocks/orderer.blockfile_000000 >"$2/orderer" ;;
   esac
 }

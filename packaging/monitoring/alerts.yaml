@@ -101,6 +101,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lacks more private data of {{ $labels.channel }} than an hour ago."
+      - alert: GrapevineDiskFillsUp
+        expr: grapevine_disk_free_bytes < 0.1 * grapevine_disk_size_bytes or predict_linear(grapevine_disk_free_bytes[6h], 86400) < 0 and grapevine_disk_free_bytes < 0.5 * grapevine_disk_size_bytes
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is 90 % full, or will be full within a day."
+          description: "Enlarge the volume. `grapevine node check` estimates what compressed block files would save."
+      - alert: GrapevineBlocksRepaired
+        # A repair at the start precedes the first scrape.
+        expr: grapevine_blocks_repaired > 0 unless grapevine_blocks_repaired == grapevine_blocks_repaired offset 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damaged blocks of {{ $labels.channel }}; check its disk."
       - alert: GrapevineMembersFlap
         # A rolling restart brings each member back once.
         expr: increase(gossip_membership_resurrections[15m]) > 2 * gossip_membership_alive + 5

@@ -142,6 +142,25 @@ tests:
         eval_time: 70m
         exp_samples: [{labels: '{alertname="GrapevinePrivateDataMissing", instance="bad"}', value: 1}]
 
+  - name: Disks that are nearly full or fill fast, and new and old repairs
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_disk_free_bytes{instance="bad"}', values: 90x70}
+      - {series: 'grapevine_disk_size_bytes{instance="bad"}', values: 1000x70}
+      - {series: 'grapevine_disk_free_bytes{instance="fast"}', values: 450-1x70}
+      - {series: 'grapevine_disk_size_bytes{instance="fast"}', values: 1000x70}
+      - {series: 'grapevine_disk_free_bytes{instance="good"}', values: 200x70}
+      - {series: 'grapevine_disk_size_bytes{instance="good"}', values: 1000x70}
+      - {series: 'grapevine_blocks_repaired{instance="bad", channel="a"}', values: _x50 1x20}
+      - {series: 'grapevine_blocks_repaired{instance="good", channel="a"}', values: 1x70}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="GrapevineDiskFillsUp", instance="bad"}', value: 1}
+          - {labels: '{alertname="GrapevineDiskFillsUp", instance="fast"}', value: 1}
+          - {labels: '{alertname="GrapevineBlocksRepaired", instance="bad"}', value: 1}
+
   - name: Members that flap, and a rolling restart of a hundred
     interval: 1m
     input_series:

@@ -72,6 +72,9 @@ class JudgedBlocks : public JudgedState {
   base::Result<base::Bytes> Read(std::uint64_t number) const override;
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const override;
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const override;
+  base::Result<base::Bytes> ReadEnvelope(const ledger::TransactionLocation& location) const override {
+    return blocks_.ReadTransaction(location.block, location.index);
+  }
   base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const override;
   base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const override;
   base::Result<bool> HasTransaction(base::ByteView id) const override;

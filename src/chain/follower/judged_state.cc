@@ -30,6 +30,14 @@ base::Result<ledger::TransactionLocation> JudgedState::FindValidated(base::ByteV
   return base::Fail(base::ErrorCode::kCorrupt, "block {} does not have transaction [{}]", view->header.number, id);
 }
 
+base::Result<base::Bytes> JudgedState::ReadEnvelope(const ledger::TransactionLocation& location) const {
+  const auto block = Read(location.block);
+  const auto view = block ? ledger::ParseBlock(*block) : std::unexpected(block.error());
+  if (!view) return std::unexpected(view.error());
+  if (location.index < view->transactions.size()) return block->Slice(view->transactions[location.index]);
+  return base::Fail(base::ErrorCode::kNotFound, "block {} has no transaction {}", location.block, location.index);
+}
+
 base::Result<std::optional<HashedKey>> JudgedState::KeyOf(base::ByteView chaincode, base::ByteView collection,
                                                           base::ByteView key_hash) const {
   const auto value = Get(state::HashedNamespace(chaincode, collection), key_hash);

@@ -80,6 +80,8 @@ class JudgedState : public state::StateReader {
   // Works like FindTransaction, but the result has this peer's validation code. The errors are those of
   // ReadByTransactionId, which is called unless a derived class can do without the block.
   virtual base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const;
+  // Reads the serialised common.Envelope at a location from FindValidated. A derived class may do without the block.
+  virtual base::Result<base::Bytes> ReadEnvelope(const ledger::TransactionLocation& location) const;
   // Returns whether a valid or invalid transaction with this id exists, in a block or in the snapshot.
   virtual base::Result<bool> HasTransaction(base::ByteView id) const;
 

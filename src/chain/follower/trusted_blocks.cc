@@ -18,7 +18,7 @@ base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks)
   if (!height || *height == 0) return 0;
   const auto last = blocks.Read(*height - 1);
   if (!last && last.error().code == base::ErrorCode::kIo) return std::unexpected(last.error());
-  if (!last) return 0;
+  if (!last) return ledger::IsBlockDamage(last.error()) ? *height : 0;  // A repair keeps the codes.
   const auto view = ledger::ParseBlock(*last);
   return view && DescribeTrustedBlocks(*view) == *note ? *height : 0;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "ledger/sealed_files.h"
 #include "ledger/varint.h"
 
 namespace grapevine::ledger {
@@ -28,11 +29,14 @@ Result<std::vector<std::uint64_t>> ListBlockFiles(base::FileSystem& files, const
   if (!names) return std::unexpected(names.error());
   std::vector<std::uint64_t> numbers;
   for (const std::string& name : *names) {
-    if (!name.starts_with(kNamePrefix)) continue;
-    const auto number = base::ParseNumber<std::uint64_t>(base::ByteView(name).substr(kNamePrefix.size()));
+    if (!name.starts_with(kNamePrefix) || name == kSealedMark) continue;
+    ByteView digits = ByteView(name).substr(kNamePrefix.size());
+    if (digits.ends_with(kSealedEnd)) digits.remove_suffix(ByteView(kSealedEnd).size());
+    const auto number = base::ParseNumber<std::uint64_t>(digits);
     if (number) numbers.push_back(*number);
   }
   std::sort(numbers.begin(), numbers.end());
+  numbers.erase(std::unique(numbers.begin(), numbers.end()), numbers.end());
   for (std::size_t i = 1; i < numbers.size(); ++i) {
     if (numbers[i] != numbers[i - 1] + 1) {
       return Fail(ErrorCode::kCorrupt, "'{}' is missing: restore it, or remove the block files after it",

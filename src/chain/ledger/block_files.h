@@ -23,7 +23,8 @@ struct BlockFilesLimits {
 
 // folder/blockfile_NNNNNN
 std::string BlockFilePath(const std::string& folder, std::uint64_t file);
-// Numbers of the block files in `folder`, ascending; other names are ignored. kCorrupt if one is missing in between.
+// Returns the numbers of the plain and sealed block files in `folder`, ascending. It fails with kCorrupt if one is
+// missing in between.
 base::Result<std::vector<std::uint64_t>> ListBlockFiles(base::FileSystem& files, const std::string& folder);
 
 enum class ReadState {

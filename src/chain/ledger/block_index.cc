@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "ledger/checksum.h"
 #include "ledger/transaction_id.h"
 #include "ledger/varint.h"
 #include "wire/field_writer.h"
@@ -20,6 +21,8 @@ constexpr ByteView kFilesInfoKey = "blkMgrInfo";
 constexpr ByteView kLastIndexedKey = "indexCheckpointKey";
 // This key sorts first, so that an interrupted deletion of the index does not leave it behind.
 constexpr ByteView kRebuiltToKey = "RebuiltTo";
+constexpr ByteView kSpareConfigKey = "configBlock";
+constexpr ByteView kRepairedFileKey = "repairedFile";
 constexpr char kNumberKind = 'n';
 constexpr char kHashKind = 'h';
 constexpr char kTransactionIdKind = 't';
@@ -37,6 +40,18 @@ std::string EncodeLocation(std::uint64_t file, std::uint64_t offset, std::uint64
   AppendVarint(value, file);
   AppendVarint(value, offset);
   AppendVarint(value, length);
+  return value;
+}
+
+// Returns what follows the location in a value. Fabric and earlier releases ignore that.
+ByteReader AfterLocation(ByteView value) {
+  ByteReader reader(value);
+  for (int field = 0; field < 3; ++field) reader.Varint();
+  return reader;
+}
+
+std::string WithVarint(std::string value, std::uint64_t number) {
+  AppendVarint(value, number);
   return value;
 }
 
@@ -144,7 +159,68 @@ Result<std::optional<TransactionExtent>> BlockIndex::FindExtent(std::uint64_t bl
   const auto offset = reader.Varint();
   const auto size = reader.Varint();
   if (!file || !offset || !size) return Corrupt(key);
-  return TransactionExtent{.begin = {*file, *offset}, .size = *size};
+  return TransactionExtent{.begin = {*file, *offset}, .size = *size, .checksum = reader.Varint()};
+}
+
+Result<std::optional<BlockEntry>> BlockIndex::FindEntry(std::uint64_t number) const {
+  const std::string key = NumberKey(kNumberKind, number);
+  const auto value = index_.Get(key);
+  if (!value) return std::unexpected(value.error());
+  if (!*value) return std::nullopt;
+  ByteReader reader(**value);
+  const auto file = reader.Varint();
+  const auto offset = reader.Varint();
+  if (!file || !offset) return Corrupt(key);
+  reader = AfterLocation(**value);
+  return BlockEntry{.location = {*file, *offset},
+                    .checksum = reader.Varint(),
+                    .body_bytes = reader.Varint().value_or(0),
+                    .header_hash = std::string(reader.rest())};
+}
+
+Result<std::optional<std::uint64_t>> BlockIndex::FindBlockNumber(ByteView header_hash) const {
+  const auto value = index_.Get(prefix_ + kHashKind + std::string(header_hash));
+  if (!value) return std::unexpected(value.error());
+  return *value ? AfterLocation(**value).Varint() : std::nullopt;
+}
+
+// A transaction that does not parse has the empty id, as in Fabric.
+std::string BlockIndex::IdKey(ByteView transaction, std::uint64_t block, std::uint64_t index) const {
+  const std::string id = TransactionId(transaction);
+  std::string key = NumberKey(kTransactionIdKind, id.size());
+  key += id;
+  AppendOrderPreserving(key, block);
+  AppendOrderPreserving(key, index);
+  return key;
+}
+
+// The data hash does not cover where one transaction ends and the next begins, so their sizes are compared here.
+Result<std::string> BlockIndex::FindCodes(const BlockView& block) const {
+  std::string codes;
+  for (const ByteView transaction : block.transactions) {
+    const auto extent = FindExtent(block.header.number, codes.size());
+    if (!extent) return std::unexpected(extent.error());
+    const auto value = index_.Get(IdKey(transaction, block.header.number, codes.size()));
+    if (!value) return std::unexpected(value.error());
+    if (!*value || !*extent || (*extent)->size != VarintSize(transaction.size()) + transaction.size()) {
+      return Fail(ErrorCode::kInvalid, "block {} had another transaction {}", block.header.number, codes.size());
+    }
+    codes.push_back(static_cast<char>(VarintField(**value, 3)));
+  }
+  return codes;
+}
+
+Result<std::optional<std::string>> BlockIndex::SpareConfigBlock() const { return index_.Get(Key(kSpareConfigKey)); }
+
+void BlockIndex::SetSpareConfigBlock(base::IndexBatch& batch, std::string block) const {
+  batch.Put(Key(kSpareConfigKey), std::move(block));
+}
+
+Result<std::optional<std::uint64_t>> BlockIndex::RepairedFile() const { return FindNumber(Key(kRepairedFileKey)); }
+
+void BlockIndex::SetRepairedFile(base::IndexBatch& batch, std::optional<std::uint64_t> file) const {
+  if (!file) return batch.Delete(Key(kRepairedFileKey));
+  batch.Put(Key(kRepairedFileKey), WithVarint({}, *file));
 }
 
 Result<std::optional<TransactionLocation>> BlockIndex::FindTransaction(ByteView id, std::uint64_t height) const {
@@ -204,8 +280,11 @@ Result<void> BlockIndex::ScanIdKeys(ByteView key_prefix, std::uint64_t height,
 
 void BlockIndex::AddBlock(base::IndexBatch& batch, const BlockView& block, RecordLocation location) const {
   const std::string block_location = EncodeLocation(location.file, location.offset, 0);
-  batch.Put(NumberKey(kNumberKind, block.header.number), block_location);
-  batch.Put(prefix_ + kHashKind + block.header.Hash().ToString(), block_location);
+  const BlockChecksums checksums = ChecksumsOf(block);
+  const std::string hash = block.header.Hash().ToString();
+  batch.Put(NumberKey(kNumberKind, block.header.number),
+            WithVarint(WithVarint(block_location, checksums.block), BodySize(block)) + hash);
+  batch.Put(prefix_ + kHashKind + hash, WithVarint(block_location, block.header.number));
 
   std::uint64_t offset = location.offset + TransactionsOffset(block);
   const ByteView codes =
@@ -216,18 +295,13 @@ void BlockIndex::AddBlock(base::IndexBatch& batch, const BlockView& block, Recor
     const std::string place = EncodeLocation(location.file, offset, length);
     offset += length;
 
-    // A transaction that does not parse has the empty id, as in Fabric.
-    const std::string id = TransactionId(transaction);
-    std::string key = NumberKey(kTransactionIdKind, id.size());
-    key += id;
-    AppendOrderPreserving(key, block.header.number);
-    AppendOrderPreserving(key, i);
     const char code = i < codes.size() ? codes[i] : kNotValidated;
-    batch.Put(std::move(key), EncodeTransactionValue(block_location, place, static_cast<std::uint8_t>(code)));
+    batch.Put(IdKey(transaction, block.header.number, i),
+              EncodeTransactionValue(block_location, place, static_cast<std::uint8_t>(code)));
 
     std::string number_key = NumberKey(kTransactionKind, block.header.number);
     AppendOrderPreserving(number_key, i);
-    batch.Put(std::move(number_key), place);
+    batch.Put(std::move(number_key), WithVarint(place, checksums.transactions[i]));
   }
 }
 

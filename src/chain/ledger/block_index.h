@@ -47,6 +47,15 @@ struct TransactionLocation {
 struct TransactionExtent {
   RecordLocation begin;
   std::uint64_t size = 0;
+  std::optional<std::uint32_t> checksum{};  // Releases up to 0.3 wrote none.
+};
+
+// What the index has about a block. Releases up to 0.3 wrote only the location.
+struct BlockEntry {
+  RecordLocation location;
+  std::optional<std::uint32_t> checksum{};
+  std::uint64_t body_bytes = 0;
+  std::string header_hash{};
 };
 
 // Order-preserving encoding of integers: count of significant bytes, then these, big-endian.
@@ -68,6 +77,15 @@ class BlockIndex {
   base::Result<std::optional<RecordLocation>> FindBlock(std::uint64_t number) const;
   base::Result<std::optional<RecordLocation>> FindBlock(base::ByteView header_hash) const;
   base::Result<std::optional<TransactionExtent>> FindExtent(std::uint64_t block, std::uint64_t index) const;
+  base::Result<std::optional<BlockEntry>> FindEntry(std::uint64_t number) const;
+  // Returns the number of the block with this hash. Releases up to 0.3 wrote none.
+  base::Result<std::optional<std::uint64_t>> FindBlockNumber(base::ByteView header_hash) const;
+  // Returns the codes with which the block was stored. It fails with kInvalid if it had other transactions.
+  base::Result<std::string> FindCodes(const BlockView& block) const;
+  // Returns the serialised copy of the newest configuration block, without which a channel could not fetch any block.
+  base::Result<std::optional<std::string>> SpareConfigBlock() const;
+  // Returns the file whose entries describe its repaired draft, until that has been renamed.
+  base::Result<std::optional<std::uint64_t>> RepairedFile() const;
   // The occurrence in the lowest block below `height`.
   base::Result<std::optional<TransactionLocation>> FindTransaction(base::ByteView id, std::uint64_t height) const;
   // Each id of the transactions in blocks below `height` once, ascending by length, then bytewise, until `visit`
@@ -84,6 +102,8 @@ class BlockIndex {
   void SetInfo(base::IndexBatch& batch, const BlockFilesInfo& info) const;
   // Adds the last block that an unfinished rebuild has indexed, or without one removes that record. Fabric has none.
   void SetRebuiltTo(base::IndexBatch& batch, std::optional<std::uint64_t> block) const;
+  void SetSpareConfigBlock(base::IndexBatch& batch, std::string block) const;
+  void SetRepairedFile(base::IndexBatch& batch, std::optional<std::uint64_t> file) const;
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) { return index_.Write(batch, sync); }
 
  private:
@@ -92,6 +112,7 @@ class BlockIndex {
   std::string Key(base::ByteView key) const { return prefix_ + std::string(key); }
   base::Result<void> ScanIdKeys(base::ByteView key_prefix, std::uint64_t height,
                                 const std::function<bool(base::ByteView id)>& visit) const;
+  std::string IdKey(base::ByteView transaction, std::uint64_t block, std::uint64_t index) const;
   std::string NumberKey(char kind, std::uint64_t number) const;
 
   base::KeyValueIndex& index_;

@@ -2,6 +2,9 @@
 #include <utility>
 
 #include "ledger/block_store.h"
+#include "ledger/checksum.h"
+#include "ledger/sealed_files.h"
+#include "ledger/store_sharing.h"
 #include "ledger/varint.h"
 
 namespace grapevine::ledger {
@@ -14,29 +17,57 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kMaxNoteBytes = 4096;
+constexpr base::ByteView kDamageText = "is damaged on this peer's disk";
 
 }  // namespace
+
+bool IsBlockDamage(const base::Error& error) {
+  return error.code == ErrorCode::kCorrupt && error.message.contains(kDamageText);
+}
 
 BlockReader::BlockReader(base::FileSystem& files, base::KeyValueIndex& index, const BlockStoreConfig& config)
     : files_(&files),
       index_(index, config.channel),
       folder_(config.folder),
-      max_record_bytes_(config.limits.max_record_bytes) {}
+      max_record_bytes_(config.limits.max_record_bytes),
+      sharing_(std::make_shared<StoreSharing>()) {}
 
 Result<Bytes> BlockReader::Read(std::uint64_t number) const {
-  const auto location = index_.FindBlock(number);
-  if (!location) return std::unexpected(location.error());
-  if (!*location) return Fail(ErrorCode::kNotFound, "block {} is not in '{}'", number, folder_);
-  return ReadAt(**location, number);
+  Bytes serialized;
+  const auto read =
+      Visit(number, [&](const BlockView& block, const BlockEntry&) { serialized = Bytes(SerializeBlock(block)); });
+  if (read) return serialized;
+  if (!IsBlockDamage(read.error())) return std::unexpected(read.error());
+  Bytes spare(index_.SpareConfigBlock().value_or(std::nullopt).value_or(""));
+  if (const auto block = ParseBlock(spare); block && block->has_header && block->header.number == number) return spare;
+  return std::unexpected(read.error());
 }
 
-Result<Bytes> BlockReader::ReadByHash(base::ByteView header_hash) const {
+Result<std::uint64_t> BlockReader::FindNumber(base::ByteView header_hash) const {
+  const auto number = index_.FindBlockNumber(header_hash);
+  if (number && *number) return **number;
   const auto location = index_.FindBlock(header_hash);
   if (!location) return std::unexpected(location.error());
   if (!*location) {
     return Fail(ErrorCode::kNotFound, "no block with hash '{}' is in '{}'", base::ToHex(header_hash), folder_);
   }
-  return ReadAt(**location, std::nullopt);
+  auto file = OpenBlockFile(*files_, BlockFilePath(folder_, (*location)->file));
+  if (!file) return std::unexpected(file.error());
+  RecordReader reader(std::move(*file), (*location)->offset, max_record_bytes_, RecordReader::kSingleBytes);
+  const auto record = reader.Next();
+  if (!record) return std::unexpected(record.error());
+  if (record->state != ReadState::kRecord || record->block.header.Hash().view() != header_hash) {
+    return Fail(ErrorCode::kCorrupt, "the block with hash '{}' {}", base::ToHex(header_hash), kDamageText);
+  }
+  return record->block.header.number;
+}
+
+Result<Bytes> BlockReader::ReadByHash(base::ByteView header_hash) const {
+  const auto number = FindNumber(header_hash);
+  auto block = number ? Read(*number) : std::unexpected(number.error());
+  // An orderer may have written another block in the place of one that recovery has dropped.
+  if (!block || msp::Block(*block).hash() == header_hash) return block;
+  return Fail(ErrorCode::kNotFound, "no block with hash '{}' is in '{}'", base::ToHex(header_hash), folder_);
 }
 
 Result<TransactionLocation> BlockReader::FindTransaction(base::ByteView id, std::uint64_t height) const {
@@ -56,22 +87,18 @@ Result<Bytes> BlockReader::ReadTransaction(std::uint64_t block, std::uint64_t in
   const auto extent = index_.FindExtent(block, index);
   if (!extent) return std::unexpected(extent.error());
   if (!*extent) return Fail(ErrorCode::kNotFound, "transaction {} of block {} is not in '{}'", index, block, folder_);
-  const auto& [begin, size] = **extent;
-  const std::string path = BlockFilePath(folder_, begin.file);
-  const auto file = files_->OpenForRead(path);
-  if (!file) return std::unexpected(file.error());
-  auto content = (*file)->ReadAt(begin.offset, static_cast<std::size_t>(std::min(size, max_record_bytes_)));
-  if (!content) return std::unexpected(content.error());
-  const Bytes bytes(std::move(*content));
-  ByteReader reader(bytes);
-  const auto envelope = reader.LengthPrefixed();
-  if (!envelope || !reader.empty()) {
-    return Fail(ErrorCode::kCorrupt,
-                "'{}', offset {}: the transaction that the index names is not here: stop the peer and run `grapevine "
-                "ledger verify`",
-                path, begin.offset);
+  const auto& [begin, size, checksum] = **extent;
+  if (const auto file = OpenBlockFile(*files_, BlockFilePath(folder_, begin.file)); file && checksum) {
+    const Bytes bytes((*file)->ReadAt(begin.offset, std::min(size, max_record_bytes_)).value_or(""));
+    const auto envelope = ByteReader(bytes).LengthPrefixed();
+    if (envelope && Crc32c(*envelope) == checksum) return bytes.Slice(*envelope);
   }
-  return bytes.Slice(*envelope);
+  // The whole block can be checked without a checksum, and reading it records any damage.
+  Result<Bytes> envelope = Fail(ErrorCode::kNotFound, "block {} has no transaction {}", block, index);
+  const auto read = Visit(block, [&](const BlockView& whole, const BlockEntry&) {
+    if (index < whole.transactions.size()) envelope = Bytes(std::string(whole.transactions[index]));
+  });
+  return read ? envelope : std::unexpected(read.error());
 }
 
 Result<std::string> BlockReader::ReadNote(const std::string& name) const {
@@ -85,20 +112,56 @@ Result<void> BlockReader::WriteNote(const std::string& name, base::ByteView text
   return WriteFileOnce(*files_, folder_, name, text);
 }
 
-Result<Bytes> BlockReader::ReadAt(RecordLocation location, std::optional<std::uint64_t> number) const {
-  const std::string path = BlockFilePath(folder_, location.file);
-  auto file = files_->OpenForRead(path);
-  if (!file) return std::unexpected(file.error());
-  RecordReader reader(std::move(*file), location.offset, max_record_bytes_, RecordReader::kSingleBytes);
-  const auto record = reader.Next();
-  if (!record) return std::unexpected(record.error());
-  if (record->state != ReadState::kRecord || (number && record->block.header.number != *number)) {
-    return Fail(
-        ErrorCode::kCorrupt,
-        "'{}', offset {}: the block that the index names is not here: stop the peer and run `grapevine ledger verify`",
-        path, location.offset);
+Result<BlockEntry> BlockReader::FindEntry(std::uint64_t number) const {
+  auto entry = index_.FindEntry(number);
+  if (!entry) return std::unexpected(entry.error());
+  if (!*entry) return Fail(ErrorCode::kNotFound, "block {} is not in '{}'", number, folder_);
+  return std::move(**entry);
+}
+
+Result<void> BlockReader::Visit(std::uint64_t number, const Visitor& visit) const {
+  auto read = VisitOnce(number, visit);
+  if (read || !IsBlockDamage(read.error())) return read;
+  // A repair may have moved the block between the look-up and the read.
+  const auto lock = sharing_->replacing.Hold();
+  read = VisitOnce(number, visit);
+  if (read || !IsBlockDamage(read.error())) return read;
+  // A block that recovery has dropped leaves its entry behind.
+  if (const auto info = index_.FilesInfo().value_or(std::nullopt);
+      info && (info->no_blocks || number > info->last_block)) {
+    return Fail(ErrorCode::kNotFound, "block {} is not in '{}'", number, folder_);
   }
-  return Bytes(SerializeBlock(record->block));
+  if (sharing_->damaged.Add(number) && sharing_->report_damage) sharing_->report_damage();
+  return read;
+}
+
+Result<void> BlockReader::VisitOnce(std::uint64_t number, const Visitor& visit) const {
+  const auto entry = FindEntry(number);
+  if (!entry) return std::unexpected(entry.error());
+  const RecordLocation at = entry->location;
+  const auto damaged = [&](base::ByteView problem) {
+    return Fail(ErrorCode::kCorrupt, "block {} {} (block file {}, offset {}): {}", number, kDamageText, at.file,
+                at.offset, problem);
+  };
+  auto file = OpenBlockFile(*files_, BlockFilePath(folder_, at.file));
+  if (!file) return file.error().code == ErrorCode::kIo ? std::unexpected(file.error()) : damaged(file.error().message);
+  const std::uint64_t limit = entry->checksum ? std::min(entry->body_bytes, max_record_bytes_) : max_record_bytes_;
+  RecordReader reader(std::move(*file), at.offset, limit,
+                      entry->checksum ? VarintSize(limit) + limit : RecordReader::kSingleBytes);
+  const auto record = reader.Next();
+  if (!record) return damaged(record.error().message);  // An unreadable sector is repaired in the same way.
+  const BlockView& block = record->block;
+  if (record->state != ReadState::kRecord || block.header.number != number)
+    return damaged("its record does not decode");
+  if (entry->checksum) {
+    if (ChecksumsOf(block).block != entry->checksum) return damaged("its checksum is wrong");
+  } else {
+    const auto known = index_.FindBlock(block.header.Hash().view());
+    if (!known) return std::unexpected(known.error());
+    if (*known != at || block.DataHash().view() != block.header.data_hash) return damaged("its hashes are wrong");
+  }
+  visit(block, *entry);
+  return {};
 }
 
 }  // namespace grapevine::ledger

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "ledger/sealed_files.h"
+
 namespace grapevine::ledger {
 namespace {
 
@@ -33,13 +35,13 @@ class Recovery {
   std::string Path(std::uint64_t file) const { return BlockFilePath(folder_, file); }
 
   Result<std::unique_ptr<RecordReader>> OpenReader(RecordLocation location) const {
-    auto file = files_.OpenForRead(Path(location.file));
+    auto file = OpenBlockFile(files_, Path(location.file));
     if (!file) return std::unexpected(file.error());
     return std::make_unique<RecordReader>(std::move(*file), location.offset, limits_.max_record_bytes);
   }
 
   Result<std::uint64_t> SizeOf(std::uint64_t file) const {
-    const auto opened = files_.OpenForRead(Path(file));
+    const auto opened = OpenBlockFile(files_, Path(file));
     if (!opened) return std::unexpected(opened.error());
     return (*opened)->Size();
   }
@@ -164,6 +166,7 @@ class Recovery {
     if (stored.header.number < indexed_until_) return {};
     ++out_.report.indexed_blocks;
     index_.AddBlock(batch_, stored, end_);
+    if (IsConfigBlock(stored)) index_.SetSpareConfigBlock(batch_, SerializeBlock(stored));
     return batch_.changes.size() < kIndexBatchChanges ? Result<void>() : WriteEntries();
   }
 
@@ -212,7 +215,7 @@ class Recovery {
       indexed_until_ = std::min(indexed_until_, expected_);
       if (auto written = WriteInfo(*recorded_); !written) return written;
     }
-    auto file = files_.OpenForAppend(Path(end_.file));
+    auto file = OpenBlockFileForAppend(files_, Path(end_.file));
     if (!file) return std::unexpected(file.error());
     if (auto truncated = (*file)->Truncate(end_.offset); !truncated) return truncated;
     out_.report.cut_bytes = size - end_.offset;
@@ -220,7 +223,7 @@ class Recovery {
       const auto later = SizeOf(numbers_.back());
       if (!later) return std::unexpected(later.error());
       out_.report.cut_bytes += *later;
-      if (auto removed = files_.Remove(Path(numbers_.back())); !removed) return removed;
+      if (auto removed = RemoveBlockFile(files_, Path(numbers_.back())); !removed) return removed;
     }
     return {};
   }
@@ -241,6 +244,9 @@ class Recovery {
     if (unchanged && !out_.info.no_blocks) return {};
     for (const std::uint64_t number : numbers_) {
       if (recorded_ && number < recorded_->latest_file) continue;
+      const auto is_plain = FileExists(files_, Path(number));
+      if (!is_plain) return std::unexpected(is_plain.error());
+      if (!*is_plain) continue;  // A sealed file was durable before it got its name.
       const auto file = files_.OpenForAppend(Path(number));
       if (!file) return std::unexpected(file.error());
       if (auto synced = (*file)->Sync(); !synced) return synced;

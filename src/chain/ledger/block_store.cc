@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "ledger/block_maintenance.h"
+#include "ledger/sealed_files.h"
+#include "ledger/store_sharing.h"
+
 namespace grapevine::ledger {
 
 using base::ErrorCode;
@@ -19,6 +23,20 @@ constexpr base::ByteView kUnvalidatedText =
 
 // Records are written whenever this many bytes have accumulated, but synced only once for their group.
 constexpr std::size_t kWriteBytes = 256UL << 10;
+
+// Returns the state that the index has recorded, if the files end exactly there. No block needs to be read then.
+std::optional<RecoveredFiles> FindCleanEnd(base::FileSystem& files, const BlockIndex& index,
+                                           const std::string& folder) {
+  const auto info = index.FilesInfo().value_or(std::nullopt);
+  if (!info || info->no_blocks) return std::nullopt;
+  const auto last = index.FindEntry(info->last_block).value_or(std::nullopt);
+  const auto numbers = ListBlockFiles(files, folder);
+  if (!last || !last->checksum || !numbers || numbers->empty() || numbers->back() != info->latest_file)
+    return std::nullopt;
+  const auto file = files.OpenForRead(BlockFilePath(folder, info->latest_file));
+  if (!file || (*file)->Size() != info->latest_file_size) return std::nullopt;
+  return RecoveredFiles{.info = *info, .height = info->last_block + 1, .current_hash = last->header_hash, .report = {}};
+}
 
 }  // namespace
 
@@ -49,10 +67,12 @@ Result<std::unique_ptr<BlockStore>> BlockStore::Open(base::FileSystem& files, ba
 BlockStore::BlockStore(base::FileSystem& files, base::KeyValueIndex& index, BlockStoreConfig config,
                        std::unique_ptr<base::FolderLock> lock)
     : files_(files),
-      index_(index),
       config_(std::move(config)),
       block_index_(index, config_.channel),
-      lock_(std::move(lock)) {}
+      reader_(files, index, config_),
+      lock_(std::move(lock)) {
+  reader_.sharing().max_file_bytes = config_.limits.max_file_bytes;
+}
 
 // Writes the chain's starting point and the kUnvalidatedMark file, which must exist before the first block does.
 Result<void> BlockStore::PrepareFolder() {
@@ -72,16 +92,22 @@ Result<void> BlockStore::PrepareFolder() {
 
 Result<void> BlockStore::Recover(const StopAsked& stop_asked) {
   file_.reset();
-  auto recovered = RecoverBlockFiles(files_, block_index_, config_.folder, config_.start, config_.limits, stop_asked);
+  const auto lock = reader_.sharing().rewriting.Hold();
+  if (auto finished = BlockMaintenance(*this).FinishReplacement(); !finished) return finished;
+  const auto clean = config_.keeps_damaged_blocks ? FindCleanEnd(files_, block_index_, config_.folder) : std::nullopt;
+  auto recovered =
+      clean ? *clean
+            : RecoverBlockFiles(files_, block_index_, config_.folder, config_.start, config_.limits, stop_asked);
   if (!recovered) return std::unexpected(recovered.error());
   files_state_ = std::move(*recovered);
+  reader_.sharing().newest_file = files_state_.info.latest_file;
   if (auto opened = OpenCurrentFile(); !opened) return opened;
   needs_recovery_ = false;
   return {};
 }
 
 Result<void> BlockStore::OpenCurrentFile() {
-  auto file = files_.OpenForAppend(BlockFilePath(config_.folder, files_state_.info.latest_file));
+  auto file = OpenBlockFileForAppend(files_, BlockFilePath(config_.folder, files_state_.info.latest_file));
   if (!file) return std::unexpected(file.error());
   file_ = std::move(*file);
   return {};
@@ -102,10 +128,12 @@ Result<void> BlockStore::Roll() {
   needs_recovery_ = false;
   file_ = std::move(*file);
   files_state_.info = info;
+  reader_.sharing().newest_file = info.latest_file;
   return {};
 }
 
 AppendOutcome BlockStore::Append(std::span<const msp::Block> blocks) {
+  const auto lock = reader_.sharing().appending.Hold();
   AppendOutcome outcome;
   if (needs_recovery_) {
     if (auto recovered = Recover(); !recovered) {
@@ -152,7 +180,7 @@ Result<void> BlockStore::AddToGroup(Group& group, const msp::Block& received) {
   }
   const auto end = [&] { return files_state_.info.latest_file_size + group.written + group.records.size(); };
   const std::uint64_t used = end();
-  if (used != 0 && used + size > config_.limits.max_file_bytes) {
+  if (used != 0 && used + size > reader_.sharing().max_file_bytes) {
     if (auto written = WriteGroup(group); !written) return written;
     if (auto rolled = Roll(); !rolled) return rolled;
   }
@@ -160,6 +188,7 @@ Result<void> BlockStore::AddToGroup(Group& group, const msp::Block& received) {
   group.records.reserve(group.records.size() + size);
   AppendRecord(group.records, *block);
   block_index_.AddBlock(group.batch, *block, location);
+  if (received.is_config()) block_index_.SetSpareConfigBlock(group.batch, SerializeBlock(*block));
   group.current_hash = received.hash();
   ++group.blocks;
   return group.records.size() < kWriteBytes ? Result<void>() : WriteRecords(group);

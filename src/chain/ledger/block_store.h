@@ -22,22 +22,32 @@
 
 namespace grapevine::ledger {
 
+class BlockMaintenance;
+struct StoreSharing;
+
 struct BlockStoreConfig {
   std::string folder;   // holds this channel's block files, and is created if missing
   std::string channel;  // the prefix of the channel's keys in the index
   BlockFilesLimits limits;
   // Says where a new store begins if the peer joins from a snapshot. An existing store ignores it.
   ChainStart start;
+  // Set this if damaged blocks get repaired, as by a node. Opening then keeps a damaged last block instead of dropping
+  // it, so the height does not fall.
+  bool keeps_damaged_blocks = false;
 };
 
-// Reads blocks through the index. It is a value that may be copied into worker jobs and used on any thread, also while
-// blocks are being appended. The file system and the index must outlive it.
+// Returns whether a read has failed because its block is damaged. The index and the world state are not at fault then.
+bool IsBlockDamage(const base::Error& error);
+
+// Reads blocks through the index, and checks each against its checksum there. It is a value that may be copied into
+// worker jobs and used on any thread, also while blocks are being appended. The file system and the index must outlive
+// it.
 class BlockReader {
  public:
   BlockReader(base::FileSystem& files, base::KeyValueIndex& index, const BlockStoreConfig& config);
 
   // Returns a serialised common.Block. It fails with kNotFound if the store does not have the block, and with kCorrupt
-  // if the files and the index contradict each other.
+  // if the block is damaged. A node then repairs it.
   base::Result<base::Bytes> Read(std::uint64_t number) const;
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
   // Returns the lowest block below `height` that has a transaction with this id.
@@ -62,13 +72,25 @@ class BlockReader {
   // Writes a note durably. Only one thread at a time may write a given name.
   base::Result<void> WriteNote(const std::string& name, base::ByteView text) const;
 
+  const BlockIndex& index() const { return index_; }
+  // Returns what the readers of one store share with its maintenance. The type is internal to the libraries.
+  StoreSharing& sharing() const { return *sharing_; }
+
  private:
-  base::Result<base::Bytes> ReadAt(RecordLocation location, std::optional<std::uint64_t> number) const;
+  friend class BlockMaintenance;
+  using Visitor = std::function<void(const BlockView& block, const BlockEntry& entry)>;
+
+  base::Result<BlockEntry> FindEntry(std::uint64_t number) const;
+  // Passes the block to `visit` if it is sound, and otherwise records its damage.
+  base::Result<void> Visit(std::uint64_t number, const Visitor& visit) const;
+  base::Result<void> VisitOnce(std::uint64_t number, const Visitor& visit) const;
+  base::Result<std::uint64_t> FindNumber(base::ByteView header_hash) const;
 
   base::FileSystem* files_;
   BlockIndex index_;
   std::string folder_;
   std::uint64_t max_record_bytes_;
+  std::shared_ptr<StoreSharing> sharing_;
 };
 
 struct AppendOutcome {
@@ -109,9 +131,10 @@ class BlockStore {
   const std::string& current_hash() const { return files_state_.current_hash; }
   // Returns what the last recovery did.
   const RecoveryReport& recovery() const { return files_state_.report; }
-  BlockReader reader() const { return {files_, index_, config_}; }
+  BlockReader reader() const { return reader_; }
 
  private:
+  friend class BlockMaintenance;
   struct Group;
 
   BlockStore(base::FileSystem& files, base::KeyValueIndex& index, BlockStoreConfig config,
@@ -128,9 +151,9 @@ class BlockStore {
   base::Result<void> AppendAll(std::span<const msp::Block> blocks);
 
   base::FileSystem& files_;
-  base::KeyValueIndex& index_;
   BlockStoreConfig config_;
   BlockIndex block_index_;
+  BlockReader reader_;
   std::unique_ptr<base::FolderLock> lock_;
   std::unique_ptr<base::File> file_;  // the newest block file, open for appending
   RecoveredFiles files_state_;

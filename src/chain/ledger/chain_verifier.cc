@@ -6,6 +6,7 @@
 #include "ledger/block.h"
 #include "ledger/block_store.h"
 #include "ledger/chain_start.h"
+#include "ledger/sealed_files.h"
 #include "msp/block_verifier.h"
 #include "msp/channel_config.h"
 
@@ -42,7 +43,7 @@ class ChainVerifier {
   // False: the rest cannot be judged.
   Result<bool> ReadFile(std::uint64_t number, bool last) {
     path_ = BlockFilePath(folder_, number);
-    auto file = files_.OpenForRead(path_);
+    auto file = OpenBlockFile(files_, path_);
     if (!file) return std::unexpected(file.error());
     const auto size = (*file)->Size();
     if (!size) return std::unexpected(size.error());

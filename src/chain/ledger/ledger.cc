@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "ledger/store_sharing.h"
 
 namespace grapevine::ledger {
 
@@ -25,11 +26,30 @@ void LogRecovery(const base::Logger& log, const BlockStore& store) {
   if (report.indexed_blocks != 0) log.Info("channel {}: indexed {} blocks", channel, report.indexed_blocks);
 }
 
+// An index of an earlier release lacks the copy, or has an outdated one. A full disk must not prevent the start.
+void UpdateSpareConfigBlock(BlockIndex index, base::ByteView block) {
+  if (index.SpareConfigBlock().value_or(std::nullopt) == block) return;
+  base::IndexBatch batch;
+  index.SetSpareConfigBlock(batch, std::string(block));
+  static_cast<void>(index.Write(batch, false));
+}
+
+// Finds the configuration block of a chain whose last block is damaged.
+Result<std::optional<ConfigBlock>> FindSpareConfigBlock(const BlockStore& store, const base::Error& damage) {
+  const auto spare = store.reader().index().SpareConfigBlock();
+  if (!spare) return std::unexpected(spare.error());
+  if (!*spare && store.first_block() > 0) return std::nullopt;
+  const msp::Block block(Bytes(spare->value_or("")));
+  if (!block.is_config() || block.view()->header.number >= store.height()) return std::unexpected(damage);
+  return ConfigBlock{block.view()->header.number, block.bytes()};
+}
+
 }  // namespace
 
 Result<std::optional<ConfigBlock>> FindConfigBlock(const BlockStore& store) {
   if (store.height() == store.first_block()) return std::nullopt;
   auto last = store.reader().Read(store.height() - 1);
+  if (!last && IsBlockDamage(last.error())) return FindSpareConfigBlock(store, last.error());
   if (!last) return std::unexpected(last.error());
   const auto last_view = ParseBlock(*last);
   if (!last_view) {
@@ -52,6 +72,7 @@ Result<OpenedLedger> OpenLedger(base::FileSystem& files, base::KeyValueIndex& in
   if (!store) return std::unexpected(store.error());
   auto config_block = FindConfigBlock(**store);
   if (!config_block) return std::unexpected(config_block.error());
+  if (*config_block) UpdateSpareConfigBlock((*store)->reader().index(), (*config_block)->block);
   return OpenedLedger{.store = std::move(*store), .config_block = std::move(*config_block)};
 }
 
@@ -75,6 +96,10 @@ Ledger::Ledger(base::Environment environment, OpenedLedger opened, LedgerConfig 
       trouble_(environment_.metrics.GetGauge(
           "grapevine_ledger_trouble", "1 while verified blocks cannot be stored, else 0", {{"channel", channel_}})) {
   LogRecovery(environment_.log, *store_);
+  const auto found = lifetime_.Guard([&sharing = reader_.sharing()] {
+    if (sharing.on_damage) sharing.on_damage();
+  });
+  reader_.sharing().report_damage = [&executor = environment_.executor, found] { executor.Post(found); };
   base::Metrics& metrics = environment_.metrics;
   const base::Labels labels = {{"channel", channel_}};
   height_gauges_ = {&metrics.GetGauge("ledger_blockchain_height", "Number of blocks, all durable.", labels),
@@ -177,7 +202,26 @@ void Ledger::Close(base::Task closed) {
 }
 
 void Ledger::TellClosed() {
-  if (closed_ && writing_.empty()) environment_.executor.Post(lifetime_.Guard(std::exchange(closed_, nullptr)));
+  if (!closed_ || !writing_.empty() || maintaining_ > 0) return;
+  environment_.executor.Post(lifetime_.Guard(std::exchange(closed_, nullptr)));
+}
+
+Handle Ledger::RunMaintenance(std::function<void(BlockStore&)> job, base::Task done) {
+  const auto shared_done = std::make_shared<base::Task>(std::move(done));
+  ++maintaining_;
+  environment_.workers
+      .Submit(
+          base::WorkKind::kDisk,
+          [store = std::weak_ptr(store_), job = std::move(job)] {
+            if (const auto open = store.lock()) job(*open);
+          },
+          lifetime_.Guard([this, shared_done] {
+            --maintaining_;
+            TellClosed();
+            if (base::Task report = std::exchange(*shared_done, nullptr)) report();
+          }))
+      .Detach();
+  return Handle([shared_done] { *shared_done = nullptr; });
 }
 
 void Ledger::WriteNext() {

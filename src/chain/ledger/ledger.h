@@ -115,6 +115,15 @@ class Ledger {
   base::Handle ReadBlockByHash(std::string header_hash, Done<base::Bytes> done) const;
   base::Handle ReadBlockByTransactionId(std::string id, Done<base::Bytes> done) const;
 
+  // Runs `job` on a worker, where it may use the store only through a BlockMaintenance. Close waits for the job, which
+  // runs even if the handle is destroyed.
+  template <typename T>
+  base::Handle Maintain(std::function<base::Result<T>(BlockStore&)> job, Done<T> done) {
+    const auto result = std::make_shared<base::Result<T>>();
+    return RunMaintenance([result, job = std::move(job)](BlockStore& store) { *result = job(store); },
+                          [result, done = std::move(done)]() mutable { done(std::move(*result)); });
+  }
+
  private:
   struct PendingCommit {
     msp::Block block;
@@ -132,6 +141,7 @@ class Ledger {
   };
 
   static CommitResult Append(BlockStore& store, const std::vector<msp::Block>& blocks);
+  base::Handle RunMaintenance(std::function<void(BlockStore&)> job, base::Task done);
   void WriteNext();
   void Written(CommitResult result);
   void TellClosed();
@@ -142,7 +152,7 @@ class Ledger {
 
   base::Environment environment_;
   LedgerConfig config_;
-  const std::shared_ptr<BlockStore> store_;  // used only by the write job, of which one runs at a time
+  const std::shared_ptr<BlockStore> store_;  // used only by worker jobs
   const std::string channel_;
   const BlockReader reader_;
   const std::uint64_t first_block_;
@@ -155,9 +165,10 @@ class Ledger {
 
   std::deque<PendingCommit> waiting_;
   std::vector<PendingCommit> writing_;
-  std::size_t storing_ = 0;     // the calls of Store that wait for their blocks
-  std::uint64_t failures_ = 0;  // consecutive failed writes
-  bool is_paused_ = false;      // nothing is written until retry_ fires
+  std::size_t storing_ = 0;      // the calls of Store that wait for their blocks
+  std::size_t maintaining_ = 0;  // the unfinished jobs of Maintain
+  std::uint64_t failures_ = 0;   // consecutive failed writes
+  bool is_paused_ = false;       // nothing is written until retry_ fires
   base::Result<void> health_;
   base::Handle retry_;
   base::Handle watch_;

@@ -113,6 +113,15 @@ struct DeclaredChaincode {
   friend bool operator==(const DeclaredChaincode&, const DeclaredChaincode&) = default;
 };
 
+// grapevine.blocks
+struct BlockFilesConfig {
+  bool compress = false;
+  std::uint64_t file_kilobytes = 0;     // 0: the ledger's own limit
+  base::Duration scrub_interval = 24h;  // 0: no scrub
+
+  friend bool operator==(const BlockFilesConfig&, const BlockFilesConfig&) = default;
+};
+
 struct Configuration {
   std::string id;                 // peer.id, for logs
   base::Endpoint listen_address;  // peer.listenAddress
@@ -165,6 +174,7 @@ struct Configuration {
   base::Duration drain_delay = 0s;                // grapevine.drain.delay
   base::Duration drain_timeout = 5s;              // grapevine.drain.timeout
   std::string compatibility{};                    // grapevine.compatibility: "0.2", "0.3" or empty
+  BlockFilesConfig blocks{};
 
   std::vector<DeclaredChannel> declared_channels{};
   std::vector<DeclaredChaincode> declared_chaincodes{};

@@ -113,6 +113,12 @@ constexpr ConfigKey kKeys[] = {
      "processors that threads and jobs are sized for; 0: those that the affinity mask, cpuset and CPU quota allow"},
     {"grapevine.storage.memoryMegabytes", kUnlessPositive, "node", &At<&C::storage_megabytes>,
      "memory for the caches and write buffers of all databases together"},
+    {"grapevine.blocks.compress", kRaw, "node", &At<&C::blocks, &BlockFilesConfig::compress>,
+     "compress full block files; Fabric's tools and releases up to 0.3 then need `grapevine ledger unpack`"},
+    {"grapevine.blocks.fileKilobytes", kUnlessPositive, "node", &At<&C::blocks, &BlockFilesConfig::file_kilobytes>,
+     "size at which a block file is full; 0: 65536, which is also the maximum"},
+    {"grapevine.blocks.scrubInterval", kWhenAbsent, "node", &At<&C::blocks, &BlockFilesConfig::scrub_interval>,
+     "pause between two background checks of all stored blocks; 0: no such checks"},
     {"grapevine.memoryMegabytes", kUnlessPositive, "node", &At<&C::memory_megabytes>,
      "memory budget for requests, calls, queues and caches; 0: 1024 or 8 of the largest messages, within the "
      "container's limit"},

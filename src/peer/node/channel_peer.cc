@@ -8,6 +8,8 @@
 
 #include "delivery/orderer_endpoints.h"
 #include "follower/collection_lookup.h"
+#include "node/block_repair.h"
+#include "node/block_upkeep.h"
 #include "node/hand_over.h"
 #include "node/judged_chain.h"
 #include "node/lag_watch.h"
@@ -136,6 +138,19 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
       election::LeaderElection::Observers{.gained = [this](election::Term term) { StartDelivery(term); },
                                           .lost = [this](election::Term) { deliver_.reset(); }});
   WatchSupply();
+  MaintainBlocks();
+}
+
+void ChannelPeer::MaintainBlocks() {
+  const base::Environment environment = base::WithLogger(environment_, "blkstorage");
+  upkeep_ = std::make_unique<BlockUpkeep>(environment, setup_.ledger, setup_.name, config_.blocks, parts_.upkeep);
+  repair_ = std::make_unique<BlockRepair>(
+      BlockRepair::Parts{.context = {environment, parts_.orderers, parts_.crypto, setup_.name, parts_.identity,
+                                     config_.deliver.conn_timeout},
+                         .gossip = parts_.gossip,
+                         .ledger = setup_.ledger,
+                         .find_orderers = [this] { return FindOrderers().orderers; },
+                         .repaired = [this] { upkeep_->FileRepaired(); }});
 }
 
 // Starts the components that monitor whether blocks keep arriving, and that replace a slow or cut-off leader.
@@ -319,6 +334,7 @@ void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool
   // If validation is on, the private data component is told later, when the block has been validated.
   if (private_data_ && !follower_) private_data_->HeightChanged();
   if (ordered_) ordered_->HeightChanged();
+  upkeep_->BlockStored();
   const auto committed = setup_.committed;  // Call a copy, because the callback may destroy this object.
   if (committed) committed(number);
 }
@@ -355,6 +371,7 @@ ChannelStatus ChannelPeer::status() const {
     status.agreement = agreement_->last();
     status.agreement_trouble = agreement_->trouble();
   }
+  status.block_damage = repair_->trouble();
   status.obstacle = FindObstacle();
   status.supply = lag_->status();
   status.supply.known_height = std::max(status.supply.known_height, status.height);

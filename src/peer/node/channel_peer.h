@@ -35,6 +35,8 @@
 
 namespace grapevine::node {
 
+class BlockRepair;
+class BlockUpkeep;
 class HandOver;
 class LagWatch;
 class LeaderWatch;
@@ -93,6 +95,13 @@ struct ChannelPeerConfig {
   AgreementConfig agreement{};
   SupplyConfig supply{};
   ListingConfig listing{};  // Node sets this to its own.
+  config::BlockFilesConfig blocks{.scrub_interval = {}};
+};
+
+// Lets the channels of a node take turns with the background work on their block files.
+struct UpkeepPace {
+  base::SteadyTime next_turn{};
+  bool is_busy = false;
 };
 
 // The components that a channel uses. They are borrowed and must outlive it.
@@ -105,6 +114,7 @@ struct ChannelPeerParts {
   const services::Members* members = nullptr;  // passed to `services`
   OrdererServices* relay = nullptr;            // serves blocks to other peers as an orderer would; may be null
   ArrivalLog* arrivals = nullptr;              // records blocks that did not come by gossip; may be null
+  UpkeepPace* upkeep = nullptr;                // may be null
 };
 
 // Says where a channel's blocks come from and how fast, as measured over the last few seconds.
@@ -133,6 +143,7 @@ struct ChannelStatus {
   std::string obstacle{};
   SupplyStatus supply{};
   std::string agreement_trouble{};  // See AgreementCheck::trouble.
+  std::string block_damage{};       // names the damaged blocks and the remedy, or is empty
 };
 
 // Node owns one for each joined channel. The constructor joins the channel's gossip and starts all components, so there
@@ -197,6 +208,7 @@ class ChannelPeer {
   void LookAtLeader();
   void OfferToApplications();
   void WatchSupply();
+  void MaintainBlocks();
   void OfferToPeers();
   void ConfigureOrdered();
   services::OrderingService FindOrderers() const;
@@ -230,6 +242,8 @@ class ChannelPeer {
   std::unique_ptr<LeaderWatch> leader_watch_;  // null without election
   std::unique_ptr<OrderedLedger> ordered_;     // null unless blocks are served as an orderer would
   base::Handle relayed_;
+  std::unique_ptr<BlockUpkeep> upkeep_;
+  std::unique_ptr<BlockRepair> repair_;
   std::unique_ptr<SupplyMonitor> supply_;  // null if ordered_ is set, which has its own monitor
 };
 

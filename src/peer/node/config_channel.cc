@@ -10,6 +10,7 @@ namespace grapevine::node {
 
 ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration) {
   ChannelPeerConfig config;
+  config.blocks = configuration.blocks;
   config.election = configuration.election;
   config.state = configuration.state;
   config.deliver = configuration.deliver;

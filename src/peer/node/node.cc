@@ -103,7 +103,8 @@ base::Result<void> Node::JoinChannel(ChannelSetup setup) {
                                                                          .identity = identity_,
                                                                          .members = &members_,
                                                                          .relay = parts_.relay,
-                                                                         .arrivals = &arrivals_},
+                                                                         .arrivals = &arrivals_,
+                                                                         .upkeep = &upkeep_},
                                                         std::move(setup), config_.channel));
   // Check soon, because the time for which a channel is up to date counts from its first check. The short delay lets
   // channels that are joined together share one check.

@@ -86,6 +86,7 @@ class Node {
   ArrivalLog arrivals_{environment_.executor, gossip_};
   ArrivalService arrival_service_{environment_, parts_.server, parts_.crypto, gossip_.organization(), arrivals_};
   ArrivalSurvey arrival_survey_;
+  UpkeepPace upkeep_;
   std::map<std::string, std::unique_ptr<ChannelPeer>> channels_;
   base::Handle stray_pushes_;
   std::string host_fault_;

@@ -71,6 +71,9 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (status.trouble) {
       failed.push_back({.component = "ledger", .reason = "channel " + name + ": " + status.trouble->message});
     }
+    if (!status.block_damage.empty()) {
+      failed.push_back({.component = "ledger", .reason = "channel " + name + ": " + status.block_damage});
+    }
     if (!status.obstacle.empty()) {
       failed.push_back({.component = "delivery", .reason = "channel " + name + " gets no blocks: " + status.obstacle});
     }

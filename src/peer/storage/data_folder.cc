@@ -163,9 +163,13 @@ Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, 
   if (!HasLedger(channel)) {
     if (auto cleared = ClearPlace(channel); !cleared) return std::unexpected(cleared.error());
   }
-  auto opened = ledger::OpenLedger(
-      files_, *index_, {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = std::move(start)},
-      stop_asked);
+  auto opened = ledger::OpenLedger(files_, *index_,
+                                   {.folder = LedgerFolder(channel),
+                                    .channel = channel,
+                                    .limits = {},
+                                    .start = std::move(start),
+                                    .keeps_damaged_blocks = true},
+                                   stop_asked);
   if (!opened) return opened;
   if (auto checked = DistrustReplacedBlocks(*opened->store); !checked) return std::unexpected(checked.error());
   return opened;

@@ -10,6 +10,7 @@
 #include "follower/trusted_blocks.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
+#include "ledger/sealed_files.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
 #include "storage/data_folder.h"
@@ -31,6 +32,7 @@ constexpr std::size_t kMaxNumberBytes = 20;
 
 // A file may have another name in a backup, or in a Fabric peer's folder (linked_blocks.h), which must keep it whole.
 Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
+  if (const auto unpacked = ledger::UnpackBlockFile(files, path); !unpacked) return std::unexpected(unpacked.error());
   std::error_code error;
   return std::filesystem::hard_link_count(path, error) == 1 ? Result<void>() : CopyFile(files, path, path);
 }
@@ -160,7 +162,8 @@ Result<void> DataFolder::CutBlocks(const std::string& channel, std::uint64_t las
   if (auto own = MakeOwn(files_, ledger::BlockFilePath(folder, (*cut)->file)); !own) return own;
   if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
   for (; !numbers->empty() && numbers->back() > (*cut)->file; numbers->pop_back()) {
-    if (auto removed = files_.Remove(ledger::BlockFilePath(folder, numbers->back())); !removed) return removed;
+    auto removed = ledger::RemoveBlockFile(files_, ledger::BlockFilePath(folder, numbers->back()));
+    if (!removed) return removed;
   }
   const auto file = files_.OpenForAppend(ledger::BlockFilePath(folder, (*cut)->file));
   if (!file) return std::unexpected(file.error());

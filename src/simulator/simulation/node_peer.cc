@@ -173,9 +173,10 @@ void NodePeer::Leave(const std::string& channel) {
 }
 
 base::Result<void> NodePeer::Open(const std::string& name) {
-  auto opened =
-      ledger::Ledger::Open(host_.environment(), disk_, *index_,
-                           {.folder = "chains/" + name, .channel = name, .limits = {}, .start = {}}, options_.ledger);
+  auto opened = ledger::Ledger::Open(
+      host_.environment(), disk_, *index_,
+      {.folder = "chains/" + name, .channel = name, .limits = {}, .start = {}, .keeps_damaged_blocks = true},
+      options_.ledger);
   if (!opened) return std::unexpected(opened.error());
   ledger::Ledger& ledger = *(ledgers_[name] = std::move(*opened));
   if (ledger.height() > 0) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "ledger/block.h"
+#include "ledger/sealed_files.h"
 
 namespace grapevine::app {
 
@@ -17,7 +18,7 @@ Result<BlockSequence> BlockSequence::Open(base::FileSystem& files, const std::st
   for (const std::uint64_t number : *numbers) paths.push_back(ledger::BlockFilePath(folder, number));
   BlockSequence sequence(files, std::move(paths));
   for (const std::string& path : sequence.paths_) {
-    const auto file = files.OpenForRead(path);
+    const auto file = ledger::OpenBlockFile(files, path);
     if (!file) return std::unexpected(file.error());
     const auto size = (*file)->Size();
     if (!size) return std::unexpected(size.error());
@@ -27,7 +28,7 @@ Result<BlockSequence> BlockSequence::Open(base::FileSystem& files, const std::st
 }
 
 Result<void> BlockSequence::OpenNext() {
-  auto file = files_->OpenForRead(paths_[next_path_]);
+  auto file = ledger::OpenBlockFile(*files_, paths_[next_path_]);
   if (!file) return std::unexpected(file.error());
   if (reader_) bytes_before_ += reader_->offset();
   reader_.emplace(std::move(*file), 0, ledger::BlockFilesLimits{}.max_record_bytes);

@@ -20,6 +20,7 @@
 #include "runtime/configuration_file.h"
 #include "runtime/key_exchange_check.h"
 #include "runtime/peer_check.h"
+#include "storage/disk_space.h"
 #include "storage/takeover/take_over_check.h"
 
 namespace grapevine::app {
@@ -130,6 +131,7 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   std::ranges::move(CheckBootstrapNames(configuration, loop), std::back_inserter(findings));
   runtime::PosixFileSystem files;
   std::ranges::move(runtime::CheckTakeOver(files, configuration), std::back_inserter(findings));
+  std::ranges::move(runtime::CheckCompression(files, configuration), std::back_inserter(findings));
   runtime::SortBySeverity(findings);
   (options.json ? PrintJson : PrintText)(loaded->path, findings, out);
   return config::HasError(findings) ? 1 : 0;

@@ -68,7 +68,8 @@ base::Result<void> Import(const ImportOptions& options, std::ostream& out) {
   runtime::PosixFileSystem files;
   runtime::LogOutput progress;  // on standard error
   const runtime::ImportControl control{.log = {&progress, "import"},
-                                       .snapshots_folder = configuration.snapshots_folder};
+                                       .snapshots_folder = configuration.snapshots_folder,
+                                       .compress = configuration.blocks.compress};
   const auto claim = runtime::ClaimDataFolder(configuration.data_folder, control.log);
   const auto done = runtime::ImportFabricFolder(files, options.folder, configuration.data_folder,
                                                 configuration.organization, control);

@@ -16,6 +16,8 @@
 #include "app/subcommands.h"
 #include "base/bytes.h"
 #include "ledger/chain_verifier.h"
+#include "ledger/sealed_files.h"
+#include "os/folder_owner.h"
 #include "os/posix_files.h"
 #include "os/read_file.h"
 #include "storage/takeover/shared_folder.h"
@@ -109,6 +111,34 @@ void Print(std::ostream& out, const std::string& folder, const AuditReport& repo
   }
 }
 
+struct UnpackedFolder {
+  std::uint64_t files = 0;
+};
+
+bool IsWrong(const UnpackedFolder& /*report*/) { return false; }
+
+nlohmann::json ToJson(const std::string& folder, const UnpackedFolder& report) {
+  return {{"folder", folder}, {"unpacked_files", report.files}};
+}
+
+void Print(std::ostream& out, const std::string& folder, const UnpackedFolder& report) {
+  out << fmt::format("{}: {} files unpacked; all are in Fabric's format\n", folder, report.files);
+}
+
+base::Result<UnpackedFolder> UnpackFolder(base::FileSystem& files, const std::string& folder) {
+  const auto lock = files.LockFolder(folder);
+  if (!lock) return base::Wrap(lock.error(), "only the files of a stopped peer, or a copy, can be unpacked");
+  runtime::ActingUser user;
+  if (const auto owner = runtime::FindOtherOwner(folder)) {
+    if (auto changed = user.Become(*owner); !changed) return std::unexpected(changed.error());
+  }
+  const auto unpacked = ledger::UnpackBlockFiles(files, folder);
+  if (unpacked) return UnpackedFolder{*unpacked};
+  const bool is_damaged = unpacked.error().code == base::ErrorCode::kCorrupt;
+  return base::Fail(unpacked.error().code, "{}; {}, and repeat this command", unpacked.error().message,
+                    is_damaged ? "let the running peer's scrub repair the file" : "remove the cause");
+}
+
 // Says every few seconds how far a channel is, and how long the rest will take at the same speed.
 class Progress {
  public:
@@ -197,6 +227,16 @@ int RunLedgerAudit(const LedgerOptions& options, std::ostream& out, std::ostream
 
 namespace {
 
+void AddUnpack(CLI::App& ledger, CommandContext& context) {
+  const auto options = std::make_shared<LedgerOptions>();
+  CLI::App* unpack = ledger.add_subcommand("unpack", "Turn compressed block files into Fabric's format, in place");
+  unpack->add_option("DIR", options->folder, "A channel's block folder, or the data folder of a stopped peer")
+      ->required();
+  unpack->add_flag("--json", options->json, "Print JSON, one object per channel");
+  unpack->callback(
+      [&context, options] { context.status = ExamineChannels(*options, context.out, context.err, UnpackFolder); });
+}
+
 void AddAudit(CLI::App& ledger, CommandContext& context) {
   const auto options = std::make_shared<LedgerOptions>();
   CLI::App* audit = ledger.add_subcommand(
@@ -228,6 +268,7 @@ void AddLedgerCommand(CLI::App& app, CommandContext& context) {
   add("verify", "Check every record, hash and orderer signature, from block 0 on", /*verify=*/true);
   add("info", "Show height, sizes and configuration blocks", /*verify=*/false);
   AddAudit(*ledger, context);
+  AddUnpack(*ledger, context);
   ledger->footer(
       "Examples:\n"
       "  grapevine ledger info /var/hyperledger/production/ledgersData\n"

@@ -46,6 +46,7 @@
 #include "runtime/startup_endpoint.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
+#include "storage/disk_space.h"
 #include "storage/takeover/linked_blocks.h"
 #include "storage/takeover/preparation_lock.h"
 #include "storage/takeover/restored_blocks.h"
@@ -262,7 +263,7 @@ class NodeProcess {
     if (configuration_.shared_folder.empty()) return {};
     auto shared =
         runtime::SharedFolder::TakeOver(file_system_, configuration_.shared_folder, configuration_.organization, log_,
-                                        IsStopPending, configuration_.snapshots_folder);
+                                        IsStopPending, configuration_.snapshots_folder, configuration_.blocks.compress);
     if (!shared) return std::unexpected(shared.error());
     (*shared)->Attach(hooks_);
     giving_back_ = base::Handle([this, folder = std::move(*shared)] { given_back_ = folder->GiveBack(); });
@@ -284,6 +285,7 @@ class NodeProcess {
     peer_ = &hosted_->peer();
     workers_.ShowIn(peer_->metrics());
     loop_.ShowIn(peer_->metrics());
+    disk_space_.emplace(loop_, workers_, peer_->metrics(), runtime::ChainsFolder(configuration_.data_folder));
     return {};
   }
 
@@ -457,6 +459,7 @@ class NodeProcess {
   runtime::Peer* peer_ = nullptr;  // that of `hosted_`
   // It is destroyed before the peer, because cancelling its job updates the peer's metrics.
   runtime::StorageTrimmer trimmer_{loop_, workers_};
+  std::optional<runtime::DiskSpaceWatch> disk_space_;
   std::optional<runtime::StatsdSender> statsd_;
   base::Handle troubles_;
   base::Handle log_summaries_;

@@ -35,8 +35,13 @@ struct PrepareCommandOptions {
 // Runs the rounds of a preparation on a worker, while the loop watches for signals and for a node that starts.
 class PrepareProcess {
  public:
-  PrepareProcess(runtime::PreparationOptions options, std::string snapshots_folder, bool follows, std::ostream& out)
-      : options_(std::move(options)), snapshots_folder_(std::move(snapshots_folder)), follows_(follows), out_(out) {}
+  PrepareProcess(runtime::PreparationOptions options, const config::Configuration& configuration, bool follows,
+                 std::ostream& out)
+      : options_(std::move(options)),
+        snapshots_folder_(configuration.snapshots_folder),
+        compress_(configuration.blocks.compress),
+        follows_(follows),
+        out_(out) {}
 
   base::Result<void> Run() {
     StartRound();
@@ -68,6 +73,7 @@ class PrepareProcess {
     control.stop = stop_.get_token();
     control.stop_asked = [stop = control.stop] { return stop.stop_requested(); };
     control.snapshots_folder = snapshots_folder_;
+    control.compress = compress_;
     if (!shown_.empty()) control.first_progress = control.progress_interval;
     is_working_ = true;
     job_ = workers_.Run(
@@ -124,6 +130,7 @@ class PrepareProcess {
 
   const runtime::PreparationOptions options_;
   const std::string snapshots_folder_;
+  const bool compress_;
   const bool follows_;
   std::ostream& out_;
   runtime::PosixFileSystem files_;
@@ -166,7 +173,7 @@ base::Result<void> RunPrepare(const PrepareCommandOptions& options, std::ostream
                          .to = configuration.data_folder,
                          .organization = configuration.organization,
                          .state_database = validation.enabled ? validation.state_database : ""},
-                        configuration.snapshots_folder, options.follows, out)
+                        configuration, options.follows, out)
       .Run();
 }
 

@@ -181,6 +181,7 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
   if (!status.supply.trouble.empty()) info["supply"]["trouble"] = status.supply.trouble;
   info["peers"] = peer.node()->gossip().PeersOfChannel(name).size();
   std::vector<std::string> warnings = peer.CertificateWarnings(name);
+  if (!status.block_damage.empty()) warnings.push_back(status.block_damage);
   if (!status.agreement_trouble.empty()) warnings.push_back(status.agreement_trouble);
   if (!warnings.empty()) info["warnings"] = std::move(warnings);
   if (std::string rollback = peer.DescribeRollback(name); !rollback.empty()) info["rollback"] = std::move(rollback);

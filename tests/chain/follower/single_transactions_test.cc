@@ -80,7 +80,8 @@ TEST_F(SingleTransactions, TheBlockIsReadIfThePlaceOfATransactionIsWrong) {
     base::IndexBatch batch;
     batch.Put(PlaceKey(versions[0]), place);
     ASSERT_TRUE(world_.index->Write(batch, true));
-    EXPECT_FALSE(world_.ledger->reader().ReadTransaction(versions[0].block, versions[0].transaction));
+    const auto read = world_.ledger->reader().ReadTransaction(versions[0].block, versions[0].transaction);
+    EXPECT_TRUE(place == "\xff" ? !read : validation::ParseTransaction(read.value()).id == expected.transaction_id);
     const validation::KeyChange change = blocks.ReadChanges("s", "a", versions).value().at(0);
     EXPECT_EQ(change.transaction_id, expected.transaction_id);
     EXPECT_EQ(change.value, expected.value);

@@ -78,6 +78,7 @@ TEST(BlockStore, ReadsByNumberHashAndTransactionId) {
 }
 
 // The keys and values that Go tools look for.
+// Checksums and the like follow Fabric's three numbers of a location, which are all that Fabric reads.
 TEST(BlockIndex, KeysAndValuesAreFabrics) {
   StoreOnDisk on_disk;
   ASSERT_EQ(Message(on_disk.Open()), "ok");
@@ -89,8 +90,8 @@ TEST(BlockIndex, KeysAndValuesAreFabrics) {
   // Block 101: offset 1848178, record of 82452 bytes, 20 transactions, the first of 4067 bytes.
   const auto& expected = RecordedChain()["blocks"][101];
   EXPECT_EQ(on_disk.index().Get(std::string("_\0f", 3)).value(), "2.0");
-  EXPECT_EQ(value("n" + OpuKey({101})), "00f2e67000");
-  EXPECT_EQ(value("h" + base::FromHex(expected["header_hash"].get<std::string>()).value()), "00f2e67000");
+  EXPECT_EQ(value("n" + OpuKey({101})), "00f2e67000aae3a1f107918405" + expected["header_hash"].get<std::string>());
+  EXPECT_EQ(value("h" + base::FromHex(expected["header_hash"].get<std::string>()).value()), "00f2e6700065");
   EXPECT_EQ(value("blkMgrInfo"),
             "00"
             "d7ace001"
@@ -99,7 +100,7 @@ TEST(BlockIndex, KeysAndValuesAreFabrics) {
   EXPECT_EQ(value("indexCheckpointKey"), "ca01");
   // After 3 bytes of length, 1 of number, two hashes of 33, 1 of count: offset 1848178 + 71 = 1848249.
   const std::string place = "00b9e770e51f";  // ... and 2 + 4067 bytes
-  EXPECT_EQ(value("a" + OpuKey({101, 0})), place);
+  EXPECT_EQ(value("a" + OpuKey({101, 0})), place + "af9bf4b808");
   const auto id = expected["txs"][0]["tx_id"].get<std::string>();
   EXPECT_EQ(value("t" + OpuKey({64}) + id + OpuKey({101, 0})), "0a0500f2e670001206" + place);
   // Block 76 has an invalid transaction: its code is the third field.
@@ -117,8 +118,9 @@ TEST(BlockIndex, KeysAndValuesAreFabrics) {
     ++kinds[key[prefix.size()]];
     return true;
   }));
-  EXPECT_EQ(kinds, (std::map<char, std::size_t>{
-                       {'a', transactions}, {'b', 1}, {'h', 203}, {'i', 1}, {'n', 203}, {'t', transactions}}));
+  EXPECT_EQ(kinds,
+            (std::map<char, std::size_t>{
+                {'a', transactions}, {'b', 1}, {'c', 1}, {'h', 203}, {'i', 1}, {'n', 203}, {'t', transactions}}));
 }
 
 TEST(BlockIndex, OrderPreservingIntegers) {

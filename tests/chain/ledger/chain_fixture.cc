@@ -71,7 +71,7 @@ base::Result<void> StoreOnDisk::Open() {
   auto index = disk_.OpenIndex(kIndex);
   if (!index) return std::unexpected(index.error());
   index_ = std::move(*index);
-  auto store = BlockStore::Open(disk_, *index_, {kFolder, "mychannel", limits_, {}});
+  auto store = BlockStore::Open(disk_, *index_, {kFolder, "mychannel", limits_, {}, keeps_damaged_blocks_});
   if (!store) return std::unexpected(store.error());
   store_ = std::move(*store);
   return {};

@@ -33,7 +33,8 @@ std::string StoredRecord(const base::Bytes& block);
 class StoreOnDisk {
  public:
   StoreOnDisk() = default;
-  explicit StoreOnDisk(BlockFilesLimits limits) : limits_(limits) {}
+  explicit StoreOnDisk(BlockFilesLimits limits, bool keeps_damaged_blocks = false)
+      : limits_(limits), keeps_damaged_blocks_(keeps_damaged_blocks) {}
 
   // Closes the store that is open and opens it anew.
   base::Result<void> Open();
@@ -48,6 +49,7 @@ class StoreOnDisk {
 
  private:
   BlockFilesLimits limits_;
+  bool keeps_damaged_blocks_ = false;
   simulation::SimulatedDisk disk_;
   std::unique_ptr<base::KeyValueIndex> index_;
   std::unique_ptr<BlockStore> store_;

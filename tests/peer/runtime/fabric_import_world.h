@@ -35,7 +35,7 @@ class WatchedImportFiles final : public base::FileSystem {
     return std::make_unique<FullFile>();
   }
   Opened OpenForRead(const std::string& path) override {
-    if (path.contains("blockfile_")) read.insert(std::filesystem::path(path).filename());
+    if (path.contains("blockfile_")) read.insert(std::filesystem::path(path).stem());
     return real_.OpenForRead(path);
   }
   base::Result<void> Rename(const std::string& from, const std::string& to) override {

@@ -257,6 +257,24 @@ TEST_F(PreparationTest, GivesTheDiskBackToTheFabricPeer) {
   EXPECT_EQ(HeldSets(), 0U);
 }
 
+TEST_F(PreparationTest, ACompressedCopyIsContinuedTakenOverAndRolledBack) {
+  for (const std::size_t height : {5U, 7U}) {
+    SetFabricBlocks(0, height);
+    const auto original = Original();
+    EXPECT_EQ(PrepareTakeOver(files_, options_, {.compress = true}).value().at(0).height, height);
+    EXPECT_TRUE(Original() == original);
+  }
+  SetFabricBlocks(0, kHeight);
+  ASSERT_EQ(ErrorOfImport(), "");
+  for (const std::uint64_t file : {0U, 1U}) {
+    EXPECT_TRUE(!fs::exists(BlockFile(to_, file)) && fs::exists(BlockFile(to_, file) + ".zst")) << file;
+  }
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+  const auto data = DataFolder::Open(files_, to_).value();
+  ASSERT_TRUE(data->RollBack("mychannel", 1));
+  EXPECT_EQ(data->OpenLedger("mychannel").value().store->height(), 2U);
+}
+
 TEST_F(PreparationTest, NamesTheBlockWithAWrongCommitHash) {
   SetSlot(5, 4, "\x0a\x02no");
   SetFabricBlocks(0, kHeight);

@@ -12,9 +12,11 @@
 #include <vector>
 
 #include "app/judging_peer.h"
+#include "ledger/sealed_files.h"
 #include "os/folder_owner.h"
 #include "runtime/operations_peer.h"
 #include "storage/data_folder_check.h"
+#include "storage/disk_space.h"
 
 namespace grapevine::app {
 namespace {
@@ -110,6 +112,30 @@ TEST_F(OfflineCommandTest, ResetLeavesAFileAloneThatIsAFabricPeersToo) {
   EXPECT_EQ(Height(), 1U);
   Offer(1, height_);
   EXPECT_EQ(ContentOf(other), content);
+}
+
+TEST_F(OfflineCommandTest, UnpackRestoresTheFilesOfAStoppedPeer) {
+  Follow("state");
+  std::ostringstream out;
+  const auto run = [&](const char* command) {
+    return RunCommandLine({.version = "", .commit = ""}, std::vector<std::string>{"ledger", command, Ledger()}, out,
+                          out);
+  };
+  EXPECT_EQ(run("unpack"), 1);
+  EXPECT_THAT(out.str(), HasSubstr("only the files of a stopped peer"));
+  Stop();
+  const std::string content = ContentOf(Ledger() / "blockfile_000000");
+  std::ofstream(Ledger() / "blockfile_000001").close();
+  ASSERT_TRUE(ledger::SealFullBlockFiles(world_.files, Ledger()));
+  for (const char* command : {"verify", "audit", "unpack"}) EXPECT_EQ(run(command), 0) << out.str();
+  EXPECT_THAT(out.str(), HasSubstr(": 1 files unpacked"));
+  EXPECT_TRUE(ContentOf(Ledger() / "blockfile_000000") == content);
+
+  config::Configuration configuration;
+  configuration.data_folder = world_.folder / "peer";
+  std::ofstream(Ledger() / "blockfile_000000") << std::string(3'500'000, 'x');
+  EXPECT_EQ(runtime::CheckCompression(world_.files, configuration).at(0).rule,
+            "compressed block files would save about 3 MB");
 }
 
 TEST_F(OfflineCommandTest, APausedChannelStaysClosedUntilItIsResumed) {

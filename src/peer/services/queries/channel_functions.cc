@@ -7,7 +7,6 @@
 
 #include "base/ascii.h"
 #include "ledger/block.h"
-#include "ledger/transaction_id.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -58,18 +57,11 @@ Result<std::string> GetBlockByTransactionId(const ChannelQuestion& question) {
 // Returns the protos.ProcessedTransaction of the first transaction with this id.
 Result<std::string> GetTransaction(const ChannelQuestion& question) {
   const std::string& id = question.argument;
-  auto serialized = BlockOrReason(question.state.ReadByTransactionId(id), id, "transaction with id", "transaction ID");
-  if (!serialized) return serialized;
-  const auto block = ledger::ParseBlock(*serialized);
-  if (!block) return std::unexpected(block.error());
-  const auto found = std::ranges::find(block->transactions, id, ledger::TransactionId);
-  const auto index = static_cast<std::size_t>(found - block->transactions.begin());
-  if (found == block->transactions.end() || block->metadata.size() <= ledger::kTransactionsFilterSlot ||
-      index >= block->metadata[ledger::kTransactionsFilterSlot].size()) {
-    return Fail(ErrorCode::kCorrupt, "block {} does not have transaction [{}] with a code", block->header.number, id);
-  }
-  const auto code = static_cast<unsigned char>(block->metadata[ledger::kTransactionsFilterSlot][index]);
-  return wire::FieldWriter().Element(1, *found).Integer(2, code).Take();
+  const auto found = question.state.FindValidated(id);
+  auto envelope = BlockOrReason(found ? question.state.ReadEnvelope(*found) : std::unexpected(found.error()), id,
+                                "transaction with id", "transaction ID");
+  if (!envelope) return envelope;
+  return wire::FieldWriter().Element(1, *envelope).Integer(2, static_cast<std::uint8_t>(found->validation_code)).Take();
 }
 
 // Returns a common.BlockchainInfo. Until a block follows the snapshot, the snapshot tells the hashes.

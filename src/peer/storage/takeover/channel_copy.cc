@@ -15,6 +15,7 @@
 #include "follower/trusted_blocks.h"
 #include "ledger/block_files.h"
 #include "ledger/chain_start.h"
+#include "ledger/sealed_files.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
 #include "privatedata/imported_sets.h"
@@ -221,9 +222,22 @@ class ChannelCopier {
       auto done = step.Reach(number - at_.begin.file + 1, numbers->back() - at_.begin.file + 1);
       if (done) done = CopyRest(from);
       if (done && !is_damaged_) done = RecordProgress(from, number == numbers->back());
+      if (done && control_.compress) done = SealCopiedFiles();
       if (!done) return done;
     }
     return {};
+  }
+
+  // The file with the last recorded block stays plain, because the next round continues there.
+  Result<void> SealCopiedFiles() {
+    ImportStep step(control_, channel_, "compressing block file");
+    for (std::uint64_t count = 1;; ++count) {
+      const auto sealed = ledger::SealNextBlockFile(files_, folder_, at_.InCopy(at_.end).file);
+      if (!sealed) return std::unexpected(sealed.error());
+      if (!*sealed) return {};
+      // Several files wait only if an earlier round ran without compression.
+      if (auto goes_on = count > 1 ? step.Reach(count) : Result<void>(); !goes_on) return goes_on;
+    }
   }
 
   // A hard link would not do even for a complete file: the peer's reset and rollback truncate it in place.

@@ -76,7 +76,8 @@ class Importer {
   // The copy must not keep a full disk full.
   base::Error FreeDisk(const std::string& channel, const base::Error& error) {
     static_cast<void>(DiscardChannelCopy(files_, to_, channel));
-    const DiskNeed need = EstimateDiskNeed(files_, from_.folder(), to_.folder(), {channel}, control_.snapshots_folder);
+    const DiskNeed need =
+        EstimateDiskNeed(files_, from_.folder(), to_.folder(), {channel}, control_.snapshots_folder, control_.compress);
     return {error.code, error.message + "; the channel needs " + need.ToString()};
   }
 

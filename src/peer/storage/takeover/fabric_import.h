@@ -39,6 +39,7 @@ struct ImportControl {
   base::Duration first_progress{};                             // the time before the first line about a step
   std::stop_token stop{};          // It ends the copying of a snapshot, during which `stop_asked` is not called.
   std::string snapshots_folder{};  // ledger.snapshots.rootDir of the Fabric peer, if it is not the default
+  bool compress = false;           // Full block files are sealed as soon as they are copied.
 };
 
 struct FabricImport {

@@ -10,6 +10,7 @@
 
 #include "ledger/block_files.h"
 #include "ledger/block_store.h"
+#include "ledger/sealed_files.h"
 #include "os/copy_file.h"
 #include "storage/data_folder.h"
 #include "storage/takeover/import_step.h"
@@ -53,7 +54,7 @@ class LinkCopier {
       if (!is_whole) return std::unexpected(is_whole.error());
       if (!*is_whole) continue;
       // The node appends to its last file, which would change the Fabric peer's.
-      const bool is_last = !files_.OpenForRead(ledger::BlockFilePath(folder_, linked[i] + 1));
+      const bool is_last = !ledger::OpenBlockFile(files_, ledger::BlockFilePath(folder_, linked[i] + 1));
       auto copied = CopyFile(files_, path, path, is_last ? CopyMethod::kAny : method);
       if (!copied && copied.error().code == base::ErrorCode::kUnavailable) {
         return base::Fail(base::ErrorCode::kIo, "No space left on the disk for copies of {} files", linked.size() - i);
@@ -75,7 +76,7 @@ class LinkCopier {
   }
 
   Result<ledger::RecordReader> Open(std::uint64_t file) const {
-    auto opened = files_.OpenForRead(ledger::BlockFilePath(folder_, file));
+    auto opened = ledger::OpenBlockFile(files_, ledger::BlockFilePath(folder_, file));
     if (!opened) return std::unexpected(opened.error());
     return ledger::RecordReader(std::move(*opened), 0, ledger::BlockFilesLimits().max_record_bytes);
   }

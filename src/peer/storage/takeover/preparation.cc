@@ -236,7 +236,7 @@ class ChannelPreparer {
 Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& data, const PreparationOptions& options,
                                          const std::string& channel, const ImportControl& control) {
   const auto estimate = [&] {
-    return EstimateDiskNeed(files, options.from, options.to, {channel}, control.snapshots_folder);
+    return EstimateDiskNeed(files, options.from, options.to, {channel}, control.snapshots_folder, control.compress);
   };
   const DiskNeed need = estimate();
   const std::uint64_t reserve_megabytes = options.min_free_bytes / 1'000'000;

@@ -31,8 +31,9 @@ std::string ChaincodeFolder(const std::string& data_folder, const std::string& s
 Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& files, const std::string& folder,
                                                              const std::string& organization, base::Logger log,
                                                              const std::function<bool()>& stop_asked,
-                                                             const std::string& snapshots_folder) {
-  const ImportControl control{.log = log, .stop_asked = stop_asked, .snapshots_folder = snapshots_folder};
+                                                             const std::string& snapshots_folder, bool compress) {
+  const ImportControl control{
+      .log = log, .stop_asked = stop_asked, .snapshots_folder = snapshots_folder, .compress = compress};
   std::unique_ptr<SharedFolder> shared(new SharedFolder(files, folder, std::move(log)));
   Result<void> done = shared->Lock();
   if (done) done = shared->ShareChaincodes();

@@ -32,11 +32,12 @@ class SharedFolder {
   // Brings into the node's part what the Fabric peer has and the node lacks: channels with their blocks, and private
   // data. Gives the Fabric peer what it lacks in turn. Packages and what builders made of them are common. `files` and
   // the log's sink must outlive it. kUnavailable while the Fabric peer or another node runs there, kCancelled once
-  // `stop_asked` returns true. ImportControl explains `snapshots_folder`.
+  // `stop_asked` returns true. ImportControl explains the last two arguments.
   static base::Result<std::unique_ptr<SharedFolder>> TakeOver(base::FileSystem& files, const std::string& folder,
                                                               const std::string& organization, base::Logger log,
                                                               const std::function<bool()>& stop_asked = {},
-                                                              const std::string& snapshots_folder = {});
+                                                              const std::string& snapshots_folder = {},
+                                                              bool compress = false);
   // Has the Fabric peer delete a channel when it starts, and removes the copy of its private data. Returns whether that
   // peer had the channel. kUnavailable while either program runs there.
   static base::Result<bool> Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel);

@@ -14,6 +14,7 @@
 #include <limits>
 #include <system_error>
 
+#include "ledger/sealed_files.h"
 #include "storage/data_folder.h"
 #include "storage/left_out_channels.h"
 #include "storage/takeover/channel_copy.h"
@@ -48,6 +49,15 @@ bool FindFileSystem(fs::path folder, struct statfs& found) {
   return true;
 }
 
+// Estimates what sealing saves of the last `bytes` of a channel. One more file than the newest is plain during a copy.
+std::uint64_t EstimateSavingInCopy(base::FileSystem& files, const std::string& folder, std::uint64_t bytes) {
+  constexpr std::uint64_t kFileBytes = ledger::BlockFilesLimits().max_file_bytes;
+  if (bytes <= kFileBytes) return 0;
+  const double part =
+      static_cast<double>(bytes - kFileBytes) / static_cast<double>(std::max(bytes, BytesBelow(folder)));
+  return static_cast<std::uint64_t>(part * static_cast<double>(ledger::EstimateSealingSaving(files, folder)));
+}
+
 bool MayReflink(const std::string& folder) {
   struct statfs found{};
   if (!FindFileSystem(folder, found)) return false;
@@ -74,11 +84,15 @@ bool IsFullDisk(const base::Error& error) {
 }
 
 DiskNeed EstimateDiskNeed(base::FileSystem& files, const std::string& from, const std::string& to,
-                          const std::vector<std::string>& channels, const std::string& snapshots_folder) {
+                          const std::vector<std::string>& channels, const std::string& snapshots_folder,
+                          bool compress) {
   std::uint64_t blocks = 0;
   std::uint64_t snapshots = 0;
+  std::uint64_t saving = 0;
   for (const std::string& channel : channels) {
-    blocks += BlockBytesToCopy(files, from, to, channel);
+    const std::uint64_t to_copy = BlockBytesToCopy(files, from, to, channel);
+    blocks += to_copy;
+    if (compress) saving += EstimateSavingInCopy(files, ChainsFolder(from) + "/" + channel, to_copy);
     if (!BeginsWithSnapshot(files, from, channel) || HasChannelCopy(files, to, channel)) continue;
     const auto snapshot = FindFabricSnapshot(files, from, channel, snapshots_folder);
     if (snapshot) snapshots += BytesBelow(snapshot->folder);
@@ -91,7 +105,9 @@ DiskNeed EstimateDiskNeed(base::FileSystem& files, const std::string& from, cons
     ledgers = std::max(ledgers, static_cast<double>(blocks) * ratio);
   }
   const std::uint64_t bytes = static_cast<std::uint64_t>(ledgers) + snapshots;
-  return {.bytes = bytes, .least_bytes = MayReflink(to) ? bytes - blocks : bytes, .free_bytes = FreeBytesFor(to)};
+  return {.bytes = bytes - saving,
+          .least_bytes = bytes - (MayReflink(to) && !compress ? blocks : saving),
+          .free_bytes = FreeBytesFor(to)};
 }
 
 config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Configuration& configuration) {
@@ -121,7 +137,8 @@ config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Conf
     channels.push_back(channel);
   }
   if (channels.empty()) return findings;
-  const DiskNeed need = EstimateDiskNeed(files, from, to, channels, configuration.snapshots_folder);
+  const DiskNeed need =
+      EstimateDiskNeed(files, from, to, channels, configuration.snapshots_folder, configuration.blocks.compress);
   const std::string rule = fmt::format("taking over {} needs {}", fmt::join(channels, ", "), need.ToString());
   if (need.free_bytes >= need.bytes) {
     add(Severity::kNote, rule, "`grapevine node prepare` does most of the work while the Fabric peer runs");

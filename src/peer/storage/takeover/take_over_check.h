@@ -26,7 +26,8 @@ struct DiskNeed {
 // Estimates what is left to write for these channels of the Fabric peer's data folder `from`, in the data folder `to`.
 // `snapshots_folder` is that of FindFabricSnapshot.
 DiskNeed EstimateDiskNeed(base::FileSystem& files, const std::string& from, const std::string& to,
-                          const std::vector<std::string>& channels, const std::string& snapshots_folder);
+                          const std::vector<std::string>& channels, const std::string& snapshots_folder,
+                          bool compress = false);
 // Returns the free space for a folder that need not exist yet, or the greatest number if the system does not tell.
 std::uint64_t FreeBytesFor(const std::string& folder);
 // Returns whether the error is that of a full disk or quota.

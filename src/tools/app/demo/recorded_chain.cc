@@ -7,6 +7,7 @@
 #include "app/block_folders.h"
 #include "ledger/block.h"
 #include "ledger/block_files.h"
+#include "ledger/sealed_files.h"
 #include "msp/block.h"
 
 namespace grapevine::app {
@@ -69,7 +70,7 @@ base::Result<void> RecordedChain::Index(const std::vector<std::string>& paths, c
 
 base::Result<void> RecordedChain::IndexFile(std::uint32_t file) {
   const std::string& path = paths_[file];
-  auto opened = files_.OpenForRead(path);
+  auto opened = ledger::OpenBlockFile(files_, path);
   if (!opened) return base::Wrap(opened.error(), "the block file of the chain");
   ledger::RecordReader reader(std::move(*opened), 0, ledger::BlockFilesLimits{}.max_record_bytes);
   for (;;) {
@@ -117,7 +118,7 @@ base::Result<void> RecordedChain::InspectFirst() {
 base::Result<base::Bytes> RecordedChain::Read(std::uint64_t number) const {
   const Place& place = places_[number];
   if (place.file == kGenesisFile) return genesis_;
-  auto file = files_.OpenForRead(paths_[place.file]);
+  auto file = ledger::OpenBlockFile(files_, paths_[place.file]);
   if (!file) return std::unexpected(file.error());
   ledger::RecordReader reader(std::move(*file), place.offset, ledger::BlockFilesLimits{}.max_record_bytes,
                               ledger::RecordReader::kSingleBytes);

@@ -1,0 +1,217 @@
+#include "ledger/block_maintenance.h"
+
+#include <utility>
+
+#include "ledger/checksum.h"
+#include "ledger/sealed_files.h"
+#include "ledger/store_sharing.h"
+#include "ledger/transaction_codes.h"
+#include "ledger/varint.h"
+
+namespace grapevine::ledger {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// Returns a record's body with the header and the transactions of `block`, and the metadata that is on the disk.
+std::string WithStoredMetadata(base::FileSystem& files, const std::string& folder, const BlockEntry& entry,
+                               BlockView block) {
+  block.metadata.clear();
+  std::string record;
+  AppendRecord(record, block);
+  std::string body = record.substr(record.size() - BodySize(block));
+  body.pop_back();  // This is the count of the metadata.
+  const auto file = OpenBlockFile(files, BlockFilePath(folder, entry.location.file));
+  if (!file || entry.body_bytes <= body.size()) return body;
+  const std::uint64_t offset = entry.location.offset + VarintSize(entry.body_bytes) + body.size();
+  return body + (*file)->ReadAt(offset, entry.body_bytes - body.size()).value_or("");
+}
+
+}  // namespace
+
+Result<BlockMaintenance::Scrubbed> BlockMaintenance::Scrub(std::uint64_t first, std::uint64_t end,
+                                                           std::uint64_t max_bytes) {
+  const auto lock = reader_.sharing().rewriting.Hold();
+  Scrubbed scrubbed{.next = first, .bytes = 0};
+  base::IndexBatch batch;
+  for (; scrubbed.next < end && scrubbed.bytes < max_bytes; ++scrubbed.next) {
+    scrubbed.bytes += kScrubOverheadBytes;
+    const auto read = reader_.Visit(scrubbed.next, [&](const BlockView& block, const BlockEntry& entry) {
+      // Hashing and indexing a block cost about twice as much as checking it.
+      scrubbed.bytes += RecordSize(block) * (entry.checksum ? 1 : 2);
+      if (!entry.checksum) store_.block_index_.AddBlock(batch, block, entry.location);
+    });
+    if (!read && !IsBlockDamage(read.error())) return std::unexpected(read.error());
+  }
+  if (batch.changes.empty()) return scrubbed;
+  if (auto written = store_.block_index_.Write(batch, false); !written) return std::unexpected(written.error());
+  return scrubbed;
+}
+
+Result<FileDamage> BlockMaintenance::FindFileOf(std::uint64_t number, std::uint64_t height) const {
+  auto entry = reader_.FindEntry(number);
+  if (!entry) return std::unexpected(entry.error());
+  FileDamage range{.file = entry->location.file, .first = number, .end = number + 1};
+  while (entry && entry->location.offset > 0) entry = reader_.FindEntry(--range.first);
+  for (; entry && range.end < height; ++range.end) {
+    entry = reader_.FindEntry(range.end);
+    if (entry && entry->location.file != range.file) break;
+  }
+  if (!entry) return std::unexpected(entry.error());
+  return range;
+}
+
+Result<FileDamage> BlockMaintenance::Inspect(std::uint64_t number) {
+  auto appending = reader_.sharing().appending.Hold();
+  const std::uint64_t height = store_.height();
+  appending.unlock();
+  const auto rewriting = reader_.sharing().rewriting.Hold();
+  if (auto finished = FinishReplacement(); !finished) return std::unexpected(finished.error());
+  auto damage = FindFileOf(number, height);
+  if (!damage) return damage;
+  for (std::uint64_t block = damage->first; block < damage->end; ++block) {
+    const auto read = reader_.Visit(block, [](const BlockView&, const BlockEntry&) {});
+    if (read) {
+      reader_.sharing().damaged.Remove(block);
+    } else if (!IsBlockDamage(read.error())) {
+      return std::unexpected(read.error());
+    } else if (auto spare = reader_.Read(block)) {
+      damage->copies.emplace(block, std::move(*spare));
+    } else {
+      damage->missing.insert(block);
+    }
+  }
+  return damage;
+}
+
+// The index has a header's hash only if that header has continued the chain. So a copy can be checked even if its
+// neighbours are damaged too.
+Result<CheckedCopy> BlockMaintenance::CheckCopy(std::uint64_t number, const base::Bytes& copy) const {
+  auto block = ParseBlock(copy);
+  if (!block) return std::unexpected(block.error());
+  if (auto whole = CheckLink(*block, number, block->header.previous_hash); !whole) {
+    return std::unexpected(whole.error());
+  }
+  const auto known = reader_.index().FindBlock(block->header.Hash().view());
+  const auto entry = known ? reader_.FindEntry(number) : std::unexpected(known.error());
+  if (!entry) return std::unexpected(entry.error());
+  if (*known != entry->location) return Fail(ErrorCode::kInvalid, "block {} belongs to another chain", number);
+  const auto codes = reader_.index().FindCodes(*block);
+  if (!codes) return std::unexpected(codes.error());
+
+  const auto is_original = [&](const BlockView& candidate) { return ChecksumsOf(candidate).block == entry->checksum; };
+  const std::string body = WithStoredMetadata(store_.files_, store_.config_.folder, *entry, *block);
+  if (const DecodedBody stored = DecodeBody(body); stored.state == BodyState::kComplete && is_original(stored.block)) {
+    return CheckedCopy{base::Bytes(SerializeBlock(stored.block)), true};
+  }
+  if (block->metadata.size() <= kTransactionsFilterSlot) block->metadata.resize(kTransactionsFilterSlot + 1);
+  block->metadata[kTransactionsFilterSlot] = *codes;
+  if (block->metadata.size() > kCommitHashSlot && !is_original(*block)) {
+    block->metadata.resize(kCommitHashSlot + 1);
+    block->metadata[kCommitHashSlot] = {};
+  }
+  if (RecordSize(*block) > store_.config_.limits.max_record_bytes) {
+    return Fail(ErrorCode::kInvalid, "block {} is too large", number);
+  }
+  return CheckedCopy{base::Bytes(SerializeBlock(*block)), is_original(*block)};
+}
+
+// Returns the size of the draft. Each orderer signs for itself, so a copy may have another size and move later records.
+Result<std::uint64_t> BlockMaintenance::WriteDraft(const FileDamage& range, const BlockCopies& copies,
+                                                   base::IndexBatch& batch) {
+  const auto file = store_.files_.OpenForAppend(draft_path());
+  if (!file) return std::unexpected(file.error());
+  RecordLocation at{range.file, 0};
+  for (std::uint64_t number = range.first; number < range.end; ++number) {
+    std::string record;
+    Result<void> done;
+    if (const auto copy = copies.find(number); copy != copies.end()) {
+      const auto block = ParseBlock(copy->second);
+      if (!block) return std::unexpected(block.error());
+      AppendRecord(record, *block);
+      store_.block_index_.AddBlock(batch, *block, at);
+    } else {
+      done = reader_.Visit(number, [&](const BlockView& block, const BlockEntry& entry) {
+        AppendRecord(record, block);
+        if (entry.location != at) store_.block_index_.AddBlock(batch, block, at);
+      });
+    }
+    if (done) done = (*file)->Append(record);
+    if (!done) return std::unexpected(done.error());
+    at.offset += record.size();
+  }
+  auto synced = (*file)->Sync();
+  if (synced) synced = store_.files_.SyncFolder(store_.config_.folder);
+  if (!synced) return std::unexpected(synced.error());
+  return at.offset;
+}
+
+// The batch of the index decides: before it the old file counts, and after it the draft.
+Result<void> BlockMaintenance::Replace(const BlockCopies& copies) {
+  if (copies.empty()) return {};
+  StoreSharing& sharing = reader_.sharing();
+  const auto appending = sharing.appending.Hold();
+  // Append must still learn of a recovery, because it may find the blocks of a failed write.
+  const bool needed_recovery = store_.needs_recovery_;
+  auto done = needed_recovery ? store_.Recover() : Result<void>();
+  store_.needs_recovery_ = needed_recovery;
+  const auto rewriting = sharing.rewriting.Hold();
+  if (done) done = FinishReplacement();
+  const auto range = done ? FindFileOf(copies.begin()->first, store_.height()) : std::unexpected(done.error());
+  if (!range) return std::unexpected(range.error());
+  base::IndexBatch batch;
+  const auto size = WriteDraft(*range, copies, batch);
+  if (!size) {
+    static_cast<void>(store_.files_.Remove(draft_path()));  // The disk may be full.
+    return std::unexpected(size.error());
+  }
+  BlockFilesInfo info = store_.files_state_.info;
+  if (range->file == info.latest_file) info.latest_file_size = *size;
+  store_.block_index_.SetInfo(batch, info);
+  store_.block_index_.SetRepairedFile(batch, range->file);
+
+  const auto replacing = sharing.replacing.Hold();
+  store_.needs_recovery_ = true;
+  done = store_.block_index_.Write(batch, true);
+  if (done) done = MoveDraft(range->file);
+  if (done) done = store_.OpenCurrentFile();
+  if (!done) return done;
+  store_.files_state_.info = info;
+  store_.needs_recovery_ = needed_recovery;
+  for (std::uint64_t number = range->first; number < range->end; ++number) sharing.damaged.Remove(number);
+  return {};
+}
+
+Result<void> BlockMaintenance::FinishReplacement() {
+  const auto has_draft = FileExists(store_.files_, draft_path());
+  if (!has_draft) return std::unexpected(has_draft.error());
+  // A batch that has failed may or may not be durable, until a later one is synced.
+  if (auto synced = *has_draft ? store_.block_index_.Write({}, true) : Result<void>(); !synced) return synced;
+  const auto file = store_.block_index_.RepairedFile();
+  if (!file) return std::unexpected(file.error());
+  if (!*file) return *has_draft ? store_.files_.Remove(draft_path()) : Result<void>();
+  const auto replacing = reader_.sharing().replacing.Hold();
+  return MoveDraft(**file);
+}
+
+Result<void> BlockMaintenance::MoveDraft(std::uint64_t file) {
+  const std::string path = BlockFilePath(store_.config_.folder, file);
+  const auto has_draft = FileExists(store_.files_, draft_path());
+  if (!has_draft) return std::unexpected(has_draft.error());
+  auto done = *has_draft ? store_.files_.Rename(draft_path(), path) : Result<void>();
+  if (done) done = store_.files_.SyncFolder(store_.config_.folder);
+  if (done && store_.files_.OpenForRead(path)) done = RemoveFileIfPresent(store_.files_, path + kSealedEnd);
+  base::IndexBatch batch;
+  store_.block_index_.SetRepairedFile(batch, std::nullopt);
+  return done ? store_.block_index_.Write(batch, true) : done;
+}
+
+Result<bool> BlockMaintenance::SealNext() {
+  const auto lock = reader_.sharing().rewriting.Hold();
+  return SealNextBlockFile(store_.files_, store_.config_.folder, reader_.sharing().newest_file);
+}
+
+}  // namespace grapevine::ledger

@@ -1,0 +1,133 @@
+// Peers find damaged blocks, and repair them from each other and from orderers.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "ledger/sealed_files.h"
+#include "node/block_upkeep.h"
+#include "simulation/node_network.h"
+#include "simulation/simulated_block.h"
+
+namespace grapevine::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+class DamagedLedger : public ::testing::Test {
+ protected:
+  void Start(std::size_t peers, config::BlockFilesConfig blocks = {}, std::size_t count = 30) {
+    simulation::NodeNetworkOptions options{.peers = {peers}};
+    options.channel.blocks = blocks;
+    network_.emplace(1, options);
+    network_->StartAll();
+    network_->chain().Order(std::vector{simulation::ConfigTransaction("mychannel", "second")});
+    network_->Order(count);
+    ASSERT_TRUE(network_->RunUntil([&] { return network_->AllHave(count + 2); }, 50s));
+  }
+  simulation::NodePeer& peer() { return network_->peer(0); }
+  const ledger::BlockReader& reader() { return peer().ledger("mychannel").reader(); }
+  std::string trouble() { return peer().Find("mychannel")->status().block_damage; }
+  std::int64_t Metric(const std::string& name) {
+    return peer().host().metrics().Snapshot().at("grapevine_blocks_" + name + "{channel=\"mychannel\"}");
+  }
+
+  void Zero(const std::string& path, std::size_t offset, std::size_t size) {
+    const auto file = peer().disk().OpenForAppend(path).value();
+    std::string content = file->ReadAt(0, SIZE_MAX).value();
+    content.replace(offset, size, size, '\0');
+    ASSERT_TRUE(file->Truncate(0) && file->Append(content) && file->Sync());
+  }
+  void ZeroBlocks(std::uint64_t first, std::uint64_t end) {
+    for (; first < end; ++first) {
+      const ledger::BlockEntry entry = reader().index().FindEntry(first).value().value();
+      Zero(ledger::BlockFilePath("chains/mychannel", entry.location.file), entry.location.offset, entry.body_bytes);
+    }
+  }
+  void ExpectRepaired(std::int64_t blocks) {
+    ASSERT_TRUE(network_->RunUntil([&] { return Metric("repaired") >= blocks; }, 3min)) << trouble();
+    for (std::uint64_t number = 0; number < network_->chain_height(); ++number) {
+      EXPECT_EQ(msp::Block(reader().Read(number).value()).hash(), msp::Block(network_->chain().block(number)).hash());
+    }
+    EXPECT_EQ(trouble(), "");
+    EXPECT_EQ(Metric("damaged"), 0);
+    network_->orderer(0).Behave({});
+    network_->Order(1);
+    EXPECT_TRUE(network_->RunUntil([&] { return network_->AllHave(network_->chain_height()); }, 2min));
+  }
+
+  std::optional<simulation::NodeNetwork> network_;
+};
+
+TEST_F(DamagedLedger, TheScrubFindsDamageAndAPeerSuppliesTheBlocks) {
+  Start(2);
+  network_->orderer(0).Behave({.withholds_from = 0});
+  ZeroBlocks(3, 26);
+  ExpectRepaired(23);
+  EXPECT_EQ(Metric("scrub_height"), 32);
+  EXPECT_EQ(Metric("scrub_passes"), 1);
+}
+
+TEST_F(DamagedLedger, AloneThePeerNamesTheBlockUntilAnOrdererSendsTheRightOne) {
+  Start(1, {.scrub_interval = {}});
+  network_->orderer(0).Behave({.lies = {{5, network_->chain().ForgedBlock(5)}}});
+  ZeroBlocks(5, 6);
+  EXPECT_FALSE(reader().Read(5));
+  network_->RunFor(20s);
+  EXPECT_THAT(trouble(), ::testing::StartsWith("block 5 is damaged: no peer or orderer has sent a sound copy"));
+  EXPECT_EQ(Metric("damaged"), 1);
+  network_->orderer(0).Behave({});
+  ExpectRepaired(1);
+}
+
+TEST_F(DamagedLedger, APeersCopyWithAWrongSignatureIsRefused) {
+  Start(2);
+  network_->orderer(0).Behave({.withholds_from = 0});
+  ledger::BlockView block = ledger::ParseBlock(network_->chain().block(5)).value();
+  block.metadata[0] = "";
+  auto& other = const_cast<ledger::Ledger&>(network_->peer(1).ledger("mychannel"));
+  const base::Handle changed = other.Maintain<void>(
+      [&](ledger::BlockStore& store) {
+        return ledger::BlockMaintenance(store).Replace({{5, base::Bytes(ledger::SerializeBlock(block))}});
+      },
+      [](const base::Result<void>& replaced) { EXPECT_TRUE(replaced); });
+  ZeroBlocks(5, 6);
+  network_->RunFor(90s);
+  EXPECT_EQ(Metric("damaged"), 1);
+  network_->orderer(0).Behave({});
+  ExpectRepaired(1);
+}
+
+TEST_F(DamagedLedger, ThePeerStartsWithoutItsConfigurationBlockAndItsLastBlocks) {
+  Start(1, {.scrub_interval = {}});
+  ZeroBlocks(0, 2);
+  ZeroBlocks(29, 32);
+  peer().Stop();
+  ASSERT_TRUE(peer().Restart());
+  EXPECT_EQ(network_->height(0), 32U);
+  EXPECT_EQ(peer().ledger("mychannel").config_block().value().number, 1U);
+  ExpectRepaired(5);
+}
+
+TEST_F(DamagedLedger, FullFilesAreSealedAlsoAfterARepair) {
+  Start(1, {.compress = true, .file_kilobytes = 4});
+  const std::string path = ledger::BlockFilePath("chains/mychannel", 1);
+  const auto is_sealed = [&] { return !peer().disk().OpenForRead(path); };
+  ASSERT_TRUE(network_->RunUntil(is_sealed, 10s));
+  Zero(path + ledger::kSealedEnd, 20, 100);
+  ExpectRepaired(2);
+  EXPECT_TRUE(network_->RunUntil(is_sealed, 10s));
+}
+
+TEST_F(DamagedLedger, TheScrubContinuesAtItsNoteKeepsItsPaceAndRepeats) {
+  Start(1, {.scrub_interval = 2min}, 300);
+  ASSERT_TRUE(reader().WriteNote("grapevine_scrubbed", "150"));
+  ASSERT_TRUE(network_->RunUntil([&] { return Metric("scrub_height") > 0; }, 2min));
+  EXPECT_GT(Metric("scrub_height"), 150);
+  network_->RunFor(BlockUpkeep::kStep / 2);
+  EXPECT_EQ(Metric("scrub_passes"), 0);
+  ZeroBlocks(7, 8);
+  ExpectRepaired(1);
+  EXPECT_EQ(reader().ReadNote("grapevine_scrubbed"), "0");
+}
+
+}  // namespace
+}  // namespace grapevine::node
