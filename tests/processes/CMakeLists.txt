@@ -8,6 +8,13 @@ if(GRAPEVINE_SANITIZE)
   return()
 endif()
 
+# The phase `power_cuts` of .ci/run cuts at every sync.
+add_executable(power_cut_test power_cut_test.cc synced_disk.cc)
+target_link_libraries(power_cut_test PRIVATE grapevine_runtime grapevine_testnet)
+add_test(NAME power_cuts COMMAND power_cut_test 23)
+set_tests_properties(power_cuts PROPERTIES LABELS unit)
+grapevine_extended(power_cuts TARGETS power_cut_test)
+
 # jemalloc reports the settings that it has taken from the program.
 add_test(NAME allocator COMMAND grapevine version)
 set_tests_properties(allocator PROPERTIES LABELS unit ENVIRONMENT MALLOC_CONF=stats_print:true

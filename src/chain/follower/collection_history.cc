@@ -114,6 +114,7 @@ Result<void> CollectionHistory::AddDefinitions(ByteView name_space, const std::s
   }
   // An update that changes no collections does not write them again. Before the first one stands what a snapshot had.
   const auto add = [&](std::uint64_t block) {
+    if (blocks_.beginning() != nullptr && block <= blocks_.beginning()->last_block) return;  // The snapshot has it.
     const auto latest =
         std::ranges::find_if(packages, [&](const auto& package) { return package->version.block <= block; });
     definitions[block] = latest == packages.end() ? earlier : *latest;

@@ -106,7 +106,7 @@ base::Error JudgedBlocks::ExplainMissing(base::ByteView id, base::Error error) c
   return Fail(ErrorCode::kInvalid,
               "details for the TXID [{}] not available. Ledger bootstrapped from a snapshot. First available block = "
               "[{}]",
-              id, beginning()->last_block + 1)
+              id, first_block())
       .error();
 }
 

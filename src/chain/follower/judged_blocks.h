@@ -43,7 +43,7 @@ struct OpenState {
   std::shared_ptr<const OpenState> origin;  // outlives its snapshots
   std::unique_ptr<base::KeyValueIndex> index;
   state::StateStore store;
-  std::optional<SnapshotInfo> beginning{};  // the snapshot before the first block; nothing: there is none
+  std::optional<SnapshotInfo> beginning{};  // the snapshot with which the state began; nothing: there is none
   // No judged block from this one on touches or defines a collection. The state's builder raises it before it writes.
   std::atomic<std::uint64_t> public_from = UINT64_MAX;
   // Most states have no transaction ids from a snapshot, and are not searched for them. The state's builder sets this
@@ -65,7 +65,7 @@ class JudgedBlocks : public JudgedState {
   bool is_open() const override { return state_ != nullptr; }
   std::uint64_t height() const override { return height_; }
   std::uint64_t first_block() const override {
-    return beginning() == nullptr ? first_block_ : beginning()->last_block + 1;
+    return first_block_ > 0 || beginning() == nullptr ? first_block_ : beginning()->last_block + 1;
   }
   const SnapshotInfo* beginning() const override;
   base::Result<std::shared_ptr<const JudgedState>> Freeze() const override;

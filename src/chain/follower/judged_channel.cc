@@ -22,7 +22,8 @@ std::optional<SnapshotBlock> JudgedChannel::snapshot_block() const {
   if (!has_state()) return std::nullopt;
   const auto state = state_();
   const SnapshotInfo* const beginning = state->beginning();
-  if (beginning == nullptr) return std::nullopt;
+  if (beginning == nullptr || (state->first_block() > 0 && state->first_block() <= beginning->last_block))
+    return std::nullopt;
   return SnapshotBlock{.hash = beginning->last_block_hash, .previous_hash = beginning->previous_block_hash};
 }
 

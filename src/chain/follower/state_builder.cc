@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/common.pb.h"
+#include "follower/earlier_history.h"
 #include "follower/index_writer.h"
 #include "follower/snapshot_import.h"
 #include "follower/snapshot_reader.h"
@@ -85,6 +86,19 @@ Result<std::string> HashOf(std::uint64_t number, const ledger::BlockReader& bloc
   return view->header.Hash().ToString();
 }
 
+// A state has the results of the snapshot's last block exactly if the ledger has that block. Otherwise its history
+// names blocks that are gone, or lacks blocks that are here.
+Result<void> CheckBeginning(std::uint64_t last_block, const state::StateStore& store,
+                            const ledger::BlockReader& blocks) {
+  const auto results = store.VerdictOf(last_block);
+  if (!results) return std::unexpected(results.error());
+  const auto block = blocks.Read(last_block);
+  if (!block && block.error().code != ErrorCode::kNotFound) return std::unexpected(OfLedger(block.error()));
+  if (results->has_value() == block.has_value()) return {};
+  return Fail(ErrorCode::kCorrupt, "it comes of an earlier ledger, and this one begins with a snapshot of block {}",
+              last_block);
+}
+
 // What the state that ends with `savepoint` knows of its chain.
 Result<JudgedChain> FindChain(const state::Savepoint& savepoint, const state::StateStore& store,
                               const ledger::BlockReader& blocks, std::uint64_t ledger_height,
@@ -97,12 +111,8 @@ Result<JudgedChain> FindChain(const state::Savepoint& savepoint, const state::St
     return Fail(ErrorCode::kCorrupt, "it ends with block {}, and the ledger begins with a snapshot of block {}",
                 savepoint.block, beginning->last_block);
   }
-  // Such a state lacks the snapshot's transaction ids and collections, and its history names blocks that are gone.
-  const auto earlier = beginning ? store.VerdictOf(beginning->last_block) : std::nullopt;
-  if (!earlier) return std::unexpected(earlier.error());
-  if (*earlier) {
-    return Fail(ErrorCode::kCorrupt, "it comes of an earlier ledger, and this one begins with a snapshot of block {}",
-                beginning->last_block);
+  if (beginning) {
+    if (auto same = CheckBeginning(beginning->last_block, store, blocks); !same) return std::unexpected(same.error());
   }
   const auto hash = HashOf(savepoint.block, blocks, beginning);
   if (!hash) return std::unexpected(hash.error());
@@ -140,11 +150,16 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
   if (const auto snapshot = folder.snapshot()) {
     auto info = ReadSnapshotInfo(*snapshot);
     if (!info) return std::unexpected(OfSnapshot(info.error()));
+    if (ledger_height <= info->last_block) {
+      return Fail(ErrorCode::kUnavailable,
+                  "the ledger has lost block {}, which precedes its snapshot and must be fetched", ledger_height);
+    }
     beginning = std::move(*info);
   }
   auto savepoint = state->store.ReadSavepoint();
   if (savepoint && !*savepoint && beginning) {
-    const auto imported = ImportSnapshot(*folder.snapshot(), *beginning, state->store, stop);
+    auto imported = ImportEarlierHistory(blocks, beginning->last_block, *state->index, stop);
+    if (imported) imported = ImportSnapshot(*folder.snapshot(), *beginning, state->store, stop);
     if (!imported) return std::unexpected(OfSnapshot(imported.error()));
     savepoint = state->store.ReadSavepoint();
   }

@@ -4,6 +4,7 @@
 
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
+#include "state/earlier_blocks.h"
 #include "state/metadata_namespaces.h"
 #include "state/state_keys.h"
 
@@ -176,6 +177,13 @@ Result<void> StateStore::AddSnapshot(const SnapshotPart& part) {
     batch.Put(std::move(key), package.content);
   }
   return index_.Write(batch, false);
+}
+
+Result<void> AddEarlierBlock(base::KeyValueIndex& index, const BlockChanges& block) {
+  base::IndexBatch batch;
+  batch.Delete(std::string(kFormatKey));
+  AddBlock(block, block.number, batch);
+  return index.Write(batch, false);
 }
 
 Result<void> StateStore::FinishSnapshot(const Savepoint& savepoint) {

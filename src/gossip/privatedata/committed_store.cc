@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/damage_mark.h"
 #include "ledger/varint.h"
 #include "privatedata/removed_sets.h"
 #include "privatedata/value_entries.h"
@@ -74,6 +75,31 @@ CollectionUse DecodeUse(ByteView value) {
     if (reader.field().number < std::size(numbers)) numbers[reader.field().number] = reader.field().integer;
   }
   return {.held = numbers[1], .bytes = numbers[2], .missing = numbers[3], .expired = numbers[4], .purged = numbers[5]};
+}
+
+GatherProgress DecodeProgress(ByteView value) {
+  GatherProgress progress;
+  wire::FieldReader reader(value);
+  while (reader.Next()) {
+    if (reader.field().IsVarint(1)) progress.next = reader.field().integer;
+    if (reader.field().IsVarint(2)) progress.older = reader.field().integer;
+    if (reader.field().IsVarint(3)) progress.older_end = reader.field().integer;
+    if (reader.field().IsBytes(4)) progress.snapshot_key = reader.field().bytes;
+    if (reader.field().IsBytes(5)) progress.damage = reader.field().bytes;
+    if (reader.field().IsVarint(6)) progress.lost_to = reader.field().integer;
+    if (reader.field().IsVarint(7)) progress.lost_since = FromSeconds(reader.field().integer);
+    if (reader.field().IsVarint(8)) progress.marked_block = reader.field().integer;
+    if (reader.field().IsBytes(9)) progress.marked_hash = reader.field().bytes;
+  }
+  return progress;
+}
+
+// Returns whether the store has not yet found out which sets it has lost.
+bool IsSearching(const GatherProgress& progress) { return progress.lost_to > 0 && progress.older < progress.older_end; }
+
+std::unexpected<base::Error> BeingRecovered() {
+  return Fail(ErrorCode::kUnavailable,
+              "this peer has lost private data, and is recovering it: ask another peer, or try again later");
 }
 
 CollectionName CollectionOf(const SetPlace& place) { return {place.chaincode, place.collection}; }
@@ -188,6 +214,42 @@ Result<std::vector<std::pair<SetPlace, MissingRecord>>> CommittedReader::ListMis
   return sets;
 }
 
+Result<std::optional<GatherProgress>> CommittedReader::FindLoss(std::uint64_t block) const {
+  const auto damage = index_->Get(base::kDamageMark);
+  if (!damage) return std::unexpected(damage.error());
+  const auto stored = index_->Get(Key(kProgressKind, {}));
+  if (!stored) return std::unexpected(stored.error());
+  GatherProgress progress = DecodeProgress(stored->value_or(""));
+  if (progress.damage != damage->value_or("")) return BeingRecovered();
+  if (block >= progress.lost_to) return std::nullopt;
+  if (*damage && IsSearching(progress)) return BeingRecovered();
+  return progress;
+}
+
+Result<void> CommittedReader::CheckPurgesHold(std::uint64_t block) const {
+  const auto loss = FindLoss(block);
+  return loss ? Result<void>() : std::unexpected(loss.error());
+}
+
+Result<void> CommittedReader::CheckNothingLost(std::uint64_t block) const {
+  const auto loss = FindLoss(block);
+  if (!loss) return std::unexpected(loss.error());
+  if (!*loss) return {};
+  const auto missing = ListMissing(SetPlace{block + 1, UINT64_MAX, {}, {}}, 1);
+  if (!missing) return std::unexpected(missing.error());
+  const bool lacks_some = !missing->empty() && missing->front().first.block == block;
+  return IsSearching(**loss) || lacks_some ? BeingRecovered() : Result<void>();
+}
+
+Result<void> CommittedReader::CheckNothingLost(const CollectionName& collection) const {
+  const auto loss = FindLoss(0);
+  if (!loss) return std::unexpected(loss.error());
+  if (!*loss) return {};
+  const auto use = index_->Get(Key(kUseKind, CollectionKey(collection)));
+  if (!use) return std::unexpected(use.error());
+  return IsSearching(**loss) || DecodeUse(use->value_or("")).missing > 0 ? BeingRecovered() : Result<void>();
+}
+
 // ---- Writing
 
 Result<void> CommittedStore::Load() {
@@ -199,21 +261,7 @@ Result<void> CommittedStore::Load() {
   batch_ = {};
   const auto progress = index_->Get(Key(kProgressKind, {}));
   if (!progress) return std::unexpected(progress.error());
-  if (*progress) {
-    wire::FieldReader reader(**progress);
-    progress_.emplace();
-    while (reader.Next()) {
-      if (reader.field().IsVarint(1)) progress_->next = reader.field().integer;
-      if (reader.field().IsVarint(2)) progress_->older = reader.field().integer;
-      if (reader.field().IsVarint(3)) progress_->older_end = reader.field().integer;
-      if (reader.field().IsBytes(4)) progress_->snapshot_key = reader.field().bytes;
-      if (reader.field().IsBytes(5)) progress_->damage = reader.field().bytes;
-      if (reader.field().IsVarint(6)) progress_->lost_to = reader.field().integer;
-      if (reader.field().IsVarint(7)) progress_->lost_since = FromSeconds(reader.field().integer);
-      if (reader.field().IsVarint(8)) progress_->marked_block = reader.field().integer;
-      if (reader.field().IsBytes(9)) progress_->marked_hash = reader.field().bytes;
-    }
-  }
+  if (*progress) progress_ = DecodeProgress(**progress);
   const auto garbage = index_->Get(Key(kGarbageKind, {}));
   if (!garbage) return std::unexpected(garbage.error());
   garbage_.reset();
@@ -348,7 +396,7 @@ void CommittedStore::Describe(const SetPlace& place, const SetFacts& facts) {
 bool CommittedStore::MustWriteProgress() const {
   if (!progress_) return false;
   const GatherProgress written = written_progress_.value_or(GatherProgress());
-  return progress_->older < written.older ||
+  return progress_->older < written.older || IsSearching(*progress_) != IsSearching(written) ||
          progress_->next - written.next + progress_->older - written.older >= kMaxRepeated;
 }
 

@@ -132,6 +132,13 @@ class CommittedReader {
   base::Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListMissing(const std::optional<SetPlace>& after,
                                                                             std::size_t max) const;
 
+  // Damage may bring purged values back, until the blocks are processed again. Fails with kUnavailable if that may
+  // concern sets from `block` on. Call it before reading sets that leave this peer.
+  base::Result<void> CheckPurgesHold(std::uint64_t block) const;
+  // These also fail while lost sets of the block or collection are searched for, because an answer would lack them.
+  base::Result<void> CheckNothingLost(std::uint64_t block) const;
+  base::Result<void> CheckNothingLost(const CollectionName& collection) const;
+
  protected:
   std::string Key(char kind, base::ByteView rest) const;
 
@@ -146,6 +153,9 @@ class CommittedReader {
   // height. The newest one comes first.
   base::Result<std::vector<state::Version>> CandidatesFor(const CollectionName& collection, base::ByteView key,
                                                           std::uint64_t height) const;
+
+  // Returns the progress if sets from `block` on may be lost. Fails as CheckPurgesHold does.
+  base::Result<std::optional<GatherProgress>> FindLoss(std::uint64_t block) const;
 
   const RemovedSets* removed() const { return heights_ == nullptr ? nullptr : heights_->removed().get(); }
 

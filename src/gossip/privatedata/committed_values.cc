@@ -8,6 +8,7 @@
 #include "crypto/hash.h"
 #include "privatedata/removed_sets.h"
 #include "privatedata/value_cursor.h"
+#include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {
 
@@ -218,6 +219,11 @@ Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView
                                                                         const query::IndexRange& range) const {
   if (!sets_) return nullptr;
   if (!sets_->IsOpen()) return StoreIsOpening();
+  // No chaincode could be launched during a recovery if the approvals could not be listed.
+  if (chaincode != validation::kLifecycleNamespace) {
+    const auto whole = sets_->CheckNothingLost(CollectionName(chaincode, collection));
+    if (!whole) return std::unexpected(whole.error());
+  }
   auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
   const auto is_usable = cursor->Open();
   if (!is_usable) return std::unexpected(is_usable.error());

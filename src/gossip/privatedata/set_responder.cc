@@ -82,6 +82,11 @@ Result<std::vector<FoundSet>> FindSets(const SetReaders& readers, const WantedSe
   CommittedNames names(block);
   std::optional<RightsFinder> rights;
   if (readers.chain != nullptr) rights.emplace(*readers.chain, readers.stored_height);
+  if (rights && !wanted.empty()) {  // All digests name one block.
+    const auto checked = readers.committed.CheckPurgesHold(wanted.begin()->block);
+    if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return std::vector<FoundSet>();
+    if (!checked) return std::unexpected(checked.error());
+  }
   std::vector<FoundSet> found;
   for (const PrivateDataDigest& digest : wanted) {
     const bool is_before_ledger = rights && digest.block < readers.chain->first_block();

@@ -47,7 +47,9 @@ void PrivateStore::ReadNote() {
   const std::string text = blocks_.ReadNote(kNote).value_or("");
   std::uint64_t height = 0;
   std::from_chars(text.data(), text.data() + text.size(), height);
-  noted_ = height;
+  // The note has the height twice, so that damage shows. Earlier releases wrote it once.
+  const std::string line = std::to_string(height) + "\n";
+  noted_ = text == line || text == line + line ? height : 0;
 }
 
 // A missing note only means that a loss raises no alarm.
@@ -58,7 +60,8 @@ Result<void> PrivateStore::WriteNote(base::WallTime now) {
   noted_at_ = now;
   const std::uint64_t height = store.progress()->next;
   if (auto synced = store.Sync(); !synced) return synced;
-  if (blocks_.WriteNote(kNote, std::to_string(height) + "\n")) noted_ = height;
+  const std::string line = std::to_string(height) + "\n";
+  if (blocks_.WriteNote(kNote, line + line)) noted_ = height;
   return {};
 }
 

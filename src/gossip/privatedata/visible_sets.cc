@@ -50,6 +50,7 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
 
 Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChain& chain, std::uint64_t block,
                                     const IsMemberBy& is_member) {
+  if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
   std::map<std::uint64_t, ::rwset::TxPvtReadWriteSet> transactions;
   Visibility visibility(chain, block, is_member);
   Result<void> read;

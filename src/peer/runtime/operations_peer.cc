@@ -57,6 +57,7 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
   if (!peer.running()) return CheckLiveness(peer);
   std::vector<FailedCheck> failed;
   if (peer.declarations() != nullptr) failed = peer.declarations()->Troubles();
+  for (FailedCheck& trouble : peer.StoreTroubles()) failed.push_back(std::move(trouble));
   for (const PeerCertificate& certificate : peer.certificates().certificates()) {
     if (!peer.certificates().HasExpired(certificate)) continue;
     failed.push_back({.component = "certificate", .reason = peer.certificates().Describe(certificate)});

@@ -20,6 +20,7 @@
 #include "runtime/declarations.h"
 #include "runtime/peer_channels.h"
 #include "runtime/processor_use.h"
+#include "runtime/store_supervisor.h"
 #include "runtime/token/token_work.h"
 
 namespace grapevine::runtime {
@@ -169,13 +170,15 @@ Result<void> Peer::OpenDataFolder() {
   if (!data_->discarded_index().empty()) {
     log_.Warn("the index of blocks is rebuilt: {}", data_->discarded_index());
   }
+  SuperviseStores();
   OpenPrivateData();
   const auto& validation = configuration_.validation;
   if (auto used = data_->UseRules(validation.enabled ? validation.state_database : ""); !used) return used;
   for (const std::string& leftover : leftovers()) log_.Warn("{}", leftover);
   const auto incarnation = data_->ReadIncarnation();
-  if (!incarnation) return std::unexpected(incarnation.error());
-  durable_incarnation_ = *incarnation;
+  if (!incarnation && incarnation.error().code != ErrorCode::kCorrupt) return std::unexpected(incarnation.error());
+  if (!incarnation) log_.Warn("the incarnation is taken from the clock: {}", incarnation.error().message);
+  durable_incarnation_ = incarnation.value_or(0);
   return {};
 }
 
@@ -243,10 +246,7 @@ void Peer::CheckPrivateData(const Result<std::string>& opened) {
         if (!damage) return log_.Error("private data cannot be read: {}", damage.error().message);
         if (damage->empty()) return;
         log_.Warn(kRepaired, *damage);
-        for (const std::string& name : Channels()) {
-          node::ChannelPeer* channel = running() ? node()->FindChannel(name) : nullptr;
-          if (channel != nullptr) channel->PrivateDataWasRepaired();
-        }
+        RecoverPrivateData();
       });
 }
 
@@ -380,6 +380,7 @@ node::NodeSetup Peer::MakeNodeSetup() {
 node::HostCondition Peer::FindCondition() const {
   node::HostCondition condition{.opening = OpeningChannels()};
   if (declarations_) condition.awaited = declarations_->Awaited();
+  if (stores_) condition.faults = stores_->faults();
   for (const auto& [name, reason] : StoppedChannels()) condition.stopped[name] = "stopped: " + reason.message;
   for (const std::string& name : PausedChannels()) condition.stopped[name] = "paused";
   for (const PeerCertificate& certificate : certificates_.certificates()) {

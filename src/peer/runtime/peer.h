@@ -21,6 +21,7 @@
 #include "msp/channel_config.h"
 #include "msp/msp_message_crypto.h"
 #include "node/application_services.h"
+#include "node/failed_check.h"
 #include "node/ledger_writer.h"
 #include "node/node.h"
 #include "node/orderer_services.h"
@@ -49,6 +50,7 @@ namespace grapevine::runtime {
 
 class Declarations;
 class PeerChannels;
+class StoreSupervisor;
 class TokenWork;
 using PeerReadiness = node::PeerReadiness;
 
@@ -89,6 +91,8 @@ struct PeerHooks {
   // Returns a server that wraps the peer's own, and on which the services for applications register. The peer owns it
   // while it listens, also while it replaces those services.
   std::function<std::unique_ptr<base::Server>(base::Server&)> application_server = {};
+  // Gets the function to which the Fabric peer's stores report errors. It returns a job that tries a write to them.
+  std::function<std::function<base::Result<void>()>(ReportStoreError)> fabric_stores = {};
 };
 
 struct PeerOptions {
@@ -224,6 +228,8 @@ class Peer {
   const CertificateWatch& certificates() const { return certificates_; }
   // Says why keys in a token cannot sign at present; the text is empty if they can, or if there is no token.
   std::string token_trouble() const;
+  // Lists the stores that cannot be written, and the damage that only the operator can repair.
+  std::vector<node::FailedCheck> StoreTroubles() const;
   const wire::PkiId& pki_id() const { return pki_id_; }
   // Returns null unless the peer is running and executes chaincodes.
   const node::ChaincodeSupport* chaincodes() const;
@@ -260,6 +266,11 @@ class Peer {
   std::map<std::string, std::size_t> FindKnown() const;
   void AwaitSuccessor(base::SteadyTime since);
   void EndRenewal();
+  void CloseChannels();
+  void SuperviseStores();
+  void RebuildIndex(const base::Error& damage);
+  void RebuildState(const StoreError& report);
+  void RecoverPrivateData();
   void OpenPrivateData();
   void CheckPrivateData(const base::Result<std::string>& opened);
   base::Result<void> Listen();
@@ -290,7 +301,8 @@ class Peer {
   base::Endpoint external_endpoint_;  // published while the peer is listed
   std::unique_ptr<DataFolder> data_;
   SnapshotStore snapshots_{host_.files, configuration_};
-  TrackedWorkers workers_;  // its jobs use the data folder and the snapshots
+  TrackedWorkers workers_;                   // its jobs use the data folder and the snapshots
+  std::unique_ptr<StoreSupervisor> stores_;  // null while the data folder is closed
   CertificateWatch certificates_{MakeEnvironment()};
   std::unique_ptr<TokenWork> token_work_;  // null unless keys are in a token
   std::unique_ptr<PeerChannels> channels_;

@@ -6,6 +6,7 @@
 #include "runtime/declarations.h"
 #include "runtime/peer.h"
 #include "runtime/peer_channels.h"
+#include "runtime/store_supervisor.h"
 
 namespace grapevine::runtime {
 
@@ -33,10 +34,15 @@ void Peer::Suspend() {
   StopNode();
 }
 
-void Peer::CloseDataFolder() {
+void Peer::CloseChannels() {
   std::exchange(stop_, {}).request_stop();
   channels_.reset();
   workers_.Wait();
+}
+
+void Peer::CloseDataFolder() {
+  stores_.reset();
+  CloseChannels();
   data_.reset();
 }
 

@@ -1,7 +1,9 @@
 // Connects a folder that is shared with Fabric's peer to a running peer. The library `storage` does not know that peer.
 #include <map>
 #include <memory>
+#include <stop_token>
 #include <string>
+#include <utility>
 
 #include "runtime/peer.h"
 #include "storage/takeover/shared_folder.h"
@@ -20,11 +22,17 @@ void SharedFolder::Attach(PeerHooks& hooks) {
     return way_back_->Prepare(storage.channel, source_of(storage));
   };
   // The hook owns the indexes, because a peer keeps its hooks until its last job has ended.
-  using Indexes = std::map<std::string, std::unique_ptr<base::KeyValueIndex>>;
+  // A peer that reopens its channels has ended their jobs, and passes a new stop token.
+  using Indexes = std::map<std::string, std::pair<std::stop_token, std::unique_ptr<base::KeyValueIndex>>>;
   hooks.private_data = [this, source_of, indexes = std::make_shared<Indexes>()](const ChannelStorage& storage) {
-    auto& index = (*indexes)[storage.channel];
-    if (index == nullptr) index = way_back_->Wrap(storage.channel, source_of(storage));
-    return index.get();
+    auto& [stop, index] = (*indexes)[storage.channel];
+    if (index == nullptr || stop != storage.stop) index = way_back_->Wrap(storage.channel, source_of(storage));
+    stop = storage.stop;
+    return index != nullptr ? index.get() : &storage.private_data;
+  };
+  hooks.fabric_stores = [this](ReportStoreError report) {
+    way_back_->ReportErrorsTo(std::move(report));
+    return [this] { return way_back_->Probe(); };
   };
 }
 

@@ -45,6 +45,13 @@ Result<bool> Contains(base::FileSystem& files, const std::string& folder, std::s
   return std::ranges::binary_search(*names, name);
 }
 
+std::function<void(const base::Error&)> ReporterOf(ReportStoreError report, StoreKind store, std::string channel = {}) {
+  if (!report) return nullptr;
+  return [report = std::move(report), store, channel = std::move(channel)](const base::Error& error) {
+    report({store, channel, error});
+  };
+}
+
 }  // namespace
 
 bool IsChannelName(std::string_view name) { return ordering::CheckChannelName(name).has_value(); }
@@ -90,6 +97,12 @@ Result<void> DataFolder::Prepare() {
   discarded_index_ = (*index)->discarded();
   index_ = std::move(*index);
   return FinishRemovals();
+}
+
+void DataFolder::ReportErrorsTo(ReportStoreError report) {
+  report_ = std::move(report);
+  index_->ReportErrorsTo(ReporterOf(report_, StoreKind::kBlockIndex));
+  private_data_->ReportErrorsTo(ReporterOf(report_, StoreKind::kPrivateData));
 }
 
 // Earlier releases had the world states elsewhere. What cannot be moved, a mounted folder for one, is built anew from
@@ -293,8 +306,10 @@ Result<void> DataFolder::RemoveState(const std::string& channel) {
 }
 
 follower::StateFolder& DataFolder::state(const std::string& channel) {
-  return states_.try_emplace(channel, files_, states_folder(), channel, SnapshotFolderOf(LedgerFolder(channel)))
-      .first->second;
+  const auto [state, is_new] =
+      states_.try_emplace(channel, files_, states_folder(), channel, SnapshotFolderOf(LedgerFolder(channel)));
+  if (is_new) state->second.ReportErrorsTo(ReporterOf(report_, StoreKind::kWorldState, channel));
+  return state->second;
 }
 
 Result<std::uint64_t> DataFolder::ReadIncarnation() const {
@@ -307,9 +322,7 @@ Result<std::uint64_t> DataFolder::ReadIncarnation() const {
   std::uint64_t incarnation = 0;
   const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), incarnation);
   if (error != std::errc() || std::string_view(end, text->data() + text->size()) != "\n") {
-    return Fail(ErrorCode::kCorrupt,
-                "'{}' holds no number: remove it; if the clock is right, the peer's next start is newer all the same",
-                path);
+    return Fail(ErrorCode::kCorrupt, "'{}' holds no number", path);
   }
   return incarnation;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -13,6 +14,7 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "database/leveldb_index.h"
 #include "database/on_demand_index.h"
 #include "follower/snapshot_source.h"
 #include "ledger/ledger.h"
@@ -35,6 +37,17 @@ inline std::string ChainsFolder(const std::string& data_folder) { return data_fo
 // A take-over collects a channel's blocks in a folder whose name has this end. Unlike a draft, it survives the process.
 inline constexpr std::string_view kImportFolderEnd = "_importing";
 
+enum class StoreKind : std::uint8_t { kBlockIndex, kWorldState, kPrivateData, kFabricPeer };
+
+// A failed operation of a database. The code is kCorrupt if the database is damaged.
+struct StoreError {
+  StoreKind store;
+  std::string channel;  // It is empty unless the store is a world state.
+  base::Error error;
+};
+// It is called on the thread that meets the error, and must not use the store.
+using ReportStoreError = std::function<void(const StoreError&)>;
+
 // Owns the folder against other processes. All methods but state() block on the disk: call them at start or as jobs, on
 // any thread, for each channel one at a time. `files` must outlive it; it must outlive its ledgers and their jobs on
 // the workers.
@@ -49,6 +62,12 @@ class DataFolder {
   // Says what Open and UseRules should have deleted and could not, with the remedy. None of it keeps the peer from
   // running.
   const std::vector<std::string>& leftovers() const { return leftovers_; }
+
+  // Passes the later errors of all databases to `report`. Call it before any of them is used.
+  void ReportErrorsTo(ReportStoreError report);
+  bool is_index_damaged() const { return index_->is_damaged(); }
+  // Empties the index of blocks. No ledger may be open or be read; opening one builds its part again.
+  base::Result<void> DiscardIndex() { return index_->Discard(); }
 
   // Channels with a ledger that the peer has not left, sorted. One that was never begun has no block.
   base::Result<std::vector<std::string>> Channels() const;
@@ -163,7 +182,8 @@ class DataFolder {
   std::string discarded_index_;
   std::vector<std::string> leftovers_;
   std::unique_ptr<base::FolderLock> lock_;
-  std::unique_ptr<base::KeyValueIndex> index_;
+  ReportStoreError report_;
+  std::unique_ptr<LevelDbIndex> index_;
   std::unique_ptr<OnDemandIndex> private_data_;
   std::map<std::string, LevelDbStateFolder> states_;  // by channel
   // The mutexes are behind pointers so that a folder can be moved. They guard the marks of left channels, which a job

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "base/ascii.h"
+#include "follower/snapshot_reader.h"
 #include "follower/trusted_blocks.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
@@ -135,6 +136,13 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   if (last_block < blocks->first) {
     return Fail(ErrorCode::kInvalid, "block {} is not here: the ledger began with a snapshot, its first block is {}",
                 last_block, blocks->first);
+  }
+  if (const auto snapshot = FindSnapshot(channel)) {
+    const auto info = follower::ReadSnapshotInfo(*snapshot);
+    if (info && last_block < info->last_block) {
+      return Fail(ErrorCode::kInvalid, "block {} is too early: the world state begins with a snapshot of block {}",
+                  last_block, info->last_block);
+    }
   }
   if (last_block + 1 >= blocks->end) {
     return Fail(ErrorCode::kInvalid, "target block number [{}] should be less than the biggest block number [{}]",

@@ -20,7 +20,10 @@ constexpr const char* kRemoved = "_removed";
 Result<std::unique_ptr<base::KeyValueIndex>> LevelDbStateFolder::Open() {
   if (auto made = files_.MakeFolder(parent_); !made) return std::unexpected(made.error());
   if (auto removed = RemoveRest(); !removed) return std::unexpected(removed.error());
-  return LevelDbIndex::Open(folder_, LevelDbIndex::Damage::kReport);
+  auto index = LevelDbIndex::Open(folder_, LevelDbIndex::Damage::kReport);
+  if (!index) return std::unexpected(index.error());
+  (*index)->ReportErrorsTo(report_);
+  return std::move(*index);
 }
 
 std::optional<follower::SnapshotSource> LevelDbStateFolder::FindSnapshot(base::FileSystem& files,

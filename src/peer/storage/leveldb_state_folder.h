@@ -1,6 +1,7 @@
 // The world state of one channel in a LevelDB database of its own.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,8 @@ class LevelDbStateFolder final : public follower::StateFolder {
   base::Result<std::unique_ptr<base::KeyValueIndex>> Open() override;
   std::optional<follower::SnapshotSource> snapshot() const override { return FindSnapshot(files_, snapshot_); }
   base::Result<void> Remove() override;
+  // Passes the errors of the open database to `report`, on any thread. Call it before Open.
+  void ReportErrorsTo(std::function<void(const base::Error&)> report) { report_ = std::move(report); }
 
   // Nothing if there is no such folder.
   static std::optional<follower::SnapshotSource> FindSnapshot(base::FileSystem& files, const std::string& folder);
@@ -32,6 +35,7 @@ class LevelDbStateFolder final : public follower::StateFolder {
   const std::string parent_;
   const std::string folder_;
   const std::string snapshot_;
+  std::function<void(const base::Error&)> report_;
 };
 
 }  // namespace grapevine::runtime

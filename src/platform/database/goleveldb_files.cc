@@ -12,46 +12,11 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "database/log_format.h"
 #include "ledger/varint.h"
 
 namespace grapevine::runtime {
 namespace {
-
-// Logs and manifests consist of blocks, and a record has one fragment in each block that it touches. The header of a
-// fragment has a checksum, a length and a type.
-constexpr std::size_t kLogBlockBytes = 32768;
-constexpr std::size_t kFragmentChecksumBytes = 4;
-constexpr std::size_t kFragmentLengthBytes = 2;
-constexpr std::size_t kFragmentHeaderBytes = 7;
-constexpr char kOnlyFragment = 1;
-constexpr char kLastFragment = 4;
-
-// These fields come first in a record of a manifest.
-enum class ManifestTag : std::uint64_t {
-  kComparator = 1,
-  kLog = 2,
-  kNextFile = 3,
-  kLastSequence = 4,
-  kPreviousLog = 9
-};
-
-std::uint64_t LittleEndianOf(base::ByteView bytes) {
-  std::uint64_t number = 0;
-  for (std::size_t i = 0; i < bytes.size(); ++i)
-    number |= std::uint64_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
-  return number;
-}
-
-// Sets the checksum of a fragment: the CRC-32C of its type and content, rotated and with a constant added.
-void SealFragment(std::span<char> fragment) {
-  std::uint32_t crc = ~0U;
-  for (const char byte : fragment.subspan(kFragmentHeaderBytes - 1)) {
-    crc ^= static_cast<unsigned char>(byte);
-    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) * 0x82f63b78U);
-  }
-  crc = ((~crc >> 15) | (~crc << 17)) + 0xa282ead8U;
-  for (std::size_t i = 0; i < kFragmentChecksumBytes; ++i) fragment[i] = static_cast<char>(crc >> (8 * i));
-}
 
 std::optional<std::uint64_t> FileNumberBetween(base::ByteView name, base::ByteView prefix, base::ByteView suffix) {
   if (!name.starts_with(prefix)) return std::nullopt;

@@ -15,6 +15,7 @@
 
 #include "database/goleveldb_files.h"
 #include "database/leveldb_write_buffer.h"
+#include "os/posix_files.h"
 #include "os/throwaway_data.h"
 
 namespace grapevine::runtime {
@@ -27,6 +28,12 @@ thread_local std::vector<std::string>* files_to_remove = nullptr;
 
 leveldb::Status TableError(const std::string& name) {
   return leveldb::Status::IOError(name, std::generic_category().message(errno));
+}
+
+// LevelDB syncs its folder only before a manifest, which covers neither a new log nor the file CURRENT.
+leveldb::Status SyncNameOf(const std::string& path) {
+  const auto synced = PosixFileSystem().SyncFolder(std::filesystem::path(path).parent_path());
+  return synced ? leveldb::Status::OK() : leveldb::Status::IOError(synced.error().message);
 }
 
 // Reads a table without mapping it: the pages of a mapped file count as the process's memory, and nothing bounds them.
@@ -95,8 +102,8 @@ class TableFile final : public leveldb::WritableFile {
 class LogFile final : public leveldb::WritableFile {
  public:
   // LevelDB only destroys a log, so a sync that fails then is noted in `is_unsynced`, and fails the later writes.
-  LogFile(leveldb::WritableFile* file, std::atomic<bool>& is_unsynced)
-      : file_(file), earlier_is_unsynced_(is_unsynced) {}
+  LogFile(leveldb::WritableFile* file, std::string name, std::atomic<bool>& is_unsynced)
+      : file_(file), unsynced_name_(std::move(name)), earlier_is_unsynced_(is_unsynced) {}
   ~LogFile() override {
     if (!SyncRest().ok()) earlier_is_unsynced_ = true;
   }
@@ -104,7 +111,7 @@ class LogFile final : public leveldb::WritableFile {
   LogFile& operator=(const LogFile&) = delete;
 
   leveldb::Status Append(const leveldb::Slice& data) override {
-    if (earlier_is_unsynced_) return leveldb::Status::IOError("the previous log could not be synced");
+    if (earlier_is_unsynced_) return leveldb::Status::IOError("the previous log or the folder could not be synced");
     unsynced_bytes_ += data.size();
     return file_->Append(data);
   }
@@ -116,6 +123,10 @@ class LogFile final : public leveldb::WritableFile {
   }
   leveldb::Status Sync() override {
     unsynced_bytes_ = 0;
+    if (!unsynced_name_.empty()) {
+      if (auto named = SyncNameOf(unsynced_name_); !named.ok()) return named;
+      unsynced_name_.clear();
+    }
     return file_->Sync();
   }
   leveldb::Status Close() override {
@@ -126,10 +137,11 @@ class LogFile final : public leveldb::WritableFile {
  private:
   leveldb::Status SyncRest() {
     const bool is_needed = std::exchange(unsynced_bytes_, 0) > 0 && !ThrowawayData::is_declared();
-    return is_needed ? file_->Sync() : leveldb::Status::OK();
+    return is_needed ? Sync() : leveldb::Status::OK();
   }
 
   std::unique_ptr<leveldb::WritableFile> file_;
+  std::string unsynced_name_;
   std::atomic<bool>& earlier_is_unsynced_;
   std::size_t unsynced_bytes_ = 0;
 };
@@ -158,8 +170,8 @@ LevelDbEnvironment::Unhindered::~Unhindered() {
   --environment_.unhindered_;
 }
 
-LevelDbEnvironment::LevelDbEnvironment(std::function<void()> on_new_buffer)
-    : EnvWrapper(leveldb::Env::Default()), on_new_buffer_(std::move(on_new_buffer)) {}
+LevelDbEnvironment::LevelDbEnvironment(std::function<void()> on_new_buffer, std::function<leveldb::Status()> on_locked)
+    : EnvWrapper(leveldb::Env::Default()), on_new_buffer_(std::move(on_new_buffer)), on_locked_(std::move(on_locked)) {}
 
 void LevelDbEnvironment::WaitUntilIdle() {
   std::unique_lock lock(mutex_);
@@ -187,7 +199,7 @@ leveldb::Status LevelDbEnvironment::NewWritableFile(const std::string& name, lev
   }
   if (name.ends_with(".ldb")) *file = new TableFile(*file);
   if (name.ends_with(".log")) {
-    *file = new LogFile(*file, log_is_unsynced_);
+    *file = new LogFile(*file, name, log_is_unsynced_);
     // Each write buffer has a log. The job will find the full buffer, and write it instead of the postponed compaction.
     on_new_buffer_();
     if (environment_being_read == this) environment_being_read = nullptr;
@@ -211,6 +223,13 @@ leveldb::Status LevelDbEnvironment::RemoveFile(const std::string& name) {
   return target()->RemoveFile(name);
 }
 
+// After an error LevelDB would remove the manifest that CURRENT now names. So a failed sync fails the next write.
+leveldb::Status LevelDbEnvironment::RenameFile(const std::string& from, const std::string& to) {
+  leveldb::Status renamed = target()->RenameFile(from, to);
+  if (renamed.ok() && to.ends_with("/CURRENT") && !SyncNameOf(to).ok()) log_is_unsynced_ = true;
+  return renamed;
+}
+
 // Another database may be made in the folder once it is unlocked, so no removal may be left over.
 leveldb::Status LevelDbEnvironment::UnlockFile(leveldb::FileLock* lock) {
   WaitUntilIdle();
@@ -221,9 +240,10 @@ leveldb::Status LevelDbEnvironment::UnlockFile(leveldb::FileLock* lock) {
 leveldb::Status LevelDbEnvironment::LockFile(const std::string& name, leveldb::FileLock** lock) {
   log_is_unsynced_ = false;
   if (auto locked = target()->LockFile(name, lock); !locked.ok()) return locked;
-  leveldb::Status removed = RemoveUnfinishedCurrent(std::filesystem::path(name).parent_path());
-  if (!removed.ok()) target()->UnlockFile(std::exchange(*lock, nullptr));
-  return removed;
+  leveldb::Status ready = RemoveUnfinishedCurrent(std::filesystem::path(name).parent_path());
+  if (ready.ok() && on_locked_) ready = on_locked_();
+  if (!ready.ok()) target()->UnlockFile(std::exchange(*lock, nullptr));
+  return ready;
 }
 
 // Necessary work is scheduled by a write or by the previous job, never by a read.

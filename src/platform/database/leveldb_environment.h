@@ -14,9 +14,9 @@
 namespace grapevine::runtime {
 
 // Differs from LevelDB's default environment in that tables are read with pread instead of being mapped and are written
-// through a buffer, a log is synced before the next one is used, goleveldb can read the manifest, and compactions that
-// only reads have asked for are postponed. Any thread. It must outlive its database, which must be closed within an
-// Unhindered.
+// through a buffer, a log is synced before the next one is used, new names are synced, goleveldb can read the manifest,
+// and compactions that only reads have asked for are postponed. Any thread. It must outlive its database, which must be
+// closed within an Unhindered.
 class LevelDbEnvironment final : public leveldb::EnvWrapper {
  public:
   // Reads get one compaction for each such time that they have taken, which bounds what they cost beyond themselves.
@@ -49,8 +49,9 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
     LevelDbEnvironment& environment_;
   };
 
-  // `on_new_buffer` runs inside a call of the database when it begins a new write buffer.
-  explicit LevelDbEnvironment(std::function<void()> on_new_buffer);
+  // `on_new_buffer` runs inside a call of the database when it begins a new write buffer. `on_locked` runs when
+  // the database has taken its lock and has read nothing yet; its error fails the opening.
+  explicit LevelDbEnvironment(std::function<void()> on_new_buffer, std::function<leveldb::Status()> on_locked = {});
 
   // Waits until the background thread has finished with the files of a database that has been closed.
   void WaitUntilIdle();
@@ -58,6 +59,7 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
   leveldb::Status NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) override;
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
   leveldb::Status RemoveFile(const std::string& name) override;
+  leveldb::Status RenameFile(const std::string& from, const std::string& to) override;
   leveldb::Status LockFile(const std::string& name, leveldb::FileLock** lock) override;
   leveldb::Status UnlockFile(leveldb::FileLock* lock) override;
   void Schedule(void (*function)(void*), void* argument) override;
@@ -75,6 +77,7 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
   void RunJob();
 
   const std::function<void()> on_new_buffer_;
+  const std::function<leveldb::Status()> on_locked_;
   std::atomic<bool> log_is_unsynced_ = false;
   std::mutex mutex_;  // guards all below; it is locked after LevelDB's own
   std::condition_variable idle_;

@@ -16,7 +16,9 @@
 #include "database/leveldb_environment.h"
 #include "database/leveldb_scan.h"
 #include "database/leveldb_write_buffer.h"
+#include "database/log_recovery.h"
 #include "database/storage_memory.h"
+#include "os/posix_files.h"
 #include "os/throwaway_data.h"
 
 namespace grapevine::runtime {
@@ -61,15 +63,14 @@ std::unexpected<base::Error> Closed(const std::string& folder) {
 }  // namespace
 
 std::unexpected<base::Error> LevelDbIndex::Refused(const char* what, const leveldb::Status& status) const {
-  if (!status.IsCorruption()) {
-    return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, status.ToString());
-  }
-  const char* const remedy =
-      damage_ == Damage::kDiscard
-          ? "; stop the peer and delete this folder, the index is rebuilt from the block files at the next start"
-      : damage_ == Damage::kRepair ? "; restart the peer, which keeps what can be read"
-                                   : "";
-  return Fail(ErrorCode::kCorrupt, "cannot {} the index '{}': {}{}", what, folder_, status.ToString(), remedy);
+  const bool is_damage = status.IsCorruption();
+  if (is_damage) is_damaged_ = true;
+  const bool needs_restart =
+      is_damage && database_ != nullptr && !report_ && (damage_ == Damage::kDiscard || damage_ == Damage::kRepair);
+  auto refusal = Fail(is_damage ? ErrorCode::kCorrupt : ErrorCode::kIo, "cannot {} the index '{}': {}{}", what, folder_,
+                      status.ToString(), needs_restart ? "; the next start repairs it" : "");
+  if (report_) report_(refusal.error());
+  return refusal;
 }
 
 Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& folder, Damage damage) {
@@ -79,10 +80,12 @@ Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& fold
   if (!opened && opened.error().code == ErrorCode::kCorrupt &&
       (damage == Damage::kDiscard || damage == Damage::kRepair)) {
     index->discarded_ = opened.error().message;
-    const bool repairs = damage == Damage::kRepair;
-    const leveldb::Status cleared =
-        repairs ? leveldb::RepairDB(folder, leveldb::Options()) : leveldb::DestroyDB(folder, leveldb::Options());
-    if (!cleared.ok()) return index->Refused(repairs ? "repair" : "remove", cleared);
+    if (damage == Damage::kDiscard) {
+      if (auto removed = index->DestroyDatabase(); !removed) return std::unexpected(removed.error());
+    } else if (const leveldb::Status repaired = leveldb::RepairDB(folder, {}); !repaired.ok()) {
+      return index->Refused("repair", repaired);
+    }
+    index->is_damaged_ = false;
     opened = index->OpenDatabase();
   }
   if (!opened) return std::unexpected(opened.error());
@@ -93,18 +96,61 @@ LevelDbIndex::LevelDbIndex(std::string folder, Damage damage)
     : folder_(std::move(folder)),
       damage_(damage),
       empty_ranges_(std::make_unique<EmptyRanges>()),
-      environment_(std::make_unique<LevelDbEnvironment>([this] {
-        NoteWaitForNewBuffer();
-        write_buffer_->Clear();
-      })),
+      environment_(std::make_unique<LevelDbEnvironment>(
+          [this] {
+            NoteWaitForNewBuffer();
+            write_buffer_->Clear();
+          },
+          [this] { return CheckLogs(); })),
       write_buffer_(std::make_unique<LevelDbWriteBuffer>([this] { return FlushWriteBuffer(); })) {}
 
 LevelDbIndex::~LevelDbIndex() {
   const std::unique_lock lock(mutex_);  // The writer of another database may be flushing this one.
   CloseDatabase();
+  if (is_damaged_ && damage_ == Damage::kDiscard) static_cast<void>(DestroyDatabase());
+}
+
+// CURRENT goes first. What a crash then leaves is damage to the next opening, and is discarded again.
+Result<void> LevelDbIndex::DestroyDatabase() {
+  CloseDatabase();
+  static_cast<void>(PosixFileSystem().Remove(folder_ + "/CURRENT"));
+  if (const leveldb::Status removed = leveldb::DestroyDB(folder_, {}); !removed.ok()) return Refused("remove", removed);
+  is_damaged_ = false;
+  return {};
+}
+
+Result<void> LevelDbIndex::Discard() {
+  const std::unique_lock lock(mutex_);
+  auto done = DestroyDatabase();
+  if (done) done = OpenDatabase();
+  write_failed_ = !done;
+  return done;
+}
+
+leveldb::Status LevelDbIndex::CheckLogs() {
+  if (damage_ == Damage::kRepair || damage_ == Damage::kAsFabric) return leveldb::Status::OK();
+  const auto cut = CutLevelDbLogs(folder_);
+  if (cut) return leveldb::Status::OK();
+  const auto& [code, message] = cut.error();
+  return code == ErrorCode::kCorrupt ? leveldb::Status::Corruption(message) : leveldb::Status::IOError(message);
+}
+
+// One reader at a time tries to open a closed database. The others take its result.
+Result<std::shared_lock<std::shared_mutex>> LevelDbIndex::LockForReading() const {
+  std::shared_lock lock(mutex_);
+  if (database_ != nullptr || is_reader_opening_.exchange(true)) return lock;
+  lock.unlock();
+  const auto opened = const_cast<LevelDbIndex*>(this)->OpenAfterFailure();  // Open makes no constant index.
+  is_reader_opening_ = false;
+  if (!opened) return std::unexpected(opened.error());
+  lock.lock();
+  return lock;
 }
 
 void LevelDbIndex::CloseDatabase() {
+  for (const leveldb::Snapshot* snapshot : snapshots_) database_->ReleaseSnapshot(snapshot);
+  snapshots_.clear();
+  ++openings_;
   const LevelDbEnvironment::Unhindered unhindered(*environment_);
   database_.reset();
   environment_->WaitUntilIdle();
@@ -112,9 +158,6 @@ void LevelDbIndex::CloseDatabase() {
 }
 
 Result<void> LevelDbIndex::OpenDatabase() {
-  for (const leveldb::Snapshot* snapshot : snapshots_) database_->ReleaseSnapshot(snapshot);
-  snapshots_.clear();
-  ++openings_;
   empty_ranges_->Clear();
   CloseDatabase();
   leveldb::Options options;
@@ -127,6 +170,8 @@ Result<void> LevelDbIndex::OpenDatabase() {
   options.block_cache = &LevelDbCache::Shared();
   options.write_buffer_size = StorageMemory::write_buffer_bytes();
   options.max_open_files = MaxOpenTables();
+  if (auto made = MakeDatabaseFolder(folder_); !made)
+    return Refused("open", leveldb::Status::IOError(made.error().message));
   leveldb::DB* database = nullptr;
   const leveldb::Status status = leveldb::DB::Open(options, folder_, &database);
   if (!status.ok()) return Refused("open", status);
@@ -135,7 +180,8 @@ Result<void> LevelDbIndex::OpenDatabase() {
 }
 
 Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key) const {
-  const std::shared_lock lock(mutex_);
+  const auto lock = LockForReading();
+  if (!lock) return std::unexpected(lock.error());
   return Get(key, nullptr);
 }
 
@@ -154,7 +200,8 @@ Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key, const l
 
 Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
                                     const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
-  const std::shared_lock lock(mutex_);
+  const auto lock = LockForReading();
+  if (!lock) return std::unexpected(lock.error());
   return ScanFrom(prefix, start, visit, nullptr, empty_ranges_->finished_writes());
 }
 
@@ -322,7 +369,8 @@ class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
 };
 
 Result<std::unique_ptr<base::KeyValueIndex>> LevelDbIndex::TakeSnapshot() const {
-  const std::shared_lock lock(mutex_);
+  const auto lock = LockForReading();
+  if (!lock) return std::unexpected(lock.error());
   if (database_ == nullptr) return Closed(folder_);
   const std::uint64_t view = empty_ranges_->finished_writes();
   const leveldb::Snapshot* const snapshot = database_->GetSnapshot();

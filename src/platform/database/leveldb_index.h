@@ -1,6 +1,7 @@
 // The ordered index on disk: LevelDB, readable by Fabric's tools.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -9,6 +10,7 @@
 #include <set>
 #include <shared_mutex>
 #include <string>
+#include <utility>
 
 #include "base/files.h"
 
@@ -28,7 +30,8 @@ class LevelDbWriteBuffer;
 // processes. All databases of the process share their cache and the bound on their write buffers.
 class LevelDbIndex final : public base::KeyValueIndex {
  public:
-  // What to do with a damaged database.
+  // What to do with a damaged database. With kDiscard and kReport, a bad record in the log costs only the batches from
+  // there on.
   enum class Damage {
     kDiscard,  // throw it away and begin anew, because everything in it is rebuilt from the block files
     kRepair,   // keep what can be read
@@ -43,6 +46,12 @@ class LevelDbIndex final : public base::KeyValueIndex {
 
   // Tells why the content found at Open was thrown away or repaired; empty if it was not. Worth a line in the log.
   const std::string& discarded() const { return discarded_; }
+  // Passes every later error of the disk to `report`, on the thread that meets it. Call it before the index is shared.
+  void ReportErrorsTo(std::function<void(const base::Error&)> report) { report_ = std::move(report); }
+  // Returns whether a call has failed with kCorrupt. With Damage::kDiscard, closing the index then discards it.
+  bool is_damaged() const { return is_damaged_; }
+  // Removes all content, also from a damaged database.
+  base::Result<void> Discard();
 
   base::Result<std::optional<std::string>> Get(base::ByteView key) const override;
   base::Result<void> Scan(base::ByteView prefix,
@@ -53,6 +62,7 @@ class LevelDbIndex final : public base::KeyValueIndex {
       base::ByteView prefix, base::ByteView start,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
   // The write after a failed one opens the database anew: LevelDB's log must not go on behind a torn record.
+  // If that fails, every call tries again.
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) override;
   base::Result<std::unique_ptr<base::KeyValueIndex>> TakeSnapshot() const override;
   // Rewrites all tables that overlap the range. It also deletes the keys `first` and `end`, so neither may be in use.
@@ -71,8 +81,11 @@ class LevelDbIndex final : public base::KeyValueIndex {
                               const leveldb::Snapshot* snapshot, std::uint64_t view) const;
   base::Result<void> OpenDatabase();
   void CloseDatabase();
+  leveldb::Status CheckLogs();
+  base::Result<void> DestroyDatabase();
   // These lock mutex_.
   base::Result<void> OpenAfterFailure();
+  base::Result<std::shared_lock<std::shared_mutex>> LockForReading() const;
   bool FlushWriteBuffer();
 
   std::unexpected<base::Error> Refused(const char* what, const leveldb::Status& status) const;
@@ -80,6 +93,9 @@ class LevelDbIndex final : public base::KeyValueIndex {
   const std::string folder_;
   const Damage damage_;
   std::string discarded_;
+  std::function<void(const base::Error&)> report_;
+  mutable std::atomic<bool> is_damaged_ = false;
+  mutable std::atomic<bool> is_reader_opening_ = false;
   // Readers and writers share it, so that no long scan holds up a write; opening anew excludes them.
   mutable std::shared_mutex mutex_;
   std::unique_ptr<leveldb::DB> database_;  // guarded by mutex_; null after a failed attempt to open it anew

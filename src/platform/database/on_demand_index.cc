@@ -27,6 +27,7 @@ Result<RocksDbIndex*> OnDemandIndex::Open(bool create) const {
   auto opened = RocksDbIndex::Open(folder_);
   if (!opened) return std::unexpected(opened.error());
   index_ = std::move(*opened);
+  index_->ReportErrorsTo(report_);
   return index_.get();
 }
 

@@ -31,6 +31,9 @@ class OnDemandIndex final : public base::KeyValueIndex {
   // gigabytes; other calls go on. The text says what was damaged, and is empty if nothing was.
   base::Result<std::string> FindDamage(const std::stop_token& stop = {});
 
+  // Passes every later error of the disk to `report`, on the thread that meets it. Call it before the index is shared.
+  void ReportErrorsTo(std::function<void(const base::Error&)> report) { report_ = std::move(report); }
+
   // Whether OpenExisting has come to its end, a bad one too.
   bool IsOpen() const override { return is_open_; }
   base::Result<std::optional<std::string>> Get(base::ByteView key) const override;
@@ -53,6 +56,7 @@ class OnDemandIndex final : public base::KeyValueIndex {
   base::Result<RocksDbIndex*> Open(bool create) const;
 
   const std::string folder_;
+  std::function<void(const base::Error&)> report_;
   std::atomic<bool> is_open_ = false;
   mutable std::mutex mutex_;
   std::stop_token stop_;                             // guarded by mutex_

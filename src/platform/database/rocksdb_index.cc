@@ -33,6 +33,7 @@
 #include "base/handle.h"
 #include "database/empty_ranges.h"
 #include "database/fail_stop_files.h"
+#include "database/log_recovery.h"
 #include "database/storage_memory.h"
 #include "database/storage_usage.h"
 #include "os/throwaway_data.h"
@@ -225,14 +226,13 @@ StorageUsage StorageUsage::OfRocksDb() {
 
 std::unexpected<base::Error> RocksDbIndex::Refused(const char* what, const rocksdb::Status& status) const {
   // After a failed write RocksDB misses what it believes to have written: that is no damage.
-  if (files_->has_failed()) {
-    return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, files_->failure().ToString());
-  }
-  if (!status.IsCorruption()) {
-    return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, status.ToString());
-  }
-  is_damaged_ = true;
-  return Fail(ErrorCode::kCorrupt, "cannot {} the index '{}': {}", what, folder_, status.ToString());
+  const bool has_failed = files_->has_failed();
+  const bool is_damage = !has_failed && status.IsCorruption();
+  if (is_damage) is_damaged_ = true;
+  auto refusal = Fail(is_damage ? ErrorCode::kCorrupt : ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_,
+                      has_failed ? files_->failure().ToString() : status.ToString());
+  if (report_) report_(refusal.error());
+  return refusal;
 }
 
 Result<std::unique_ptr<RocksDbIndex>> RocksDbIndex::Open(const std::string& folder) {
@@ -270,10 +270,9 @@ Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
   }
   if (auto opened = OpenDatabase(Access::kWrite); !opened) return opened;
   if (auto saved = SaveLeftOut(*database_, left_out); !saved.ok()) return Refused("repair", saved);
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
   rocksdb::WriteOptions durable;
   durable.sync = true;
-  const auto marked = database_->Put(durable, AsSlice(base::kDamageMark), std::to_string(now.count()));
+  const auto marked = database_->Put(durable, AsSlice(base::kDamageMark), NewDamageMark());
   if (!marked.ok() || files_->has_failed()) return Refused("write to", marked);
   fs::remove_all(left_out, error);
   if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", left_out, error.message());
@@ -288,12 +287,29 @@ RocksDbIndex::RocksDbIndex(std::string folder)
       environment_(rocksdb::NewCompositeEnv(files_)),
       empty_ranges_(std::make_unique<EmptyRanges>()) {}
 
-RocksDbIndex::~RocksDbIndex() = default;
+RocksDbIndex::~RocksDbIndex() {
+  std::error_code ignored;
+  if (is_damaged_) fs::create_directory(folder_ + kLeftOut, ignored);
+}
+
+// RocksDB would stop at the first bad record, and drop all later ones without an error.
+rocksdb::Status RocksDbIndex::CheckLogs() const {
+  if (auto made = MakeDatabaseFolder(folder_); !made) return rocksdb::Status::IOError(made.error().message);
+  rocksdb::FileLock* lock = nullptr;
+  if (auto locked = environment_->LockFile(folder_ + "/LOCK", &lock); !locked.ok()) return locked;
+  const auto damage = BridgeRocksDbLogs(folder_);
+  rocksdb::Status unlocked = environment_->UnlockFile(lock);
+  if (damage && !damage->empty()) repaired_ = *damage;
+  if (damage) return unlocked;
+  const auto& [code, message] = damage.error();
+  return code == ErrorCode::kCorrupt ? rocksdb::Status::Corruption(message) : rocksdb::Status::IOError(message);
+}
 
 Result<void> RocksDbIndex::OpenDatabase(Access access) const {
   database_.reset();
   files_->Resume();
   empty_ranges_->Clear();
+  if (const rocksdb::Status checked = CheckLogs(); !checked.ok()) return Refused("open", checked);
 #if ROCKSDB_MAJOR >= 10
   std::unique_ptr<rocksdb::DB> opened;
 #else

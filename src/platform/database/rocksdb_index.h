@@ -8,6 +8,7 @@
 #include <optional>
 #include <shared_mutex>
 #include <string>
+#include <utility>
 
 #include "base/files.h"
 
@@ -31,13 +32,15 @@ class RocksDbIndex final : public base::KeyValueIndex {
   static base::Result<std::unique_ptr<RocksDbIndex>> Open(const std::string& folder);
   ~RocksDbIndex() override;
 
-  // Whether something could not be read. Until Repair it stays so.
+  // Whether something could not be read. It stays so until Repair, or until the next Open.
   bool is_damaged() const { return is_damaged_; }
   // Keeps what can be read, and changes base::kDamageMark. Takes as long as reading everything; other calls wait. After
   // a crash on the way the next Open goes on.
   base::Result<void> Repair();
   // Tells why it was repaired last, at Open or later; empty if it never was. Worth a line in the log.
   std::string repaired() const;
+  // Passes every later error of the disk to `report`, on the thread that meets it. Call it before the index is shared.
+  void ReportErrorsTo(std::function<void(const base::Error&)> report) { report_ = std::move(report); }
 
   base::Result<std::optional<std::string>> Get(base::ByteView key) const override;
   base::Result<void> Scan(base::ByteView prefix,
@@ -62,17 +65,19 @@ class RocksDbIndex final : public base::KeyValueIndex {
   base::Result<std::shared_lock<std::shared_mutex>> Use(Access access) const;
   // The caller holds the mutex, but at Open.
   base::Result<void> OpenDatabase(Access access) const;
+  rocksdb::Status CheckLogs() const;
   base::Result<void> RepairDatabase(std::string reason);
 
   std::unexpected<base::Error> Refused(const char* what, const rocksdb::Status& status) const;
 
   const std::string folder_;
+  std::function<void(const base::Error&)> report_;
   const std::shared_ptr<FailStopFiles> files_;
   const std::unique_ptr<rocksdb::Env> environment_;
   mutable std::atomic<bool> is_damaged_ = false;
   // Readers share it, opening anew excludes them.
   mutable std::shared_mutex mutex_;
-  std::string repaired_;                           // guarded by mutex_
+  mutable std::string repaired_;                   // guarded by mutex_
   mutable std::unique_ptr<rocksdb::DB> database_;  // guarded by mutex_; null after a failed attempt to open it anew
   mutable Access access_ = Access::kWrite;         // guarded by mutex_
   const std::unique_ptr<EmptyRanges> empty_ranges_;

@@ -355,13 +355,12 @@ TEST_F(PeerTest, UsesALargerIncarnationAtEachStartWhateverTheClockSays) {
   EXPECT_EQ(StoredIncarnation(), future + 1);
 }
 
-TEST_F(PeerTest, RefusesADamagedIncarnation) {
+TEST_F(PeerTest, ReplacesADamagedIncarnation) {
   StartFirst().reset();
   std::ofstream(IncarnationFile()) << "12x\n";
-  const auto peer = world_.TryOpen(world_.Options(0, 0, "first"));
-  ASSERT_FALSE(peer);
-  EXPECT_EQ(peer.error().code, ErrorCode::kCorrupt);
-  EXPECT_THAT(peer.error().message, HasSubstr(IncarnationFile()));
+  const auto peer = world_.Start(world_.Options(0, 0, "first"));
+  EXPECT_EQ(StoredIncarnation(), peer->node()->gossip().membership().incarnation());
+  EXPECT_THAT(world_.log.lines, ::testing::Contains(HasSubstr(IncarnationFile())));
 }
 
 TEST_F(PeerTest, ComesBackAtTheSameAddressAfterAKillAndAfterAStop) {

@@ -137,7 +137,7 @@ TEST_F(PreparationTest, LeavesNothingToTheStartAndChangesNothingOfTheRunningPeer
   EXPECT_EQ(files_.copied, 1U);
   EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
   EXPECT_TRUE(LeftOutRecords(files_, to_).Read().value().empty());
-  EXPECT_THAT(Prepare(), HasSubstr("it was taken over before"));
+  EXPECT_EQ(Prepare(), "8");
   EXPECT_TRUE(NodeHolds(kImportedSets));
   EXPECT_EQ(Original(), original);
 }
@@ -153,6 +153,49 @@ TEST_F(PreparationTest, FollowsFilesThatAreBeingWritten) {
   EXPECT_EQ(WorkOfTheStart(), std::pair(3UL, 3UL));
   EXPECT_EQ(TrustedHeight(), kHeight);
   EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(PreparationTest, ContinuesALedgerThatWasTakenOverBefore) {
+  SetFabricBlocks(0, 2);
+  Change("pvtdataStore", std::string("mychannel\0\1", 11), "\1");  // This is its last block.
+  ASSERT_EQ(ErrorOfImport(), "");
+  SetFabricBlocks(0, 7, 100);
+  EXPECT_EQ(Prepare(), "7");
+  EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
+  SetFabricBlocks(0, kHeight);
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 1UL));
+  EXPECT_EQ(TrustedHeight(), 2U);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(PreparationTest, RequiresTheFabricPeersHeightIfItsNewerBlocksAreDamaged) {
+  SetFabricBlocks(0, 2);
+  ASSERT_EQ(ErrorOfImport(), "");
+  records_[4][500] ^= 1;
+  SetFabricBlocks(0, kHeight);
+  ASSERT_EQ(ErrorOfImport(), "");
+  const auto data = DataFolder::Open(files_, to_).value();
+  EXPECT_EQ(data->OpenLedger("mychannel").value().store->height(), 4U);
+  EXPECT_EQ(data->ResetHeight("mychannel"), kHeight);
+}
+
+TEST_F(PreparationTest, ContinuesNoLedgerOfAnotherChainOrAfterARollback) {
+  ASSERT_EQ(ErrorOfImport(), "");
+  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->RollBack("mychannel", 3));
+  EXPECT_THAT(Prepare(), HasSubstr("rolled back"));
+  ASSERT_EQ(ErrorOfImport(), "");
+  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->ForgetResetHeight("mychannel"));
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(WorkOfTheStart().second, 4U);
+
+  fs::remove_all(to_);
+  const base::Bytes genesis(world_.blocks.genesis());
+  ASSERT_FALSE(
+      DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->Append({&genesis, 1}).error);
+  EXPECT_THAT(Prepare(), HasSubstr("another chain"));
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(DataFolder::Open(files_, to_).value()->ResetHeight("mychannel"), 0U);
 }
 
 TEST_F(PreparationTest, BeginsAgainAfterARollbackAndForAnotherChain) {
@@ -292,12 +335,29 @@ TEST_F(PreparationTest, TakesOverAChannelThatWasJoinedFromASnapshot) {
   EXPECT_EQ(Prepare(), "8");
   ASSERT_EQ(Import().value().ledgers.at(0).left_out, "");
   EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
-  EXPECT_EQ(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->first_block(), 7U);
+  EXPECT_EQ(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->first_block(), 3U);
+  EXPECT_THAT(DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5).error().message, HasSubstr("too early"));
   EXPECT_GT(HeldSets(), 0U);
   const auto peer = world_.Start(world_.Options(0, 0, "data"));
   const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
   ASSERT_TRUE(world_.loop.RunUntil([&] { return data.gathered_to() == kHeight; }, test::kDeadline));
   EXPECT_EQ(data.health().missing(), 0U);
+  const follower::JudgedBlocks blocks = peer->node()->FindChannel("mychannel")->follower()->blocks();
+  EXPECT_EQ(blocks.first_block(), 3U);
+  std::size_t writes = 0;
+  for (std::size_t number = 3; number < kHeight; ++number) {
+    const auto block = validation::ParsedBlock::Parse(blocks.Read(number).value()).value();
+    EXPECT_EQ(block.view.metadata, View(number).metadata);
+    if (!block.transactions[0].results) continue;
+    for (const auto& part : block.transactions[0].results->namespaces) {
+      for (const auto& write : part.writes) {
+        writes += number <= 6 ? 1 : 0;
+        EXPECT_THAT(blocks.VersionsOf(part.name, write.key, 100).value(),
+                    ::testing::Contains(state::Version{number, 0}));
+      }
+    }
+  }
+  EXPECT_GT(writes, 0U);
 }
 
 TEST_F(PreparationTest, TakesASnapshotOfTheLastBlockAndTheBlocksThatFollow) {
@@ -346,7 +406,7 @@ TEST_F(PreparationTest, TheCheckNamesWhatIsLeftOutAndTheDiskSpace) {
   };
   EXPECT_THAT(findings(), ::testing::StartsWith("note taking over mychannel needs about 1 MB of disk space"));
   JoinFabricBySnapshot(4);
-  EXPECT_THAT(findings(), HasSubstr("without the blocks up to 4"));
+  EXPECT_THAT(findings(), HasSubstr("with the blocks from 3 on"));
   fs::resize_file(BlockFile(from_, 1), FreeBytesFor(from_) * 2);  // The file is sparse.
   EXPECT_THAT(findings(), ::testing::ContainsRegex("(error|warning) taking over mychannel needs"))
       << "reflinks may help";

@@ -16,26 +16,13 @@
 #include "database/leveldb_index.h"
 #include "database/leveldb_migration.h"
 #include "database/storage_usage.h"
+#include "support/nearly_full_disk.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {
 namespace {
 
-// No file of the process grows beyond `bytes` while this lives. The signal for that stays ignored, since a write of
-// another thread may be under way at the end.
-class NearlyFullDisk {
- public:
-  explicit NearlyFullDisk(rlim_t bytes) {
-    std::signal(SIGXFSZ, SIG_IGN);
-    ::getrlimit(RLIMIT_FSIZE, &before_);
-    const rlimit small{.rlim_cur = bytes, .rlim_max = before_.rlim_max};
-    ::setrlimit(RLIMIT_FSIZE, &small);
-  }
-  ~NearlyFullDisk() { ::setrlimit(RLIMIT_FSIZE, &before_); }
-
- private:
-  rlimit before_{};
-};
+using test::NearlyFullDisk;
 
 // The value cannot be compressed.
 std::string LargeValueOf(const std::string& key) {

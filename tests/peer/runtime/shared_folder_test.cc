@@ -166,7 +166,8 @@ TEST_F(SharedFolderTest, WhatIsEndorsedAndNotCommittedGoesBothWays) {
   batch.Put("mychannel\0P\0damaged\0uuid\0\1\10"s, "\0\xff"s);
   for (const char* tx_id : {"tx", "damaged"}) batch.Put("mychannel\0T\0"s + tx_id + "\0uuid\0\1\10"s, "");
   ASSERT_TRUE(OpenTransientStore()->Write(batch, false));
-  for (int turn = 0; turn < 2; ++turn) {
+  for (int turn = 0; turn < 3; ++turn) {
+    if (turn == 2) fs::remove_all(OwnPartOf(folder_));  // The operator begins the take-over afresh.
     EXPECT_EQ(Turn(), std::pair(kHeldSets, 1UL));
     EXPECT_THAT(TransientEntries('P'),
                 ElementsAre(Pair(StartsWith("mychannel\0P\0tx\0grapevine-"s), '\0' + entry.SerializeAsString())));

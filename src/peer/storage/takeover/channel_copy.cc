@@ -181,6 +181,12 @@ class ChannelCopier {
     if (!snapshot) return snapshot.error().message;
     const follower::SnapshotInfo& info = snapshot->info;
     at_ = {.begin = snapshot->next, .end = snapshot->next, .record_bytes = snapshot->record_bytes, .digest = {}};
+    ledger::ChainStart start{info.last_block + 1, info.last_block_hash};
+    // The earlier blocks cannot be validated here, so they are kept only with a Fabric peer's validation codes.
+    if (!files_.OpenForRead(source_ + "/" + ledger::kUnvalidatedMark)) {
+      start = snapshot->chain_start;
+      at_ = {.begin = snapshot->first, .end = snapshot->first, .record_bytes = 0, .digest = {}};
+    }
     auto done = ImportStep(control_, channel_, "copying the snapshot of block").Reach(info.last_block);
     if (done) done = MakeFolder();
     if (done) done = files_.MakeFolder(SnapshotFolderOf(folder_));
@@ -192,7 +198,7 @@ class ChannelCopier {
       if (auto removed = RemoveFolder(folder_); !removed) return std::unexpected(removed.error());
       return "its snapshot is damaged: remove it, and have the Fabric peer make another: " + done.error().message;
     }
-    if (done) done = ledger::WriteChainStart(files_, folder_, {info.last_block + 1, info.last_block_hash});
+    if (done) done = ledger::WriteChainStart(files_, folder_, start);
     if (!done) return std::unexpected(done.error());
     auto digest = DigestInSource();
     if (!digest) return digest;

@@ -18,6 +18,7 @@
 #include "ledger/chain_start.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
+#include "privatedata/index_walk.h"
 #include "storage/takeover/fabric_missing_data.h"
 #include "storage/takeover/mirror_batch.h"
 #include "wire/field_reader.h"
@@ -90,22 +91,6 @@ std::map<std::string, std::uintmax_t> ManifestsOf(base::FileSystem& files, const
   return sizes;
 }
 
-// Reads only the last file that has a complete block.
-std::uint64_t HeightOfBlockFiles(base::FileSystem& files, const std::string& folder) {
-  const auto numbers = ledger::ListBlockFiles(files, folder).value_or(std::vector<std::uint64_t>());
-  for (auto number = numbers.rbegin(); number != numbers.rend(); ++number) {
-    auto file = files.OpenForRead(ledger::BlockFilePath(folder, *number));
-    if (!file) return 0;
-    ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes);
-    std::uint64_t height = 0;
-    for (auto next = reader.Next(); next && next->state == ledger::ReadState::kRecord; next = reader.Next()) {
-      height = next->block.header.number + 1;
-    }
-    if (height > 0) return height;
-  }
-  return ledger::ReadChainStart(files, folder).value_or(ledger::ChainStart()).first_block;
-}
-
 std::optional<FabricPrivateSet> ParsePrivateSet(ByteView key, ByteView value) {
   FabricPrivateSet set;
   const auto block = ledger::TakeOrderPreserving(key);
@@ -124,6 +109,22 @@ std::optional<FabricPrivateSet> ParsePrivateSet(ByteView key, ByteView value) {
 }
 
 }  // namespace
+
+// Reads only the last file that has a complete block.
+std::uint64_t HeightOfFabricBlocks(base::FileSystem& files, const std::string& folder) {
+  const auto numbers = ledger::ListBlockFiles(files, folder).value_or(std::vector<std::uint64_t>());
+  for (auto number = numbers.rbegin(); number != numbers.rend(); ++number) {
+    auto file = files.OpenForRead(ledger::BlockFilePath(folder, *number));
+    if (!file) return 0;
+    ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes);
+    std::uint64_t height = 0;
+    for (auto next = reader.Next(); next && next->state == ledger::ReadState::kRecord; next = reader.Next()) {
+      height = next->block.header.number + 1;
+    }
+    if (height > 0) return height;
+  }
+  return ledger::ReadChainStart(files, folder).value_or(ledger::ChainStart()).first_block;
+}
 
 Result<std::unique_ptr<FabricFolder>> FabricFolder::Open(base::FileSystem& files, std::string folder,
                                                          const std::string& scratch) {
@@ -186,7 +187,9 @@ Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::s
     auto copied = CopyDatabase(from, to);
     if (ManifestsOf(files_, from) == before) {
       if (!copied) return std::unexpected(copied.error());
-      return LevelDbIndex::Open(to, LevelDbIndex::Damage::kAsFabric);
+      auto copy = LevelDbIndex::Open(to, LevelDbIndex::Damage::kAsFabric);
+      if (!copy) return base::Wrap(copy.error(), "a copy of '{}' does not open", from);
+      return std::move(*copy);
     }
     if (auto removed = RemoveFolder(to); !removed) return std::unexpected(removed.error());
   }
@@ -235,7 +238,7 @@ Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
     const auto last = private_data_->Get(ledger.channel + '\0' + kLastBlockKind);
     if (!last) return std::unexpected(last.error());
     if (*last) ledger.private_height = FirstNumberIn("\x08" + **last) + 1;  // with a tag, a varint is a message
-    ledger.height = HeightOfBlockFiles(files_, BlocksOf(ledger.channel));
+    ledger.height = HeightOfFabricBlocks(files_, BlocksOf(ledger.channel));
     auto missing = ReadMissingSets(*private_data_, ledger.channel);
     if (!missing) return std::unexpected(missing.error());
     ledger.missing_sets = std::move(*missing);
@@ -248,6 +251,20 @@ Result<void> FabricFolder::ForEachUncommittedSet(const std::string& channel, con
   const auto has_none = HasOnlyMirrorEntries(*uncommitted_, channel, LastOpeningOf(folder_ + kTransientPath));
   if (!has_none) return std::unexpected(has_none.error());
   return *has_none ? Result<void>() : ForEachTransientSet(*uncommitted_, channel, visit);
+}
+
+Result<void> FabricFolder::ForEachMirroredSet(const std::string& channel, const VisitPushedSet& visit) const {
+  if (uncommitted_ == nullptr) return {};
+  const std::string prefix = MirrorKey(channel, MirrorRecord::kPending);
+  return privatedata::WalkKeys(*uncommitted_, prefix, [&](ByteView id) -> Result<void> {
+    const auto record = uncommitted_->Get(prefix + std::string(id));
+    if (!record) return std::unexpected(record.error());
+    const auto entry = TransientEntry::Decode(record->value_or(""));
+    if (!entry) return {};
+    const auto sets = ReadTransientEntry(*uncommitted_, channel, *entry);
+    if (!sets) return std::unexpected(sets.error());
+    return sets->empty() ? Result<void>() : visit(sets->front());  // The Fabric peer may have committed it.
+  });
 }
 
 std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metadata) const {
@@ -309,6 +326,10 @@ Result<std::optional<std::string>> FabricFolder::FindPrivateSet(const std::strin
   ledger::AppendOrderPreserving(key, place.transaction);
   key += place.chaincode + '\0' + place.collection;
   auto value = private_data_->Get(channel + '\0' + kPrivateSetKind + key);
+  if (value && !*value && uncommitted_ != nullptr) {
+    const ReadMirroredBlock no_blocks;
+    return MirrorBatch(*uncommitted_, channel, no_blocks).Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
+  }
   if (!value || !*value) return value;
   const auto set = ParsePrivateSet(key, **value);
   return set ? std::optional<std::string>(set->rwset) : std::nullopt;
@@ -355,7 +376,7 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
   std::string record;
   ledger::AppendRecord(record, *block);
   const std::string blocks = folder + "/ledgersData/chains/chains/" + channel;
-  if (HeightOfBlockFiles(files, blocks) > 1) {
+  if (HeightOfFabricBlocks(files, blocks) > 1) {
     return Fail(ErrorCode::kInvalid, "'{}' has blocks that it does not list; restore its ledgersData, or remove them",
                 blocks);
   }

@@ -70,13 +70,16 @@ class FabricFolder {
   base::Result<void> ForEachPrivateSet(const std::string& channel,
                                        const std::function<base::Result<void>(const FabricPrivateSet&)>& visit,
                                        std::uint64_t first_block = 0) const;
-  // Returns the serialised kvrwset.KVRWSet of one committed set; nothing if the peer lacks it.
+  // Returns the serialised kvrwset.KVRWSet of one committed set; nothing if neither the private store nor the transient
+  // store has it.
   base::Result<std::optional<std::string>> FindPrivateSet(const std::string& channel,
                                                           const privatedata::SetPlace& place) const;
   // Returns the blocks of the pending snapshot requests. kNotFound if the peer has dropped its database of them.
   base::Result<std::set<std::uint64_t>> SnapshotRequests(const std::string& channel) const;
   // Visits the private sets of transactions that the peer has not committed.
   base::Result<void> ForEachUncommittedSet(const std::string& channel, const VisitPushedSet& visit) const;
+  // Visits the uncommitted sets that a Grapevine peer has put into the transient store.
+  base::Result<void> ForEachMirroredSet(const std::string& channel, const VisitPushedSet& visit) const;
   // Returns the folder of a channel's block files.
   std::string BlocksOf(const std::string& channel) const { return folder_ + "/ledgersData/chains/chains/" + channel; }
   // Copies installed chaincode packages that are not in the folder `to` yet. Their names.
@@ -98,6 +101,9 @@ class FabricFolder {
   std::unique_ptr<base::KeyValueIndex> uncommitted_;  // null: the peer has no transient store
   std::unique_ptr<base::KeyValueIndex> bookkeeper_;   // null after a reset, rollback or rebuild-dbs
 };
+
+// Returns the height of the block files in a channel's folder, or 0 if they cannot be read. Blocks on the disk.
+std::uint64_t HeightOfFabricBlocks(base::FileSystem& files, const std::string& folder);
 
 // These two change the folder of a Fabric peer that does not run. They block on the disk.
 

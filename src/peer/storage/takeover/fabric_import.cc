@@ -14,6 +14,7 @@
 #include "storage/takeover/channel_copy.h"
 #include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/fabric_sets_import.h"
+#include "storage/takeover/ledger_continuation.h"
 #include "storage/takeover/shared_folder.h"
 #include "storage/takeover/take_over_check.h"
 
@@ -47,7 +48,9 @@ class Importer {
                             .missing_sets = ledger.missing_sets};
     if (ledger.is_leaving) return imported;
     if (was_here) {
-      // The node fetches the newer blocks of a channel that it has, as it always does.
+      auto done = ContinueLedger(files_, from_.folder(), ledger, to_, control_);
+      if (done) done = ForgetPreparedPosition(ledger.channel, to_.LedgerFolder(ledger.channel));
+      if (!done) return std::unexpected(done.error());
       const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
       if (!sets) return std::unexpected(sets.error());
       imported.private_sets = *sets;
@@ -84,8 +87,7 @@ class Importer {
   // A preparation has read a running peer, which may have reconciled sets below the import's position since. Without
   // the position, the import begins at the first block whose missing sets are not recorded. The note is then set to 0,
   // so that an interrupted import keeps its own position.
-  Result<void> ForgetPreparedPosition(const std::string& channel) {
-    const std::string folder = to_.ImportFolder(channel);
+  Result<void> ForgetPreparedPosition(const std::string& channel, const std::string& folder) {
     const auto file = files_.OpenForRead(folder + "/" + kPreparedNote);
     if (!file) return file.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(file.error());
     const auto note = (*file)->ReadAt(0, kMaxPreparedNoteBytes);
@@ -102,8 +104,10 @@ class Importer {
     if (!copied) return std::unexpected(copied.error());
     imported.left_out = std::move(copied->left_out);
     if (!imported.left_out.empty()) return {};
-    if (auto forgotten = ForgetPreparedPosition(ledger.channel); !forgotten) return forgotten;
-    const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
+    if (auto forgotten = ForgetPreparedPosition(ledger.channel, to_.ImportFolder(ledger.channel)); !forgotten) {
+      return forgotten;
+    }
+    const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_, /*is_new=*/true);
     if (!sets) return std::unexpected(sets.error());
     imported.private_sets = *sets;
     if (auto adopted = AdoptChannelCopy(files_, to_, ledger.channel, ledger.is_paused); !adopted) return adopted;

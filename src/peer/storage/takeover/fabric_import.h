@@ -22,7 +22,7 @@ struct ImportedLedger {
   std::uint64_t height = 0;  // the height of the Fabric peer's blocks
   std::uint64_t private_sets = 0;
   std::string left_out;     // why it was not taken over, and what to do; empty: it was
-  bool was_here = false;    // the node had the channel, and has only got private data that is newer than its own
+  bool was_here = false;    // the node had the channel, and has only got what is newer than its own
   bool is_leaving = false;  // the Fabric peer deletes it when it starts
   // The Fabric peer's private store has committed the blocks below this height, which may exceed `height`.
   std::uint64_t private_height = 0;
@@ -50,7 +50,7 @@ struct FabricImport {
 // `from` stays as it was, and shares no file with `to` afterwards. `to` is the peer.fileSystemPath of a node that does
 // not run, and may have other channels. The node checks the private data against the blocks when it validates them. A
 // channel is there with its private data or not at all. A call continues a stopped one or a preparation, and adds the
-// private data and snapshot requests that are new since the last. The time is that of copying what is new.
+// blocks, private data and snapshot requests that are new since the last. The time is that of copying what is new.
 base::Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
                                               const std::string& organization, const ImportControl& control = {});
 

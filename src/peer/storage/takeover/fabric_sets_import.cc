@@ -32,12 +32,12 @@ class SetImporter {
         committed_(store, ledger.channel),
         imported_(store, ledger.channel) {}
 
-  Result<std::uint64_t> Run() {
+  Result<std::uint64_t> Run(bool is_new) {
     const auto first = FirstWantedBlock();
     if (!first) return std::unexpected(first.error());
     auto done = ImportFrom(*first);
     if (done) done = ImportMissingBelow(*first);
-    if (done) done = ImportUncommitted();
+    if (done) done = ImportUncommitted(is_new);
     if (!done) return std::unexpected(done.error());
     return count_;
   }
@@ -95,7 +95,7 @@ class SetImporter {
     }
   }
 
-  Result<void> ImportUncommitted() {
+  Result<void> ImportUncommitted(bool is_new) {
     ImportStep step(control_, ledger_.channel, "importing uncommitted private data, set");
     privatedata::PrivateDataLimits limits;
     limits.max_bytes = std::numeric_limits<std::uint64_t>::max();  // the disk holds these sets already
@@ -111,13 +111,15 @@ class SetImporter {
       }
       return {};
     };
-    auto read = from_.ForEachUncommittedSet(ledger_.channel, [&](privatedata::PushedSet set) -> Result<void> {
+    const auto add = [&](privatedata::PushedSet set) -> Result<void> {
       if (auto goes_on = step.Reach(++number); !goes_on) return goes_on;
       set.height = std::max(ledger_.height, ledger_.private_height);
       bytes_ += set.size();
       group.push_back(std::move(set));
       return IsFull(group.size()) ? write() : Result<void>();
-    });
+    };
+    auto read = from_.ForEachUncommittedSet(ledger_.channel, add);
+    if (read && is_new) read = from_.ForEachMirroredSet(ledger_.channel, add);
     return read ? write() : read;
   }
 
@@ -148,8 +150,8 @@ class SetImporter {
 }  // namespace
 
 Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLedger& ledger,
-                                        base::KeyValueIndex& store, const ImportControl& control) {
-  return SetImporter(from, ledger, store, control).Run();
+                                        base::KeyValueIndex& store, const ImportControl& control, bool is_new) {
+  return SetImporter(from, ledger, store, control).Run(is_new);
 }
 
 }  // namespace grapevine::runtime

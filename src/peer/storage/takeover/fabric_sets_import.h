@@ -15,7 +15,10 @@ namespace grapevine::runtime {
 // of uncommitted transactions. Returns how many were copied. It reads no blocks, and its memory is bounded by the
 // private data of one block. After any error or a crash, the next call continues. The node must not run. Blocks on the
 // disk.
+//
+// A channel that `is_new` here also gets the uncommitted sets that an earlier Grapevine peer has left there.
 base::Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLedger& ledger,
-                                              base::KeyValueIndex& store, const ImportControl& control);
+                                              base::KeyValueIndex& store, const ImportControl& control,
+                                              bool is_new = false);
 
 }  // namespace grapevine::runtime

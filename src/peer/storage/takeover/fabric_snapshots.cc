@@ -20,9 +20,11 @@ bool LocateSnapshot(base::FileSystem& files, const std::string& blocks, FabricSn
   const auto start = ledger::ReadChainStart(files, blocks);
   const auto numbers = ledger::ListBlockFiles(files, blocks);
   if (!start || !numbers) return false;
+  snapshot.first = {numbers->empty() ? 0 : numbers->front(), 0};
+  snapshot.chain_start = *start;
   const std::uint64_t last = snapshot.info.last_block;
   if (last < start->first_block) {
-    snapshot.next = {numbers->empty() ? 0 : numbers->front(), 0};
+    snapshot.next = snapshot.first;
     return *start == ledger::ChainStart{last + 1, snapshot.info.last_block_hash};
   }
   for (const std::uint64_t number : *numbers | std::views::reverse) {

@@ -22,6 +22,7 @@
 #include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/fabric_sets_import.h"
 #include "storage/takeover/import_step.h"
+#include "storage/takeover/ledger_continuation.h"
 #include "storage/takeover/shared_folder.h"
 #include "storage/takeover/take_over_check.h"
 
@@ -84,6 +85,29 @@ class ChannelPreparer {
 
   Result<void> Run(std::uint64_t copied_height) {
     if (auto indexed = IndexBlocks(copied_height); !indexed) return indexed;
+    return Build();
+  }
+
+  // Prepares a channel that has a ledger here already.
+  Result<CopiedChannel> Continue() {
+    auto opened = data_.OpenLedger(channel_, {}, control_.stop_asked);
+    if (!opened) return std::unexpected(opened.error());
+    blocks_ = std::move(opened->store);
+    const auto is_same_chain = AppendFabricBlocks(files_, options_.from, *blocks_, control_);
+    if (!is_same_chain) return std::unexpected(is_same_chain.error());
+    if (!*is_same_chain) {
+      return Fail(ErrorCode::kInvalid,
+                  "the ledger in '{}' belongs to another chain than the Fabric peer's: remove that folder",
+                  data_.LedgerFolder(channel_));
+    }
+    if (blocks_->first_block() == 0 || data_.FindSnapshot(channel_)) {
+      if (auto built = Build(); !built) return std::unexpected(built.error());
+    }
+    return CopiedChannel{.height = blocks_->height()};
+  }
+
+ private:
+  Result<void> Build() {
     if (options_.state_database.empty()) return {};
     const auto note = ReadOrWriteNote();
     if (!note) return std::unexpected(note.error());
@@ -97,7 +121,6 @@ class ChannelPreparer {
     return done ? blocks_->reader().WriteNote(kPreparedNote, height) : done;
   }
 
- private:
   Result<void> IndexBlocks(std::uint64_t copied_height) {
     const ledger::BlockIndex index = data_.block_index(channel_);
     std::optional<std::uint64_t> last = index.RebuiltTo().value_or(std::nullopt);
@@ -121,7 +144,7 @@ class ChannelPreparer {
     if (!note || !note->empty()) return note;
     privatedata::CommittedStore committed(data_.private_data(), channel_);
     if (auto loaded = committed.Load(); !loaded) return std::unexpected(loaded.error());
-    note = committed.progress() ? kForeignPrivateData : "0";
+    note = committed.progress() && !data_.HasLedger(channel_) ? kForeignPrivateData : "0";
     if (auto written = blocks_->reader().WriteNote(kPreparedNote, *note); !written) {
       return std::unexpected(written.error());
     }
@@ -131,7 +154,8 @@ class ChannelPreparer {
   Result<void> OpenState() {
     const auto database =
         options_.state_database == "CouchDB" ? state::StateDatabase::kCouchDb : state::StateDatabase::kLevelDb;
-    LevelDbStateFolder folder = data_.ImportState(channel_);
+    LevelDbStateFolder imported = data_.ImportState(channel_);
+    follower::StateFolder& folder = data_.HasLedger(channel_) ? data_.state(channel_) : imported;
     const auto open = [&] {
       return follower::StateBuilder::Open(folder, blocks_->reader(), blocks_->height(), channel_, database,
                                           control_.stop);
@@ -238,10 +262,11 @@ Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& da
   const auto estimate = [&] {
     return EstimateDiskNeed(files, options.from, options.to, {channel}, control.snapshots_folder, control.compress);
   };
+  const bool has_ledger = data.HasLedger(channel);
   const DiskNeed need = estimate();
   const std::uint64_t reserve_megabytes = options.min_free_bytes / 1'000'000;
   bool is_full = need.free_bytes < options.min_free_bytes;
-  if (!is_full && need.free_bytes - options.min_free_bytes < need.least_bytes) {
+  if (!has_ledger && !is_full && need.free_bytes - options.min_free_bytes < need.least_bytes) {
     return Fail(ErrorCode::kExhausted, "it needs {}, of which {} MB stay free for the Fabric peer: enlarge the volume",
                 need.ToString(), reserve_megabytes);
   }
@@ -250,6 +275,12 @@ Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& da
     is_full = is_full || FreeBytesFor(options.to) < options.min_free_bytes;
     return is_full || (control.stop_asked && control.stop_asked());
   };
+  if (has_ledger) {
+    auto continued = ChannelPreparer(files, data, options, channel, watching).Continue();
+    if (continued || !is_full) return continued;
+    return Fail(ErrorCode::kExhausted, "less than {} MB are left for the Fabric peer: enlarge the volume",
+                reserve_megabytes);
+  }
   auto copied = UpdateChannelCopy(files, options.from, data, channel, watching);
   if (copied && copied->left_out.empty()) {
     auto built = ChannelPreparer(files, data, options, channel, watching).Run(copied->height);
@@ -297,11 +328,11 @@ Result<std::vector<PreparedChannel>> PrepareTakeOver(base::FileSystem& files, co
   }
   auto done = DiscardOtherCopies(files, **data, wanted);
   if (done && !wanted.empty()) done = RecordUnfinished(files, **data, options, channels);
-  if (done && !wanted.empty()) done = (*data)->UseRules(options.state_database);
+  if (done && !channels.empty()) done = (*data)->UseRules(options.state_database);
   if (!done) return std::unexpected(done.error());
   for (PreparedChannel& one : channels) {
-    if (!wanted.contains(one.channel)) {
-      one.skipped = "it was taken over before, so the peer will fetch and validate the newer blocks";
+    if (!wanted.contains(one.channel) && !TakesFabricBlocks(**data, one.channel)) {
+      one.skipped = "it was left or rolled back here, so the peer takes its blocks only from the network";
       continue;
     }
     auto prepared = PrepareWithinSpace(files, **data, options, one.channel, control);

@@ -13,6 +13,8 @@
 #include "database/leveldb_index.h"
 #include "storage/data_folder.h"
 #include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/ledger_continuation.h"
+#include "storage/takeover/take_over_check.h"
 #include "storage/takeover/way_back.h"
 
 namespace grapevine::runtime {
@@ -21,6 +23,40 @@ namespace fs = std::filesystem;
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
+
+namespace {
+
+// Lists the Fabric peer's channels by its block files, and continues their ledgers. It fails with `cause` at the first
+// take-over, which needs that peer's databases.
+Result<std::vector<ImportedLedger>> ImportOnlyBlocks(base::FileSystem& files, const std::string& folder,
+                                                     const base::Error& cause, const ImportControl& control) {
+  const auto data = DataFolder::Open(files, OwnPartOf(folder));
+  if (!data) return std::unexpected(data.error());
+  const bool has_run = files.OpenForRead(OwnPartOf(folder) + "/grapevine/incarnation").has_value();
+  if (!has_run) return std::unexpected(cause);
+  std::vector<ImportedLedger> ledgers;
+  for (const std::string& channel : files.List(ChainsFolder(folder)).value_or(std::vector<std::string>())) {
+    if (!IsChannelName(channel)) continue;
+    if (!(*data)->HasLedger(channel)) {
+      control.log.Warn("channel {}: not taken over from the Fabric peer, whose databases cannot be read", channel);
+      continue;
+    }
+    const std::uint64_t height = HeightOfFabricBlocks(files, ChainsFolder(folder) + "/" + channel);
+    const auto done =
+        ContinueLedger(files, folder, {.channel = channel, .obstacle = {}, .height = height}, **data, control);
+    if (!done) return std::unexpected(done.error());
+    // The entries of its transient store were not imported, so the channel must not count as taken over.
+    ledgers.push_back({.channel = channel, .height = height, .left_out = cause.message, .private_height = height});
+  }
+  return ledgers;
+}
+
+bool MayBeUnreadableFile(const base::Error& error) {
+  return error.code == ErrorCode::kCorrupt || error.code == ErrorCode::kNotFound ||
+         (error.code == ErrorCode::kIo && !IsFullDisk(error));
+}
+
+}  // namespace
 
 std::string ChaincodeFolder(const std::string& data_folder, const std::string& shared_folder, const std::string& name) {
   std::error_code error;
@@ -99,6 +135,11 @@ Result<void> SharedFolder::Import(const std::string& organization, const ImportC
   std::vector<ImportedLedger> ledgers;
   if (std::error_code error; fs::exists(folder_ + "/ledgersData/ledgerProvider", error)) {
     auto done = ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, control);
+    // The damage may be in the node's own databases, which are repaired when they are opened again.
+    if (!done && done.error().code == ErrorCode::kCorrupt) {
+      done = ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, control);
+    }
+    if (!done && MayBeUnreadableFile(done.error())) return ImportDespite(done.error(), control);
     if (!done) return std::unexpected(done.error());
     ledgers = std::move(done->ledgers);
   }
@@ -110,6 +151,18 @@ Result<void> SharedFolder::Import(const std::string& organization, const ImportC
       log_.Warn("channel {}: not taken over from the Fabric peer: {}", ledger.channel, ledger.left_out);
     }
   }
+  return OpenWayBack(std::move(ledgers));
+}
+
+Result<void> SharedFolder::ImportDespite(const base::Error& cause, const ImportControl& control) {
+  auto ledgers = ImportOnlyBlocks(files_, folder_, cause, control);
+  if (!ledgers) return std::unexpected(ledgers.error());
+  auto opened = OpenWayBack(std::move(*ledgers));
+  if (opened) way_back_->NoteDamage(cause);
+  return opened;
+}
+
+Result<void> SharedFolder::OpenWayBack(std::vector<ImportedLedger> ledgers) {
   auto way_back = WayBack::Open(files_, folder_, std::move(ledgers), log_);
   if (!way_back) return std::unexpected(way_back.error());
   way_back_ = std::move(*way_back);
@@ -118,7 +171,10 @@ Result<void> SharedFolder::Import(const std::string& organization, const ImportC
 
 Result<void> SharedFolder::PrepareWayBack(const std::function<bool()>& stop_asked) {
   const auto data = DataFolder::Open(files_, OwnPartOf(folder_));
-  return data ? way_back_->Prepare(**data, stop_asked) : std::unexpected(data.error());
+  if (!data) return std::unexpected(data.error());
+  auto prepared = way_back_->Prepare(**data, stop_asked);
+  // The call after one that has met damage repairs the store of private data.
+  return !prepared && prepared.error().code == ErrorCode::kCorrupt ? way_back_->Prepare(**data, stop_asked) : prepared;
 }
 
 Result<void> SharedFolder::GiveBack() {

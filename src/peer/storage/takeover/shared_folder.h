@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/files.h"
 #include "base/log.h"
@@ -58,6 +59,8 @@ class SharedFolder {
   base::Result<void> Lock();
   base::Result<void> ShareChaincodes();
   base::Result<void> Import(const std::string& organization, const ImportControl& control);
+  base::Result<void> ImportDespite(const base::Error& cause, const ImportControl& control);
+  base::Result<void> OpenWayBack(std::vector<ImportedLedger> ledgers);
   base::Result<void> PrepareWayBack(const std::function<bool()>& stop_asked);
 
   base::FileSystem& files_;

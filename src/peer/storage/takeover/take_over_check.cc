@@ -130,9 +130,9 @@ config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Conf
         continue;
       }
       add(Severity::kNote,
-          fmt::format("channel {} is taken over from the snapshot '{}', without the blocks up to {} and their history",
-                      channel, snapshot->folder, snapshot->info.last_block),
-          "an earlier snapshot in that folder keeps more of them");
+          fmt::format("channel {} is taken over from the snapshot '{}', with the blocks from {} on", channel,
+                      snapshot->folder, snapshot->chain_start.first_block),
+          "keep that snapshot until the take-over has copied it");
     }
     channels.push_back(channel);
   }

@@ -22,7 +22,8 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
  public:
   using Visit = std::function<bool(ByteView key, ByteView value)>;
 
-  Index(TransientMirror& mirror, MirrorSource source) : mirror_(mirror), source_(std::move(source)) {}
+  Index(TransientMirror& mirror, MirrorSource source, std::function<bool()> is_abandoned)
+      : mirror_(mirror), source_(std::move(source)), is_abandoned_(std::move(is_abandoned)) {}
 
   bool IsOpen() const override { return source_.private_data.IsOpen(); }
   Result<std::optional<std::string>> Get(ByteView key) const override { return source_.private_data.Get(key); }
@@ -37,8 +38,9 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
   }
 
   Result<void> Write(const base::IndexBatch& batch, bool sync) override {
-    if (auto followed = mirror_.Follow(batch, source_.read_block); !followed) {
-      // After a failed write the store may be closed for reads, too, and only a write opens it again.
+    const auto followed = is_abandoned_() ? Result<void>() : mirror_.Follow(batch, source_.read_block);
+    if (!followed && !is_abandoned_()) {
+      // A write opens the store again, so that the next reads show what has reached the disk.
       (void)mirror_.store_.Write({}, false);
       return base::Wrap(followed.error(), "the copy for the Fabric peer cannot be written");
     }
@@ -47,21 +49,22 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
 
   Result<void> Compact(ByteView first, ByteView end) override {
     if (auto compacted = source_.private_data.Compact(first, end); !compacted) return compacted;
-    if (!end.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
+    if (is_abandoned_() || !end.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
     return mirror_.EraseUrgent(source_.stop_asked);
   }
   std::uint64_t EstimateBytes(ByteView first, ByteView end) const override {
     return source_.private_data.EstimateBytes(first, end);
   }
-  Result<bool> EraseNextPart() override { return mirror_.EraseNextSlice(); }
+  Result<bool> EraseNextPart() override { return is_abandoned_() ? false : mirror_.EraseNextSlice(); }
 
  private:
   TransientMirror& mirror_;
   const MirrorSource source_;
+  const std::function<bool()> is_abandoned_;
 };
 
-std::unique_ptr<base::KeyValueIndex> TransientMirror::Wrap(MirrorSource source) {
-  return std::make_unique<Index>(*this, std::move(source));
+std::unique_ptr<base::KeyValueIndex> TransientMirror::Wrap(MirrorSource source, std::function<bool()> is_abandoned) {
+  return std::make_unique<Index>(*this, std::move(source), std::move(is_abandoned));
 }
 
 Result<void> TransientMirror::Follow(const base::IndexBatch& changes, const ReadMirroredBlock& read_block) {

@@ -67,8 +67,9 @@ class TransientMirror {
   // call. A stop is kCancelled if the copy was complete, and kUnavailable if not.
   base::Result<void> Update(const MirrorSource& source, const MirrorTarget& target);
   // Returns the node's index with writes, and compactions of committed sets, that include the copy. It is a
-  // privatedata::CopiedIndex. The mirror must outlive it.
-  std::unique_ptr<base::KeyValueIndex> Wrap(MirrorSource source);
+  // privatedata::CopiedIndex. The mirror must outlive it. Once `is_abandoned` returns true, the copy is left alone.
+  std::unique_ptr<base::KeyValueIndex> Wrap(
+      MirrorSource source, std::function<bool()> is_abandoned = [] { return false; });
   // Describes private data that the node has and the Fabric peer will not find, each time with the remedy. Its time
   // does not depend on the amount of data.
   std::vector<std::string> Gaps() const;

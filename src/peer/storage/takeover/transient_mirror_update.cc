@@ -148,6 +148,9 @@ class TransientMirror::Updater {
   Result<bool> IsGone(const SetPlace& place) const {
     const auto& progress = committed_.progress();
     if (!progress || place.block >= progress->next) return false;
+    if (const auto checked = committed_.CheckPurgesHold(place.block); !checked) {  // The set may be lost unnoticed.
+      return checked.error().code == ErrorCode::kUnavailable ? Result<bool>(false) : std::unexpected(checked.error());
+    }
     const auto standing = committed_.StandingOf(place);
     if (!standing) return std::unexpected(standing.error());
     return *standing == privatedata::Standing::kUnknown;

@@ -8,6 +8,7 @@
 #include <set>
 #include <system_error>
 
+#include "database/log_recovery.h"
 #include "ledger/chain_start.h"
 #include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/shared_folder.h"
@@ -32,16 +33,48 @@ std::unique_ptr<TransientMirror> MakeMirror(LevelDbIndex& store, const std::stri
 Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const std::string& folder,
                                                std::vector<ImportedLedger> fabric_ledgers, base::Logger log) {
   std::string previous_opening = LastOpeningOf(TransientStoreOf(folder));
+  const auto has_bad_record = HasBadLogRecord(TransientStoreOf(folder));
   auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
-  if (!store) return std::unexpected(store.error());
+  if (!store && store.error().code != ErrorCode::kCorrupt) return std::unexpected(store.error());
   if (auto synced = files.SyncFolder(folder); !synced) return std::unexpected(synced.error());
-  std::unique_ptr<WayBack> way(new WayBack(files, folder, std::move(*store), std::move(log)));
+  std::unique_ptr<WayBack> way(new WayBack(files, folder, store ? std::move(*store) : nullptr, std::move(log)));
+  if (store) {
+    way->store_->ReportErrorsTo([self = way.get()](const base::Error& error) { self->NoteStoreError(error); });
+  } else {
+    way->NoteDamage(store.error());
+  }
+  way->has_skipped_records_ = has_bad_record.value_or(false);
   way->previous_opening_ = std::move(previous_opening);
   for (ImportedLedger& ledger : fabric_ledgers) {
     const std::string channel = ledger.channel;
     way->fabric_ledgers_[channel] = std::move(ledger);
   }
   return way;
+}
+
+void WayBack::NoteDamage(const base::Error& cause) {
+  const std::scoped_lock lock(reporting_);
+  const char* const remedy = is_mirroring()
+                                 ? "restore that peer's files, or once this peer has all channels and private data, "
+                                   "stop it and remove `ledgersData`"
+                                 : "it gets no more private data or purges; stop this peer and remove `transientstore`";
+  if (damage_.contains(remedy)) return;
+  damage_ = fmt::format("a Fabric peer cannot go on with '{}' ({}): {}, which the next start writes again", folder_,
+                        cause.message, remedy);
+  log_.Warn("{}", damage_);
+  if (report_) report_({StoreKind::kFabricPeer, {}, {ErrorCode::kCorrupt, damage_}});
+}
+
+void WayBack::NoteStoreError(const base::Error& error) {
+  if (error.code == ErrorCode::kCorrupt) return NoteDamage(error);
+  const std::scoped_lock lock(reporting_);
+  if (report_) report_({StoreKind::kFabricPeer, {}, error});
+}
+
+void WayBack::ReportErrorsTo(ReportStoreError report) {
+  const std::scoped_lock lock(reporting_);
+  report_ = std::move(report);
+  if (!damage_.empty()) report_({StoreKind::kFabricPeer, {}, {ErrorCode::kCorrupt, damage_}});
 }
 
 WayBack::Channel& WayBack::ChannelOf(const std::string& name) {
@@ -87,7 +120,8 @@ Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource
   if (!genesis && genesis.error().code == ErrorCode::kCancelled) return std::unexpected(genesis.error());
   if (!genesis) return fmt::format("the genesis block cannot be read ({}); join it there", genesis.error().message);
   if (auto joined = JoinFabricPeer(files_, folder_, channel, *genesis); !joined) {
-    if (joined.error().code == ErrorCode::kInvalid) return joined.error().message;
+    if (joined.error().code == ErrorCode::kInvalid || joined.error().code == ErrorCode::kCorrupt)
+      return joined.error().message;
     return std::unexpected(joined.error());
   }
   fabric_ledgers_[channel] = {.channel = channel, .height = 1, .left_out = {}, .private_height = 1};
@@ -95,6 +129,7 @@ Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource
 }
 
 Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& source) {
+  if (!is_mirroring()) return {};
   const std::scoped_lock preparing(preparing_);
   const std::string blocks = ChainsFolder(OwnPartOf(folder_)) + "/" + channel;
   const std::uint64_t first_block = ledger::ReadChainStart(files_, blocks).value_or(ledger::ChainStart()).first_block;
@@ -109,7 +144,12 @@ Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& so
     target.has_imported_entries = theirs.was_here || theirs.left_out.empty();
   }
   Channel& own = ChannelOf(channel);
-  if (auto updated = own.mirror->Update(source, target); !updated) {
+  // A skipped record may have been a purge. Without its range, the mirror compares all sets.
+  Result<void> updated;
+  if (has_skipped_records_) updated = store_->Write({{{MirrorKey(channel, MirrorRecord::kRange), std::nullopt}}}, true);
+  if (updated) updated = own.mirror->Update(source, target);
+  if (!is_mirroring()) return {};
+  if (!updated) {
     return base::Wrap(updated.error(), "cannot copy private data for the Fabric peer");
   }
   // The Fabric peer gets the channel last, so that it cannot commit blocks whose private data is not copied yet.
@@ -123,7 +163,8 @@ Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& so
 }
 
 std::unique_ptr<base::KeyValueIndex> WayBack::Wrap(const std::string& channel, MirrorSource source) {
-  return ChannelOf(channel).mirror->Wrap(std::move(source));
+  if (!is_mirroring()) return nullptr;
+  return ChannelOf(channel).mirror->Wrap(std::move(source), [this] { return !is_mirroring(); });
 }
 
 // Returns whether there are any. The caller holds mutex_.
@@ -135,6 +176,7 @@ bool WayBack::WarnOfGaps(const std::string& name, const Channel& channel) const 
 }
 
 Result<void> WayBack::Report() const {
+  if (const std::scoped_lock reporting(reporting_); !damage_.empty()) return base::Fail(ErrorCode::kIo, "{}", damage_);
   const std::scoped_lock lock(mutex_);
   std::vector<std::string> incomplete;
   for (const auto& [name, channel] : channels_) {

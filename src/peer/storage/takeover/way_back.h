@@ -31,10 +31,18 @@ class WayBack {
   // Gives the Fabric peer the channel if it lacks it, and updates its mirror. Blocks on the disk. What the Fabric peer
   // cannot take is no error: it is logged, and Report repeats it.
   base::Result<void> Prepare(const std::string& channel, const MirrorSource& source);
-  // Returns the index that the node must use for the channel's private data. It must not outlive this object.
+  // Returns the index that the node must use for the channel's private data. It must not outlive this object. Null
+  // means the node's own index.
   std::unique_ptr<base::KeyValueIndex> Wrap(const std::string& channel, MirrorSource source);
   // Logs for each channel whether a Fabric peer finds everything. kIo if it does not. It writes nothing.
   base::Result<void> Report() const;
+
+  // Logs and reports that a file of the Fabric peer cannot be read, with the remedy. Report then fails.
+  void NoteDamage(const base::Error& cause);
+  // Passes known and later damage, and the errors of the transient store, to `report`.
+  void ReportErrorsTo(ReportStoreError report);
+  // Tries a synced write to the transient store, unless that is no longer used. Blocks on the disk.
+  base::Result<void> Probe() { return is_mirroring() ? store_->Write({}, true) : base::Result<void>(); }
 
  private:
   struct Channel {
@@ -45,19 +53,26 @@ class WayBack {
 
   WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<LevelDbIndex> store, base::Logger log)
       : files_(files), folder_(std::move(folder)), store_(std::move(store)), log_(std::move(log)) {}
+  // A damaged transient store is left alone, so that it does not stop the node's own private data.
+  bool is_mirroring() const { return store_ != nullptr && !store_->is_damaged(); }
+  void NoteStoreError(const base::Error& error);
   Channel& ChannelOf(const std::string& name);
   base::Result<std::string> Join(const std::string& channel, const MirrorSource& source, std::uint64_t first_block);
   bool WarnOfGaps(const std::string& name, const Channel& channel) const;
 
   base::FileSystem& files_;
   const std::string folder_;
-  const std::unique_ptr<LevelDbIndex> store_;
+  const std::unique_ptr<LevelDbIndex> store_;  // It is null if it does not open.
   const base::Logger log_;
   std::string previous_opening_;                          // Only Open sets it.
   std::mutex preparing_;                                  // It guards fabric_ledgers_, and is locked before mutex_.
   std::map<std::string, ImportedLedger> fabric_ledgers_;  // The keys are channels.
   mutable std::mutex mutex_;                              // It guards channels_.
   std::map<std::string, Channel> channels_;
+  bool has_skipped_records_ = false;  // Only Open sets it.
+  mutable std::mutex reporting_;      // It guards the members below, and is locked last.
+  std::string damage_;
+  ReportStoreError report_;
 };
 
 // Removes the copy of a channel's private data from a shared folder in which neither peer runs. Blocks on the disk.

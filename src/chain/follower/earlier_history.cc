@@ -1,0 +1,63 @@
+#include "follower/earlier_history.h"
+
+#include <utility>
+
+#include "common/common.pb.h"
+#include "ledger/transaction_codes.h"
+#include "state/earlier_blocks.h"
+#include "validation/parsed_block.h"
+#include "validation/validation_code.h"
+
+namespace grapevine::follower {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+Result<state::BlockChanges> RecordedChangesOf(base::Bytes serialized) {
+  const auto block = validation::ParsedBlock::Parse(std::move(serialized));
+  if (!block) return std::unexpected(block.error());
+  const auto codes = ledger::TransactionCodes(block->view);
+  const auto commit_hash = ledger::RecordedCommitHash(block->view);
+  if (!codes || !commit_hash || codes->contains(ledger::kNotValidated)) {
+    return Fail(ErrorCode::kInvalid,
+                "block {} precedes it, and has lost its validation codes: restore the block files, or unjoin the "
+                "channel and join it by a snapshot",
+                block->number());
+  }
+  state::BlockChanges changes;
+  changes.number = block->number();
+  changes.codes = *codes;
+  changes.commit_hash = *commit_hash;
+  for (std::size_t i = 0; i < codes->size(); ++i) {
+    const validation::Transaction& transaction = block->transactions[i];
+    const bool is_valid = (*codes)[i] == static_cast<char>(validation::Code::kValid);
+    if (!is_valid || transaction.type != ::common::ENDORSER_TRANSACTION || !transaction.results) continue;
+    for (const state::NamespaceSet& part : transaction.results->namespaces) {
+      for (const state::KeyWrite& write : part.writes) {
+        changes.history.push_back({std::string(part.name), std::string(write.key), i});
+      }
+    }
+  }
+  return changes;
+}
+
+}  // namespace
+
+Result<void> ImportEarlierHistory(const ledger::BlockReader& blocks, std::uint64_t last_block,
+                                  base::KeyValueIndex& state, const std::stop_token& stop) {
+  for (std::uint64_t end = last_block + 1; end > 0; --end) {
+    if (stop.stop_requested()) return Fail(ErrorCode::kCancelled, "the peer is stopping");
+    auto block = blocks.Read(end - 1);
+    if (!block && block.error().code == ErrorCode::kNotFound) break;
+    if (!block) return Fail(ErrorCode::kIo, "{}", block.error().message);
+    const auto changes = RecordedChangesOf(std::move(*block));
+    if (!changes) return std::unexpected(changes.error());
+    if (auto added = state::AddEarlierBlock(state, *changes); !added) return added;
+  }
+  return {};
+}
+
+}  // namespace grapevine::follower

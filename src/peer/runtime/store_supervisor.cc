@@ -1,0 +1,114 @@
+#include "runtime/store_supervisor.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <mutex>
+#include <utility>
+
+namespace grapevine::runtime {
+
+namespace {
+
+constexpr base::Duration kStoreErrorLinePeriod = std::chrono::seconds(10);
+
+struct StoreNames {
+  const char* label;
+  const char* component;
+  const char* text;
+};
+
+StoreNames NamesOfStore(StoreKind store) {
+  constexpr std::array<StoreNames, 4> kNames = {{{"index", "ledger", "the index of blocks"},
+                                                 {"state", "validation", "the world state"},
+                                                 {"privatedata", "privatedata", "the store of private data"},
+                                                 {"fabric", "ledger", "the Fabric peer's part of the folder"}}};
+  return kNames.at(std::to_underlying(store));
+}
+
+}  // namespace
+
+// Only the executor changes `supervisor`, so it reads it without the mutex.
+struct StoreSupervisor::Inbox {
+  std::mutex mutex;
+  StoreSupervisor* supervisor = nullptr;
+};
+
+StoreSupervisor::StoreSupervisor(base::Environment environment)
+    : environment_(std::move(environment)),
+      log_limit_(environment_.executor, 1, kStoreErrorLinePeriod),
+      inbox_(std::make_shared<Inbox>()) {
+  inbox_->supervisor = this;
+}
+
+StoreSupervisor::~StoreSupervisor() {
+  const std::scoped_lock lock(inbox_->mutex);
+  inbox_->supervisor = nullptr;
+}
+
+ReportStoreError StoreSupervisor::reporter() const {
+  return [inbox = inbox_](const StoreError& report) {
+    const std::scoped_lock lock(inbox->mutex);
+    if (inbox->supervisor == nullptr) return;
+    inbox->supervisor->environment_.executor.Post([inbox, report] {
+      if (inbox->supervisor != nullptr) inbox->supervisor->Handle(report);
+    });
+  };
+}
+
+void StoreSupervisor::Handle(const StoreError& report) {
+  const bool is_damage = report.error.code == base::ErrorCode::kCorrupt;
+  const StoreNames names = NamesOfStore(report.store);
+  environment_.metrics
+      .GetCounter("grapevine_store_errors", "Failed operations of the databases",
+                  {{"store", names.label}, {"cause", is_damage ? "damage" : "io"}})
+      .Add(1);
+  Store& store = stores_[report.store];
+  if (!is_damage) {
+    if (store.is_probed) return;
+    if (log_limit_.Allow()) environment_.log.Warn("{} has a disk error: {}", names.text, report.error.message);
+    if (store.treatment.probe) Probe(report.store);
+  } else if (store.treatment.repair) {
+    store.treatment.repair(report);
+  } else {
+    store.damage = report.error.message;
+  }
+}
+
+void StoreSupervisor::Probe(StoreKind kind) {
+  Store& store = stores_[kind];
+  store.is_probed = true;
+  store.next = environment_.workers.Run(
+      base::WorkKind::kDisk, store.treatment.probe, [this, kind, &store](const base::Result<void>& written) {
+        const char* const name = NamesOfStore(kind).text;
+        const bool has_failed_before = !std::exchange(store.failure, {}).empty();
+        store.is_probed = !written;
+        if (written) {
+          if (has_failed_before) environment_.log.Info("{} can be written again", name);
+          return;
+        }
+        store.failure = fmt::format("{} cannot be written: {}; free or repair the disk, and the peer goes on by itself",
+                                    name, written.error().message);
+        if (!has_failed_before) environment_.log.Error("{}", store.failure);
+        store.next = environment_.executor.After(kProbeInterval, [this, kind] { Probe(kind); });
+      });
+}
+
+std::vector<node::FailedCheck> StoreSupervisor::faults() const {
+  std::vector<node::FailedCheck> failed;
+  for (const auto& [kind, store] : stores_) {
+    const StoreNames names = NamesOfStore(kind);
+    if (!store.failure.empty()) failed.push_back({names.component, store.failure, names.text});
+  }
+  return failed;
+}
+
+std::vector<node::FailedCheck> StoreSupervisor::troubles() const {
+  std::vector<node::FailedCheck> failed = faults();
+  for (const auto& [kind, store] : stores_) {
+    if (!store.damage.empty()) failed.push_back({NamesOfStore(kind).component, store.damage});
+  }
+  return failed;
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,127 @@
+#include "database/log_format.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace grapevine::runtime {
+namespace {
+
+// Row n has the CRC-32C of each byte that n zero bytes follow, so that four bytes take one step.
+struct LogChecksumTable {
+  constexpr LogChecksumTable() {
+    for (std::uint32_t byte = 0; byte < 256; ++byte) {
+      std::uint32_t crc = byte;
+      for (auto& row : rows) {
+        for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) * 0x82f63b78U);
+        row[byte] = crc;
+      }
+    }
+  }
+  std::uint32_t rows[4][256] = {};
+};
+
+// Returns the CRC-32C of the fragment's type and content, rotated and with a constant added.
+std::uint32_t ChecksumOfFragment(base::ByteView fragment) {
+  static constexpr LogChecksumTable kTable;
+  const auto& rows = kTable.rows;
+  const auto* at = reinterpret_cast<const unsigned char*>(fragment.data());
+  const auto* const end = at + fragment.size();
+  std::uint32_t crc = ~0U;
+  for (at += kFragmentHeaderBytes - 1; end - at >= 4; at += 4) {
+    crc = rows[3][(crc & 0xff) ^ at[0]] ^ rows[2][((crc >> 8) & 0xff) ^ at[1]] ^ rows[1][((crc >> 16) & 0xff) ^ at[2]] ^
+          rows[0][(crc >> 24) ^ at[3]];
+  }
+  for (; at != end; ++at) crc = (crc >> 8) ^ rows[0][(crc & 0xff) ^ *at];
+  return ((~crc >> 15) | (~crc << 17)) + 0xa282ead8U;
+}
+
+// Returns the size that the fragment at the beginning of `rest` claims, or 0 if it does not fit.
+std::size_t ClaimedFragmentSize(base::ByteView rest) {
+  if (rest.size() < kFragmentHeaderBytes) return 0;
+  const std::size_t size =
+      kFragmentHeaderBytes + LittleEndianOf(rest.substr(kFragmentChecksumBytes, kFragmentLengthBytes));
+  return size <= rest.size() ? size : 0;
+}
+
+bool BeginsWithIntactFragment(base::ByteView rest) {
+  const std::size_t size = ClaimedFragmentSize(rest);
+  return size > 0 && LittleEndianOf(rest.substr(0, kFragmentChecksumBytes)) == ChecksumOfFragment(rest.substr(0, size));
+}
+
+}  // namespace
+
+ParsedLog ParseLog(base::ByteView log) {
+  ParsedLog parsed;
+  std::optional<std::string> record;  // It has the fragments so far.
+  bool is_damaged = false;            // Something was skipped since the last intact record.
+  for (std::size_t at = 0; at < log.size();) {
+    const std::size_t left = kLogBlockBytes - at % kLogBlockBytes;
+    if (left < kFragmentHeaderBytes) {
+      at += left;
+      continue;
+    }
+    const base::ByteView rest = log.substr(at, left);
+    const std::size_t size = ClaimedFragmentSize(rest);
+    if (!BeginsWithIntactFragment(rest)) {
+      // A sector that was never written may end within the length.
+      const bool has_length =
+          size > kFragmentHeaderBytes && LittleEndianOf(rest.substr(0, kFragmentChecksumBytes)) != 0;
+      at += has_length ? size : left;
+      is_damaged = true;
+      record.reset();
+      continue;
+    }
+    at += size;
+    const char type = rest[kFragmentHeaderBytes - 1];
+    const bool begins = type == kOnlyFragment || type == kFirstFragment;
+    if (begins == record.has_value()) is_damaged = true;
+    if (begins) record.emplace();
+    if (!record) continue;
+    *record += rest.substr(kFragmentHeaderBytes, size - kFragmentHeaderBytes);
+    if (type != kOnlyFragment && type != kLastFragment) continue;
+    parsed.has_gap = parsed.has_gap || is_damaged;
+    if (!parsed.has_gap) parsed.intact_bytes = at;
+    parsed.records.push_back({*std::exchange(record, std::nullopt), std::exchange(is_damaged, false)});
+  }
+  parsed.has_bad_end = is_damaged || record.has_value();
+  return parsed;
+}
+
+void AppendLogRecord(std::string& log, base::ByteView record) {
+  for (bool is_first = true; is_first || !record.empty(); is_first = false) {
+    const auto left = [&] { return kLogBlockBytes - log.size() % kLogBlockBytes; };
+    if (left() < kFragmentHeaderBytes) log.append(left(), '\0');
+    const base::ByteView part = record.substr(0, left() - kFragmentHeaderBytes);
+    record.remove_prefix(part.size());
+    const std::size_t begin = log.size();
+    log.append(kFragmentChecksumBytes, '\0');
+    AppendLittleEndian(log, part.size(), kFragmentLengthBytes);
+    if (record.empty()) {
+      log += is_first ? kOnlyFragment : kLastFragment;
+    } else {
+      log += is_first ? kFirstFragment : kMiddleFragment;
+    }
+    log += part;
+    SealFragment(std::span(log).subspan(begin));
+  }
+}
+
+void SealFragment(std::span<char> fragment) {
+  const std::uint32_t crc = ChecksumOfFragment({fragment.data(), fragment.size()});
+  for (std::size_t i = 0; i < kFragmentChecksumBytes; ++i) fragment[i] = static_cast<char>(crc >> (8 * i));
+}
+
+std::uint64_t LittleEndianOf(base::ByteView bytes) {
+  std::uint64_t number = 0;
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    number |= std::uint64_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
+  }
+  return number;
+}
+
+void AppendLittleEndian(std::string& out, std::uint64_t number, std::size_t bytes) {
+  for (std::size_t i = 0; i < bytes; ++i) out += static_cast<char>(number >> (8 * i));
+}
+
+}  // namespace grapevine::runtime

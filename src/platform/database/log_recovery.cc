@@ -1,0 +1,173 @@
+#include "database/log_recovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <ranges>
+#include <system_error>
+#include <utility>
+
+#include "base/ascii.h"
+#include "base/damage_mark.h"
+#include "database/log_format.h"
+#include "ledger/chain_start.h"
+#include "ledger/varint.h"
+#include "os/posix_files.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// A batch begins with its first sequence number and the number of its changes.
+constexpr std::size_t kBatchSequenceBytes = 8;
+constexpr std::size_t kBatchCountBytes = 4;
+constexpr char kBatchPut = 1;
+
+struct NamedLog : ParsedLog {
+  std::string name;
+
+  bool is_damaged() const { return has_gap || has_bad_end; }
+};
+
+struct DatabaseLogs {
+  NamedLog manifest;
+  std::map<std::uint64_t, NamedLog> logs;  // The keys are the files' numbers.
+};
+
+Result<std::string> ReadDatabaseFile(const std::string& path) {
+  const auto file = PosixFileSystem().OpenForRead(path);
+  return file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error());
+}
+
+// A library that finds no CURRENT would make a new database, remove the tables and keep what the logs have.
+Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder) {
+  const auto names = PosixFileSystem().List(folder);
+  if (!names) return std::unexpected(names.error());
+  const auto current = ReadDatabaseFile(folder + "/CURRENT");
+  if (!current && current.error().code != ErrorCode::kNotFound) return std::unexpected(current.error());
+  DatabaseLogs database;
+  bool has_content = false;
+  for (const std::string& name : *names) {
+    const auto number = base::ParseNumber<std::uint64_t>(base::ByteView(name).substr(0, name.find('.')));
+    const bool is_log = number && name.ends_with(".log");
+    has_content = has_content || name.ends_with(".ldb") || name.ends_with(".sst");
+    if (!is_log && name + "\n" != current.value_or("")) continue;
+    const auto content = ReadDatabaseFile(folder + "/" + name);
+    if (!content) return std::unexpected(content.error());
+    has_content = has_content || !content->empty();
+    (is_log ? database.logs[*number] : database.manifest) = {ParseLog(*content), name};
+  }
+  if (database.manifest.name.empty() && (current || has_content)) {
+    return Fail(ErrorCode::kCorrupt, "the file CURRENT names no manifest");
+  }
+  return database;
+}
+
+Result<void> CutLog(const std::string& path, std::size_t size) {
+  const auto file = PosixFileSystem().OpenForAppend(path);
+  if (!file) return std::unexpected(file.error());
+  auto cut = (*file)->Truncate(size);
+  return cut ? (*file)->Sync() : cut;
+}
+
+// LevelDB removes a log only after the record that replaces it by a table is durable. So the last record may be dropped
+// if the log that the one before it needs is still there. LevelDB itself notices missing tables.
+bool HasTornManifest(const DatabaseLogs& database) {
+  if (database.manifest.has_gap || database.manifest.records.empty()) return false;
+  ledger::ByteReader last(database.manifest.records.back().content);
+  return last.Varint() == std::to_underlying(ManifestTag::kLog) && database.logs.contains(last.Varint().value_or(0));
+}
+
+bool HasChanges(const ParsedLog::Record& batch) {
+  return batch.content.size() > kBatchSequenceBytes + kBatchCountBytes;
+}
+
+// The batch takes the last sequence number of the lost ones.
+std::string DamageBatchBefore(base::ByteView next_batch) {
+  std::string batch;
+  const std::uint64_t next = LittleEndianOf(next_batch.substr(0, kBatchSequenceBytes));
+  AppendLittleEndian(batch, std::max<std::uint64_t>(next, 2) - 1, kBatchSequenceBytes);
+  AppendLittleEndian(batch, 1, kBatchCountBytes);
+  batch += kBatchPut;
+  for (const std::string& part : {std::string(base::kDamageMark), NewDamageMark()}) {
+    ledger::AppendVarint(batch, part.size());
+    batch += part;
+  }
+  return batch;
+}
+
+std::string DescribeLogDamage(const std::string& folder, const NamedLog& log) {
+  return fmt::format("'{}/{}' has a bad record at offset {}", folder, log.name, log.intact_bytes);
+}
+
+}  // namespace
+
+Result<void> MakeDatabaseFolder(const std::string& folder) {
+  std::error_code error;
+  if (std::filesystem::create_directory(folder, error)) return PosixFileSystem().SyncFolder(folder + "/..");
+  if (!error) return {};
+  return Fail(ErrorCode::kIo, "cannot make the folder '{}': {}", folder, error.message());
+}
+
+Result<bool> HasBadLogRecord(const std::string& folder) {
+  const auto database = ReadDatabaseLogs(folder);
+  if (!database) return std::unexpected(database.error());
+  return std::ranges::any_of(database->logs, [](const auto& log) { return log.second.is_damaged(); });
+}
+
+Result<void> CutLevelDbLogs(const std::string& folder) {
+  const auto database = ReadDatabaseLogs(folder);
+  if (!database) return std::unexpected(database.error());
+  if (const NamedLog& manifest = database->manifest; manifest.is_damaged()) {
+    if (!HasTornManifest(*database)) return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, manifest));
+    if (auto cut = CutLog(folder + "/" + manifest.name, manifest.intact_bytes); !cut) {
+      return std::unexpected(cut.error());
+    }
+  }
+  const auto first = std::ranges::find_if(database->logs, [](const auto& log) { return log.second.is_damaged(); });
+  // The newest log goes first, so that a crash leaves no gap.
+  for (auto log = database->logs.end(); log != first;) {
+    --log;
+    const auto cut = CutLog(folder + "/" + log->second.name, log == first ? log->second.intact_bytes : 0);
+    if (!cut) return std::unexpected(cut.error());
+  }
+  return {};
+}
+
+Result<std::string> BridgeRocksDbLogs(const std::string& folder) {
+  const auto database = ReadDatabaseLogs(folder);
+  if (!database) return std::unexpected(database.error());
+  std::string damage;
+  const ParsedLog::Record* next = nullptr;  // It is the first change in the later logs.
+  for (const auto& [number, log] : database->logs | std::views::reverse) {
+    if (log.has_gap || (log.has_bad_end && next != nullptr)) {
+      std::string bridged;
+      for (const ParsedLog::Record& record : log.records) {
+        if (record.follows_damage) AppendLogRecord(bridged, DamageBatchBefore(record.content));
+        AppendLogRecord(bridged, record.content);
+      }
+      if (log.has_bad_end && next != nullptr) AppendLogRecord(bridged, DamageBatchBefore(next->content));
+      PosixFileSystem files;
+      if (auto done = ledger::WriteFileOnce(files, folder, log.name, bridged); !done) {
+        return std::unexpected(done.error());
+      }
+      damage = DescribeLogDamage(folder, log);
+    }
+    if (const auto first = std::ranges::find_if(log.records, HasChanges); first != log.records.end()) next = &*first;
+  }
+  // Each change makes a new manifest, which is durable before CURRENT names it. So it is never torn.
+  if (!database->manifest.is_damaged()) return damage;
+  return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, database->manifest));
+}
+
+std::string NewDamageMark() { return std::to_string(std::chrono::system_clock::now().time_since_epoch().count()); }
+
+}  // namespace grapevine::runtime
