@@ -1,7 +1,6 @@
-// load.js CRYPTO COUNT: submits transactions through both organisations' gateway Services with Fabric's client library,
-// and listens at Org1's. Each line of its input names a situation that has ended, which passes once it has had COUNT
-// calls. It stops at the end of its input.
-// No call is repeated, and a listener resumes from its checkpoint only after UNAVAILABLE.
+// load.js CRYPTO COUNT BLOCK: submits transactions through both organisations' gateway Services with Fabric's client library,
+// and listens at Org1's from BLOCK on. Each line of its input names a situation that has ended, which passes once it has had
+// COUNT calls. It stops at the end of its input. No call is repeated, and a listener resumes only after UNAVAILABLE.
 'use strict';
 const assert = require('node:assert/strict');
 const { createPrivateKey } = require('node:crypto');
@@ -11,7 +10,7 @@ const readline = require('node:readline');
 const grpc = require('@grpc/grpc-js');
 const { checkpointers, connect, signers } = require('@hyperledger/fabric-gateway');
 
-const [crypto, count] = process.argv.slice(2);
+const [crypto, count, firstBlock] = process.argv.slice(2);
 const committed = [];
 const failures = [];
 const progress = new EventEmitter();
@@ -48,7 +47,7 @@ function listen(open, take) {
   const checkpoint = checkpointers.inMemory();
   const follow = async () => {
     try {
-      for await (const event of await open({ checkpoint, startBlock: 0n })) {
+      for await (const event of await open({ checkpoint, startBlock: BigInt(firstBlock) })) {
         listener.heard.push(...(await take(event, checkpoint)));
         progress.emit('event');
       }

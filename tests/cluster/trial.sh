@@ -74,7 +74,7 @@ start_load() {
     daemon "$pod" kubectl logs --follow "$pod"
     await_line "$pod" "chaincode 'basic' .* is executed here"
   done
-  exec 3> >(exec node "$work/app/load.js" "$crypto" 2000 >"$work/logs/load.log" 2>&1)
+  exec 3> >(exec node "$work/app/load.js" "$crypto" 2000 "$(height org1-0 mychannel)" >"$work/logs/load.log" 2>&1)
   await_line load '^(running|FAIL)'
 }
 
