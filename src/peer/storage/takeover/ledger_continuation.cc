@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "ledger/block_files.h"
+#include "ledger/block_maintenance.h"
 #include "storage/block_numbers_file.h"
 #include "storage/takeover/import_step.h"
 
@@ -30,6 +31,7 @@ class BlockAppender {
       : files_(files),
         source_(ChainsFolder(from) + "/" + store.channel()),
         store_(store),
+        compress_(control.compress),
         step_(control, store.channel(), "copying block") {}
 
   Result<bool> Run() {
@@ -81,12 +83,16 @@ class BlockAppender {
   Result<void> Write() {
     bytes_ = 0;
     const auto error = store_.Append(std::exchange(group_, {})).error;
-    return error ? Result<void>(std::unexpected(*error)) : Result<void>();
+    if (error) return std::unexpected(*error);
+    // One file for each group keeps up with the copy. After an error the peer seals the file later.
+    if (compress_) static_cast<void>(ledger::BlockMaintenance(store_).SealNext());
+    return {};
   }
 
   base::FileSystem& files_;
   const std::string source_;
   ledger::BlockStore& store_;
+  const bool compress_;
   ImportStep step_;
   std::uint64_t next_ = store_.height();
   std::string hash_ = store_.current_hash();
