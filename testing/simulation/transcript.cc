@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "membership/requester.h"
 #include "wire/envelope.h"
 #include "wire/tag.h"
 
@@ -251,7 +252,7 @@ std::int64_t Transcript::SinceStart(std::uint64_t wall) const {
 }
 
 std::string Transcript::Nonce(std::uint64_t nonce) {
-  if (nonce == 0) return {};
+  if (nonce == 0 || nonce == membership::kRoutineNonce) return {};  // These identify no exchange.
   return fmt::format(" #{}", nonces_.emplace(nonce, nonces_.size() + 1).first->second);
 }
 

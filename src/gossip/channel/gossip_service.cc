@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "channel/former_channels.h"
 #include "comm/ack_summary.h"
 #include "gossip/select_peers.h"
 #include "wire/tag.h"
@@ -45,6 +46,9 @@ GossipConfig Consistent(GossipConfig config) {
   if (config.models_fabric) {
     config.router.push = gossip::PushKind::kRandom;
     config.membership.is_scheduled = config.channel.is_scheduled = false;
+  }
+  if (membership.is_scheduled && membership.keeps_default_pace) {
+    config.membership.alive_interval = std::min(membership.alive_interval, membership::kDefaultAliveInterval);
   }
   if (membership.is_scheduled) config.router.heartbeat_turns = membership::HeartbeatTurns(membership);
   // All sync_peers are asked while a member is overdue. `time` is compared with zero first, because the products are
@@ -92,6 +96,8 @@ GossipService::GossipService(base::Environment environment, GossipParts parts, b
               .max_channels_of_subject = config_.max_relayed_of_subject}),
       accepted_(environment_),
       macs_([this](const wire::PkiId& peer) { return !mapper_.OrganizationOf(peer).empty(); }),
+      former_(std::make_unique<FormerChannels>(environment_, crypto_, mapper_.own_pki_id(), config_.stored_channels,
+                                               config_.store_channels)),
       purges_(mapper_.OnPurge(
           [this](const msp::IdentityMapper::Entry& entry, const std::string&) { macs_.Forget(entry.pki_id); })),
       transfers_(comm_.Accept("state transfer and private data", IsTransfer, kIntakeCapacity)) {
@@ -141,6 +147,8 @@ void GossipService::HandleChannelMessage(const ReceivedMessagePtr& received, con
   // Most messages are copies of state infos that were already forwarded, so check for those first.
   if (state_info != nullptr && relay_.Knows(*state_info)) return relay_.CountDuplicate();
   if (Channel* channel = ChannelOf(*received); channel != nullptr) return channel->Handle(received, ticket);
+  const bool may_know_self = Self().has_external_endpoint() || received->connection().organization == organization();
+  if (may_know_self && !config_.models_fabric && former_->Answer(received)) return;
   if (state_info == nullptr) return Refuse(message, "channel_not_joined");
   // The state info is for a channel that this peer has not joined. It is forwarded only if it came from a peer of this
   // organisation.
@@ -206,6 +214,7 @@ bool GossipService::Join(const std::string& name, const JoinMessage& join, Block
                                              config_.channel, std::move(observers));
     found = channels_.emplace(name, Joined{.channel = std::move(channel), .removal = {}}).first;
     macs_.Add(name);
+    former_->NoteJoined(name);
     relay_.Clear();
   }
   const bool accepted = found->second.channel->Configure(join);
@@ -228,6 +237,7 @@ void GossipService::LeaveChannel(const std::string& name) {
     // The entry owns the timer that is running, so it is taken out of the map first and destroyed at the end.
     const auto removed = channels_.extract(name);
     macs_.Remove(name);
+    former_->NoteRemoved(name);
     relay_.Clear();
     // Some identities may have been trusted only through this channel's MSPs.
     mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, [] {});

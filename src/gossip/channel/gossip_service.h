@@ -31,6 +31,8 @@
 
 namespace grapevine::channel {
 
+class FormerChannels;
+
 struct GossipConfig {
   comm::CommConfig comm;
   msp::IdentityMapperConfig identities;
@@ -47,6 +49,11 @@ struct GossipConfig {
   // Makes this peer choose its partners for membership and state infos as Fabric's peer does: three at random for every
   // push and in every round, and no others. It is meant for comparisons in simulated networks.
   bool models_fabric = false;
+  // Receives a text with the names of the channels that this peer has announced. It is called on the executor and must
+  // not block. If it is empty, other peers do not learn of a channel that is removed between two starts.
+  std::function<void(std::string text)> store_channels{};
+  // This is the last such text of an earlier start.
+  std::string stored_channels{};
 };
 
 // The components that the service uses. They are borrowed and must outlive it.
@@ -188,6 +195,7 @@ class GossipService final : private gossip::ChannelDirectory {
   gossip::Dispatcher dispatcher_;
   std::map<std::string, Joined> channels_;
   ChannelMacs macs_;  // the MACs of channels_
+  std::unique_ptr<FormerChannels> former_;
   base::Handle purges_;
   comm::AcceptedMessages transfers_;
   base::Handle membership_changes_;

@@ -1,5 +1,6 @@
 #include "membership/alive_admission.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -51,7 +52,9 @@ Admission AliveAdmission::Refuse(Source source, Refusal refusal) {
 }
 
 bool AliveAdmission::IsOlderThan(const wire::PeerTime& timestamp, base::Duration age) const {
-  return OwnAccount(timestamp, config_.alive_interval) < environment_.executor.WallNow() - age;
+  // A short interval of this peer says nothing about the author's.
+  const base::Duration interval = std::max(config_.alive_interval, kDefaultAliveInterval);
+  return OwnAccount(timestamp, interval) < environment_.executor.WallNow() - age;
 }
 
 // A peer may be hidden at times.

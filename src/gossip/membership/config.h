@@ -1,6 +1,7 @@
 // Settings of membership (docs/protocol/membership.md#settings).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -15,13 +16,17 @@ namespace grapevine::membership {
 
 using namespace std::chrono_literals;  // NOLINT: 5s in the defaults below
 
+// These are Fabric's default times, with which other peers must be expected to run.
+inline constexpr base::Duration kDefaultAliveInterval = 5s;
+inline constexpr base::Duration kDefaultAliveExpiration = 25s;
+
 // Defaults are Fabric's where Fabric has the key, named in the comment.
 struct MembershipConfig {
   base::Endpoint endpoint{};        // peer.gossip.endpoint: host:port, shown to the own organisation only
   std::string external_endpoint{};  // peer.gossip.externalEndpoint: empty hides the peer from other organisations
   bool hidden = false;              // until Discovery::UpdateExternalEndpoint, though there is an external endpoint
   std::vector<base::Endpoint> bootstrap{};  // peer.gossip.bootstrap
-  base::Duration alive_interval = 5s;       // peer.gossip.aliveTimeInterval; the same on all peers
+  base::Duration alive_interval = 5s;       // peer.gossip.aliveTimeInterval
   base::Duration alive_expiration = 25s;    // peer.gossip.aliveExpirationTimeout
   base::Duration reconnect_interval = 25s;  // peer.gossip.reconnectInterval
   std::uint32_t expiration_factor = 20;  // peer.gossip.msgExpirationFactor: silent for so many expirations: forgotten
@@ -61,6 +66,9 @@ struct MembershipConfig {
   std::function<void(std::string text)> store_members{};
   // The last such text of an earlier start. A damaged one is ignored.
   std::string stored_members{};
+  // Makes GossipService send heartbeats at least as often as with the default times, so that peers which have those
+  // keep seeing this one. It needs is_scheduled.
+  bool keeps_default_pace = false;
 };
 
 // What the peer's first messages say.
@@ -70,7 +78,9 @@ inline std::string FirstExternalEndpoint(const MembershipConfig& config) {
 
 // Every member gets one of so many heartbeats directly: by default every second one, so that one may be lost.
 inline std::size_t HeartbeatTurns(const MembershipConfig& config) {
-  const auto turns = config.alive_expiration * 2 / 5 / config.alive_interval;
+  const base::Duration timeout =
+      config.keeps_default_pace ? std::min(config.alive_expiration, kDefaultAliveExpiration) : config.alive_expiration;
+  const auto turns = timeout * 2 / 5 / config.alive_interval;
   return turns > 1 ? static_cast<std::size_t>(turns) : 1;
 }
 

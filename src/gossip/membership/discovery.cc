@@ -74,7 +74,11 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
       own_(environment_, parts_.crypto, config_, self_.pki_id, parts_.mapper.own_identity()),
       roster_(
           environment_, parts_.comm, config_, self_.organization,
-          [this](const MemberRecord& record) { return IsWanted(record); },
+          [this](const MemberRecord& record) {
+            if (IsWanted(record)) return true;
+            if (hints_ != nullptr) hints_->AddLost(record);
+            return false;
+          },
           [this](const wire::PkiId& pki_id) {
             if (connector_ != nullptr) connector_->Forgotten(pki_id);
           }),
@@ -157,7 +161,9 @@ void Discovery::SendHeartbeat() {
                         .channel = {},
                         .originator = self_.pki_id,
                         .key = TreeKey(own_.timestamp())});
-    if (watch_ != nullptr) requester_.Ask(watch_->Due(environment_.executor.Now()), Requester::News::kYoung);
+    if (watch_ == nullptr) return;
+    requester_.Ask(watch_->Due(environment_.executor.Now()), Requester::News::kYoung,
+                   watch_->needs_fresh_answers() ? kUrgentNonce : kRoutineNonce);
   }));
 }
 
@@ -169,7 +175,7 @@ void Discovery::Synchronize(base::Random& random, bool quiet) {
   for (const gossip::Peer* peer : gossip::SelectPeers(random, count, roster_.table().Alive())) {
     chosen.push_back(*peer);
   }
-  if (!chosen.empty()) requester_.Ask(chosen, Requester::News::kYoung);
+  requester_.Ask(chosen, Requester::News::kYoung, config_.is_scheduled ? kRoutineNonce : kFreshAnswerNonce);
 }
 
 // ---- Messages

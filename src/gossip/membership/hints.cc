@@ -35,6 +35,13 @@ void Hints::Add(const wire::PkiId& sender, const wire::PkiId& author, const base
   hints_[endpoint] = {.is_own = is_own, .origin = Origin{.sender = sender, .author = author}, .attempts_left = 1};
 }
 
+void Hints::AddLost(const MemberRecord& member) {
+  if (hints_.size() >= kMaxStoredMembers || !IsUsableHint(member.peer.endpoint)) return;
+  hints_.try_emplace(member.peer.endpoint, Hint{.is_own = member.is_own,
+                                                .attempts_left = kAttemptsAtStored,
+                                                .kept_until = environment_.executor.Now() + kLostMemberTimeout});
+}
+
 void Hints::Look(const Connector& connector) {
   RemoveObsolete(connector);
   for (auto& [endpoint, hint] : hints_) {
@@ -91,7 +98,8 @@ void Hints::Finish(const base::Endpoint& endpoint, bool answered) {
       .Add();
   Hint& hint = hints_.at(endpoint);
   hint.is_busy = false;
-  if (answered || hint.origin || table_.alive() > 0) --hint.attempts_left;
+  const bool is_kept = table_.alive() == 0 || environment_.executor.Now() < hint.kept_until;
+  if (answered || hint.origin || !is_kept) --hint.attempts_left;
   hint.due = environment_.executor.Now() + (hint.origin ? ForgettingTime(config_) : config_.reconnect_interval);
   StartAttempts();
 }

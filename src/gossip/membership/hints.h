@@ -1,5 +1,5 @@
-// Endpoints at which a member may be found: those stored before a restart, and those in alive messages that cannot be
-// verified yet (docs/protocol/membership.md#hints).
+// Endpoints at which a member may be found: those stored before a restart, those of forgotten members, and those in
+// alive messages that cannot be verified yet (docs/protocol/membership.md#hints).
 #pragma once
 
 #include <cstddef>
@@ -26,6 +26,9 @@ class Hints {
   static constexpr std::size_t kMaxAttempts = 64;  // under way at a time
   // A stored endpoint is given up after so many failures. Failures do not count while no member is alive.
   static constexpr std::size_t kAttemptsAtStored = 8;
+  // The endpoint of a member that was forgotten for its silence is tried for at least this long, because a partition
+  // may have living members on both sides, and no anchor peer that joins them again.
+  static constexpr base::Duration kLostMemberTimeout = std::chrono::hours(24);
   // An endpoint from an alive message is tried once, and counts against these bounds until its peer is a member, or
   // for as long as a dead member is remembered.
   static constexpr std::size_t kMaxOfSender = 64;
@@ -39,6 +42,8 @@ class Hints {
 
   // Notes that `sender` has passed on an alive message of `author`, whose identity is unknown.
   void Add(const wire::PkiId& sender, const wire::PkiId& author, const base::Endpoint& endpoint, bool is_own);
+  // Notes a member that is about to be forgotten for its silence.
+  void AddLost(const MemberRecord& member);
   // Contacts the endpoints that are due and that `connector` does not want, and stores the members if they have
   // changed. Call it once per alive interval.
   void Look(const Connector& connector);
@@ -50,10 +55,11 @@ class Hints {
   };
   struct Hint {
     bool is_own = false;
-    std::optional<Origin> origin{};  // nothing: it was stored
+    std::optional<Origin> origin{};  // It is empty for a stored or a lost member.
     std::size_t attempts_left = 0;
-    base::SteadyTime due{};  // for the next attempt; after the last one, for its removal
-    bool is_busy = false;    // it is in waiting_ or attempts_
+    base::SteadyTime due{};         // for the next attempt; after the last one, for its removal
+    bool is_busy = false;           // it is in waiting_ or attempts_
+    base::SteadyTime kept_until{};  // Failures do not count before this time.
   };
 
   void RemoveObsolete(const Connector& connector);

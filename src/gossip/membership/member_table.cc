@@ -51,7 +51,7 @@ MemberRecord& MemberTable::Insert(const Sighting& sighting, base::SteadyTime now
   record.peer.pki_id = pki_id;
   record.peer.organization = sighting.organization;
   record.is_own = sighting.organization == own_organization_;
-  record.last_seen = now;
+  record.first_seen = record.last_seen = now;
   Update(record, sighting);
   return record;
 }

@@ -32,6 +32,7 @@ struct MemberRecord {
   std::optional<base::SteadyTime> last_direct;  // when one came on the member's own connection
   base::SteadyTime last_arriving{};             // when a large message of it was last seen arriving
   std::uint64_t failed_dials = 0;               // deaths for that reason since it last spoke on its own connection
+  base::SteadyTime first_seen{};
 };
 
 // A valid alive message about another peer, on its way into the table. Borrows the message for the call.

@@ -43,7 +43,7 @@ void MemberWatch::AddDue(std::string_view organization, std::vector<const Member
     return one->last_seen != other->last_seen ? one->last_seen < other->last_seen
                                               : one->peer.pki_id < other->peer.pki_id;
   });
-  members.resize(std::min(members.size(), kMaxOverdueOfOrganization));
+  if (!needs_fresh_answers()) members.resize(std::min(members.size(), kMaxOverdueOfOrganization));
   if (is_consortium_ && now >= turn.due) {
     if (members.empty()) members.push_back(next);
     ++turn.count;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
@@ -14,11 +15,15 @@
 
 namespace grapevine::membership {
 
+// A request with this nonce gets a newly signed alive message also in a large network.
+inline constexpr std::uint64_t kUrgentNonce = 2;
+
 // Chooses the members that get a membership request with a heartbeat: those that are overdue, and in a consortium one
 // of each organisation in turn. One executor; references are borrowed.
 class MemberWatch {
  public:
-  // Each answer lists the whole organisation, so more requests to one would bring only copies.
+  // Each answer lists the whole organisation, so more requests to one would bring only copies, unless the answers are
+  // fresh.
   static constexpr std::size_t kMaxOverdueOfOrganization = 16;
   // The longest pause between two requests to an organisation, in expiration timeouts.
   static constexpr int kLongestPause = 4;
@@ -34,6 +39,9 @@ class MemberWatch {
   bool NoteHeartbeat(const wire::PkiId& member, base::SteadyTime now);
   // Whether the last call of Due found more foreign members than a round of synchronisation asks.
   bool is_consortium() const { return is_consortium_; }
+  // Returns whether the timeout is so short that the last heartbeat of a member with the default interval may be too
+  // old.
+  bool needs_fresh_answers() const { return config_.alive_expiration < kDefaultAliveExpiration; }
 
  private:
   struct Turn {

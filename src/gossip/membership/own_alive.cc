@@ -43,12 +43,14 @@ void OwnAlive::SetExternalEndpoint(std::string endpoint) {
 }
 
 void OwnAlive::BuildAnew() {
-  latest_until_.reset();
+  signed_at_.reset();
   if (!waiting_.empty()) Begin();
 }
 
-void OwnAlive::Current(Done done) {
-  if (!latest_until_ || environment_.executor.Now() >= *latest_until_) return Sign(std::move(done));
+void OwnAlive::Current(base::Duration max_age, Done done) {
+  if (!signed_at_ || environment_.executor.Now() - *signed_at_ >= std::min(max_age, config_.alive_interval)) {
+    return Sign(std::move(done));
+  }
   environment_.executor.Post(lifetime_.Guard([envelope = latest_, done = std::move(done)] { done(envelope); }));
 }
 
@@ -80,7 +82,7 @@ void OwnAlive::SignMessage() {
   signature_ = crypto_.Sign(payload, [this, payload](base::Result<base::Bytes> signature) {
     if (!signature) return Finish(std::unexpected(signature.error()));
     latest_ = wire::Envelope::Make(payload, *signature, secret_);
-    latest_until_ = environment_.executor.Now() + config_.alive_interval;
+    signed_at_ = environment_.executor.Now();
     Finish(latest_);
   });
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/environment.h"
@@ -29,7 +30,9 @@ class OwnAlive {
   // as an event of its own.
   void Sign(Done done);
   // The newest message if it is younger than an alive interval, else as Sign.
-  void Current(Done done);
+  void Current(Done done) { Current(config_.alive_interval, std::move(done)); }
+  // Passes on the newest message if it is younger than `max_age` too, and otherwise signs a new one.
+  void Current(base::Duration max_age, Done done);
 
   // What the messages say from now on; one that is being signed is built anew.
   void SetMetadata(base::Bytes metadata);
@@ -64,7 +67,7 @@ class OwnAlive {
 
   std::optional<wire::SecretEnvelope> secret_;  // signed once: the internal endpoint never changes
   wire::Envelope latest_;
-  std::optional<base::SteadyTime> latest_until_;  // when it is no longer young
+  std::optional<base::SteadyTime> signed_at_;  // It is empty if latest_ must not be used again.
   std::vector<Done> waiting_;
   base::Handle signature_;
   base::Lifetime lifetime_;

@@ -25,7 +25,7 @@ Requester::Requester(const base::Environment& environment, comm::Comm& comm, con
           "gossip_membership_requests_not_signed", "Membership requests abandoned because they could not be signed.")) {
 }
 
-void Requester::Ask(const std::vector<gossip::Peer>& peers, News news) {
+void Requester::Ask(const std::vector<gossip::Peer>& peers, News news, std::uint64_t nonce) {
   std::vector<comm::RemotePeer> own_organization;
   std::vector<comm::RemotePeer> others;
   for (const gossip::Peer& peer : peers) {
@@ -34,11 +34,11 @@ void Requester::Ask(const std::vector<gossip::Peer>& peers, News news) {
     if (disclosure == Disclosure::kWithoutSecret) others.push_back(peer.remote());
   }
   if (own_organization.empty() && others.empty()) return;
-  auto send = lifetime_.Guard([this, own_organization = std::move(own_organization),
+  auto send = lifetime_.Guard([this, nonce, own_organization = std::move(own_organization),
                                others = std::move(others)](const base::Result<wire::Envelope>& self) {
     if (!self) return signing_failed_.Add();
-    if (!own_organization.empty()) comm_.Send(Request(*self, 0), own_organization);
-    if (!others.empty()) comm_.Send(Request(self->WithoutSecret(), 0), others);
+    if (!own_organization.empty()) comm_.Send(Request(*self, nonce), own_organization);
+    if (!others.empty()) comm_.Send(Request(self->WithoutSecret(), nonce), others);
   });
   news == News::kFresh ? own_.Sign(std::move(send)) : own_.Current(std::move(send));
 }

@@ -14,6 +14,11 @@
 
 namespace grapevine::membership {
 
+// Fabric's peers send this nonce. In a small network it is answered with a newly signed alive message.
+inline constexpr std::uint64_t kFreshAnswerNonce = 0;
+// This nonce says that the responder's last heartbeat will do, which saves a signature and its verification.
+inline constexpr std::uint64_t kRoutineNonce = 1;
+
 // Tells peers of this node and asks them for their members. One executor; references are borrowed.
 class Requester {
  public:
@@ -23,7 +28,7 @@ class Requester {
   // A message that nobody has seen yet makes the peer believe this node alive again; otherwise a young one will do.
   enum class News { kFresh, kYoung };
   // No answer is waited for. Peers to which not even this node may be disclosed are left out.
-  void Ask(const std::vector<gossip::Peer>& peers, News news);
+  void Ask(const std::vector<gossip::Peer>& peers, News news, std::uint64_t nonce = kRoutineNonce);
 
   // Asks the peer that was found at `endpoint`, of which no more is known; `done` gets true when its response has come,
   // false after `response_wait`, or later for a far peer. The internal endpoint is told to the own organisation only.

@@ -4,12 +4,18 @@
 #include <vector>
 
 #include "membership/disclosure.h"
+#include "membership/member_watch.h"
+#include "membership/requester.h"
 
 namespace grapevine::membership {
 namespace {
 
 constexpr std::size_t kElementsPerEvent = 64;
 constexpr std::size_t kChecksPerResponse = 16;
+// Requests within this time share one fresh alive message, which bounds the signatures that other peers can cause.
+constexpr base::Duration kFreshAnswerAge = 250ms;
+// Among more members, a Fabric peer's random requests come so rarely that the last heartbeat is news to it.
+constexpr std::size_t kMaxMembersForFreshAnswers = 8;
 
 // Adds the message as it came, or without the secret part, or not.
 void Show(const wire::Envelope& envelope, Disclosure disclosure, std::vector<wire::Envelope>& shown) {
@@ -88,7 +94,11 @@ void Responder::Answer(const comm::ReceivedMessagePtr& message, const gossip::Pe
     return comm_.CloseConn(requester.pki_id);
   }
   if (!TakeFromBudget(requester.pki_id)) return refusals_.Count(Source::kRequest, Refusal::kBusy);
-  own_.Current(lifetime_.Guard([this, message, requester, ticket](const base::Result<wire::Envelope>& self) {
+  const std::uint64_t nonce = message->message().nonce;
+  const bool is_small = roster_.table().alive() <= kMaxMembersForFreshAnswers;
+  const bool is_fresh = nonce == kUrgentNonce || (nonce == kFreshAnswerNonce && is_small);
+  const base::Duration max_age = is_fresh ? kFreshAnswerAge : kDefaultAliveInterval;
+  own_.Current(max_age, lifetime_.Guard([this, message, requester, ticket](const base::Result<wire::Envelope>& self) {
     Respond(*message, requester, self);
   }));
 }

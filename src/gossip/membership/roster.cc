@@ -11,6 +11,14 @@ constexpr int kSlackDivisor = 20;
 // A member that only others can reach dies and returns again and again. The log says so at this death, and is then
 // silent.
 constexpr std::uint64_t kLastLoggedFailure = 3;
+// A new foreign member may be behind a firewall, where only its own dials succeed. Over a far link it needs many
+// seconds to learn of this peer and to connect. Until it has, and for at most this long, only its silence makes it
+// dead.
+constexpr base::Duration kFirstConnectionTimeout = 1min;
+
+bool MayBeConnecting(const MemberRecord& member, base::SteadyTime now) {
+  return !member.is_own && !member.last_direct && now - member.first_seen < kFirstConnectionTimeout;
+}
 
 }  // namespace
 
@@ -70,8 +78,9 @@ void Roster::AdoptDead(const Sighting& sighting) {
 }
 
 void Roster::PresumeDead(const wire::PkiId& pki_id) {
-  if (!table_.Kill(pki_id)) return;
-  const MemberRecord& member = *table_.Find(pki_id);
+  const MemberRecord* const known = table_.Find(pki_id);
+  if (known == nullptr || MayBeConnecting(*known, environment_.executor.Now()) || !table_.Kill(pki_id)) return;
+  const MemberRecord& member = *known;
   const std::string reason = comm_.Peer(pki_id).value_or(comm::PeerState()).failure;
   if (member.failed_dials < kLastLoggedFailure) {
     environment_.log.Info("{} cannot be reached: dead ({})", pki_id.Short(), reason);

@@ -38,7 +38,7 @@ class Roster {
 
   MemberTable::Change See(const Sighting& sighting);
   void AdoptDead(const Sighting& sighting);
-  // No effect unless it is alive.
+  // Handles a failed dial. It has no effect on a dead member, or on a new foreign one that may still be connecting.
   void PresumeDead(const wire::PkiId& pki_id);
   // Removes a member whose identity is gone or was replaced.
   void Purge(const wire::PkiId& pki_id, const char* reason);

@@ -275,7 +275,7 @@ constexpr ConfigKey kKeys[] = {
     {"peer.gossip.membershipTrackerInterval", kUnlessPositive, "channel",
      &At<&C::gossip, &G::membership_tracker_interval>, "interval for updating the gauge and log of membership changes"},
     {"peer.gossip.aliveTimeInterval", kUnlessPositive, "discovery", &At<&C::gossip, &G::alive_interval>,
-     "heartbeat interval; must be the same on all peers of an organisation"},
+     "heartbeat interval; at most 5s is used, so that peers with the default timeout keep seeing this one"},
     WithDefault({"peer.gossip.aliveExpirationTimeout", kUnlessPositive, "discovery",
                  &At<&C::gossip, &G::alive_expiration>, "a member that is silent for this long counts as dead"},
                 "5 x aliveTimeInterval", [](C& c) { c.gossip.alive_expiration = 5 * c.gossip.alive_interval; }),

@@ -353,6 +353,7 @@ node::NodeSetup Peer::MakeNodeSetup() {
       .config = MakeNodeConfig(reserved_incarnation_ > 0 ? reserved_incarnation_ - 1 : durable_incarnation_),
       .wrap_network = Borrow(hooks_.network)};
   UseStoredMembers(setup.config.gossip.membership);
+  UseStoredChannels(setup.config.gossip);
   if (configuration_.validation.enabled) {
     setup.services.emplace(
         node::ServiceSetup{.identity = {.msp = local_->msp,
@@ -441,6 +442,18 @@ void Peer::UseStoredMembers(membership::MembershipConfig& config) {
     Run([data = data_.get(), text = std::move(text)] { return data->WriteMembers(text); },
         [this](const Result<void>& written) {
           if (!written) log_.Warn("the members are not stored: {}", written.error().message);
+        });
+  };
+}
+
+void Peer::UseStoredChannels(channel::GossipConfig& config) {
+  const auto stored = data_->ReadAnnounced();
+  if (!stored) log_.Warn("the names of former channels are ignored: {}", stored.error().message);
+  config.stored_channels = stored.value_or("");
+  config.store_channels = [this](std::string text) {
+    Run([data = data_.get(), text = std::move(text)] { return data->WriteAnnounced(text); },
+        [this](const Result<void>& written) {
+          if (!written) log_.Warn("the names of the channels are not stored: {}", written.error().message);
         });
   };
 }

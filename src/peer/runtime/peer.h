@@ -280,6 +280,7 @@ class Peer {
   void StopNode();
   void PersistIncarnation();
   void UseStoredMembers(membership::MembershipConfig& config);
+  void UseStoredChannels(channel::GossipConfig& config);
   void ReserveIncarnation(Done done);
 
   node::NodeConfig MakeNodeConfig(std::uint64_t last_incarnation) const;

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "channel/former_channels.h"
 #include "database/leveldb_index.h"
 #include "follower/trusted_blocks.h"
 #include "membership/stored_members.h"
@@ -32,6 +33,7 @@ constexpr const char* kLeftText =
 constexpr const char* kIncarnationFile = "incarnation";
 constexpr std::size_t kMaxIncarnationBytes = 32;
 constexpr const char* kMembersFile = "members";
+constexpr const char* kAnnouncedFile = "announced";
 // This file is in the folder of the world states; no channel has such a name.
 constexpr const char* kRulesFile = "judged_by";
 constexpr const char* kStaleEnd = "_stale";
@@ -332,13 +334,26 @@ Result<void> DataFolder::WriteIncarnation(std::uint64_t incarnation) {
   return ledger::WriteFileOnce(files_, own_folder(), kIncarnationFile, fmt::format("{}\n", incarnation));
 }
 
-Result<std::string> DataFolder::ReadMembers() const {
-  auto file = files_.OpenForRead(own_folder() + "/" + kMembersFile);
+Result<std::string> DataFolder::ReadHints(const char* name, std::size_t max_bytes) const {
+  auto file = files_.OpenForRead(own_folder() + "/" + name);
   if (!file && file.error().code == ErrorCode::kNotFound) return std::string();
   if (!file) return std::unexpected(file.error());
-  const auto text = (*file)->ReadAt(0, membership::kMaxStoredMembersBytes);
+  const auto text = (*file)->ReadAt(0, max_bytes);
   if (!text) return std::unexpected(text.error());
   return std::string(text->data(), text->size());
+}
+
+Result<std::string> DataFolder::ReadAnnounced() const {
+  return ReadHints(kAnnouncedFile, channel::FormerChannels::kMaxStoredBytes);
+}
+
+Result<void> DataFolder::WriteAnnounced(const std::string& text) {
+  const std::scoped_lock lock(*incarnation_);
+  return ledger::WriteFileOnce(files_, own_folder(), kAnnouncedFile, text);
+}
+
+Result<std::string> DataFolder::ReadMembers() const {
+  return ReadHints(kMembersFile, membership::kMaxStoredMembersBytes);
 }
 
 Result<void> DataFolder::WriteMembers(const std::string& text) {

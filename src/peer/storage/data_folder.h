@@ -151,6 +151,9 @@ class DataFolder {
   // These keep membership::MembershipConfig::stored_members. The text is empty if there is no file.
   base::Result<std::string> ReadMembers() const;
   base::Result<void> WriteMembers(const std::string& text);
+  // These keep channel::GossipConfig::stored_channels in the same way.
+  base::Result<std::string> ReadAnnounced() const;
+  base::Result<void> WriteAnnounced(const std::string& text);
 
  private:
   DataFolder(base::FileSystem& files, std::string folder)
@@ -159,6 +162,7 @@ class DataFolder {
         private_data_(std::make_unique<OnDemandIndex>(own_folder() + "/private_data")) {}
   base::Result<void> Prepare();
   base::Result<void> RemoveDrafts();
+  base::Result<std::string> ReadHints(const char* name, std::size_t max_bytes) const;
   static base::Result<void> DeleteKeys(base::KeyValueIndex& index, const std::string& channel);
   base::Result<void> RemoveIfThere(const std::string& folder, const std::string& name);
   base::Result<std::vector<std::string>> Ledgers() const;

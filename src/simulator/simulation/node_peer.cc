@@ -66,6 +66,8 @@ base::Result<void> NodePeer::Start() {
   config.gossip.membership.last_incarnation = last_incarnation_;
   config.gossip.membership.stored_members = stored_members_;
   config.gossip.membership.store_members = [this](std::string text) { stored_members_ = std::move(text); };
+  config.gossip.stored_channels = stored_channels_;
+  config.gossip.store_channels = [this](std::string text) { stored_channels_ = std::move(text); };
   node::NodeSetup setup{.transport = host_.transport(),
                         .orderers = *dialer_,
                         .crypto = *crypto_,

@@ -135,6 +135,7 @@ class NodePeer {
   std::map<std::string, JoinedChannel> channels_;
   std::uint64_t last_incarnation_ = 0;
   std::string stored_members_;
+  std::string stored_channels_;
   CrashKind crash_ = CrashKind::kProcess;  // the last one
   OnCommitted committed_;
   std::unique_ptr<SimulatedCrypto> crypto_;

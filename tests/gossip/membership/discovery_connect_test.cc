@@ -159,9 +159,9 @@ TEST_F(ConnectTest, SynchronisationAsksOneWhileNobodyIsOverdue) {
 
 // Given a member unknown to one peer only, then synchronisation repairs it, without any gossip.
 TEST_F(ConnectTest, SynchronisationSpreadsWhatPushMissed) {
-  DiscoveryNode& a = AddNode("a", kOrg1, {.alive_interval = 20s});
-  DiscoveryNode& b = AddNode("b", kOrg1, {.bootstrap = {"a:7051"}, .alive_interval = 20s});
-  DiscoveryNode& c = AddNode("c", kOrg1, {.bootstrap = {"a:7051"}, .alive_interval = 20s});
+  DiscoveryNode& a = AddNode("a", kOrg1, {.alive_interval = 20s, .gathering = 0s});
+  DiscoveryNode& b = AddNode("b", kOrg1, {.bootstrap = {"a:7051"}, .alive_interval = 20s, .gathering = 0s});
+  DiscoveryNode& c = AddNode("c", kOrg1, {.bootstrap = {"a:7051"}, .alive_interval = 20s, .gathering = 0s});
   Run(9s);
   EXPECT_TRUE(a.emissions.empty() && b.emissions.empty() && c.emissions.empty());
   EXPECT_TRUE(b.IsAlive(c.pki_id()));

@@ -108,6 +108,23 @@ TEST_F(MemberScheduleTest, AStoredMemberIsGivenUpOnlyOnceAnotherOneIsAlive) {
   EXPECT_EQ(HintAttempts(node), alone + Hints::kAttemptsAtStored);
 }
 
+TEST_F(MemberScheduleTest, AFabricPeersRequestGetsAFreshAliveMessageAtABoundedRate) {
+  DiscoveryNode& node = AddNode("node", kOrg1, {.alive_interval = 1h, .sync_interval = 1h});
+  Stranger& member = AddStranger("member");
+  Introduce(member, node);
+  const auto sequence_after = [&](base::Duration pause, std::uint64_t nonce) {
+    Run(pause);
+    member.Send(node, Stranger::Request(member.Alive({.time = {1, 1}}), nonce));
+    Run(50ms);
+    return node.discovery.Lookup(node.pki_id())->timestamp.sequence;
+  };
+  const std::uint64_t first = sequence_after(1s, kFreshAnswerNonce);
+  EXPECT_EQ(sequence_after(0s, kFreshAnswerNonce), first);
+  EXPECT_EQ(sequence_after(1s, kRoutineNonce), first);
+  EXPECT_EQ(sequence_after(0s, kFreshAnswerNonce), first + 1);
+  EXPECT_EQ(sequence_after(5s, kRoutineNonce), first + 2);
+}
+
 TEST_F(MemberScheduleTest, AHiddenPeerTellsAForeignOneNothingWhateverIsStored) {
   Stranger& foreign = AddStranger("foreign", kOrg2);
   Stranger& mislabelled = AddStranger("mislabelled", kOrg2);

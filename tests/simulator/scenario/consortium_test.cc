@@ -132,9 +132,10 @@ expect: {unprovokedDeaths: 0, presumedDead: 0})");
 }
 
 TEST(Consortium, AFaultyLinkExplainsOnlyTheDeathsAtItsEnds) {
-  // The first peer expects heartbeats more often than the others send them.
+  // The first peer expects heartbeats more often than the others send them, and does not ask for more.
   const std::string organizations =
-      "org1: {peers: 1, core: {peer.gossip.aliveTimeInterval: 1s, peer.gossip.aliveExpirationTimeout: 2s}}, " +
+      "org1: {peers: 1, gossip: fabric, "
+      "core: {peer.gossip.aliveTimeInterval: 1s, peer.gossip.aliveExpirationTimeout: 2s}}, " +
       ConsortiumEntries(2, 4, "1");
   const auto unprovoked = [&](const std::string& ends) {
     return RunConsortium(organizations,
@@ -153,11 +154,13 @@ events: [{at: 0s, stop: [peer0.org1, peer0.org2]}, {at: 10s, stop: peer1.org2, f
 patience: 1m
 )";
 
+// Org1 follows Fabric's rules, so it does not search for the peer that it has forgotten.
 TEST(Consortium, AReturningPeerFindsItsStoredMembersWhileTheAnchorsAreDown) {
-  RunConsortium("org1: {peers: 2, supply: orderers}, org2: 2",
+  RunConsortium("org1: {peers: 2, supply: orderers, gossip: fabric}, org2: 2",
                 std::string(kReturnsWithoutAnchors) + "expect: {comeBack: 30s}");
-  const Figures control = RunConsortium("org1: {peers: 2, supply: orderers}, org2: {peers: 2, gossip: fabric}",
-                                        std::string(kReturnsWithoutAnchors) + "expect: {missing: 1}");
+  const Figures control =
+      RunConsortium("org1: {peers: 2, supply: orderers, gossip: fabric}, org2: {peers: 2, gossip: fabric}",
+                    std::string(kReturnsWithoutAnchors) + "expect: {missing: 1}");
   EXPECT_EQ(control.at("missing").value, 1);
 }
 
