@@ -75,6 +75,7 @@
     check('and left', document.getElementById('block-leave').hidden);
     check('a narrow window has the organisation beside the name', rows('peers')[0].querySelector('.narrow').textContent === rows('peers')[0].children[1].textContent);
     check('a peer has a block no later than it passes it on', isGiverFirst());
+    check('the verdict, as text', text('verdict').includes('Change <b>a key</b>.'));
     check('an expectation', text('expectations').includes('met everybody has every block'));
     check('the map is drawn', document.getElementById('map').getContext('2d').getImageData(0, 0, 500, 300).data.some((byte) => byte > 0));
   }

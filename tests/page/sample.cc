@@ -55,6 +55,7 @@ view::Record MakeRecord() {
     SpreadBlock(record, time, block, orderer);
   }
   record.SetExpectations({{.text = "everybody has every block at the end", .met = true, .found = "59"}});
+  record.SetVerdict({"PASSED, with a warning.", "Change <b>a key</b>."}, {"Not modelled: vm.*."});
   record.Advance(30s);
   return record;
 }

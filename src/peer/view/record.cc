@@ -87,6 +87,11 @@ void Record::AddEvent(base::Duration time, Event event) {
   thinned_at_ = sequence_;
 }
 
+void Record::SetVerdict(std::vector<std::string> sentences, std::vector<std::string> notes) {
+  verdict_ = std::move(sentences);
+  notes_ = std::move(notes);
+}
+
 void Record::SetExpectations(std::vector<Expectation> expectations) { expectations_ = std::move(expectations); }
 
 }  // namespace grapevine::view

@@ -116,6 +116,8 @@ class Record {
   void AddArrival(base::Duration time, const Arrival& arrival);
   void AddEvent(base::Duration time, Event event);
   void SetExpectations(std::vector<Expectation> expectations);
+  // Sets the sentences with which a simulation's report begins, and the notes that follow them.
+  void SetVerdict(std::vector<std::string> sentences, std::vector<std::string> notes);
   // Advances the time without changing any value.
   void Advance(base::Duration time);
 
@@ -163,6 +165,8 @@ class Record {
   std::vector<Entry<Landing>> arrivals_;
   std::vector<Entry<Event>> events_;
   std::vector<Expectation> expectations_;
+  std::vector<std::string> verdict_;
+  std::vector<std::string> notes_;
 };
 
 }  // namespace grapevine::view

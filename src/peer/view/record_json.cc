@@ -85,6 +85,10 @@ std::string Record::ToJson(std::string_view cursor) const {
                {"types", types_.all},
                {"stateNames", kStates},
                {"ways", kWays}};
+  if (!verdict_.empty()) {
+    head["verdict"] = verdict_;
+    head["notes"] = notes_;
+  }
   head["peers"] = Json::array();
   for (PeerIndex i = 0; i < peers_.size(); ++i) {
     const Peer& peer = peers_[i].value;

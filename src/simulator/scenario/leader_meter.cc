@@ -1,6 +1,7 @@
 #include "scenario/leader_meter.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "scenario/machines.h"
 
@@ -9,11 +10,13 @@ namespace grapevine::scenario {
 LeaderMeter::LeaderMeter(const Stage& stage) : Meter(stage) {
   for (const auto& [name, state] : stage_.chains()) {
     for (const Organization& organization : stage_.scenario().organizations) {
-      if (organization.supply != Supply::kLeader || !Has(state.description->organizations, organization.name)) continue;
-      electorates_.push_back({.chain = state, .channel = name, .organization = organization.name});
+      if (!Has(state.description->organizations, organization.name)) continue;
+      Electorate electorate{.chain = state, .channel = name, .organization = organization.name};
       for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
-        if (stage_.machines()[i].organization == organization.name) electorates_.back().peers.push_back(i);
+        const Stage::Machine& machine = stage_.machines()[i];
+        if (machine.elects && machine.organization == organization.name) electorate.peers.push_back(i);
       }
+      if (!electorate.peers.empty()) electorates_.push_back(std::move(electorate));
     }
   }
 }

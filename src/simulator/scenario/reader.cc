@@ -13,26 +13,17 @@
 #include <utility>
 
 #include "base/text.h"
-#include "config/check.h"
-#include "config/source.h"
 #include "scenario/event_reader.h"
 #include "scenario/figures.h"
 #include "scenario/history_check.h"
 #include "scenario/machines.h"
+#include "scenario/settings.h"
+#include "scenario/settings_reader.h"
+#include "scenario/standard_faults.h"
 #include "scenario/yaml_value.h"
 
 namespace grapevine::scenario {
 namespace {
-
-// What the peers' core.yaml says if the scenario does not.
-config::ConfigValues CoreOf(Supply supply) {
-  const bool elects = supply == Supply::kLeader;
-  return {{"peer.gossip.useLeaderElection", elects ? "true" : "false"},
-          {"peer.gossip.orgLeader", elects ? "false" : "true"},
-          {"peer.gossip.sendBuffSize", "200"},  // the value in Fabric's sample file
-          {"peer.gossip.state.enabled", elects ? "true" : "false"},
-          {"peer.deliveryclient.blockGossipEnabled", elects ? "true" : "false"}};
-}
 
 // What is expected unless the scenario says otherwise.
 std::vector<Expectation> UsualExpectations(const Scenario& scenario) {
@@ -47,7 +38,7 @@ std::vector<Expectation> UsualExpectations(const Scenario& scenario) {
 
 class ScenarioReader {
  public:
-  explicit ScenarioReader(const Limits& limits) : limits_(limits) {}
+  ScenarioReader(const Limits& limits, const LoadFile& load) : limits_(limits), load_(load) {}
 
   Scenario Read(const base::YamlNode& root) {
     const YamlValue file(root, "");
@@ -69,24 +60,22 @@ class ScenarioReader {
         {"blocks", [this](const auto& value) { ReadLoad(value); }},
         {"events", [this](const auto& value) { scenario_.events = ReadEvents(value, scenario_, limits_); }},
         {"expect", [this](const auto& value) { ReadExpectations(value); }},
+        {"faults", [this](const auto& value) { ReadFaults(value); }},
         {"duration", [this](const auto& value) { scenario_.at_least = value.Time(0s, limits_.time); }},
         {"patience", [this](const auto& value) { scenario_.patience = value.Time(1s, limits_.time); }}};
     std::vector<YamlValue::Field> known;
     for (const auto& field : order) known.push_back({field.key, keep});
     file.Fields(known);
+    has_applications_ = parts.contains("applications");
     for (const auto& field : order) {
       if (const auto part = parts.find(std::string(field.key)); part != parts.end()) field.read(part->second);
       if (field.key == "organizations" && scenario_.organizations.empty()) {
-        scenario_.organizations.push_back({.name = "org1", .core = CoreOf(Supply::kLeader)});
+        scenario_.organizations.push_back({.name = "org1", .core = CoreOf(Supply::kLeader, has_applications_)});
       }
       if (field.key == "channels" && scenario_.channels.empty()) AddDefaultChannel();
     }
-    for (const Expectation& usual : UsualExpectations(scenario_)) {
-      if (std::ranges::find(scenario_.expectations, usual.figure, &Expectation::figure) ==
-          scenario_.expectations.end()) {
-        scenario_.expectations.push_back(usual);
-      }
-    }
+    if (parts.contains("faults") && !parts.contains("blocks")) scenario_.load = kStandardLoad;
+    for (const Expectation& usual : UsualExpectations(scenario_)) scenario_.ExpectByDefault(usual);
     return std::move(scenario_);
   }
 
@@ -122,6 +111,11 @@ class ScenarioReader {
                            nearest.empty() ? "" : fmt::format("did you mean {}? ", nearest), fmt::join(known, ", ")));
   }
 
+  void ReadFaults(const YamlValue& value) {
+    if (!value.is_scalar() || value.Text() != "standard") value.Fail("must be standard; other faults go below events");
+    AddStandardFaults(scenario_);
+  }
+
   void ReadConsensus(const YamlValue& value) {
     const std::string text = value.Text();
     if (text != "raft" && text != "BFT") value.Fail(fmt::format("'{}' is neither raft nor BFT", text));
@@ -139,14 +133,15 @@ class ScenarioReader {
     if (scenario_.organizations.empty()) value.Fail("there must be one at least, as org1: 5");
   }
 
-  Organization ReadOrganization(const YamlValue& value) const {
+  Organization ReadOrganization(const YamlValue& value) {
     Organization organization{.name = value.key()};
     if (value.is_scalar()) {
       organization.peers = value.Count(1, limits_.machines);
-      organization.core = CoreOf(Supply::kLeader);
+      organization.core = CoreOf(Supply::kLeader, has_applications_);
       return organization;
     }
-    std::optional<YamlValue> core;
+    SettingsFields settings;
+    settings.names_supply = value.is_map() && static_cast<bool>(value.node()["supply"]);
     bool names_relays = false;
     value.Fields({{"peers", [&](const auto& field) { organization.peers = field.Count(1, limits_.machines); }},
                   {"supply", [&](const auto& field) { organization.supply = ReadSupply(field); }},
@@ -156,7 +151,9 @@ class ScenarioReader {
                      names_relays = true;
                    }},
                   {"gossip", [&](const auto& field) { organization.models_fabric = ReadModelsFabric(field); }},
-                  {"core", [&](const auto& field) { core = field; }}});
+                  {"anchors", [&](const auto& field) { settings.anchors = field; }},
+                  {"peerCore", [&](const auto& field) { settings.peer_core = field; }},
+                  {"core", [&](const auto& field) { settings.core = field; }}});
     if (organization.supply == Supply::kRelays && organization.relays >= organization.peers) {
       value.Fail(fmt::format("{} of {} peers are relays, so there is no peer to relay for; add peers",
                              organization.relays, organization.peers));
@@ -164,8 +161,8 @@ class ScenarioReader {
     if (organization.supply != Supply::kRelays && names_relays) {
       value.Fail("relays are for supply: relays; add that, or leave relays out");
     }
-    organization.core = CoreOf(organization.supply);
-    if (core) ReadCore(*core, organization.core);
+    organization.core = CoreOf(organization.supply, has_applications_);
+    ReadSettings(settings, load_, organization, scenario_.warnings);
     return organization;
   }
 
@@ -181,23 +178,6 @@ class ScenarioReader {
     const std::string text = value.Text();
     if (text != "grapevine" && text != "fabric") value.Fail(fmt::format("'{}' must be grapevine or fabric", text));
     return text == "fabric";
-  }
-
-  // Keys of core.yaml, as there. What a peer would refuse or not know is refused here.
-  static void ReadCore(const YamlValue& value, config::ConfigValues& core) {
-    if (!value.is_map()) value.Fail("must have keys of core.yaml below it, as peer: {gossip: {pullInterval: 4s}}");
-    const auto given = config::ReadCoreYaml(base::WriteYamlTree(value.node()));
-    if (!given) value.Fail(given.error().message);
-    for (const auto& [key, text] : *given) core.insert_or_assign(key, text);
-    auto [configuration, findings] = config::ReadConfiguration(core);
-    configuration.gossip.endpoint = "peer:7051";  // each will have its own
-    for (const auto& finding : findings) {
-      if (finding.severity != config::Severity::kNote && given->contains(finding.key)) value.Fail(ToString(finding));
-    }
-    for (const auto& finding : config::Check(configuration)) {
-      const bool concerned = finding.key.starts_with("peer.gossip.") || finding.key.starts_with("peer.deliveryclient.");
-      if (finding.severity == config::Severity::kError && concerned) value.Fail(ToString(finding));
-    }
   }
 
   void AddDefaultChannel() {
@@ -256,10 +236,9 @@ class ScenarioReader {
                   {"slow", [&](const auto& field) { clients.slow_per_million = field.Share(); }},
                   {"hasty", [&](const auto& field) { clients.hasty_per_million = field.Share(); }},
                   {"within", [&](const auto& field) { clients.within = field.Time(1ms, limits_.time); }}});
-    for (Organization& organization : scenario_.organizations) {
+    for (const Organization& organization : scenario_.organizations) {
       if (organization.name == "OrdererMSP")
         value.Fail("the orderers have the MSP id OrdererMSP; rename that organisation");
-      organization.core.try_emplace("peer.gossip.pvtData.pullRetryThreshold", "60s");  // as in Fabric's sample file
     }
   }
 
@@ -350,6 +329,8 @@ class ScenarioReader {
   }
 
   const Limits& limits_;
+  const LoadFile& load_;
+  bool has_applications_ = false;
   Scenario scenario_;
 };
 
@@ -373,7 +354,19 @@ auto Reading(const std::string& name, const std::string& text, Read read) -> bas
 
 }  // namespace
 
-base::Result<Scenario> ReadScenario(const std::string& text, const std::string& name, const Limits& limits) {
+bool IsCoreYaml(const std::string& text) {
+  const auto has_peer_section = [&] {
+    const base::YamlNode root = base::ParseYamlTree(base::DecodeText(text));
+    return std::ranges::any_of(root.Entries(), [](const base::YamlNode& entry) {
+      const std::string section = entry.key.substr(0, entry.key.find('.'));
+      return !config::KeyLess()(section, "peer") && !config::KeyLess()("peer", section);
+    });
+  };
+  return text.size() <= Limits().file_bytes && Reading("", text, has_peer_section).value_or(false);
+}
+
+base::Result<Scenario> ReadScenario(const std::string& text, const std::string& name, const Limits& limits,
+                                    const LoadFile& load) {
   using base::ErrorCode;
   if (text.size() > limits.file_bytes) {
     return base::Fail(ErrorCode::kInvalid, "{}: larger than {} bytes, so that it can hardly be a scenario", name,
@@ -382,7 +375,7 @@ base::Result<Scenario> ReadScenario(const std::string& text, const std::string& 
   return Reading(name, text, [&] {
     const base::YamlNode root = base::ParseYamlTree(base::DecodeText(text));
     if (!root.is_map()) throw base::YamlError(1, "is not a scenario: it needs keys, as organizations: {org1: 5}");
-    Scenario scenario = ScenarioReader(limits).Read(root);
+    Scenario scenario = ScenarioReader(limits, load).Read(root);
     scenario.name = name;
     return scenario;
   });

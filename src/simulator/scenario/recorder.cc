@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "scenario/event_kinds.h"
+#include "scenario/run.h"
 #include "wire/message.h"
 
 namespace grapevine::scenario {
@@ -130,7 +131,7 @@ void Recorder::Said(MachineIndex machine, base::LogLevel level, const std::strin
 }
 
 void Recorder::AddCall(const std::string& peer, const std::string& text, view::Severity severity) {
-  view::Event event{.text = text, .severity = severity};
+  view::Event event{.text = "call: " + text, .severity = severity};  // The page lists events with this prefix.
   for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
     if (stage_.machines()[i].name == peer) event.peer = i;
   }
@@ -166,7 +167,7 @@ void Recorder::AddTo(Figures& figures) const {
     if (figure == figures.end()) continue;
     expectations.push_back(
         {.text = fmt::format("{}: {} at most", kind.meaning, FigureText(kind.unit, expectation.most)),
-         .met = figure->second.value <= expectation.most,
+         .met = FindViolations({expectation}, figures).empty(),
          .found = FigureText(kind.unit, figure->second)});
   }
   record_.SetExpectations(std::move(expectations));

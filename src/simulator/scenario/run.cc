@@ -7,6 +7,7 @@
 #include "scenario/block_meter.h"
 #include "scenario/call_meter.h"
 #include "scenario/claim_meter.h"
+#include "scenario/cut_meter.h"
 #include "scenario/director.h"
 #include "scenario/leader_meter.h"
 #include "scenario/life_meter.h"
@@ -75,6 +76,7 @@ class OneRun {
       outcome_.figures["privateCatchUp"] = {.value = (complete_since_.value_or(stage_.Now()) - last_change_).count(),
                                             .is_open = !complete_since_};
     }
+    if (recorder_) recorder_->AddTo(outcome_.figures);  // It shows the last two figures too.
     outcome_.simulated = stage_.Now() - started;
     if (!outcome_.interrupted) Judge();
     return std::move(outcome_);
@@ -111,16 +113,16 @@ class OneRun {
   }
 
   bool AllIsWell() const {
-    return blocks_.AllHaveAll() && leaders_.OneEach() && states_.AllIsJudged() && life_.AllKnowAll();
+    return blocks_.AllHaveAll() && cuts_.AllHaveAll() && leaders_.OneEach() && states_.AllIsJudged() &&
+           life_.AllKnowAll();
   }
 
   void Judge() {
-    for (const Expectation& expectation : scenario_.expectations) {
-      const auto figure = outcome_.figures.find(expectation.figure);
-      if (figure == outcome_.figures.end()) continue;  // there was nothing to measure
-      const Figure& found = figure->second;
-      const bool reaches_it = found.is_open && found.value >= expectation.most;
-      if (found.value > expectation.most || reaches_it) outcome_.violations.push_back({expectation, found});
+    outcome_.violations = FindViolations(scenario_.expectations, outcome_.figures);
+    for (const Stage::Machine& machine : stage_.machines()) {
+      if (machine.peer && machine.running && machine.obstacles > machine.partial_cuts) {
+        outcome_.isolated.push_back(machine.name);
+      }
     }
     std::vector<std::string> involved;
     for (const Violation& violation : outcome_.violations) {
@@ -151,6 +153,7 @@ class OneRun {
   std::optional<base::SteadyTime> complete_since_;  // all peers have all blocks and private data
   Stage stage_;
   BlockMeter blocks_{stage_};
+  CutMeter cuts_{stage_};
   LeaderMeter leaders_{stage_};
   LifeMeter life_{stage_};
   ClaimMeter claims_{stage_};
@@ -160,12 +163,24 @@ class OneRun {
                      List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)}, view::Severity::kWarning);
                    }};
   std::unique_ptr<Recorder> recorder_;  // null: nobody wants a record
-  std::vector<Meter*> meters_ = {&blocks_, &leaders_, &life_, &claims_,
-                                 &states_, &traffic_, &calls_};  // the recorder behind them
+  std::vector<Meter*> meters_ = {&blocks_, &cuts_,   &leaders_, &life_,
+                                 &claims_, &states_, &traffic_, &calls_};  // the recorder behind them
   Director director_;
 };
 
 }  // namespace
+
+std::vector<Violation> FindViolations(const std::vector<Expectation>& expectations, const Figures& figures) {
+  std::vector<Violation> violations;
+  for (const Expectation& expectation : expectations) {
+    const auto figure = figures.find(expectation.figure);
+    if (figure == figures.end()) continue;
+    const Figure& found = figure->second;
+    const bool reaches_it = found.is_open && found.value >= expectation.most;
+    if (found.value > expectation.most || reaches_it) violations.push_back({expectation, found});
+  }
+  return violations;
+}
 
 Outcome Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options) {
   return OneRun(scenario, seed, options).Execute();

@@ -38,12 +38,16 @@ struct Outcome {
   // These hold the first kMaxListedCalls of their kind; the figures count all.
   std::vector<Remark> failed_calls;
   std::vector<Remark> broken_guarantees;
+  std::vector<std::string> isolated;  // These peers run at the end, but are cut off from all others.
 };
 
 struct RunOptions {
   std::function<bool()> stop{};    // asked every virtual tenth of a second; true interrupts the run
   view::Record* record = nullptr;  // an empty record that the run fills, for the page
 };
+
+// Returns the expectations that the figures do not meet. A figure that was not measured meets its expectation.
+std::vector<Violation> FindViolations(const std::vector<Expectation>& expectations, const Figures& figures);
 
 // Runs a scenario. The same scenario and seed give the same outcome on every machine. Touches nothing outside of
 // itself: several threads may run at a time.

@@ -2,9 +2,11 @@
 // value. reader.h reads it from a file, whose format is in docs/internals/simulation.md, and run.h runs it.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,8 +36,10 @@ struct Organization {
   std::size_t peers = 4;
   Supply supply = Supply::kLeader;
   std::size_t relays = 1;
-  config::ConfigValues core{};  // keys of core.yaml, for all its peers
-  bool models_fabric = false;   // Its peers follow Fabric's rules for membership and state infos.
+  config::ConfigValues core{};                              // keys of core.yaml, for all its peers
+  std::map<std::size_t, config::ConfigValues> peer_core{};  // A peer that is listed here has these keys instead.
+  std::vector<std::size_t> anchors = {0};
+  bool models_fabric = false;  // Its peers follow Fabric's rules for membership and state infos.
 };
 
 struct Channel {
@@ -174,8 +178,15 @@ struct Scenario {
   base::Duration at_least{};       // The run lasts at least this long, even if nothing is left to do.
   base::Duration patience = 2min;  // All peers must have all data this long after the last block and event.
   Applications applications{};
+  std::vector<std::string> warnings{};  // A peer would log these about the core.yaml files that the scenario names.
 
   bool has_applications() const { return !applications.calls.empty(); }
+  // Adds the expectation unless its figure has one.
+  void ExpectByDefault(const Expectation& expectation) {
+    if (std::ranges::count(expectations, expectation.figure, &Expectation::figure) == 0) {
+      expectations.push_back(expectation);
+    }
+  }
 };
 
 // Limits a scenario to what one process can simulate in reasonable time.

@@ -6,6 +6,7 @@
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
 #include "scenario/machines.h"
+#include "scenario/settings.h"
 #include "simulation/simulated_block.h"
 
 namespace grapevine::scenario {
@@ -155,7 +156,10 @@ std::vector<simulation::Host*> Stage::EndorsersOf(const ChainState& state) {
 void Stage::AddMember(ChainState& state, const Organization& organization) {
   channel::JoinMessage& join = state.configuration.join;
   join.organizations.push_back(organization.name);
-  join.anchor_peers.push_back({.endpoint = EndpointOf(PeerName(organization, 0)), .organization = organization.name});
+  for (const std::size_t anchor : organization.anchors) {
+    join.anchor_peers.push_back(
+        {.endpoint = EndpointOf(PeerName(organization, anchor)), .organization = organization.name});
+  }
   authority_.SetReaders(state.description->name, {join.organizations.begin(), join.organizations.end()});
 }
 
@@ -169,6 +173,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
     machine.models_fabric = organization.models_fabric;
     machine.relay = RelayOf(organization, i);
     machine.joins_later = late.contains(machine.name);
+    machine.elects = ConfigurationOf(organization, i).election.use_leader_election;
     machine.peer->OnBlock(
         [this, index = machines_.size()](simulation::NodePeer&, const std::string& channel, std::uint64_t number) {
           for (StageObserver* observer : observers_) observer->Committed(index, channel, number);
@@ -180,7 +185,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
 simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization, std::size_t index,
                                                base::LogSink& log) const {
   constexpr std::size_t kBootstrapPeers = 2;
-  const config::Configuration core = config::ReadConfiguration(organization.core).configuration;
+  const config::Configuration core = ConfigurationOf(organization, index);
   simulation::NodePeerOptions options{
       .name = PeerName(organization, index),
       .organization = organization.name,
@@ -352,6 +357,7 @@ void Stage::Cut(const std::vector<MachineIndex>& side, const std::vector<Machine
       world_.network().SetPath(*machines_[one].host, *machines_[other].host, !cut);
       world_.network().SetPath(*machines_[other].host, *machines_[one].host, !cut);
     }
+    if (!from.empty()) machines_[one].partial_cuts += cut ? 1 : -1;
     Obstruct(one, cut);
   }
 }

@@ -84,6 +84,8 @@ class Stage {
     bool was_started = false;
     bool running = false;
     int obstacles = 0;         // what keeps a running machine from the others: cuts, pauses
+    int partial_cuts = 0;      // These obstacles keep it from some machines only.
+    bool elects = false;       // It takes part in its organisation's leader elections.
     bool is_draining = false;  // It no longer counts as running.
     bool is_damaged = false;
     std::set<std::string> left{};  // the channels that it has left for now

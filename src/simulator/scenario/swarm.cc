@@ -37,11 +37,26 @@ constexpr std::string_view kSettings[] = {"peer.gossip.pullInterval: 8s",
                                           "peer.gossip.election.leaderElectionDuration: 2s",
                                           "peer.deliveryclient.reConnectBackoffThreshold: 5s"};
 
+// The first kLongAliveTimes of these are longer than the defaults.
+constexpr std::size_t kLongAliveTimes = 3;
+constexpr std::string_view kAliveTimes[] = {
+    "peer.gossip.aliveTimeInterval: 45s, peer.gossip.reconnectInterval: 25s", "peer.gossip.aliveTimeInterval: 10s",
+    "peer.gossip.aliveExpirationTimeout: 2m, peer.gossip.reconnectInterval: 25s", "peer.gossip.aliveTimeInterval: 3s",
+    "peer.gossip.aliveTimeInterval: 1s, peer.gossip.aliveExpirationTimeout: 10s"};
+
+// These keys decide how a peer with Fabric 3's sample core.yaml gets its blocks.
+constexpr std::string_view kFabric3Sample =
+    "peer.gossip.useLeaderElection: false, peer.gossip.orgLeader: true, peer.gossip.state.enabled: false, "
+    "peer.deliveryclient.blockGossipEnabled: false";
+
 // One draw in each full expression, since compilers choose the order of the others.
 class Swarm {
  public:
   explicit Swarm(std::uint64_t seed)
-      : random_(seed), is_consortium_(IsConsortiumSeed(seed)), has_applications_(IsApplicationSeed(seed)) {}
+      : random_(seed),
+        settings_random_(~seed),
+        is_consortium_(IsConsortiumSeed(seed)),
+        has_applications_(IsApplicationSeed(seed)) {}
 
   std::string Draw() {
     std::string text =
@@ -102,7 +117,9 @@ class Swarm {
       const bool models_fabric = is_mixed && i > 1 && random_.Chance(1, 2);
       // This setting shortens the expiration timeout to 10 s. A Fabric peer neither says so nor asks before it expires.
       if (models_fabric) std::erase(settings, "peer.gossip.aliveTimeInterval: 2s");
-      text += fmt::format("  {}: {{peers: {}, supply: {}, {}core: {{{}}}}}\n", name, peers, supply,
+      DrawAliveTimes(models_fabric, settings);
+      const std::string sample = DrawSampleSettings(peers, settings);
+      text += fmt::format("  {}: {{peers: {}, supply: {}, {}{}core: {{{}}}}}\n", name, peers, supply, sample,
                           models_fabric ? "gossip: fabric, " : "", fmt::join(settings, ", "));
     }
     for (std::size_t left = is_consortium_ ? OneOf({0U, 0U, 2U, 12U}) : 0; left > 0; --left) {
@@ -110,6 +127,26 @@ class Swarm {
       text += fmt::format("  {}: 1\n", gone_.back());
     }
     return text;
+  }
+
+  // Organisations do not agree on their times. Fabric's peers lose each other with short ones, so they get only long
+  // ones.
+  void DrawAliveTimes(bool models_fabric, Words& settings) {
+    if (!settings_random_.Chance(1, 4)) return;
+    std::erase_if(settings, [](const std::string& key) {
+      return key.contains("aliveTime") || key.contains("reconnectInterval");
+    });
+    const std::size_t choices = models_fabric ? kLongAliveTimes : std::size(kAliveTimes);
+    settings.emplace_back(kAliveTimes[settings_random_.Below(choices)]);
+  }
+
+  // Gives Fabric 3's sample settings to all peers of an organisation, or to the last one while the others elect a
+  // leader. Returns further fields of the organisation.
+  std::string DrawSampleSettings(std::size_t peers, Words& settings) {
+    if (!settings_random_.Chance(1, 5)) return {};
+    if (settings_random_.Chance(1, 2)) return fmt::format("peerCore: {{peer{}: {{{}}}}}, ", peers - 1, kFabric3Sample);
+    settings.emplace_back(kFabric3Sample);
+    return {};
   }
 
   const char* DrawLoad() {
@@ -295,6 +332,7 @@ class Swarm {
   }
 
   base::Random random_;
+  base::Random settings_random_;
   const bool is_consortium_;
   const bool has_applications_;
   bool all_pull_ = false;

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <functional>
 #include <memory>
@@ -60,6 +61,31 @@ Result<SeedSweep::Seeds> ParseSeeds(const std::string& text) {
 
 using ScenarioText = std::function<std::string(std::uint64_t seed)>;
 
+// Returns a reader for the files that a scenario names. Their paths are relative to `folder`.
+scenario::LoadFile CoreFilesIn(const std::filesystem::path& folder) {
+  return [folder](const std::string& path) { return runtime::ReadFile((folder / path).string(), "the core.yaml"); };
+}
+
+// Returns the scenario that tries one core.yaml. It has the absolute path, so that it can be saved in any folder.
+Result<std::string> ScenarioForCore(const std::string& path) {
+  std::error_code ignored;  // An empty path is refused below.
+  const nlohmann::json quoted = std::filesystem::absolute(path, ignored).string();
+  std::string text = fmt::format(
+      "question: Do three peers with this core.yaml survive the standard faults, beside another organisation?\n"
+      "organizations:\n"
+      "  org1: {{peers: 3, core: {}}}\n"
+      "  org2: {{peers: 2, supply: orderers}}\n"
+      "faults: standard\n",
+      quoted.dump(-1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace));
+  const auto read = scenario::ReadScenario(text, "", {}, CoreFilesIn({}));
+  if (read) return text;
+  // The user has not written this scenario, so the place in it is left out.
+  constexpr std::string_view kField = "core: ";
+  const std::string& message = read.error().message;
+  return Fail(ErrorCode::kInvalid, "{}",
+              message.substr(message.contains(kField) ? message.find(kField) + kField.size() : 0));
+}
+
 // What to run with a seed: always the scenario of the library or the file of that name, or another one for each.
 Result<ScenarioText> FindText(const std::string& name) {
   if (name == scenario::kSwarm) return scenario::DrawSwarm;
@@ -70,6 +96,7 @@ Result<ScenarioText> FindText(const std::string& name) {
     names.emplace_back(known.name);
   }
   auto text = runtime::ReadFile(name, "the scenario");
+  if (text && scenario::IsCoreYaml(*text)) text = ScenarioForCore(name);
   if (text) return always(std::move(*text));
   if (text.error().code != ErrorCode::kNotFound) return std::unexpected(text.error());
   const std::string nearest = scenario::Nearest(name, names);
@@ -124,6 +151,8 @@ class Simulation {
       report.scenario = scenario_of(failed->seed);
       Explain(*failed, report);
     }
+    report.verdict = scenario::ReachVerdict(report.scenario, report.outcomes,
+                                            {.finds_keys = !is_swarm, .stop = [this] { return IsInterrupted(); }});
     if (options_.json) {
       fmt::print(context_.out, "{}\n", PrintableJson(ToJson(report)));
     } else {
@@ -135,17 +164,24 @@ class Simulation {
       record = NewRecord(failed->seed);
       (void)scenario::Run(report.scenario, failed->seed, {.record = &record});
     }
+    record.SetVerdict(report.verdict.sentences, report.verdict.notes);
     return WriteReport(options_.report, options_.report.ends_with(".json") ? record.ToJson() : view::PageWith(record));
   }
 
  private:
+  bool IsInterrupted() {
+    interrupted_ |= end_.Await(base::Duration::zero());
+    return interrupted_;
+  }
+
   view::Record NewRecord(std::uint64_t seed) const {
     return view::Record({.title = options_.scenario, .seed = seed, .version = context_.version});
   }
 
   // Reads the scenario and adds the events given on the command line.
   Result<scenario::Scenario> Read(const std::string& text) const {
-    auto scenario = scenario::ReadScenario(text, options_.scenario);
+    auto scenario = scenario::ReadScenario(text, options_.scenario, {},
+                                           CoreFilesIn(std::filesystem::path(options_.scenario).parent_path()));
     if (!scenario || options_.events.empty()) return scenario;
     if (auto replaced = scenario::ReplaceEvents(options_.events, *scenario); !replaced) {
       return std::unexpected(replaced.error());
@@ -172,10 +208,7 @@ class Simulation {
   void Explain(const scenario::Outcome& failed, SimulateReport& report) {
     if (!interrupted_ && !failed.events.empty()) {
       if (isatty(STDERR_FILENO) == 1) fmt::print(context_.err, "Looking for the shortest list of events ...\r");
-      report.shortest = scenario::Shrink(report.scenario, failed, {.stop = [this] {
-                                           interrupted_ |= end_.Await(base::Duration::zero());
-                                           return interrupted_;
-                                         }});
+      report.shortest = scenario::Shrink(report.scenario, failed, {.stop = [this] { return IsInterrupted(); }});
     }
     std::string events;
     for (const auto& event : report.shortest) events += (events.empty() ? "" : ", ") + ToYaml(event);
@@ -211,7 +244,7 @@ Result<void> Simulate(const SimulateOptions& options, CommandContext& context) {
 void AddSimulateCommand(CLI::App& app, CommandContext& context) {
   CLI::App* simulate = app.add_subcommand("simulate", "Simulate a network of peers on virtual time, with faults");
   const auto options = std::make_shared<SimulateOptions>();
-  simulate->add_option("scenario", options->scenario, "File, or name of a scenario that comes with the program")
+  simulate->add_option("scenario", options->scenario, "A core.yaml, a scenario file, or a name of --list")
       ->type_name("FILE|NAME");
   simulate->add_option("--seed,--seeds", options->seeds, "Random seed; the same seed gives the same run")
       ->type_name("N|N..M")
@@ -231,6 +264,7 @@ void AddSimulateCommand(CLI::App& app, CommandContext& context) {
   simulate->footer(
       "Exit status 1: an expectation of the scenario was not met. docs/internals/simulation.md has the format.\n"
       "Examples:\n"
+      "  grapevine simulate core.yaml\n"
       "  grapevine simulate --list\n"
       "  grapevine simulate leader-dies\n"
       "  grapevine simulate leader-dies --seeds 1..100\n"

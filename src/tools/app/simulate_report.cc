@@ -10,6 +10,7 @@
 #include "client/printable.h"
 #include "scenario/event_kinds.h"
 #include "scenario/figures.h"
+#include "scenario/settings.h"
 
 namespace grapevine::app {
 namespace {
@@ -50,14 +51,6 @@ void PrintFigures(const scenario::Summary& summary, std::ostream& out) {
   }
   if (!many) table.erase(table.begin());
   PrintRows(table, out);
-}
-
-std::string ViolationText(const scenario::Violation& violation) {
-  const FigureKind& kind = *scenario::FindFigure(violation.expectation.figure);
-  return fmt::format("{} ({}) is {}{}, and should be {} at most", kind.name, kind.meaning,
-                     FigureText(kind.unit, violation.found),
-                     violation.found.where.empty() ? "" : " at " + violation.found.where,
-                     FigureText(kind.unit, violation.expectation.most));
 }
 
 void PrintRemarks(const char* title, const std::vector<scenario::Remark>& remarks, std::ostream& out) {
@@ -131,6 +124,17 @@ json FailureJson(const scenario::Outcome& failed) {
           {"calls", RemarksJson(failed.broken_guarantees)}};
 }
 
+json VerdictJson(const SimulateReport& report) {
+  json changes = json::array();
+  for (const scenario::KeyChange& change : report.verdict.changes) {
+    changes.push_back({{"key", change.key}, {"from", change.from}, {"to", change.to}, {"where", change.where}});
+  }
+  return {{"text", fmt::format("{}", fmt::join(report.verdict.sentences, " "))},
+          {"changes", changes},
+          {"warnings", report.scenario.warnings},
+          {"notModelled", scenario::UnmodelledKeys(report.scenario)}};
+}
+
 const scenario::Outcome* FirstFailed(const SimulateReport& report) {
   const auto failed = std::ranges::find_if(report.outcomes, [](const auto& run) { return !run.violations.empty(); });
   return failed == report.outcomes.end() ? nullptr : &*failed;
@@ -141,6 +145,8 @@ const scenario::Outcome* FirstFailed(const SimulateReport& report) {
 void PrintReport(const SimulateReport& report, std::ostream& out) {
   const scenario::Summary summary = scenario::Summarize(report.outcomes);
   const scenario::Scenario& scenario = report.scenario;
+  for (const std::string& sentence : report.verdict.sentences) fmt::print(out, "{}\n", Printable(sentence));
+  if (!scenario.question.empty() || !scenario.answer.empty()) fmt::print(out, "\n");
   if (!scenario.question.empty()) fmt::print(out, "{}\n", Printable(scenario.question));
   if (summary.runs > 0 && !scenario.answer.empty()) {
     fmt::print(out, "{}\n", Printable(FillIn(scenario.answer, summary.Medians())));
@@ -157,6 +163,7 @@ void PrintReport(const SimulateReport& report, std::ostream& out) {
   }
   fmt::print(out, "\n");
   PrintFigures(summary, out);
+  for (const std::string& note : report.verdict.notes) fmt::print(out, "\n{}\n", Printable(note));
   if (summary.runs == 1) PrintRemarks("Failed calls", first.failed_calls, out);
   if (const scenario::Outcome* failed = FirstFailed(report)) {
     PrintFailure(report, *failed, out);
@@ -179,6 +186,7 @@ json ToJson(const SimulateReport& report) {
                      {"worstSeed", spread.worst_seed}};
   }
   json description = {{"scenario", report.scenario.name},
+                      {"verdict", VerdictJson(report)},
                       {"question", report.scenario.question},
                       {"answer", FillIn(report.scenario.answer, summary.Medians())},
                       {"runs", summary.runs},

@@ -8,6 +8,7 @@
 
 #include "scenario/run.h"
 #include "scenario/summary.h"
+#include "scenario/verdict.h"
 
 namespace grapevine::app {
 
@@ -18,6 +19,7 @@ struct SimulateReport {
   bool has_many_networks = false;           // each seed has its own scenario; this is that of the first failed run
   std::vector<scenario::Event> shortest{};  // events that make the first failed run fail
   std::string replay{};                     // the command that repeats it with them; empty: nothing failed
+  scenario::Verdict verdict{};
 };
 
 void PrintReport(const SimulateReport& report, std::ostream& out);

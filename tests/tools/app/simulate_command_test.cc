@@ -39,8 +39,25 @@ TEST_F(SimulateCommandTest, AnswersAQuestionOfTheLibrary) {
   EXPECT_THAT(list.out, HasSubstr("leader-dies"));
   const Outcome run = Simulate({"leader-dies"});
   EXPECT_EQ(run.status, 0) << run.out << run.err;
-  EXPECT_THAT(run.out, StartsWith("How long is an organisation without new blocks"));
+  EXPECT_THAT(run.out,
+              StartsWith("PASSED: every expectation was met.\n\nHow long is an organisation without new blocks"));
   EXPECT_THAT(run.out, HasSubstr("powerLoss: peer"));
+}
+
+TEST_F(SimulateCommandTest, TriesACoreYamlWithTheStandardFaults) {
+  const Outcome run = Simulate({Write("peer: {id: a, gossip: {useLeaderElection: true, state: {enabled: true}}}")});
+  EXPECT_THAT(run.out, StartsWith("PASSED: ")) << run.err;
+  EXPECT_THAT(run.out, HasSubstr("from: orderers"));
+  EXPECT_THAT(run.out, HasSubstr("Not modelled: peer.id."));
+  EXPECT_THAT(Simulate({Write("peer.gossip.pullInterval: 1s")}).err,
+              HasSubstr("mine.yaml: peer.gossip.pullInterval = 1s"));
+}
+
+TEST_F(SimulateCommandTest, FindsACoreYamlBesideItsScenario) {
+  std::ofstream(folder_.path() / "core.yaml") << "peer: {id: a, gossip: {orgLeader: true}}";
+  const Outcome run = Simulate({Write("organizations: {org1: {peers: 1, core: core.yaml}}\nblocks: 1"), "--json"});
+  ASSERT_EQ(run.status, 0) << run.err;
+  EXPECT_EQ(nlohmann::json::parse(run.out)["verdict"]["notModelled"].dump(), R"(["peer.id"])");
 }
 
 TEST_F(SimulateCommandTest, ListsTheFailedCallsOfApplications) {

@@ -74,7 +74,7 @@ function drawFrame(time) {
   if (!isForAll) return void (stale = true);
   panelsAt = time;
   nameCharts();
-  for (const show of [showSummary, nameChannels, showPeers, showBlock, showTraffic, showEvents, showExpectations, showHint]) show(now);
+  for (const show of [showVerdict, showCalls, showSummary, nameChannels, showPeers, showBlock, showTraffic, showEvents, showExpectations, showHint]) show(now);
 }
 
 function showHint(moment) {

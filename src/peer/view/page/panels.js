@@ -238,6 +238,31 @@ function showEvents(moment) {
   });
 }
 
+// Lists the failed calls of a whole simulation, whatever moment is shown.
+function showCalls() {
+  const prefix = 'call: ';
+  showIfNew('calls', String(record.generation), (list) => {
+    const calls = record.events.filter(([, , , text]) => text.startsWith(prefix));
+    document.getElementById('calls-panel').hidden = calls.length === 0;
+    list.replaceChildren(...calls.slice(0, MAX_EVENTS_SHOWN).map(([time, peer, , text]) => {
+      const when = make('button', {type: 'button', className: 'time', textContent: formatTime(time), title: 'Go there'});
+      when.addEventListener('click', () => goTo(time));
+      return make('li', {}, when, ' ', peer >= 0 ? make('b', {textContent: `${fullName(peer)} `}) : '', text.slice(prefix.length));
+    }));
+  });
+}
+
+function showVerdict() {
+  showIfNew('verdict', JSON.stringify(record.verdict), (panel) => {
+    const [result = '', ...reasons] = record.verdict;
+    panel.hidden = result === '';
+    panel.replaceChildren(
+      make('p', {}, make('b', {className: result.startsWith('PASSED') ? 'met' : 'unmet', textContent: result})),
+      ...reasons.map((text) => make('p', {textContent: text})),
+      ...record.notes.map((text) => make('p', {className: 'more', textContent: text})));
+  });
+}
+
 function showExpectations() {
   document.getElementById('expectations-panel').hidden = record.expectations.length === 0;
   showIfNew('expectations', JSON.stringify(record.expectations), (list) => {

@@ -11,7 +11,7 @@ const record = {
   version: 0,     // another one: something has changed
   time: 0,        // of the newest thing known, in milliseconds since the start
   source: {title: '', live: true, started: 0, version: '', seed: '0'},
-  peers: [], channels: [], types: [], stateNames: [], ways: [], expectations: [],
+  peers: [], channels: [], types: [], stateNames: [], ways: [], expectations: [], verdict: [], notes: [],
   states: [], progress: [], streams: [], traffic: [], arrivals: [], events: [],
 };
 
@@ -27,6 +27,8 @@ function takeAnswer(answer) {
   for (const name of ['time', 'source', 'channels', 'types', 'stateNames', 'ways', 'expectations']) {
     record[name] = answer[name];
   }
+  record.verdict = answer.verdict ?? [];
+  record.notes = answer.notes ?? [];
   record.version++;
 }
 
