@@ -17,11 +17,13 @@ foreach(source ${bench_sources})
   target_link_libraries(${name} PRIVATE benchmark::benchmark grapevine_paths)
 endforeach()
 
-# Measure no time: the models behind docs/protocol/dissemination.md and docs/protocol/election.md.
+# Measure no time: the models behind the figures in docs/protocol.
 add_executable(push_study push_study.cc)
 target_link_libraries(push_study PRIVATE grapevine_gossip)
 add_executable(election_study election_study.cc)
 target_link_libraries(election_study PRIVATE grapevine_testing)
+add_executable(mixed_study mixed_study.cc)
+target_link_libraries(mixed_study PRIVATE grapevine_testing)
 
 # The transport beside the gRPC C++ library, where that is installed, and gossip handshakes.
 pkg_check_modules(GRPCPP QUIET IMPORTED_TARGET grpc++)

@@ -44,7 +44,6 @@ struct Setting {
   std::uint64_t loss = 0;          // of messages
   std::uint64_t silent = 0;        // of nodes that neither pass blocks on nor answer, though they advertise them
   std::uint64_t missing = 0;       // of the peers in each node's view
-  std::uint64_t fabric = 0;        // of nodes that are Fabric peers: fan-out 3, pull, no repair
   std::int64_t emission_wait = 0;  // of every block at every node, until a batch leaves
 };
 
@@ -90,11 +89,9 @@ class Study {
       peer.pki_id = *wire::PkiId::From(id);
     }
     ring_ = scheme.random ? gossip::MakeRandomPush(3, random_) : gossip::MakeRingPush(scheme.ring);
-    fabric_ = gossip::MakeRandomPush(3, random_);
     for (std::size_t node = 0; node < size; ++node) {
       Node& made = nodes_[node];
       made.silent = node != 0 && random_.Chance(setting.silent, 1000);
-      made.fabric = node != 0 && random_.Chance(setting.fabric, 1000);
       made.phase = random_.Between(0, kPullInterval);
       for (std::size_t peer = 0; peer < size; ++peer) {
         if (peer == node || random_.Chance(setting.missing, 1000)) continue;
@@ -131,7 +128,6 @@ class Study {
  private:
   struct Node {
     bool silent = false;
-    bool fabric = false;
     std::int64_t phase = 0;  // of its rounds and its state infos
     std::vector<std::size_t> view;
     gossip::Candidates candidates;
@@ -210,9 +206,8 @@ class Study {
     max_hops_ = std::max(max_hops_, hops);
     Store(at, time);
     if (node.silent) return;
-    const auto targets = (node.fabric ? fabric_ : ring_)
-                             ->Targets(peers_[at].pki_id, node.candidates, key_,
-                                       from == size_ ? std::optional<wire::PkiId>() : peers_[from].pki_id);
+    const auto targets = ring_->Targets(peers_[at].pki_id, node.candidates, key_,
+                                        from == size_ ? std::optional<wire::PkiId>() : peers_[from].pki_id);
     pushes_ += targets.size();
     sent_[at] += targets.size();
     for (const std::size_t target : targets) {
@@ -235,7 +230,7 @@ class Study {
   // The height that `at` advertises tells the others that there is a block, and that it has it.
   void StateInfo(std::size_t at) {
     for (std::size_t other = 0; other < size_; ++other) {
-      if (nodes_[other].has || nodes_[other].fabric || !scheme_.repair) continue;
+      if (nodes_[other].has || !scheme_.repair) continue;
       if (random_.Chance(kStateInfoReach, 1000)) Schedule(kStateInfoSpread, EventKind::kHint, other, at);
     }
   }
@@ -280,7 +275,7 @@ class Study {
       if (nodes_[view[i]].has && Answers(view[i])) owners.push_back(view[i]);
     }
     if (owners.empty()) return;
-    if (node.fabric || !scheme_.repair) {
+    if (!scheme_.repair) {
       Schedule(kDigestWait, EventKind::kPullRequest, at, owners[random_.Below(owners.size())]);
     } else {
       for (const std::size_t owner : owners) Schedule(Latency() + Latency(), EventKind::kHint, at, owner);
@@ -294,7 +289,6 @@ class Study {
   std::vector<gossip::Peer> peers_;
   std::vector<Node> nodes_;
   std::unique_ptr<gossip::PushStrategy> ring_;
-  std::unique_ptr<gossip::PushStrategy> fabric_;
   std::priority_queue<Event> queue_;
   std::uint64_t next_sequence_ = 0;
   std::int64_t now_ = 0;
@@ -343,7 +337,6 @@ int main(int argc, char** argv) {
   PrintTable({.name = "30 % of nodes silent", .silent = 300}, both, sizes, blocks);
   PrintTable({.name = "Views that lack 1 % of the peers", .missing = 10}, both, sizes, blocks);
   PrintTable({.name = "Views that lack 10 % of the peers", .missing = 100}, both, sizes, blocks);
-  PrintTable({.name = "Half of the nodes are Fabric peers", .fabric = 500}, both, sizes, blocks);
 
   const std::vector<Scheme> variants{
       {.name = "ring, arity 2, 1 entry", .ring = {2, 1}},   {.name = "ring, arity 2, 3 entries", .ring = {2, 3}},

@@ -1,5 +1,5 @@
-# The parts of the simulated world that only tests and benchmarks use: ready-made networks, models of Fabric's peers and
-# transcripts. Their headers are "simulation/NAME.h". No library can include them; other projects get them with
+# The parts of the simulated world that only tests and benchmarks use: ready-made networks, models of Fabric's connections
+# and transcripts. Their headers are "simulation/NAME.h". No library can include them; other projects get them with
 # Grapevine::simulation.
 file(GLOB sources CONFIGURE_DEPENDS simulation/*.cc)
 add_library(grapevine_testing STATIC ${sources})

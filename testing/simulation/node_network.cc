@@ -46,6 +46,7 @@ std::size_t NodeNetwork::AddPeer(std::size_t organization, node::ChannelPeerConf
                           .judge = options_.judge};
   const std::size_t first = firsts_[organization];
   if (first < peers_.size()) options.bootstrap = {peers_[first]->endpoint()};
+  if (options_.adjust) options_.adjust(peers_.size(), options);
   peers_.push_back(std::make_unique<NodePeer>(world_, authority_, std::move(options)));
   return peers_.size() - 1;
 }

@@ -29,6 +29,7 @@ struct NodeNetworkOptions {
   NetworkConfig network{};
   HostOptions host{};
   std::function<std::unique_ptr<privatedata::CommittedChain>(const ledger::Ledger& ledger)> judge{};
+  std::function<void(std::size_t index, NodePeerOptions& peer)> adjust{};  // This optional hook changes single peers.
 
   // Dynamic election and state transfer.
   static node::ChannelPeerConfig Elected();

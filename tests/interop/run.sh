@@ -16,6 +16,7 @@
 #               and docker, which needs root, podman and Fabric's images (cases/docker.sh)
 #               and wan, alone, which needs OWN_NETWORK=1
 #               and consortium, alone, which starts twenty peers
+#               and mixed, alone, which starts ten peers of one organisation
 #               and migration, alone, which needs Go and Fabric 2.5 or later
 #   --soak      instead: load and faults for that many minutes; soak.sh adds slow lines and keeps the plots
 #   --keep      keep logs and ledgers of a run that passed, too
@@ -86,7 +87,7 @@ echo
 echo "| item | what | result | evidence |"
 echo "|---|---|---|---|"
 case $CASES in
-  soak | upgrade | migration | consortium) ;; # These start a network of their own.
+  soak | upgrade | migration | consortium | mixed) ;; # These start a network of their own.
   *) fresh_network || exit 1 ;;
 esac
 for name in $CASES; do

@@ -3,28 +3,18 @@
 #include <algorithm>
 #include <iterator>
 
-#include "wire/field_reader.h"
-
 namespace grapevine::channel {
 
 namespace {
 constexpr base::Duration kPauseOfPushes = std::chrono::minutes(2);
 }  // namespace
 
-std::uint64_t BlockAnnouncer::NonceOf(const wire::PkiId& peer) const {
-  const ChannelMember* member = state_infos_.Find(peer);
-  if (member == nullptr) return 0;
-  wire::FieldReader reader(member->state_info.payload_view());
-  return reader.Next() && reader.field().IsVarint(1) ? reader.field().integer : 0;
-}
-
 // One tree reaches every peer only if all peers follow it. Fabric's peers push at random.
 bool BlockAnnouncer::MayAnnounce(const wire::Envelope& block) const {
   if (!config_.announces_blocks || block.encoded().size() < comm::kLargeMessageBytes) return false;
   return std::ranges::all_of(parts_.peers.Alive(), [this](const gossip::Peer& peer) {
     if (peer.organization != parts_.peers.Self().organization || !state_infos_.IsEligible(peer.pki_id)) return true;
-    const std::uint64_t nonce = NonceOf(peer.pki_id) & kMarkBits;
-    return nonce == kAnnouncementNonce || nonce == kStateTransferNonce;
+    return FollowsTrees(state_infos_.Find(peer.pki_id));
   });
 }
 

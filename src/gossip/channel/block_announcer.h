@@ -11,16 +11,11 @@
 
 #include "channel/block_window.h"
 #include "channel/config.h"
+#include "channel/marks.h"
 #include "channel/state_info_exchange.h"
 
 namespace grapevine::channel {
 
-// The nonce of a digest that announces a block, and of a state info whose author pushes along trees.
-inline constexpr std::uint64_t kAnnouncementNonce = 0x4756;
-// The nonce of such a state info if its author also uses state transfer.
-inline constexpr std::uint64_t kStateTransferNonce = 0x4757;
-// These marks are in the lowest bits of a state info's nonce. The other bits name its author's site.
-inline constexpr std::uint64_t kMarkBits = 0xffff;
 // A peer with a shorter round trip counts as being at the same site.
 inline constexpr base::Duration kFarRoundTrip = std::chrono::milliseconds(20);
 
@@ -62,7 +57,7 @@ class BlockAnnouncer {
   bool TakeHeard(std::uint64_t number) { return heard_.erase(number) > 0; }
 
   // Returns the nonce of the peer's state info; 0 if there is none.
-  std::uint64_t NonceOf(const wire::PkiId& peer) const;
+  std::uint64_t NonceOf(const wire::PkiId& peer) const { return channel::NonceOf(state_infos_.Find(peer)); }
   // Sends the message if the peer is alive.
   void Send(const wire::Envelope& message, const wire::PkiId& peer);
 

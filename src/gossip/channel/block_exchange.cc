@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "channel/block_announcer.h"
+#include "channel/mixed_push.h"
 #include "channel/refusal.h"
 #include "channel/site_relay.h"
 #include "gossip/select_peers.h"
@@ -39,6 +40,9 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
       announcer_(
           std::make_shared<BlockAnnouncer>(environment_.executor, parts, state_infos, window_, channel, config_)),
       relay_(std::make_shared<SiteRelay>(environment_, parts, state_infos, window_, *announcer_, channel)) {
+  if (config_.announces_blocks && config_.sponsors_peers) {
+    mixed_ = std::make_shared<MixedPush>(environment_, parts, state_infos, channel);
+  }
   transfers_->SetBusy([weak = std::weak_ptr(relay_)](const wire::PkiId& peer) {
     const auto relay = weak.lock();
     return relay != nullptr && relay->IsBusy(peer);
@@ -58,6 +62,7 @@ void BlockExchange::Leave() {
   beyond_sink_limit_.clear();
   offered_again_.clear();
   repair_.End();
+  mixed_.reset();
   relay_.reset();
   announcer_.reset();
   sink_ = nullptr;
@@ -124,6 +129,7 @@ void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const g
 // Pushes a block from the window that has not been pushed yet, because it came by pull or no peer seemed to lack it.
 // Otherwise the peers that expect the push from this one would miss the block.
 void BlockExchange::PassOn(std::uint64_t number, const wire::PkiId& sender) {
+  if (config_.handles_blocks_once) return;
   if (const HeldBlock* held = window_.PassOn(number)) {
     Emit(number, held->block.empty() ? *held : Pack(number, held->block), sender);
   }
@@ -141,6 +147,7 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const go
   if (left_) return Refuse(wire::TypeName(message->message().content), "left");
   if (const auto* digest = message->message().As<wire::PullDigest>()) {
     if (digest->nonce == kAnnouncementNonce) return HandleAnnouncement(*digest, message->connection().pki_id);
+    if (mixed_ && mixed_->HandleDigest(digest->nonce, message->connection().pki_id)) return;
     if (digest->nonce == kRelayNoticeNonce) {
       if (!relay_->HandleNotice(*digest, message->connection().pki_id)) Refuse("data_dig", "malformed");
       return;
@@ -212,7 +219,7 @@ void BlockExchange::Accept(const BlockCandidate& candidate) {
   // twice.
   if (candidate.pushed) Emit(candidate.number, held, candidate.received->connection().pki_id);
   if (announcer_->TakeHeard(candidate.number)) PassOn(candidate.number, candidate.sender);
-  if (candidate.number >= sink_->limit()) beyond_sink_limit_.insert(candidate.number);
+  if (candidate.number >= sink_->limit() && !config_.handles_blocks_once) beyond_sink_limit_.insert(candidate.number);
   repair_.SourceHint(candidate.sender, candidate.number + 1);
 }
 
@@ -259,13 +266,19 @@ void BlockExchange::Emit(std::uint64_t number, const HeldBlock& block, std::opti
       return announcer != nullptr && announcer->ReplacePush(number, envelope, peer);
     };
   }
+  auto choose = [weak = std::weak_ptr(mixed_), number](const gossip::Candidates& members,
+                                                       const gossip::Emission& emission) {
+    const auto mixed = weak.lock();
+    return mixed != nullptr ? mixed->Choose(number, emission, members) : std::nullopt;
+  };
   parts_.emitter.Add({.kind = gossip::EmissionKind::kBlock,
                       .envelope = block.envelope,
                       .channel = channel_,
                       .key = block.header_hash,
                       .received_from = received_from,
                       .announce = std::move(announce),
-                      .replace_push = std::move(replace_push)});
+                      .replace_push = std::move(replace_push),
+                      .choose = std::move(choose)});
 }
 
 // Sets a single timer for the next block to expire. No timer runs while the window is empty.

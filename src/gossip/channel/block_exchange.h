@@ -29,6 +29,7 @@
 namespace grapevine::channel {
 
 class BlockAnnouncer;
+class MixedPush;
 class SiteRelay;
 
 // Channel owns it, calls Start, and passes it the received messages through HandleBlock and HandlePull. Blocks from the
@@ -138,6 +139,7 @@ class BlockExchange final : public gossip::PullItems {
   BlockRepair repair_;
   std::shared_ptr<BlockAnnouncer> announcer_;  // null once the channel is left
   std::shared_ptr<SiteRelay> relay_;           // null once the channel is left
+  std::shared_ptr<MixedPush> mixed_;           // null once the channel is left, or if this peer is no sponsor
   // These blocks are in the window, but too far above the ledger's height for the sink. They are offered again when the
   // height has come close enough.
   std::set<std::uint64_t> beyond_sink_limit_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "channel/fabric_metrics.h"
+#include "channel/marks.h"
 #include "channel/refusal.h"
 #include "msp/channel_mac.h"
 #include "wire/tag.h"
@@ -29,6 +30,7 @@ Channel::Channel(base::Environment environment, ChannelParts parts, std::string 
                  return state_infos_.Members();
                }),
       leadership_(config.leader_alive_threshold * 10, config.max_members) {
+  state_infos_.SetRole(kSponsorRole, config.announces_blocks && config.sponsors_peers);
   state_infos_.SetObservers(
       {.height = [this](const wire::PkiId& peer, std::uint64_t height) { PeerHeight(peer, height); },
        .members = [this] { tracker_.Changed(); },

@@ -55,6 +55,12 @@ struct ChannelConfig {
   bool has_state_transfer = false;  // peer.gossip.state.enabled: the node can fetch blocks that have left the window
   // Whether state infos are exchanged with foreign members in turn, and not sent to a foreign member that has them all.
   bool is_scheduled = true;
+  // Whether peers that follow no trees get their blocks directly (docs/protocol/mixed.md#push). It needs
+  // `announces_blocks`. Without it they have places in the trees, as in Grapevine 0.3.
+  bool sponsors_peers = true;
+  // Makes a simulated peer handle a block only when it first arrives, as Fabric's does. It never forwards a pulled
+  // block, and never commits one that came too early.
+  bool handles_blocks_once = false;
 };
 
 // What a channel's configuration says of membership.

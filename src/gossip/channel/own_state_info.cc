@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "channel/marks.h"
 #include "channel/withdrawal.h"
 #include "msp/channel_mac.h"
 
@@ -62,6 +63,11 @@ void OwnStateInfo::SetNonce(std::uint64_t nonce) {
   if (std::exchange(nonce_, nonce) != nonce) Changed();
 }
 
+void OwnStateInfo::SetRole(std::uint8_t role, bool has_role) {
+  const auto roles = static_cast<std::uint8_t>(has_role ? roles_ | role : roles_ & ~role);
+  if (std::exchange(roles_, roles) != roles && started_) Changed();
+}
+
 bool OwnStateInfo::Outrank(const wire::PeerTime& timestamp) {
   if (!IsOutrankedBy(timestamp)) return true;
   if (timestamp.incarnation == std::numeric_limits<std::uint64_t>::max()) return false;
@@ -100,7 +106,7 @@ void OwnStateInfo::Sign(bool publish) {
   if (left()) std::erase_if(properties().chaincodes, IsWithdrawalMark);
   wire::StateInfo state = state_;
   state.properties->left_channel = left() || IsWithdrawn(properties());
-  const base::Bytes payload = wire::EncodeMessage(wire::NewMessage(state, {}, nonce_));
+  const base::Bytes payload = WithRoles(wire::EncodeMessage(wire::NewMessage(state, {}, nonce_)), roles_);
   signature_ = crypto_.Sign(
       payload, [this, state = std::move(state), payload, publish, urgent](const base::Result<base::Bytes>& signature) {
         Signed(state, payload, publish, urgent, signature);

@@ -41,6 +41,7 @@ class OwnStateInfo {
   void SetChaincodes(std::vector<wire::Chaincode> chaincodes);
   void SetLeft();
   void SetNonce(std::uint64_t nonce);
+  void SetRole(std::uint8_t role, bool has_role);
   // Publishes the same again under a new timestamp.
   void Renew() { Changed(); }
   // Whether this peer's own words of that time would be believed rather than those of now.
@@ -70,6 +71,7 @@ class OwnStateInfo {
   HasAudience has_audience_;
   Publish publish_;
   std::uint64_t nonce_;  // goes into every message
+  std::uint8_t roles_ = 0;
   base::Counter& failures_;
 
   wire::StateInfo state_;

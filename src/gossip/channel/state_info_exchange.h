@@ -82,6 +82,8 @@ class StateInfoExchange {
   void SetLedgerHeight(std::uint64_t height) { own_.SetLedgerHeight(height); }
   void SetChaincodes(std::vector<wire::Chaincode> chaincodes) { own_.SetChaincodes(std::move(chaincodes)); }
   void SetLeft() { own_.SetLeft(); }
+  // Sets whether the state info claims a role (docs/protocol/mixed.md#marks).
+  void SetRole(std::uint8_t role, bool has_role) { own_.SetRole(role, has_role); }
 
   // Forgets the state infos of peers that membership no longer knows, alive or dead. To be called after the
   // membership has changed.

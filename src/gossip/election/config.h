@@ -22,6 +22,8 @@ struct ElectionConfig {
   // A node whose ledger lacks more blocks than this of what half of its organisation has does not stand while a better
   // one may (docs/protocol/election.md#far-behind). 0: every node stands, as in Fabric.
   std::uint64_t max_blocks_behind = 100;
+  // This is grapevine.gossip.standbyDelivery (docs/protocol/mixed.md#standby-delivery).
+  bool standby_delivery = true;
 
   // How often a leader declares itself, and for how long one that yielded does not stand again.
   base::Duration declaration_period() const { return leader_alive_threshold / 2; }

@@ -108,7 +108,8 @@ void Elector::Stand() {
   late_.Reset();
   reach_.Reset();  // its answer would come too late
   const bool is_behind = IsFarBehindView();
-  if (!is_behind && Reluctance() == base::Duration::zero()) return Propose();
+  const bool defers = is_behind || (stands_aside_ && !Rivals().empty());
+  if (!defers && Reluctance() == base::Duration::zero()) return Propose();
   // A proposal of this node could make a better one step back, so it never makes one while it is behind; but some peer
   // has to lead in the end.
   base::SteadyTime stands = silent_since_ + config_.failover_bound();

@@ -72,6 +72,10 @@ class Elector {
   void WithdrawOffer();
   // Notes that this leader is being replaced. Its PKI-ID will not win the leadership back from this node.
   void SetPredecessor(const wire::PkiId& leader) { predecessor_ = leader; }
+  // Sets whether this node makes no proposals, and leads only if no other peer does.
+  void SetStandsAside(bool stands_aside) { stands_aside_ = stands_aside; }
+  // Returns whether the leader that this node follows has offered the leadership.
+  bool is_leader_offering() const { return proposals_.contains(leader_); }
 
   bool is_leader() const { return state_ == State::kLeading; }
   // The peer whose declaration was heard last and is not overdue, or this node. Empty if the leader is unknown.
@@ -135,6 +139,7 @@ class Elector {
   std::map<wire::PkiId, base::SteadyTime> proposals_;  // when other peers last proposed
   bool stands_in_ = false;                             // leads although it is far behind, because nobody else did
   bool is_offering_ = false;                           // leads without declarations
+  bool stands_aside_ = false;
   std::optional<base::SteadyTime> offered_;
   struct Rivalry {
     base::SteadyTime first;

@@ -36,6 +36,11 @@ void LeaderElection::Yield(Term term) {
   if (elector_ && leads_ && term == term_) elector_->Yield();
 }
 
+void LeaderElection::SetStaticLeader(bool leads) {
+  if (elector_ || leads == leads_) return;
+  leads ? Gained() : Lost();
+}
+
 void LeaderElection::SetIgnored(const wire::PkiId& peer, bool is_ignored) {
   if (is_ignored) {
     ignored_.insert(peer);

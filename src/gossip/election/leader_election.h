@@ -54,6 +54,14 @@ class LeaderElection final : private ElectorHost {
   void WithdrawOffer() {
     if (elector_) elector_->WithdrawOffer();
   }
+  // Sets whether this peer makes no proposals, and leads only if no other peer does.
+  void SetStandsAside(bool stands_aside) {
+    if (elector_) elector_->SetStandsAside(stands_aside);
+  }
+  // Sets whether this peer leads, for a program that chooses leaders itself. It is ignored if leaders are elected.
+  void SetStaticLeader(bool leads);
+  // Returns whether this peer follows a leader that is in its view and has not offered the leadership.
+  bool has_steady_leader() const { return elector_ && IsInView(leader()) && !elector_->is_leader_offering(); }
 
   // Sets whether a peer is ignored. This peer neither follows an ignored peer nor waits for it. If this peer becomes
   // the leader meanwhile, the other one does not win the leadership back merely by having the lower PKI-ID.

@@ -14,7 +14,7 @@ Emitter::Emitter(base::Environment environment, EmitterConfig config, Route rout
 
 void Emitter::Add(Emission emission) {
   if (config_.propagate_iterations == 0) return;
-  const bool urgent = emission.kind == EmissionKind::kBlock;
+  const bool urgent = emission.kind == EmissionKind::kBlock && !config_.batches_blocks;
   const std::optional<base::Duration> patience = emission.patience;
   emission.repeated = 0;
   if (pending_.size() < config_.max_pending) {

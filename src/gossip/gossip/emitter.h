@@ -15,6 +15,8 @@
 
 namespace grapevine::gossip {
 
+class Candidates;
+
 enum class EmissionKind : std::uint8_t { kBlock, kLeadership, kStateInfo, kAlive };
 
 // A message on its way to the peers that routing chooses.
@@ -36,6 +38,8 @@ struct Emission {
   std::function<void(const wire::PkiId& target)> announce{};
   // If set, this is asked for each target of a block. It returns true if it has made the push unnecessary.
   std::function<bool(const wire::PkiId& target)> replace_push{};
+  // If this is set and returns indexes into `members`, a block goes to those peers instead of the usual targets.
+  std::function<std::optional<std::vector<std::size_t>>(const Candidates& members, const Emission& block)> choose{};
 };
 
 struct EmitterConfig {
@@ -44,6 +48,7 @@ struct EmitterConfig {
   base::Duration max_burst_latency = std::chrono::milliseconds(10);  // peer.gossip.maxPropagationBurstLatency
   std::size_t max_patient_burst = 16;  // max_burst_size for emissions with patience, counted apart
   std::size_t max_pending = 10000;     // emissions that wait; the oldest makes room and is counted
+  bool batches_blocks = false;         // Blocks wait for their batch too, as in Fabric.
 };
 
 // Collects emissions and hands them to `route` as a batch: when `max_burst_size` have come together, or

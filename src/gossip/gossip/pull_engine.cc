@@ -205,7 +205,7 @@ void PullEngine::HandleDigest(const comm::ReceivedMessage& message, const wire::
     }
     if (known->second.empty() || known->second.back() != partner) known->second.push_back(partner);
   }
-  if (--round_->unanswered == 0) EndDigestWait();
+  if (--round_->unanswered == 0 && !config_.waits_full_time) EndDigestWait();
 }
 
 void PullEngine::EndDigestWait() {

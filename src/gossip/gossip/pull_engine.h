@@ -37,6 +37,7 @@ struct PullConfig {
   std::size_t max_sessions_per_peer = 8;
   std::size_t max_sessions = 4096;       // all peers together
   std::size_t max_digest_items = 20000;  // Further ids in a digest or request are ignored.
+  bool waits_full_time = false;          // The last digest does not end `digest_wait`, as in Fabric.
 };
 
 // The collection that a PullEngine synchronises: identities, or a channel's blocks. The engine calls these methods on

@@ -179,6 +179,17 @@ std::vector<std::size_t> EssentialTargets(const wire::PkiId& self, const Candida
   return targets;
 }
 
+bool IsSponsor(const wire::PkiId& self, const Candidates& others, base::ByteView key, const wire::PkiId& peer,
+               std::size_t count) {
+  const std::uint64_t seed = RingPush::PointOf(SeedOf(key), Candidates::WordOf(peer));
+  const std::uint64_t own = RingPush::PointOf(seed, Candidates::WordOf(self));
+  std::size_t before = 0;
+  for (const std::uint64_t word : others.words()) {
+    if (RingPush::PointOf(seed, word) < own && ++before == count) return false;
+  }
+  return count > 0;
+}
+
 std::unique_ptr<PushStrategy> MakeRingPush(RingConfig config) { return std::make_unique<RingPush>(config); }
 
 }  // namespace grapevine::gossip

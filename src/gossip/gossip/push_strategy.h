@@ -70,5 +70,9 @@ std::unique_ptr<PushStrategy> MakeRingPush(RingConfig config = {});
 // except those that get the message from the node where it entered.
 std::vector<std::size_t> EssentialTargets(const wire::PkiId& self, const Candidates& candidates, base::ByteView key,
                                           const wire::PkiId& received_from);
+// Returns whether `self` is one of the `count` sponsors that push the message with this key to `peer`, which is outside
+// the trees. A sponsor more or less in `others` changes only its own share.
+bool IsSponsor(const wire::PkiId& self, const Candidates& others, base::ByteView key, const wire::PkiId& peer,
+               std::size_t count);
 
 }  // namespace grapevine::gossip

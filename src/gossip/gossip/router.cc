@@ -97,10 +97,14 @@ Candidates Router::BlockPeers(const std::string& channel) {
 
 void Router::RouteBlock(const Emission& block, const Candidates& members) {
   if (!channels_.IsJoined(block.channel)) return Drop(EmissionKind::kBlock, "channel_not_joined");
+  std::vector<const Peer*> targets;
+  if (const auto chosen = block.choose ? block.choose(members, block) : std::nullopt) {
+    for (const std::size_t index : *chosen) targets.push_back(&members[index]);
+    return Push(EmissionKind::kBlock, block.envelope, targets);
+  }
   const bool announces = block.received_from && block.announce;
   std::vector<std::size_t> essential;
   if (announces) essential = EssentialTargets(peers_.Self().pki_id, members, block.key, *block.received_from);
-  std::vector<const Peer*> targets;
   for (const std::size_t index : push_->Targets(peers_.Self().pki_id, members, block.key, block.received_from)) {
     if (announces && std::ranges::find(essential, index) == essential.end()) {
       block.announce(members[index].pki_id);

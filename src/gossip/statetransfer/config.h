@@ -19,6 +19,7 @@ struct StateTransferConfig {
   std::uint64_t max_retries = 3;     // after the first attempt
   std::uint64_t queue_messages = 100;
   bool non_blocking_commit = false;  // no effect: the deliver client waits without holding anybody up
+  bool rescue = false;               // grapevine.gossip.rescue (docs/protocol/mixed.md#rescue)
 
   friend bool operator==(const StateTransferConfig&, const StateTransferConfig&) = default;
 };
@@ -37,6 +38,7 @@ struct StateTransferLimits {
   std::uint64_t first_request_blocks = 1;      // asked for while the size of blocks and the rate are unknown
   std::size_t max_late_requests = 256;         // requests that have timed out, and whose answers are still taken
   std::size_t max_far_requests = 256;          // ranges in flight to far peers
+  bool own_organization_only = false;          // No peer of another organisation is asked.
 };
 
 }  // namespace grapevine::statetransfer

@@ -96,7 +96,11 @@ void StateTransfer::CheckHeights() {
   check_armed_ = false;
   check_.Reset();
   last_check_ = environment_.executor.Now();
-  sources_.Update(parts_.gossip.PeersOfChannel(channel_));
+  auto members = parts_.gossip.PeersOfChannel(channel_);
+  if (limits_.own_organization_only) {
+    std::erase_if(members, [this](const auto& member) { return !parts_.gossip.IsInMyOrg(member.peer); });
+  }
+  sources_.Update(members);
   std::set<wire::PkiId> gone;
   for (const auto& [nonce, request] : requests_) {
     if (!sources_.Contains(request.peer)) gone.insert(request.peer);

@@ -288,6 +288,12 @@ constexpr ConfigKey kKeys[] = {
     {"peer.gossip.msgExpirationFactor", kUnlessPositive, "discovery", &At<&C::gossip, &G::expiration_factor>,
      "a member silent for this many aliveExpirationTimeouts is forgotten"},
     // Election and leadership.
+    {"grapevine.gossip.standbyDelivery", kWhenAbsent, "node", &At<&C::election, &E::standby_delivery>,
+     "where leaders are elected, one Grapevine peer pulls blocks beside a Fabric leader, and a stopping leader waits "
+     "for its successor"},
+    {"grapevine.gossip.rescue", kRaw, "node", &At<&C::state, &S::rescue>,
+     "a stalled peer gets blocks from its organisation, even without block gossip and state transfer: this peer "
+     "fetches them, or pushes them to that peer"},
     {"peer.gossip.useLeaderElection", kRaw, "node", &At<&C::election, &E::use_leader_election>,
      "elect the peer that pulls blocks from the ordering service; excludes orgLeader"},
     {"peer.gossip.orgLeader", kRaw, "node", &At<&C::election, &E::org_leader>,

@@ -15,6 +15,7 @@
 #include "node/lag_watch.h"
 #include "node/leader_watch.h"
 #include "node/serving_rule.h"
+#include "statetransfer/rescue.h"
 
 namespace grapevine::node {
 
@@ -127,17 +128,17 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
   responder_ = std::make_unique<statetransfer::StateResponder>(base::WithLogger(environment_, "gossip.state"),
                                                                std::move(responder), setup_.name, config_.state,
                                                                config_.state_limits);
-  if (config_.state.enabled) {
-    state_transfer_ = std::make_unique<statetransfer::StateTransfer>(
-        base::WithLogger(environment_, "gossip.state"),
-        statetransfer::StateTransferParts{.gossip = parts_.gossip, .crypto = parts_.crypto, .blocks = committer_},
-        setup_.name, config_.state, config_.state_limits);
-  }
+  if (config_.state.enabled) StartStateTransfer();
   election_ = std::make_unique<election::LeaderElection>(
       environment_, parts_.gossip, setup_.name, config_.election, [this] { return setup_.ledger.height(); },
       election::LeaderElection::Observers{.gained = [this](election::Term term) { StartDelivery(term); },
-                                          .lost = [this](election::Term) { deliver_.reset(); }});
+                                          .lost =
+                                              [this](election::Term) {
+                                                deliver_.reset();
+                                                UpdateFollowerDelivery();
+                                              }});
   WatchSupply();
+  ServeSiblings();
   MaintainBlocks();
 }
 
@@ -238,7 +239,7 @@ services::OrderingService ChannelPeer::FindOrderers() const {
 // Runs the periodic checks of the block sources, and returns their state. A peer that pulls from an orderer believes
 // only the heights of its own organisation. Any other peer has only gossip to go by, and believes all of them.
 Supply ChannelPeer::LookAtSupply() {
-  const bool pulls = deliver_ != nullptr;
+  const bool pulls = deliver_ != nullptr && !is_standby_;  // A standby is supplied without its orderer too.
   const ClaimedHeights claimed = FindClaimedHeights(parts_.gossip, setup_.name);
   Supply supply{.height = setup_.ledger.height(), .known = pulls ? claimed.own_organization : claimed.greatest};
   supply.has_source = supply.known > 0;
@@ -246,21 +247,14 @@ Supply ChannelPeer::LookAtSupply() {
     const delivery::DeliverState state = deliver_->state();
     supply.has_source = !state.endpoint.empty();
     supply.failures = state.failures;
-    deliver_->SetPeersHeight(claimed.greatest);
   }
+  if (deliver_) deliver_->SetPeersHeight(claimed.greatest);
   if (!committer_.health()) supply.has_source = false;
   hand_over_->Look(supply, election_->is_leader() ? deliver_.get() : nullptr);
-  if (leader_watch_) LookAtLeader();
+  if (leader_watch_) leader_watch_->Look();
+  UpdateFollowerDelivery();
   lag_->Look(supply.height, std::max(claimed.own_organization, claimed.half_of_others), deliver_.get());
   return supply;
-}
-
-void ChannelPeer::LookAtLeader() {
-  leader_watch_->Look();
-  if (election_->is_leader()) return;
-  if (!leader_watch_->has_left_leader()) return deliver_.reset();
-  // While this peer may still be elected, it does not pull for itself: as the leader it would also push the blocks.
-  if (!deliver_ && leader_watch_->follows_successor()) StartDelivery(std::nullopt);
 }
 
 // Explains why no blocks can arrive, if waiting will not help. Orderers or peers that are merely down do not count.
@@ -314,7 +308,7 @@ void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::
     return;
   }
   if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name);
-      joined && deliver_ && !election_->is_leader()) {
+      joined && deliver_ && !election_->is_leader() && !is_standby_) {
     return joined->blocks().Keep(number, block);  // The leader pushes it.
   }
   if (const auto given = parts_.gossip.GossipBlock(setup_.name, number, block); !given) {
@@ -376,6 +370,10 @@ ChannelStatus ChannelPeer::status() const {
   status.supply = lag_->status();
   status.supply.known_height = std::max(status.supply.known_height, status.height);
   if (status.trouble || !status.obstacle.empty()) status.supply.trouble.clear();  // these name the cause
+  if (!status.supply.trouble.empty() && !config_.state.enabled && !config_.state.rescue &&
+      FindClaimedHeights(parts_.gossip, setup_.name).own_organization > status.height) {
+    status.supply.trouble += "; set grapevine.gossip.rescue to true to get the blocks from this organisation's peers";
+  }
   return status;
 }
 

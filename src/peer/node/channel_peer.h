@@ -33,6 +33,10 @@
 #include "statetransfer/state_responder.h"
 #include "statetransfer/state_transfer.h"
 
+namespace grapevine::statetransfer {
+class Rescue;
+}  // namespace grapevine::statetransfer
+
 namespace grapevine::node {
 
 class BlockRepair;
@@ -96,6 +100,7 @@ struct ChannelPeerConfig {
   SupplyConfig supply{};
   ListingConfig listing{};  // Node sets this to its own.
   config::BlockFilesConfig blocks{.scrub_interval = {}};
+  base::Duration state_info_interval = std::chrono::seconds(4);  // Node sets this to that of gossip.
 };
 
 // Lets the channels of a node take turns with the background work on their block files.
@@ -189,6 +194,10 @@ class ChannelPeer {
   void AdvertiseJudged(bool judged);
   // Lets another peer be elected, and pulls blocks until then. Returns false unless that has begun with this call.
   bool Resign() { return election_->Resign(); }
+  // Returns whether Fabric's peers would get no blocks until their next election if this leader stopped now.
+  bool NeedsSuccessor() const;
+  // Sets whether this peer leads, for a program that chooses leaders itself. It is ignored if leaders are elected.
+  void SetStaticLeader(bool leads) { election_->SetStaticLeader(leads); }
   // Ends a dispute about the world state on the operator's command. Returns false if there is none.
   bool DismissDispute() { return agreement_ && agreement_->DismissDispute(); }
   // Returns the component that validates the blocks and keeps the world state, or null if validation is off.
@@ -205,7 +214,10 @@ class ChannelPeer {
   base::Result<void> ApplyConfiguration(const base::Bytes& block);
   // Starts pulling blocks from an orderer. `term` is empty if this peer is not the leader and pulls only for itself.
   void StartDelivery(std::optional<election::Term> term);
-  void LookAtLeader();
+  void StartStateTransfer();
+  void ServeSiblings();
+  bool MayBeStandby() const;
+  void UpdateFollowerDelivery();
   void OfferToApplications();
   void WatchSupply();
   void MaintainBlocks();
@@ -234,9 +246,12 @@ class ChannelPeer {
   base::Handle offered_;                                    // keeps the channel registered with the services
   std::unique_ptr<statetransfer::StateResponder> responder_;
   std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null if state transfer is disabled
-  std::unique_ptr<delivery::DeliverClient> deliver_;  // set while this peer leads, or bypasses a slow leader
-  base::Handle watched_delivery_;                     // keeps gossip from fetching what an orderer is sending
+  std::unique_ptr<delivery::DeliverClient> deliver_;              // set while this peer pulls blocks from an orderer
+  base::Handle watched_delivery_;  // keeps gossip from fetching what an orderer is sending
   std::unique_ptr<election::LeaderElection> election_;
+  bool is_standby_ = false;  // This follower pulls blocks for its organisation.
+  base::Handle leadership_messages_;
+  std::unique_ptr<statetransfer::Rescue> rescue_;  // null without grapevine.gossip.rescue
   std::unique_ptr<HandOver> hand_over_;
   std::unique_ptr<LagWatch> lag_;
   std::unique_ptr<LeaderWatch> leader_watch_;  // null without election

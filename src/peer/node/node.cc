@@ -32,6 +32,7 @@ Node::Node(base::Environment environment, NodeParts parts, base::Bytes identity,
       listed_(environment_.metrics.GetGauge("grapevine_listed",
                                             "1 while discovery lists the peer in any channel, else 0")) {
   config_.channel.state_limits.small_gap_blocks = config_.gossip.channel.block_window;
+  config_.channel.state_info_interval = config_.gossip.channel.publish_state_info_interval;
   stray_pushes_ = privatedata::RefuseStrayPushes(environment_.metrics, gossip_);
 }
 

@@ -17,6 +17,7 @@
 #include "scenario/figures.h"
 #include "scenario/history_check.h"
 #include "scenario/machines.h"
+#include "scenario/mix.h"
 #include "scenario/settings.h"
 #include "scenario/settings_reader.h"
 #include "scenario/standard_faults.h"
@@ -143,6 +144,8 @@ class ScenarioReader {
     SettingsFields settings;
     settings.names_supply = value.is_map() && static_cast<bool>(value.node()["supply"]);
     bool names_relays = false;
+    std::optional<YamlValue> fabric;
+    std::optional<YamlValue> leader;
     value.Fields({{"peers", [&](const auto& field) { organization.peers = field.Count(1, limits_.machines); }},
                   {"supply", [&](const auto& field) { organization.supply = ReadSupply(field); }},
                   {"relays",
@@ -150,6 +153,8 @@ class ScenarioReader {
                      organization.relays = field.Count(1, limits_.machines);
                      names_relays = true;
                    }},
+                  {"fabric", [&](const auto& field) { fabric = field; }},
+                  {"leader", [&](const auto& field) { leader = field; }},
                   {"gossip", [&](const auto& field) { organization.models_fabric = ReadModelsFabric(field); }},
                   {"anchors", [&](const auto& field) { settings.anchors = field; }},
                   {"peerCore", [&](const auto& field) { settings.peer_core = field; }},
@@ -158,6 +163,7 @@ class ScenarioReader {
       value.Fail(fmt::format("{} of {} peers are relays, so there is no peer to relay for; add peers",
                              organization.relays, organization.peers));
     }
+    ReadMix(fabric, leader, organization);
     if (organization.supply != Supply::kRelays && names_relays) {
       value.Fail("relays are for supply: relays; add that, or leave relays out");
     }

@@ -31,6 +31,8 @@ enum class Supply {
   kRelays     // The first `relays` peers pull them, and act as the ordering service for the others.
 };
 
+enum class Program { kGrapevine, kFabric };
+
 struct Organization {
   std::string name;  // its MSP id, too
   std::size_t peers = 4;
@@ -39,7 +41,9 @@ struct Organization {
   config::ConfigValues core{};                              // keys of core.yaml, for all its peers
   std::map<std::size_t, config::ConfigValues> peer_core{};  // A peer that is listed here has these keys instead.
   std::vector<std::size_t> anchors = {0};
-  bool models_fabric = false;  // Its peers follow Fabric's rules for membership and state infos.
+  bool models_fabric = false;               // Its peers follow Fabric's rules for membership and state infos.
+  std::vector<std::size_t> fabric_peers{};  // These peers also push, pull, elect and transfer state as Fabric's do.
+  std::optional<Program> first_leader{};    // If this is empty, any peer may win the first election.
 };
 
 struct Channel {

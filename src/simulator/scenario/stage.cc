@@ -6,6 +6,7 @@
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
 #include "scenario/machines.h"
+#include "scenario/mix.h"
 #include "scenario/settings.h"
 #include "simulation/simulated_block.h"
 
@@ -170,7 +171,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
     machine.peer =
         std::make_unique<simulation::NodePeer>(world_, authority_, PeerOptions(organization, i, *machine.log));
     machine.host = &machine.peer->host();
-    machine.models_fabric = organization.models_fabric;
+    machine.models_fabric = organization.models_fabric || ProgramOf(organization, i) == Program::kFabric;
     machine.relay = RelayOf(organization, i);
     machine.joins_later = late.contains(machine.name);
     machine.elects = ConfigurationOf(organization, i).election.use_leader_election;
@@ -194,6 +195,8 @@ simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization,
       .is_relay = organization.supply == Supply::kRelays && index < organization.relays};
   options.host.log = &log;
   options.gossip.models_fabric = organization.models_fabric;
+  options.is_fabric = ProgramOf(organization, index) == Program::kFabric;
+  options.lets_others_lead = organization.first_leader && organization.first_leader != ProgramOf(organization, index);
   for (std::size_t i = 0; i < std::min(kBootstrapPeers, organization.peers); ++i) {
     options.bootstrap.push_back(EndpointOf(PeerName(organization, i)));
   }

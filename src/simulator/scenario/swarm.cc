@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "config/value.h"
 #include "scenario/event_kinds.h"
+#include "scenario/mix.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -55,6 +56,7 @@ class Swarm {
   explicit Swarm(std::uint64_t seed)
       : random_(seed),
         settings_random_(~seed),
+        mixes_(base::Random(seed).Split()),
         is_consortium_(IsConsortiumSeed(seed)),
         has_applications_(IsApplicationSeed(seed)) {}
 
@@ -115,12 +117,14 @@ class Swarm {
         if (random_.Chance(1, std::size(kSettings))) settings.emplace_back(setting);
       }
       const bool models_fabric = is_mixed && i > 1 && random_.Chance(1, 2);
+      // Applications expect answers sooner than Fabric's election and pull bring blocks.
+      const std::string mix = has_applications_ || is_consortium_ ? "" : DrawMix(mixes_, peers, supply, settings);
       // This setting shortens the expiration timeout to 10 s. A Fabric peer neither says so nor asks before it expires.
-      if (models_fabric) std::erase(settings, "peer.gossip.aliveTimeInterval: 2s");
-      DrawAliveTimes(models_fabric, settings);
-      const std::string sample = DrawSampleSettings(peers, settings);
+      if (models_fabric || !mix.empty()) std::erase(settings, "peer.gossip.aliveTimeInterval: 2s");
+      DrawAliveTimes(models_fabric || !mix.empty(), settings);
+      const std::string sample = mix.empty() ? DrawSampleSettings(peers, settings) : "";
       text += fmt::format("  {}: {{peers: {}, supply: {}, {}{}core: {{{}}}}}\n", name, peers, supply, sample,
-                          models_fabric ? "gossip: fabric, " : "", fmt::join(settings, ", "));
+                          models_fabric ? "gossip: fabric, " : mix, fmt::join(settings, ", "));
     }
     for (std::size_t left = is_consortium_ ? OneOf({0U, 0U, 2U, 12U}) : 0; left > 0; --left) {
       gone_.push_back(fmt::format("gone{}", left));
@@ -333,6 +337,7 @@ class Swarm {
 
   base::Random random_;
   base::Random settings_random_;
+  base::Random mixes_;
   const bool is_consortium_;
   const bool has_applications_;
   bool all_pull_ = false;

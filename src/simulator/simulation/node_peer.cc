@@ -4,6 +4,7 @@
 
 #include "node/peer_assembly.h"
 #include "node/peer_readiness.h"
+#include "simulation/model_fabric_channel.h"
 #include "simulation/server_control.h"
 
 namespace grapevine::simulation {
@@ -63,6 +64,12 @@ base::Result<void> NodePeer::Start() {
   if (!private_data) return std::unexpected(private_data.error());
   private_data_ = std::move(*private_data);
   node::NodeConfig config{.gossip = options_.gossip, .channel = options_.channel};
+  if (options_.is_fabric) ConfigureAsFabric(config);
+  election_delay_ = {};
+  if (std::exchange(options_.lets_others_lead, false)) {
+    election::ElectionConfig& election = config.channel.election;
+    election_delay_ = election.membership_sample_interval = election.startup_grace_period = std::chrono::minutes(1);
+  }
   config.gossip.membership.last_incarnation = last_incarnation_;
   config.gossip.membership.stored_members = stored_members_;
   config.gossip.membership.store_members = [this](std::string text) { stored_members_ = std::move(text); };
@@ -118,6 +125,7 @@ bool NodePeer::is_ready() { return running() && options_.applications && assembl
 void NodePeer::Drain(base::Task done) {
   assembly_->BeginDrain([this, done = std::move(done)]() mutable {
     genesis_commits_.clear();
+    fabric_channels_.clear();
     assembly_->Stop([this, stopped = std::move(done)]() mutable {
       Crash(CrashKind::kProcess);
       stopped();
@@ -135,6 +143,7 @@ void NodePeer::Stop() {
 
 void NodePeer::Destroy() {
   genesis_commits_.clear();
+  fabric_channels_.clear();
   assembly_.reset();
   control_.reset();
   packages_.reset();
@@ -169,6 +178,7 @@ base::Result<void> NodePeer::Join(JoinedChannel channel) {
 }
 
 void NodePeer::Leave(const std::string& channel) {
+  fabric_channels_.erase(channel);
   if (running()) node().LeaveChannel(channel);
   ledgers_.erase(channel);
   channels_.erase(channel);
@@ -207,6 +217,9 @@ void NodePeer::TakePart(const std::string& name) {
        .private_data = private_data_.get(),
        .state = channel.judges ? &states_.try_emplace(name, disk_, "state/" + name).first->second : nullptr,
        .judged = std::move(judged)});
+  if (!options_.is_fabric) return;
+  fabric_channels_[name] =
+      std::make_unique<ModelFabricChannel>(host_.environment(), node(), name, options_.channel, election_delay_);
 }
 
 base::Result<node::AppliedConfiguration> NodePeer::Apply(JoinedChannel& channel, const base::Bytes& block) {

@@ -30,6 +30,8 @@ struct NodeSetup;
 
 namespace grapevine::simulation {
 
+class ModelFabricChannel;
+
 // What a simulated peer needs to serve applications.
 struct ApplicationOptions {
   config::Configuration configuration{};  // The organisation and the external endpoint are filled in.
@@ -58,6 +60,8 @@ struct NodePeerOptions {
   std::function<std::unique_ptr<privatedata::CommittedChain>(const ledger::Ledger& ledger)> judge{};
   // If this is set, the peer serves applications, and is ready and listed only when it can.
   std::optional<ApplicationOptions> applications{};
+  bool is_fabric = false;         // The peer pushes, pulls, elects and transfers state as Fabric's does.
+  bool lets_others_lead = false;  // After its first start, the peer waits up to a minute for another one to be elected.
 };
 
 // Owns the host's process and disk: Stop, Crash and Restart are the ways of a process to end and begin. Calls come from
@@ -151,6 +155,8 @@ class NodePeer {
   std::unique_ptr<chaincode::InstalledPackages> packages_;
   std::unique_ptr<base::ServerControl> control_;
   std::unique_ptr<node::PeerAssembly> assembly_;
+  base::Duration election_delay_{};
+  std::map<std::string, std::unique_ptr<ModelFabricChannel>> fabric_channels_;
 };
 
 }  // namespace grapevine::simulation

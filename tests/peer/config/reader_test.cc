@@ -98,6 +98,8 @@ const std::vector<Row> kRows = {
     {'d', 'R', "grapevine.drain.delay", "0s"},
     {'d', 'S', "grapevine.drain.timeout", "5s"},
     {'b', 'R', "peer.gossip.useLeaderElection", "false"},
+    {'b', 'S', "grapevine.gossip.standbyDelivery", "true"},
+    {'b', 'R', "grapevine.gossip.rescue", "false"},
     {'b', 'R', "peer.gossip.orgLeader", "false"},
     {'d', 'Z', "peer.gossip.election.startupGracePeriod", "15s"},
     {'d', 'Z', "peer.gossip.election.membershipSampleInterval", "1s"},

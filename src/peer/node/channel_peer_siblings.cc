@@ -1,0 +1,79 @@
+// How a channel stands in for its leader, and rescues stalled peers of its organisation (docs/protocol/mixed.md).
+#include <utility>
+
+#include "channel/marks.h"
+#include "delivery/orderer_endpoints.h"
+#include "election/standby.h"
+#include "node/channel_peer.h"
+#include "node/leader_watch.h"
+#include "statetransfer/rescue.h"
+
+namespace grapevine::node {
+
+// State transfer that only a rescue has switched on stays within the organisation.
+void ChannelPeer::StartStateTransfer() {
+  statetransfer::StateTransferConfig config = config_.state;
+  statetransfer::StateTransferLimits limits = config_.state_limits;
+  limits.own_organization_only |= !std::exchange(config.enabled, true);
+  state_transfer_ = std::make_unique<statetransfer::StateTransfer>(
+      base::WithLogger(environment_, "gossip.state"),
+      statetransfer::StateTransferParts{.gossip = parts_.gossip, .crypto = parts_.crypto, .blocks = committer_},
+      setup_.name, config, limits);
+}
+
+void ChannelPeer::ServeSiblings() {
+  // The election has registered first, so it has handled the message by the time of this call.
+  leadership_messages_ = parts_.gossip.dispatcher().Register<wire::LeadershipMessage>(
+      setup_.name, [this](const comm::ReceivedMessagePtr& received) {
+        if (received->connection().pki_id == election_->leader()) UpdateFollowerDelivery();
+      });
+  UpdateFollowerDelivery();
+  if (!config_.state.rescue) return;
+  const auto read = [this](std::uint64_t first, std::uint64_t last, std::size_t max_bytes, auto done) {
+    return ReadBlocks(first, last, max_bytes, std::move(done));
+  };
+  const auto set_fetching = [this](bool is_on) {
+    if (config_.state.enabled) return;
+    is_on ? StartStateTransfer() : state_transfer_.reset();
+  };
+  rescue_ = std::make_unique<statetransfer::Rescue>(
+      base::WithLogger(environment_, "gossip.state"),
+      statetransfer::Rescue::Parts{
+          .gossip = parts_.gossip, .ledger = setup_.ledger, .read_blocks = read, .set_fetching = set_fetching},
+      setup_.name, config_.state_info_interval, config_.state.buffer_blocks);
+}
+
+bool ChannelPeer::MayBeStandby() const {
+  return config_.election.use_leader_election && config_.election.standby_delivery &&
+         delivery::PassesBlocksOn(config_.deliver, setup_.configuration.orderers);
+}
+
+// Starts or stops the delivery of a follower, which pulls blocks as the standby or to bypass a slow leader.
+void ChannelPeer::UpdateFollowerDelivery() {
+  constexpr std::uint64_t kMaxStandbyFailures = 3;
+  channel::Channel* const joined = parts_.gossip.FindChannel(setup_.name);
+  if (!leader_watch_ || joined == nullptr) return;
+  const auto view = election::FindStandbyView(parts_.gossip, joined->state_infos(), *election_, setup_.ledger.height());
+  const bool is_standby = MayBeStandby() && !election_->is_leader() && view.ShouldPull(is_standby_);
+  if (std::exchange(is_standby_, is_standby) != is_standby) {
+    environment_.log.Info("channel {}: standby delivery {}", setup_.name, is_standby ? "starts" : "ends");
+  }
+  // A standby that fails keeps trying, but gives up its claim, so that the next peer pulls too.
+  const bool fails =
+      is_standby && deliver_ && (deliver_->state().failures > kMaxStandbyFailures || !committer_.health());
+  joined->state_infos().SetRole(channel::kStandbyRole, MayBeStandby() && !fails);
+  election_->SetStandsAside(is_standby && view.is_alone());
+  if (election_->is_leader()) return;
+  if (!is_standby && !leader_watch_->has_left_leader()) return deliver_.reset();
+  // While this peer may still be elected, it does not pull for itself: as the leader it would also push the blocks.
+  if (!deliver_ && (is_standby || leader_watch_->follows_successor())) StartDelivery(std::nullopt);
+}
+
+bool ChannelPeer::NeedsSuccessor() const {
+  channel::Channel* const joined = parts_.gossip.FindChannel(setup_.name);
+  if (joined == nullptr || !MayBeStandby() || !election_->is_leader() || !deliver_) return false;
+  return !deliver_->state().endpoint.empty() &&
+         election::FindStandbyView(parts_.gossip, joined->state_infos(), *election_, setup_.ledger.height()).is_alone();
+}
+
+}  // namespace grapevine::node

@@ -1,0 +1,102 @@
+# shellcheck shell=bash
+# One Grapevine peer among nine of Fabric's: push, the end of the leader, and rescue (docs/protocol/mixed.md). Each check
+# has Fabric's peers alone as its control.
+MIXED_BLOCKS=100
+SAMPLE_SETTINGS=(CORE_PEER_GOSSIP_USELEADERELECTION=false CORE_PEER_GOSSIP_ORGLEADER=true CORE_PEER_GOSSIP_STATE_ENABLED=false
+  CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=false)
+
+case_mixed() {
+  local name node siblings=(peer{0..9}.org1)
+  have_cc || { row mixed "" "not checked" "needs chaincode"; return; }
+  # Fabric's peers log the blocks that push brings. A pull could overtake a push, so they make none.
+  for name in "${siblings[@]}"; do
+    set_up "$name" FABRIC_LOGGING_SPEC=info:gossip.channel=debug CORE_PEER_GOSSIP_PULLINTERVAL=1h CORE_PEER_GOSSIP_PUBLISHCERTPERIOD=1h
+  done
+  FABRIC_NET_IDS=10 fresh_network || return
+  cut_blocks 1
+  for name in "${siblings[@]:2}"; do start "$name" && join "$name"; done
+  report mixed "ten Fabric peers have one leader" until_true 180 mix_is_settled "${siblings[@]}"
+  report mixed "control: their push misses peers" push_misses -gt "${siblings[@]}"
+  node=$(leaders "${siblings[@]}")
+  report mixed "control: their leader is killed, and blocks stop" gap_after_kill -gt "${siblings[@]}"
+
+  rm -rf "${DATA:?}/$node"
+  set_up "$node"
+  start_node "$node"
+  report mixed "a Grapevine peer takes its place, and a Fabric peer leads" \
+    both until_true 180 mix_is_settled "${siblings[@]}" -- not leads "$node"
+  report mixed "push misses no peer" push_misses -eq "${siblings[@]}"
+  report mixed "the leader is killed, and blocks go on" gap_after_kill -le "${siblings[@]}"
+
+  for name in "${siblings[@]}"; do stop_one "$name"; done
+  mapfile -t siblings < <(printf '%s\n' "${siblings[@]}" | grep -vx "$node")
+  check_rescue "$node" "${siblings[@]:0:2}"
+  stop_one "$node"
+  rm "$WORK/nodes"
+}
+
+mix_height() { metric "$(ops "$1")" ledger_blockchain_height; }
+all_reach() { local name; for name in "${@:2}"; do metric_reaches "$(ops "$name")" ledger_blockchain_height "$1" || return; done; }
+mix_is_settled() {
+  local name
+  for name; do metric_reaches "$(ops "$name")" gossip_membership_total_peers_known $# || return; done
+  one_leader "$@" && all_reach "$(mix_height peer0.org2)" "$@"
+}
+order_blocks() { # order_blocks COUNT: two a second; returns when the other organisation has them
+  local goal=$(($(mix_height peer0.org2) + $1))
+  load "$1" -rate 2 -wait=false && poll 60 all_reach $goal peer0.org2
+}
+blocks_in_time() { # blocks_in_time NAME: counts those from push, and those that a former leader has from the orderer
+  log_of "$1" | grep -aE '(HandleMessage|AddToMsgStore).*Adding .* to the block puller' | grep -ao 'seq: [0-9]*' | sort -u | wc -l
+}
+push_misses() { # push_misses COMPARISON_WITH_0 NAME...
+  local name missed=0 deliveries=0
+  mark
+  order_blocks $MIXED_BLOCKS && poll 90 all_reach "$(mix_height peer0.org2)" "${@:2}" || return
+  for name in "${@:2}"; do
+    if is_node "$name" || leads "$name"; then continue; fi # These pull from the orderer.
+    deliveries=$((deliveries + MIXED_BLOCKS))
+    missed=$((missed + MIXED_BLOCKS - $(blocks_in_time "$name")))
+  done
+  echo "$missed of $deliveries deliveries missed"
+  test $missed "$1" 0
+}
+gap_after_kill() { # gap_after_kill COMPARISON_WITH_3_SECONDS NAME...
+  local leader rest began took
+  leader=$(leaders "${@:2}")
+  mapfile -t rest < <(printf '%s\n' "${@:2}" | grep -vx "$leader")
+  kill_hard "$leader"
+  order_blocks 1 || return
+  began=${EPOCHREALTIME/[.,]/}
+  poll 60 all_reach "$(mix_height peer0.org2)" "${rest[@]}" || return
+  took=$(((${EPOCHREALTIME/[.,]/} - began) / 1000))
+  echo "all have the next block $took ms after the other organisation"
+  until_true 60 one_leader "${rest[@]}" > /dev/null && test $took "$1" 3000
+}
+
+check_rescue() { # check_rescue NODE HEALTHY_FABRIC_PEER STALLED_FABRIC_PEER
+  local settings=("${SAMPLE_SETTINGS[@]}" "CORE_PEER_GOSSIP_BOOTSTRAP=127.0.0.1:$(port_of "$2")")
+  mkdir -p "$WORK/cut"
+  # The stalled peers reach the orderer's address, but trust another authority.
+  sed "s|^\( *\)addressOverrides: *$|&\n\1  - {from: \"$ORDERER\", to: \"$ORDERER\", caCertsFile: $ORG2_CA}|" \
+    "$FABRIC_CFG_PATH/core.yaml" > "$WORK/cut/core.yaml"
+  set_up "$1" "${settings[@]}" CORE_GRAPEVINE_GOSSIP_RESCUE=true
+  set_up "$2" "${settings[@]}"
+  set_up "$3" "${settings[@]}" "FABRIC_CFG_PATH=$WORK/cut"
+  start "$2"
+  start "$3"
+  report mixed "control: with Fabric 3's settings, a peer without orderers stalls" stays_stalled "$3" "$2"
+  start "$1"
+  report mixed "the Grapevine peer rescues it" until_true 90 all_reach "$(mix_height peer0.org2)" "$3"
+  stop_one "$1"
+  cp "$WORK/cut/core.yaml" "$WORK/settings/$1.yaml"
+  order_blocks 5
+  start "$1"
+  report mixed "without orderers, the Grapevine peer fetches from Fabric's" \
+    both until_true 60 all_reach "$(mix_height peer0.org2)" "$1" -- not pulls_from "$1" "$ORDERER"
+}
+stays_stalled() { # stays_stalled NAME HEALTHY_SIBLING
+  wait_view "$@" && order_blocks 50 && poll 60 all_reach "$(mix_height peer0.org2)" "$2" || return
+  echo "height $(mix_height "$1") of $(mix_height "$2")"
+  [ $(($(mix_height "$2") - $(mix_height "$1"))) -ge 50 ]
+}

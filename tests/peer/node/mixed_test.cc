@@ -1,0 +1,210 @@
+// Organisations with Grapevine's peers and models of Fabric's (docs/protocol/mixed.md).
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "channel/marks.h"
+#include "simulation/mixed_network.h"
+
+namespace grapevine::node::mixed {
+namespace {
+
+using namespace std::chrono_literals;
+using simulation::CrashKind;
+using simulation::MixedFigures;
+using simulation::MixedNetwork;
+using simulation::NodePeerOptions;
+using enum simulation::MixedOptions::Leaders;
+
+constexpr const char* kName = MixedNetwork::kChannel;
+
+void ClaimRoles(simulation::NodePeer& peer, std::uint8_t roles) {
+  peer.gossip().FindChannel(kName)->state_infos().SetRole(roles, true);
+}
+
+// Ten real peers of Fabric 3.1.5 missed 27 of 900 deliveries, and 107 if eight followers were Grapevine 0.3.
+TEST(MixedModel, MissesAboutAsManyBlocksAsRealPeers) {
+  for (const auto& [programs, real] : {std::pair{"ffffffffff", 27.0}, std::pair{"ff33333333", 107.0}}) {
+    MixedNetwork network(1, {.programs = programs, .leaders = kStatic});
+    ASSERT_TRUE(network.Settle());
+    EXPECT_NEAR(static_cast<double>(network.Measure(100, 200, 200ms).missed), real, real / 2) << programs;
+    EXPECT_TRUE(network.AllHave(network.chain_height()));
+  }
+}
+
+TEST(MixedPush, ReachesEveryPeerInEveryMix) {
+  for (const char* programs : {"gfffffffff", "fgffffffff", "fgfgfgfgfg", "fggggggggg", "3gg3322ff", "2gg2222"}) {
+    SCOPED_TRACE(programs);
+    MixedNetwork network(1, {.programs = programs});
+    ASSERT_TRUE(network.Settle());
+    const MixedFigures figures = network.Measure(40, 20'000, 100ms);
+    EXPECT_EQ(figures.missed, 0U);
+    EXPECT_LE(figures.p99, 50ms);
+    EXPECT_LE(figures.copies, 4);
+  }
+}
+
+TEST(MixedPush, ABlockOfAStaticFabricLeaderEntersTheTrees) {
+  MixedNetwork network(1, {.programs = "ffgggggggg", .leaders = kStatic});
+  ASSERT_TRUE(network.Settle());
+  EXPECT_EQ(network.Measure(40, 200, 100ms).missed, 0U);
+  EXPECT_EQ(network.orderer(0).streams(), 1U);
+}
+
+TEST(MixedPush, APeerThatOnlyClaimsToSponsorKeepsNoBlockFromOthers) {
+  MixedNetwork network(1, {.programs = "g2ggffff", .leaders = kStatic});
+  ASSERT_TRUE(network.Settle());
+  ClaimRoles(network.peer(1), channel::kSponsorRole);
+  network.RunFor(10s);
+  network.peer(1).host().executor().Pause();
+  for (int block = 0; block < 40; ++block) {
+    network.Order(1);
+    network.RunFor(100ms);
+    for (std::size_t i = 2; i < network.size(); ++i) ASSERT_EQ(network.height(i), network.chain_height());
+  }
+}
+
+// The uplink carries five copies of each block, and there are eleven Fabric peers.
+TEST(MixedPush, DoesNotFloodAThinLink) {
+  for (const base::Duration latency : {2ms, 50ms}) {
+    MixedNetwork network(1, {.programs = "gfffffffffff", .leaders = kStatic});
+    network.network().AddSite({&network.peer(0).host()}, {.upload = 250'000, .latency = latency});
+    ASSERT_TRUE(network.Settle());
+    network.Measure(12, 100'000, 2s);
+    EXPECT_LE(network.PushedBy(0), 12U * 4);
+    EXPECT_TRUE(network.AllHave(network.chain_height()));
+  }
+}
+
+TEST(MixedPush, UsesAFarLinkThatIsWide) {
+  MixedNetwork network(1, {.programs = "gffffffff", .leaders = kStatic});
+  network.network().AddSite({&network.peer(0).host()}, {.upload = 100'000'000, .latency = 20ms, .queue = 10ms});
+  ASSERT_TRUE(network.Settle());
+  network.Measure(3, 100'000, 1s);
+  network.Measure(3, 100'000, 1s);
+  EXPECT_EQ(network.PushedBy(0), 3U * 8);
+}
+
+TEST(MixedStandby, TheEndOfAFabricLeaderCostsNoWait) {
+  for (const char* programs : {"fgff", "fgg", "fg"}) {
+    SCOPED_TRACE(programs);
+    MixedNetwork network(1, {.programs = programs});
+    ASSERT_TRUE(network.Settle());
+    EXPECT_EQ(network.orderer(0).streams(), 2U);
+    network.peer(0).Crash(CrashKind::kProcess);
+    EXPECT_LE(network.Measure(40, 200, 1s).longest, 100ms);
+    ASSERT_EQ(network.Leaders(0).size(), 1U);
+    // A single Grapevine peer lets a Fabric peer lead. Among Grapevine's peers the standby ends.
+    EXPECT_EQ(network.orderer(0).streams(), network.size() == 4 ? 2U : 1U);
+  }
+}
+
+TEST(MixedStandby, CanBeSwitchedOff) {
+  const auto off = [](std::size_t, NodePeerOptions& peer) { peer.channel.election.standby_delivery = false; };
+  MixedNetwork network(1, {.programs = "fgf", .adjust = off});
+  ASSERT_TRUE(network.Settle());
+  EXPECT_FALSE(network.Pulls(1));
+  network.peer(0).Crash(CrashKind::kProcess);
+  EXPECT_GT(network.Measure(1).longest, 1s);
+}
+
+TEST(MixedStandby, OneWithoutOrderersIsReplacedAndStaysSupplied) {
+  MixedNetwork network(1, {.programs = "fgg"});
+  ASSERT_TRUE(network.Settle());
+  const std::size_t standby = network.Pulls(1) ? 1 : 2;
+  network.SetOrdererReachable(standby, false);
+  network.RunFor(40s);
+  EXPECT_TRUE(network.Pulls(3 - standby));
+  EXPECT_TRUE(network.peer(standby).Find(kName)->is_supplied());
+}
+
+TEST(MixedStandby, AStoppingLeaderLeavesNoGap) {
+  for (const std::string programs : {"gfg", "gff"}) {
+    SCOPED_TRACE(programs);
+    MixedNetwork network(1, {.programs = programs});
+    ASSERT_TRUE(network.Settle());
+    network.peer(0).Drain([] {});
+    EXPECT_LE(network.Measure(6, 200).longest, 100ms);
+    EXPECT_EQ(network.peer(0).running(), programs == "gff");
+    EXPECT_LE(network.Measure(50, 200).longest, 100ms);
+    EXPECT_FALSE(network.peer(0).running());
+  }
+}
+
+TEST(MixedStandby, ALeaderStopsEvenIfNoFabricPeerStands) {
+  const auto first_elects = [](std::size_t i, NodePeerOptions& peer) {
+    peer.channel.election.use_leader_election = i == 0;
+  };
+  MixedNetwork network(1, {.programs = "gf", .adjust = first_elects});
+  ASSERT_TRUE(network.Settle());
+  network.peer(0).Drain([] {});
+  EXPECT_TRUE(network.RunUntil([&] { return !network.peer(0).running(); }, 29s));
+}
+
+TEST(MixedRescue, PeersWithoutOrderersGetBlocksFromTheirSiblings) {
+  for (const char* programs : {"ffgff", "ggf", "3fgg"}) {
+    SCOPED_TRACE(programs);
+    MixedNetwork network(1, {.programs = programs, .leaders = kAll, .rescue = true});
+    ASSERT_TRUE(network.Settle());
+    EXPECT_EQ(network.Measure(30, 200).copies, 0);
+    for (const std::size_t i : {0, 1}) network.SetOrdererReachable(i, false);
+    EXPECT_LE(network.Measure(60, 200).longest, 15s);
+  }
+}
+
+TEST(MixedRescue, LastsAsLongAsTheFault) {
+  MixedNetwork network(1, {.programs = "fg", .leaders = kAll, .rescue = true});
+  ASSERT_TRUE(network.Settle());
+  network.SetOrdererReachable(0, false);
+  EXPECT_LE(network.Measure(80, 200, 2s).longest, 15s);
+  network.SetOrdererReachable(0, true);
+  network.RunFor(2min);
+  EXPECT_EQ(network.Measure(10, 200).copies, 0);
+}
+
+TEST(MixedRescue, NeedsTheSettingWhichTheStatusNames) {
+  MixedNetwork network(1, {.programs = "gg", .leaders = kAll});
+  ASSERT_TRUE(network.Settle());
+  network.SetOrdererReachable(0, false);
+  network.Measure(20, 200);
+  EXPECT_EQ(network.height(0), 1U);
+  EXPECT_THAT(network.peer(0).Find(kName)->status().supply.trouble, ::testing::HasSubstr("grapevine.gossip.rescue"));
+}
+
+// The sibling's false height makes the first peer fetch, but only the other organisation has the blocks.
+TEST(MixedRescue, StaysWithinTheOrganization) {
+  MixedNetwork network(1, {.programs = "gf", .leaders = kAll, .rescue = true, .foreign_peers = 1});
+  ASSERT_TRUE(network.Settle());
+  for (const std::size_t i : {0, 1}) network.SetOrdererReachable(i, false);
+  network.peer(1).gossip().UpdateLedgerHeight(kName, 1, UINT64_MAX);
+  EXPECT_EQ(network.Measure(5, 200).copies, 0);
+  EXPECT_EQ(network.height(0), 1U);
+  EXPECT_EQ(network.height(2), 6U);
+}
+
+TEST(MixedRescue, APeerThatHasLeftGetsNothing) {
+  MixedNetwork network(1, {.programs = "gf", .leaders = kAll, .rescue = true});
+  ASSERT_TRUE(network.Settle());
+  network.peer(1).Leave(kName);
+  EXPECT_EQ(network.Measure(5, 200).copies, 0);
+}
+
+TEST(MixedRescue, FalseHeightsAndRolesCostLittleAndStopNoRescue) {
+  for (const int step : {0, 1}) {  // The false height stands still, or creeps.
+    MixedNetwork network(1, {.programs = "gfff", .leaders = kAll, .rescue = true});
+    ASSERT_TRUE(network.Settle());
+    ClaimRoles(network.peer(3), channel::kRescueRole);
+    network.peer(2).OnBlock([step](simulation::NodePeer& liar, const std::string&, std::uint64_t number) {
+      liar.gossip().UpdateLedgerHeight(kName, number + 1, 1 + step * (number < 20 ? 0 : number / 4 - 4));
+    });
+    network.Measure(40, 200, 1s);
+    network.SetOrdererReachable(1, false);
+    network.Measure(80, 200, 1s);
+    EXPECT_EQ(network.height(1), network.chain_height()) << step;
+    EXPECT_LE(network.PushedBy(0), 3 * network.chain_height()) << step;
+  }
+}
+
+}  // namespace
+}  // namespace grapevine::node::mixed
