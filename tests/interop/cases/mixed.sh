@@ -14,7 +14,8 @@ case_mixed() {
   done
   FABRIC_NET_IDS=10 fresh_network || return
   cut_blocks 1
-  for name in "${siblings[@]:2}"; do start "$name" && join "$name"; done
+  # Newcomers wait until they have heard the leader, so that no other peer opens a stream from the orderer.
+  for name in "${siblings[@]:2}"; do CORE_PEER_GOSSIP_ELECTION_MEMBERSHIPSAMPLEINTERVAL=30s start "$name" && join "$name"; done
   report mixed "ten Fabric peers have one leader" until_true 180 mix_is_settled "${siblings[@]}"
   report mixed "control: their push misses peers" push_misses -gt "${siblings[@]}"
   node=$(leaders "${siblings[@]}")
