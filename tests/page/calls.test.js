@@ -104,6 +104,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
       assert.match(await ask(send, headers, callOf()), /^403 /);
       for (const route of ['ledger/input', 'ledger/users', 'ledger/query', 'network']) assert.match(await ask(`${network.page}/${route}.json`, headers), /^403 /);
     }
+    assert.match(await ask(send, {}, callOf({ chaincode: '_lifecycle', user: 'Admin', arguments: [base64('InstallChaincode'), ''] })), /^403 .*does not call _lifecycle/);
     assert.match(await ask(send), /^400 .*must be POST/);
     assert.match(await ask(send, { 'Content-Type': 'text/plain' }, callOf()), /^400 .*Content-Type/);
     for (const [body, error] of [['{', /cannot be read/], ['[]', /cannot be read/], [callOf({ arguments: [1] }), /must be string/], [callOf({ arguments: ['?'] }), /not base64/],

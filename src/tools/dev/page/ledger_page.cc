@@ -16,6 +16,7 @@
 #include "node/channel_peer.h"
 #include "os/read_file.h"
 #include "services/nested_fields.h"
+#include "validation/chaincode_definitions.h"
 #include "validation/validation_code.h"
 #include "view/page.h"
 
@@ -233,6 +234,10 @@ Result<PageCall> ParsePageCall(const std::string& body) {
     sent.at("submit").get_to(call.submits);
   } catch (const json::exception& error) {
     return Fail(ErrorCode::kInvalid, "the call cannot be read: {}", error.what());
+  }
+  // Every local user can reach the page, and InstallGuard would take its calls for those of the network's owner.
+  if (call.request.chaincode == validation::kLifecycleNamespace) {
+    return Fail(ErrorCode::kDenied, "the web UI does not call _lifecycle: use `peer lifecycle chaincode`");
   }
   std::vector<std::string*> values;
   for (std::string& argument : call.request.arguments) values.push_back(&argument);
