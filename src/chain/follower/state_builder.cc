@@ -177,7 +177,7 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
   });
   if (!scanned) return std::unexpected(scanned.error());
   const auto trusted_height = ReadTrustedHeight(blocks);
-  if (!trusted_height) return std::unexpected(trusted_height.error());
+  if (!trusted_height) return std::unexpected(OfLedger(trusted_height.error()));
   return std::unique_ptr<StateBuilder>(new StateBuilder(state, blocks, database, std::move(chain),
                                                         *savepoint ? (*savepoint)->commit_hash : std::string(),
                                                         *trusted_height));

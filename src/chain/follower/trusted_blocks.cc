@@ -17,8 +17,9 @@ base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks)
   const auto height = base::ParseNumber<std::uint64_t>(base::ByteView(*note).substr(0, note->find(' ')));
   if (!height || *height == 0) return 0;
   const auto last = blocks.Read(*height - 1);
-  if (!last && last.error().code == base::ErrorCode::kIo) return std::unexpected(last.error());
-  if (!last) return ledger::IsBlockDamage(last.error()) ? *height : 0;  // A repair keeps the codes.
+  if (!last && last.error().code == base::ErrorCode::kNotFound) return 0;
+  if (!last && ledger::IsBlockDamage(last.error())) return *height;  // A repair keeps the codes.
+  if (!last) return std::unexpected(last.error());                   // A damaged index says nothing about the blocks.
   const auto view = ledger::ParseBlock(*last);
   return view && DescribeTrustedBlocks(*view) == *note ? *height : 0;
 }

@@ -20,7 +20,7 @@ inline constexpr const char* kTrustedBlocksNote = "grapevine_trusted_blocks";
 std::string DescribeTrustedBlocks(const ledger::BlockView& last);
 
 // Returns the height below which the blocks are trusted. It is 0 without the file, and if the ledger no longer has the
-// last block that the file describes. Fails only with kIo.
+// last block that the file describes. Fails with kIo, or with kCorrupt if the index is damaged.
 base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks);
 
 }  // namespace grapevine::follower

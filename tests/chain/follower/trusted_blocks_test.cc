@@ -91,6 +91,16 @@ TEST(TrustedBlocksTest, NeedNoSignaturesEvenInARebuild) {
   EXPECT_THAT(world.follower->status().reason, HasSubstr("Idemix"));
 }
 
+TEST(TrustedBlocksTest, AreNotDistrustedBecauseOfADamagedIndex) {
+  TakenOverChain world("couch");
+  world.TakeOver(1);
+  base::IndexBatch batch;
+  batch.Put(std::string("mychannel\0n\0", 12), "\xff");  // This is the entry of block 0.
+  ledger::BlockIndex index = world.ledger->reader().index();
+  ASSERT_TRUE(index.Write(batch, false));
+  EXPECT_FALSE(ReadTrustedHeight(world.ledger->reader()).has_value());
+}
+
 TEST(TrustedBlocksTest, AreValidatedIfTheyHaveNoCodes) {
   TakenOverChain world("couch");
   world.stored = world.golden->blocks();
