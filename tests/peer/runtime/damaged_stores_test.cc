@@ -87,7 +87,10 @@ TEST_F(DamagedStoresTest, TheStateAndTheIndexAreRebuiltWhenAReadMeetsDamage) {
   Stop();
   test::FlipBitAt(test::LargestFileWith(own_ / "ledgersData/chains/index", ".ldb"), 100);
   ASSERT_EQ(Start(), "");
+  const auto is_open = std::make_shared<bool>(false);
+  damaged_->WhenOpen([is_open] { *is_open = true; });
   ASSERT_TRUE(Heals()) << Troubles();
+  EXPECT_TRUE(world_.loop.RunUntil([&] { return *is_open; }, test::kDeadline));
   EXPECT_THAT(world_.log.lines, ::testing::Contains(HasSubstr("the index of blocks is rebuilt")).Times(1));
   CommitNext();
 }
