@@ -55,11 +55,22 @@ void ClientJoins::WaitUntilServed(const std::string& channel, Done done) {
 void ClientJoins::JoinBySnapshot(std::string folder, Done done) {
   joining_snapshot_ = folder;
   const std::uint64_t id = Wait(std::move(done), kFolderChecked);
-  peer_.JoinBySnapshot(std::move(folder), lifetime_.Guard([this, id](const Result<std::string>& joined) {
+  auto finish = lifetime_.Guard([this, id](const Result<std::string>& joined) {
     if (!joined) log_.Error("no channel is joined by '{}': {}", joining_snapshot_, joined.error().message);
     joining_snapshot_.clear();
     End(id, joined ? Result<void>() : std::unexpected(joined.error()));
+  });
+  // A rebuild of the index drops the callback, and a join that never ends would refuse all later ones.
+  base::Handle on_drop(lifetime_.Guard([this, finish] {
+    executor_.Post([report = finish]() mutable {
+      report(base::Fail(base::ErrorCode::kUnavailable, "the peer has reopened its ledgers: repeat the join"));
+    });
   }));
+  peer_.JoinBySnapshot(std::move(folder),
+                       [finish, dropped = std::move(on_drop)](const Result<std::string>& joined) mutable {
+                         dropped.Detach();
+                         finish(joined);
+                       });
 }
 
 std::uint64_t ClientJoins::Wait(Done done, base::Duration limit) {
