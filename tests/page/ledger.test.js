@@ -183,6 +183,7 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
   await t.test('the page of the network is one click away', async () => {
     await Promise.all([once(browser, 'Page.loadEventFired'), browser.click('#tabs a', 'Network')]);
     await browser.shows('header', /knows of its network Ledger and calls/);
+    assert.match(await get('network.json', { Host: 'proxy.example.com' }), /^200 /);
     assert.deepEqual(browser.problems, []);
   });
 
