@@ -10,7 +10,7 @@ namespace grapevine::node {
 
 namespace {
 
-constexpr const char* kScrubNote = "grapevine_scrubbed";
+constexpr const char* kScrubNote = "grapevine_scrubbed.txt";
 
 // The note is only a hint, so its errors are ignored.
 std::uint64_t ReadScrubNote(const ledger::BlockReader& blocks) {

@@ -119,14 +119,14 @@ TEST_F(DamagedLedger, FullFilesAreSealedAlsoAfterARepair) {
 
 TEST_F(DamagedLedger, TheScrubContinuesAtItsNoteKeepsItsPaceAndRepeats) {
   Start(1, {.scrub_interval = 2min}, 300);
-  ASSERT_TRUE(reader().WriteNote("grapevine_scrubbed", "150"));
+  ASSERT_TRUE(reader().WriteNote("grapevine_scrubbed.txt", "150"));
   ASSERT_TRUE(network_->RunUntil([&] { return Metric("scrub_height") > 0; }, 2min));
   EXPECT_GT(Metric("scrub_height"), 150);
   network_->RunFor(BlockUpkeep::kStep / 2);
   EXPECT_EQ(Metric("scrub_passes"), 0);
   ZeroBlocks(7, 8);
   ExpectRepaired(1);
-  EXPECT_EQ(reader().ReadNote("grapevine_scrubbed"), "0");
+  EXPECT_EQ(reader().ReadNote("grapevine_scrubbed.txt"), "0");
 }
 
 }  // namespace

@@ -319,19 +319,20 @@ TEST(LevelDbErase, DeletedValuesLeaveTheFiles) {
 }
 
 TEST(LevelDbOfFabric, ATornLogIsOpenedAsAFabricPeerOpensIt) {
-  const test::ScratchFolder folder;
-  for (const auto index = LevelDbIndex::Open(folder.path()).value(); const char* key : {"kept", "torn"}) {
-    base::IndexBatch batch;
-    batch.Put(key, "value");
-    ASSERT_TRUE(index->Write(batch, false));
+  for (const auto damage : {LevelDbIndex::Damage::kAsFabric, LevelDbIndex::Damage::kReport}) {
+    const test::ScratchFolder folder;
+    for (const auto index = LevelDbIndex::Open(folder.path()).value(); const char* key : {"kept", "torn"}) {
+      base::IndexBatch batch;
+      batch.Put(key, "value");
+      ASSERT_TRUE(index->Write(batch, false));
+    }
+    for (const auto& file : std::filesystem::directory_iterator(folder.path())) {
+      if (file.path().extension() == ".log") std::fstream(file.path()).seekp(-1, std::ios::end).put('\0');
+    }
+    const auto index = LevelDbIndex::Open(folder.path(), damage).value();
+    EXPECT_EQ(index->Get("kept").value(), "value");
+    EXPECT_EQ(index->Get("torn").value(), std::nullopt);
   }
-  for (const auto& file : std::filesystem::directory_iterator(folder.path())) {
-    if (file.path().extension() == ".log") std::fstream(file.path()).seekp(-1, std::ios::end).put('\0');
-  }
-  EXPECT_FALSE(LevelDbIndex::Open(folder.path(), LevelDbIndex::Damage::kReport));
-  const auto index = LevelDbIndex::Open(folder.path(), LevelDbIndex::Damage::kAsFabric).value();
-  EXPECT_EQ(index->Get("kept").value(), "value");
-  EXPECT_EQ(index->Get("torn").value(), std::nullopt);
 }
 
 TEST(FabricMissingData, BothListsOfTheReconcilerAreRead) {
