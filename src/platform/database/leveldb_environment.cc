@@ -87,15 +87,21 @@ class TableReader final : public leveldb::RandomAccessFile {
 // synced and closed, so its file may as well fill its buffer first.
 class TableFile final : public leveldb::WritableFile {
  public:
-  explicit TableFile(leveldb::WritableFile* file) : file_(file) {}
+  TableFile(leveldb::WritableFile* file, std::string name) : file_(file), name_(std::move(name)) {}
 
   leveldb::Status Append(const leveldb::Slice& data) override { return file_->Append(data); }
   leveldb::Status Flush() override { return leveldb::Status::OK(); }
-  leveldb::Status Sync() override { return file_->Sync(); }
+  // LevelDB writes a table's name into the manifest before it syncs the folder, and that record may reach the disk
+  // first.
+  leveldb::Status Sync() override {
+    const leveldb::Status synced = file_->Sync();
+    return synced.ok() ? SyncNameOf(name_) : synced;
+  }
   leveldb::Status Close() override { return file_->Close(); }
 
  private:
   std::unique_ptr<leveldb::WritableFile> file_;
+  std::string name_;
 };
 
 // LevelDB closes the log of a full write buffer without a sync. A crash could then lose a batch and keep a later one.
@@ -197,7 +203,7 @@ leveldb::Status LevelDbEnvironment::NewWritableFile(const std::string& name, lev
   if (std::filesystem::path(name).filename().string().starts_with("MANIFEST-")) {
     *file = WrapManifest(std::unique_ptr<leveldb::WritableFile>(*file), name).release();
   }
-  if (name.ends_with(".ldb")) *file = new TableFile(*file);
+  if (name.ends_with(".ldb")) *file = new TableFile(*file, name);
   if (name.ends_with(".log")) {
     *file = new LogFile(*file, name, log_is_unsynced_);
     // Each write buffer has a log. The job will find the full buffer, and write it instead of the postponed compaction.
