@@ -63,7 +63,9 @@ Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder) {
     const auto content = ReadDatabaseFile(folder + "/" + name);
     if (!content) return std::unexpected(content.error());
     has_content = has_content || !content->empty();
-    (is_log ? database.logs[*number] : database.manifest) = {ParseLog(*content), name};
+    // With g++ 12, assigning a braced list to the conditional expression itself frees the records twice.
+    NamedLog& log = is_log ? database.logs[*number] : database.manifest;
+    log = NamedLog{ParseLog(*content), name};
   }
   if (database.manifest.name.empty() && (current || has_content)) {
     return Fail(ErrorCode::kCorrupt, "the file CURRENT names no manifest");
