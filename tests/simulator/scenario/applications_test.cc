@@ -38,6 +38,13 @@ events: [{at: 5s, crash: org2, for: 3s}])";
   EXPECT_EQ(first.figures.at("bytes").value, second.figures.at("bytes").value);
 }
 
+TEST(ScenarioApplications, ARepeatReplacesTheCancelledProposalAtAnotherEndorser) {
+  ExpectGuarantees(R"(
+organizations: {org1: {peers: 1, supply: orderers}, org2: {peers: 1, supply: orderers}}
+applications: {calls: open, every: 300ms, for: 8s, slow: 99%, hasty: 99%}
+events: [{at: 0s, lag: peer0.org2, by: 100ms, for: 8s}])");
+}
+
 TEST(ScenarioApplications, ABrokenGuaranteeFailsTheRun) {
   const char* const text = "organizations: {org1: 1}\napplications: {calls: open, for: 3s, within: 1ms}\nblocks: 0";
   view::Record record({.title = "test"});

@@ -88,6 +88,13 @@ void ProposalService::Begin(std::uint64_t id) {
     running.answer = running.admitted->AwaitTurn([this, id] { Begin(id); });
     return;
   }
+  // A chaincode cannot run one transaction twice at a time, so a repeat replaces the call that its client has given up.
+  for (auto earlier = calls_.begin(); earlier->first != id; ++earlier) {
+    const base::UnaryCall& call = *earlier->second.call;
+    if (!call.is_cancelled() || call.request().view() != running.call->request().view()) continue;
+    calls_.erase(earlier);
+    break;
+  }
   running.answer =
       Ask(running.call->request(), /*is_evaluation=*/false, running.admitted, [this, id](base::UnaryResult result) {
         const auto over = calls_.extract(id);
