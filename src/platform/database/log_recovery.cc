@@ -63,7 +63,7 @@ Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder) {
     const auto content = ReadDatabaseFile(folder + "/" + name);
     if (!content) return std::unexpected(content.error());
     has_content = has_content || !content->empty();
-    // With g++ 12, assigning a braced list to the conditional expression itself corrupts the heap.
+    // Assigning a braced list to the conditional expression itself corrupts the heap with g++ 12.
     NamedLog& log = is_log ? database.logs[*number] : database.manifest;
     log = NamedLog{ParseLog(*content), name};
   }

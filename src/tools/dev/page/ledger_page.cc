@@ -291,7 +291,7 @@ void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& o
   const auto page = std::make_shared<const LedgerPageSources>(std::move(page_sources));
   PageRoutes routes(page->world.waiter.loop(), sources.routes, AccessOf(*page));
   routes.AddHtml("/network", view::Page(), view::PagePolicy());
-  // On loopback the operations endpoint serves this route, as on any peer. It has no ledger data.
+  // The operations endpoint serves this route on loopback, as on any peer. It has no ledger data.
   if (!page->token.empty()) {
     routes.AddImmediate("/network.json", [network = sources.network](const HttpRequest& request) {
       return PageResponse(network ? network(EntryOrEmpty(request.arguments, "since")) : "null");
