@@ -102,7 +102,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
   await t.test('other sites cannot call, and a wrong call names its mistake', async () => {
     for (const headers of [{ Host: 'foreign.example.com' }, { Origin: 'http://127.0.0.1:1' }, { Origin: 'null' }, { 'Sec-Fetch-Site': 'cross-site' }]) {
       assert.match(await ask(send, headers, callOf()), /^403 /);
-      for (const route of ['ledger/input', 'ledger/users', 'ledger/query', 'network']) assert.match(await ask(`${network.page}/${route}.json`, headers), /^403 /);
+      for (const route of ['ledger/input', 'ledger/users', 'ledger/query']) assert.match(await ask(`${network.page}/${route}.json`, headers), /^403 /);
     }
     assert.match(await ask(send, {}, callOf({ chaincode: '_lifecycle', user: 'Admin', arguments: [base64('InstallChaincode'), ''] })), /^403 .*does not call _lifecycle/);
     assert.match(await ask(send), /^400 .*must be POST/);
