@@ -2,5 +2,5 @@ apiVersion: v2
 name: grapevine
 description: The Grapevine peers of one organisation of a Hyperledger Fabric network
 type: application
-version: 0.3.0
+version: 0.4.0
 kubeVersion: ">=1.27.0-0"
