@@ -11,7 +11,7 @@ services:
       dockerfile: packaging/Containerfile
     hostname: grapevine0.org1.example.com
     restart: unless-stopped
-    stop_grace_period: 30s
+    stop_grace_period: 45s
     environment:
       CORE_PEER_ID: grapevine0.org1.example.com
       CORE_PEER_LOCALMSPID: Org1MSP

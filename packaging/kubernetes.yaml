@@ -69,6 +69,7 @@ spec:
     metadata:
       labels: {app: grapevine}
     spec:
+      terminationGracePeriodSeconds: 45
       securityContext:
         runAsNonRoot: true
         runAsUser: 705
