@@ -22,12 +22,8 @@ install_in_package(program FILES core.yaml DESTINATION /etc/grapevine)
 install_in_package(program FILES environment DESTINATION /etc/default RENAME grapevine)
 install_in_package(program FILES grapevine.service grapevine@.service DESTINATION /lib/systemd/system)
 install_in_package(program FILES debian/copyright DESTINATION /usr/share/doc/grapevine)
-install_in_package(program FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
-                   ${PROJECT_SOURCE_DIR}/SECURITY.md ${PROJECT_SOURCE_DIR}/ARCHITECTURE.md
-                   ${PROJECT_SOURCE_DIR}/CONTRIBUTING.md DESTINATION /usr/share/doc/grapevine)
-install_in_package(program FILES ${PROJECT_SOURCE_DIR}/bench/README.md ${PROJECT_SOURCE_DIR}/bench/soak.png
-                   DESTINATION /usr/share/doc/grapevine/bench)
-install_in_package(program DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION /usr/share/doc/grapevine)
+install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/copy_manual.sh\"
+                                 \"\$ENV{DESTDIR}/usr/share/doc/grapevine\" COMMAND_ERROR_IS_FATAL ANY)")
 install_in_package(program DIRECTORY chart go monitoring DESTINATION /usr/share/grapevine)
 install_in_package(development FILES debian/copyright DESTINATION /usr/share/doc/libgrapevine-dev)
 install_in_package(development DIRECTORY ${PROJECT_SOURCE_DIR}/examples/print_blocks

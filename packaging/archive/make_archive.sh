@@ -10,13 +10,12 @@ trap 'rm -rf "$work"' EXIT
 name=$(basename "$archive" .tar.gz)
 top=$work/$name
 
-mkdir -p "$top"/{bin,licenses/common-licenses,share/doc/grapevine}
+mkdir -p "$top"/{bin,licenses/common-licenses}
 "${STRIP:-strip}" -o "$top/bin/grapevine" "$program"
 "$here/check_program.sh" "$top/bin/grapevine"
 install -D "$pages/grapevine.1.gz" "$top/share/man/man1/grapevine.1.gz"
 install -D "$pages/completion" "$top/share/bash-completion/completions/grapevine"
-cp -r "$source"/{README.md,CHANGELOG.md,SECURITY.md,ARCHITECTURE.md,CONTRIBUTING.md,docs} "$top/share/doc/grapevine"
-install -D -m 644 -t "$top/share/doc/grapevine/bench" "$source"/bench/{README.md,soak.png}
+"$here/../copy_manual.sh" "$top/share/doc/grapevine"
 mkdir "$top/share/grapevine"
 cp -rL "$source"/packaging/{chart,go,monitoring} "$top/share/grapevine"
 

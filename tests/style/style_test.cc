@@ -151,6 +151,31 @@ TEST(SourceTree, LinksAndCitationsLeadSomewhere) {
   EXPECT_EQ(report, "");
 }
 
+TEST(PackagedManual, HasNoDeadLink) {
+  std::string name = (std::filesystem::temp_directory_path() / "grapevine manual-XXXXXX").string();
+  ASSERT_NE(::mkdtemp(name.data()), nullptr);
+  const std::filesystem::path root = name;
+  const std::string command = "'" + testing::SourceFolder().string() + "/packaging/copy_manual.sh' '" + name + "'";
+  EXPECT_EQ(std::system(command.c_str()), 0);
+  Pages packaged;
+  for (const std::string& path : ProjectPaths(root)) {
+    if (AllPages().contains(path)) packaged[path] = AllPages().at(path);
+  }
+  for (const auto& [path, anchors] : packaged) {
+    if (!path.ends_with(".md")) continue;
+    EXPECT_THAT(CheckPageLinks(path, TextOf(root / path), packaged), IsEmpty());
+  }
+  EXPECT_THAT(TextOf(root / "README.md"), HasSubstr("](docs/README.md)"));
+  EXPECT_THAT(TextOf(root / "ARCHITECTURE.md"), HasSubstr("gossip (`src/gossip/README.md` in the sources)"));
+  remove_all(root);
+}
+
+TEST(PackagedManual, OfNpmLinksToNoOtherFile) {
+  const std::string text = TextOf(testing::SourceFolder() / "packaging/npm/README.md");
+  ASSERT_FALSE(text.empty());
+  EXPECT_THAT(CheckPageLinks("README.md", text, {{"README.md", AnchorsOf(text)}}), IsEmpty());
+}
+
 TEST(SourceTree, IsFormatted) {
   if (std::system("command -v clang-format-19 > /dev/null") != 0) GTEST_SKIP() << "clang-format-19 is not installed";
   std::string command = "cd '" + testing::SourceFolder().string() + "' && printf '%s\\0'";
