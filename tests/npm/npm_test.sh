@@ -25,5 +25,5 @@ cd "$work/assets"
 # The example uses the package's name, and the tests of this folder use the name of earlier releases.
 npm install --no-save "$PACKAGES"/grapevine-[0-9]*.tgz "$PACKAGES"/grapevine-fabric-*.tgz
 npm test
-for file in command library lifetime builds managers starter; do node --test-reporter=spec "test/$file.test.js"; done
+for file in command library retries lifetime builds managers starter; do node --test-reporter=spec "test/$file.test.js"; done
 npm_config_ignore_scripts=false npm_config_omit=optional PATH=$work/top/bin:$PATH node --test-reporter=spec test/tutorial.test.js

@@ -20,6 +20,12 @@ class Probe extends Contract {
     await ctx.stub.putState(key, Buffer.from(String(await this.Has(ctx, key))));
   }
 
+  async Increment(ctx, key) {
+    const value = String(Number(await ctx.stub.getState(key)) + 1);
+    await ctx.stub.putState(key, Buffer.from(value));
+    return value;
+  }
+
   async Time(ctx) {
     return ctx.stub.getDateTimestamp().getTime();
   }
