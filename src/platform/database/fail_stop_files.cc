@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "database/race_detection.h"
+
 namespace grapevine::runtime {
 
 using rocksdb::IODebugContext;
@@ -22,36 +24,40 @@ class FailStopFiles::File final : public rocksdb::FSWritableFileOwnerWrapper {
       : FSWritableFileOwnerWrapper(std::move(file)), files_(files), path_(std::move(path)) {}
   // Nothing on the disk refers to an incomplete table, which would keep the last of the space.
   ~File() override {
-    if (is_incomplete_ && path_.ends_with(".sst")) (void)files_.target()->DeleteFile(path_, {}, nullptr);
+    const OwnCode own;
+    if (is_incomplete_ && path_.ends_with(".sst")) (void)LibraryCall(files_.target())->DeleteFile(path_, {}, nullptr);
   }
 
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options, IODebugContext* debug) override {
-    return Change([&] { return target()->Append(data, options, debug); });
+    return Change([&] { return LibraryCall(target())->Append(data, options, debug); });
   }
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
                   const rocksdb::DataVerificationInfo& /*checksum*/, IODebugContext* debug) override {
     return Append(data, options, debug);
   }
   IOStatus Truncate(std::uint64_t size, const IOOptions& options, IODebugContext* debug) override {
-    return Change([&] { return target()->Truncate(size, options, debug); });
+    return Change([&] { return LibraryCall(target())->Truncate(size, options, debug); });
   }
   IOStatus Flush(const IOOptions& options, IODebugContext* debug) override {
-    return Change([&] { return target()->Flush(options, debug); });
+    return Change([&] { return LibraryCall(target())->Flush(options, debug); });
   }
   IOStatus Sync(const IOOptions& options, IODebugContext* debug) override {
-    return Change([&] { return target()->Sync(options, debug); });
+    return Change([&] { return LibraryCall(target())->Sync(options, debug); });
   }
   IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
-    return Change([&] { return target()->Fsync(options, debug); });
+    return Change([&] { return LibraryCall(target())->Fsync(options, debug); });
   }
   IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
-    files_.Check(target()->Close(options, debug));
+    const OwnCode own;
+    const IOStatus closed = LibraryCall(target())->Close(options, debug);
+    files_.Check(closed);
     return IOStatus::OK();
   }
 
  private:
   template <typename Call>
   IOStatus Change(const Call& call) {
+    const OwnCode own;
     if (!files_.has_failed()) files_.Check(call());
     if (files_.has_failed()) is_incomplete_ = true;
     return IOStatus::OK();
@@ -61,6 +67,8 @@ class FailStopFiles::File final : public rocksdb::FSWritableFileOwnerWrapper {
   const std::string path_;
   std::atomic<bool> is_incomplete_ = false;
 };
+
+FailStopFiles::FailStopFiles() : FileSystemWrapper(InLibrary(rocksdb::FileSystem::Default)) {}
 
 rocksdb::Status FailStopFiles::failure() const {
   const std::scoped_lock lock(mutex_);
@@ -90,22 +98,29 @@ IOStatus FailStopFiles::Guard(const IOStatus& opened, const std::string& path,
 
 IOStatus FailStopFiles::NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                         std::unique_ptr<rocksdb::FSWritableFile>* file, IODebugContext* debug) {
-  return has_failed_ ? ChangesHaveStopped() : Guard(target()->NewWritableFile(path, options, file, debug), path, *file);
+  const OwnCode own;
+  if (has_failed_) return ChangesHaveStopped();
+  const IOStatus opened = LibraryCall(target())->NewWritableFile(path, options, file, debug);
+  return Guard(opened, path, *file);
 }
 
 IOStatus FailStopFiles::ReopenWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                            std::unique_ptr<rocksdb::FSWritableFile>* file, IODebugContext* debug) {
+  const OwnCode own;
   if (has_failed_) return ChangesHaveStopped();
-  return Guard(target()->ReopenWritableFile(path, options, file, debug), path, *file);
+  const IOStatus opened = LibraryCall(target())->ReopenWritableFile(path, options, file, debug);
+  return Guard(opened, path, *file);
 }
 
 IOStatus FailStopFiles::RenameFile(const std::string& from, const std::string& to, const IOOptions& options,
                                    IODebugContext* debug) {
-  return has_failed_ ? ChangesHaveStopped() : target()->RenameFile(from, to, options, debug);
+  const OwnCode own;
+  return has_failed_ ? ChangesHaveStopped() : LibraryCall(target())->RenameFile(from, to, options, debug);
 }
 
 IOStatus FailStopFiles::DeleteFile(const std::string& path, const IOOptions& options, IODebugContext* debug) {
-  return has_failed_ ? ChangesHaveStopped() : target()->DeleteFile(path, options, debug);
+  const OwnCode own;
+  return has_failed_ ? ChangesHaveStopped() : LibraryCall(target())->DeleteFile(path, options, debug);
 }
 
 }  // namespace grapevine::runtime

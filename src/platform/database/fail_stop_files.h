@@ -16,7 +16,7 @@ namespace grapevine::runtime {
 // the database, closes the database if so, and calls Resume(). Any thread.
 class FailStopFiles final : public rocksdb::FileSystemWrapper {
  public:
-  FailStopFiles() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  FailStopFiles();
 
   bool has_failed() const { return has_failed_; }
   // The first failure since Resume; OK if there was none.

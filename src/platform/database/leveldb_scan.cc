@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "database/race_detection.h"
+
 namespace grapevine::runtime {
 namespace {
 
@@ -13,6 +15,8 @@ class CountingBytewise final : public leveldb::Comparator {
  public:
   int Compare(const leveldb::Slice& a, const leveldb::Slice& b) const override {
     ++key_comparisons;
+    // A reader passes keys that a writer has just published by an atomic. LevelDB hands over all else under locks.
+    const LibraryCode library;
     return a.compare(b);
   }
   const char* Name() const override { return leveldb::BytewiseComparator()->Name(); }

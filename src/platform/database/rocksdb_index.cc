@@ -34,13 +34,11 @@
 #include "database/empty_ranges.h"
 #include "database/fail_stop_files.h"
 #include "database/log_recovery.h"
+#include "database/race_detection.h"
+#include "database/rocksdb_calls.h"
 #include "database/storage_memory.h"
 #include "database/storage_usage.h"
 #include "os/throwaway_data.h"
-
-// ThreadSanitizer defines these; they are null in other builds.
-extern "C" [[gnu::weak]] void AnnotateIgnoreReadsBegin(const char* file, int line);
-extern "C" [[gnu::weak]] void AnnotateIgnoreReadsEnd(const char* file, int line);
 
 namespace grapevine::runtime {
 namespace {
@@ -73,7 +71,7 @@ struct AllRocksDatabases {
   }
 
   std::shared_ptr<rocksdb::Cache> MakeCache(std::size_t capacity) {
-    std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(capacity);
+    std::shared_ptr<rocksdb::Cache> cache = InLibrary([&] { return rocksdb::NewLRUCache(capacity); });
     const std::scoped_lock lock(mutex);
     std::erase_if(caches, [](const auto& earlier) { return earlier.expired(); });
     caches.push_back(cache);
@@ -110,7 +108,7 @@ void KeepNoManifestHistory(auto& options) {
 }
 
 rocksdb::Options MakeOptions(rocksdb::Env& environment) {
-  rocksdb::Options options;
+  auto options = InLibrary([] { return rocksdb::Options(); });
   options.env = &environment;
   options.create_if_missing = true;
   options.compression = rocksdb::kSnappyCompression;
@@ -122,8 +120,10 @@ rocksdb::Options MakeOptions(rocksdb::Env& environment) {
   options.target_file_size_base = options.write_buffer_size;
   options.target_file_size_multiplier = 2;
   options.max_open_files = 256;
+  options.max_file_opening_threads = 1;  // With that bound, opening reads only a few tables.
   KeepNoManifestHistory(options);
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeTableOptions()));
+  const rocksdb::BlockBasedTableOptions table = MakeTableOptions();
+  options.table_factory.reset(InLibrary([&] { return rocksdb::NewBlockBasedTableFactory(table); }));
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.02;
   options.info_log = std::make_shared<NoInfoLog>();
@@ -161,7 +161,9 @@ constexpr const char* kLeftOut = "/lost";
 rocksdb::Status SaveLeftOut(rocksdb::DB& database, const std::string& folder) {
   std::error_code error;
   for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
-    rocksdb::SstFileReader table(MakeOptions(*database.GetEnv()));
+    const rocksdb::Options options = MakeOptions(*database.GetEnv());
+    const LibraryCode library;
+    rocksdb::SstFileReader table(options);
     if (entry->path().extension() != ".sst" || !table.Open(entry->path()).ok()) continue;
     rocksdb::Status saved;
     const auto save = [&](const rocksdb::Iterator& at) {
@@ -182,17 +184,13 @@ rocksdb::Status SaveLeftOut(rocksdb::DB& database, const std::string& folder) {
   return {};
 }
 
-// One of the writers that meet copies the batches of all. RocksDB hands them over by atomics that ThreadSanitizer does
-// not see, and the copy is made by the standard library, so tests/tsan.supp finds no frame of RocksDB in the report.
-rocksdb::Status WriteUnwatched(rocksdb::DB& database, const rocksdb::WriteOptions& options,
-                               rocksdb::WriteBatch& batch) {
-  if (AnnotateIgnoreReadsBegin != nullptr) AnnotateIgnoreReadsBegin(__FILE__, __LINE__);
+rocksdb::Status WriteAndCountWait(rocksdb::DB& database, const rocksdb::WriteOptions& options,
+                                  rocksdb::WriteBatch& batch) {
   const rocksdb::PerfLevel level = rocksdb::GetPerfLevel();
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableTimeExceptForMutex);
-  rocksdb::Status status = database.Write(options, &batch);
+  rocksdb::Status status = LibraryCall(&database)->Write(options, &batch);
   rocksdb::SetPerfLevel(level);
   AllRocksDatabases::Instance().waited_nanoseconds += std::exchange(rocksdb::get_perf_context()->write_delay_time, 0);
-  if (AnnotateIgnoreReadsEnd != nullptr) AnnotateIgnoreReadsEnd(__FILE__, __LINE__);
   return status;
 }
 
@@ -201,8 +199,8 @@ rocksdb::Status WriteUnwatched(rocksdb::DB& database, const rocksdb::WriteOption
 rocksdb::Status ForgetRemovedTables(rocksdb::DB& database) {
   rocksdb::WriteBatch batch;
   batch.Delete("\xff\xff new manifest");
-  const rocksdb::Status written = WriteUnwatched(database, {}, batch);
-  return written.ok() ? database.Flush({}) : written;
+  const rocksdb::Status written = WriteAndCountWait(database, {}, batch);
+  return written.ok() ? LibraryCall(&database)->Flush({}) : written;
 }
 
 bool IsDiskFull(const std::string& folder) {
@@ -219,6 +217,7 @@ StorageUsage StorageUsage::OfRocksDb() {
                      .write_wait = std::chrono::nanoseconds(all.waited_nanoseconds.load())};
   const std::scoped_lock lock(all.mutex);
   for (const auto& known : all.caches) {
+    const LibraryCode library;  // This may be the cache's last owner.
     if (const auto cache = known.lock()) usage.cache_bytes += cache->GetUsage();
   }
   return usage;
@@ -258,13 +257,14 @@ std::string RocksDbIndex::repaired() const {
 // RocksDB begins with an empty database, which would make it delete the tables after a crash: as long as the folder of
 // what was left out is there, the repair is done again.
 Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
-  database_.reset();
+  DeleteInLibrary(std::move(database_));
   files_->Resume();
   const std::string left_out = folder_ + kLeftOut;
   std::error_code error;
   fs::create_directories(left_out, error);
   if (error) return Fail(ErrorCode::kIo, "cannot make the folder '{}': {}", left_out, error.message());
-  if (const auto repaired = rocksdb::RepairDB(folder_, MakeOptions(*environment_));
+  const rocksdb::Options options = MakeOptions(*environment_);
+  if (const auto repaired = InLibrary([&] { return rocksdb::RepairDB(folder_, options); });
       !repaired.ok() || files_->has_failed()) {
     return Refused("repair", repaired);
   }
@@ -272,7 +272,8 @@ Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
   if (auto saved = SaveLeftOut(*database_, left_out); !saved.ok()) return Refused("repair", saved);
   rocksdb::WriteOptions durable;
   durable.sync = true;
-  const auto marked = database_->Put(durable, AsSlice(base::kDamageMark), NewDamageMark());
+  const std::string mark = NewDamageMark();
+  const auto marked = LibraryCall(database_)->Put(durable, AsSlice(base::kDamageMark), mark);
   if (!marked.ok() || files_->has_failed()) return Refused("write to", marked);
   fs::remove_all(left_out, error);
   if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", left_out, error.message());
@@ -284,21 +285,22 @@ Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
 RocksDbIndex::RocksDbIndex(std::string folder)
     : folder_(std::move(folder)),
       files_(std::make_shared<FailStopFiles>()),
-      environment_(rocksdb::NewCompositeEnv(files_)),
+      environment_(MakeRocksDbEnvironment(files_)),
       empty_ranges_(std::make_unique<EmptyRanges>()) {}
 
 RocksDbIndex::~RocksDbIndex() {
   std::error_code ignored;
   if (is_damaged_) fs::create_directory(folder_ + kLeftOut, ignored);
+  DeleteInLibrary(std::move(database_));
 }
 
 // RocksDB would stop at the first bad record, and drop all later ones without an error.
 rocksdb::Status RocksDbIndex::CheckLogs() const {
   if (auto made = MakeDatabaseFolder(folder_); !made) return rocksdb::Status::IOError(made.error().message);
   rocksdb::FileLock* lock = nullptr;
-  if (auto locked = environment_->LockFile(folder_ + "/LOCK", &lock); !locked.ok()) return locked;
+  if (auto locked = LibraryCall(environment_)->LockFile(folder_ + "/LOCK", &lock); !locked.ok()) return locked;
   const auto damage = BridgeRocksDbLogs(folder_);
-  rocksdb::Status unlocked = environment_->UnlockFile(lock);
+  rocksdb::Status unlocked = LibraryCall(environment_)->UnlockFile(lock);
   if (damage && !damage->empty()) repaired_ = *damage;
   if (damage) return unlocked;
   const auto& [code, message] = damage.error();
@@ -306,7 +308,7 @@ rocksdb::Status RocksDbIndex::CheckLogs() const {
 }
 
 Result<void> RocksDbIndex::OpenDatabase(Access access) const {
-  database_.reset();
+  DeleteInLibrary(std::move(database_));
   files_->Resume();
   empty_ranges_->Clear();
   if (const rocksdb::Status checked = CheckLogs(); !checked.ok()) return Refused("open", checked);
@@ -316,10 +318,13 @@ Result<void> RocksDbIndex::OpenDatabase(Access access) const {
   rocksdb::DB* opened = nullptr;
 #endif
   const rocksdb::Options options = MakeOptions(*environment_);
-  const rocksdb::Status status = access == Access::kWrite ? rocksdb::DB::Open(options, folder_, &opened)
-                                                          : rocksdb::DB::OpenForReadOnly(options, folder_, &opened);
+  const rocksdb::Status status = InLibrary([&] {
+    return access == Access::kWrite ? rocksdb::DB::Open(options, folder_, &opened)
+                                    : rocksdb::DB::OpenForReadOnly(options, folder_, &opened);
+  });
   std::unique_ptr<rocksdb::DB> database(std::exchange(opened, nullptr));
   if (!status.ok() || files_->has_failed()) {
+    DeleteInLibrary(std::move(database));
     // A missing CURRENT file means that there is no database, and perhaps no place for one either.
     return Refused("open", HasEntry(folder_, "/CURRENT") ? WithDamage(status) : status);
   }
@@ -354,7 +359,7 @@ Result<std::optional<std::string>> RocksDbIndex::Get(base::ByteView key) const {
   const auto lock = Use(Access::kRead);
   if (!lock) return std::unexpected(lock.error());
   std::string value;
-  const rocksdb::Status status = database_->Get({}, AsSlice(key), &value);
+  const rocksdb::Status status = LibraryCall(database_)->Get({}, AsSlice(key), &value);
   if (status.IsNotFound()) return std::nullopt;
   if (!status.ok()) return Refused("read", WithDamage(status));
   return std::optional<std::string>(std::move(value));
@@ -371,9 +376,9 @@ Result<void> RocksDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
   rocksdb::ReadOptions options;
   if (!behind.empty()) options.iterate_upper_bound = &end;
   const std::uint64_t view = empty_ranges_->finished_writes();
-  const std::unique_ptr<rocksdb::Iterator> iterator(database_->NewIterator(options));
-  empty_ranges_->Scan(*iterator, WorkOnDeletedKeys, view, prefix, start, visit);
-  if (!iterator->status().ok()) return Refused("scan", WithDamage(iterator->status()));
+  RocksDbIterator iterator(*database_, options);
+  empty_ranges_->Scan(iterator, WorkOnDeletedKeys, view, prefix, start, visit);
+  if (!iterator.status().ok()) return Refused("scan", WithDamage(iterator.status()));
   return {};
 }
 
@@ -389,10 +394,10 @@ Result<void> RocksDbIndex::ScanBackward(
   rocksdb::ReadOptions options;
   options.iterate_lower_bound = &from;
   options.iterate_upper_bound = &to;
-  const std::unique_ptr<rocksdb::Iterator> iterator(database_->NewIterator(options));
-  iterator->SeekToLast();
-  while (iterator->Valid() && visit(ToView(iterator->key()), ToView(iterator->value()))) iterator->Prev();
-  if (!iterator->status().ok()) return Refused("scan", WithDamage(iterator->status()));
+  RocksDbIterator iterator(*database_, options);
+  iterator.SeekToLast();
+  while (iterator.Valid() && visit(ToView(iterator.key()), ToView(iterator.value()))) iterator.Prev();
+  if (!iterator.status().ok()) return Refused("scan", WithDamage(iterator.status()));
   return {};
 }
 
@@ -410,7 +415,7 @@ Result<void> RocksDbIndex::Write(const base::IndexBatch& batch, bool sync) {
   const auto lock = Use(Access::kWrite);
   if (!lock) return std::unexpected(lock.error());
   empty_ranges_->BeginWrite(batch);
-  const rocksdb::Status status = WriteUnwatched(*database_, options, writes);
+  const rocksdb::Status status = WriteAndCountWait(*database_, options, writes);
   empty_ranges_->EndWrite();
   if (status.ok() && !files_->has_failed()) return {};
   auto refusal = Refused("write to", status);
@@ -426,7 +431,7 @@ Result<void> RocksDbIndex::Compact(base::ByteView first, base::ByteView end) {
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   const rocksdb::Slice from = AsSlice(first);
   const rocksdb::Slice to = AsSlice(end);
-  rocksdb::Status status = database_->CompactRange(options, &from, &to);
+  rocksdb::Status status = LibraryCall(database_)->CompactRange(options, &from, &to);
   if (status.ok() && !files_->has_failed()) {
     status = ForgetRemovedTables(*database_);
     files_->Check(status);  // RocksDB takes no more writes after an error
@@ -439,7 +444,7 @@ std::uint64_t RocksDbIndex::EstimateBytes(base::ByteView first, base::ByteView e
   const auto lock = Use(Access::kRead);
   const rocksdb::Range range(AsSlice(first), AsSlice(end));
   std::uint64_t bytes = 0;
-  return lock && first < end && database_->GetApproximateSizes(&range, 1, &bytes).ok() ? bytes : 0;
+  return lock && first < end && LibraryCall(database_)->GetApproximateSizes(&range, 1, &bytes).ok() ? bytes : 0;
 }
 
 }  // namespace grapevine::runtime
