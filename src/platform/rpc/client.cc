@@ -7,6 +7,7 @@
 #include "base/backoff.h"
 #include "rpc/client_connection.h"
 #include "rpc/http_connection.h"
+#include "rpc/late_timeout.h"
 #include "rpc/proxy_tunnel.h"
 #include "rpc/resolver.h"
 #include "rpc/unix_socket.h"
@@ -58,6 +59,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
       : shared_(std::move(shared)), id_(id), kind_(kind), endpoint_(std::move(endpoint)), done_(std::move(done)) {}
 
   void Start(Duration timeout) {
+    timeout_ = timeout;
     due_ = shared_->loop.Now() + timeout;
     GiveUpAfter(timeout);
     step_ = shared_->loop.After(Duration::zero(), [this] { LookUp(); });
@@ -74,7 +76,12 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   static constexpr int kHandshakeRoundTrips = 4;
 
   void GiveUpAfter(Duration timeout) {
-    limit_ = shared_->loop.After(timeout, [this] {
+    limit_ = shared_->loop.After(timeout, [this, end = shared_->loop.Now() + timeout] {
+      if (shared_->loop.Now() - end >= kLateTimeout && !std::exchange(was_late_, true)) {
+        due_ = shared_->loop.Now() + timeout_;
+        GiveUpAfter(timeout_);
+        return;
+      }
       const std::string last = last_error_ ? last_error_->message : "no answer";
       Finish(base::Fail(ErrorCode::kTimeout, "dial {}: time is over; last failure: {}", endpoint_, last));
     });
@@ -258,6 +265,8 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   std::shared_ptr<GrpcTransport::Shared> shared_;
   std::uint64_t id_;
   DialKind kind_;
+  bool was_late_ = false;
+  Duration timeout_{};
   Endpoint endpoint_;
   DialDone done_;
   std::uint64_t retries_ = 0;

@@ -12,6 +12,7 @@
 
 #include "base/client_host.h"
 #include "rpc/http_connection.h"
+#include "rpc/late_timeout.h"
 #include "rpc/method_table.h"
 #include "rpc/request_budget.h"
 #include "rpc/unix_socket.h"
@@ -182,6 +183,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     std::shared_ptr<HttpConnection> connection;
     std::string client;  // the client's address
     base::SteadyTime accepted_at;
+    bool has_timed_out = false;
     Handle timeout;  // the handshake timeout, and then the maximum age
     Handle open;     // set after the handshake; updates the metrics when it is destroyed
   };
@@ -308,7 +310,9 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   // that is not the clients' fault, so the timeout is restarted.
   void TimedOut(std::uint64_t id) {
     Entry& entry = connections_.at(id);
-    if (buffers_->gate.has_backlog() && loop_.Now() - entry.accepted_at < kMaxBacklogWait) {
+    const Duration age = loop_.Now() - entry.accepted_at;
+    const bool is_late = !std::exchange(entry.has_timed_out, true) && age - options_.handshake_timeout >= kLateTimeout;
+    if (is_late || (buffers_->gate.has_backlog() && age < kMaxBacklogWait)) {
       entry.timeout = loop_.After(options_.handshake_timeout, [this, id] { TimedOut(id); });
       return;
     }

@@ -57,6 +57,7 @@ peer:
     propagatePeerNum: {push_peers}
     maxPropagationBurstLatency: 1ms
     pvtData:
+      pushAckTimeout: 30s
       implicitCollectionDisseminationPolicy: {{requiredPeerCount: 0, maxPeerCount: {other_peers}}}
   deliveryclient:
     connTimeout: 30s

@@ -64,7 +64,7 @@ Result<void> AdminClient::Dial(const std::string& socket) {
   const auto dial =
       transport_.Dial("unix:" + socket, kConnectTimeout,
                       [&](Result<std::unique_ptr<base::Connection>> connection) { outcome = std::move(connection); });
-  loop_.RunUntil([&] { return outcome.has_value(); }, kConnectTimeout * 2);
+  loop_.RunUntil([&] { return outcome.has_value(); }, kTimeout);
   if (!outcome) return NoNode(socket, "no answer");
   if (!*outcome) return NoNode(socket, outcome->error().message);
   connection_ = std::move(**outcome);

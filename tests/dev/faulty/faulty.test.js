@@ -63,7 +63,7 @@ test('the terminal shows each call, and what is wrong with it', async (t) => {
 });
 
 test('a stuck process is replaced, also if its caller has left, and the next call is answered', async (t) => {
-  process.env.CORE_CHAINCODE_EXECUTETIMEOUT = '5s';
+  process.env.CORE_CHAINCODE_EXECUTETIMEOUT = '10s'; // The other calls must survive a pause of the machine.
   const network = await Network.start(t, ['--orgs', '1', ...withFaulty]);
   const { contract } = network.connect();
   assert.equal(text(await contract.evaluateTransaction('Count')), '1');

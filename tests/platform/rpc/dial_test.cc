@@ -1,4 +1,4 @@
-// A name with several addresses, some of which answer nobody.
+// Dials of a name with several addresses, some of which are silent, and handshakes of a suspended process.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <poll.h>
@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "rpc/raw_peer.h"
 #include "rpc/rpc_fixture.h"
 #include "rpc/socket.h"
 
@@ -86,6 +87,38 @@ TEST_F(DialTest, TheErrorNamesTheSilentAddress) {
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().code, base::ErrorCode::kTimeout);
   EXPECT_THAT(outcome.error().message, ::testing::HasSubstr("connect to " + first_.ToString() + ": no answer"));
+}
+
+class SuspendedHandshakeTest : public RpcFixture {
+ protected:
+  SuspendedHandshakeTest() { rpc_loop_ = &manual_time_; }
+  void Suspend() {
+    manual_time_.Suspend(6s);
+    manual_time_.Advance(0s);
+  }
+};
+
+TEST_F(SuspendedHandshakeTest, ADialGetsItsTimeAgainOnce) {
+  const Socket silent = rpc::Listen("127.0.0.1:0").value();
+  const auto transport = Transport(PlainClient());
+  bool has_ended = false;
+  const auto dial = transport->Dial(LocalAddress(silent).ToString(), 3s, [&](const auto&) { has_ended = true; });
+  Suspend();
+  manual_time_.Advance(3s - 1ms);
+  EXPECT_FALSE(has_ended);
+  Suspend();
+  EXPECT_TRUE(has_ended);
+}
+
+TEST_F(SuspendedHandshakeTest, AClientGetsItsTimeAgainOnce) {
+  const auto server = Listen(PlainServer());
+  const auto client = RawPeer::Connect(loop_, PortOf(server->address()));
+  ASSERT_TRUE(Wait([&] { return server->unauthenticated() == 1; }, "the connection"));
+  Suspend();
+  manual_time_.Advance(ServerOptions().handshake_timeout - 1ms);
+  EXPECT_EQ(server->unauthenticated(), 1U);
+  Suspend();
+  EXPECT_EQ(server->unauthenticated(), 0U);
 }
 
 }  // namespace
