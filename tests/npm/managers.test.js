@@ -11,6 +11,10 @@ const registry = execFileSync('npm', ['config', 'get', 'registry'], { encoding: 
 const file = 'grapevine-fabric-1.2.3.tgz';
 // Yarn 1 finds a local archive in its cache by its relative path, and would install the one of an earlier run.
 const YARN_CACHE_FOLDER = fs.mkdtempSync(path.join(os.tmpdir(), 'yarn'));
+// These managers ignore npm's lock files and its date, so they are given the locked version of each library.
+const { packages } = JSON.parse(fs.readFileSync(`${process.env.SOURCES}/packaging/npm/package-lock.json`, 'utf8'));
+const resolutions = Object.fromEntries(Object.entries(packages).filter(([place]) => place)
+  .map(([place, { version }]) => [place.replaceAll('node_modules/', ''), version]));
 
 for (const [manager, command, settings] of [
   ['pnpm@10.34.10', 'pnpm', {}],
@@ -23,7 +27,7 @@ for (const [manager, command, settings] of [
     const run = (...args) => execFileSync('npm', ['exec', '--yes', '--package', manager, '--', command, ...args], { cwd, env, encoding: 'utf8' });
     fs.copyFileSync(path.join(process.env.PACKAGES, file), path.join(cwd, file));
     fs.writeFileSync(path.join(cwd, 'use.js'), "console.log('start is a', typeof require('grapevine-fabric').start);");
-    fs.writeFileSync(path.join(cwd, 'package.json'), JSON.stringify({ private: true, scripts: { use: 'grapevine --version && node use.js' } }));
+    fs.writeFileSync(path.join(cwd, 'package.json'), JSON.stringify({ private: true, resolutions, scripts: { use: 'grapevine --version && node use.js' } }));
     run('add', '-D', `./${file}`);
     assert.match(run('run', 'use'), /^grapevine \d[^]*^start is a function/m);
   });
