@@ -12,18 +12,12 @@ const { Proxy, haproxy, listen, nginx } = require('./proxies');
 const submissions = Number(process.env.GRAPEVINE_SUBMISSIONS ?? (process.env.GRAPEVINE_QUICK ? 20 : 60));
 const callers = 10;
 const submissionsPerReload = 10;
+// grpc-js repeats a refused call only once. So the application's connection is retired only by one reload in each round,
+// and no call outlasts its round. The peer's connections to the orderer have no such protection.
+const submissionsPerRound = 20;
+const unlimitedCalls = 1e9;
 
 const portOf = (address) => Number(address.split(':')[1]);
-
-// This client library repeats a call only once if the proxy has not taken it, but a reload may follow a retirement at
-// once. Each further repetition therefore needs a reload of its own. The peer's own errors have other texts.
-const reloads = Math.floor(submissions / submissionsPerReload);
-function untilTaken(call, repetitions = reloads) {
-  return call().catch((error) => {
-    if (error.cause?.details !== 'Stream refused by server' || repetitions === 0) throw error;
-    return untilTaken(call, repetitions - 1);
-  });
-}
 
 async function routeTo(address, tls, calls) {
   const socket = await listen(0, '127.0.0.1');
@@ -79,7 +73,7 @@ for (const kind of [nginx, haproxy]) {
     const network = await Network.start(t, ['--chaincode', `assets=${example}`]);
     const env = network.variables();
     const ordererTls = `${network.variables('OrdererMSP').CRYPTO_PATH}/orderers/orderer.example.com/tls`;
-    const toPeer = await routeTo(env.PEER_ENDPOINT, `${env.CRYPTO_PATH}/peers/${env.PEER_HOST_ALIAS}/tls`, 25);
+    const toPeer = await routeTo(env.PEER_ENDPOINT, `${env.CRYPTO_PATH}/peers/${env.PEER_HOST_ALIAS}/tls`, unlimitedCalls);
     const toOrderer = await routeTo(env.ORDERER_ADDRESS, ordererTls, 3);
     const proxies = await Promise.all([toPeer, toOrderer].map((route) => Proxy.start(t, kind, route)));
     const direct = network.connect();
@@ -93,18 +87,22 @@ for (const kind of [nginx, haproxy]) {
     const submit = async (number) => {
       if (number % submissionsPerReload === 0) {
         await reloading;
-        reloading = Promise.all(proxies.map((proxy) => proxy.reload()));
+        const due = number % submissionsPerRound === 0 ? proxies : [proxies[1]];
+        reloading = Promise.all(due.map((proxy) => proxy.reload()));
       }
       const proposal = client.contract.newProposal('Create', { arguments: [`asset ${number}`, 'Tom'] });
       ids.push(proposal.getTransactionId());
-      const transaction = await untilTaken(() => proposal.endorse());
-      await untilTaken(() => transaction.submit());
+      const transaction = await proposal.endorse();
+      await transaction.submit();
     };
     let next = 1;
-    await Promise.all(Array.from({ length: callers }, async () => {
-      while (next <= submissions) await submit(next++).catch((error) => failures.push(`${error.message} ${JSON.stringify(error.details)}`));
-    }));
-    await reloading;
+    while (next <= submissions) {
+      const end = Math.min(next + submissionsPerRound, submissions + 1);
+      await Promise.all(Array.from({ length: callers }, async () => {
+        while (next < end) await submit(next++).catch((error) => failures.push(`${error.message} ${JSON.stringify(error.details)}`));
+      }));
+      await reloading;
+    }
     assert.deepEqual(failures, []);
 
     const last = await client.contract.submitAsync('Create', { arguments: ['last', 'Tom'] });
