@@ -97,10 +97,11 @@ TEST(SourceTree, TestsWaitForEvents) {
       {"tests/interop/crossing_dials.cc", "sleeps"},  // These delay on purpose: starts, answers and packets.
       {"tests/interop/network/chaincode/labcc/more.go", "sleeps"},
       {"tests/interop/network/line.py", "sleeps"},
-      {"tests/page/clicks.js", ""},                   // The browser runs in virtual time.
-      {"tests/processes/kill_test.cc", ""},           // It kills the peer at random moments.
-      {"tests/peer/runtime/event_loop_test.cc", ""},  // It tests the real clock and timers.
-      {"tests/style/", ""},                           // It has examples of what is forbidden.
+      {"tests/page/clicks.js", ""},                      // The browser runs in virtual time.
+      {"tests/processes/kill_test.cc", ""},              // It kills the peer at random moments.
+      {"tests/peer/runtime/event_loop_test.cc", ""},     // It tests the real clock and timers.
+      {"tests/peer/token/peer_test.cc", "runs timers"},  // A token's thread reconnects by the real clock.
+      {"tests/style/", ""},                              // It has examples of what is forbidden.
   };
   std::set<Exemption> needed;
   std::string report;
@@ -264,6 +265,10 @@ TEST(Timing, IsFoundInEveryLanguage) {
   expect(cpp, "real time",
          {"seen.wait_for(100ms);", "cv.wait_until(lock, end);", "std::chrono::steady_clock::now()",
           "EXPECT_LT(loop.Now() - start, 1s);", "return loop.WallNow() >= end;"});
+  expect(cpp, "runs timers",
+         {"NetworkWatch watch(world_.loop, peer);", "Peer::Open({.loop = loop_,", "world.peer_loop = &world.loop;",
+          "base::IoLoop* peer_loop = &loop;"});
+  expect(cpp, "fixed port", {"testnet::LoopbackChannel(world_.network, 17050)"});
   expect(cpp, "polls",
          {"  while (!IsDone()) continue;", "while (!done) {}", "while (!done) std::this_thread::yield();"});
   expect(cpp, "retries",
@@ -276,7 +281,8 @@ TEST(Timing, IsFoundInEveryLanguage) {
   expect("tests/x.js", "sleeps", {"await new Promise((go) => setTimeout(go, 20));", "Atomics.wait(cell, 0, 0, 9);"});
   expect("tests/x.mjs", "real time", {"const start = Date.now();", "performance.now()"});
   expect("tests/x.js", "polls", {"while ((await ask()).behind);", "while (!(await ready())) {"});
-  expect("tests/x.js", "retries", {"for (let attempt = 0; attempt < 3; ++attempt) {"});
+  expect("tests/x.js", "retries",
+         {"for (let attempt = 0; attempt < 3; ++attempt) {", "return again(call, retries - 1);"});
   expect("tests/x.sh", "sleeps", {"  pause 5", "start && pause \"$1\"", "let_time_pass 1"});
   expect("tests/x.go", "sleeps", {"\t<-time.After(delay)", "<-time.NewTimer(delay).C"});
   expect("tests/x.go", "real time", {"start := time.Now()"});
@@ -294,8 +300,9 @@ TEST(Timing, IsFoundInEveryLanguage) {
 TEST(Timing, IsNotFoundInSimulatedTimeDeadlinesOrComments) {
   for (const char* good :
        {"scheduler.RunUntil([] { return false; }, 1s);", "manual_time.After(1s, task);", "loop_.After({}, task);",
-        "loop_.RunUntil([&] { return done; }, 60s);", "Load(loop.WallNow());", "// cv.wait_for(1s)",
-        "while (Read(line)) lines.push_back(line);", "for (int i = 0; i < 9 && !HasFailure(); ++i) {"}) {
+        "loop_.RunUntil([&] { return done; }, 60s);", "Load(loop.WallNow());", "RunOneTurn(world_.loop);",
+        "// cv.wait_for(1s)", "while (Read(line)) lines.push_back(line);",
+        "for (int i = 0; i < 9 && !HasFailure(); ++i) {"}) {
     EXPECT_THAT(CheckTiming("tests/peer/runtime/x_test.cc", good), IsEmpty()) << good;
   }
   EXPECT_THAT(CheckTiming("tests/gossip/comm/x_test.cc", "for (int trial = 0; trial < 20; ++trial) {"), IsEmpty());

@@ -19,6 +19,7 @@ struct LinePattern {
 
 constexpr std::string_view kSleeps = "sleeps; wait for an event, or use test::ManualTimeLoop";
 constexpr std::string_view kWallTime = "depends on the real time; wait for an event, or use test::ManualTimeLoop";
+constexpr std::string_view kRealLoop = "runs timers in real time; pass a test::ManualTimeLoop";
 constexpr std::string_view kPolls = "polls; wait for an event";
 constexpr std::string_view kRetries = "retries; make the first attempt succeed";
 
@@ -38,6 +39,11 @@ std::span<const LinePattern> TimingPatterns() {
       {"real-time C++", "for (",
        regex(R"(for \(int (trial|attempt|retry|tries)\b|for \(.*; \w+ < [^;]* && !(?!Has\w*Failure))"), kRetries},
       {"real-time C++", "if (!", regex(R"(if \(!(\w+)\) \1 = )"), kRetries},
+      {"real-time C++", ".loop", regex(R"(^(?!.*Run(OneTurn|Curl)\().*(\bworld_?\.loop\b(?!\.)|\.loop = loop_?\b))"),
+       kRealLoop},
+      {"real-time C++", "peer_loop = ", regex(R"(peer_loop = &loop_?\b)"), kRealLoop},
+      {"real-time C++", "LoopbackChannel(", regex(R"(LoopbackChannel\(world_?\.network, [0-9])"),
+       "dials a fixed port; use PeerWorld::UnreachableChannel"},
       {"shell", "read ", regex(R"(\bread .*-\w*t .*<>)"), kSleeps},
       {"shell", "pause ", regex(R"((^|[;&|{(]|\bdo|\bthen|\belse) *pause [0-9$"])"), kSleeps},
       {"shell", "let_time_pass", regex("let_time_pass"), kSleeps},
@@ -52,6 +58,7 @@ std::span<const LinePattern> TimingPatterns() {
       {"JavaScript", ".now()", regex(R"(\b(Date|performance)\.now\(\))"), kWallTime},
       {"JavaScript", "while (", regex(R"(\bwhile \([(!]*await )"), kPolls},
       {"JavaScript", "for (", regex(R"(for \(let (trial|attempt|retry|tries)\b)"), kRetries},
+      {"JavaScript", " 1", regex(R"(\b(attempts?|repetitions|retries|tries) [-+] 1\))"), kRetries},
       // In a case of a select statement, a timer is the deadline of another event.
       {"Go", "<-time.", regex(R"(^(?!\s*case\b).*<-time\.(After|Tick|NewTimer)\()"), kSleeps},
       {"Go", "time.", regex(R"(\btime\.(Now|Since)\()"), kWallTime},

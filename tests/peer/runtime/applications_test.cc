@@ -32,7 +32,7 @@ class ApplicationsTest : public ::testing::Test {
     const auto trust = rpc::TlsTrust::FromPem({world_.network.organizations()[0].tls_ca.certificate}).value();
     rpc::ClientOptions client;
     client.tls = {.identity = [identity] { return identity; }, .trust = [trust] { return trust; }};
-    transport_ = std::make_unique<rpc::GrpcTransport>(world_.loop, world_.workers, client);
+    transport_ = std::make_unique<rpc::GrpcTransport>(world_.manual_time, world_.workers, client);
   }
 
   // In the channel, with its first block judged.
@@ -44,15 +44,14 @@ class ApplicationsTest : public ::testing::Test {
     return peer;
   }
   bool Judges(Peer& peer, std::uint64_t height) {
-    return world_.loop.RunUntil([&] { return peer.node()->FindChannel("mychannel")->follower()->height() >= height; },
-                                kDeadline);
+    return world_.AdvanceUntil([&] { return peer.node()->FindChannel("mychannel")->follower()->height() >= height; });
   }
   void Dial(const Peer& peer) {
     connection_.reset();
     const base::Handle dial = transport_->Dial(
         peer.endpoint(), kDeadline,
         [&](base::Result<std::unique_ptr<base::Connection>> result) { connection_ = std::move(result.value()); });
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return connection_ != nullptr; }, kDeadline));
+    ASSERT_TRUE(world_.Await([&] { return connection_ != nullptr; }));
   }
   std::unique_ptr<services::Listener> Listen(const delivery::Ask& ask) {
     auto listener = std::make_unique<services::Listener>(connection_->Open(kFilteredBlocks, {}));
@@ -63,13 +62,13 @@ class ApplicationsTest : public ::testing::Test {
     return listener;
   }
   bool Hears(const services::Listener& listener, std::size_t responses) {
-    return world_.loop.RunUntil([&] { return listener.heard().size() >= responses; }, kDeadline);
+    return world_.Await([&] { return listener.heard().size() >= responses; });
   }
   base::UnaryResult Call(const std::string& method, const std::string& request) {
     std::optional<base::UnaryResult> result;
     const base::Handle call = connection_->Unary(method, base::Bytes(request), {},
                                                  [&](base::UnaryResult answer) { result = std::move(answer); });
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return result.has_value(); }, kDeadline));
+    EXPECT_TRUE(world_.Await([&] { return result.has_value(); }));
     return result.value_or(base::UnaryResult());
   }
   // Returns the error message of the answer to a proposal; it is empty if there is none.
@@ -149,7 +148,7 @@ TEST_F(ApplicationsTest, HearThatTheChannelIsLeftAndThatThePeerStops) {
   peer->Stop([&] { is_stopped = true; });
   ASSERT_TRUE(Hears(*stopped, 2));
   EXPECT_EQ(stopped->heard()[1], "SERVICE_UNAVAILABLE");
-  EXPECT_TRUE(world_.loop.RunUntil([&] { return is_stopped; }, kDeadline));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return is_stopped; }));
 }
 
 // Tools ask a new peer for its channels, to see whether it is there.
@@ -160,7 +159,7 @@ TEST_F(ApplicationsTest, AreAnsweredByAPeerWithoutChannels) {
     std::optional<base::Status> status;
     const base::Handle call = connection_->Unary("/protos.Endorser/ProcessProposal", base::Bytes(), {},
                                                  [&](const base::UnaryResult& result) { status = result.status; });
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return status.has_value(); }, kDeadline));
+    EXPECT_TRUE(world_.Await([&] { return status.has_value(); }));
     return status.value_or(base::Status()).message;
   };
   constexpr const char* kRefused = "request unauthorized";

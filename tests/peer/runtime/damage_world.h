@@ -30,7 +30,6 @@ class DamageWorld : public ::testing::Test {
   static constexpr std::size_t kPurging = 17;  // This transaction purges the private value of the first one.
 
   void SetUp() override {
-    world_.peer_loop = &world_.manual_time;
     ASSERT_EQ(Start(), "");
     for (Peer* peer : {sound_.get(), damaged_.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
     Commit(world_.blocks.Invoke({testnet::CommitDefinition(testing::kChaincode, {"Org1MSP", "Org2MSP"}, configs_)}));

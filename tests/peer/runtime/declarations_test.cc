@@ -26,13 +26,10 @@ using ::testing::IsEmpty;
 // The peer's time is the test's.
 class DeclarationsTest : public ::testing::Test {
  protected:
-  DeclarationsTest() {
-    world_.peer_loop = &world_.manual_time;
-    Write("my.block", world_.blocks.genesis());
-  }
+  DeclarationsTest() { Write("my.block", world_.blocks.genesis()); }
   void Write(const std::string& name, const std::string& content) { std::ofstream(world_.folder / name) << content; }
   std::string OtherGenesis(const std::string& name) const {
-    testnet::ChannelOptions options = testnet::LoopbackChannel(world_.network, 17050);
+    testnet::ChannelOptions options = world_.UnreachableChannel();
     options.name = name;
     ++options.max_message_count;
     return testnet::BlockMaker(world_.network, options).genesis();
@@ -131,13 +128,14 @@ TEST_F(DeclarationsTest, AsksTheOrderersInTurnUntilOneHasTheChannel) {
   const testnet::Organization& organization = world_.network.orderer_organization();
   const testnet::Member& member = organization.nodes.front();
   const auto open = [&](const char* folder) {
-    return Orderer::Open({.loop = world_.loop, .workers = world_.workers, .files = world_.files, .log = world_.log},
-                         {.msp_id = organization.msp_id,
-                          .msp = testnet::LocalMspFolder(organization, member),
-                          .tls_certificate = member.tls_certificate,
-                          .tls_key = member.tls_key.PrivatePem(),
-                          .listen_address = "127.0.0.1:0",
-                          .data_folder = (world_.folder / folder).string()})
+    return Orderer::Open(
+               {.loop = world_.manual_time, .workers = world_.workers, .files = world_.files, .log = world_.log},
+               {.msp_id = organization.msp_id,
+                .msp = testnet::LocalMspFolder(organization, member),
+                .tls_certificate = member.tls_certificate,
+                .tls_key = member.tls_key.PrivatePem(),
+                .listen_address = "127.0.0.1:0",
+                .data_folder = (world_.folder / folder).string()})
         .value();
   };
   const auto first = open("first");

@@ -142,8 +142,8 @@ class DockerTest : public ::testing::Test {
     stream_.reset();
     launching_.Reset();
     host_.reset();
-    host_ = ChaincodeHost::Open({*world_.peer_loop, world_.workers, random_, metrics_, log_.logger()},
-                                {world_.loop, world_.workers, world_.files}, configuration_)
+    host_ = ChaincodeHost::Open({world_.manual_time, world_.workers, random_, metrics_, log_.logger()},
+                                {world_.manual_time, world_.workers, world_.files}, configuration_)
                 .value();
     ASSERT_TRUE(host_->Start());
   }
@@ -152,7 +152,7 @@ class DockerTest : public ::testing::Test {
     return Until([&] { return docker_.Requests(beginning).size() >= count; });
   }
   bool NoContainerIsLeft() {
-    return Until([&] { return docker_.containers.empty(); });
+    return world_.AdvanceUntil([&] { return docker_.containers.empty(); });
   }
 
   // `result` gets the package's id, or what is wrong.
@@ -176,7 +176,7 @@ class DockerTest : public ::testing::Test {
     });
   }
   std::string LaunchFailure() {
-    EXPECT_TRUE(Until([&] { return !failure_.empty(); }));
+    EXPECT_TRUE(world_.AdvanceUntil([&] { return !failure_.empty(); }));
     return failure_;
   }
   void StartContainer() {
@@ -192,7 +192,7 @@ class DockerTest : public ::testing::Test {
     options.tls = {
         .identity = [own = *rpc::TlsIdentity::FromPem(file("client_pem.crt"), file("client_pem.key"))] { return own; },
         .trust = [trust = *rpc::TlsTrust::FromPem({file("peer.crt")})] { return trust; }};
-    transport_ = std::make_unique<rpc::GrpcTransport>(world_.loop, world_.workers, options, nullptr);
+    transport_ = std::make_unique<rpc::GrpcTransport>(world_.manual_time, world_.workers, options, nullptr);
     const std::string flag = container.settings["Cmd"][1];
     const base::Handle dialling = transport_->Dial(flag.substr(flag.find('=') + 1), test::kDeadline,
                                                    [this](auto dialled) { connection_ = std::move(dialled.value()); });
@@ -216,7 +216,7 @@ class DockerTest : public ::testing::Test {
   base::Random random_{1};
   base::Metrics metrics_;
   const std::string socket_ = world_.folder / "docker.sock";
-  MockDocker docker_{world_.loop};
+  MockDocker docker_{world_.manual_time};
   const std::string id_ = chaincode::PackageId("basic", PackageForDocker("golang"));
   const std::string name_ = "peer0-basic-" + id_.substr(6);
   config::Configuration configuration_;
@@ -259,7 +259,6 @@ TEST_F(DockerTest, WhatAnotherPeerHasLeftIsTakenOverAndTheContainerLivesAsLongAs
 }
 
 TEST_F(DockerTest, LeftoversAreListedAgainUntilDockerGivesTheList) {
-  world_.peer_loop = &world_.manual_time;
   docker_.containers["build-peer0-crashed"] = {.settings = {{"Labels", {}}}};
   docker_.faults["GET /containers/json"] = {.status = 500, .body = R"({"message": "starting"})"};
   Start();
@@ -348,7 +347,6 @@ TEST_F(DockerTest, AFullDiskIsNamedAtEachStepAndLeavesNothing) {
 TEST_F(DockerTest, ABuildThatHangsIsEndedAfterTheInstallTimeout) {
   docker_.build_status.reset();
   configuration_.docker.build_timeout = 20ms;
-  world_.peer_loop = &world_.manual_time;
   Start();
   std::string result;
   BeginInstall(PackageForDocker("golang"), result);
@@ -415,7 +413,7 @@ TEST_F(DockerTest, WhenTheDaemonRestartsAChaincodeKeepsItsStreamAndRemovalsAreRe
   EXPECT_THAT(Install(PackageForDocker("node")), HasSubstr("Docker does not answer at vm.endpoint 'unix://" + socket_));
   EXPECT_FALSE(stream_->end());
   stream_.reset();
-  ASSERT_TRUE(Until([&] { return !log_.With(name_ + " will be removed later").empty(); }));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return !log_.With(name_ + " will be removed later").empty(); }));
   docker_.ListenAt(socket_);
   EXPECT_TRUE(NoContainerIsLeft());
 }
@@ -448,11 +446,11 @@ TEST_F(DockerTest, HealthFailsOnlyForADaemonThatHasAnsweredBefore) {
   const auto peer = world_.Start(std::move(options));
   host_.reset();
   LogOutput output{LogOptions()};
-  const auto check = ShowPeer(world_.loop, *peer, output, {}).check_health;
+  const auto check = ShowPeer(world_.manual_time, *peer, output, {}).check_health;
   EXPECT_THAT(check(), IsEmpty());
   ASSERT_TRUE(Asked("GET /containers/json"));  // the first ping has been answered
   docker_.GoAway();
-  ASSERT_TRUE(Until([&] { return !check().empty(); }));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return !check().empty(); }));
   EXPECT_EQ(check()[0].component, "docker");
   EXPECT_THAT(check()[0].reason, HasSubstr("failed to ping to Docker daemon"));
 }

@@ -181,36 +181,9 @@ TEST_F(DrainTest, AnOldConnectionTakesNoNewCallsAndKeepsItsStreams) {
   EXPECT_FALSE(Call(kCommitStatus)->end());
 }
 
-// A real loop on which the test can hold the last timer of a call back, so that a slow machine cannot make it expire.
-class TimerHoldingLoop final : public base::IoLoop {
- public:
-  explicit TimerHoldingLoop(base::IoLoop& real) : real_(real) {}
-
-  base::Handle After(base::Duration delay, base::Task task) override {
-    if (!holds || delay < 200ms) return real_.After(delay, std::move(task));
-    held = std::move(task);
-    return {};
-  }
-  base::SteadyTime Now() const override { return real_.Now(); }
-  base::WallTime WallNow() const override { return real_.WallNow(); }
-  void Post(base::Task task) override { real_.Post(std::move(task)); }
-  base::Handle BeforeWait(base::Task task) override { return real_.BeforeWait(std::move(task)); }
-  std::unique_ptr<base::IoWatch> Watch(int descriptor, std::function<void(base::IoReady)> ready) override {
-    return real_.Watch(descriptor, std::move(ready));
-  }
-
-  bool holds = false;
-  base::Task held;
-
- private:
-  base::IoLoop& real_;
-};
-
 // The second peer's own timeouts would make it lead only after half an hour.
 TEST(PeerDrainTest, TheOtherPeerHearsThatItsLeaderLeavesAndLeads) {
   test::PeerWorld world;
-  TimerHoldingLoop loop(world.loop);
-  world.peer_loop = &loop;
   const auto start = [&](std::size_t index, base::Duration timeout, std::vector<base::Endpoint> bootstrap) {
     auto options = world.Options(0, index, "peer" + std::to_string(index));
     options.configuration.gossip.bootstrap = std::move(bootstrap);
@@ -219,18 +192,14 @@ TEST(PeerDrainTest, TheOtherPeerHearsThatItsLeaderLeavesAndLeads) {
                                       .membership_sample_interval = timeout,
                                       .leader_alive_threshold = timeout,
                                       .leader_election_duration = 1ms};
-    options.hooks.node_config = [](node::NodeConfig& config) {
-      config.gossip.channel.publish_state_info_interval = 100ms;
-      config.gossip.channel.request_state_info_interval = 100ms;
-    };
     auto peer = world.Start(std::move(options));
     EXPECT_TRUE(world.Join(*peer, world.blocks.genesis()));
     return peer;
   };
-  const auto until = [&](const auto& is_done) { return world.loop.RunUntil(is_done, test::kDeadline); };
+  const auto until = [&](const auto& is_done) { return world.AdvanceUntil(is_done); };
   const auto leader = [](Peer& peer) { return peer.node()->FindChannel("mychannel")->status().leader_pki_id; };
   const auto members = [](Peer& peer) { return peer.node()->gossip().PeersOfChannel("mychannel").size(); };
-  const auto first = start(0, 200ms, {});
+  const auto first = start(0, 2s, {});
   const auto second = start(1, 1h, {first->endpoint()});
   ASSERT_TRUE(until([&] { return members(*first) == 1 && leader(*second) == first->pki_id(); }));
 
@@ -239,11 +208,9 @@ TEST(PeerDrainTest, TheOtherPeerHearsThatItsLeaderLeavesAndLeads) {
   ASSERT_TRUE(until([&] { return is_drained; }));
   EXPECT_EQ(leader(*first), first->pki_id()) << "it pulls blocks to the end";
   bool is_stopped = false;
-  loop.holds = true;
   first->Stop([&] { is_stopped = true; });
-  loop.holds = false;
   ASSERT_TRUE(until([&] { return members(*second) == 0 && leader(*second) == second->pki_id(); }));
-  std::exchange(loop.held, nullptr)();
+  EXPECT_FALSE(is_stopped);
   EXPECT_TRUE(until([&] { return is_stopped; }));
 }
 

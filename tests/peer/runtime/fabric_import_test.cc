@@ -52,8 +52,7 @@ TEST_F(FabricImportTest, TheNodeHasBlocksPrivateDataAndPackagesOfThePeer) {
   const auto peer = world_.Start(world_.Options(0, 0, "data"));
   ASSERT_NE(peer, nullptr);
   const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
-  ASSERT_TRUE(
-      world_.loop.RunUntil([&] { return data.gathered_to() == kHeight && data.use().sets == 0; }, test::kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return data.gathered_to() == kHeight && data.use().sets == 0; }));
   std::uint64_t held = 0;
   for (const auto& [collection, use] : data.collections()) held += use.held;
   EXPECT_EQ(held, kImportedSets);

@@ -133,7 +133,7 @@ class FabricImportWorld : public ::testing::Test {
       for (const auto& [collection, use] : data.collections()) held += use.held;
       return data.gathered_to() == kHeight && held == sets && data.health().missing() == kImportedSets - sets;
     };
-    const bool holds = world_.loop.RunUntil(is_complete, test::kDeadline);
+    const bool holds = world_.AdvanceUntil(is_complete);
     peer.reset();
     return world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline) && holds;
   }

@@ -45,13 +45,13 @@ class StoredFolderTest : public ::testing::Test {
   }
   // Starts a peer, waits until it has judged all, and ends it.
   void Run() {
-    auto peer = Peer::Open({.loop = world_.loop, .workers = world_.workers, .files = disk_, .log = world_.log},
+    auto peer = Peer::Open({.loop = world_.manual_time, .workers = world_.workers, .files = disk_, .log = world_.log},
                            world_.Options(0, 0, "data"));
     ASSERT_TRUE(peer) << peer.error().message;
     const auto started = (*peer)->Start();
     ASSERT_TRUE(started) << started.error().message;
     const follower::Follower* judged = (*peer)->node()->FindChannel("mychannel")->follower();
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return judged->height() == 22; }, test::kDeadline));
+    EXPECT_TRUE(world_.AdvanceUntil([&] { return judged->height() == 22; }));
   }
 
   test::PeerWorld world_;

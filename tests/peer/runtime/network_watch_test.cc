@@ -13,7 +13,6 @@ namespace grapevine::runtime {
 namespace {
 
 using nlohmann::json;
-using test::kDeadline;
 
 class NetworkWatchTest : public ::testing::Test {
  protected:
@@ -27,7 +26,7 @@ class NetworkWatchTest : public ::testing::Test {
     ASSERT_TRUE(world_.Join(*second_, world_.blocks.genesis()));
   }
   bool Until(NetworkWatch& watch, const std::function<bool(const json& all)>& is_shown) {
-    return world_.loop.RunUntil([&] { return is_shown(json::parse(watch.Answer(""))); }, kDeadline);
+    return world_.AdvanceUntil([&] { return is_shown(json::parse(watch.Answer(""))); });
   }
 
   test::PeerWorld world_;
@@ -38,7 +37,7 @@ class NetworkWatchTest : public ::testing::Test {
 
 TEST_F(NetworkWatchTest, ShowsMembersHeightsAndWhereABlockCameFrom) {
   StartTwo();
-  NetworkWatch watch(world_.loop, *second_, log_, "1.0", {.interval = 10ms});
+  NetworkWatch watch(world_.manual_time, *second_, log_, "1.0", {});
   ASSERT_TRUE(Until(watch, [](const json& all) { return all["peers"].size() == 2 && !all["streams"].empty(); }));
   const json known = json::parse(watch.Answer(""));
   EXPECT_EQ(known["peers"][0]["endpoint"], second_->endpoint());
@@ -48,7 +47,7 @@ TEST_F(NetworkWatchTest, ShowsMembersHeightsAndWhereABlockCameFrom) {
 
   // A block is pushed only to the peers whose state info is known.
   const auto& gossip = first_->node()->gossip();
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return !gossip.PeersOfChannel("mychannel").empty(); }, kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return !gossip.PeersOfChannel("mychannel").empty(); }));
   world_.Offer(*first_, 1, world_.blocks.Next());
   // Time, peer, channel, block, from, way; the first peer may have told of its own one before.
   const auto own = [](const json& all) {
@@ -67,7 +66,7 @@ TEST_F(NetworkWatchTest, ShowsMembersHeightsAndWhereABlockCameFrom) {
 
 TEST_F(NetworkWatchTest, TellsWarningsOfTheLog) {
   first_ = world_.Start(world_.Options(0, 0, "first"));
-  NetworkWatch watch(world_.loop, *first_, log_, "1.0", {.interval = 10ms});
+  NetworkWatch watch(world_.manual_time, *first_, log_, "1.0", {});
   log_.Write(base::LogLevel::kWarn, "gossip", "before anybody looked");
   EXPECT_EQ(json::parse(watch.Answer(""))["events"].size(), 0U);
   log_.Write(base::LogLevel::kInfo, "gossip", "as usual");

@@ -31,10 +31,10 @@ TEST(OrdererDialerTest, TheSystemsAuthoritiesAreThoseOfTheMoment) {
   const auto identity = rpc::TlsIdentity::FromPem(member.tls_certificate, member.tls_key.PrivatePem()).value();
   rpc::ServerOptions options;
   options.tls = rpc::TlsServerConfig{.identity = [identity] { return identity; }, .client_trust = {}};
-  const auto orderer = rpc::GrpcServer::Listen(world.loop, options).value();
+  const auto orderer = rpc::GrpcServer::Listen(world.manual_time, options).value();
 
   const SystemAuthorities system(world.folder / "ca-certificates.crt");
-  OrdererDialer dialer(world.loop, world.workers, {});
+  OrdererDialer dialer(world.manual_time, world.workers, {});
   const auto connects_trusting = [&](std::size_t organization) {
     system.Become(world.network.organizations()[organization].tls_ca.certificate);
     std::optional<bool> connected;

@@ -31,7 +31,7 @@ class RealOrderer : public ::testing::Test, public test::PeerWorld {
             .data_folder = (folder / "orderer").string()};
   }
   base::Result<std::unique_ptr<Orderer>> OpenOrderer(OrdererOptions options) {
-    return Orderer::Open({.loop = loop, .workers = workers, .files = files, .log = log}, std::move(options));
+    return Orderer::Open({.loop = manual_time, .workers = workers, .files = files, .log = log}, std::move(options));
   }
   std::string RefusalOf(OrdererOptions options) {
     const auto opened = OpenOrderer(std::move(options));
@@ -65,7 +65,7 @@ class RealOrderer : public ::testing::Test, public test::PeerWorld {
   }
 
   TestChannel channel;
-  rpc::GrpcTransport transport{loop, workers, Client()};
+  rpc::GrpcTransport transport{manual_time, workers, Client()};
   std::vector<std::unique_ptr<base::Connection>> connections;
 };
 

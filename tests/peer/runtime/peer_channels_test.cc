@@ -10,7 +10,6 @@ namespace grapevine::runtime {
 namespace {
 
 using base::ErrorCode;
-using test::kDeadline;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -41,11 +40,10 @@ class PeerChannelsTest : public ::testing::Test {
   }
   template <typename... Outcomes>
   void WaitFor(const Outcomes&... outcomes) {
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return (outcomes->has_value() && ...); }, kDeadline));
+    ASSERT_TRUE(world_.Await([&] { return (outcomes->has_value() && ...); }));
   }
   bool IsJudged(std::uint64_t height) {
-    return world_.loop.RunUntil([&] { return peer_->node()->FindChannel("mychannel")->follower()->height() == height; },
-                                kDeadline);
+    return world_.AdvanceUntil([&] { return peer_->node()->FindChannel("mychannel")->follower()->height() == height; });
   }
 
   test::PeerWorld world_;

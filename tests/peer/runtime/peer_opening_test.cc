@@ -10,7 +10,6 @@ namespace grapevine::runtime {
 namespace {
 
 using base::ErrorCode;
-using test::kDeadline;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -20,7 +19,7 @@ class PeerOpeningTest : public ::testing::Test {
   PeerOpeningTest() {
     auto peer = world_.Start(world_.Options(0, 0, "first"));
     EXPECT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
-    testnet::ChannelOptions options = testnet::LoopbackChannel(world_.network, 17050);
+    testnet::ChannelOptions options = world_.UnreachableChannel();
     options.name = "other";
     EXPECT_TRUE(world_.Join(*peer, testnet::BlockMaker(world_.network, options).genesis()));
   }
@@ -35,14 +34,14 @@ class PeerOpeningTest : public ::testing::Test {
     bool is_open = false;
     peer.WhenOpen([&] { is_open = true; });
     EXPECT_FALSE(is_open) << "never within the call";
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return is_open; }, kDeadline));
+    ASSERT_TRUE(world_.Await([&] { return is_open; }));
     EXPECT_THAT(peer.OpeningChannels(), IsEmpty());
   }
   base::Result<void> Leave(Peer& peer, const std::string& channel) {
     std::optional<base::Result<void>> outcome;
     peer.LeaveChannel(channel, [&](base::Result<void> left) { outcome = std::move(left); });
     EXPECT_FALSE(outcome) << "never within the call";
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return outcome.has_value(); }, kDeadline));
+    EXPECT_TRUE(world_.Await([&] { return outcome.has_value(); }));
     return *outcome;
   }
   std::filesystem::path LedgerFolder() const { return world_.folder / "first/ledgersData/chains/chains/mychannel"; }

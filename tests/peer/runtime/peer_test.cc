@@ -58,19 +58,18 @@ TEST_F(PeerTest, JoinsByTheGenesisBlockAndGoesOnAfterARestart) {
 TEST_F(PeerTest, FindsAStoredMemberAfterARestartWithoutBootstrapPeers) {
   const auto first = StartFirst();
   auto options = world_.Options(0, 1, "second");
-  options.configuration.gossip.alive_interval = std::chrono::milliseconds(100);
   auto with_bootstrap = options;
   with_bootstrap.configuration.gossip.bootstrap = {first->endpoint()};
   auto second = world_.Start(std::move(with_bootstrap));
   const auto is_stored = [&] { return std::filesystem::exists(world_.folder / "second/grapevine/members"); };
-  ASSERT_TRUE(world_.loop.RunUntil(is_stored, kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil(is_stored));
   second.reset();
 
   second = world_.Start(std::move(options));
   const auto has_answered = [&] {
     return second->metrics().CounterValue("gossip_membership_hints", {{"result", "answered"}}) == 1;
   };
-  EXPECT_TRUE(world_.loop.RunUntil(has_answered, kDeadline));
+  EXPECT_TRUE(world_.AdvanceUntil(has_answered));
 }
 
 TEST_F(PeerTest, GivesBlocksToTheOtherPeersOfItsOrganisation) {
@@ -115,7 +114,7 @@ TEST_F(PeerTest, MayLeaveAChannelWhenABlockIsCommitted) {
   peer = world_.Start(std::move(options));
   ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   world_.Offer(*peer, 1, world_.blocks.Next());
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return !left.empty(); }, kDeadline));
+  ASSERT_TRUE(world_.Await([&] { return !left.empty(); }));
   EXPECT_EQ(left, "mychannel");
   EXPECT_THAT(peer->Channels(), IsEmpty());
 }
@@ -247,12 +246,12 @@ TEST_F(PeerTest, TrustsNobodyThroughAChannelThatItLeft) {
   ASSERT_TRUE(tls.SetMaterial(world_.Files(world_.network.organizations()[1], member).tls));
   rpc::ClientOptions client;
   client.tls = tls.ForClient();
-  rpc::GrpcTransport transport(world_.loop, world_.workers, client);
+  rpc::GrpcTransport transport(world_.manual_time, world_.workers, client);
   const auto is_let_in = [&] {
     std::optional<bool> connected;
     const auto dial = transport.Dial(peer->endpoint(), kDeadline,
                                      [&](const auto& connection) { connected = connection.has_value(); });
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return connected.has_value(); }, kDeadline));
+    EXPECT_TRUE(world_.Await([&] { return connected.has_value(); }));
     return connected == true;
   };
   const auto is_known = [&] {
@@ -261,7 +260,7 @@ TEST_F(PeerTest, TrustsNobodyThroughAChannelThatItLeft) {
     auto& identities = peer->node()->gossip().identities();
     const auto put =
         identities.Put(*msp::ComputePkiId(identity), identity, [&](const auto& entry) { known = entry.has_value(); });
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return known.has_value(); }, kDeadline));
+    EXPECT_TRUE(world_.Await([&] { return known.has_value(); }));
     identities.Purge(*msp::ComputePkiId(identity));
     return known == true;
   };
@@ -297,7 +296,8 @@ TEST_F(PeerTest, RefusesAnotherChainOnTheLedgerOfAChannelThatItLeft) {
   auto peer = StartFirst();
   ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   ASSERT_TRUE(peer->LeaveChannel("mychannel"));
-  testnet::ChannelOptions other = testnet::LoopbackChannel(world_.network, 18050);
+  testnet::ChannelOptions other = world_.UnreachableChannel();
+  ++other.max_message_count;
   const auto joined = world_.Join(*peer, testnet::BlockMaker(world_.network, other).genesis());
   EXPECT_EQ(joined.error().code, ErrorCode::kInvalid);
   EXPECT_THAT(joined.error().message, HasSubstr("not of this chain"));
@@ -369,7 +369,7 @@ TEST_F(PeerTest, ComesBackAtTheSameAddressAfterAKillAndAfterAStop) {
   options.configuration.gossip.bootstrap = {first->endpoint()};
   auto second = world_.Start(std::move(options));
   const auto sees = [&] { return second->node()->gossip().Peers().size() == 1; };
-  ASSERT_TRUE(world_.loop.RunUntil(sees, kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil(sees));
   const auto endpoint = first->endpoint();
   const auto incarnation_seen = [&] {
     return second->node()->gossip().membership().Lookup(first->pki_id())->timestamp.incarnation;
@@ -379,11 +379,11 @@ TEST_F(PeerTest, ComesBackAtTheSameAddressAfterAKillAndAfterAStop) {
   EXPECT_FALSE(first->running());
   ASSERT_TRUE(first->Start());
   EXPECT_EQ(first->endpoint(), endpoint);
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return incarnation_seen() > before; }, kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return incarnation_seen() > before; }));
 
   bool stopped = false;
   first->Stop([&] { stopped = true; });
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return stopped; }, kDeadline));
+  ASSERT_TRUE(world_.Await([&] { return stopped; }));
   EXPECT_FALSE(first->running());
   ASSERT_TRUE(first->Start());
   EXPECT_EQ(first->endpoint(), endpoint);
@@ -418,10 +418,10 @@ TEST_F(PeerTest, ServesTheConnectionsFromNowOnWithARenewedTlsCertificate) {
   ASSERT_TRUE(tls.SetMaterial(files.tls));
   rpc::ClientOptions client;
   client.tls = tls.ForClient();
-  rpc::GrpcTransport transport(world_.loop, world_.workers, client);
+  rpc::GrpcTransport transport(world_.manual_time, world_.workers, client);
   std::optional<base::Result<std::unique_ptr<base::Connection>>> outcome;
   const auto dial = transport.Dial(first->endpoint(), kDeadline, [&](auto result) { outcome = std::move(result); });
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return outcome.has_value(); }, kDeadline));
+  ASSERT_TRUE(world_.Await([&] { return outcome.has_value(); }));
   ASSERT_TRUE(*outcome) << outcome->error().message;
   EXPECT_EQ((**outcome)->peer().certificate, files.tls.server->certificate());
 }
@@ -439,16 +439,14 @@ TEST_F(PeerTest, KeepsItsIdentityWhenTheRenewedOneIsWrong) {
 }
 
 TEST_F(PeerTest, StopDoesNotWaitForTheDrain) {
-  world_.peer_loop = &world_.manual_time;  // The time for the drain never ends.
   auto first = StartFirst();
-  world_.peer_loop = &world_.loop;
   auto options = world_.Options(0, 1, "second");
   options.configuration.gossip.bootstrap = {first->endpoint()};
   auto second = world_.Start(std::move(options));
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return second->node()->gossip().Peers().size() == 1; }, kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return second->node()->gossip().Peers().size() == 1; }));
   bool stopped = false;
   first->Stop([&] { stopped = true; });
-  EXPECT_TRUE(world_.loop.RunUntil([&] { return stopped; }, kDeadline));
+  EXPECT_TRUE(world_.Await([&] { return stopped; }));
 }
 
 TEST_F(PeerTest, TakesUpRenewedOverridesOfOrderers) {
@@ -464,7 +462,7 @@ TEST_F(PeerTest, DemandsAClientCertificateOnlyIfItIsToldTo) {
   const auto trust = rpc::TlsTrust::FromPem({world_.network.organizations()[0].tls_ca.certificate}).value();
   rpc::ClientOptions client;
   client.tls = {.identity = [] { return nullptr; }, .trust = [trust] { return trust; }};
-  rpc::GrpcTransport transport(world_.loop, world_.workers, client);
+  rpc::GrpcTransport transport(world_.manual_time, world_.workers, client);
   for (const bool is_required : {true, false}) {
     auto options = world_.Options(0, 0, is_required ? "strict" : "open");
     options.configuration.tls.client_auth_required = is_required;
@@ -472,7 +470,7 @@ TEST_F(PeerTest, DemandsAClientCertificateOnlyIfItIsToldTo) {
     std::optional<bool> connected;
     const auto dial = transport.Dial(peer->endpoint(), kDeadline,
                                      [&](const auto& connection) { connected = connection.has_value(); });
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return connected.has_value(); }, kDeadline));
+    ASSERT_TRUE(world_.Await([&] { return connected.has_value(); }));
     EXPECT_EQ(connected, !is_required);
   }
 }
@@ -480,7 +478,7 @@ TEST_F(PeerTest, DemandsAClientCertificateOnlyIfItIsToldTo) {
 TEST_F(PeerTest, HasNoOperationsEndpointWithoutAnAddressForIt) {
   const auto peer = StartFirst();
   LogOutput log{{.write = [](std::string_view) {}}};
-  EXPECT_EQ(ListenForOperations(world_.loop, *peer, log, {}, {}).value(), nullptr);
+  EXPECT_EQ(ListenForOperations(world_.manual_time, *peer, log, {}, {}).value(), nullptr);
 }
 
 }  // namespace

@@ -1,10 +1,12 @@
 // Real peers of a test network in one process: one loop, real sockets with TLS, ledgers in a temporary folder.
+// Their time stands still during `loop.RunUntil`. Await and AdvanceUntil move it whenever they are idle.
 #pragma once
 
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +17,7 @@
 #include "os/posix_files.h"
 #include "os/worker_pool.h"
 #include "runtime/peer.h"
+#include "support/listener.h"
 #include "support/manual_time_loop.h"
 #include "testnet/block_maker.h"
 #include "testnet/network.h"
@@ -84,7 +87,7 @@ class PeerWorld {
   base::Result<std::string> Join(runtime::Peer& peer, const std::string& block) {
     std::optional<base::Result<std::string>> outcome;
     peer.JoinChannel(base::Bytes(block), [&](base::Result<std::string> joined) { outcome = std::move(joined); });
-    if (!loop.RunUntil([&] { return outcome.has_value(); }, kDeadline)) {
+    if (!Await([&] { return outcome.has_value(); })) {
       return base::Fail(base::ErrorCode::kTimeout, "the peer does not answer");
     }
     return *outcome;
@@ -99,17 +102,34 @@ class PeerWorld {
         .Detach();
   }
   bool Reaches(runtime::Peer& peer, std::uint64_t height) {
-    return loop.RunUntil([&] { return peer.FindLedger("mychannel")->height() >= height; }, kDeadline);
+    return AdvanceUntil([&] { return peer.FindLedger("mychannel")->height() >= height; });
+  }
+  // Waits for an answer. The peers' short pauses end, but too little time passes for a timeout.
+  bool Await(const std::function<bool()>& done) {
+    return AdvanceUntil(done, std::chrono::milliseconds(500)) || loop.RunUntil(done, kDeadline);
+  }
+  // Waits for a state that may need periodic work or retries.
+  bool AdvanceUntil(const std::function<bool()>& done, base::Duration limit = kDeadline) {
+    return manual_time.AdvanceUntil(done, workers, limit);
+  }
+
+  // Returns a channel whose orderer and anchor peers are down.
+  testnet::ChannelOptions UnreachableChannel() const {
+    static const testnet::Endpoint kClosed{"127.0.0.1", FreePort()};
+    testnet::ChannelOptions options;
+    options.orderers = {kClosed};
+    for (const auto& organization : network.organizations()) options.anchor_peers[organization.msp_id] = {kClosed};
+    return options;
   }
 
   std::filesystem::path folder;
   const testnet::Network network{{}};
-  testnet::BlockMaker blocks{network, testnet::LoopbackChannel(network, 17050)};
+  testnet::BlockMaker blocks{network, UnreachableChannel()};
   WarningsKept log;
   runtime::PosixFileSystem files;
   runtime::EventLoop loop;
   ManualTimeLoop manual_time{loop};
-  base::IoLoop* peer_loop = &loop;  // Peers are opened on this loop.
+  base::IoLoop* peer_loop = &manual_time;  // Peers are opened on this loop.
   runtime::WorkerPool workers{loop, 2};
 };
 

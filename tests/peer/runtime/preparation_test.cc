@@ -340,7 +340,7 @@ TEST_F(PreparationTest, TakesOverAChannelThatWasJoinedFromASnapshot) {
   EXPECT_GT(HeldSets(), 0U);
   const auto peer = world_.Start(world_.Options(0, 0, "data"));
   const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return data.gathered_to() == kHeight; }, test::kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return data.gathered_to() == kHeight; }));
   EXPECT_EQ(data.health().missing(), 0U);
   const follower::JudgedBlocks blocks = peer->node()->FindChannel("mychannel")->follower()->blocks();
   EXPECT_EQ(blocks.first_block(), 3U);

@@ -22,7 +22,7 @@ class PrivateDataTest : public ::testing::Test {
     const auto sent = from.node()->gossip().comm().SendWithAck(
         wire::NewMessage(std::move(push), "mychannel"), kDeadline, 1, {Remote(to)},
         [&](std::vector<comm::AckResult> outcome) { results = std::move(outcome); });
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return results.has_value(); }, kDeadline));
+    EXPECT_TRUE(world_.Await([&] { return results.has_value(); }));
     return results->at(0).outcome;
   }
   std::vector<std::string> Ask(Peer& from, const Peer& to, const std::string& tx_id) {
@@ -38,7 +38,7 @@ class PrivateDataTest : public ::testing::Test {
     });
     from.node()->gossip().Send(wire::NewMessage(wire::PrivateDataRequest{{DigestOf(tx_id)}}, "mychannel"),
                                {Remote(to)});
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return sets.has_value(); }, kDeadline));
+    EXPECT_TRUE(world_.Await([&] { return sets.has_value(); }));
     return *sets;
   }
   // Of a collection that the channel may have defined since the keeper's last block.
@@ -81,7 +81,7 @@ TEST_F(PrivateDataTest, APushIsKeptWhileTheStoreIsBeingOpened) {
   auto options = world_.Options(0, 0, "keeper");
   options.opens_in_background = true;
   keeper = world_.Start(std::move(options));
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return !keeper->Channels().empty(); }, kDeadline));
+  ASSERT_TRUE(world_.Await([&] { return !keeper->Channels().empty(); }));
   wire::PrivateDataMessage push = NewestPush(*keeper);
   push.tx_id = "another";
   const auto stored = Push(*member, *keeper, push);
@@ -95,7 +95,7 @@ TEST_F(PrivateDataTest, OfACollectionThatDoesNotExistIsRefused) {
   auto member = world_.Start(world_.Options(0, 1, "member"));
   for (Peer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   node::ChannelPeer* channel = keeper->node()->FindChannel("mychannel");
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return channel->follower()->height() == 1; }, kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return channel->follower()->height() == 1; }));
   for (int round = 0; round < 2; ++round) {
     const auto stored = Push(*member, *keeper, PushOf("tx", "42", {keeper->configuration().organization}));
     ASSERT_FALSE(stored);

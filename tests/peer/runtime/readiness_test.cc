@@ -26,7 +26,6 @@ std::vector<std::string> ReadinessReasons(const std::vector<FailedCheck>& checks
 class PeerReadinessTest : public ::testing::Test {
  protected:
   PeerReadinessTest() {
-    world_.peer_loop = &world_.manual_time;
     auto options = world_.Options(0, 0, "peer");
     options.configuration.tls = {};
     options.configuration.election.org_leader = true;
@@ -60,7 +59,7 @@ class PeerReadinessTest : public ::testing::Test {
 
   test::PeerWorld world_;
   std::unique_ptr<Peer> peer_;
-  rpc::GrpcTransport transport_{world_.loop, world_.workers, {}};
+  rpc::GrpcTransport transport_{world_.manual_time, world_.workers, {}};
   std::unique_ptr<base::Connection> connection_;
 };
 

@@ -14,7 +14,7 @@ TEST(RefusedClientTest, ThePeerLogsWhyTlsLetsSomebodyNotIn) {
   const auto trust = rpc::TlsTrust::FromPem({world.network.organizations()[0].tls_ca.certificate}).value();
   rpc::ClientOptions options;
   options.tls = rpc::TlsClientConfig{.identity = [] { return nullptr; }, .trust = [trust] { return trust; }};
-  rpc::GrpcTransport transport(world.loop, world.workers, options);
+  rpc::GrpcTransport transport(world.manual_time, world.workers, options);
   const auto dial = transport.Dial(peer->endpoint(), test::kDeadline, [](const auto&) {});
   ASSERT_TRUE(world.loop.RunUntil([&] { return !world.log.lines.empty(); }, test::kDeadline));
   EXPECT_THAT(world.log.lines[0], ::testing::MatchesRegex("refused a connection from 127\\.0\\.0\\.1:[0-9]+: "
@@ -28,7 +28,7 @@ TEST(RefusedClientTest, ThePeerLogsThatItWasItsOwnCertificateWhichTheClientRefus
   rpc::ClientOptions options;
   options.tls = rpc::TlsClientConfig{
       .identity = [] { return nullptr; }, .trust = [trust] { return trust; }, .server_name = "other.example.com"};
-  rpc::GrpcTransport transport(world.loop, world.workers, options);
+  rpc::GrpcTransport transport(world.manual_time, world.workers, options);
   const auto dial = transport.Dial(peer->endpoint(), test::kDeadline, [](const auto&) {});
   ASSERT_TRUE(world.loop.RunUntil([&] { return !world.log.lines.empty(); }, test::kDeadline));
   EXPECT_THAT(world.log.lines[0], ::testing::HasSubstr("the client does not accept this server's certificate"));

@@ -118,7 +118,6 @@ TEST_F(RenewalTest, HalfARenewalChangesNothing) {
 
 // Put there in advance, or issued by a CA whose clock is ahead.
 TEST_F(RenewalTest, ACertificateThatIsNotValidYetIsTakenUpLater) {
-  world_.peer_loop = &world_.manual_time;
   const auto peer = world_.Start(world_.Options(0, 0, "peer"));
   EXPECT_FALSE(peer->next_identity_from());
   const auto first = peer->identity().serialized_identity;
@@ -165,7 +164,7 @@ class BusyClient {
     const auto trust = rpc::TlsTrust::FromPem({organization.tls_ca.certificate}).value();
     rpc::ClientOptions options;
     options.tls = {.identity = [identity] { return identity; }, .trust = [trust] { return trust; }};
-    transport_ = std::make_unique<rpc::GrpcTransport>(world.loop, world.workers, options);
+    transport_ = std::make_unique<rpc::GrpcTransport>(world.manual_time, world.workers, options);
     dial_ = transport_->Dial(peer.endpoint(), test::kDeadline, [this](auto dialled) {
       connection_ = std::move(dialled.value());
       for (std::size_t i = 0; i < calls_.size(); ++i) Call(i);
@@ -194,13 +193,12 @@ class BusyClient {
 TEST_F(RenewalTest, NoCallFailsAndTheChaincodesStay) {
   const auto peer = world_.Start(world_.Options(0, 0, "peer"));
   ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return peer->chaincodes()->Find("mychannel") != nullptr; }, test::kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return peer->chaincodes()->Find("mychannel") != nullptr; }));
   const chaincode::Chaincodes* const chaincodes = &peer->chaincodes()->chaincodes();
   BusyClient client(world_, *peer);
   const auto is_served = [&] {
     const int before = client.answers[base::StatusCode::kUnknown];
-    return world_.loop.RunUntil([&] { return client.answers[base::StatusCode::kUnknown] > before + 20; },
-                                test::kDeadline);
+    return world_.AdvanceUntil([&] { return client.answers[base::StatusCode::kUnknown] > before + 20; });
   };
   ASSERT_TRUE(is_served());
   for (const char* name : {"second", "third"}) {
@@ -208,7 +206,7 @@ TEST_F(RenewalTest, NoCallFailsAndTheChaincodesStay) {
     std::optional<base::Result<void>> taken;
     peer->Renew(world_.Files(organization_, world_.network.Issue(organization_, testnet::Role::kPeer, name)),
                 [&](base::Result<void> result) { taken = std::move(result); });
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return taken.has_value(); }, test::kDeadline));
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return taken.has_value(); }));
     EXPECT_TRUE(*taken);
     EXPECT_NE(peer->pki_id(), before);
     ASSERT_TRUE(is_served());
@@ -225,10 +223,10 @@ TEST_F(RenewalTest, NewerFilesOrAStopOvertakeARenewalThatWaits) {
   bool is_done = false;
   peer->Renew(next, [](const base::Result<void>&) { ADD_FAILURE(); });
   peer->Renew(Files(), [&](const base::Result<void>& taken) { is_done = taken.has_value(); });
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return is_done; }, test::kDeadline));
+  ASSERT_TRUE(world_.Await([&] { return is_done; }));
   peer->Renew(next, [](const base::Result<void>&) { ADD_FAILURE(); });
   peer->Stop([&] { is_done = false; });
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return !is_done; }, test::kDeadline));
+  ASSERT_TRUE(world_.Await([&] { return !is_done; }));
   EXPECT_EQ(peer->pki_id(), before);
 }
 

@@ -33,11 +33,11 @@ TEST_F(ResetWatchTest, EndsWhenTheLedgerHasTheBlocksThatItHad) {
   EXPECT_FALSE(watch_.is_over());
   world_.Offer(*peer_, 1, world_.blocks.Next());
   const follower::Follower* judged = peer_->node()->FindChannel("mychannel")->follower();
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return judged->height() == 2; }, test::kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return judged->height() == 2; }));
   EXPECT_FALSE(watch_.is_over());
   EXPECT_TRUE(std::filesystem::exists(mark_));
   world_.Offer(*peer_, 2, world_.blocks.Next());
-  EXPECT_TRUE(world_.loop.RunUntil([&] { return watch_.is_over(); }, test::kDeadline));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return watch_.is_over(); }));
   EXPECT_FALSE(std::filesystem::exists(mark_));
 }
 
@@ -55,7 +55,7 @@ TEST_F(ResetWatchTest, APeerRemovesTheMarksOfItsLedgers) {
   const std::filesystem::path mark = world_.folder / "peer/ledgersData/chains/chains/mychannel/__preResetHeight";
   std::ofstream(mark) << "1";
   peer_ = world_.Start(world_.Options(0, 0, "peer"));
-  EXPECT_TRUE(world_.loop.RunUntil([&] { return !std::filesystem::exists(mark); }, test::kDeadline));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return !std::filesystem::exists(mark); }));
 }
 
 }  // namespace

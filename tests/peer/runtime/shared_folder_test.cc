@@ -48,7 +48,7 @@ class SharedFolderTest : public ::testing::Test {
     if (attached != nullptr) attached->Attach(options.hooks);
     const auto peer = world_.Start(std::move(options));
     const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return data.gathered_to() == kBlocks; }, test::kDeadline));
+    EXPECT_TRUE(world_.AdvanceUntil([&] { return data.gathered_to() == kBlocks; }));
     std::uint64_t held = 0;
     for (const auto& [collection, use] : data.collections()) held += use.held;
     return {held, data.use().sets};

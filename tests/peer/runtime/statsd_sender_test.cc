@@ -14,6 +14,7 @@
 
 #include "os/event_loop.h"
 #include "os/worker_pool.h"
+#include "support/manual_time_loop.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -23,12 +24,10 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using namespace std::chrono_literals;  // NOLINT
 
-constexpr base::Duration kStatsdPatience = 60s;
-
 // A socket that the loop looks at; what arrives is kept.
 class StatsdServer {
  public:
-  StatsdServer(EventLoop& loop, int type) : loop_(loop), type_(type), socket_(socket(AF_INET, type, 0)) {
+  StatsdServer(base::IoLoop& loop, int type) : loop_(loop), type_(type), socket_(socket(AF_INET, type, 0)) {
     const auto address = rpc::ParseNumeric({.host = "127.0.0.1", .port = "0"}).value().front();
     EXPECT_EQ(bind(socket_.descriptor(), address.raw(), address.size), 0);
     if (type == SOCK_DGRAM) Watch();
@@ -63,7 +62,7 @@ class StatsdServer {
     received.emplace_back(buffer_.data(), static_cast<std::size_t>(size));
   }
 
-  EventLoop& loop_;
+  base::IoLoop& loop_;
   const int type_;
   rpc::Socket socket_;
   std::unique_ptr<base::IoWatch> watch_;
@@ -75,10 +74,10 @@ class StatsdSenderTest : public ::testing::Test {
  protected:
   void Send(const std::string& network, const base::Endpoint& address) {
     sender_.emplace(
-        StatsdSender::Parts{.loop = loop_, .resolvers = workers_, .metrics = metrics_, .log = log_},
-        config::StatsdConfig{.network = network, .address = address, .write_interval = 10ms, .prefix = "org1_peer0"});
+        StatsdSender::Parts{.loop = time_, .resolvers = workers_, .metrics = metrics_, .log = log_},
+        config::StatsdConfig{.network = network, .address = address, .write_interval = 10s, .prefix = "org1_peer0"});
   }
-  bool WaitFor(const std::function<bool()>& done) { return loop_.RunUntil(done, kStatsdPatience); }
+  bool WaitFor(const std::function<bool()>& done) { return time_.AdvanceUntil(done, workers_, 1h); }
   std::size_t LinesWith(const std::string& text) const {
     return static_cast<std::size_t>(
         std::ranges::count_if(lines_, [&](const std::string& line) { return line.contains(text); }));
@@ -87,13 +86,14 @@ class StatsdSenderTest : public ::testing::Test {
   std::vector<std::string> lines_;  // of the log
   LogOutput log_{{.write = [this](std::string_view line) { lines_.emplace_back(line); }}};
   EventLoop loop_;
+  test::ManualTimeLoop time_{loop_};
   WorkerPool workers_{loop_, 1};
   base::Metrics metrics_;
   std::optional<StatsdSender> sender_;
 };
 
 TEST_F(StatsdSenderTest, DatagramsHaveWholeLines) {
-  StatsdServer server(loop_, SOCK_DGRAM);
+  StatsdServer server(time_, SOCK_DGRAM);
   for (int i = 0; i < 100; ++i) {
     metrics_.GetGauge("ledger_blockchain_height", "", {{"channel", std::to_string(i)}}).Set(i);
   }
@@ -108,7 +108,7 @@ TEST_F(StatsdSenderTest, DatagramsHaveWholeLines) {
 // By TCP it refuses the connection, by UDP each datagram.
 TEST_F(StatsdSenderTest, AServerThatIsAwayIsToldOfOnceAndMayCome) {
   metrics_.GetGauge("ledger_blockchain_height", "", {{"channel", "a"}}).Set(7);
-  StatsdServer server(loop_, SOCK_STREAM);
+  StatsdServer server(time_, SOCK_STREAM);
   for (const char* network : {"udp", "tcp"}) {
     lines_.clear();
     Send(network, server.address());
@@ -121,8 +121,7 @@ TEST_F(StatsdSenderTest, AServerThatIsAwayIsToldOfOnceAndMayCome) {
     return text.contains("org1_peer0.ledger.blockchain_height.a:7.000000|g\n");
   };
   ASSERT_TRUE(WaitFor([&] { return std::ranges::count_if(server.received, has_height) >= 2; }));
-  // More lines may follow these: on a busy machine an attempt can take longer than the interval.
-  ASSERT_GE(lines_.size(), 2U);
+  ASSERT_EQ(lines_.size(), 2U);
   EXPECT_THAT(lines_[0], HasSubstr("metrics are not sent"));
   EXPECT_THAT(lines_[1], HasSubstr("metrics are sent to " + server.address()));
 }

@@ -10,7 +10,6 @@
 namespace grapevine::runtime {
 namespace {
 
-using test::kDeadline;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -19,7 +18,7 @@ using ::testing::IsEmpty;
 class StoppedChannelTest : public ::testing::Test {
  protected:
   StoppedChannelTest() {
-    testnet::ChannelOptions options = testnet::LoopbackChannel(world_.network, 17050);
+    testnet::ChannelOptions options = world_.UnreachableChannel();
     options.name = "other";
     other_.emplace(world_.network, options);
   }
@@ -64,7 +63,7 @@ TEST_F(StoppedChannelTest, AConfigurationThatIsNotUnderstoodStopsItsChannelOnly)
   const auto reason = AllOf(HasSubstr("capability 'V9_0' is not known here"), HasSubstr("upgrade grapevine"));
   auto peer = StartInBoth();
   world_.Offer(*peer, 1, Unknown());
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return !peer->StoppedChannels().empty(); }, kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return !peer->StoppedChannels().empty(); }));
   ExpectStopped(*peer, reason);
   EXPECT_FALSE(world_.Join(*peer, world_.blocks.genesis())) << "the ledger has the newer configuration";
   ExpectStopped(*peer, reason);
@@ -90,10 +89,10 @@ TEST_F(StoppedChannelTest, NobodyIsTrustedThroughAStoppedChannel) {
   const auto stranger = world_.Start(std::move(options));
   ASSERT_TRUE(world_.Join(*stranger, world_.blocks.genesis()));
   const auto organization = [&] { return peer->node()->gossip().identities().OrganizationOf(stranger->pki_id()); };
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return organization() == "Org2MSP"; }, kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return organization() == "Org2MSP"; }));
   world_.Offer(*peer, 1, Unknown());
   // Not only when the others have been told for long enough that the peer has left.
-  EXPECT_TRUE(world_.loop.RunUntil([&] { return organization().empty(); }, std::chrono::seconds(20)));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return organization().empty(); }, std::chrono::seconds(20)));
 }
 
 TEST_F(StoppedChannelTest, ALedgerThatCannotBeOpenedKeepsNoOtherFromStarting) {

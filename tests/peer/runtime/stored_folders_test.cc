@@ -39,8 +39,7 @@ TEST_P(StoredFolder, OpensWholeAndItsTransactionsAreJudged) {
   EXPECT_EQ(ledger.height(), GetParam().height);
   EXPECT_EQ(base::ToHex(ledger.current_hash()).substr(0, 8), GetParam().newest_hash);
   node::ChannelPeer* channel = peer->node()->FindChannel("mychannel");
-  ASSERT_TRUE(
-      world.loop.RunUntil([&] { return channel->status().judgement->height == GetParam().height; }, test::kDeadline));
+  ASSERT_TRUE(world.AdvanceUntil([&] { return channel->status().judgement->height == GetParam().height; }));
   EXPECT_EQ(channel->status().judgement->state, follower::FollowerState::kCurrent);
 }
 

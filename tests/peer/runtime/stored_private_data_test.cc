@@ -14,7 +14,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using privatedata::CollectionUse;
-using test::kDeadline;
 using ::testing::Contains;
 using ::testing::HasSubstr;
 
@@ -28,7 +27,7 @@ class StoredPrivateDataTest : public ::testing::Test {
 
   void Start() {
     peer_ = world_.Start(world_.Options(0, 0, "data"));
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return data().gathered_to() == 22; }, kDeadline));
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return data().gathered_to() == 22; }));
   }
   const privatedata::PrivateData& data(const char* channel = "mychannel") {
     return *peer_->node()->FindChannel(channel)->private_data();
@@ -53,8 +52,7 @@ class StoredPrivateDataTest : public ::testing::Test {
   void ExpectLoss(std::uint64_t min_missing, std::uint64_t max_missing) {
     world_.log.lines.clear();
     Start();
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return CountHeld() + data().health().missing() == kSets && IsAlarmed(); },
-                                     kDeadline))
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return CountHeld() + data().health().missing() == kSets && IsAlarmed(); }))
         << CountHeld() << " held, " << data().health().missing() << " missing";
     EXPECT_GE(data().health().missing(), min_missing);
     EXPECT_LE(data().health().missing(), max_missing);
@@ -77,8 +75,8 @@ TEST_F(StoredPrivateDataTest, OpensWhole) {
     EXPECT_EQ(CountHeld(), kSets);
     EXPECT_EQ(data().collections().at({"labcc", "colpush"}).held, 22U);
     EXPECT_EQ(data().use().sets, 3U);
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return data("relayed").use().sets == 1; }, kDeadline));
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return data("snapped").gathered_to() == 18; }, kDeadline));
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return data("relayed").use().sets == 1; }));
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return data("snapped").gathered_to() == 18; }));
     EXPECT_EQ(data("snapped").collections().at({"labcc", "colpush"}).held, 2U);
     for (const char* channel : {"mychannel", "relayed", "snapped"}) {
       EXPECT_EQ(data(channel).health().missing(), 0U);
@@ -117,7 +115,7 @@ TEST_F(StoredPrivateDataTest, NothingIsLostWithOtherFiles) {
     SCOPED_TRACE(part);
     fs::remove(Find(part));
     Start();
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return CountHeld() == kSets && !IsAlarmed(); }, kDeadline));
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return CountHeld() == kSets && !IsAlarmed(); }));
     EXPECT_EQ(data().use().sets, 3U);
     EXPECT_EQ(data().health().missing(), 0U);
     peer_.reset();

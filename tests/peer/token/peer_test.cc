@@ -88,6 +88,8 @@ TEST_F(TokenPeerTest, DialsAPeerWithFiles) {
 }
 
 TEST_F(TokenPeerTest, ATokenThatIsPulledOutIsATroubleUntilItIsBack) {
+  world_.peer_loop = &world_.loop;  // The token's own thread reconnects by the real clock.
+  configuration_.gossip.conn_timeout = kDeadline;
   const auto peer = StartWithToken();
   soft_.PullOut();
   EXPECT_FALSE(peer->identity().key.Sign("message"));
@@ -104,6 +106,7 @@ TEST_F(TokenPeerTest, ATokenThatIsPulledOutIsATroubleUntilItIsBack) {
 
   soft_.PutBack();
   ASSERT_TRUE(Until([&] { return CheckHealth(*peer).empty(); }));
+  world_.peer_loop = &world_.manual_time;
   const auto neighbour = StartNeighbour(*peer);
   EXPECT_TRUE(SeeEachOther(*peer, *neighbour));
 }
@@ -167,7 +170,7 @@ TEST_F(TokenPeerTest, TheOperationsEndpointHasItsKeyInTheTokenToo) {
   configuration_.tls.client_cert_file = configuration_.tls.cert_file;
   const auto server =
       HttpServer::Listen(
-          world_.loop,
+          world_.manual_time,
           {.listen_address = "127.0.0.1:0",
            .identity = LoadClientTlsIdentity(configuration_).value(),
            .client_authorities = {organization_.tls_ca.certificate},
@@ -209,7 +212,7 @@ TEST_F(TokenPeerTest, TheLoopGoesOnWhileTheOperationsEndpointWaitsForTheToken) {
     respond({});
     return base::Handle();
   };
-  auto server = HttpServer::Listen(world_.loop,
+  auto server = HttpServer::Listen(world_.manual_time,
                                    {.listen_address = "127.0.0.1:0",
                                     .identity = rpc::TlsIdentity::FromSigner(member_.tls_certificate, sign).value()},
                                    handler)

@@ -60,6 +60,7 @@ class SoftToken {
   void UseIn(config::Configuration& configuration) const {
     configuration.key_provider = "PKCS11";
     configuration.pkcs11 = {.library = kLibrary, .label = "ForFabric", .pin = kPin, .alt_id = {}, .key_ids = {}};
+    configuration.pkcs11.timeout = std::chrono::minutes(1);
   }
   const std::filesystem::path& folder() const { return folder_; }
 

@@ -31,7 +31,7 @@ class JudgingPeer : public ::testing::Test {
       applied.orderers = {};
     };
     peer_ = world_.Start(std::move(options));
-    admin_ = AdminService::Listen(world_.loop, *peer_, Socket(), "1.2.3").value();
+    admin_ = AdminService::Listen(world_.manual_time, *peer_, Socket(), "1.2.3").value();
   }
   void Read(const std::string& chain) {
     chain_ = testing::TestData() / "validation" / chain;
@@ -44,7 +44,7 @@ class JudgingPeer : public ::testing::Test {
       world_.Offer(*peer_, number, ContentOf(chain_ / "blocks" / (std::to_string(number) + ".block")));
     }
     const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return follower->height() == height; }, test::kDeadline))
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height; }))
         << follower->height() << ": " << follower->status().reason;
   }
   void Follow(const std::string& chain) {

@@ -24,10 +24,10 @@ class MixedChannelsTest : public JudgingPeer {
     Start("peer");
     for (const auto& [channel, height] : {std::pair("mychannel", 22U), std::pair("snapped", 18U)}) {
       const privatedata::PrivateData* data = peer_->node()->FindChannel(channel)->private_data();
-      ASSERT_TRUE(world_.loop.RunUntil([&] { return data->gathered_to() == height; }, test::kDeadline));
+      ASSERT_TRUE(world_.AdvanceUntil([&] { return data->gathered_to() == height; }));
     }
     const privatedata::PrivateData* data = peer_->node()->FindChannel("relayed")->private_data();
-    ASSERT_TRUE(world_.loop.RunUntil([&] { return data->use().sets == 1; }, test::kDeadline));
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return data->use().sets == 1; }));
   }
   static const json& Of(const json& channels, const std::string& name) {
     return *std::ranges::find_if(channels, [&](const json& channel) { return channel["channel"] == name; });

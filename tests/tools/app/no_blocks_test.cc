@@ -41,15 +41,13 @@ class NoBlocksTest : public JudgingPeer {
       // Where nobody listens.
       if (situation.has_orderer) applied.orderers.addresses = {"127.0.0.1:" + std::to_string(test::FreePort())};
     };
-    options.hooks.node_config = [](node::NodeConfig& config) {
-      config.channel.supply = {.interval = std::chrono::milliseconds(10), .cut_off_after = {}};
-    };
+    options.hooks.node_config = [](node::NodeConfig& config) { config.channel.supply.cut_off_after = {}; };
     peer_ = world_.Start(std::move(options));
-    admin_ = AdminService::Listen(world_.loop, *peer_, Socket(), "1.2.3").value();
+    admin_ = AdminService::Listen(world_.manual_time, *peer_, Socket(), "1.2.3").value();
     const auto joined = world_.Join(*peer_, world_.blocks.genesis());
     EXPECT_TRUE(joined) << joined.error().message;
     const node::ChannelPeer* channel = peer_->node()->FindChannel("mychannel");
-    EXPECT_TRUE(world_.loop.RunUntil([&] { return !channel->is_supplied(); }, test::kDeadline));
+    EXPECT_TRUE(world_.AdvanceUntil([&] { return !channel->is_supplied(); }));
     return channel->status().obstacle;
   }
 };
@@ -89,12 +87,10 @@ TEST_F(NoBlocksTest, APeerThatIsBehindAndDoesNotAdvanceIsInTrouble) {
   };
   const auto ahead = world_.Start(std::move(options));
   ASSERT_TRUE(world_.Join(*ahead, world_.blocks.genesis()));
-  ASSERT_TRUE(world_.loop.RunUntil(
-      [&] {
-        ahead->node()->gossip().UpdateLedgerHeight("mychannel", 200);
-        return !runtime::CheckHealth(*peer_).empty();
-      },
-      test::kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] {
+    ahead->node()->gossip().UpdateLedgerHeight("mychannel", 200);
+    return !runtime::CheckHealth(*peer_).empty();
+  }));
   const std::string trouble = "is behind and does not advance: height 1 of 200";
   EXPECT_THAT(runtime::CheckHealth(*peer_).at(0).reason, HasSubstr("channel mychannel " + trouble));
   EXPECT_THAT(Run({"node", "status"}).out, HasSubstr(trouble));
@@ -104,7 +100,7 @@ TEST_F(NoBlocksTest, APeerThatIsBehindAndDoesNotAdvanceIsInTrouble) {
 TEST_F(NoBlocksTest, OnlyAPeerThatHasStoppedFailsTheProbe) {
   Join({});
   runtime::LogOutput log(runtime::LogOptions{});
-  const runtime::OperationsSources sources = runtime::ShowPeer(world_.loop, *peer_, log, {});
+  const runtime::OperationsSources sources = runtime::ShowPeer(world_.manual_time, *peer_, log, {});
   EXPECT_THAT(sources.check_health(), IsEmpty());
   EXPECT_EQ(sources.find_troubles().size(), 1U);
   const auto counted = [&](const char* component) {
@@ -132,11 +128,11 @@ TEST_F(NoBlocksTest, AnOrdererThatWantsAClientCertificateIsToldWithTheKey) {
       {.from = "orderer:7050",
        .to = {.endpoint = orderer->endpoint(), .tls_authorities = options.files.tls.authorities}}};
   peer_ = world_.Start(std::move(options));
-  admin_ = AdminService::Listen(world_.loop, *peer_, Socket(), "1.2.3").value();
+  admin_ = AdminService::Listen(world_.manual_time, *peer_, Socket(), "1.2.3").value();
   ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
   const node::ChannelPeer* channel = peer_->node()->FindChannel("mychannel");
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return channel->status().deliver && channel->status().deliver->failures > 0; },
-                                   test::kDeadline));
+  ASSERT_TRUE(
+      world_.AdvanceUntil([&] { return channel->status().deliver && channel->status().deliver->failures > 0; }));
   EXPECT_THAT(channel->status().deliver->last_failure, HasSubstr("set peer.tls.clientAuthRequired to true"));
 }
 
@@ -149,7 +145,7 @@ TEST_F(NoBlocksTest, TheStatusSaysAtOnceWhatTheNodeLacks) {
     applied.join.anchor_peers.clear();
   };
   peer_ = world_.Start(std::move(options));
-  admin_ = AdminService::Listen(world_.loop, *peer_, Socket(), "1.2.3").value();
+  admin_ = AdminService::Listen(world_.manual_time, *peer_, Socket(), "1.2.3").value();
   ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
   EXPECT_THAT(Run({"node", "status"}).out,
               AllOf(HasSubstr("hidden (peer.gossip.externalEndpoint is not set, so it sees no other organisation"),

@@ -88,9 +88,9 @@ TEST_F(OfflineCommandTest, RolledBackBlocksAreFetchedAndJudgedAgain) {
               HasSubstr("endorses nothing in any channel until it has validated 46 blocks"));
   EXPECT_EQ(runtime::CheckHealth(*peer_).at(0).component, "endorser");
   Offer(7, height_);
-  EXPECT_TRUE(world_.loop.RunUntil([&] { return !fs::exists(Ledger() / "__preResetHeight"); }, test::kDeadline));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return !fs::exists(Ledger() / "__preResetHeight"); }));
   EXPECT_EQ(Run({"state", "get", "-c", "mychannel", "s", "a"}).out, value);
-  EXPECT_TRUE(world_.loop.RunUntil([&] { return runtime::CheckHealth(*peer_).empty(); }, test::kDeadline));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return runtime::CheckHealth(*peer_).empty(); }));
 
   Stop();
   EXPECT_EQ(Change({"reset"}).status, 0);
@@ -185,7 +185,7 @@ TEST_F(OfflineCommandTest, DatabasesAreMadeAnew) {
   Start("peer");
   EXPECT_EQ(Height(), height_);
   const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
-  EXPECT_TRUE(world_.loop.RunUntil([&] { return follower->height() == height_; }, test::kDeadline));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; }));
   Stop();
   EXPECT_THAT(Change({"upgrade-dbs"}).err, HasSubstr("No upgrade is required"));
 }

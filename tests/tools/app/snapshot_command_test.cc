@@ -107,7 +107,7 @@ TEST_F(SnapshotCommandTest, JoinsByFabricsSnapshot) {
   const Outcome joined = Join(chain_ / "snapshot");
   EXPECT_EQ(joined.out, "joined channel mychannel: height 46\n") << joined.err;
   const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return follower->height() == height_; }, test::kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; }));
   EXPECT_EQ(Run({"state", "get", "-c", "mychannel", "s", "a"}).out, "value    5\nversion  block 9, transaction 0\n");
   EXPECT_THAT(Run({"channel", "getinfo", "-c", "mychannel"}).out, HasSubstr("{\"height\":46,"));
   EXPECT_THAT(Run({"channel", "fetch", "newest", "-c", "mychannel"}).err, HasSubstr("no block yet"));

@@ -285,7 +285,7 @@ TEST_F(TailCommandTest, RemembersWhatWasPrinted) {
   EXPECT_THAT(Print(resume), IsEmpty());
   Offer(10, height_);
   // Nobody reads: nothing counts as printed.
-  Pipe closed(world_.loop, 0);
+  Pipe closed(world_.manual_time, 0);
   Begin(closed, resume);
   ASSERT_TRUE(Ends());
   EXPECT_EQ(status_, 0) << errors_.str();
@@ -297,7 +297,7 @@ TEST_F(TailCommandTest, WaitsForBlocksAndForTheNode) {
   Start("peer");
   ASSERT_TRUE(world_.Join(*peer_, ContentOf(chain_ / "genesis.block")));
   Offer(1, 10);
-  Pipe pipe(world_.loop, SIZE_MAX);
+  Pipe pipe(world_.manual_time, SIZE_MAX);
   Begin(pipe, {});
   const auto has_all_of = [&](std::size_t height) {
     const std::size_t wanted = PlacesFrom({0, 0}, height).size();
@@ -348,7 +348,7 @@ TEST_F(TailCommandTest, WithoutWaitingItStillPrintsEveryStoredBlock) {
   follower.HoldAt(2);
   world_.Offer(*peer_, 2, ContentOf(chain_ / "blocks" / "2.block"));
   ASSERT_TRUE(world_.Reaches(*peer_, 3));
-  Pipe pipe(world_.loop, SIZE_MAX);
+  Pipe pipe(world_.manual_time, SIZE_MAX);
   Begin(pipe, {"--no-wait"});
   ASSERT_TRUE(
       world_.loop.RunUntil([&] { return status_ || pipe.lines() == PlacesFrom({0, 0}, 2).size(); }, test::kDeadline));

@@ -114,8 +114,7 @@ TEST_F(TransactionCommandTest, AnswersAgainOnceTheStateIsBuiltAnew) {
   const Outcome meanwhile = Run({"tx", IdOf(5, 0)});
   EXPECT_THAT(meanwhile.out + meanwhile.err,
               AnyOf(StartsWith("valid: "), HasSubstr(" is validated yet"), HasSubstr("no transaction '")));
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return follower->height() == height_; }, test::kDeadline))
-      << follower->status().reason;
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; })) << follower->status().reason;
   EXPECT_FALSE(follower->status().is_trouble());
   EXPECT_THAT(Run({"tx", IdOf(5, 0)}).out, StartsWith("valid: "));
   EXPECT_EQ(RunJson({"node", "status"})["channels"][0]["validation"]["transactions"]["valid"], 170);
@@ -125,7 +124,7 @@ TEST_F(TransactionCommandTest, AnswersAgainOnceTheStateIsBuiltAnew) {
 TEST_F(TransactionCommandTest, ShowsWhatPrivateDataIsMissing) {
   Follow("state");
   const privatedata::PrivateData* data = peer_->node()->FindChannel("mychannel")->private_data();
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return data->gathered_to() == height_; }, test::kDeadline));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return data->gathered_to() == height_; }));
   const json channel = RunJson({"privatedata", "status"})["channels"][0];
   EXPECT_EQ(channel["channel"], "mychannel");
   EXPECT_EQ(channel["height"], height_);
