@@ -59,7 +59,7 @@ auto InLibrary(const Call& call) {
   return call();
 }
 
-// In `LibraryCall(pointer)->Method()`, the pointer is read with checks, and the rest of the expression is LibraryCode.
+// Makes `LibraryCall(pointer)->Method()` read the pointer with checks; the rest of that expression is LibraryCode.
 template <typename Object>
 class LibraryPointer {
  public:
