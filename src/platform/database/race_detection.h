@@ -44,7 +44,10 @@ class RaceDetection {
 };
 #else
 template <bool kIsOn>
-class [[maybe_unused]] RaceDetection {};
+class RaceDetection {
+ public:
+  [[gnu::always_inline]] RaceDetection() {}  // A defaulted constructor would cause warnings about unused variables.
+};
 #endif
 
 // Marks a scope that uses only a library's objects and local variables. Every use of an open RocksDB needs one.
