@@ -1,4 +1,4 @@
-# For a tag such as v0.1.0, builds the packages and attaches them to a draft release, which a maintainer publishes.
+# For a tag such as v0.1.0, builds and tests the packages, and attaches them to a draft release, which a maintainer publishes.
 name: Release
 
 on:
@@ -11,8 +11,10 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-24.04
-    container: debian:12  # Archives can be made on Debian 12 only.
-    timeout-minutes: 120
+    container:
+      image: debian:12  # Archives can be made on Debian 12 only.
+      options: --privileged --init  # The tests need these, as in ci.yml.
+    timeout-minutes: 240
     defaults:
       run:
         shell: bash
@@ -43,6 +45,19 @@ jobs:
           name: packages
           path: build/packages/
           if-no-files-found: error
+      # The tests run other projects' code, so they come after the upload. A failure still prevents the release.
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          check-latest: true
+          cache: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+      - name: Test the code as it was compiled for the packages
+        run: GRAPEVINE_CHECK_SKIPS=1 scripts/test.sh --preset optimised
+      - name: Test the archive
+        run: tests/processes/archive_test.sh build/packages/grapevine-*-linux-x86_64.tar.gz
 
   attach:
     needs: build

@@ -1,0 +1,62 @@
+# Runs each week what takes too long for a pull request. It has no secrets, and may only read the repository.
+name: Scheduled
+
+on:
+  schedule:
+    - cron: '17 2 * * 1'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: optimised
+            command: .ci/run optimised
+          - name: fuzzing
+            command: scripts/fuzz.sh
+          - name: tests-with-new-seeds
+            command: scripts/test.sh --preset test --repeat 3 --seed "${GITHUB_RUN_NUMBER}000"
+          - name: networks-with-new-seeds
+            command: scripts/swarm.sh 1
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --privileged --init  # The tests need these, as in ci.yml.
+    timeout-minutes: 300
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - name: Install Git
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          check-latest: true
+          cache: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+      - name: Run the check
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          ${{ matrix.command }}
+      - name: Keep the inputs and seeds that failed
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: ${{ matrix.name }}
+          path: |
+            build/fuzz/crashes/
+            build/swarm/
+            build/*/results.xml
+          if-no-files-found: ignore
