@@ -16,10 +16,8 @@ target_link_libraries(grapevine_test_support PUBLIC grapevine_paths grapevine_ba
 
 include(GrapevineTest)
 
-# Compiling takes most of the time of the basic tests, so they leave out these two units.
-set(runtime_folders "runtime|rpc|token|app|msp")
-set(service_folders "services|endorsement|follower|couchdb|compat|ordering|ca|testnet")
-set(GRAPEVINE_EXTENDED_FOLDERS "${runtime_folders}|${service_folders}")
+# Compiling takes most of the time of the basic tests, so they leave out the unit of these folders.
+set(GRAPEVINE_EXTENDED_FOLDERS "runtime|rpc|token|app|couchdb")
 
 # Tests and the golden programs read large recordings, so this one file is optimised.
 add_library(grapevine_golden_folder OBJECT chain/validation/golden_folder.cc)
@@ -73,7 +71,9 @@ grapevine_test(ordering DEPENDS ordering simulation testnet LABELS unit)
 grapevine_test(config DEPENDS config LABELS unit)
 grapevine_test(node DEPENDS node simulation testnet golden_folder LIBRARIES PkgConfig::ARCHIVE LABELS unit)
 grapevine_test(simulation DEPENDS simulation LABELS unit)
-grapevine_test(scenario DEPENDS scenario LABELS unit SHARDS 2)
+# This part of the swarm has the seeds 1 and 13, whose networks have applications.
+grapevine_test(scenario DEPENDS scenario LABELS unit SHARDS 2
+  BASIC "Part/SwarmTest.*/1:ScenarioApplications.AHung*:HistoryCheckTest.*")
 grapevine_test(scenarios DEPENDS simulation LABELS unit SHARDS 2 BASIC "CitizenScenario.*:Promises.*:StalledWorkTest.*")
 grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LABELS unit)
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
@@ -119,20 +119,17 @@ if(TARGET ca_test)
   target_include_directories(ca_answers PRIVATE ${GRAPEVINE_TEST_ROOTS})
   add_test(NAME ca_answers COMMAND ca_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/ca)
   set_tests_properties(ca_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 129 as recorded, 0 without Fabric's flaw, 0 different")
-  grapevine_extended(ca_answers)
+  grapevine_extended(ca_answers TARGETS ca_answers)
 endif()
 if(GRAPEVINE_JOIN_LIBRARIES AND NOT GRAPEVINE_SANITIZE AND TEST scenario-1 AND TEST privatedata)  # These are slow without optimisation; `optimised` tries all seeds.
-  set_property(TEST scenario-1 scenario-2 privatedata APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
+  set_property(TEST scenario-basic scenario-1 scenario-2 privatedata APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
 endif()
 if(GRAPEVINE_JOIN_TESTS)
   grapevine_join_tests(gossip "comm|gossip|membership|channel|statetransfer|election|transcripts|node|delivery|privatedata|scenarios|scenario|simulation")
-  grapevine_join_tests(runtime "${runtime_folders}")
-  if(NOT GRAPEVINE_SANITIZE AND NOT GRAPEVINE_TEST_FOLDERS)  # Those builds never leave it out, and fewer units cost less.
-    grapevine_join_tests(services "${service_folders}")
-  endif()
+  grapevine_join_tests(runtime "${GRAPEVINE_EXTENDED_FOLDERS}")
   grapevine_join_tests(rest "[a-z]+")
 endif()
-grapevine_extended(node privatedata scenario-1 scenario-2)  # These are slow until gossip is optimised.
+grapevine_extended(follower ordering ca testnet)  # These are slow until gossip is optimised.
 if(GRAPEVINE_EXTENDED_TESTS AND TEST rpc)
   add_subdirectory(oracles)
 endif()
