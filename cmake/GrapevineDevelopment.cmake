@@ -17,6 +17,9 @@ if(CCACHE)
       ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
       GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=0x4000000
       CCACHE_SLOPPINESS=time_macros,include_file_mtime,include_file_ctime ${CCACHE})
+  if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-g$" AND CMAKE_BUILD_TYPE STREQUAL "Debug")  # A debugger must not be sent to another checkout.
+    list(REMOVE_ITEM CMAKE_CXX_COMPILER_LAUNCHER CCACHE_NOHASHDIR=1)
+  endif()
 endif()
 
 if(CMAKE_UNITY_BUILD)  # Large units need much memory, so no more are compiled at a time than fit into it.

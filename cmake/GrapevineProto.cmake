@@ -26,9 +26,9 @@ add_custom_target(grapevine_proto DEPENDS ${proto_headers})  # for tools that re
 file(CONFIGURE OUTPUT ${proto_out}/messages.cc CONTENT "${proto_unit}" @ONLY)
 target_sources(grapevine_wire PRIVATE ${proto_out}/messages.cc ${proto_generated})
 set_source_files_properties(${proto_generated} PROPERTIES HEADER_FILE_ONLY ON)
-# More than -O1 makes them no faster; in joined libraries the time to compile counts more.
+# More than -O1 makes them no faster; in unoptimised builds the time to compile counts more.
 set(proto_optimisation -O1)
-if(GRAPEVINE_JOIN_LIBRARIES)
+if(GRAPEVINE_JOIN_LIBRARIES OR GRAPEVINE_EDITED OR NOT (CMAKE_BUILD_TYPE OR CMAKE_CONFIGURATION_TYPES OR CMAKE_CXX_FLAGS MATCHES -O))
   set(proto_optimisation -O0)
 endif()
 set_source_files_properties(${proto_out}/messages.cc PROPERTIES COMPILE_OPTIONS "-w;${proto_optimisation}" SKIP_UNITY_BUILD_INCLUSION ON)

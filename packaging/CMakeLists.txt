@@ -27,7 +27,8 @@ install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURC
 install_in_package(program DIRECTORY chart go monitoring DESTINATION /usr/share/grapevine)
 install_in_package(development FILES debian/copyright DESTINATION /usr/share/doc/libgrapevine-dev)
 install_in_package(development DIRECTORY ${PROJECT_SOURCE_DIR}/examples/print_blocks
-                   ${PROJECT_SOURCE_DIR}/examples/hash_file DESTINATION /usr/share/doc/libgrapevine-dev/examples)
+                   ${PROJECT_SOURCE_DIR}/examples/hash_file ${PROJECT_SOURCE_DIR}/examples/gossip_member
+                   DESTINATION /usr/share/doc/libgrapevine-dev/examples)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/conffiles "/etc/grapevine/core.yaml\n/etc/default/grapevine\n")
 
 # What programs that link the libraries need: the libraries of scripts/packages.txt.

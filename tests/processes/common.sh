@@ -2,11 +2,11 @@
 # `grapevine replay-orderer`, and the configuration of a peer that pulls it. Everything is below $work, which the
 # sourcing script has made; everything listens on 127.0.0.1 at ports that the system chose.
 
-# make_network GRAPEVINE BLOCKS [testnet options]
+# make_network GRAPEVINE BLOCKS [testnet options]: one organisation, with $TESTNET_PEERS peers or one.
 make_network() {
   local grapevine=$1 blocks=$2
   shift 2
-  "$grapevine" testnet --out "$work/net" --orgs 1 --peers 1 --blocks "$blocks" "$@" > "$work/testnet.log"
+  "$grapevine" testnet --out "$work/net" --orgs 1 --peers "${TESTNET_PEERS:-1}" --blocks "$blocks" "$@" > "$work/testnet.log"
   orderer_folder=$work/net/crypto/ordererOrganizations/example.com/orderers/orderer.example.com
   peer_folder=$work/net/crypto/peerOrganizations/org1.example.com/peers/peer0.org1.example.com
   genesis=$work/net/mychannel.block

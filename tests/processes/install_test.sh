@@ -23,7 +23,7 @@ hashes_file() { # hashes_file PROGRAM
 }
 
 # Installed.
-quietly cmake --install "$build" --prefix "$work/prefix"
+DESTDIR=$work quietly cmake --install "$build" --prefix /prefix
 pc=$(dirname "$(find "$work/prefix" -name grapevine.pc)")
 for example in print_blocks hash_file; do
   quietly cmake -S "$source/examples/$example" -B "$work/installed/$example" -G Ninja -DCMAKE_PREFIX_PATH="$work/prefix"
@@ -35,13 +35,13 @@ hashes_file "$work/hash_file"
 
 # As a part of the project. Both ways compile the same files to the same places, so that it is done once.
 export CCACHE_BASEDIR=$work CCACHE_NOHASHDIR=1
-options=(-G Ninja -DCMAKE_UNITY_BUILD=ON)
+options=(-G Ninja)
 if command -v ccache > /dev/null; then options+=(-DCMAKE_CXX_COMPILER_LAUNCHER=ccache); fi
 contained() { # contained CMAKE_OPTION...: built and run, and nothing that is Grapevine's own business is in the project
   quietly cmake -S "$source/examples/hash_file" -B "$work/contained" "${options[@]}" "$@"
   quietly cmake --build "$work/contained"
   hashes_file "$work/contained/hash_file"
-  quietly cmake --install "$work/contained" --prefix "$work/nothing"
+  DESTDIR=$work/nothing quietly cmake --install "$work/contained"
   [ ! -e "$work/nothing" ] || fail "the project installs $(find "$work/nothing" -type f | head -n 3)"
   ! ninja -C "$work/contained" -t commands hash_file | grep 'hash_file.dir.*-Werror' || fail "the project has flags of Grapevine"
 }
@@ -51,6 +51,21 @@ if [ -e "$source/.git" ] && git -C "$source" rev-parse HEAD > /dev/null 2>&1; th
   sources=$work/contained/_deps/grapevine-src
 fi
 contained -DGRAPEVINE_REPOSITORY= -DGRAPEVINE_SOURCE="$sources"
+
+# Gossip alone. Compiling it from the sources would take minutes, so only the planned commands are checked.
+quietly cmake -S "$source/examples/gossip_member" -B "$work/planned" -G Ninja -DGRAPEVINE_SOURCE="$source"
+ninja -C "$work/planned" -t commands > "$work/commands"
+linked=$(grep -oP 'libgrapevine_\K[a-z]+' "$work/commands" | sort -u | xargs)
+[ "$linked" = "base channel comm crypto gossip ledger membership msp os rpc wire" ] || fail "gossip_member links $linked"
+! grep -E ' -c .*/src/gossip/' "$work/commands" || fail "the libraries are compiled file by file"
+peer_only='rocksdb|leveldb|libicu|microhttpd'
+! grep -iE "$peer_only" "$work/commands" "$work/planned/CMakeCache.txt" || fail "gossip needs a dependency of the peer"
+quietly cmake -S "$source/examples/gossip_member" -B "$work/member" -G Ninja -DCMAKE_PREFIX_PATH="$work/prefix"
+quietly cmake --build "$work/member"
+if grep -qx GRAPEVINE_JOIN_LIBRARIES:BOOL=OFF "$build/CMakeCache.txt"; then # A joined build has only one archive.
+  ! grep -iE "$peer_only" "$work/member"/{build.ninja,CMakeCache.txt} || fail "the installed gossip needs a dependency of the peer"
+fi
+"$source/tests/processes/gossip_member_test.sh" "$work/prefix/bin/grapevine" "$work/member/gossip_member"
 
 # A peer.
 grapevine=$work/prefix/bin/grapevine
