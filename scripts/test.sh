@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds and runs the tests.
-#   scripts/test.sh                 the basic tests: gossip, the ledger, validation and real peers; it reuses what scripts/demo.sh has compiled
+#   scripts/test.sh                 the basic tests: gossip and the peer (tests/README.md); it reuses what scripts/demo.sh has compiled
 #   scripts/test.sh --extended      all tests; some need a browser, PostgreSQL, SoftHSM or Go
 #   scripts/test.sh --only-extended all but the basic tests
 #   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug

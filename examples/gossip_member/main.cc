@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <random>
+#include <utility>
 
 #include "channel/gossip_service.h"
 #include "msp/msp_message_crypto.h"
@@ -85,10 +86,11 @@ void Run(char** argv) {
   trust = Configure(service, crypto, config);
   service.UpdateLedgerHeight(config->channel_id(), 1);
 
+  std::string printed;
   const base::Handle watch = service.membership().OnChange([&] {
-    fmt::print("members:");
-    for (const gossip::Peer& peer : service.Peers()) fmt::print(" {} ({})", peer.endpoint, peer.organization);
-    fmt::print("\n");
+    std::string members;
+    for (const gossip::Peer& peer : service.Peers()) members += " " + peer.endpoint + " (" + peer.organization + ")";
+    if (std::exchange(printed, members) != members) fmt::print("members:{}\n", members);
   });
   // A block has been verified when it arrives here. Blocks may arrive out of order.
   auto blocks = service.Accept("blocks", [](const comm::ReceivedMessage& received) {
