@@ -3,10 +3,13 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
 #include "msp/msp_manager.h"
+#include "msp/policy.h"
 
 namespace grapevine::validation {
 
@@ -17,5 +20,11 @@ inline constexpr std::size_t kMaxKnownIdentityBytes = 4096;
 // Returns what MspManager::Deserialize does. An identity is known only to the Msp object that has validated it, so a
 // changed MSP validates it again. Any thread; run it on a worker.
 base::Result<msp::IdentityPtr> DeserializeKnown(const msp::MspManager& manager, base::ByteView serialized);
+
+// Returns what msp::AcceptedSigners does for one request: its signer, or nothing. The signature is verified each time.
+inline std::vector<msp::IdentityPtr> SignersOfRequest(const msp::MspManager& manager, const msp::SignedData& request) {
+  return msp::AcceptedSigners([&](const base::Bytes& identity) { return DeserializeKnown(manager, identity); },
+                              std::span(&request, 1));
+}
 
 }  // namespace grapevine::validation

@@ -1,6 +1,5 @@
 #include "endorsement/chaincode_call.h"
 
-#include <array>
 #include <utility>
 
 #include "endorsement/access.h"
@@ -9,6 +8,7 @@
 #include "endorsement/invocation.h"
 #include "endorsement/lifecycle.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/known_identities.h"
 #include "wire/decode.h"
 
 namespace grapevine::endorsement {
@@ -56,7 +56,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
         }
         *opened = std::make_shared<Scope>(workers, config,
                                           std::make_shared<Simulation>(std::move(*state), proposal->transaction_id));
-        (**opened)->signers = msp::AcceptedSigners(config->msp_manager(), std::array{proposal->request});
+        (**opened)->signers = validation::SignersOfRequest(config->msp_manager(), proposal->request);
       },
       [this, opened, name, config] {
         if (!*opened) {

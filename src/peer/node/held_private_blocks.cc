@@ -1,11 +1,11 @@
 #include "node/held_private_blocks.h"
 
-#include <array>
 #include <utility>
 #include <vector>
 
 #include "msp/policy.h"
 #include "privatedata/visible_sets.h"
+#include "validation/known_identities.h"
 
 namespace grapevine::node {
 
@@ -20,7 +20,7 @@ Result<VisibleSets> ReadFor(const msp::SignedData& request, const msp::ChannelCo
                             std::uint64_t block) {
   return privatedata::ReadVisibleSets(reader, chain, block, [&](const std::string& policy) {
     const auto made = msp::MakeSignaturePolicy(policy, msp::MspManagerPtr(config, &config->msp_manager()));
-    return made && (*made)->Evaluate(std::array{request});
+    return made && (*made)->EvaluateSigners(validation::SignersOfRequest(config->msp_manager(), request));
   });
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "crypto/keys.h"
 #include "msp/certificate_maker.h"
 #include "msp/serialized_identity.h"
 
@@ -19,7 +20,9 @@ class KnownIdentitiesTest : public ::testing::Test {
     msp::CertificateSpec spec;
     spec.organizational_units = {"client"};
     spec.serial = 7;
-    pem_ = msp::Issue(root_, spec).pem();
+    const msp::TestIdentity user = msp::Issue(root_, spec);
+    pem_ = user.pem();
+    key_pem_ = user.key_pem();
   }
 
   msp::MspManagerPtr MakeManager() const {
@@ -33,6 +36,7 @@ class KnownIdentitiesTest : public ::testing::Test {
   const msp::TestIdentity root_ = msp::MakeRoot(msp::CaSpec("root"));
   ::msp::FabricMSPConfig config_ = msp::MakeMspConfig({root_});
   std::string pem_;
+  std::string key_pem_;
 };
 
 TEST_F(KnownIdentitiesTest, ARevocationCountsAtOnce) {
@@ -41,6 +45,17 @@ TEST_F(KnownIdentitiesTest, ARevocationCountsAtOnce) {
   config_.add_revocation_list(msp::MakeRevocationList(root_, root_, {7}));
   EXPECT_FALSE(User(MakeManager())->validation());
   EXPECT_EQ(User(before), user);
+}
+
+TEST_F(KnownIdentitiesTest, ARequestOfAKnownSignerIsStillVerified) {
+  const auto manager = MakeManager();
+  msp::SignedData request{
+      .data = base::Bytes::Copy("signed"),
+      .identity = base::Bytes::Copy(msp::SerializeIdentity("TestMSP", pem_ + "0")),
+      .signature = base::Bytes::Copy(crypto::PrivateKey::FromPem(key_pem_)->Sign("signed").value())};
+  EXPECT_EQ(SignersOfRequest(*manager, request), std::vector{User(manager)});
+  request.data = base::Bytes::Copy("changed");
+  EXPECT_TRUE(SignersOfRequest(*manager, request).empty());
 }
 
 TEST_F(KnownIdentitiesTest, TheirNumberIsBoundedAndTheyGoWithTheirMsp) {

@@ -1,14 +1,14 @@
 #include "services/discovery/discovery_access.h"
 
-#include <array>
-
 #include "msp/msp_principal.pb.h"
 #include "msp/serialized_identity.h"
+#include "validation/known_identities.h"
 
 namespace grapevine::services {
 
 base::Result<void> CheckWriter(const msp::ChannelConfig& config, const msp::SignedData& request) {
-  auto allowed = config.policies().Get("/Channel/Application/Writers")->Evaluate(std::array{request});
+  const auto signers = validation::SignersOfRequest(config.msp_manager(), request);
+  auto allowed = config.policies().Get("/Channel/Application/Writers")->EvaluateSigners(signers);
   if (allowed) return allowed;
   // A policy does not say why a signature has not counted.
   const auto identity = config.msp_manager().Deserialize(request.identity);

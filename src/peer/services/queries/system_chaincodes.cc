@@ -13,6 +13,7 @@
 #include "services/queries/channel_functions.h"
 #include "services/queries/state_functions.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/known_identities.h"
 
 namespace grapevine::services {
 
@@ -43,7 +44,7 @@ protos::Response ResponseOf(Result<std::string> payload) {
 Result<void> CheckReadAccess(const msp::ChannelConfig& config, const std::string& resource,
                              const msp::SignedData& request) {
   return endorsement::CheckAccess(config, resource, "Readers",
-                                  msp::AcceptedSigners(config.msp_manager(), std::span(&request, 1)));
+                                  validation::SignersOfRequest(config.msp_manager(), request));
 }
 
 }  // namespace
