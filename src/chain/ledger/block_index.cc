@@ -43,11 +43,19 @@ std::string EncodeLocation(std::uint64_t file, std::uint64_t offset, std::uint64
   return value;
 }
 
-// Returns what follows the location in a value. Fabric and earlier releases ignore that.
-ByteReader AfterLocation(ByteView value) {
-  ByteReader reader(value);
-  for (int field = 0; field < 3; ++field) reader.Varint();
-  return reader;
+// Reads a value that begins with the fields of EncodeLocation. `decode` gets the location, the length, and a reader of
+// the further fields, which Fabric and earlier releases ignore.
+template <typename T, typename Decode>
+Result<std::optional<T>> FindLocated(base::KeyValueIndex& index, const std::string& key, const Decode& decode) {
+  const auto value = index.Get(key);
+  if (!value) return std::unexpected(value.error());
+  if (!*value) return std::nullopt;
+  ByteReader reader(**value);
+  const auto file = reader.Varint();
+  const auto offset = reader.Varint();
+  const auto length = reader.Varint();
+  if (!file || !offset || !length) return Corrupt(key);
+  return decode(RecordLocation{*file, *offset}, *length, reader);
 }
 
 std::string WithVarint(std::string value, std::uint64_t number) {
@@ -123,14 +131,8 @@ Result<std::optional<std::uint64_t>> BlockIndex::FindNumber(const std::string& k
 }
 
 Result<std::optional<RecordLocation>> BlockIndex::FindLocation(const std::string& key) const {
-  const auto value = index_.Get(key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  ByteReader reader(**value);
-  const auto file = reader.Varint();
-  const auto offset = reader.Varint();
-  if (!file || !offset) return Corrupt(key);
-  return RecordLocation{*file, *offset};
+  return FindLocated<RecordLocation>(index_, key,
+                                     [](RecordLocation location, std::uint64_t, ByteReader&) { return location; });
 }
 
 std::string BlockIndex::NumberKey(char kind, std::uint64_t number) const {
@@ -151,37 +153,24 @@ Result<std::optional<RecordLocation>> BlockIndex::FindBlock(ByteView header_hash
 Result<std::optional<TransactionExtent>> BlockIndex::FindExtent(std::uint64_t block, std::uint64_t index) const {
   std::string key = NumberKey(kTransactionKind, block);
   AppendOrderPreserving(key, index);
-  const auto value = index_.Get(key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  ByteReader reader(**value);
-  const auto file = reader.Varint();
-  const auto offset = reader.Varint();
-  const auto size = reader.Varint();
-  if (!file || !offset || !size) return Corrupt(key);
-  return TransactionExtent{.begin = {*file, *offset}, .size = *size, .checksum = reader.Varint()};
+  return FindLocated<TransactionExtent>(index_, key, [](RecordLocation begin, std::uint64_t size, ByteReader& more) {
+    return TransactionExtent{.begin = begin, .size = size, .checksum = more.Varint()};
+  });
 }
 
 Result<std::optional<BlockEntry>> BlockIndex::FindEntry(std::uint64_t number) const {
   const std::string key = NumberKey(kNumberKind, number);
-  const auto value = index_.Get(key);
-  if (!value) return std::unexpected(value.error());
-  if (!*value) return std::nullopt;
-  ByteReader reader(**value);
-  const auto file = reader.Varint();
-  const auto offset = reader.Varint();
-  if (!file || !offset) return Corrupt(key);
-  reader = AfterLocation(**value);
-  return BlockEntry{.location = {*file, *offset},
-                    .checksum = reader.Varint(),
-                    .body_bytes = reader.Varint().value_or(0),
-                    .header_hash = std::string(reader.rest())};
+  return FindLocated<BlockEntry>(index_, key, [](RecordLocation location, std::uint64_t, ByteReader& more) {
+    return BlockEntry{.location = location,
+                      .checksum = more.Varint(),
+                      .body_bytes = more.Varint().value_or(0),
+                      .header_hash = std::string(more.rest())};
+  });
 }
 
 Result<std::optional<std::uint64_t>> BlockIndex::FindBlockNumber(ByteView header_hash) const {
-  const auto value = index_.Get(prefix_ + kHashKind + std::string(header_hash));
-  if (!value) return std::unexpected(value.error());
-  return *value ? AfterLocation(**value).Varint() : std::nullopt;
+  return FindLocated<std::uint64_t>(index_, prefix_ + kHashKind + std::string(header_hash),
+                                    [](RecordLocation, std::uint64_t, ByteReader& more) { return more.Varint(); });
 }
 
 // A transaction that does not parse has the empty id, as in Fabric.
