@@ -6,6 +6,7 @@
 #   GRAPEVINE_PREVIOUS  an earlier release, which is measured too
 #   TAKE_OVER_BENCH     that program (bench/take_over_bench in the build folder of GRAPEVINE)
 #   PRIVATE_KEYS        instead the Fabric peer commits real transactions, each with so many private keys of 100 bytes
+#   DISK=1              instead measures the disk after a take-over with compression; 1,000 clients sign
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, labcc and labload included.
 set -uo pipefail
 GRAPEVINE=$(realpath "$1") PRIVATE=${PRIVATE_KEYS:-}
@@ -51,7 +52,7 @@ turn_of_fabric() {
 commit() { # commit TRANSACTIONS: sets $newest to a key of the last one
   if [ -z "$PRIVATE" ]; then
     stop_one $peer
-    newest=$("$MAKER" "$DATA/$peer" "$CHANNEL" "$CC" "$1" Org1MSP "$(user_dir User1 org1)/msp" \
+    newest=$("$MAKER" "$DATA/$peer" "$CHANNEL" "$CC" "$1" Org1MSP "$(user_dir User1 org1)/.." \
       Org1MSP "$(peer_dir $peer)/msp" Org2MSP "$(peer_dir peer0.org2)/msp") || fail "no transactions were made"
     turn_of_fabric
     return
@@ -86,8 +87,30 @@ switch() { # switch TRANSACTIONS WHAT PROGRAM: prints a row, and goes back to th
   rm -rf "${DATA:?}/$peer/grapevine-node"
 }
 
+measure_disk() { # measure_disk TRANSACTIONS
+  local own=$DATA/$peer/grapevine-node part
+  sed -i '0,/Users: {Count: 1}/s//Users: {Count: 999}/' "$NET/config/crypto-config.yaml" # The admin signs too.
+  "$BIN/cryptogen" extend --input="$CRYPTO" --config="$NET/config/crypto-config.yaml" || fail "no clients were made"
+  commit "$1"
+  set_up $peer CORE_GRAPEVINE_BLOCKS_COMPRESS=true CORE_GRAPEVINE_SHAREDDATAFOLDER=true
+  prepare "$1" >&2 || exit 1
+  stop_one $peer
+  start_peer $peer "$GRAPEVINE" node start
+  await_newest 0.5
+  stop_one $peer
+  echo "| $1 transactions, MB | Fabric | Grapevine, compressed |"
+  echo "|---|---|---|"
+  for part in ledgersData/chains/{chains,index} .; do
+    echo "| $part | $(du -sBMB --exclude=grapevine-node "$DATA/$peer/$part" | cut -dM -f1) | $(du -sBMB "$own/$part" | cut -dM -f1) |"
+  done
+}
+
 fresh_network || exit 1
 stop_one peer0.org2
+if [ -n "${DISK:-}" ]; then
+  measure_disk "${!#}"
+  exit
+fi
 # The Fabric peer takes in the long chain sooner without its history database, which Grapevine does not read.
 set_up $peer CORE_LEDGER_HISTORY_ENABLEHISTORYDATABASE=false
 echo "Fabric $("$FABRIC_BIN/peer" version | sed -n 's/^ *Version: //p'), $("$GRAPEVINE" version | head -1)${PRIVATE:+; $PRIVATE private keys in a transaction}"

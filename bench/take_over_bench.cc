@@ -1,7 +1,8 @@
 // Appends valid transactions to a stopped Fabric peer's blocks, because ordering a million takes take_over.sh too long.
-//   take_over_bench DATA_FOLDER CHANNEL CHAINCODE COUNT CLIENT_MSP_ID MSP_FOLDER [ENDORSER_MSP_ID MSP_FOLDER]...
-// Each transaction is signed and endorsed, and writes a key of its own; the last key is printed. The blocks have codes
-// and commit hashes, and the orderer's signature of an earlier block, which no peer checks in its own files.
+//   take_over_bench DATA_FOLDER CHANNEL CHAINCODE COUNT CLIENT_MSP_ID USERS_FOLDER [ENDORSER_MSP_ID MSP_FOLDER]...
+// The users in that folder of cryptogen sign in turns. Each transaction is endorsed, and writes random bytes to a key
+// of its own; the last key is printed. The blocks have codes and commit hashes, and the orderer's signature of an
+// earlier block, which no peer checks in its own files.
 #include <fmt/format.h>
 
 #include <cstdint>
@@ -33,6 +34,7 @@ using wire::FieldWriter;
 
 constexpr std::uint64_t kBlockTransactions = 100;
 constexpr std::size_t kValueBytes = 200;
+constexpr std::size_t kNonceBytes = 24;
 // So few transactions stay in the last file, where a Fabric peer finds them without a new index.
 constexpr std::uint64_t kFewTransactions = 10'000;
 
@@ -59,15 +61,15 @@ struct Plan {
   std::string channel;
   std::string chaincode;
   std::uint64_t count = 0;
-  std::vector<Signer> signers;  // the client, then the endorsers
+  std::vector<Signer> clients{};
+  std::vector<Signer> endorsers{};
 };
 
 // Returns the common.Envelope of a transaction that writes one key.
-std::string MakeWrite(const Plan& plan, const std::string& key, const std::string& value) {
+std::string MakeWrite(const Plan& plan, const Signer& client, const std::string& key, const std::string& value) {
   constexpr std::uint64_t kEndorserTransaction = 3;
   constexpr std::uint64_t kOk = 200;
-  const Signer& client = plan.signers.front();
-  const std::string nonce = crypto::Sha256(key).ToString();
+  const std::string nonce = crypto::Sha256({"nonce", key}).ToString().substr(0, kNonceBytes);
   const std::string creator = FieldWriter().Bytes(1, client.identity).Bytes(2, nonce).Take();
   const std::string id = FieldWriter().Bytes(2, plan.chaincode).Bytes(3, "1").Take();
   const std::string header = FieldWriter()
@@ -88,8 +90,7 @@ std::string MakeWrite(const Plan& plan, const std::string& key, const std::strin
       FieldWriter().Bytes(1, crypto::Sha256({header, creator, proposal}).view()).Bytes(2, action).Take();
   FieldWriter endorsed;
   endorsed.Bytes(1, response);
-  for (std::size_t i = 1; i < plan.signers.size(); ++i) {
-    const Signer& peer = plan.signers[i];
+  for (const Signer& peer : plan.endorsers) {
     endorsed.Bytes(
         2, FieldWriter().Bytes(1, peer.identity).Bytes(2, Must(peer.key.Sign(response + peer.identity))).Take());
   }
@@ -132,9 +133,10 @@ std::string MakeRecord(const Plan& plan, Tip& tip) {
   for (std::uint64_t i = 0; i < kBlockTransactions; ++i) {
     const std::string key = KeyOf(number, i);
     std::string value;
-    while (value.size() < kValueBytes) value += crypto::Sha256({key, value}).ToHex();
+    while (value.size() < kValueBytes) value += crypto::Sha256({key, value}).ToString();
     value.resize(kValueBytes);
-    transactions.push_back(MakeWrite(plan, key, value));
+    const Signer& client = plan.clients[(number * kBlockTransactions + i) % plan.clients.size()];
+    transactions.push_back(MakeWrite(plan, client, key, value));
     updates[plan.chaincode].keys[key] = {{number, i}, value, ""};
   }
   const std::string codes(transactions.size(), '\0');
@@ -183,8 +185,12 @@ int main(int count, char** arguments) try {
   constexpr int kFirstSigner = 5;
   if (count < kFirstSigner + 4 || count % 2 == 0)
     throw std::runtime_error("the head of take_over_bench.cc has the usage");
-  grapevine::Plan plan{arguments[1], arguments[2], arguments[3], std::strtoull(arguments[4], nullptr, 10), {}};
-  for (int i = kFirstSigner; i < count; i += 2) plan.signers.emplace_back(arguments[i], arguments[i + 1]);
+  grapevine::Plan plan{arguments[1], arguments[2], arguments[3], std::strtoull(arguments[4], nullptr, 10)};
+  for (const auto& user : std::filesystem::directory_iterator(arguments[kFirstSigner + 1])) {
+    plan.clients.emplace_back(arguments[kFirstSigner], user.path() / "msp");
+  }
+  if (plan.clients.empty()) throw std::runtime_error("USERS_FOLDER is empty");
+  for (int i = kFirstSigner + 2; i < count; i += 2) plan.endorsers.emplace_back(arguments[i], arguments[i + 1]);
   grapevine::AppendTransactions(plan);
   return 0;
 } catch (const std::exception& error) {

@@ -9,6 +9,9 @@
 # ROWS=chain adds KEYS transaction ids to the block index, with long_chain_bench, which must be in $FABRIC_BIN.
 # ROWS=blocks commits KEYS transactions of 1,000 users, and measures disk, reads of old blocks and the scrub. Use it with
 # the kind "compressed". The newest file stays plain, so give short chains a small CORE_GRAPEVINE_BLOCKS_FILEKILOBYTES.
+# ROWS=together runs five more peers at the same moment, so that a machine's noise affects them alike: Fabric's, two of
+# $GRAPEVINE_PREVIOUS, and GRAPEVINE with and without compression. They commit KEYS transactions, and read old ones. Use
+# it with one size and PEER_KINDS=grapevine.
 # $ONLY is a regular expression for the rows to run, for example "private|purge".
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
 # workload of bench/go, which use the same Go packages as labcc and labload.
@@ -36,7 +39,11 @@ trap finish EXIT
 fail() { echo "$*" >&2; exit 1; }
 for program in labload workcc workload; do [ -x "$FABRIC/$program" ] || fail "$FABRIC has no $program"; done
 
-[[ ${ROWS:-} == ?(aged|users|chain|blocks) ]] || fail "ROWS must be aged, users, chain, blocks or empty"
+[[ ${ROWS:-} == ?(aged|users|chain|blocks|together) ]] || fail "ROWS must be aged, users, chain, blocks, together or empty"
+if [ "${ROWS:-}" = together ]; then
+  [ -x "${GRAPEVINE_PREVIOUS:-}" ] || fail "GRAPEVINE_PREVIOUS must name the program to compare with"
+  FABRIC_NET_IDS=6
+fi
 
 peer=peer0.org1
 calls() { FABRIC_LOGGING_SPEC=warn "$FABRIC/workload" -peer "127.0.0.1:$(port_of $peer)" -ca "$ORG1_CA" -user "$(user_dir User1 org1)" "$@"; }
@@ -204,6 +211,71 @@ measure_blocks() { # measure_blocks TRANSACTIONS_BEFORE
   restart_with CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=1ms
   idle_row "idle and scrubbing"
   set_up $peer
+}
+
+at_once() { # at_once COMMAND...: runs it for each kind in $compared, with $kind and $peer set
+  local i started=()
+  for i in "${!compared[@]}"; do
+    kind=${compared[i]} peer=peer$((i + 1)).org1 "$@" &
+    started+=($!)
+  done
+  for i in "${started[@]}"; do wait "$i" || exit 1; done
+}
+
+start_empty() {
+  local program=$GRAPEVINE compress=false
+  case $kind in
+    fabric) program=$FABRIC/peer ;;
+    previous*) program=$GRAPEVINE_PREVIOUS ;;
+    compressed) compress=true ;;
+  esac
+  stop_one $peer
+  rm -rf "${DATA:?}/$peer"
+  # Each peer gets its blocks only from the orderer, so that none works for another.
+  set_up $peer CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=false CORE_PEER_GOSSIP_STATE_ENABLED=false \
+    CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=0s CORE_GRAPEVINE_BLOCKS_COMPRESS=$compress
+  start_peer $peer "$program" node start
+  wait_port "127.0.0.1:$(port_of $peer)" 60 && await_quiet "$(pid_of $peer)"
+}
+
+has_committed() {
+  alive $peer || fail "$peer has ended"
+  [ -s "$WORK/height" ] && height_reaches $peer "$(< "$WORK/height")"
+}
+has_sealed() { [ "$kind" != compressed ] || [ "$(find "$DATA/$peer" -name 'blockfile_??????' | wc -l)" = 1 ]; }
+
+commit_row() { # commit_row NAME: notes the CPU for each transaction, from the join until all are committed and sealed
+  local pid before
+  pid=$(pid_of $peer) before=$(cpu_of "$pid")
+  join $peer || fail "$peer cannot join"
+  POLL_INTERVAL=10 poll 10800 has_committed || fail "$peer stays behind"
+  POLL_INTERVAL=1 poll 3600 has_sealed || fail "$peer does not seal its files"
+  await_quiet "$pid"
+  note "$1" "$(awk -v ticks=$(($(cpu_of "$pid") - before)) -v all=$((keys * $(getconf CLK_TCK))) 'BEGIN {printf "%.4f", 1000 * ticks / all}')"
+}
+
+install_chaincode() {
+  as_admin $peer lifecycle chaincode install "$ART/$CC.tgz" >> "$LOGS/cli.log" 2>&1 || fail "$peer installs no chaincode"
+  poll 120 answers || fail "$peer does not answer"
+}
+
+measure_together() {
+  local compared=(previous previous-again grapevine compressed fabric) committing round
+  at_once start_empty
+  at_once commit_row "commit, as the blocks are ordered" &
+  committing=$!
+  row "submit, one new key" -users 1000 -submit -f create -n "$keys" -c 400 -ids "$WORK/ids" -limit 3h
+  height $peer > "$WORK/height"
+  wait $committing || exit 1
+  at_once install_chaincode
+  at_once row "evaluate, a key's history" -f history -among "$keys" -n 2000
+  at_once row "a transaction by its id" -f transaction -ids "$WORK/ids" -n 2000
+  at_once row "a replay of all events" -f replay -n 3 -c 1
+  unset 'compared[-1]' # Fabric's peer would take longer than all others together.
+  for round in 1 2 3; do
+    at_once start_empty
+    at_once commit_row "commit while catching up, round $round"
+  done
 }
 
 mkdir -p "$WORK/META-INF/statedb/couchdb/indexes"
