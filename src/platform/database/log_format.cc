@@ -1,39 +1,18 @@
 #include "database/log_format.h"
 
 #include <algorithm>
+#include <bit>
 #include <optional>
 #include <utility>
+
+#include "ledger/checksum.h"
 
 namespace grapevine::runtime {
 namespace {
 
-// Row n has the CRC-32C of each byte that n zero bytes follow, so that four bytes take one step.
-struct LogChecksumTable {
-  constexpr LogChecksumTable() {
-    for (std::uint32_t byte = 0; byte < 256; ++byte) {
-      std::uint32_t crc = byte;
-      for (auto& row : rows) {
-        for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) * 0x82f63b78U);
-        row[byte] = crc;
-      }
-    }
-  }
-  std::uint32_t rows[4][256] = {};
-};
-
 // Returns the CRC-32C of the fragment's type and content, rotated and with a constant added.
 std::uint32_t ChecksumOfFragment(base::ByteView fragment) {
-  static constexpr LogChecksumTable kTable;
-  const auto& rows = kTable.rows;
-  const auto* at = reinterpret_cast<const unsigned char*>(fragment.data());
-  const auto* const end = at + fragment.size();
-  std::uint32_t crc = ~0U;
-  for (at += kFragmentHeaderBytes - 1; end - at >= 4; at += 4) {
-    crc = rows[3][(crc & 0xff) ^ at[0]] ^ rows[2][((crc >> 8) & 0xff) ^ at[1]] ^ rows[1][((crc >> 16) & 0xff) ^ at[2]] ^
-          rows[0][(crc >> 24) ^ at[3]];
-  }
-  for (; at != end; ++at) crc = (crc >> 8) ^ rows[0][(crc & 0xff) ^ *at];
-  return ((~crc >> 15) | (~crc << 17)) + 0xa282ead8U;
+  return std::rotr(ledger::Crc32c(fragment.substr(kFragmentHeaderBytes - 1)), 15) + 0xa282ead8U;
 }
 
 // Returns the size that the fragment at the beginning of `rest` claims, or 0 if it does not fit.
