@@ -231,7 +231,8 @@ Result<bool> Gatherer::NoticeLoss(CommittedChain& chain, std::uint64_t noted, ba
   GatherProgress progress = known.value_or(GatherProgress{.next = height, .older = 0, .older_end = height});
   if (noted > 0 || !store_.uses().empty()) {  // else there was nothing
     if (progress.lost_to == 0) progress.lost_since = std::chrono::floor<std::chrono::seconds>(now);
-    progress.lost_to = std::max(progress.next, noted);
+    // The progress may have been lost with the values, and the note lags.
+    progress.lost_to = std::max({progress.next, noted, height});
   }
   const auto done = is_damaged ? Mend(chain, std::move(progress), *damage) : store_.WriteProgress(progress);
   return done ? Result<bool>(true) : std::unexpected(done.error());

@@ -33,11 +33,13 @@
 #include "base/handle.h"
 #include "database/empty_ranges.h"
 #include "database/fail_stop_files.h"
+#include "database/log_format.h"
 #include "database/log_recovery.h"
 #include "database/race_detection.h"
 #include "database/rocksdb_calls.h"
 #include "database/storage_memory.h"
 #include "database/storage_usage.h"
+#include "database/synced_sequence.h"
 #include "os/throwaway_data.h"
 
 namespace grapevine::runtime {
@@ -203,6 +205,13 @@ rocksdb::Status ForgetRemovedTables(rocksdb::DB& database) {
   return written.ok() ? LibraryCall(&database)->Flush({}) : written;
 }
 
+// RocksDB puts the number at the beginning of a batch when it writes it.
+std::uint64_t FirstSequenceOf(const rocksdb::WriteBatch& batch) {
+  return LittleEndianOf(base::ByteView(batch.Data()).substr(0, sizeof(rocksdb::SequenceNumber)));
+}
+
+std::uint64_t LastSequenceOf(const rocksdb::DB& database) { return LibraryCall(&database)->GetLatestSequenceNumber(); }
+
 bool IsDiskFull(const std::string& folder) {
   std::error_code error;
   const fs::space_info space = fs::space(folder, error);
@@ -270,15 +279,21 @@ Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
   }
   if (auto opened = OpenDatabase(Access::kWrite); !opened) return opened;
   if (auto saved = SaveLeftOut(*database_, left_out); !saved.ok()) return Refused("repair", saved);
+  if (auto marked = MarkDamage(*database_, std::move(reason)); !marked) return marked;
+  fs::remove_all(left_out, error);
+  if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", left_out, error.message());
+  is_damaged_ = false;
+  return {};
+}
+
+Result<void> RocksDbIndex::MarkDamage(rocksdb::DB& database, std::string reason) const {
   rocksdb::WriteOptions durable;
   durable.sync = true;
   const std::string mark = NewDamageMark();
-  const auto marked = LibraryCall(database_)->Put(durable, AsSlice(base::kDamageMark), mark);
+  const auto marked = LibraryCall(&database)->Put(durable, AsSlice(base::kDamageMark), mark);
   if (!marked.ok() || files_->has_failed()) return Refused("write to", marked);
-  fs::remove_all(left_out, error);
-  if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", left_out, error.message());
+  synced_->Advance(LastSequenceOf(database));
   repaired_ = std::move(reason);
-  is_damaged_ = false;
   return {};
 }
 
@@ -286,7 +301,8 @@ RocksDbIndex::RocksDbIndex(std::string folder)
     : folder_(std::move(folder)),
       files_(std::make_shared<FailStopFiles>()),
       environment_(MakeRocksDbEnvironment(files_)),
-      empty_ranges_(std::make_unique<EmptyRanges>()) {}
+      empty_ranges_(std::make_unique<EmptyRanges>()),
+      synced_(std::make_unique<SyncedSequence>(folder_)) {}
 
 RocksDbIndex::~RocksDbIndex() {
   std::error_code ignored;
@@ -327,6 +343,13 @@ Result<void> RocksDbIndex::OpenDatabase(Access access) const {
     DeleteInLibrary(std::move(database));
     // A missing CURRENT file means that there is no database, and perhaps no place for one either.
     return Refused("open", HasEntry(folder_, "/CURRENT") ? WithDamage(status) : status);
+  }
+  if (access == Access::kWrite && LastSequenceOf(*database) < synced_->Load()) {
+    auto marked = MarkDamage(*database, fmt::format("the log in '{}' has lost synced writes at its end", folder_));
+    if (!marked) {
+      InLibrary([&] { database.reset(); });
+      return marked;
+    }
   }
   database_ = std::move(database);
   access_ = access;
@@ -417,7 +440,10 @@ Result<void> RocksDbIndex::Write(const base::IndexBatch& batch, bool sync) {
   empty_ranges_->BeginWrite(batch);
   const rocksdb::Status status = WriteAndCountWait(*database_, options, writes);
   empty_ranges_->EndWrite();
-  if (status.ok() && !files_->has_failed()) return {};
+  if (status.ok() && !files_->has_failed()) {
+    if (sync && writes.Count() > 0) synced_->Advance(FirstSequenceOf(writes));
+    return {};
+  }
   auto refusal = Refused("write to", status);
   files_->Check(status);  // RocksDB takes no more writes after an error
   return refusal;

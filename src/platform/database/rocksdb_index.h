@@ -22,6 +22,7 @@ namespace grapevine::runtime {
 
 class EmptyRanges;
 class FailStopFiles;
+class SyncedSequence;
 
 // See base/files.h for the contract. RocksDB runs threads of its own for compaction and locks its folder against other
 // processes. While the disk refuses, writes fail and reads go on; each write tries to open the database anew.
@@ -66,6 +67,7 @@ class RocksDbIndex final : public base::KeyValueIndex {
   // The caller holds the mutex, but at Open.
   base::Result<void> OpenDatabase(Access access) const;
   rocksdb::Status CheckLogs() const;
+  base::Result<void> MarkDamage(rocksdb::DB& database, std::string reason) const;
   base::Result<void> RepairDatabase(std::string reason);
 
   std::unexpected<base::Error> Refused(const char* what, const rocksdb::Status& status) const;
@@ -81,6 +83,7 @@ class RocksDbIndex final : public base::KeyValueIndex {
   mutable std::unique_ptr<rocksdb::DB> database_;  // guarded by mutex_; null after a failed attempt to open it anew
   mutable Access access_ = Access::kWrite;         // guarded by mutex_
   const std::unique_ptr<EmptyRanges> empty_ranges_;
+  const std::unique_ptr<SyncedSequence> synced_;
 };
 
 }  // namespace grapevine::runtime

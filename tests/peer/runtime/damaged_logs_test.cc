@@ -20,9 +20,9 @@ class DamagedLogsTest : public ::testing::Test {
     return LevelDbIndex::Open(folder_, LevelDbIndex::Damage::kReport);
   }
   // Writes a batch for each letter. Every fourth crosses a block of the log.
-  static void Fill(base::KeyValueIndex& index, const std::string& letters) {
+  static void Fill(base::KeyValueIndex& index, const std::string& letters, bool sync = false) {
     for (const char letter : letters) {
-      ASSERT_TRUE(index.Write({{{std::string(1, letter), std::string(9000, letter)}}}, false));
+      ASSERT_TRUE(index.Write({{{std::string(1, letter), std::string(9000, letter)}}}, sync));
     }
   }
   // The mark of damage appears as "!".
@@ -104,9 +104,20 @@ TEST_F(DamagedLogsTest, RocksDbLosesOnlyTheBadRecordsAndSaysSo) {
 }
 
 TEST_F(DamagedLogsTest, ATornEndIsNoDamageOfRocksDb) {
-  Fill(*RocksDbIndex::Open(folder_).value(), "abcd");
+  Fill(*RocksDbIndex::Open(folder_).value(), "abc", /*sync=*/true);
+  Fill(*RocksDbIndex::Open(folder_).value(), "d");
   DamageBatch('d');
   EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "abc");
+}
+
+TEST_F(DamagedLogsTest, ALostSyncedEndIsDamageOfRocksDbOnce) {
+  Fill(*RocksDbIndex::Open(folder_).value(), "abcd", /*sync=*/true);
+  DamageBatch('d');
+  EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "!abc");
+  Fill(*RocksDbIndex::Open(folder_).value(), "efg", /*sync=*/true);
+  std::filesystem::resize_file(Log(), 0);
+  EXPECT_NE(RocksDbIndex::Open(folder_).value()->repaired(), "");
+  EXPECT_EQ(RocksDbIndex::Open(folder_).value()->repaired(), "");
 }
 
 TEST_F(DamagedLogsTest, RocksDbKeepsTheTablesThatABadManifestNoLongerNames) {

@@ -123,6 +123,14 @@ TEST_F(DamagedStoresTest, ALostValueCountsAsMissingAndComesBackFromTheFabricPeer
   EXPECT_TRUE(Heals()) << Troubles();
 }
 
+TEST_F(DamagedStoresTest, ValuesLostAtTheEndOfTheLogAreNotOmitted) {
+  const fs::path log = test::LargestFileWith(own_ / "grapevine/private_data", ".log");
+  fs::resize_file(log, testing::WholeFile(log).find(ValueOf(kTransactions - 2).substr(0, 32)));
+  ASSERT_EQ(Start(/*is_alone=*/true), "");
+  EXPECT_FALSE(Within(2 * privatedata::PrivateData::kDefaultListenerWait, [&] { return AnswersAll(); }));
+  EXPECT_THAT(Troubles(), HasSubstr("was lost"));
+}
+
 TEST_F(DamagedStoresTest, AnIdlePeerShowsAFullDiskAndRecoversFromIt) {
   ASSERT_EQ(Start(/*is_alone=*/true), "");
   ASSERT_TRUE(Heals());
