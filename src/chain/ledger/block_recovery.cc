@@ -26,7 +26,11 @@ class Recovery {
   Result<RecoveredFiles> Run() {
     if (auto result = LoadInfo(); !result) return std::unexpected(result.error());
     if (auto result = FindScanStart(); !result) return std::unexpected(result.error());
-    if (auto result = Scan(); !result) return std::unexpected(result.error());
+    if (auto result = Scan(); !result) {
+      // A rollback needs the entries of the blocks before the damage.
+      if (!recorded_ && result.error().code == ErrorCode::kCorrupt) static_cast<void>(WriteEntries());
+      return std::unexpected(result.error());
+    }
     if (auto result = Finish(); !result) return std::unexpected(result.error());
     return std::move(out_);
   }

@@ -185,6 +185,14 @@ Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, 
                                     .start = std::move(start),
                                     .keeps_damaged_blocks = true},
                                    stop_asked);
+  if (!opened && opened.error().code == ErrorCode::kCorrupt && !is_index_damaged()) {
+    if (const auto last = block_index(channel).RebuiltTo().value_or(std::nullopt)) {
+      return base::Wrap(opened.error(),
+                        "the index cannot be rebuilt beyond block {1} (to fetch the later blocks again, stop the peer "
+                        "and run `grapevine node rollback -c {0} -b {1}`)",
+                        channel, *last);
+    }
+  }
   if (!opened) return opened;
   if (auto checked = DistrustReplacedBlocks(*opened->store); !checked) return std::unexpected(checked.error());
   return opened;

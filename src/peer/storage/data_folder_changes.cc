@@ -12,8 +12,10 @@
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "ledger/sealed_files.h"
+#include "ledger/varint.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
+#include "state/state_store.h"
 #include "storage/data_folder.h"
 
 namespace grapevine::runtime {
@@ -33,28 +35,71 @@ constexpr std::size_t kMaxNumberBytes = 20;
 
 // A file may have another name in a backup, or in a Fabric peer's folder (linked_blocks.h), which must keep it whole.
 Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
-  if (const auto unpacked = ledger::UnpackBlockFile(files, path); !unpacked) return std::unexpected(unpacked.error());
+  const auto is_plain = ledger::FileExists(files, path);
+  if (!is_plain) return std::unexpected(is_plain.error());
+  if (!*is_plain) return {};
   std::error_code error;
   return std::filesystem::hard_link_count(path, error) == 1 ? Result<void>() : CopyFile(files, path, path);
+}
+
+// Only the part that stays is unpacked from a sealed file, because the rest may be damaged.
+Result<void> ShortenBlockFile(base::FileSystem& files, const std::filesystem::path& path, std::uint64_t size) {
+  if (!files.OpenForRead(path)) {
+    const auto sealed = ledger::OpenBlockFile(files, path);
+    const auto kept = sealed ? (*sealed)->ReadAt(0, size) : std::unexpected(sealed.error());
+    if (!kept) return std::unexpected(kept.error());
+    if (auto written = ledger::WriteFileOnce(files, path.parent_path(), path.filename(), *kept); !written)
+      return written;
+  }
+  const auto file = files.OpenForAppend(path);
+  if (!file) return std::unexpected(file.error());
+  auto done = (*file)->Truncate(size);
+  if (done) done = (*file)->Sync();
+  return done ? ledger::RemoveFileIfPresent(files, path.string() + ledger::kSealedEnd) : done;
+}
+
+// Returns where the block after `number` begins, which has no entry if it is damaged.
+Result<ledger::RecordLocation> FindEndOfBlock(const ledger::BlockIndex& index, std::uint64_t number) {
+  if (const auto next = index.FindBlock(number + 1); next && *next) return **next;
+  const auto entry = index.FindEntry(number);
+  if (!entry) return std::unexpected(entry.error());
+  if (!*entry || !(*entry)->checksum) return Fail(ErrorCode::kCorrupt, "block {} is not in the index", number + 1);
+  ledger::RecordLocation end = (*entry)->location;
+  end.offset += ledger::VarintSize((*entry)->body_bytes) + (*entry)->body_bytes;
+  return end;
 }
 
 // Blocks from `first` up to `end` are in a ledger.
 struct Extent {
   std::uint64_t first = 0;
   std::uint64_t end = 0;
+  bool is_damaged = false;  // The last of them cannot be read, and an unknown number follows.
 };
 
-Result<Extent> MeasureLedger(DataFolder& data, const std::string& channel) {
+Result<Extent> MeasureLedger(base::FileSystem& files, DataFolder& data, const std::string& channel) {
   const auto opened = data.OpenLedger(channel);
-  if (!opened) return std::unexpected(opened.error());
-  return Extent{.first = opened->store->first_block(), .end = opened->store->height()};
+  if (opened) return Extent{.first = opened->store->first_block(), .end = opened->store->height()};
+  const auto last = data.block_index(channel).RebuiltTo().value_or(std::nullopt);
+  const auto start = ledger::ReadChainStart(files, data.LedgerFolder(channel));
+  if (opened.error().code != ErrorCode::kCorrupt || data.is_index_damaged() || !last || !start)
+    return std::unexpected(opened.error());
+  return Extent{.first = start->first_block, .end = *last + 2, .is_damaged = true};
 }
 
-// The blocks that stay after a rollback are still the Fabric peer's.
+// Returns 0 if the world state cannot be read.
+std::uint64_t HeightOfStoredState(follower::StateFolder& folder) {
+  const auto index = folder.Open();
+  const auto savepoint = index ? state::StateStore(**index).ReadSavepoint().value_or(std::nullopt) : std::nullopt;
+  return savepoint ? savepoint->block + 1 : 0;
+}
+
+// The blocks that stay after a rollback are still the Fabric peer's. Each opening of the ledger has checked the note,
+// whose block may now lie behind damage.
 Result<void> TrustOnlyUpTo(const ledger::BlockReader& blocks, std::uint64_t last_block) {
-  const auto height = follower::ReadTrustedHeight(blocks);
-  if (!height) return std::unexpected(height.error());
-  if (*height <= last_block + 1) return {};
+  const auto note = blocks.ReadNote(follower::kTrustedBlocksNote);
+  if (!note) return std::unexpected(note.error());
+  const auto height = base::ParseNumber<std::uint64_t>(base::ByteView(*note).substr(0, note->find(' ')));
+  if (height.value_or(0) <= last_block + 1) return {};
   const auto last = blocks.Read(last_block);
   const auto view = last ? ledger::ParseBlock(*last) : std::unexpected(last.error());
   if (!view) return std::unexpected(view.error());
@@ -131,7 +176,7 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   if (!IsChannelName(channel) || !HasLedger(channel)) {
     return Fail(ErrorCode::kNotFound, "ledgerID [{}] does not exist", channel);
   }
-  const auto blocks = MeasureLedger(*this, channel);
+  const auto blocks = MeasureLedger(files_, *this, channel);
   if (!blocks) return std::unexpected(blocks.error());
   if (last_block < blocks->first) {
     return Fail(ErrorCode::kInvalid, "block {} is not here: the ledger began with a snapshot, its first block is {}",
@@ -150,8 +195,9 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   }
   const auto before = ResetHeight(channel);
   if (!before) return std::unexpected(before.error());
+  const std::uint64_t validated = blocks->is_damaged ? HeightOfStoredState(state(channel)) : 0;
   auto done = ledger::WriteFileOnce(files_, LedgerFolder(channel), kResetHeightFile,
-                                    fmt::format("{}", std::max(blocks->end, *before)));
+                                    fmt::format("{}", std::max({blocks->end, validated, *before})));
   const ledger::BlockReader reader(files_, *index_,
                                    {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
   if (done) done = TrustOnlyUpTo(reader, last_block);
@@ -161,23 +207,19 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
 
 // The index, which has the place of the first one that goes, is built anew from what is left.
 Result<void> DataFolder::CutBlocks(const std::string& channel, std::uint64_t last_block) {
-  const auto cut = ledger::BlockIndex(*index_, channel).FindBlock(last_block + 1);
-  if (!cut) return std::unexpected(cut.error());
-  if (!*cut) return Fail(ErrorCode::kCorrupt, "block {} of channel '{}' is not in the index", last_block + 1, channel);
+  const auto cut = FindEndOfBlock(block_index(channel), last_block);
+  if (!cut) return base::Wrap(cut.error(), "channel '{}'", channel);
   const std::string folder = LedgerFolder(channel);
   auto numbers = ledger::ListBlockFiles(files_, folder);
   if (!numbers) return std::unexpected(numbers.error());
-  if (auto own = MakeOwn(files_, ledger::BlockFilePath(folder, (*cut)->file)); !own) return own;
+  if (auto own = MakeOwn(files_, ledger::BlockFilePath(folder, cut->file)); !own) return own;
   if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
-  for (; !numbers->empty() && numbers->back() > (*cut)->file; numbers->pop_back()) {
+  for (; !numbers->empty() && numbers->back() > cut->file; numbers->pop_back()) {
     auto removed = ledger::RemoveBlockFile(files_, ledger::BlockFilePath(folder, numbers->back()));
     if (!removed) return removed;
   }
-  const auto file = files_.OpenForAppend(ledger::BlockFilePath(folder, (*cut)->file));
-  if (!file) return std::unexpected(file.error());
-  if (auto shortened = (*file)->Truncate((*cut)->offset); !shortened) return shortened;
-  if (auto synced = (*file)->Sync(); !synced) return synced;
-  return files_.SyncFolder(folder);
+  const auto shortened = ShortenBlockFile(files_, ledger::BlockFilePath(folder, cut->file), cut->offset);
+  return shortened ? files_.SyncFolder(folder) : shortened;
 }
 
 Result<void> DataFolder::Reset() {
@@ -192,7 +234,7 @@ Result<void> DataFolder::Reset() {
                 fmt::join(begun_by_snapshot, " "));
   }
   for (const std::string& channel : *channels) {
-    const auto blocks = MeasureLedger(*this, channel);
+    const auto blocks = MeasureLedger(files_, *this, channel);
     if (!blocks) return std::unexpected(blocks.error());
     if (blocks->end <= blocks->first + 1) continue;
     if (auto done = RollBack(channel, blocks->first); !done) return done;
