@@ -60,17 +60,7 @@ void ClientJoins::JoinBySnapshot(std::string folder, Done done) {
     joining_snapshot_.clear();
     End(id, joined ? Result<void>() : std::unexpected(joined.error()));
   });
-  // A rebuild of the index drops the callback, and a join that never ends would refuse all later ones.
-  base::Handle on_drop(lifetime_.Guard([this, finish] {
-    executor_.Post([report = finish]() mutable {
-      report(base::Fail(base::ErrorCode::kUnavailable, "the peer has reopened its ledgers: repeat the join"));
-    });
-  }));
-  peer_.JoinBySnapshot(std::move(folder),
-                       [finish, dropped = std::move(on_drop)](const Result<std::string>& joined) mutable {
-                         dropped.Detach();
-                         finish(joined);
-                       });
+  peer_.JoinBySnapshot(std::move(folder), std::move(finish));
 }
 
 std::uint64_t ClientJoins::Wait(Done done, base::Duration limit) {

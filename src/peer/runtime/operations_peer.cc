@@ -69,12 +69,6 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     const node::ChannelPeer* channel = peer.node()->FindChannel(name);
     if (channel == nullptr) continue;
     const node::ChannelStatus status = channel->status();
-    if (status.trouble) {
-      failed.push_back({.component = "ledger", .reason = "channel " + name + ": " + status.trouble->message});
-    }
-    if (!status.block_damage.empty()) {
-      failed.push_back({.component = "ledger", .reason = "channel " + name + ": " + status.block_damage});
-    }
     if (!status.obstacle.empty()) {
       failed.push_back({.component = "delivery", .reason = "channel " + name + " gets no blocks: " + status.obstacle});
     }
@@ -88,9 +82,6 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     }
     if (!status.agreement_trouble.empty()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.agreement_trouble});
-    }
-    if (!status.private_data_trouble.empty()) {
-      failed.push_back({.component = "privatedata", .reason = "channel " + name + ": " + status.private_data_trouble});
     }
     if (const std::string rollback = peer.DescribeRollback(name); !rollback.empty()) {
       failed.push_back({.component = "endorser", .reason = "channel " + name + ": " + rollback});

@@ -526,20 +526,7 @@ std::vector<std::string> Peer::CertificateWarnings(const std::string& channel) c
   return channels_->CertificateWarnings(channel);
 }
 
-// A rebuild of the index replaces `channels_`, which drops its tasks. The task then waits for the new channels.
-void Peer::WhenOpen(base::Task done) {
-  const auto task = std::make_shared<base::Task>(std::move(done));
-  base::Handle on_drop(lifetime_.Guard([this, task] {
-    host_.loop.Post(lifetime_.Guard([this, task] {
-      if (channels_) WhenOpen(std::move(*task));
-    }));
-  }));
-  channels_->WhenOpen([task, dropped = std::move(on_drop)]() mutable {
-    dropped.Detach();
-    (*task)();
-  });
-}
-
+void Peer::WhenOpen(base::Task done) { channels_->WhenOpen(std::move(done)); }
 ledger::Ledger* Peer::FindLedger(const std::string& channel) { return channels_->FindLedger(channel); }
 msp::ChannelConfigPtr Peer::FindConfig(const std::string& channel) const { return channels_->FindConfig(channel); }
 

@@ -228,7 +228,7 @@ class Peer {
   const CertificateWatch& certificates() const { return certificates_; }
   // Says why keys in a token cannot sign at present; the text is empty if they can, or if there is no token.
   std::string token_trouble() const;
-  // Lists the stores that cannot be written, and the damage that only the operator can repair.
+  // Lists the stores that cannot be written, and the damage that is not repaired yet.
   std::vector<node::FailedCheck> StoreTroubles() const;
   const wire::PkiId& pki_id() const { return pki_id_; }
   // Returns null unless the peer is running and executes chaincodes.
@@ -266,9 +266,9 @@ class Peer {
   std::map<std::string, std::size_t> FindKnown() const;
   void AwaitSuccessor(base::SteadyTime since);
   void EndRenewal();
-  void CloseChannels();
   void SuperviseStores();
   void RebuildIndex(const base::Error& damage);
+  void DiscardIndex();
   void RebuildState(const StoreError& report);
   void RecoverPrivateData();
   void OpenPrivateData();
@@ -322,6 +322,7 @@ class Peer {
   std::unique_ptr<msp::MspMessageCrypto> crypto_;
   std::unique_ptr<node::PeerAssembly> assembly_;  // null while the peer does not listen
   base::Handle membership_changes_;
+  base::Handle index_rebuild_;
   std::uint64_t durable_incarnation_ = 0;
   std::uint64_t reserved_incarnation_ = 0;  // stored in advance for the next node; 0 if there is none
   std::stop_source stop_;                   // cancels long jobs

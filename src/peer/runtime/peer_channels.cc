@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <ranges>
 
 #include "base/work_queue.h"
@@ -26,6 +27,8 @@ namespace {
 // The most ledgers that are opened at a time. The rest of base::WorkQueue::kMaxDiskJobs stays free for channels that
 // already run.
 constexpr std::size_t kLedgersOpenedAtATime = base::WorkQueue::kMaxDiskJobs / 2;
+// A ledger that a disk error has kept from opening is tried again after this time.
+constexpr base::Duration kLedgerOpeningRetry = std::chrono::seconds(10);
 
 // The name of the channel that can be joined by this block.
 Result<std::string> ReadName(const base::Bytes& serialized, const std::string& organization,
@@ -207,6 +210,26 @@ Result<void> PeerChannels::Open(bool in_background) {
   return {};
 }
 
+void PeerChannels::Close() {
+  is_closed_ = true;
+  for (auto& [name, channel] : channels_) {
+    if (!IsRunning(channel.state) && !IsOpening(channel.state)) continue;
+    if (node_ != nullptr && IsRunning(channel.state)) node_->LeaveChannel(name);
+    channel.stop.request_stop();
+    CloseLedger(name, State::kQueued);
+  }
+}
+
+bool PeerChannels::UsesLedgers() const {
+  return std::ranges::any_of(channels_, [](const auto& entry) { return entry.second.users > 0; });
+}
+
+void PeerChannels::Reopen() {
+  is_closed_ = false;
+  for (const auto& [name, reason] : stopped_) channels_.at(name).state = State::kQueued;
+  for (std::size_t i = 0; i < kLedgersOpenedAtATime; ++i) OpenNext();
+}
+
 Result<void> PeerChannels::ReadLeftOut() {
   const auto channels = LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Read();
   if (!channels) return std::unexpected(channels.error());
@@ -225,29 +248,43 @@ Result<void> PeerChannels::Dismiss(const std::string& name) {
 
 void PeerChannels::OpenNext() {
   const auto next = std::ranges::find(channels_, State::kQueued, [](const auto& entry) { return entry.second.state; });
-  if (next == channels_.end()) return;
+  if (is_closed_ || next == channels_.end()) return;
   auto& [name, channel] = *next;
   channel.state = State::kOpening;
+  channel.stop = std::stop_source();
   channel.opening = Run(
       name,
       [&data = parts_.data, name, stop = channel.stop.get_token()] { return OpenStoredChannel(data, name, {}, stop); },
       [this, name](Result<StoredChannel> stored) {
         OpenNext();
-        if (IsOpening(StateOf(name))) Opened(name, std::move(stored));  // else it was left meanwhile
+        if (StateOf(name) == State::kOpening) Opened(name, std::move(stored));  // else it was left or closed meanwhile
       });
 }
 
 void PeerChannels::Opened(const std::string& name, Result<StoredChannel> stored) {
   if (stored && stored->is_empty()) {
     log_.With("channel", name).Warn("channel '{}' was never joined completely: join it again", name);
+    ForgetReason(name);
     End(name);
   } else if (auto taken = Take(name, std::move(stored)); taken) {
     log_.With("channel", name).Info("channel {}: height {}", name, channels_.at(name).ledger->height());
+    ForgetReason(name);
     TakePart(name);
   } else {
     Stop(name, taken.error());
+    if (taken.error().code == ErrorCode::kIo) RetryOpening(name);
   }
   TellOpen();
+}
+
+void PeerChannels::RetryOpening(const std::string& name) {
+  Channel& channel = channels_.at(name);
+  channel.retry = parts_.environment.executor.After(kLedgerOpeningRetry, [this, name, &channel] {
+    if (!stopped_.contains(name)) return;
+    if (channel.users > 0) return RetryOpening(name);
+    channel.state = State::kQueued;
+    OpenNext();
+  });
 }
 
 void PeerChannels::WhenOpen(base::Task done) {
@@ -332,6 +369,7 @@ void PeerChannels::JoinBySnapshot(std::string folder, Joined done) {
 
 // `open` is a job, which begins when nothing else uses the folder.
 void PeerChannels::OpenToJoin(const std::string& name, OpenFolder open, Joined done) {
+  if (is_closed_) return done(Fail(ErrorCode::kUnavailable, "the peer is reopening its ledgers: repeat the join"));
   Channel& channel = channels_[name];
   if (!IsIdle(channel.state)) {
     return done(Fail(ErrorCode::kInvalid, "the peer is in channel '{}' already", name));
@@ -369,7 +407,7 @@ void PeerChannels::FinishJoin(const std::string& name, const Result<void>& outco
   // The folder of a paused channel may have been removed by hand.
   if (std::erase(paused_, name) > 0) PausedGauge(parts_.environment.metrics, name).Set(0);
   log_.With("channel", name).Info("joined channel {}: height {}", name, channels_.at(name).ledger->height());
-  TakePart(name);
+  is_closed_ ? CloseLedger(name, State::kQueued) : TakePart(name);
   done(name);
 }
 
@@ -513,7 +551,9 @@ void PeerChannels::Stop(const std::string& name, const base::Error& reason) {
                                  : fmt::format("repair its ledger in '{}', or remove that folder and join it again",
                                                parts_.data.LedgerFolder(name));
   base::Error error{reason.code, fmt::format("{}; {}", reason.message, remedy)};
-  log_.With("channel", name).Error("channel {} is stopped: {}", name, error.message);
+  if (!stopped_.contains(name) || stopped_.at(name).message != error.message) {
+    log_.With("channel", name).Error("channel {} is stopped: {}", name, error.message);
+  }
   StoppedGauge(parts_.environment.metrics, name).Set(1);
   stopped_.insert_or_assign(name, std::move(error));
   End(name);
@@ -525,8 +565,12 @@ void PeerChannels::ForgetReason(const std::string& name) {
 
 // Nobody is trusted through it any more, and nothing is written. It is stopped if there is a reason, else left.
 void PeerChannels::End(const std::string& name) {
+  CloseLedger(name, stopped_.contains(name) ? State::kStopped : State::kLeft);
+}
+
+void PeerChannels::CloseLedger(const std::string& name, State next) {
   Channel& channel = channels_.at(name);
-  channel.state = stopped_.contains(name) ? State::kStopped : State::kLeft;
+  channel.state = next;
   if (std::exchange(channel.config, nullptr) == nullptr) return Settle(name);
   if (crypto_ != nullptr) crypto_->RemoveChannel(name);
   if (auto trusted = parts_.tls.SetChannel(name, {}); !trusted) {

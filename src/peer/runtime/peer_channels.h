@@ -53,6 +53,13 @@ class PeerChannels {
 
   // The channels joined earlier: their ledgers are opened now, which blocks on the disk, or a few at a time by jobs.
   base::Result<void> Open(bool in_background);
+  // Closes all ledgers. Until Reopen, their channels count as opening and new joins are refused; joins in progress
+  // finish.
+  void Close();
+  bool is_closed() const { return is_closed_; }
+  bool UsesLedgers() const;
+  // Opens the ledgers in the background, also those of stopped channels. Call it once UsesLedgers has returned false.
+  void Reopen();
 
   void Join(base::Bytes block, Joined done);
   void JoinBySnapshot(std::string folder, Joined done);
@@ -100,6 +107,7 @@ class PeerChannels {
     mutable std::vector<std::string> warnings;  // about the own certificates, by `config`
     std::stop_source stop;                      // cancels opening its ledger
     base::Handle opening;                       // what is open goes with it: nobody else could open it
+    base::Handle retry;                         // opens the ledger again after a disk error
   };
   using OpenFolder = std::move_only_function<base::Result<StoredChannel>()>;
 
@@ -128,6 +136,7 @@ class PeerChannels {
   base::Result<void> Dismiss(const std::string& name);
   void OpenNext();
   void Opened(const std::string& name, base::Result<StoredChannel> stored);
+  void RetryOpening(const std::string& name);
   void TellOpen();
   void RefuseJoin(const std::string& name, const base::Bytes& block, Joined done);
   void OpenToJoin(const std::string& name, OpenFolder open, Joined done);
@@ -142,6 +151,7 @@ class PeerChannels {
   void Stop(const std::string& name, const base::Error& reason);
   void ForgetReason(const std::string& name);
   void End(const std::string& name);
+  void CloseLedger(const std::string& name, State next);
 
   PeerChannelsParts parts_;
   base::Logger& log_ = parts_.environment.log;
@@ -151,6 +161,7 @@ class PeerChannels {
   std::vector<std::string> paused_;
   std::map<std::string, std::string> left_out_;  // why the take-over has left them out, and what to do
   std::vector<base::Task> when_open_;
+  bool is_closed_ = false;
   msp::MspMessageCrypto* crypto_ = nullptr;
   node::Node* node_ = nullptr;
   node::ApplicationServices* services_ = nullptr;

@@ -1,4 +1,5 @@
 // How a peer probes and repairs each of its stores.
+#include <chrono>
 #include <utility>
 
 #include "runtime/peer.h"
@@ -6,6 +7,28 @@
 #include "runtime/store_supervisor.h"
 
 namespace grapevine::runtime {
+
+namespace {
+
+// A rebuild checks this often whether the damaged index is still in use.
+constexpr base::Duration kIndexUsersInterval = std::chrono::milliseconds(10);
+
+// Lists what the channels say about their parts of a store.
+std::vector<std::string> ChannelTroublesOf(Peer& peer, StoreKind store) {
+  std::vector<std::string> troubles;
+  if (!peer.running()) return troubles;
+  for (const std::string& name : peer.node()->Channels()) {
+    const node::ChannelStatus status = peer.node()->FindChannel(name)->status();
+    const auto add = [&](const std::string& text) {
+      if (!text.empty()) troubles.push_back("channel " + name + ": " + text);
+    };
+    if (store == StoreKind::kBlockFiles && status.trouble) add(status.trouble->message);
+    add(store == StoreKind::kBlockFiles ? status.block_damage : status.private_data_trouble);
+  }
+  return troubles;
+}
+
+}  // namespace
 
 void Peer::SuperviseStores() {
   stores_ = std::make_unique<StoreSupervisor>(MakeEnvironment());
@@ -16,7 +39,11 @@ void Peer::SuperviseStores() {
   stores_->SetTreatment(StoreKind::kWorldState, {.repair = [this](const StoreError& report) { RebuildState(report); }});
   stores_->SetTreatment(StoreKind::kPrivateData,
                         {.probe = [data = data_.get()] { return data->private_data().Write({}, true); },
-                         .repair = [this](const StoreError&) { RecoverPrivateData(); }});
+                         .repair = [this](const StoreError&) { RecoverPrivateData(); },
+                         .troubles = [this] { return ChannelTroublesOf(*this, StoreKind::kPrivateData); }});
+  // Each channel retries its own writes, and fetches its damaged blocks (node/block_repair.h).
+  stores_->SetTreatment(StoreKind::kBlockFiles,
+                        {.troubles = [this] { return ChannelTroublesOf(*this, StoreKind::kBlockFiles); }});
   if (hooks_.fabric_stores) {
     stores_->SetTreatment(StoreKind::kFabricPeer, {.probe = hooks_.fabric_stores(stores_->reporter())});
   }
@@ -42,15 +69,24 @@ void Peer::RecoverPrivateData() {
 // All channels share the index, so all are opened again as at a start. No job may see the empty index, because
 // validation would miss a duplicate transaction id. A peer that does not run discards the index when it closes it.
 void Peer::RebuildIndex(const base::Error& damage) {
-  if (!running() || is_draining() || !data_->is_index_damaged()) return;
+  if (!running() || is_draining() || channels_->is_closed() || !data_->is_index_damaged()) return;
   log_.Warn("the index of blocks is rebuilt: {}", damage.message);
-  Suspend();
-  CloseChannels();
-  base::Result<void> done = data_->DiscardIndex();
-  OpenPrivateData();  // Its search for damage was cancelled.
-  if (auto opened = OpenChannels(); done) done = std::move(opened);
-  if (done) done = StartNode();
-  if (!done) log_.Error("the peer has stopped, and must be restarted: {}", done.error().message);
+  channels_->Close();
+  workers_.MarkJobs();
+  DiscardIndex();
+}
+
+// The index reports a failure to the supervisor, which shows it.
+void Peer::DiscardIndex() {
+  const auto retry = [this](base::Duration pause) {
+    index_rebuild_ = host_.loop.After(pause, [this] { DiscardIndex(); });
+  };
+  if (workers_.has_marked_jobs() || channels_->UsesLedgers()) return retry(kIndexUsersInterval);
+  index_rebuild_ = workers_.Run(
+      base::WorkKind::kDisk, [data = data_.get()] { return data->DiscardIndex(); },
+      [this, retry](const base::Result<void>& discarded) {
+        discarded ? channels_->Reopen() : retry(StoreSupervisor::kProbeInterval);
+      });
 }
 
 }  // namespace grapevine::runtime

@@ -34,15 +34,12 @@ void Peer::Suspend() {
   StopNode();
 }
 
-void Peer::CloseChannels() {
+void Peer::CloseDataFolder() {
+  stores_.reset();
+  index_rebuild_.Reset();
   std::exchange(stop_, {}).request_stop();
   channels_.reset();
   workers_.Wait();
-}
-
-void Peer::CloseDataFolder() {
-  stores_.reset();
-  CloseChannels();
   data_.reset();
 }
 

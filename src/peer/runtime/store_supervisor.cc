@@ -19,10 +19,11 @@ struct StoreNames {
 };
 
 StoreNames NamesOfStore(StoreKind store) {
-  constexpr std::array<StoreNames, 4> kNames = {{{"index", "ledger", "the index of blocks"},
+  constexpr std::array<StoreNames, 5> kNames = {{{"index", "ledger", "the index of blocks"},
                                                  {"state", "validation", "the world state"},
                                                  {"privatedata", "privatedata", "the store of private data"},
-                                                 {"fabric", "ledger", "the Fabric peer's part of the folder"}}};
+                                                 {"fabric", "ledger", "the Fabric peer's part of the folder"},
+                                                 {"blocks", "ledger", "the block files"}}};
   return kNames.at(std::to_underlying(store));
 }
 
@@ -107,6 +108,9 @@ std::vector<node::FailedCheck> StoreSupervisor::troubles() const {
   std::vector<node::FailedCheck> failed = faults();
   for (const auto& [kind, store] : stores_) {
     if (!store.damage.empty()) failed.push_back({NamesOfStore(kind).component, store.damage});
+    if (!store.treatment.troubles) continue;
+    for (std::string& text : store.treatment.troubles())
+      failed.push_back({NamesOfStore(kind).component, std::move(text)});
   }
   return failed;
 }

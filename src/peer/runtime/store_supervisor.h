@@ -1,4 +1,4 @@
-// The one place to which a peer's databases report errors (docs/operate/operations.md#disk-errors-and-damage).
+// The one place to which a peer's stores report errors (docs/operate/operations.md#disk-errors-and-damage).
 //
 // Damage is repaired. After any other error the store is probed with a synced write until one succeeds, so an idle peer
 // recovers, too.
@@ -27,6 +27,8 @@ class StoreSupervisor {
     std::function<base::Result<void>()> probe{};
     // Starts the repair of damage. If it is empty, the damage is a trouble until the peer restarts.
     std::function<void(const StoreError&)> repair{};
+    // Describes the repairs and retries that the store's owner has not finished. It may be empty.
+    std::function<std::vector<std::string>()> troubles{};
   };
 
   explicit StoreSupervisor(base::Environment environment);
@@ -40,7 +42,7 @@ class StoreSupervisor {
 
   // Lists the stores that cannot be written. They are faults of the whole peer.
   std::vector<node::FailedCheck> faults() const;
-  // Lists the faults, and the damage that only the operator can repair.
+  // Lists the faults, and the damage that is not repaired yet.
   std::vector<node::FailedCheck> troubles() const;
 
  private:

@@ -37,7 +37,7 @@ inline std::string ChainsFolder(const std::string& data_folder) { return data_fo
 // A take-over collects a channel's blocks in a folder whose name has this end. Unlike a draft, it survives the process.
 inline constexpr std::string_view kImportFolderEnd = "_importing";
 
-enum class StoreKind : std::uint8_t { kBlockIndex, kWorldState, kPrivateData, kFabricPeer };
+enum class StoreKind : std::uint8_t { kBlockIndex, kWorldState, kPrivateData, kFabricPeer, kBlockFiles };
 
 // A failed operation of a database. The code is kCorrupt if the database is damaged.
 struct StoreError {

@@ -21,6 +21,10 @@ class TrackedWorkers final : public base::Workers {
   base::Handle Submit(base::WorkKind kind, base::Task job, base::Task done) override;
   // Blocks as the destructor does.
   void Wait();
+  // Marks the jobs that exist now, so that the caller can wait for them without blocking, and without waiting for later
+  // ones.
+  void MarkJobs();
+  bool has_marked_jobs() const;
   // While `is_urgent` returns true, validation runs on threads that do not give way to others.
   void HurryValidation(std::function<bool()> is_urgent) { is_urgent_ = std::move(is_urgent); }
 
