@@ -91,6 +91,14 @@ TEST_F(PackageLauncherTest, TheChaincodeSpeaksFirst) {
   EXPECT_EQ(peer_->messages()[0], "first word");
 }
 
+// The launcher uses the installed package if it finds no build.
+TEST_F(PackageLauncherTest, ABuildWithADamagedConnectionFileCountsAsMissing) {
+  ASSERT_TRUE(KeepConnection(folder_, "basic:1", std::string(60, '\0')));
+  const auto build = FindBuild(folder_, "basic:1");
+  ASSERT_FALSE(build);
+  EXPECT_EQ(build.error().code, base::ErrorCode::kNotFound);
+}
+
 TEST_F(PackageLauncherTest, ACertificateMayNameAnotherHost) {
   const auto authority = msp::MakeRoot(msp::CaSpec("tls"));
   msp::CertificateSpec spec;
