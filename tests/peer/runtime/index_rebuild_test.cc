@@ -24,7 +24,6 @@ class IndexRebuildTest : public ::testing::Test {
 
   // Afterwards the index has a table, which is mostly transaction ids.
   void SetUp() override {
-    world_.peer_loop = &world_.manual_time;
     Restart();
     ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
     for (std::uint64_t number = 1; number < kHeight; ++number) {
@@ -98,7 +97,7 @@ TEST_F(IndexRebuildTest, ASlowJoinDoesNotBlockTheLoopAndIsAnswered) {
   };
   DamageIndex();
   Restart(std::move(hooks));
-  testnet::ChannelOptions other = testnet::LoopbackChannel(world_.network, 17050);
+  testnet::ChannelOptions other = world_.UnreachableChannel();
   other.name = "other";
   std::string joined;
   peer_->JoinChannel(base::Bytes(testnet::BlockMaker(world_.network, other).genesis()),
