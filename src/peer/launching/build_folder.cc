@@ -11,7 +11,7 @@
 #include <system_error>
 #include <utility>
 
-#include "chaincode/json_members.h"
+#include "chaincode/connection.h"
 #include "os/read_file.h"
 #include "os/remove_folder.h"
 
@@ -186,7 +186,8 @@ Result<FinishedBuild> FindBuild(const std::string& folder, const std::string& pa
   }
   FinishedBuild found{.builder = name->get<std::string>(), .folder = build.string(), .connection = {}};
   auto connection = ReadFile(build / kConnectionFile, "the connection file");
-  if (connection && !json::accept(chaincode::DecodeJson(*connection))) {
+  // A damaged build counts as missing. ParseConnection also takes other encodings than UTF-8.
+  if (connection && !json::accept(*connection) && !chaincode::ParseConnection(*connection, {})) {
     return Fail(ErrorCode::kNotFound, "'{}' is not JSON", (build / kConnectionFile).string());
   }
   if (connection) found.connection = std::move(*connection);

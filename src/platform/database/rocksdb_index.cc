@@ -347,7 +347,7 @@ Result<void> RocksDbIndex::OpenDatabase(Access access) const {
   if (access == Access::kWrite && LastSequenceOf(*database) < synced_->Load()) {
     auto marked = MarkDamage(*database, fmt::format("the log in '{}' has lost synced writes at its end", folder_));
     if (!marked) {
-      InLibrary([&] { database.reset(); });
+      DeleteInLibrary(std::move(database));
       return marked;
     }
   }
