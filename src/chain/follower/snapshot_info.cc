@@ -17,7 +17,7 @@ const char* DatabaseName(state::StateDatabase database) {
   return database == state::StateDatabase::kCouchDb ? "CouchDB" : "SimpleKeyValueDB";
 }
 
-std::string FromHexText(const ordered_json& text) { return base::FromHex(text.get<std::string>()).value_or(""); }
+std::string FromHexText(const nlohmann::json& text) { return base::FromHex(text.get<std::string>()).value_or(""); }
 
 }  // namespace
 
@@ -39,12 +39,14 @@ std::string AdditionalText(const SnapshotInfo& info) {
 }
 
 std::optional<SnapshotInfo> ParseSnapshotInfo(base::ByteView signable, base::ByteView additional) {
-  const auto said = ordered_json::parse(signable, nullptr, /*allow_exceptions=*/false);
-  const auto added = ordered_json::parse(additional, nullptr, /*allow_exceptions=*/false);
+  // ordered_json copies members recursively while it parses, so deep nesting would overflow the stack.
+  const auto said = nlohmann::json::parse(signable, nullptr, /*allow_exceptions=*/false);
+  const auto added = nlohmann::json::parse(additional, nullptr, /*allow_exceptions=*/false);
   if (!said.is_object() || !added.is_object()) return std::nullopt;
   SnapshotInfo info;
   try {
     info.channel = said.at("channel_name");
+    if (!said.at("last_block_number").is_number_unsigned()) return std::nullopt;
     info.last_block = said.at("last_block_number");
     info.last_block_hash = FromHexText(said.at("last_block_hash"));
     info.previous_block_hash = FromHexText(said.at("previous_block_hash"));
@@ -53,7 +55,7 @@ std::optional<SnapshotInfo> ParseSnapshotInfo(base::ByteView signable, base::Byt
       info.database = state::StateDatabase::kCouchDb;
     }
     info.commit_hash = FromHexText(added.at("last_block_commit_hash"));
-  } catch (const ordered_json::exception&) {
+  } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
   if (signable != SignableText(info) || additional != AdditionalText(info)) return std::nullopt;

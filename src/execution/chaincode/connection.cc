@@ -22,7 +22,7 @@ constexpr ByteView kClose = "}}";
 constexpr base::Duration kShortestBareTime = std::chrono::milliseconds(1);
 
 Result<ordered_json> ParseObject(ByteView text, ByteView what) {
-  ordered_json parsed = ordered_json::parse(DecodeJson(text), nullptr, false);
+  ordered_json parsed = ordered_json::parse(DecodeJson(text), IsShallowJson, false);
   if (parsed.is_object()) return parsed;
   return Fail(ErrorCode::kInvalid, "{} is not a JSON object", what);
 }

@@ -20,6 +20,14 @@ inline std::string DecodeJson(base::ByteView file) {
   return valid;
 }
 
+inline constexpr int kMaxPackageJsonDepth = 64;
+
+// Makes the parser leave out deeper values. They have no meaning, and copying them would overflow the stack.
+inline bool IsShallowJson(int depth, nlohmann::ordered_json::parse_event_t /*event*/,
+                          const nlohmann::ordered_json& /*value*/) {
+  return depth <= kMaxPackageJsonDepth;
+}
+
 // `lower` has no capital letters.
 inline bool EqualsInAnyCase(base::ByteView text, base::ByteView lower) {
   return std::ranges::equal(

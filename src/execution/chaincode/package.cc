@@ -44,7 +44,7 @@ std::string TextOf(const ordered_json& object, const char* key) {
 Result<PackageMetadata> ParseMetadata(const std::string& text) {
   ordered_json metadata;
   try {
-    metadata = ordered_json::parse(DecodeJson(text));
+    metadata = ordered_json::parse(DecodeJson(text), IsShallowJson);
   } catch (const ordered_json::exception& error) {
     const bool ends_early = base::ByteView(error.what()).contains("unexpected end of input");
     return Fail(ErrorCode::kInvalid, "could not unmarshal {} as json: {}", kMetadataFile,

@@ -28,6 +28,13 @@ TEST(Connection, OfAServiceInPlainText) {
   EXPECT_EQ(ParseConnection("{\"address\": \"a:1\", \"note\": \"Z\xfcrich\"}", "").value().address, "a:1");
 }
 
+TEST(Connection, DeepNestingDoesNotOverflowTheStack) {
+  std::string nested;
+  for (int i = 0; i < 50'000; ++i) nested += R"({"a":[)";
+  for (int i = 0; i < 50'000; ++i) nested += "]}";
+  EXPECT_EQ(ParseConnection(R"({"x":)" + nested + R"(,"address":"a:1"})", "").value().address, "a:1");
+}
+
 TEST(Connection, TakesPlacesFromThePeersEnvironment) {
   const std::string values = R"({"peername": "peer0org1", "org": {"name": "org1"}, "port": 9999})";
   EXPECT_EQ(ParseConnection(R"({"address": "{{.peername}}_{{ .org.name }}:{{.port}}"})", values).value().address,

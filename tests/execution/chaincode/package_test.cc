@@ -36,6 +36,13 @@ TEST(Package, IsReadHoweverItWasSaved) {
   EXPECT_EQ(ReadCodeFile(package.code, "connection.json").value(), "{}");
 }
 
+TEST(Package, DeeplyNestedMetadataDoesNotOverflowTheStack) {
+  const std::string metadata = R"({"x":)" + std::string(200'000, '[') + std::string(200'000, ']') + R"(,"label":"a"})";
+  const auto package = ParsePackage(MakeArchive({{.name = "code.tar.gz", .content = MakeArchive({{.name = "a"}})},
+                                                 {.name = "metadata.json", .content = metadata}}));
+  EXPECT_EQ(package.value().metadata.label, "a");
+}
+
 TEST(Package, MayHaveTextOfAWindowsCodePage) {
   const std::string metadata = "{\"label\": \"a\", \"path\": \"Z\xfcrich/\u00fc\"}";
   const auto package = ParsePackage(MakeArchive({{.name = "code.tar.gz", .content = MakeArchive({{.name = "a"}})},
