@@ -1,15 +1,18 @@
 # fuzz/NAME_fuzz.cc -> build/fuzz/fuzz/NAME_fuzz, run by scripts/fuzz.sh. fuzz/NAME_seeds.cc -> NAME_seeds, a program
 # that writes inputs to start from into a folder.
+# The linker takes target.cc only for targets that have no entry point of their own (target.h).
+add_library(fuzz_target STATIC target.cc)
+target_compile_features(fuzz_target PRIVATE cxx_std_23)
 file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc)
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})
-  target_link_libraries(${name} PRIVATE grapevine_msp grapevine_validation grapevine_query grapevine_services grapevine_rpc grapevine_comm grapevine_simulation
+  target_link_libraries(${name} PRIVATE fuzz_target grapevine_msp grapevine_validation grapevine_query grapevine_services grapevine_rpc grapevine_comm grapevine_simulation
     grapevine_ordering grapevine_testnet)
+  target_include_directories(${name} PRIVATE ${GRAPEVINE_TEST_ROOTS})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
 endforeach()
 target_sources(signature_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/tests/common/crypto/p256_cases.cc)
-target_include_directories(signature_fuzz PRIVATE ${GRAPEVINE_TEST_ROOTS})
 target_link_libraries(signature_fuzz PRIVATE OpenSSL::Crypto)
 target_link_libraries(node_fuzz PRIVATE grapevine_testing)
 add_executable(rpc_frame_seeds rpc_frame_seeds.cc)
@@ -24,4 +27,7 @@ target_link_libraries(policy_text_fuzz PRIVATE grapevine_app)
 target_link_libraries(database_log_fuzz PRIVATE grapevine_runtime)
 target_link_libraries(docker_output_fuzz PRIVATE grapevine_runtime)
 target_link_libraries(peer_words_fuzz PRIVATE grapevine_app)
+target_link_libraries(fabric_folder_fuzz PRIVATE grapevine_storage)
+target_link_libraries(manifest_fuzz PRIVATE grapevine_database leveldb::leveldb)
+target_link_libraries(page_call_fuzz PRIVATE grapevine_app)
 target_link_libraries(project_fuzz PRIVATE grapevine_app)

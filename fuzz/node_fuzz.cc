@@ -3,62 +3,25 @@
 // ones must see each other, receive blocks, and hold no more than their bounds.
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
-#include <cstdlib>
 #include <string>
 #include <vector>
 
 #include "base/bytes.h"
+#include "choices.h"
 #include "simulation/adversary.h"
 #include "simulation/gossip_network.h"
+#include "target.h"
 
 namespace {
 
 using namespace std::chrono_literals;
 using namespace grapevine;
+using fuzz::Choices;
+using fuzz::Require;
 using simulation::Adversary;
 using simulation::GossipNetwork;
 
 constexpr std::size_t kMaxActions = 64;
-
-// Decisions, from the beginning of the input on; zeros at its end.
-class Choices {
- public:
-  Choices(const std::uint8_t* data, std::size_t size) : data_(data), size_(size) {}
-
-  bool empty() const { return at_ == size_; }
-  std::uint8_t Byte() { return at_ < size_ ? data_[at_++] : 0; }
-  std::size_t Below(std::size_t bound) { return Byte() % bound; }
-  // Small numbers, the greatest ones, and what is near the present.
-  std::uint64_t Number(std::uint64_t now) {
-    switch (Below(4)) {
-      case 0:
-        return Byte();
-      case 1:
-        return UINT64_MAX - Byte();
-      case 2:
-        return now + Byte();
-      default:
-        return now - Byte();
-    }
-  }
-  std::string Text() {
-    std::string text(Below(40), '\0');
-    for (char& c : text) c = static_cast<char>(Byte());
-    return text;
-  }
-
- private:
-  const std::uint8_t* data_;
-  std::size_t size_;
-  std::size_t at_ = 0;
-};
-
-void Require(bool condition, const char* what) {
-  if (condition) return;
-  std::fprintf(stderr, "violated: %s\n", what);
-  std::abort();
-}
 
 class Attack {
  public:

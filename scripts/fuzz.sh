@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs every fuzz target for a minute (or --seconds N) on a corpus that starts from the recorded fixtures
-# or, for HTTP/2, from exchanges that a program beside the target records.
+# Runs every fuzz target, or the one that is named, for a minute (or --seconds N). Its corpus starts from the recorded
+# fixtures, and from the seeds that the target or a program beside it writes (fuzz/target.h).
 # --quick builds without optimisation, in build/fuzz-quick, and runs each target for 3 s.
 # New inputs are kept in build/fuzz/corpus; a crash leaves its input in build/fuzz/crashes and ends with status 1.
 . "$(dirname "$0")/common.sh"
@@ -58,6 +58,11 @@ seed_corpus() {
         find "$example" -type f -printf '=== %P\n' -exec cat {} \; -printf '\n' >"$2/$(basename "${example%/*}")"
       done ;;
     rpc_frame) build/$preset/fuzz/rpc_frame_seeds "$2" ;;
+    snapshot)
+      for file in _snapshot_signable_metadata.json public_state.metadata public_state.data; do
+        cat tests/data/validation/couch/snapshot/$file
+        printf '\n==\n'
+      done >"$2/fabric" ;;
     sealed_file) head -c 70000 $data/blocks/peer.blockfile_000000 >"$2/peer" ;;
     block_file) head -c 200000 $data/blocks/peer.blockfile_000000 >"$2/peer"; head -c 200000 $data/blocks/orderer.blockfile_000000 >"$2/orderer" ;;
   esac
@@ -70,8 +75,8 @@ for program in build/$preset/fuzz/*_fuzz; do
   mkdir -p "$corpus"
   seed_corpus "$name" "$corpus"
   say "fuzzing $name for $seconds s"
-  "$program" -max_total_time="$seconds" -max_len=65536 -rss_limit_mb=2048 -timeout=10 -use_value_profile=1 -print_final_stats=1 \
+  GRAPEVINE_FUZZ_CORPUS=$corpus "$program" -max_total_time="$seconds" -max_len=65536 -rss_limit_mb=2048 -timeout=10 -use_value_profile=1 -print_final_stats=1 \
     -artifact_prefix=build/fuzz/crashes/"$name"- "$corpus" 2>&1 |
-    { grep -aE '==ERROR|SUMMARY|stat::number_of_executed|stat::average|stat::peak_rss|DONE' || true; } || failed=1
+    { grep -aE '==ERROR|SUMMARY|violated:|stat::accepted|stat::number_of_executed|stat::average|stat::peak_rss|DONE' || true; } || failed=1
 done
 exit $failed

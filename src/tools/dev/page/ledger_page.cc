@@ -13,10 +13,10 @@
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
 #include "dev/page/ledger_views.h"
+#include "dev/page/page_call.h"
 #include "node/channel_peer.h"
 #include "os/read_file.h"
 #include "services/nested_fields.h"
-#include "validation/chaincode_definitions.h"
 #include "validation/validation_code.h"
 #include "view/page.h"
 
@@ -133,13 +133,6 @@ base::Handle AnswerNewest(const LedgerPageSources& page, const HttpRequest& requ
 
 // ---- The routes that act as a user. Keys stay in this process.
 
-struct PageCall {
-  ChaincodeRequest request{};
-  std::string msp_id{};
-  std::string user{};
-  bool submits = false;
-};
-
 // The folders also have the users that `dev user add` has made.
 std::vector<std::string> UsersWithFolders(const DevLayout& layout, const DevOrganization& organization) {
   const std::string suffix = "@" + organization.domain();
@@ -217,37 +210,6 @@ Result<json> SendPageCall(const PageCall& call, PeerClient& peer) {
               {"id", committed->id},
               {"block", committed->block},
               {"codeName", validation::CodeName(static_cast<std::uint8_t>(committed->code))}};
-}
-
-// Arguments and transient values are in base64.
-Result<PageCall> ParsePageCall(const std::string& body) {
-  PageCall call;
-  try {
-    const json sent = json::parse(body);
-    sent.at("chaincode").get_to(call.request.chaincode);
-    sent.at("arguments").get_to(call.request.arguments);
-    sent.at("transient").get_to(call.request.transient);
-    sent.at("endorsers").get_to(call.request.organizations);
-    sent.at("init").get_to(call.request.is_init);
-    sent.at("mspId").get_to(call.msp_id);
-    sent.at("user").get_to(call.user);
-    sent.at("submit").get_to(call.submits);
-  } catch (const json::exception& error) {
-    return Fail(ErrorCode::kInvalid, "the call cannot be read: {}", error.what());
-  }
-  // Every local user can reach the page, and InstallGuard would take its calls for those of the network's owner.
-  if (call.request.chaincode == validation::kLifecycleNamespace) {
-    return Fail(ErrorCode::kDenied, "the web UI does not call _lifecycle: use `peer lifecycle chaincode`");
-  }
-  std::vector<std::string*> values;
-  for (std::string& argument : call.request.arguments) values.push_back(&argument);
-  for (auto& entry : call.request.transient) values.push_back(&entry.second);
-  for (std::string* const value : values) {
-    auto bytes = base::DecodeBase64(*value);
-    if (!bytes) return Fail(ErrorCode::kInvalid, "an argument or transient value is not base64");
-    *value = std::move(*bytes);
-  }
-  return call;
 }
 
 void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRoutes& routes) {

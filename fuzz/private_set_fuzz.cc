@@ -1,0 +1,50 @@
+// Reads a private write set of another peer. A purge removes exactly its keys, and no other value passes for a
+// committed one.
+#include "crypto/hash.h"
+#include "ledger/varint.h"
+#include "privatedata/private_set.h"
+#include "target.h"
+#include "wire/field_writer.h"
+
+namespace grapevine::fuzz {
+
+std::vector<std::string> Seeds() {
+  using wire::FieldWriter;
+  return {FieldWriter()
+              .Bytes(3, FieldWriter().Bytes(1, "key").Bytes(3, "value").Take())
+              .Bytes(3, FieldWriter().Bytes(1, "deleted").Integer(2, 1).Take())
+              .Bytes(4, FieldWriter().Bytes(1, "policy").Take())
+              .Take()};
+}
+
+bool Fuzz(std::string_view input) {
+  using namespace privatedata;
+  const auto is_purged = [](base::ByteView hash) { return hash[0] % 2 == 0; };
+  std::vector<std::string> written = WrittenKeyHashes(input);
+  std::set<std::string> metadata = MetadataKeyHashes(input);
+  const std::string named = NamedKeyHashes(input);
+  for (const std::string& hash : written)
+    Require(named.contains(hash) && !metadata.contains(hash), "the lists of keys agree");
+  if (written.empty()) return false;
+  Require(crypto::Sha256(KeyWithHash(input, written.back()).value()).view() == written.back(), "a hash finds its key");
+  const std::string rest = WithoutKeys(input, is_purged);
+  std::erase_if(written, is_purged);
+  std::erase_if(metadata, is_purged);
+  Require(WrittenKeyHashes(rest) == written && MetadataKeyHashes(rest) == metadata, "a purge removes exactly its keys");
+
+  const std::string key = crypto::Sha256("key").ToString();
+  const std::string value = crypto::Sha256("value").ToString();
+  const state::KeyWrite kept{.key = key, .value = value};
+  const state::KeyWrite purged{.key = "purged", .value = value};
+  CommittedSet committed;
+  committed.writes = {&kept, &purged};
+  const auto is_other = [&](base::ByteView hash) { return hash != key; };
+  const bool is_accepted = IsCommittedSet(input, committed, is_other);
+  Require(!is_accepted || ledger::BytesField(WithoutKeys(input, is_other), 3).contains("value"),
+          "the last write has the committed value");
+  committed.writes = {&kept};
+  Require(!IsCommittedSet(input, committed, is_other), "without a purge only the set's hash counts");
+  return is_accepted;
+}
+
+}  // namespace grapevine::fuzz
