@@ -4,7 +4,8 @@ set -euo pipefail
 command -v mvn >/dev/null || { echo "Maven is not installed"; exit 77; }
 program=$(realpath "$1")
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+network=''
+trap '[ -z "$network" ] || kill "$network"; wait; rm -rf "$work"' EXIT
 mkdir "$work/assets"
 tar -C "$2/examples/assets-java" --exclude target -c . | tar -C "$work/assets" -x
 cd "$work/assets"
@@ -16,7 +17,7 @@ grep -q 'Tests run: 2, Failures: 0' ../terminal
 [ "$(grep -c '^\[assets Org1MSP\].*INFO' ../terminal)" -le 1 ]
 grep -qF '[jar-name]' ../terminal
 
-echo "The same contract as a service"
+echo "The same contract as a service is checked, and reloads"
 cat >src/main/java/assets/Service.java <<'END'
 package assets;
 
@@ -34,5 +35,30 @@ public final class Service {
 }
 END
 sed -i 's|<mainClass>.*<|<mainClass>assets.Service<|' pom.xml
-JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 "$program" dev --port 0 --orgs 1 --chaincode assets=. --strict --fail-on all \
-  --run 'grapevine chaincode invoke assets create car Tom'
+contract=src/main/java/assets/Assets.java
+sed -i '$s/^/@Transaction public String draw(Context ctx) { return "" + Math.random(); }/' $contract
+export GRAPEVINE_DEV=$work/network
+mkfifo ../lines
+JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 "$program" dev --port 0 --orgs 1 --folder "$GRAPEVINE_DEV" --chaincode assets=. --check >../lines 2>&1 &
+network=$!
+exec 3<../lines
+# says TEXT: reads the network's output up to a line with this text, which is then in $line.
+says() {
+  while read -r line <&3; do
+    echo "$line"
+    [[ $line != *'would refuse'* ]] || return 1
+    [[ $line != *"$1"* ]] || return 0
+  done
+  return 1
+}
+says Ctrl-C
+"$program" chaincode invoke assets create car Tom
+"$program" chaincode invoke assets draw
+says 'likely cause'
+[[ $line == *"Lines to check: $contract:$(wc -l <$contract)" ]]
+sed -i 's/"" + Math.random()/"edited"/' $contract
+says 'chaincode assets has changed'
+[ "$("$program" chaincode query assets draw)" = edited ]
+kill "$network"
+network=''
+says 'Check: 1 deterministic, 1 not deterministic, 0 not checked'

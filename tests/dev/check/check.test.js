@@ -37,13 +37,16 @@ function assertCauses({ status, output }, sound, causes) {
   assert.ok(Number(second) > Number(first), output);
 }
 
+const linesToCheck = (file, ...texts) => `.*Lines to check: ${texts.map((text) => placeOf(file, text)).join(', ')}\\b`;
+
 const causes = {
-  Year: 'the clock: it read the clock at', Random: 'chance: it drew random numbers at', LocalDay: 'the time zone', Count: 'a global variable',
+  Year: 'the clock: it read the clock at', Random: 'chance: it drew random numbers at', Count: 'a global variable',
 };
 // Node.js takes long to start, so what does not depend on the language is tested in Go only.
 const causesInGo = {
   ...causes, YearInKey: 'the clock', Expiry: 'the clock', Seeded: 'the clock', Pointer: 'chance', Cache: 'a global variable',
   Peer: 'the MSP id of the peer', Host: 'the host name', UseRates: 'a global variable', Variable: 'an environment variable', File: 'the temporary folder',
+  LocalDay: `the time zone${linesToCheck('go/main.go', '.Local()')}\n`,
 };
 const warnings = {
   Warranty: `1 read the clock at ${placeOf('go/main.go', 'return time.Now()')}: cc Warranty [reads-clock]`,
@@ -76,7 +79,9 @@ test('Go: what is not deterministic is found with one peer, with its cause', lim
 // One call misses the order in 2 of 1,000 runs, so three of them do in 1 of 100 million.
 test('Go: the order of a map is found, and nothing else is blamed for it', limited, () => {
   const { output } = runChecked(['--orgs', '1', ...inGo], Array(3).fill(['MapOfTwo ann bob', 'MapOfThree ann bob eve', 'MapOfRanges']).flat());
-  for (const name of ['MapOfTwo', 'MapOfThree', 'MapOfRanges']) assert.match(output, new RegExp(`cc ${name}; likely cause: (chance.*)?the order of a map`));
+  for (const [name, loop] of [['MapOfTwo', 'range parties'], ['MapOfThree', 'range parties'], ['MapOfRanges', 'maps.Keys']]) {
+    assert.match(output, new RegExp(`cc ${name}; likely cause: (chance.*)?the order of a map${linesToCheck('go/main.go', loop)}\n`));
+  }
 });
 
 test('Go: endorsements that differ get one cause, which the check has confirmed', limited, () => {
@@ -92,6 +97,8 @@ test('Go: each deterministic mistake gets one warning, and the status is 0', lim
   assert.equal(status, 0, output);
   for (const line of Object.values(warnings)) assert.ok(output.includes(`${line}\n`), `${line}\n${output}`);
   assert.deepEqual(output.match(/(?<=^Warning: \w{8} {2}cc )\w+/gm).sort(), Object.keys(warnings).map(nameOf).sort());
+  assert.match(output, new RegExp(`cc Encode: it had private${linesToCheck('go/main.go', 'c.PutState', 'c.put("deal"')}`));
+  assert.match(output, new RegExp(`cc Hire: it had private${linesToCheck('go/main.go', '"clerk"')}`));
   assert.doesNotMatch(output, /48000|left arm|74650/);
 });
 
@@ -110,7 +117,7 @@ test('Go: a sort without an index fails the run', limited, () => {
 });
 
 test('JavaScript: what is not deterministic is found with one peer, with its cause', limited, () => {
-  const expected = { ...causes, Names: 'the locale', 'Share bob': 'concurrent calls' };
+  const expected = { ...causes, LocalDay: `the time zone${linesToCheck('node/index.js', 'getDate()')}\n`, Names: 'the locale', 'Share bob': 'concurrent calls' };
   // The first calls of Count and Share are deterministic.
   const sound = ['Count', 'Share ann', 'Stamp a', 'Stamp b', 'TwoEvents', 'Sound', 'Faulty warranty,draw,exchange,tariff,ignore,hire', 'Unsteady:Faulty encode'];
   // An accepted difference is counted without a search for its cause, which the tests in Go cover.
@@ -127,6 +134,7 @@ test('JavaScript: what is not deterministic is found with one peer, with its cau
     `read ../go/tariff.txt at ${placeOf('node/index.js', 'tariff:')}: cc Faulty [missing-file]`,
     'cc Faulty [ignored-error]', 'cc Faulty [private-data-in-block]', 'cc Unsteady:Faulty [private-data-in-block]',
   ]) assert.ok(result.output.includes(line), `${line}\n${result.output}`);
+  assert.match(result.output, new RegExp(`cc Faulty: it had private${linesToCheck('node/index.js', 'const put', 'hire:')}`));
   assert.doesNotMatch(result.output, /cc Stamp|cc Sound|would refuse|74650|left arm/);
 });
 

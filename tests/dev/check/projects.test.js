@@ -14,6 +14,7 @@ const limited = { timeout: 900_000 };
 function project(files) {
   const folder = fs.mkdtempSync(path.join(__dirname, 'a project '));
   for (const [name, content] of Object.entries(files)) {
+    fs.mkdirSync(path.dirname(path.join(folder, name)), { recursive: true });
     fs.writeFileSync(path.join(folder, name), typeof content === 'string' ? content : JSON.stringify(content));
   }
   return folder;
@@ -92,4 +93,14 @@ test('JavaScript: errors have a line, and newer kinds of findings do not fail --
   assert.match(output, /Accepted findings: 1/);
   assert.equal(status, 0, output);
   assert.equal(grapevine([...args, '--fail-on=all', '--run=true']).status, 5);
+});
+
+test('JavaScript: random numbers that a library draws in a later callback, as bcryptjs does, have a line', limited, () => {
+  const folder = project({
+    'package.json': manifest({ start: 'fabric-chaincode-node start' }),
+    'node_modules/salt/index.js': 'exports.draw = () => new Promise((done) => setImmediate(() => process.nextTick(() => done(Math.random()))));',
+    'index.js': contract("async Hash() { return require('salt').draw(); }"),
+  });
+  const { output } = grapevine(['dev', '--port=0', '--orgs=1', `--chaincode=cc=${folder}`, '--check', '--run=grapevine chaincode invoke cc Hash']);
+  assert.match(output, /likely cause: chance: it drew random numbers at index.js:2\./);
 });

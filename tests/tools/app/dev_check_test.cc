@@ -556,6 +556,18 @@ TEST_F(CheckPackage, AnAcceptedLineHidesNoOtherLine) {
   EXPECT_EQ(uses[1].muted_place, "lib/a.js:7");
 }
 
+TEST_F(CheckPackage, HintsGiveNoWarningAndNameOnlyTheFirstOwnLines) {
+  Write("cc/order");
+  std::string list = "hint\torder\tmaps.Keys\tslices.Sorted[...]\t/a.go:9\nhint\tzone\tlog.Print\t/a.go:9\nhint\n";
+  for (const int line : {1, 1, 2, 3, 4, 5, 6, 7})
+    list += fmt::format("hint\torder\t{}:{}\t/b.go:1\n", Path("cc/a.go"), line);
+  const BuiltChaincode built{"", Path("cc"), "", "go"};
+  EXPECT_THAT(FindUses(list, 0, built, Path("tmp")), IsEmpty());
+  EXPECT_EQ(DescribeHints(FindHints(list, built), {"zone", "clock"}), "");
+  EXPECT_EQ(DescribeHints(FindHints(list, built), {"order"}),
+            ". Lines to check: a.go:1, a.go:2, a.go:3, a.go:4, a.go:5 and more");
+}
+
 TEST_F(CheckPackage, EachFileThatFabricRefusesIsNamed) {
   const std::string index = R"({"index":{"fields":["owner"]}})";
   Write("cc/META-INF/statedb/couchdb/indexes/good.json", index);

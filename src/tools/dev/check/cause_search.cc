@@ -7,9 +7,12 @@ namespace grapevine::app::check {
 
 namespace {
 
+constexpr std::string_view kZoneCause = "the time zone: the result changes with it. Calculate dates in UTC";
+constexpr std::string_view kClockCause =
+    "the clock: new processes agree only while it stands still. Use the transaction's timestamp";
 constexpr std::pair<bool Conditions::*, std::string_view> kMachineCauses[] = {
     {&Conditions::has_other_peer, "the MSP id of the peer: the result changes with it. Use that of the client"},
-    {&Conditions::has_other_zone, "the time zone: the result changes with it. Calculate dates in UTC"},
+    {&Conditions::has_other_zone, kZoneCause},
     {&Conditions::has_other_locale,
      "the locale: the result changes with it. Name a locale wherever texts are formatted or compared"},
     {&Conditions::has_only_fabric_variables,
@@ -40,12 +43,14 @@ std::string DescribeChance(const std::vector<Replay>& control, const TrialResult
   }
   std::string cause =
       "the order of a map or of concurrent work: equal executions give the same content in another order. Sort it "
-      "first";
+      "first" +
+      DescribeHints(other.hints, {"order"});
   if (reordered < kMinReorderings || reordered < differing) {
     cause = fmt::format(
         "chance{}: executions differ under equal conditions. Look for the order of a map or of concurrent work, and "
         "for random numbers",
         other.same_date_reason.empty() ? "" : " or the clock");
+    cause += DescribeHints(other.hints, {"random", "order", other.same_date_reason.empty() ? "" : "clock"});
     cause = CauseOfUse(other, FindingKind::kOpensConnection, cause);
   }
   return CauseOfUse(other, FindingKind::kReadsRandom, cause);
@@ -70,7 +75,7 @@ std::variant<std::string, Trial> SearchCause(const std::vector<TrialResult>& res
     std::string seen = CauseOfUse(results[0], kReadsClock, CauseOfUse(results[0], kOpensConnection, ""));
     if (!seen.empty()) return seen;
     if (!results[0].same_date_reason.empty()) return DescribeChance(control, results[0]);
-    suspects = {{"the clock: new processes agree only while it stands still. Use the transaction's timestamp", {}}};
+    suspects = {{kClockCause, {}}};
   } else if (Trial trial = ControlTrial(); results.size() == next) {
     for (const auto& [condition, cause] : kMachineCauses) trial.conditions.*condition = false;
     return trial;  // One process usually clears all of these.
@@ -93,7 +98,9 @@ std::variant<std::string, Trial> SearchCause(const std::vector<TrialResult>& res
     if (shown == 0) continue;
     if (shown < effort.confirmations) break;
     if (results.size() == next) return ControlTrial();
-    return is_usual(next) ? std::string(cause) : DescribeChance(control, results[next]);
+    if (!is_usual(next)) return DescribeChance(control, results[next]);
+    const char* const topic = cause == kZoneCause ? "zone" : cause == kClockCause ? "clock" : "";
+    return std::string(cause) + DescribeHints(results[next].hints, {topic});
   }
   return std::string(kUnconfirmedCause);
 }

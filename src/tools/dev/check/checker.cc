@@ -169,13 +169,13 @@ void Checker::Submit(const std::shared_ptr<Transaction>& transaction) {
   const ExecutionPtr own = InChannel(channel, recording.execution);
   const Effects effects = EffectsOf(*own);
   transaction->writes = !effects.writes.empty();
-  for (const auto& finding :
-       {FindReadAfterWrite(effects), FindPrivateLeak(*recording.proposal, own->outcome, effects),
-        FindWriteInOtherChannel(channel, *recording.execution), FindEventOfCalledChaincode(*recording.execution)}) {
+  for (const auto& finding : {FindReadAfterWrite(effects), FindWriteInOtherChannel(channel, *recording.execution),
+                              FindEventOfCalledChaincode(*recording.execution)}) {
     reporter_.Report(transaction->call, finding);
   }
   for (const Finding& finding : risks_.Add(channel, effects)) reporter_.Report(transaction->call, finding);
-  Enqueue({.transaction = transaction, .recording = recording});
+  const auto leak = FindPrivateLeak(*recording.proposal, own->outcome, effects);
+  Enqueue({.transaction = transaction, .recording = recording, .leak = leak});
 }
 
 void Checker::CheckQuery(const std::shared_ptr<Transaction>& query) {
@@ -256,7 +256,8 @@ Result<TransactionCheck::Task> Checker::Prepare(const Job& job) {
                                 .time = transaction.time,
                                 .empty_folder = fmt::format("{}/{}", temporary_folder(), ++started_),
                                 .is_repeated = !job.is_query,
-                                .wants_cause = wants_cause};
+                                .wants_cause = wants_cause,
+                                .traced_access = job.leak ? job.leak->access : ""};
 }
 
 // ---- Reporting
@@ -265,6 +266,9 @@ Result<TransactionCheck::Task> Checker::Prepare(const Job& job) {
 void Checker::Report(const Job& job, const Result<CheckResult>& result) {
   Transaction& transaction = *job.transaction;
   if (job.is_query) return result ? ReportQuery(transaction, *result) : void();
+  std::optional<Finding> leak = job.leak;
+  if (leak && result) leak->text += result->access_lines;
+  reporter_.Report(transaction.call, leak);
   if (!result) return Skip(transaction, result.error().message);
   // A request that comes after the end of one execution falls into the next one.
   if (result->differences.list.empty() || (result->is_repetition && transaction.has_late_request)) {
@@ -352,6 +356,7 @@ void Checker::AwaitChecks() {
   waiting_.splice(waiting_.begin(), running_);
   for (const Job& job : std::exchange(waiting_, {})) {
     if (job.is_query) continue;
+    reporter_.Report(job.transaction->call, job.leak);
     summary_.Settle(job.transaction->verdict,
                     {.kind = Verdict::Kind::kNotChecked, .detail = "the network was stopped"});
   }

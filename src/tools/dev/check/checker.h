@@ -84,6 +84,7 @@ class Checker {
     std::shared_ptr<Transaction> transaction;
     Recording recording;
     bool is_query = false;
+    std::optional<Finding> leak{};  // It is reported when the job ends, because the new process finds its line.
     std::vector<Recording> earlier{};
     base::Handle logged{};  // keeps the call in the log
     std::unique_ptr<TransactionCheck> check{};

@@ -27,6 +27,7 @@ func init() {
 	checkShift, checkStopped = checkSeconds("GRAPEVINE_CHECK_SHIFT"), checkSeconds("GRAPEVINE_CHECK_STOPPED")
 	if offset := checkSeconds("GRAPEVINE_CHECK_ZONE"); offset != 0 {
 		Local = FixedZone("CHK", int(offset))
+		Local.cacheZone = nil // Each use then reaches lookup.
 	}
 }
 
@@ -66,6 +67,15 @@ write_uses_overlay() {
   observe math/rand/rand.go globalRand random
   observe math/rand/v2/rand.go '\(.?runtimeSource\) Uint64' random
   for file in rand/rand rand/rand_unix internal/rand/rand; do observe "crypto/$file.go" '(\(r .?reader\) )?Read' random; done
+  for file in ecdsa ed25519 rsa; do observe "crypto/$file/$file.go" GenerateKey key; done
+  change time/zoneinfo.go 's/^func \(l .Location\) lookup\(.*\{$/& if checkStopped != 0 \&\& l == Local { CheckNote("hint", "zone") };/'
+  # A loop over a map begins in one of these functions, depending on Go's version. A map begins with its length.
+  for file in map map_swiss; do
+    change "runtime/$file.go" 's/^func (mapiterinit|mapIterStart)\(t [^,]+, (\w+) \*.*\{$/& checkMap((*int)(unsafe.Pointer(\2)));/'
+  done
+  printf '%s\n' 'package runtime' 'var CheckMap func()' \
+    'func checkMap(length *int) { if CheckMap != nil && length != nil && *length > 1 { CheckMap() } }' >"$output/map.go.txt"
+  overlay "$1/src/runtime/grapevine_map.go" "$output/map.go.txt"
   observe net/dial.go '\(d .Dialer\) DialContext' connection
   observe net/http/roundtrip.go '\(t .Transport\) RoundTrip' connection
   observe os/file.go OpenFile file name 'flag == O_RDONLY'
@@ -81,6 +91,14 @@ func init() {
 	}
 	_, own, _, _ := runtime.Caller(0)
 	standard := own[:strings.LastIndex(own, "flag/")]
+	if os.Getenv("GRAPEVINE_CHECK_STOPPED") != "" {
+		runtime.CheckMap = func() {
+			// The standard library sorts where the order counts, except in the package maps.
+			if _, file, _, _ := runtime.Caller(3); !strings.HasPrefix(file, standard) || file == standard+"maps/iter.go" {
+				time.CheckNote("hint", "order")
+			}
+		}
+	}
 	var seen sync.Map
 	time.CheckNote = func(kind, file string) {
 		var stack [50]uintptr
@@ -104,18 +122,28 @@ GO
   overlay "$1/src/flag/grapevine_uses.go" "$output/uses.go.txt"
 }
 
-# A peer never learns of an event that a later one has replaced, so a changed copy of the shim reports it.
+# A peer never learns of an event that a later one has replaced, so a changed copy of the shim reports it, and the traced access.
 # Go could not complete a go.mod that has an overlay, so nothing is changed if `go list` fails.
 write_shim_overlay() {
   found=$(go list -deps -f '{{if eq .Name "shim"}}{{with .Module}}{{if not .Replace}}{{.Path}} {{$.Dir}}{{end}}{{end}}{{end}}' ./... 2>/dev/null) || return 0
   found=$(printf '%s\n' "$found" | grep -m 1 '^github.com/hyperledger/fabric-chaincode-go') || return 0
   shim=${found#* }
   grep -qsF 'func (s *ChaincodeStub) SetEvent(name string, payload []byte) error {' "$shim/stub.go" || return 0
-  sed -e 's/^package shim$/&; import checkOS "os"/' -e 's/^[[:space:]]*s\.chaincodeEvent = /s.checkEvent(name, payload); &/' \
+  sed -e 's/^package shim$/&; import (checkHash "crypto\/sha256"; checkHex "encoding\/hex"; checkOS "os"; checkTime "time")/' \
+    -e 's|^func (s .ChaincodeStub) \(Put\)\?\(Del\)\?State(key .*{$|& checkAccess("/" + key);|' \
+    -e 's|^func (s .ChaincodeStub) [GP][eu]tPrivateData(collection string, key .*{$|& checkAccess(collection + "/" + key);|' \
+    -e 's/^[[:space:]]*s\.chaincodeEvent = /s.checkEvent(name, payload); &/' \
     "$shim/stub.go" >"$output/stub.go.txt"
   cat >>"$output/stub.go.txt" <<'GO'
 
+func checkAccess(name string) {
+	if hash := checkHash.Sum256([]byte(name)); checkHex.EncodeToString(hash[:]) == checkOS.Getenv("GRAPEVINE_CHECK_ACCESS") {
+		checkTime.CheckNote("hint", "access")
+	}
+}
+
 func (s *ChaincodeStub) checkEvent(name string, payload []byte) {
+	checkAccess("event")
 	old := s.chaincodeEvent
 	if old != nil && checkOS.Getenv("GRAPEVINE_CHECK_SHIFT") != "" && (old.EventName != name || string(old.Payload) != string(payload)) {
 		checkOS.Stderr.WriteString("\ngrapevine-check-event: " + s.TxID + " " + old.EventName + "\n")
@@ -148,8 +176,17 @@ prepare_node() {
   export npm_config_update_notifier=false # npm would find that it has not looked for updates for a year
 }
 
+# list_java_hints TOPIC PATTERN: Java's calls are not observed, so the lines of its source that match are listed.
+list_java_hints() {
+  grep -rsnE --include='*.java' --include='*.kt' "$2" "$source/src/main" | sort -t : -k 1,1 -s |
+    sed -E "/:[0-9]+:\s*(import |\/[/*]|\*)/d; s/(\.(java|kt):[0-9]+):.*/\1/; s/^/hint\t$1\t/" >>"$GRAPEVINE_CHECK_USES"
+}
+
 # Java gets its locale as properties: with an LC_ALL that is not installed, it could not read the names of files.
 prepare_java() {
+  list_java_hints clock '\.now\(|currentTimeMillis\(|nanoTime\(|\b(Date|GregorianCalendar)\(\)|Calendar\.getInstance\('
+  list_java_hints random 'randomUUID\(|Math\.random\(|Random(\(\)|\.current\(|\.getInstance)|\.gen(erateKey|KeyPair|salt)'
+  list_java_hints zone 'systemDefault|TimeZone\.getDefault\(|SimpleDateFormat\(|Calendar\.getInstance\(\)|Local(Date)?(Time)?\.now\(\)'
   JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} ${locale:+-Duser.language=${locale%_*} -Duser.country=${locale#*_}}"
   export JAVA_TOOL_OPTIONS="$JAVA_TOOL_OPTIONS ${GRAPEVINE_CHECK_FOLDER:+\"-Djava.io.tmpdir=$GRAPEVINE_CHECK_FOLDER\"}"
   locale=

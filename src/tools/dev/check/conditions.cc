@@ -4,6 +4,7 @@
 #include <array>
 #include <ctime>
 
+#include "crypto/hash.h"
 #include "dev/check/clock_script.h"
 #include "dev/dev_files.h"
 #include "runtime/configuration_file.h"
@@ -51,6 +52,9 @@ std::vector<std::string> ConditionArguments(const Conditions& conditions, base::
   if (conditions.has_other_locale) set({"GRAPEVINE_CHECK_LOCALE"}, ChooseOtherLocale());
   if (conditions.has_other_host) set({"GRAPEVINE_CHECK_HOST", "HOSTNAME"}, "another-host");
   if (conditions.has_empty_folder) set({"GRAPEVINE_CHECK_FOLDER", "TMPDIR"}, empty_folder);
+  // A key may be private, long or binary, so the process gets its hash.
+  if (!conditions.traced_access.empty())
+    set({"GRAPEVINE_CHECK_ACCESS"}, base::ToHex(crypto::Sha256(conditions.traced_access).view()));
   return arguments;
 }
 

@@ -37,8 +37,9 @@ struct Conditions {
   bool has_other_locale = true;
   bool has_other_host = true;
   bool has_only_fabric_variables = true;
-  bool has_empty_folder = true;  // for temporary files
-  bool has_other_peer = true;    // Its MSP id is kOtherMspId.
+  bool has_empty_folder = true;      // for temporary files
+  bool has_other_peer = true;        // Its MSP id is kOtherMspId.
+  std::string_view traced_access{};  // The process lists where it uses this "COLLECTION/KEY", or sets an "event".
 };
 
 // Returns the script's last arguments, for a transaction that was first executed at `time` on this machine.

@@ -56,7 +56,8 @@ struct Finding {
   std::string brief;  // follows a number of calls: "read 'a' after changing it"
   std::string text;   // has the consequence and the remedy, too
   std::size_t transactions =
-      0;  // Unless it is 0, the summary has the highest such number instead of that of the calls.
+      0;                 // Unless it is 0, the summary has the highest such number instead of that of the calls.
+  std::string access{};  // It leads to the line, as Conditions::traced_access, and is never shown.
 };
 
 // Returns the name under which a kind is shown and accepted.

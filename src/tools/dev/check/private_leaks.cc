@@ -94,6 +94,14 @@ bool IsCommonValue(ByteView value) {
          value.starts_with("eDUwOTo6");
 }
 
+std::string TracedAccess(const LedgerAccess& access) { return fmt::format("{}/{}", access.collection, access.key); }
+
+struct LeakPlace {
+  std::string name;
+  ByteView text;
+  std::string access{};  // It is empty if no call of the chaincode's library fills this place.
+};
+
 class LeakSearch {
  public:
   LeakSearch(const endorsement::Proposal& proposal, const endorsement::Outcome& outcome, const Effects& effects)
@@ -107,26 +115,26 @@ class LeakSearch {
       AddKnown(read.collection.empty() || read.kind == LedgerAccess::Kind::kHash ? read.value : read.collection);
     }
     for (int i = 1; i < proposal.input.args_size(); ++i)
-      places_.emplace_back(fmt::format("argument {}", i), proposal.input.args(i));
-    places_.emplace_back("the response", outcome.response.payload());
-    places_.emplace_back("the response", outcome.response.message());
-    places_.emplace_back("the event", outcome.event);
+      places_.push_back({fmt::format("argument {}", i), proposal.input.args(i)});
+    places_.push_back({"the response", outcome.response.payload()});
+    places_.push_back({"the response", outcome.response.message()});
+    places_.push_back({"the event", outcome.event, "event"});
     for (const LedgerAccess& write : effects.writes) {
       if (!write.collection.empty()) {
         AddKnown(write.key);
         AddKnown(write.collection);
       } else if (write.kind == LedgerAccess::Kind::kKey && write.has_succeeded()) {
-        places_.emplace_back("a public value", write.value);
-        places_.emplace_back("a public key", write.key);
+        places_.push_back({"a public value", write.value, TracedAccess(write)});
+        places_.push_back({"a public key", write.key, TracedAccess(write)});
       }
     }
   }
 
-  // Returns the name of the place in the block that has the value or one of its fields, or nothing.
-  std::string Find(ByteView key, ByteView value) {
+  // Returns the place in the block that has the value or one of its fields, or null.
+  const LeakPlace* Find(ByteView key, ByteView value) {
     if (searched_ > kMaxLeakSearchBytes) return {};
     const auto document = nlohmann::json::parse(value, nullptr, false);
-    if (!document.is_structured() && !document.is_string()) return IsSecret(value) ? FindPlace(value) : "";
+    if (!document.is_structured() && !document.is_string()) return IsSecret(value) ? FindPlace(value) : nullptr;
     bool has_secret = false;
     std::size_t fields = 0;
     for (std::vector<const nlohmann::json*> left = {&document}; !left.empty();) {
@@ -135,8 +143,7 @@ class LeakSearch {
       if (node.is_structured()) {
         for (auto child = node.begin(); child != node.end(); ++child) {
           if (node.is_array() || std::ranges::count(kCommonFields, child.key()) == 0) {
-            if (std::string place = node.is_array() ? "" : FindAmount(key, child.key(), *child); !place.empty())
-              return place;
+            if (const auto* place = node.is_array() ? nullptr : FindAmount(key, child.key(), *child)) return place;
             left.push_back(&*child);
           } else {
             ++fields;
@@ -146,11 +153,11 @@ class LeakSearch {
       }
       const std::string text = node.is_string() ? node.get<std::string>() : node.dump();
       const bool is_secret = IsSecret(text);
-      if (std::string place = is_secret ? FindPlace(text) : ""; !place.empty()) return place;
+      if (const auto* place = is_secret ? FindPlace(text) : nullptr) return place;
       has_secret = has_secret || is_secret || ++fields >= kMinDocumentFields ||
                    (node.is_number() && text.size() >= kMinAmountDigits);
     }
-    return has_secret && IsSecret(value) ? FindPlace(value) : "";
+    return has_secret && IsSecret(value) ? FindPlace(value) : nullptr;
   }
 
   bool is_key_hidden = false;  // The key has the amount that was found.
@@ -178,16 +185,16 @@ class LeakSearch {
   }
 
   // Both halves of a record may have its id, its version and its time.
-  std::string FindAmount(ByteView key, const std::string& field, const nlohmann::json& value) {
+  const LeakPlace* FindAmount(ByteView key, const std::string& field, const nlohmann::json& value) {
     const std::string text = value.is_string() ? value.get<std::string>() : value.is_number() ? value.dump() : "";
     const std::string name = base::ToLower(field);
     const double amount = text.find_first_not_of("0123456789.", 1) == std::string::npos ? LeadingAmount(text) : 0;
     const bool is_id = project::ContainsAny("_" + field + " ", {"_id ", "Id ", "ID ", "ersion ", "_ "});
     if (amount == 0 || is_id || text == key || text.starts_with(time_)) return {};
-    const auto place = std::ranges::find_if(places_, [&](auto& one) { return HasAmount(one.second, name, amount); });
+    const auto place = std::ranges::find_if(places_, [&](auto& one) { return HasAmount(one.text, name, amount); });
     if (place == places_.end() || HasAmount(known_, name, amount)) return {};
     is_key_hidden = key.contains(text);
-    return place->first;
+    return &*place;
   }
 
   bool IsSecret(ByteView value) {
@@ -195,11 +202,11 @@ class LeakSearch {
            std::ranges::none_of(SpellingsOf(value), [this](ByteView one) { return Contains(known_, one); });
   }
 
-  std::string FindPlace(ByteView value) {
+  const LeakPlace* FindPlace(ByteView value) {
     for (const std::string& spelling : SpellingsOf(value)) {
-      for (const auto& [name, text] : places_) {
+      for (const LeakPlace& place : places_) {
         if (searched_ > kMaxLeakSearchBytes) break;
-        if (Contains(text, spelling)) return name;
+        if (Contains(place.text, spelling)) return &place;
       }
     }
     return {};
@@ -207,7 +214,7 @@ class LeakSearch {
 
   const std::string time_;
   std::string known_;  // keys, names, and what was public before
-  std::vector<std::pair<std::string, ByteView>> places_;
+  std::vector<LeakPlace> places_;
   std::size_t searched_ = 0;
 };
 
@@ -220,16 +227,17 @@ std::optional<Finding> FindPrivateLeak(const endorsement::Proposal& proposal, co
     for (const LedgerAccess& access : *accesses) {
       if (access.collection.empty() || access.kind != LedgerAccess::Kind::kKey || !access.has_succeeded()) continue;
       if (!search) search.emplace(proposal, outcome, effects);
-      const std::string place = search->Find(access.key, access.value);
-      if (place.empty()) continue;
+      const LeakPlace* const place = search->Find(access.key, access.value);
+      if (place == nullptr) continue;
       const std::string brief =
           fmt::format("had private data of {} (collection {}) in {}",
                       search->is_key_hidden ? "a key" : DescribeTarget(access, kShownFindingBytes),
-                      ShownValue(access.collection, kShownFindingBytes), place);
+                      ShownValue(access.collection, kShownFindingBytes), place->name);
       return Finding{FindingKind::kPrivateDataInBlock, brief,
                      fmt::format("it {}, which is in the block that every member of the channel gets. {}", brief,
-                                 place.starts_with("argument") ? "Pass it as transient data"
-                                                               : "Let clients read it with a query")};
+                                 place->name.starts_with("argument") ? "Pass it as transient data"
+                                                                     : "Let clients read it with a query"),
+                     0, place->access.empty() ? TracedAccess(access) : place->access};
     }
   }
   return {};

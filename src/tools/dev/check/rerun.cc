@@ -155,6 +155,7 @@ void Rerun::Finish(Result<void> outcome) {
   if (std::exchange(is_finished_, true)) return;
   const std::string uses = own_uses_ ? *own_uses_ : ReadPlainFile(uses_file(), "a list").value_or("");
   result_.uses = FindUses(uses, start_bytes_, task_.chaincode, task_.empty_folder);
+  result_.hints = FindHints(uses, task_.chaincode);
   timer_ = environment_.executor.After({}, [this, outcome = std::move(outcome)] {
     auto done = std::move(done_);
     done(outcome || !result_.replays.empty() ? Result<TrialResult>(std::move(result_))

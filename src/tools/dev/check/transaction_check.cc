@@ -94,6 +94,7 @@ void TransactionCheck::BeginPart(bool has_other_peer) {
   has_other_peer_ = has_other_peer;
   effort_ = ChooseEffort(part(), task_.chaincodes[left_ - 1].language);
   Trial trial{.steps = std::vector<TrialStep>(task_.is_repeated ? effort_.repetitions : 1)};
+  trial.conditions.traced_access = task_.traced_access;
   const std::vector<const Part*> earlier = EarlierParts();
   const auto other =
       std::ranges::find(earlier, FunctionOfPart(part()), [](const Part* one) { return FunctionOfPart(*one); });
@@ -121,6 +122,7 @@ void TransactionCheck::RanFirst(Result<TrialResult> result) {
   }
   const TrialResult& first = *result;
   result_.uses.insert(result_.uses.end(), first.uses.begin(), first.uses.end());
+  if (!part().is_called) result_.access_lines = DescribeHints(first.hints, {"access"});
   if (!first.same_date_reason.empty()) result_.same_date_reason = first.same_date_reason;
   const auto deviation = FindDeviation(first.replays, effort_.repetitions);
   if (!deviation) {

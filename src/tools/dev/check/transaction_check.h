@@ -21,6 +21,7 @@ struct CheckResult {
   std::string replaced_event;    // of the invoked chaincode, or nothing
   std::vector<Use> uses;
   std::optional<Finding> shared_field;  // The result changes only beside a call of another function.
+  std::string access_lines;             // DescribeHints has written it for the task's traced_access.
 };
 
 // One executor, the waiter's loop. Destroying it gives the check up.
@@ -35,6 +36,7 @@ class TransactionCheck {
     std::string empty_folder;
     bool is_repeated = true;            // A query is executed only once, and with its peer's MSP id.
     std::function<bool()> wants_cause;  // It is asked when a difference has been found.
+    std::string traced_access{};
   };
   // An error says why the transaction could not be checked.
   using Done = std::move_only_function<void(base::Result<CheckResult>)>;

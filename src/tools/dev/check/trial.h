@@ -28,6 +28,7 @@ struct TrialResult {
   std::string same_date_reason{};  // why the clock was the real one, or nothing
   std::string replaced_event{};    // the name of an event that the part has replaced by another one, or nothing
   std::vector<Use> uses{};
+  Hints hints{};
 };
 
 // An error means that nothing is known about the chaincode, and says why.

@@ -1,5 +1,7 @@
 #include "dev/check/uses.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <span>
@@ -18,6 +20,7 @@ using project::ContainsAny;
 using TextViews = std::span<const std::string_view>;
 
 constexpr int kMaxLoggedVariables = 3;  // through which a time may pass on its way to a log
+constexpr std::size_t kMaxShownHints = 5;
 
 // Tells whether a line belongs to a call such as console.log, or passes a time to a variable or function that only such
 // calls use. `holder` is the variable that has the time, or empty if the line reads the clock.
@@ -111,7 +114,7 @@ std::vector<Use> FindUses(std::string_view list, std::size_t start_bytes, const 
   for (const std::string_view line : project::LinesOf(list)) {
     const bool is_at_start = line.data() < list.data() + start_bytes;
     const std::vector<std::string_view> fields = project::FieldsOf(line, '\t');
-    if (fields.size() < 3) continue;
+    if (fields.size() < 3 || fields[0] == "hint") continue;
     const auto add = [&](FindingKind kind, const char* cause, const std::string& deed, const char* remedy) {
       const auto is_known = [&](const std::string& muted) {
         return std::ranges::any_of(
@@ -150,6 +153,38 @@ std::vector<Use> FindUses(std::string_view list, std::size_t start_bytes, const 
               : "Fabric's package would lack that file: move it into the chaincode's folder");
   }
   return uses;
+}
+
+Hints FindHints(std::string_view list, const BuiltChaincode& chaincode) {
+  Hints hints;
+  for (const std::string_view line : project::LinesOf(list)) {
+    const std::vector<std::string_view> fields = project::FieldsOf(line, '\t');
+    if (fields.size() < 3 || fields[0] != "hint") continue;
+    std::vector<std::string>& places = hints[std::string(fields[1])];
+    if (places.size() > kMaxShownHints) continue;
+    const auto add = [&](const std::filesystem::path& place) {
+      if (place.is_absolute()) project::AddOnce(places, place.lexically_proximate(chaincode.source).string());
+    };
+    const TextViews frames = TextViews(fields).subspan(2);
+    // Chaincodes often reach the ledger through a helper function, so the callers of an access are named, too.
+    if (fields[1] == "access") {
+      std::ranges::for_each(frames, add);
+    } else if (!line.contains("\tslices.Sorted")) {
+      add(FindOwnPlace("clock", frames));
+    }
+  }
+  return hints;
+}
+
+std::string DescribeHints(const Hints& hints, std::initializer_list<const char*> topics) {
+  std::vector<std::string> places;
+  for (const char* topic : topics) {
+    if (!hints.contains(topic)) continue;
+    for (const std::string& place : hints.at(topic)) project::AddOnce(places, Printable(place));
+  }
+  const char* const more = places.size() > kMaxShownHints ? " and more" : "";
+  places.resize(std::min(places.size(), kMaxShownHints));
+  return places.empty() ? "" : fmt::format(". Lines to check: {}{}", fmt::join(places, ", "), more);
 }
 
 }  // namespace grapevine::app::check

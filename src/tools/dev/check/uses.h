@@ -3,8 +3,11 @@
 // A process of `grapevine dev --check` lists each use in a line: "clock", "random", "connection" or "file", the file's
 // path, and the stack from the inside out, all separated by tabs. A frame is /FILE:LINE, or a name in a library.
 // A line with "key" stands for a generated key, and one with "returned" for an error that a contract has returned.
+// A line with "hint" has a topic in the place of the path. It gives no warning, but a line for another finding:
+// "zone", "order", "clock" and "random" for a confirmed cause, and "access" for Conditions::traced_access.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,5 +29,12 @@ struct Use {
 // chaincode's source.
 std::vector<Use> FindUses(std::string_view list, std::size_t start_bytes, const BuiltChaincode& chaincode,
                           const std::string& temporary_folder);
+
+using Hints = std::map<std::string, std::vector<std::string>>;  // Each topic has its places as FILE:LINE.
+
+// Returns the first places of each topic. It blocks on the disk, as FindUses does.
+Hints FindHints(std::string_view list, const BuiltChaincode& chaincode);
+// Returns a sentence to append to a finding's text, or nothing if these topics have no place.
+std::string DescribeHints(const Hints& hints, std::initializer_list<const char*> topics);
 
 }  // namespace grapevine::app::check
