@@ -170,7 +170,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     await browser.open(explorer.page);
     await browser.shows('#tabs', /^Transactions Keys Query Events Blocks Chaincodes Members$/);
     for (const [title, pattern] of [['Transactions', /Import\(part0\).*Written lot7/], ['Blocks', /0 configuration .*Data hash/], ['Events', /Created lot7/],
-      ['Keys', /lot049 .*History, newest first .*Import/], ['Chaincodes', /lots Version .*Approved by Org1MSP/], ['Members', /Org1MSP Anchor peers localhost.*Orderers localhost/]]) {
+      ['Keys', /lot049 .*History, newest first .*Import/], ['Chaincodes', /lots Version .*Approved by Org1MSP/], ['Members', /Org1MSP Anchor peers localhost.*Live peers localhost:\d+, height [1-9].*Orderers localhost/]]) {
       await tab(title, 'main', pattern);
       await fitsScreens(title);
     }
@@ -188,7 +188,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
   });
 
   await t.test('a network on another address needs its token under any name', async () => {
-    const exposed = await startNetwork(grapevine, fs.mkdtempSync(path.join(folder, 'exposed')), plan.replace(/chaincodes.*/, ''), ['--listen', '127.0.0.2']);
+    const exposed = await startNetwork(grapevine, fs.mkdtempSync(path.join(folder, 'exposed')), plan.replace(/tls.*|chaincodes.*/g, ''), ['--listen', '127.0.0.2']);
     t.after(() => exposed.stop());
     const { search } = new URL(JSON.parse(exposed.run('dev', 'list', '--json'))[0].page);
     for (const route of ['ledger/overview', 'ledger/users', 'network']) {
@@ -198,6 +198,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     assert.match(await ask(`${exposed.page}/ledger/send.json`, {}, callOf()), /^403 .*token/);
     assert.equal(await ask(`${exposed.page}/transactions.json`), '200 null');
     await browser.open(`${exposed.page}/${search}`);
+    await tab('Members', '#list', /Live peers 127.0.0.2:\d+, height [1-9]/); // With TLS, discovery needs a client certificate.
     await Promise.all([once(browser, 'Page.loadEventFired'), browser.click('#tabs a', 'Network')]);
     await browser.shows('header', /knows of its network Ledger and calls/);
   });

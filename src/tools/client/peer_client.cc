@@ -2,14 +2,19 @@
 
 #include <algorithm>
 #include <array>
+#include <random>
 #include <utility>
 
 #include "client/bare_identity.h"
 #include "client/unknown_outcome.h"
 #include "common/common.pb.h"
+#include "discovery/protocol.pb.h"
 #include "gateway/gateway.pb.h"
+#include "ledger/varint.h"
 #include "os/read_file.h"
 #include "runtime/peer_files.h"
+#include "services/nested_fields.h"
+#include "testnet/certificate.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {
@@ -22,6 +27,7 @@ namespace {
 
 constexpr int kFirstErrorStatus = 400;
 constexpr int kStatusNotFound = 404;
+constexpr base::Duration kPeerListTimeout = std::chrono::seconds(5);
 
 // Returns the message of a status, followed by a line for each peer that its details name.
 std::string WithPeersFailures(const base::Status& status) {
@@ -113,10 +119,46 @@ std::string ResultIn(const common::Envelope& envelope) {
   return is_read ? outcome.response().payload() : std::string();
 }
 
+// Discovery binds each request to a TLS certificate. A peer that does not authenticate its clients takes any.
+Result<std::unique_ptr<ClientConnection>> DialWithNewCertificate(Waiter& waiter, base::Workers& workers,
+                                                                 const ClientProfile& profile) {
+  testnet::CertificateRequest request;
+  request.kind = testnet::CertificateKind::kTls;
+  request.subject.common_name = "discovery";
+  request.serial = "1";
+  request.not_before = waiter.loop().WallNow() - std::chrono::days(1);
+  request.not_after = waiter.loop().WallNow() + std::chrono::days(1);
+  std::random_device device;  // The key grants nothing, and serves one connection.
+  const auto key = testnet::EcKey::Derive(device(), fmt::format("{} {} {}", device(), device(), device()));
+  const auto identity =
+      rpc::TlsIdentity::FromPem(testnet::IssueCertificate(request, key, {request.subject, key}), key.PrivatePem());
+  if (!identity) return std::unexpected(identity.error());
+  return ClientConnection::Dial(waiter, workers,
+                                {.address = profile.address,
+                                 .root_file = profile.tls_root_file,
+                                 .identity = *identity,
+                                 .server_name = profile.server_name});
+}
+
+std::vector<DiscoveredPeer> ReadDiscoveredPeers(const ::discovery::PeerMembershipResult& members) {
+  std::vector<DiscoveredPeer> found;
+  for (const auto& [msp_id, peers] : members.peers_by_org()) {
+    for (const ::discovery::Peer& peer : peers.peers()) {
+      // The paths are payload.alive_msg.membership.endpoint and payload.state_info.properties of gossip.Envelope.
+      const auto endpoint = services::Follow(peer.membership_info(), {{1}, {5}, {1}, {1}});
+      const auto properties = services::Follow(peer.state_info(), {{1}, {15}, {5}});
+      found.push_back({msp_id, endpoint.value_or(""), ledger::VarintField(properties.value_or(""), 1)});
+    }
+  }
+  std::ranges::sort(found);
+  return found;
+}
+
 }  // namespace
 
-PeerClient::PeerClient(ClientProfile profile, ClientUser user, std::unique_ptr<ClientConnection> connection)
-    : profile_(std::move(profile)), user_(std::move(user)), connection_(std::move(connection)) {}
+PeerClient::PeerClient(base::Workers& workers, ClientProfile profile, ClientUser user,
+                       std::unique_ptr<ClientConnection> connection)
+    : workers_(workers), profile_(std::move(profile)), user_(std::move(user)), connection_(std::move(connection)) {}
 
 Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Workers& workers,
                                                         const ClientProfile& profile) {
@@ -129,7 +171,7 @@ Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Wo
     return base::Wrap(connection.error(), "cannot reach the peer at {} {} TLS", profile.address,
                       profile.tls_root_file.empty() ? "without" : "with");
   }
-  return std::unique_ptr<PeerClient>(new PeerClient(profile, std::move(*user), std::move(*connection)));
+  return std::unique_ptr<PeerClient>(new PeerClient(workers, profile, std::move(*user), std::move(*connection)));
 }
 
 template <typename Response, typename Request>
@@ -180,6 +222,32 @@ Result<std::optional<int>> PeerClient::FindOutcome(const std::string& channel, c
   }
   if (!has_envelope) return Fail(ErrorCode::kInvalid, "the answer of {} has no transaction", profile_.address);
   return code;
+}
+
+Result<std::vector<DiscoveredPeer>> PeerClient::DiscoverPeers(const std::string& channel) {
+  Result<std::unique_ptr<ClientConnection>> other;
+  if (!profile_.tls_root_file.empty() && connection_->certificate_hash().empty())
+    other = DialWithNewCertificate(connection_->waiter(), workers_, profile_);
+  if (!other) return std::unexpected(other.error());
+  ClientConnection& connection = *other != nullptr ? **other : *connection_;
+  ::discovery::Request request;
+  request.mutable_authentication()->set_client_identity(user_.identity());
+  request.mutable_authentication()->set_client_tls_cert_hash(connection.certificate_hash());
+  request.add_queries()->set_channel(channel);
+  request.mutable_queries(0)->mutable_peer_query();
+  ::discovery::SignedRequest sent;
+  sent.set_payload(request.SerializeAsString());
+  const auto signature = user_.Sign(sent.payload());
+  if (!signature) return std::unexpected(signature.error());
+  sent.set_signature(*signature);
+  const auto result = connection.Call("/discovery.Discovery/Discover", sent.SerializeAsString(), kPeerListTimeout);
+  if (!result) return std::unexpected(result.error());
+  if (!result->status.ok()) return std::unexpected(ErrorOfStatus(result->status));
+  ::discovery::Response response;
+  if (!response.ParseFromString(result->response.ToString()) || response.results().empty())
+    return Fail(ErrorCode::kInvalid, "the answer of {} cannot be read", profile_.address);
+  if (response.results(0).has_error()) return Fail(ErrorCode::kInvalid, "{}", response.results(0).error().content());
+  return ReadDiscoveredPeers(response.results(0).members());
 }
 
 Result<void> PeerClient::Order(const std::string& channel, const std::string& id, common::Envelope transaction) {

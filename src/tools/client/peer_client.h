@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/client_connection.h"
 #include "client/client_user.h"
@@ -40,6 +41,14 @@ struct CommittedTransaction {
   std::string result;  // what the chaincode has returned
 };
 
+struct DiscoveredPeer {
+  std::string msp_id;
+  std::string endpoint;  // It is empty if the peer announces no external endpoint.
+  std::uint64_t height = 0;
+
+  auto operator<=>(const DiscoveredPeer&) const = default;
+};
+
 // Call Connect, then any of the other methods. The caller owns the client and uses it on the thread of the Waiter.
 // Every call blocks, and runs the waiter's event loop meanwhile. An error quotes the peer's message, and that of each
 // endorser that failed.
@@ -67,15 +76,19 @@ class PeerClient {
       const ChaincodeRequest& request, const std::function<void(const std::string& id)>& before_sending = {});
   // Returns the validation code of a transaction in this peer's ledger, or nullopt if it is not there.
   base::Result<std::optional<int>> FindOutcome(const std::string& channel, const std::string& id);
+  // Returns the live peers of a channel that this peer's discovery service shows to the user, sorted.
+  base::Result<std::vector<DiscoveredPeer>> DiscoverPeers(const std::string& channel);
 
   const ClientProfile& profile() const { return profile_; }
 
  private:
-  PeerClient(ClientProfile profile, ClientUser user, std::unique_ptr<ClientConnection> connection);
+  PeerClient(base::Workers& workers, ClientProfile profile, ClientUser user,
+             std::unique_ptr<ClientConnection> connection);
   template <typename Response, typename Request>
   base::Result<Response> Call(const char* method, const Request& request);
   base::Result<void> Order(const std::string& channel, const std::string& id, common::Envelope transaction);
 
+  base::Workers& workers_;
   const ClientProfile profile_;
   const ClientUser user_;
   const std::unique_ptr<ClientConnection> connection_;

@@ -4,6 +4,7 @@
 
 #include "base/base64.h"
 #include "client/chaincode_status.h"
+#include "client/printable.h"
 #include "dev/calls/shown_text.h"
 #include "dev/page/transaction_describer.h"
 #include "msp/channel_config.h"
@@ -28,10 +29,18 @@ Result<json> ViewMembers(const LedgerQuestion& question, PeerClient& peer) {
   const auto config = msp::ChannelConfig::FromEnvelope(channel, wire::FieldWriter().Bytes(1, *bytes).Take());
   if (!config) return std::unexpected(config.error());
   json answer = {{"consensus", (*config)->consensus_type()}, {"rows", json::array()}};
+  // Discovery may be off, or refuse a user who can only read. The configuration is shown all the same.
+  const auto discovered = peer.DiscoverPeers(channel);
+  if (!discovered) answer["discoveryError"] = Printable(discovered.error().message);
+  const auto peers = discovered.value_or(std::vector<DiscoveredPeer>());
   for (const auto& [msp_id, organization] : (*config)->application_organizations()) {
     json& row = answer["rows"].emplace_back(json{{"mspId", msp_id}});
     for (const msp::AnchorPeer& anchor : organization.anchor_peers)
       row["anchors"].push_back(fmt::format("{}:{}", anchor.host, anchor.port));
+    for (const DiscoveredPeer& live : peers) {
+      if (live.msp_id == msp_id)
+        row["peers"].push_back({{"endpoint", Printable(live.endpoint)}, {"height", live.height}});
+    }
   }
   for (const auto& [unused, organization] : (*config)->orderer_organizations()) {
     const auto& addresses = organization.addresses.empty() ? (*config)->orderer_addresses() : organization.addresses;

@@ -148,7 +148,7 @@ type QueryPlan = { index?: string; scan: boolean; documentsRead: number };
 type QueryPart = QueryPlan & { entries: KeyRow[]; keepsIndexes: boolean; suggestedIndex?: string; sortLacksIndex?: boolean; bookmark?: string };
 
 type Definition = { name: string; committed: { version: string; sequence: number; policy: string; collections: string[]; approvals: Record<string, boolean> } };
-type Members = { consensus: string; rows: { mspId: string; anchors?: string[]; orderers?: string[] }[] };
+type Members = { consensus: string; discoveryError?: string; rows: { mspId: string; peers?: { endpoint: string; height: number }[]; anchors?: string[]; orderers?: string[] }[] };
 type Users = { users: { name: string; mspId: string; domain: string }[]; peers: Record<string, string> };
 
 /** The first argument is the function. All arguments and transient values are in base64. */

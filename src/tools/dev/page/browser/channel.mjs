@@ -1,5 +1,5 @@
 // The views of a channel's chaincodes and members.
-import {code, facts, make, note} from './elements.mjs';
+import {code, count, facts, make, note} from './elements.mjs';
 
 /** @param {import('./visit.mjs').Visit} visit */
 export async function showDefinitions(visit) {
@@ -14,7 +14,9 @@ export async function showDefinitions(visit) {
 /** @param {import('./visit.mjs').Visit} visit */
 export async function showMembers(visit) {
   for (const region of /** @type {const} */ (['tools', 'pages', 'detail'])) visit.fill(region, null, () => []);
-  const {rows, consensus} = /** @type {Members} */ (await visit.ask('members', {}));
-  visit.fill('list', rows, () => rows.map(({mspId, anchors = ['none'], orderers}) => make('article', {}, make('h2', {}, mspId),
-    facts(orderers ? [['Orderers', ...orderers], ['Consensus', consensus]] : [['Anchor peers', ...anchors]]))));
+  const {rows, consensus, discoveryError} = /** @type {Members} */ (await visit.ask('members', {}));
+  const absent = discoveryError === undefined ? 'none that this peer knows' : `unknown, because discovery has failed: ${discoveryError}`;
+  visit.fill('list', [rows, absent], () => rows.map(({mspId, peers, anchors = ['none'], orderers}) => make('article', {}, make('h2', {}, mspId),
+    facts(orderers ? [['Orderers', ...orderers], ['Consensus', consensus]] : [['Anchor peers', ...anchors],
+      ['Live peers', ...peers?.map(({endpoint, height}) => `${endpoint || 'no external endpoint'}, height ${count(height)}`) ?? [absent]]]))));
 }

@@ -11,6 +11,7 @@ import {fillRegion, request, Visit} from './visit.mjs';
 
 const POLL_INTERVAL = 500; // milliseconds
 const EXPLORER_POLL_INTERVAL = 2000; // The peer logs each request.
+const MEMBERS_INTERVAL = 5000; // Peers come and go without a block.
 
 /** @type {Map<string, {title: string, show: (visit: Visit) => Promise<void>, needs?: 'dev' | 'state', ignoresBlocks?: boolean}>} */
 const views = new Map([
@@ -84,7 +85,8 @@ async function refresh(isNavigation) {
   if (!isOffered(visit, view)) visit.view = overview.explorer ? 'blocks' : calls.size > 0 ? 'calls' : 'transactions';
   showHead(visit);
   panels.dataset.view = visit.view;
-  const data = JSON.stringify(views.get(visit.view)?.ignoresBlocks ? overview.generation : [visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
+  const period = visit.view === 'members' && Math.floor(performance.now() / MEMBERS_INTERVAL);
+  const data = JSON.stringify(views.get(visit.view)?.ignoresBlocks ? [overview.generation, period] : [visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
   if (current && !current.isOver && !current.hasError && data === currentData) return;
   currentData = data;
   if (current) current.isOver = true;
