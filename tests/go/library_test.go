@@ -57,7 +57,7 @@ func TestAProjectsNetwork(t *testing.T) {
 organizations: [{msp_id: Org1MSP, peers: [peer0.one.test], key_file: key.pem}, {msp_id: Org2MSP, peers: [peer0.two.test]}]
 channels: [{name: first, members: [Org1MSP]}, {name: second}]`)
 	network := grapevinetest.Start(t, grapevinetest.File(file), grapevinetest.Chaincode("assets@second", ".."),
-		grapevinetest.Policy("assets", "OR('Org1MSP.peer')"))
+		grapevinetest.Policy("assets", "OR('Org1MSP.peer')"), grapevinetest.Args("--listen", "127.0.0.2"))
 	create := func(user *grapevinetest.User, id string) error {
 		_, err := user.Contract("assets").SubmitTransaction("Create", id, user.Name)
 		return err

@@ -130,9 +130,9 @@ chaincodes: [{name: probe, channel: bread, path: ../probe, calls: [[Create, rye]
     assert.deepEqual(fs.readdirSync(cwd), ['grapevine-dev.yaml']);
   });
 
-  it('with a strict check makes stop() reject after a warning that is not accepted', async () => {
+  it('with a strict check makes stop() reject after a warning that is not accepted, on another address', async () => {
     const chaincodes = { probe: { path: probe, service: true, accept: ['not-deterministic:StoreYear'] } };
-    const network = await start({ chaincodes, organizations: 1, check: 'strict', log() {} });
+    const network = await start({ chaincodes, organizations: 1, check: 'strict', args: ['--listen', '127.0.0.2'], log() {} });
     const contract = (await network.user()).contract('probe');
     await contract.submitTransaction('StoreYear');
     await contract.evaluateTransaction('StoreYear');

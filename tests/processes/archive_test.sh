@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # Tests what depends on the processor, or on the libraries that are linked into an archive of scripts/package.sh: commit
-# hashes, the collation of rich queries, PKCS #11 tokens and the TLS of the operations endpoint.
+# hashes, the collation of rich queries, PKCS #11 tokens and the TLS of the operations endpoint. It also tests the projects of
+# `dev new`, from the archive and from the npm package beside it, which is made if it is missing.
 #   archive_test.sh ARCHIVE
 # On x86-64 the arm64 archive runs under qemu-user. Not in the test suite, which builds no archive. Needs the packages
-# that scripts/test.sh installs.
+# that scripts/test.sh installs, and Go 1.23 or later.
 set -euo pipefail
 source=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
 node_pid=''
 trap '[ -z "$node_pid" ] || kill "$node_pid"; wait; rm -rf "$work"' EXIT
 fail() { echo "$*" >&2; exit 1; }
-for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
+for name in $(compgen -e | grep -E '^(CORE|FABRIC|GRAPEVINE)_'); do unset "$name"; done
 
 max_archive_bytes=20000000
 bytes=$(stat -Lc %s "$1")
@@ -18,6 +19,7 @@ bytes=$(stat -Lc %s "$1")
 tar -xzf "$1" -C "$work" --strip-components=1
 diff -r "$source/packaging/go" "$work/share/grapevine/go" || fail "the archive lacks the Go module for tests"
 diff -r "$source/packaging/chart" "$work/share/grapevine/chart" || fail "the archive lacks the Helm chart"
+archive=$(realpath -s "$1") outer_path=$PATH
 PATH=$work/bin:$PATH
 token_library=/usr/lib/softhsm/libsofthsm2.so
 if [[ $1 == *-arm64.tar.gz && $(uname -m) != aarch64 ]]; then
@@ -90,4 +92,27 @@ curl -fsS --noproxy '*' --cacert "$peer/tls/ca.crt" "https://localhost:${port:?$
 kill "$node_pid"
 wait "$node_pid" || fail "the peer ends with status $?: $(cat log)"
 node_pid=''
+
+# An emulated program cannot be started by the npm package.
+if [ ! -d emulated ]; then
+  printf '\n== Three commands lead to a passing test.\n'
+  for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
+  export npm_config_prefer_offline=true npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_omit=optional
+  test_starters() { # test_starters COMMAND...
+    for language in typescript javascript go; do
+      "$@" dev new $language --language $language
+      if [ $language = go ]; then tool=go passed='^PASS'; else tool=npm passed='pass 3'; fi
+      report=$(cd $language && $tool test 2>&1) || fail "$language, from $*: $report"
+      grep -q "$passed" <<< "$report" || fail "$language, from $*: no test has run: $report"
+    done
+  }
+  mkdir from-archive from-npm
+  (cd from-archive && test_starters grapevine)
+  version=${archive##*/grapevine-}
+  package=grapevine-fabric-${version%-linux-*}.tgz
+  cp "${archive%/*}/$package" . 2> /dev/null || "$source/packaging/npm/pack.sh" --output . "$archive"
+  npm install --prefix installed "./$package"
+  # After npx, the program is not in PATH.
+  (cd from-npm && PATH=$outer_path test_starters ../installed/node_modules/.bin/grapevine)
+fi
 printf '\npassed\n'

@@ -3,7 +3,6 @@ package grapevinetest
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -33,7 +32,7 @@ func (r *running) connect(to node) (connection *grpc.ClientConn, err error) {
 			return nil, err
 		}
 	}
-	connection, err = grpc.NewClient(fmt.Sprintf("passthrough:///127.0.0.1:%d", to.Port), grpc.WithNoProxy(),
+	connection, err = grpc.NewClient("passthrough:///"+r.layout.address(to), grpc.WithNoProxy(),
 		grpc.WithTransportCredentials(security), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessageBytes)))
 	if err == nil {
 		r.connections[to] = connection

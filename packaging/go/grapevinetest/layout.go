@@ -11,6 +11,7 @@ import (
 // A layout has the organisations, peers and channels of a running network, as its network.json lists them.
 type layout struct {
 	folder        string
+	Listen        string
 	TLS           bool
 	Organizations []organization
 	Peers         []node
@@ -39,6 +40,15 @@ func readLayout(folder string) (*layout, error) {
 	}
 	read := &layout{folder: folder}
 	return read, json.Unmarshal(text, read)
+}
+
+// address returns where this machine reaches a peer.
+func (l *layout) address(peer node) string {
+	host := l.Listen
+	if host == "" || host == "0.0.0.0" {
+		host = "127.0.0.1"
+	}
+	return fmt.Sprintf("%s:%d", host, peer.Port)
 }
 
 // organization takes an MSP id that the network has.

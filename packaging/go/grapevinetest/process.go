@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -41,9 +42,23 @@ type process struct {
 	reason   string        // It is the summary of a check, or else the last line.
 }
 
+// findProgram returns the program that GRAPEVINE_PROGRAM names, else the one in PATH, else the one that made the project.
+func findProgram() (string, error) {
+	named := os.Getenv("GRAPEVINE_PROGRAM")
+	program, err := exec.LookPath(cmp.Or(named, "grapevine"))
+	if err != nil && named == "" {
+		// `grapevine dev new` notes its own path in the project's copy of this package.
+		_, source, _, _ := runtime.Caller(0)
+		if noted, unread := os.ReadFile(filepath.Join(filepath.Dir(source), "program-path")); unread == nil {
+			return exec.LookPath(string(noted))
+		}
+	}
+	return program, err
+}
+
 // startProcess returns when the first transaction will succeed. After an error nothing is left.
 func startProcess(args []string, log func(line string)) (*process, error) {
-	program, err := exec.LookPath(cmp.Or(os.Getenv("GRAPEVINE_PROGRAM"), "grapevine"))
+	program, err := findProgram()
 	if err != nil {
 		return nil, fmt.Errorf("%w: put grapevine into PATH, or name it in GRAPEVINE_PROGRAM", err)
 	}

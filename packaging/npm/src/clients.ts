@@ -79,7 +79,9 @@ export class Clients {
     if (!client) {
       const root = this.layout.tlsRoot(peer);
       const credentials = root ? grpc.credentials.createSsl(root) : grpc.credentials.createInsecure();
-      client = new grpc.Client(`localhost:${peer.port}`, credentials, {
+      client = new grpc.Client(this.layout.address(peer), credentials, {
+        // TLS takes no IP address as a server's name, and every peer's certificate has this name.
+        'grpc.ssl_target_name_override': 'localhost',
         'grpc.enable_http_proxy': 0,
         'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
       });

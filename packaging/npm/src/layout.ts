@@ -11,6 +11,7 @@ export interface Peer {
 
 interface Plan {
   tls: boolean;
+  listen?: string;
   organizations: { mspId: string; folder: string; keyFile: string; users: string[] }[];
   peers: Peer[];
   channels: { name: string; members: string[]; peers: string[] }[];
@@ -46,6 +47,12 @@ export class Layout {
       certificate: readFileSync(path.join(folder, 'signcerts', certificate)),
       key: readFileSync(path.join(folder, 'keystore', this.organization(mspId).keyFile)),
     };
+  }
+
+  /** Returns where this machine reaches a peer. */
+  address(peer: Peer): string {
+    const { listen } = this.plan;
+    return `${listen && listen !== '0.0.0.0' ? listen : 'localhost'}:${peer.port}`;
   }
 
   /** Returns nothing in a network without TLS. */

@@ -19,8 +19,8 @@ base::Result<void> WriteStarter(const std::string& folder, const std::string& la
     if (file.language == language) files[file.path] = file.text;
   }
   // The library falls back on this program, which is not in PATH if npx has started it.
-  if (language != "go")
-    files["third_party/grapevine-fabric/program-path"] = std::filesystem::read_symlink("/proc/self/exe", error);
+  const path library = language == "go" ? "third_party/grapevinetest" : "third_party/grapevine-fabric";
+  files[library / "program-path"] = std::filesystem::read_symlink("/proc/self/exe", error);
   std::set<path> entries;
   for (const auto& [name, text] : files) entries.insert(folder / *name.begin());
   for (const path& entry : entries) {
