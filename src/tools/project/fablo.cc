@@ -144,7 +144,8 @@ class FabloReader {
                              .channel = NameAt(node, "channel"),
                              .version = node["version"].Text(),
                              .policy = node["endorsement"].Text(),
-                             .is_init_required = node["initRequired"].Flag() && !is_fabric_3_};
+                             .is_init_required = node["initRequired"].Flag() && !is_fabric_3_,
+                             .is_service = node["lang"].Text() == "ccaas"};
     const auto channel = std::ranges::find(network_.channels, chaincode.channel, &FoundChannel::name);
     if (channel == network_.channels.end()) {
       node["channel"].Fail(fmt::format("'{}' is not in channels; correct it", chaincode.channel));

@@ -91,6 +91,7 @@ struct FoundChaincode {
   bool ignores_collections = false;  // The file in its folder must not be taken by default.
   std::vector<FoundCall> calls{};
   bool is_init_required = false;
+  bool is_service = false;
   bool is_started = true;  // otherwise its lines are comments
   Notes notes{};
 };

@@ -197,6 +197,7 @@ class PlanWriter {
                       "memberOnlyWrite: true}}",
                       collection.required_peers, collection.max_peers));
     }
+    if (chaincode.is_service) Line("service: true");
     if (chaincode.is_init_required) Line("init_required: true");
     if (!chaincode.calls.empty()) Line("calls:");
     for (const FoundCall& call : chaincode.calls) {

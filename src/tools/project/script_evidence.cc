@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -116,6 +117,13 @@ class CommandReader {
     evidence_.deployments.push_back(std::move(deployment));
   }
 
+  bool NamesConnectionFile(const std::string& script) {
+    const auto [known, is_new] = service_scripts_.try_emplace(script);
+    if (!is_new) return known->second;
+    const std::string text = files_.TextOf(script);
+    return known->second = text.contains("connection.json") && text.contains("code.tar.gz");
+  }
+
   void ReadDefinition(const ScriptCommand& command) {
     if (evidence_.deployments.size() == kMaxCandidates) return;
     Deployment deployment{{command.place, command.Option({"-n", "--name"})}};
@@ -138,6 +146,8 @@ class CommandReader {
     const auto is_namesake = [&](const std::string& folder) { return LastPartOf(folder) == deployment.value; };
     if (best != nullptr && (most > 1 || std::ranges::none_of(folders_, is_namesake)))
       SetPath(*best, best->Option({"-p", "--path"}), deployment);
+    // `peer` cannot package a service, so a script that deploys one packs its connection.json itself.
+    deployment.is_service = best == nullptr && NamesConnectionFile(command.place.file);
     Add(command, std::move(deployment));
   }
 
@@ -145,6 +155,7 @@ class CommandReader {
   void ReadTestNetworkCall(const ScriptCommand& command) {
     Deployment deployment{{command.place, command.Option({"-ccn"})}};
     deployment.policy = Given(command.Option({"-ccep"}));
+    deployment.is_service = command.Has("deployCCAAS");
     bool is_followed = false;
     for (Deployment& inner : evidence_.deployments) {
       if (inner.value != deployment.value || inner.place.file == command.place.file ||
@@ -155,6 +166,7 @@ class CommandReader {
         AddOnce(inner.notes, fmt::format("GAP: {} passes the policy {}, but its script was not seen to use it.",
                                          command.place.Text(), deployment.policy));
       }
+      inner.is_service |= deployment.is_service && inner.place.entry_line == command.place.entry_line;
       is_followed = true;
     }
     if (is_followed) return;
@@ -185,6 +197,7 @@ class CommandReader {
   const ProjectFiles& files_;
   const std::set<std::string>& folders_;
   std::vector<const ScriptCommand*> packages_;
+  std::map<std::string, bool> service_scripts_;
   ScriptEvidence evidence_;
 };
 

@@ -24,6 +24,7 @@ struct Deployment : Candidate {
   std::string policy{};
   std::string collections{};  // the path in the project, or as written if there is no such file
   bool is_init_required = false;
+  bool is_service = false;
   Notes notes{};
 };
 

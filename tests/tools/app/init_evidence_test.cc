@@ -68,6 +68,17 @@ TEST(InitEvidence, NamesOnWhichTwoSourcesAgreeHaveNoMarkAndElseTheApplicationWin
   ExpectWritten(texts, {"name: slices\n    channel: cake", "Other candidates: loaves in network/launch:3"});
 }
 
+TEST(InitEvidence, AChaincodeThatScriptsDeployAsAServiceIsOne) {
+  const std::string commit = "\npeer lifecycle chaincode commit -C bread -n loaves";
+  Texts texts = BakeryWith({{"network/up.sh", "./network.sh deployCCAAS -c bread -ccn loaves -ccp ../cc"}});
+  ExpectWritten(texts, {"service: true"});
+  texts["network/network.sh"] = commit;
+  ExpectWritten(texts, {"service: true"});
+  ExpectWritten(Replaced(texts, "network/up.sh", "CCAAS", "CC"), {"name: loaves", "!service: true"});
+  ExpectWritten(BakeryWith({{"up.sh", "tar czf code.tar.gz connection.json" + commit}}), {"service: true"});
+  ExpectWritten(BakeryWith({{"up.sh", "cp connection.json app" + commit}}), {"name: loaves", "!service: true"});
+}
+
 TEST(InitEvidence, OptionsAreTakenFromVariablesOrNamedAsGaps) {
   Texts texts =
       BakeryWith({{"README.md", "Run `./deploy.sh rolls`."},

@@ -138,6 +138,7 @@ void DecideDefinition(const Evidence& evidence, const Deployment* deployment, co
                                           other.policy.empty() ? "the channel's" : other.policy));
   }
   chaincode.is_init_required = deployment->is_init_required;
+  chaincode.is_service = deployment->is_service;
   DecideCalls(evidence, *deployment, network, channel, chaincode);
 }
 
