@@ -31,6 +31,7 @@ class ScriptedCrypto final : public msp::MessageCrypto {
   }
   base::Handle Verify(base::Bytes identity, base::Bytes signature, base::Bytes message, msp::Done<void> done) override {
     ++verifications;
+    if (verify_error) done = Failing(*verify_error, std::move(done));
     return real_.Verify(std::move(identity), std::move(signature), std::move(message), std::move(done));
   }
   base::Handle VerifyByChannel(std::string channel, base::Bytes identity, base::Bytes signature, base::Bytes message,
@@ -49,6 +50,7 @@ class ScriptedCrypto final : public msp::MessageCrypto {
   base::Handle VerifyByPolicy(std::string channel, base::Bytes policy, base::Bytes identity, base::Bytes signature,
                               base::Bytes message, msp::Done<void> done) override {
     ++verifications;
+    if (identity == fails_policies) done = Failing(base::ErrorCode::kDenied, std::move(done));
     return real_.VerifyByPolicy(std::move(channel), std::move(policy), std::move(identity), std::move(signature),
                                 std::move(message), std::move(done));
   }
@@ -81,8 +83,13 @@ class ScriptedCrypto final : public msp::MessageCrypto {
   std::function<std::optional<base::Result<void>>(const base::Bytes& block)> judge_block;
   std::size_t verifying = 0;
   std::size_t most_verifying = 0;
+  std::optional<base::ErrorCode> verify_error;  // While it is set, Verify fails with it.
+  std::optional<base::Bytes> fails_policies;    // VerifyByPolicy refuses this identity.
 
  private:
+  static msp::Done<void> Failing(base::ErrorCode code, msp::Done<void> done) {
+    return [code, done = std::move(done)](const base::Result<void>&) mutable { done(base::Fail(code, "scripted")); };
+  }
   static bool TakeOne(std::size_t& left) {
     if (left == 0) return false;
     --left;

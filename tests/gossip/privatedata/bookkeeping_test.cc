@@ -1,0 +1,264 @@
+// The small classes that track private data in memory, and the readers of its encodings.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "privatedata/block_fetches.h"
+#include "privatedata/carried_sets.h"
+#include "privatedata/collection_policy.h"
+#include "privatedata/givers.h"
+#include "privatedata/imported_sets.h"
+#include "privatedata/index_walk.h"
+#include "privatedata/private_set.h"
+#include "privatedata/removed_sets.h"
+#include "privatedata/store_health.h"
+#include "privatedata/value_entries.h"
+#include "simulation/simulated_disk.h"
+#include "simulation/world.h"
+#include "support/kept_log.h"
+#include "support/private_sets.h"
+#include "wire/field_writer.h"
+
+namespace grapevine::privatedata {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+
+class PrivateBookkeepingTest : public ::testing::Test {
+ protected:
+  PrivateBookkeepingTest() { host_.SetLog(&log_); }
+
+  static SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
+  static MissingSet MissingAt(const SetPlace& place) { return {place, "id", "hash", {"Org1MSP"}, {}}; }
+  static std::string Hash(const std::string& text) { return crypto::Sha256(text).ToString(); }
+  std::string TakeLog() {
+    std::string all;
+    for (const std::string& line : std::exchange(log_.lines, {})) all += line;
+    return all;
+  }
+  std::int64_t Gauge(const char* name) { return host_.metrics().GetGauge(name, "", {{"channel", "a"}}).value(); }
+
+  testing::KeptLog log_;
+  simulation::SimulatedDisk disk_;
+  std::unique_ptr<base::KeyValueIndex> index_ = disk_.OpenIndex("index").value();
+  simulation::World world_{1};
+  simulation::Host& host_ = world_.AddHost("peer");
+};
+
+TEST_F(PrivateBookkeepingTest, EachReconciliationReportsOnlyItsOwnBlocks) {
+  BlockFetches fetches(host_.environment(), {*index_, "a"}, "a", 1s);
+  for (const std::uint64_t block : {3U, 7U}) {
+    fetches.Found(At(block));
+    fetches.Found(At(block + 1));
+    fetches.Settled();
+    EXPECT_THAT(TakeLog(), HasSubstr(fmt::format(" 2 private data sets of blocks {} to {}", block, block + 1)));
+  }
+  fetches.Settled();
+  EXPECT_EQ(TakeLog(), "");
+}
+
+TEST_F(PrivateBookkeepingTest, AnOverdueBlockNamesTenOfItsSets) {
+  CommittedStore store(*index_, "a");
+  std::vector<MissingSet> sets{MissingAt(At(2))};
+  for (std::uint64_t i = 0; i < 13; ++i) store.Note(sets.emplace_back(MissingAt(At(1, i))).place, {});
+  ASSERT_TRUE(store.Write());
+  BlockFetches fetches(host_.environment(), {*index_, "a"}, "a", 1s);
+  fetches.Begin(sets);
+  for (const SetPlace& place : {At(1), At(1), At(2)}) fetches.Found(place);
+  EXPECT_FALSE(fetches.Has(At(1)));
+  world_.scheduler().RunFor(2s);
+  const std::string line = TakeLog();
+  EXPECT_THAT(line, HasSubstr(" 1 from other peers"));
+  EXPECT_THAT(line, HasSubstr("seq: 10, namespace: cc, collection: c; and 2 more]"));
+  EXPECT_EQ(host_.metrics().GetTimeHistogram("gossip_privdata_fetch_duration", "", {{"channel", "a"}}).count(), 2U);
+}
+
+TEST_F(PrivateBookkeepingTest, CarriedSetsAreBoundedAndGiveTheirRoomBack) {
+  CarriedSets carried(host_.executor(), 600, 10s);
+  const auto add = [&](std::uint64_t block, std::string payload = "set") {
+    for (const char* name : {"c", "cc", "", ""})
+      payload = wire::FieldWriter().Bytes(1, name).Element(2, payload).Take();
+    carried.Add({}, {{{.number = block, .block = {}, .private_data = {base::Bytes(std::move(payload))}}}});
+  };
+  add(9, "");
+  for (const std::uint64_t block : {1U, 1U, 2U, 3U}) add(block);
+  EXPECT_FALSE(carried.Take(At(3)));
+  EXPECT_EQ(carried.Take(At(2)).value().rwset.ToString(), "set");
+  world_.scheduler().RunFor(5s);
+  add(4);
+  world_.scheduler().RunFor(6s);
+  EXPECT_FALSE(carried.Take(At(1)));
+  add(5);
+  EXPECT_TRUE(carried.Take(At(4)));
+  world_.scheduler().RunFor(20s);
+  EXPECT_FALSE(carried.Take(At(5)));
+  EXPECT_EQ(world_.scheduler().pending(), 0U);
+}
+
+TEST_F(PrivateBookkeepingTest, RequestsFollowTheSizeOfAnswersAndSpareASilentPeer) {
+  const PrivateDataLimits limits{.max_asked_peers = 1, .good_answer_bytes = 100};
+  Givers givers(host_.random(), limits);
+  std::vector<channel::ChannelMember> members(1);
+  members[0].peer.organization = "Org1MSP";
+  const auto choose = [&] { return givers.Choose(MissingAt(At(1)), {}, {}, [](const wire::PkiId&) { return false; }); };
+  const auto request = [&] {
+    givers.Update(members);
+    std::size_t sets = 0;
+    for (; !choose().value().busy; ++sets) givers.Put(*choose());
+    EXPECT_FALSE(givers.HasRoom());
+    givers.Sent({});
+    return sets;
+  };
+  std::vector<std::size_t> sizes;
+  for (const std::size_t bytes : {50U, 100U, 101U}) givers.Answered({}, sizes.emplace_back(request()), bytes);
+  for (int i = 0; i < 5; ++i) givers.Unanswered({}, sizes.emplace_back(request()), {});
+  EXPECT_EQ(sizes, (std::vector<std::size_t>{16, 32, 32, 16, 8, 4, 2, 1}));
+  EXPECT_FALSE(choose());
+  givers.Lives({});
+  EXPECT_FALSE(givers.IsSilent({}));
+  request();
+  givers.Update({});
+  EXPECT_FALSE(choose());
+  givers.Answered({}, 1, 0);
+  givers.Update({});
+  givers.Lives({});
+  givers.Judged({}, false);
+  EXPECT_EQ(request(), 16U) << "a peer that has left is forgotten";
+}
+
+TEST_F(PrivateBookkeepingTest, RemovedValuesStayForOlderReadersWithinABound) {
+  RemovedSets removed;
+  const auto find = [&](std::uint64_t height, const char* collection = "c") {
+    const auto found = RemovedValues(&removed, {"cc", collection}, height).Find("key", Hash("old"));
+    return found ? found->value_or("") : found.error().message;
+  };
+  removed.SetOldestReader(1);
+  removed.Keep(At(1), testing::PrivateSet("other"), 5);
+  removed.Keep(At(1), testing::PrivateSet("old"), 5);
+  removed.Keep(At(1), testing::WriteSet({{"another key", "old"}}), 6);
+  EXPECT_EQ(find(4), "old");
+  EXPECT_EQ(find(5) + find(0) + find(4, "d"), "");
+  removed.SetOldestReader(5);
+  removed.Keep(At(1), testing::PrivateSet("old"), 5);
+  EXPECT_EQ(find(4), "");
+  removed.Keep({1, 0, "cc", "large"}, std::string(RemovedSets::kMaxBytes, '\0'), 7);
+  EXPECT_THAT(find(5), HasSubstr("too much private data"));
+  EXPECT_EQ(find(6) + find(5, "large"), "");
+}
+
+TEST_F(PrivateBookkeepingTest, TheHealthReportsEachChangeOnce) {
+  auto health = std::make_unique<StoreHealth>(host_.environment(), "a");
+  StoreOutcome outcome;
+  const auto update = [&](std::uint64_t missing, bool is_lost) {
+    outcome.uses[{"cc", "c"}].missing = missing;
+    outcome.loss = is_lost ? std::optional(StoreLoss{.end = 5}) : std::nullopt;
+    health->Update(outcome);
+    EXPECT_EQ(Gauge("grapevine_private_data_trouble"), health->trouble().empty() ? 0 : 1);
+    return TakeLog();
+  };
+  EXPECT_EQ(update(2, true), "") << "nothing is known before the first block";
+  outcome.gathered_to = 9;
+  EXPECT_THAT(update(2, true), HasSubstr("below 5 was lost"));
+  EXPECT_EQ(update(0, true), "");
+  EXPECT_THAT(update(0, false), HasSubstr("here again"));
+  EXPECT_EQ(update(0, false), "");
+  update(2, true);
+  EXPECT_THAT(update(1, false), HasSubstr("1 sets are held by no reachable peer"));
+  outcome.health = base::Fail(base::ErrorCode::kIo, "broken");
+  outcome.was_foreign = true;
+  EXPECT_THAT(update(0, false), HasSubstr("earlier chain"));
+  EXPECT_THAT(health->trouble(), HasSubstr("broken"));
+  EXPECT_EQ(Gauge("gossip_privdata_missing"), 1);
+  health.reset();
+  EXPECT_EQ(Gauge("gossip_privdata_missing") + Gauge("grapevine_private_data_trouble"), 0);
+}
+
+TEST_F(PrivateBookkeepingTest, AWalkVisitsEachKeyOnceAcrossPages) {
+  base::IndexBatch batch;
+  for (int i = 1000; i <= 2000; ++i) batch.Put("k" + std::to_string(i), "");
+  ASSERT_TRUE(index_->Write(batch, false));
+  int next = 1000;
+  EXPECT_TRUE(WalkKeys(*index_, "k", [&](base::ByteView rest) -> base::Result<void> {
+    if (rest == std::to_string(next++)) return {};
+    return base::Fail(base::ErrorCode::kInvalid, "out of order");
+  }));
+  EXPECT_EQ(next, 2001);
+}
+
+TEST_F(PrivateBookkeepingTest, NoTruncatedKeyDecodes) {
+  const std::string named = CollectionKey({"cc", "c"}) + Hash("key") + VersionKey(300, 2);
+  EXPECT_TRUE(PlaceOfNamedKey(named) == At(300, 2));
+  for (std::size_t size = 0; size < named.size(); ++size) EXPECT_FALSE(PlaceOfNamedKey(named.substr(0, size)));
+  const std::string newest = NewestFirstKey(At(300, 2));
+  for (std::size_t size = 0; size < newest.size(); ++size) EXPECT_FALSE(TakeNewestFirst(newest.substr(0, size)));
+}
+
+TEST_F(PrivateBookkeepingTest, OnlyAWholeCatalogIsRead) {
+  const auto read = [&](const std::string& encoded) {
+    EXPECT_TRUE(index_->Write({{{std::string(1, kCatalogKind), encoded}}}, false));
+    return ReadValueCatalog(*index_, "").value();
+  };
+  const ValueCatalog::Index index{{{"cc", "c"}, {"x", "y"}}, ValueCatalog::Phase::kRemoving, "version", "next"};
+  const std::string whole = EncodeValueCatalog({{{}, index}, 7});
+  const ValueCatalog catalog = read(whole).value();
+  EXPECT_EQ(catalog.min_height, 7U);
+  const ValueCatalog::Index& found = catalog.indexes.at(1);
+  EXPECT_TRUE(found.name == index.name && found.phase == index.phase);
+  EXPECT_EQ(found.sort_version + " " + found.next, "version next");
+  for (const char* damage : {"\xff", "\x12\x01\xff", "\x12\x02\x20\x03"}) EXPECT_FALSE(read(whole + damage));
+  EXPECT_FALSE(read(EncodeValueCatalog({{}, 7})));
+  EXPECT_FALSE(read(EncodeValueCatalog({{index}, 7})));
+}
+
+TEST_F(PrivateBookkeepingTest, EveryKindOfPrincipalNamesItsOrganisation) {
+  using Principal = ::common::MSPPrincipal;
+  ::protos::CollectionConfigPackage package;
+  ASSERT_TRUE(package.ParseFromString(testing::ConfigsFor({"A", "A"}, "c")));
+  auto& config = *package.mutable_config(0)->mutable_static_collection_config();
+  auto& policy = *config.mutable_member_orgs_policy()->mutable_signature_policy();
+  char name = 'B';
+  for (const auto kind : {Principal::ROLE, Principal::ORGANIZATION_UNIT, Principal::IDENTITY, Principal::ANONYMITY}) {
+    for (const std::string& content : {std::string("\n\1") + name++, std::string("\xff")}) {
+      Principal& principal = *policy.add_identities();
+      principal.set_principal_classification(kind);
+      principal.set_principal(content);
+    }
+  }
+  const auto read = [&] { return ReadCollection(package.SerializeAsString(), "c"); };
+  EXPECT_EQ(read().value().organizations, (std::vector<std::string>{"A", "B", "C", "D"}));
+  policy.clear_identities();
+  EXPECT_FALSE(read());
+  config.clear_member_orgs_policy();
+  EXPECT_THAT(read().error().message, HasSubstr("no member policy"));
+  EXPECT_THAT(ReadCollection("\xff", "c").error().message, HasSubstr("does not decode"));
+}
+
+TEST_F(PrivateBookkeepingTest, TheRestOfASetHasOnlyCommittedWrites) {
+  const std::string hashes[] = {Hash("a"), Hash("b"), Hash("1")};
+  const state::KeyWrite write{.key = hashes[0], .value = hashes[2]};
+  state::KeyWrite deletion{.key = hashes[1], .value = {}};
+  deletion.is_delete = true;
+  const CommittedSet committed{"cc", "c", "hash", {&write, &deletion}, {}};
+  const auto is_rest = [&](const std::vector<testing::PrivateWrite>& writes, const char* end = "") {
+    return IsCommittedSetOrRest(testing::WriteSet(writes) + end, committed);
+  };
+  EXPECT_TRUE(is_rest({{"a", "1"}}) && is_rest({{"b", ""}}) && is_rest({{"b", "ignored", true}}));
+  EXPECT_FALSE(is_rest({}) || is_rest({{"a", "2"}}) || is_rest({{"a", "1", true}}) || is_rest({{"b", "1"}}));
+  EXPECT_FALSE(is_rest({{"a", "1"}, {"c", "1"}}) || is_rest({{"a", "1"}}, "\xff"));
+  EXPECT_FALSE(is_rest({{"a", "1"}, {"b", ""}})) << "a whole set must have the committed hash";
+}
+
+TEST_F(PrivateBookkeepingTest, MetadataNamesAKeyWithoutWritingIt) {
+  const std::string unknown_field = "\x08\x01";
+  const std::string set = unknown_field + testing::WriteSet({{"x", "1"}}) + "\x22\x03\n\1x\x22\x03\n\1y";
+  EXPECT_TRUE(CheckPrivateSet(set));
+  EXPECT_FALSE(CheckPrivateSet("\x1a\x01\xff" + set));
+  EXPECT_EQ(NamedKeyHashes(set), Hash("x") + Hash("x") + Hash("y"));
+  EXPECT_EQ(MetadataKeyHashes(set), std::set{Hash("y")});
+  EXPECT_EQ(WrittenValuesOf(set).size(), 1U);
+  EXPECT_FALSE(KeyWithHash(set, Hash("y")));
+  EXPECT_EQ(WithoutKeys(set, [](base::ByteView) { return true; }), unknown_field);
+}
+
+}  // namespace
+}  // namespace grapevine::privatedata

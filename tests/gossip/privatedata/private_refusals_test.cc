@@ -1,0 +1,255 @@
+// What a peer refuses to send, take or answer when a policy, a bound or its disk says no.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/damage_mark.h"
+#include "privatedata/faulty_store.h"
+#include "privatedata/private_data.h"
+#include "privatedata/requester_world.h"
+#include "support/scripted_crypto.h"
+
+namespace grapevine::privatedata {
+namespace {
+
+using ::testing::HasSubstr;
+
+class PrivateRefusalsTest : public ::testing::Test, public RequesterWorld {
+ protected:
+  PrivateRefusalsTest() : RequesterWorld(1) {
+    Build(2);
+    requester_.reset();
+    crypto_.emplace(simulated_.emplace(node_->host().environment(), authority_, node_->identity()));
+    ledger_ =
+        ledger::Ledger::Open(node_->host().environment(), disk_, block_index_, {"chain", kChannel, {}, {}}).value();
+    chain_.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
+    for (std::size_t i = 0; i < 2; ++i) {
+      handles_.push_back(giver(i).peer.gossip().dispatcher().Register<wire::PrivateDataMessage>(
+          kChannel, [this, i](const comm::ReceivedMessagePtr& push) {
+            pushed_to_ += std::to_string(i);
+            push->Ack({});
+          }));
+    }
+    handles_.push_back(giver(0).peer.gossip().dispatcher().Register<wire::PrivateDataResponse>(
+        kChannel, [this](const comm::ReceivedMessagePtr& answer) {
+          for (const auto& element : answer->message().As<wire::PrivateDataResponse>()->elements) {
+            answered_ += std::to_string(element.rwsets.size());
+          }
+        }));
+  }
+
+  void Open(const PrivateDataLimits& limits = {}, const StoreConfig& config = {}) {
+    const auto is_undefined = [this](const std::string& chaincode, const std::string&, std::uint64_t, auto done) {
+      return node_->host().executor().After(
+          {}, [chaincode, done = std::move(done)]() mutable { done(chaincode == "none"); });
+    };
+    data_.emplace(node_->host().environment(),
+                  PrivateDataParts{node_->gossip(), *crypto_, *ledger_, index_, is_undefined,
+                                   [this] { return std::make_unique<FaultyChain>(chain_, index_); }},
+                  kChannel, config, limits);
+    Pass();
+  }
+  void Pass(base::Duration time = 20ms) { world_.scheduler().RunFor(time); }
+  std::vector<comm::RemotePeer> Target() const { return {{node_->endpoint(), node_->pki_id()}}; }
+  void Commit(const std::string& id) {
+    chain_.AddUnsigned({testing::TransactionWith(id, "of " + id)});
+    data_->HeightChanged();
+    Pass();
+  }
+  static EndorsedSet Endorsed(int required, const std::string& value = "1") {
+    ::protos::CollectionConfigPackage package;
+    package.ParseFromString(testing::ConfigsFor({kOrg1}, testing::kCollection));
+    package.mutable_config(0)->mutable_static_collection_config()->set_required_peer_count(required);
+    package.mutable_config(0)->mutable_static_collection_config()->set_maximum_peer_count(required);
+    return {testing::kChaincode, testing::kCollection, base::Bytes(PrivateSet(value)),
+            base::Bytes(package.SerializeAsString())};
+  }
+  std::string Distribute(std::vector<EndorsedSet> sets) {
+    std::string outcome;
+    const base::Handle pending = data_->Distribute("tx", 1, std::move(sets), [&](const base::Result<void>& result) {
+      outcome = result ? "ok" : result.error().message;
+    });
+    RunUntil([&] { return !outcome.empty(); }, 20s);
+    Pass();
+    return outcome;
+  }
+  std::string Push(const wire::PrivateDataMessage& push) {
+    std::string outcome;
+    const base::Handle pending = giver(0).peer.gossip().comm().SendWithAck(
+        wire::NewMessage(push, kChannel), 1s, 1, Target(), [&](const std::vector<comm::AckResult>& results) {
+          outcome = results[0].outcome ? "ok" : results[0].outcome.error().message;
+        });
+    Pass();
+    return outcome;
+  }
+  // Returns the number of sets in each element of the answer.
+  std::string Request(const std::vector<wire::PrivateDataDigest>& digests) {
+    giver(0).peer.gossip().Send(wire::NewMessage(wire::PrivateDataRequest{digests}, kChannel), Target());
+    Pass();
+    return std::exchange(answered_, "");
+  }
+  // Returns how many blocks of a state response would carry private data.
+  std::size_t Carried(std::size_t max_bytes = 1000) {
+    const base::Bytes& identity = giver(0).peer.identity();
+    std::optional<std::size_t> blocks;
+    const base::Handle pending = data_->companion()->Find(
+        {Id(0), identity, kOrg1, {}, base::Bytes("text"), authority_.Sign(identity, "text")}, 0, 9, max_bytes,
+        [&](const BlockCompanion::Payloads& payloads) { blocks = payloads.size(); });
+    Pass();
+    return blocks.value();
+  }
+
+  std::optional<simulation::SimulatedCrypto> simulated_;
+  std::optional<testing::ScriptedCrypto> crypto_;
+  simulation::SimulatedDisk disk_;
+  FaultyIndex block_index_;
+  FaultyIndex index_;
+  std::unique_ptr<ledger::Ledger> ledger_;
+  PlayedChain chain_{::common::Block().SerializeAsString()};
+  std::optional<PrivateData> data_;
+  std::string pushed_to_;
+  std::string answered_;
+  std::vector<base::Handle> handles_;
+};
+
+TEST_F(PrivateRefusalsTest, APeerOfAMemberOrganisationThatFailsThePolicyGetsNothing) {
+  Open();
+  Commit("committed");
+  crypto_->fails_policies = giver(0).peer.identity();
+  for (int i = 0; i < 6; ++i) EXPECT_EQ(Distribute({Endorsed(1)}), "ok");
+  EXPECT_THAT(Distribute({Endorsed(2)}), HasSubstr("only 1 eligible"));
+  EXPECT_EQ(pushed_to_, "111111");
+  EXPECT_EQ(Request({DigestOf("tx")}), "0");
+  EXPECT_EQ(Carried(), 0U);
+  crypto_->fails_policies.reset();
+  EXPECT_EQ(Request({DigestOf("tx")}), "1");
+  EXPECT_EQ(Carried(), 1U);
+}
+
+TEST_F(PrivateRefusalsTest, AnEndorsementWithAnUnusableSetFails) {
+  Open({.max_waiting_bytes = 1000});
+  const base::SteadyTime began = Now();
+  EXPECT_EQ(Distribute({}), "ok");
+  EXPECT_THAT(Distribute({Endorsed(1, std::string(1000, 'x'))}), HasSubstr("waits for this peer's disk"));
+  EndorsedSet set = Endorsed(0);
+  set.rwset = {};
+  EXPECT_THAT(Distribute({set}), HasSubstr("is empty"));
+  set.collection = "other";
+  EXPECT_THAT(Distribute({Endorsed(1), set}), HasSubstr("no member policy"));
+  EXPECT_EQ(pushed_to_, "");
+  EXPECT_LT(Now() - began, 1s);
+}
+
+TEST_F(PrivateRefusalsTest, APushIsRefusedByABusyPeerAndForAnUnknownCollection) {
+  Open({.max_waiting_bytes = 1000});
+  wire::PrivateDataMessage push = PushOf("tx", std::string(400, 'x'));
+  crypto_->busy_verifications = 1;
+  EXPECT_THAT(Push(push), HasSubstr("not taken"));
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(Push(push), "ok");
+  EXPECT_THAT(Push(PushOf("tx", std::string(1000, 'x'))), HasSubstr("waits for the disk"));
+  node_->host().workers().Stall(base::WorkKind::kDisk, 1s);
+  EXPECT_EQ(Push(push), "");
+  EXPECT_THAT(Push(push), HasSubstr("waits for the disk")) << "one sender gets only a part of the room";
+  EXPECT_EQ(node_->host().metrics().CounterValue("gossip_privdata_refused", {{"reason", "busy"}}), 3U);
+  push.chaincode = "none";
+  EXPECT_THAT(Push(push), HasSubstr("has no collection"));
+}
+
+TEST_F(PrivateRefusalsTest, RequestsAreAnsweredWithinTheirBounds) {
+  Open({.max_blocks = 1});
+  for (const auto& push : {PushOf("a", "1"), PushOf("a", "1", {kOrg1, kOrg2}), PushOf("b", "1")}) Push(push);
+  EXPECT_EQ(Request({DigestOf("a", 1), DigestOf("b", 2), DigestOf("b", 1)}), "110");
+  Open({.max_answer_bytes = 1});
+  EXPECT_EQ(Request({DigestOf("a", 1), DigestOf("b", 2)}), "10");
+  Open({.max_requests = 0});
+  EXPECT_EQ(Request({DigestOf("a", 1)}), "");
+  EXPECT_EQ(Counted("gossip_privdata_requests_dropped"), 1U);
+}
+
+TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {
+  Open({}, {.reconciles = false});
+  Commit("committed");
+  Push(PushOf("pushed", "1"));
+  chain_.SetFirstBlock(2);
+  const auto request = [&] { return Request({DigestOf(""), DigestOf("pushed", 1, 1), DigestOf("", 1, 2)}); };
+  for (std::int64_t operation = 0; index_.left < 0; ++operation) {
+    index_.left = operation;
+    const std::string sets = request();
+    EXPECT_EQ(sets, index_.left < 0 ? "000" : "110") << operation;
+  }
+  index_.left = -1;
+  for (std::int64_t operation = 0; index_.left < 0; ++operation) {
+    index_.left = operation;
+    const std::size_t blocks = Carried();
+    EXPECT_EQ(blocks, index_.left < 0 ? 0U : 1U) << operation;
+  }
+  index_.left = -1;
+  EXPECT_EQ(Carried(1), 0U);
+  index_.records[std::string(base::kDamageMark)] = "repaired";
+  EXPECT_EQ(request(), "000");
+  EXPECT_EQ(Carried(), 0U);
+}
+
+TEST_F(PrivateRefusalsTest, NeitherNewSetsNorRetriesExceedTheBoundOfWantedSets) {
+  Open({.max_wanted = 1}, {.reconciles = false});
+  giver(0).play = giver(1).play = PlayedGiver::Refuse;
+  Commit("first");
+  Commit("second");
+  giver(0).play = giver(1).play = PlayedGiver::BeSilent;
+  const auto digests = [this] { return giver(0).digests() + giver(1).digests(); };
+  EXPECT_EQ(digests(), 4U);
+  Pass(1s);
+  Commit("third");
+  EXPECT_EQ(digests(), 5U);
+}
+
+TEST_F(PrivateRefusalsTest, AStoreThatIsNotOpenCarriesNothingAndFailsReadsSoon) {
+  Open();
+  Commit("first");
+  EXPECT_FALSE(data_->AwaitTransaction(1, 0, nullptr));
+  std::string error;
+  const auto wait =
+      data_->AwaitSets({testing::kChaincode, testing::kCollection}, {}, {2, 0},
+                       [&](const base::Result<void>& result) { error = result ? "none" : result.error().message; });
+  Pass(3 * PrivateData::kMaxWait);
+  EXPECT_EQ(error, "") << "a healthy store gets more time";
+  index_.is_open = false;
+  EXPECT_EQ(Carried(), 0U);
+  Pass(PrivateData::kMaxWait);
+  EXPECT_THAT(error, HasSubstr("block 2 is not stored yet"));
+}
+
+TEST_F(PrivateRefusalsTest, ADistributionMayBeCancelledWhileItsSetIsWritten) {
+  Open({.max_group_bytes = 1});
+  node_->host().workers().Stall(base::WorkKind::kDisk, 100ms);
+  base::Handle pending = data_->Distribute("tx", 1, {Endorsed(0, "1"), Endorsed(0, "2"), Endorsed(0, "3")},
+                                           [](const base::Result<void>&) { ADD_FAILURE(); });
+  Pass();
+  pending.Reset();
+  std::string sets;
+  data_->OnChange([&] { sets += std::to_string(data_->use().sets); });
+  Pass(200ms);
+  EXPECT_EQ(sets, "123") << "each set exceeds the bound of a group";
+}
+
+TEST_F(PrivateRefusalsTest, TheMetricsCountWhatWasDoneAndTheGaugesEndWithTheChannel) {
+  Open();
+  Push(PushOf("committed", "wrong"));
+  Commit("committed");
+  EXPECT_EQ(Distribute({Endorsed(1)}), "ok");
+  EXPECT_EQ(Request({DigestOf("tx"), DigestOf("unknown")}), "10");
+  Pass(2s);
+  const std::string prefix = "gossip_privdata_";
+  const base::Labels labels{{"channel", kChannel}};
+  base::Metrics& metrics = node_->host().metrics();
+  for (const char* name : {"stored", "wrong", "sets_received", "answers", "sets_sent"})
+    EXPECT_EQ(Counted(prefix + name), 1U) << name;
+  for (const char* name : {"send", "retrieve", "pull", "fetch", "commit_block", "list_missing"}) {
+    EXPECT_GT(metrics.GetTimeHistogram(prefix + name + "_duration", "", labels).count(), 0U) << name;
+  }
+  for (const char* name : {"sets", "bytes"}) EXPECT_GT(metrics.GetGauge(prefix + name, "", labels).value(), 0) << name;
+  data_.reset();
+  for (const char* name : {"sets", "bytes"}) EXPECT_EQ(metrics.GetGauge(prefix + name, "", labels).value(), 0) << name;
+}
+
+}  // namespace
+}  // namespace grapevine::privatedata
