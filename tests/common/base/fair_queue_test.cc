@@ -196,5 +196,52 @@ TEST_F(FairQueueTest, RandomRequestsKeepTheLimitAndAreAllGranted) {
   }
 }
 
+TEST_F(FairQueueTest, AWithdrawnRequestMakesWayForTheNextOne) {
+  const auto holder = Ask("holder", {1, 1, 1}, 500);
+  const auto large = Ask("large", {1, 1, 1}, 900);
+  const auto small = Ask("small", {1, 1, 1}, 100);
+  const auto captured = std::make_shared<int>();
+  large->OnGranted([captured] {});
+  EXPECT_THAT(Granted(), ::testing::ElementsAre("holder"));
+  EXPECT_FALSE(holder->delays_others());
+  EXPECT_TRUE(Share(*queue_, {2, 1, 1}, Kind::kNew).delays_others());
+  large->CancelRequest();
+  EXPECT_THAT(Granted(), ::testing::ElementsAre("small"));
+  EXPECT_EQ(captured.use_count(), 1);
+}
+
+TEST_F(FairQueueTest, ANewRequestReplacesWhatTheShareHeldOrAskedFor) {
+  const auto holder = Ask("holder", {1, 1, 1}, 500);
+  const auto share = Ask("share", {1, 1, 1}, 900);
+  EXPECT_TRUE(share->Request([] { return 400; }));
+  EXPECT_TRUE(share->Request([] { return 500; }));
+  EXPECT_EQ(queue_->waiting(), 0U);
+  EXPECT_EQ(queue_->held(), 1000U);
+}
+
+TEST_F(FairQueueTest, ReadsGiveWayToNewWorkOnlyBeyondTheirReserve) {
+  queue_ = std::make_unique<FairQueue>(executor_, FairQueue::Limits{1000, 1500, 1750, 2000, 200});
+  const auto holder = Ask("holder", {1, 1, 1}, 100);
+  auto large = Ask("large", {1, 1, 1}, 950);
+  Ask("alone", {1, 1, 1}, 5000, Kind::kRead);
+  const auto first = Ask("first", {1, 1, 1}, 100, Kind::kRead);
+  const auto second = Ask("second", {1, 1, 1}, 100, Kind::kRead);
+  const auto third = Ask("third", {1, 1, 1}, 1, Kind::kRead);
+  EXPECT_THAT(Granted(), ::testing::ElementsAre("holder", "alone", "first", "second"));
+  large.reset();
+  EXPECT_THAT(Granted(), ::testing::ElementsAre("third"));
+}
+
+TEST_F(FairQueueTest, AClientGetsNoCreditForTheTimeBeforeItCame) {
+  for (const int callers : {1, 8}) {  // One caller is always granted at once, and eight wait.
+    const auto host = static_cast<std::uint64_t>(callers);
+    AddCallers("early", {100, 1, 1}, callers, 500);
+    PartOf("early");
+    AddCallers("early", {100, 1, 1}, 8, 500);
+    AddCallers(std::to_string(host), {host, 1, 1}, 8, 500);
+    EXPECT_NEAR(PartOf(std::to_string(host)), callers == 1 ? 0.5 : 0.33, 0.02);
+  }
+}
+
 }  // namespace
 }  // namespace grapevine::base

@@ -1,11 +1,11 @@
-#include "runtime/call_gate.h"
+#include "node/call_gate.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "simulation/world.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 namespace {
 
 using base::StatusCode;
@@ -144,5 +144,57 @@ TEST_F(CallGateTest, AFloodWaitsUpToTheBoundAndIsPassedOnInPortions) {
   EXPECT_EQ(calls_.size(), CallGate::kMaxWaiting);
 }
 
+TEST_F(CallGateTest, AWaitingStreamWithoutARequestIsRefused) {
+  Close();
+  OpenStream();
+  clients_[0]->stream->HalfClose();
+  Run();
+  gate_.Open();
+  EXPECT_THAT(streams_, SizeIs(0));
+  EXPECT_THAT(ends_, ElementsAre(StatusCode::kInvalidArgument));
+}
+
+TEST_F(CallGateTest, OpeningCancelsTheWaitForIdleness) {
+  Ask();
+  Run();
+  Close();
+  gate_.Open();
+  Run(2min);
+  calls_.clear();
+  Run();
+  EXPECT_EQ(idle_, 0);
+  Close();
+  Run();
+  EXPECT_EQ(idle_, 1);
+}
+
+TEST_F(CallGateTest, AHandleWithdrawsOnlyItsOwnHandler) {
+  base::Handle first = std::move(unary_);
+  Serve();
+  Ask();
+  OpenStream();
+  Run();
+  EXPECT_THAT(calls_, SizeIs(1));
+  EXPECT_THAT(streams_, SizeIs(1));
+  Withdraw();
+  first.Reset();
+  Ask();
+  Run();
+  EXPECT_THAT(ends_, ElementsAre(StatusCode::kUnimplemented));
+}
+
+TEST_F(CallGateTest, OtherMethodsPassAClosedGate) {
+  Withdraw();
+  CallGate gate(peer_.executor(), peer_.server(), {"/b/unary"});
+  const base::Handle unary = gate.ServeUnary("/a/unary", [this](auto call) { calls_.push_back(std::move(call)); });
+  const base::Handle stream = gate.ServeStream("/a/stream", [this](auto call) { streams_.push_back(std::move(call)); });
+  gate.Close(1min, [] {});
+  Ask();
+  OpenStream();
+  Run();
+  EXPECT_THAT(calls_, SizeIs(1));
+  EXPECT_THAT(streams_, SizeIs(1));
+}
+
 }  // namespace
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

@@ -1,0 +1,292 @@
+// Gives every kind of client to every access check, and changes the client's rights while a check waits.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "endorsement/access.h"
+#include "endorsement/chaincode_call.h"
+#include "endorsement/execution.h"
+#include "follower/empty_state.h"
+#include "msp/msp_folder.h"
+#include "ordering/access.h"
+#include "ordering/test_channel.h"
+#include "peer/configuration.pb.h"
+#include "services/discovery/discovery_access.h"
+#include "services/permission.h"
+#include "simulation/world.h"
+#include "wire/field_writer.h"
+
+namespace grapevine::node {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+
+class AccessChecksTest : public ::testing::Test {
+ protected:
+  using TestChannel = ordering::TestChannel;
+  using Request = const msp::SignedData&;
+
+  struct Channel final : follower::JudgedChannel {
+    Channel(base::Executor& on, msp::ChannelConfigPtr first) : executor(on) { Configure(std::move(first)); }
+    void Configure(msp::ChannelConfigPtr next) { Advance({.height = 1, .config = std::move(next)}); }
+    std::uint64_t collections_height(const std::string&) const override { return collections; }
+    base::Handle OpenState(UseState use, base::Task done) override {
+      use(state);
+      return executor.After(1s, std::move(done));
+    }
+
+    base::Executor& executor;
+    base::Result<std::shared_ptr<const follower::JudgedState>> state =
+        std::make_shared<follower::testing::EmptyState>();
+    std::uint64_t collections = 0;
+  };
+
+  static msp::SignedData Signed(const testnet::Member& member, const char* text = "request") {
+    return {base::Bytes("request"), member.SerializedIdentity(), base::Bytes(member.key.Sign(text))};
+  }
+  static msp::ChannelConfigPtr ConfigOf(const std::string& block) {
+    return msp::ChannelConfig::FromBlock(base::Bytes(block)).value();
+  }
+  std::string RevokeUser() {
+    const std::string list = testnet::IssueRevocationList(own_.ca.issuer, {user_.serial}, network_.config().not_before);
+    return chain_.blocks.NextConfig({{{"Application", own_.msp_id}, "MSP", testnet::MspValue(own_, {list})}});
+  }
+  msp::ChannelConfigPtr SetAcl(const std::string& resource, const std::string& policy) {
+    protos::ACLs acls;
+    (*acls.mutable_acls())[resource].set_policy_ref(policy);
+    return ConfigOf(chain_.blocks.NextConfig({{{"Application"}, "ACLs", acls.SerializeAsString()}}));
+  }
+  // Returns the names of the clients that pass the check.
+  std::string Admitted(const std::function<bool(Request)>& check) const {
+    std::string names;
+    for (const auto& [name, request] : clients_) {
+      if (check(request)) names += (names.empty() ? "" : " ") + name;
+    }
+    return names;
+  }
+  // Returns the administrator's request with another MSP id or certificate.
+  msp::SignedData Claiming(const std::string& msp_id, const std::string& certificate) const {
+    msp::SignedData request = Signed(own_.admin());
+    request.identity = base::Bytes(wire::FieldWriter().Bytes(1, msp_id).Bytes(2, certificate).Take());
+    return request;
+  }
+
+  const testnet::Network& network_ = TestChannel::network();
+  const testnet::Organization& own_ = network_.organizations()[0];
+  const testnet::Member& user_ = TestChannel::user();
+  const std::vector<std::pair<std::string, msp::SignedData>> clients_ = {
+      {"admin", Signed(own_.admin())},
+      {"user", Signed(user_)},
+      {"peer", Signed(own_.nodes[0])},
+      {"foreign", Signed(network_.organizations()[1].admin())},
+      {"orderer", Signed(TestChannel::orderer())},
+      {"wrong-signature", Signed(own_.admin(), "other")},
+      {"wrong-msp", Claiming("OtherMSP", own_.admin().certificate)},
+      {"no-certificate", Claiming(own_.msp_id, "text")},
+      {"no-identity", {base::Bytes("request"), base::Bytes("\xff"), {}}}};
+  TestChannel chain_;
+  msp::ChannelConfigPtr config_ = ConfigOf(chain_.blocks.genesis());
+  const msp::MspPtr local_ = msp::LoadLocalMsp(testnet::LocalMspFolder(own_, own_.nodes[0]), own_.msp_id,
+                                               msp::MspVersion::kV1_4_3, TestChannel::now())
+                                 .value()
+                                 .msp;
+  simulation::World world_{1};
+  simulation::Host& host_ = world_.AddHost("peer");
+  Channel channel_{host_.executor(), config_};
+};
+
+TEST_F(AccessChecksTest, TheChannelsPoliciesAdmitOnlyValidSigners) {
+  for (const std::string user : {"user ", ""}) {
+    if (user.empty()) config_ = ConfigOf(RevokeUser());
+    EXPECT_EQ(Admitted([&](Request r) { return endorsement::CheckAccess(*config_, "a/b", r).has_value(); }),
+              "admin " + user + "peer foreign");
+    EXPECT_EQ(Admitted([&](Request r) { return endorsement::FindPermitted(*config_, "a/b", r, {}).has_value(); }),
+              "admin " + user + "peer foreign");
+    EXPECT_EQ(Admitted([&](Request r) { return services::CheckWriter(*config_, r).has_value(); }),
+              "admin " + user + "foreign");
+    EXPECT_EQ(Admitted([&](Request r) { return ordering::CheckReader(*config_, r).has_value(); }),
+              "admin " + user + "peer foreign orderer");
+  }
+  EXPECT_THAT(services::CheckWriter(*config_, Signed(user_)).error().message, HasSubstr("revoked"));
+}
+
+TEST_F(AccessChecksTest, TheLocalMspAdmitsOnlyItsOwnMembers) {
+  EXPECT_EQ(Admitted([&](Request r) { return services::CheckOrganization(*local_, r, false).has_value(); }), "admin");
+  EXPECT_EQ(Admitted([&](Request r) { return services::CheckOrganization(*local_, r, true).has_value(); }),
+            "admin user peer");
+  for (const auto part : {endorsement::SignedPart::kProposal, endorsement::SignedPart::kData}) {
+    EXPECT_EQ(Admitted([&](Request r) { return endorsement::CheckAdmin(*local_, r.identity, part).has_value(); }),
+              "admin wrong-signature")
+        << "its caller verifies the signature";
+    EXPECT_THAT(endorsement::CheckAdmin(*local_, "\xff", part).error().message, HasSubstr("deserializing"));
+  }
+}
+
+TEST_F(AccessChecksTest, AnAclReplacesTheDefaultPolicyUnlessItIsEmpty) {
+  const std::array<const char*, 3> cases[] = {{"Org1MSP/Admins", "admin", "check policy [Org1MSP/Admins]"},
+                                              {"/Channel/Orderer/Readers", "orderer", "check policy [/Channel/"},
+                                              {"Unknown", "", "check policy [Unknown]"},
+                                              {"", "admin user peer foreign", "on channel [mychannel]"}};
+  for (const auto& [policy, admitted, refusal] : cases) {
+    config_ = SetAcl("a/b", policy);
+    EXPECT_EQ(Admitted([&](Request r) { return endorsement::CheckAccess(*config_, "a/b", r).has_value(); }), admitted);
+    EXPECT_THAT(endorsement::CheckAccess(*config_, "a/b", "Readers", {}).error().message, HasSubstr(refusal));
+  }
+}
+
+TEST_F(AccessChecksTest, AnOrdererAdmitsOnlyTransactionsOfUnexpiredWriters) {
+  ordering::ChannelRules rules = *ordering::RulesOfBlock(chain_.blocks.genesis()).value();
+  ordering::Message message = ordering::ParseMessage(chain_.Transaction()).value();
+  base::WallTime now = TestChannel::now();
+  const auto refusal = [&](Request request) {
+    message.payload = request.data;
+    message.creator = request.identity;
+    message.signature = request.signature;
+    ordering::KnownSenders known;
+    const auto checked = ordering::CheckTransaction(rules, message, now, known);
+    return checked ? "" : checked.error().info;
+  };
+  EXPECT_EQ(Admitted([&](Request r) { return refusal(r).empty(); }), "admin user foreign orderer");
+  EXPECT_EQ(Admitted([&](Request r) { return refusal(r).contains("expired"); }), "");
+  now += network_.config().lifetime;
+  EXPECT_EQ(Admitted([&](Request r) { return !refusal(r).contains("expired"); }), "no-certificate no-identity");
+  rules.checks_expiry = false;
+  EXPECT_EQ(refusal(Signed(user_)), "");
+  message.envelope = {};
+  EXPECT_THAT(refusal(Signed(user_)), HasSubstr("peers would refuse"));
+  rules.batch_size.absolute_max_bytes = 10;
+  EXPECT_THAT(refusal(Signed(user_)), HasSubstr("exceeds maximum"));
+  message.type = ::common::CONFIG;
+  EXPECT_THAT(refusal(Signed(user_)), HasSubstr("cannot be processed directly"));
+  message.type = ::common::ORDERER_TRANSACTION;
+  EXPECT_THAT(refusal(Signed(user_)), HasSubstr("no longer supported"));
+}
+
+TEST_F(AccessChecksTest, AnOrdererRefusesClientsInMaintenanceAndWithoutAPolicy) {
+  ::common::Config tree = ordering::RulesOfBlock(chain_.blocks.genesis()).value()->tree;
+  const auto refusal = [&] {
+    const auto rules = ordering::MakeRules("mychannel", tree).value();
+    config_ = rules->config;
+    ordering::KnownSenders known;
+    const auto checked = ordering::CheckTransaction(*rules, ordering::ParseMessage(chain_.Transaction()).value(),
+                                                    TestChannel::now(), known);
+    return checked ? "" : checked.error().info;
+  };
+  tree.mutable_channel_group()->mutable_policies()->erase("Writers");
+  EXPECT_THAT(refusal(), HasSubstr("could not find policy"));
+  auto& consensus = tree.mutable_channel_group()->mutable_groups()->at("Orderer").mutable_values()->at("ConsensusType");
+  consensus.mutable_value()->append(wire::FieldWriter().Integer(3, 1).Take());  // This sets STATE_MAINTENANCE.
+  EXPECT_THAT(refusal(), HasSubstr("maintenance mode"));
+  EXPECT_EQ(Admitted([&](Request r) { return ordering::CheckReader(*config_, r).has_value(); }), "orderer");
+}
+
+TEST_F(AccessChecksTest, APermissionEndsWithTheIdentityAndWithTheConfiguration) {
+  services::Turns turns(host_.executor(), 1);
+  endorsement::KnownCreators known;
+  services::Permission user(host_.environment(), turns, known, channel_, "a/b", Signed(user_));
+  services::Permission admin(host_.environment(), turns, known, channel_, "a/b", Signed(own_.admin()));
+  std::string outcome;
+  const auto ask = [&](services::Permission& permission) {
+    permission.Ask([&](const base::Result<void>& result) { outcome = result ? "granted" : result.error().message; });
+    world_.scheduler().RunFor(1s);
+    EXPECT_EQ(permission.holds(), outcome == "granted");
+    return std::exchange(outcome, "");
+  };
+  EXPECT_EQ(ask(user), "granted");
+  EXPECT_NE(known.Find(config_, user_.SerializedIdentity()).identity, nullptr);
+  channel_.Configure(ConfigOf(RevokeUser()));
+  EXPECT_FALSE(user.holds());
+  EXPECT_THAT(ask(user), HasSubstr("a/b needs"));
+  EXPECT_EQ(ask(admin), "granted");
+  host_.SetWallOffset(network_.config().lifetime);
+  EXPECT_FALSE(admin.holds());
+  EXPECT_THAT(ask(admin), HasSubstr("expired"));
+}
+
+// A chaincode in the channel "home" calls another one. No chaincode is defined, so an admitted call is "not found".
+class ChaincodeCallAccessTest : public AccessChecksTest {
+ protected:
+  ChaincodeCallAccessTest() { context_.channels["mychannel"] = &channel_; }
+
+  // Runs `meanwhile` during the call's first wait.
+  std::string Send(const std::string& request, const std::function<void()>& meanwhile = [] {}) {
+    const auto proposal = std::make_shared<endorsement::Proposal>();
+    proposal->request = Signed(*client_);
+    proposal->transaction_id = "transaction";
+    answer_.clear();
+    call_.emplace(context_, proposal, scope_, [this](const base::Result<std::string>& result) {
+      answer_ = result ? *result : result.error().message;
+    });
+    call_->Start(request);
+    meanwhile();
+    world_.scheduler().RunFor(1min);
+    return answer_;
+  }
+  static std::string CallOf(const std::string& target, const std::vector<std::string>& arguments = {}) {
+    protos::ChaincodeSpec spec;
+    spec.mutable_chaincode_id()->set_name(target);
+    for (const std::string& argument : arguments) spec.mutable_input()->add_args(argument);
+    return spec.SerializeAsString();
+  }
+
+  const testnet::Member* client_ = &user_;
+  endorsement::EndorserContext context_{
+      .environment = host_.environment(), .parts = {.msp = local_, .identity = {}}, .config = {}};
+  const std::shared_ptr<endorsement::Scope> scope_ =
+      std::make_shared<endorsement::Scope>(host_.workers(), ConfigOf(TestChannel("home").blocks.genesis()),
+                                           std::make_shared<endorsement::Simulation>(*channel_.state, "transaction"));
+  std::string answer_;
+  std::optional<endorsement::ChaincodeCall> call_;
+};
+
+TEST_F(ChaincodeCallAccessTest, TheOtherChannelIsCheckedAsItIsAfterTheWait) {
+  const std::string request = CallOf("cc:1/mychannel");
+  scope_->record = std::make_shared<endorsement::Execution>();
+  EXPECT_THAT(Send(request), HasSubstr("[channel mychannel] failed to get chaincode container info for cc:"));
+  EXPECT_GT(scope_->record.use_count(), 1) << "the called chaincode writes to the caller's record";
+  EXPECT_THAT(Send(request, [&] { channel_.Configure(ConfigOf(RevokeUser())); }), HasSubstr("evaluating policy"));
+  client_ = &own_.admin();
+  EXPECT_THAT(Send(request), HasSubstr("not found"));
+  EXPECT_THAT(Send(request, [&] { channel_.Configure(SetAcl("peer/ChaincodeToChaincode", "Org2MSP/Admins")); }),
+              HasSubstr("[Org2MSP/Admins]"));
+  EXPECT_THAT(Send(request, [&] { context_.channels.clear(); }), HasSubstr("policy manager for channel [mychannel]"));
+}
+
+TEST_F(ChaincodeCallAccessTest, TheOwnChannelChecksTheProposalsSigners) {
+  EXPECT_THAT(Send(CallOf("cc/home")), HasSubstr("evaluating policy"));
+  scope_->signers = msp::AcceptedSigners(scope_->config->msp_manager(), std::array{Signed(user_)});
+  EXPECT_THAT(Send(CallOf("cc")), HasSubstr("not found"));
+}
+
+TEST_F(ChaincodeCallAccessTest, AnOutdatedStateMakesTheWholeProposalUnavailable) {
+  channel_.collections = 2;
+  EXPECT_THAT(Send(CallOf("cc/mychannel")), HasSubstr("not up to date"));
+  EXPECT_EQ(std::exchange(scope_->unavailable, ""), answer_);
+  channel_.state = base::Fail(base::ErrorCode::kIo, "damaged");
+  EXPECT_EQ(Send(CallOf("cc/mychannel")), "damaged");
+  EXPECT_EQ(scope_->unavailable, "");
+  channel_.state = base::Fail(base::ErrorCode::kUnavailable, "rebuilding");
+  EXPECT_EQ(Send(CallOf("cc/mychannel")), "rebuilding");
+  EXPECT_EQ(scope_->unavailable, "rebuilding");
+}
+
+TEST_F(ChaincodeCallAccessTest, MalformedCallsAndSystemChaincodesAreRefused) {
+  EXPECT_THAT(Send("\xff"), HasSubstr("unmarshal failed"));
+  EXPECT_EQ(Send(""), "panic during execution");
+  EXPECT_THAT(Send(CallOf("lscc")), HasSubstr("does not run here"));
+  EXPECT_THAT(Send(CallOf("qscc")), HasSubstr("Rejecting invoke of QSCC"));
+  chaincode::Message message;
+  ASSERT_TRUE(message.ParseFromString(Send(CallOf("cscc"))));
+  EXPECT_THAT(message.payload(), HasSubstr("Rejecting invoke of CSCC"));
+  EXPECT_EQ(message.type(), chaincode::Message::COMPLETED);
+  EXPECT_EQ(message.txid() + " " + message.channel_id(), "transaction home");
+  const std::string packages = CallOf("_lifecycle", {"QueryInstalledChaincodes", ""});
+  EXPECT_THAT(Send(packages), HasSubstr("failed ACL check"));
+  client_ = &own_.admin();
+  EXPECT_THAT(Send(packages), HasSubstr("cannot ask about packages"));
+  context_.config.system_chaincodes.lifecycle = false;
+  EXPECT_THAT(Send(packages), HasSubstr("disables it"));
+}
+
+}  // namespace
+}  // namespace grapevine::node
