@@ -13,6 +13,7 @@ option(GRAPEVINE_PRECOMPILE "Precompile common headers in the preset separate (c
 option(GRAPEVINE_EXTENDED_TESTS "Also build and run the slow tests, and those that need a browser, PostgreSQL, SoftHSM, Go or npm" OFF)
 set(GRAPEVINE_TEST_FOLDERS "" CACHE STRING "The folders of tests/ whose GoogleTest cases are built; empty means all")
 set(GRAPEVINE_EDITED "" CACHE STRING "The library that is compiled file by file, with its tests")
+set(GRAPEVINE_COVERAGE "" CACHE STRING "The libraries whose branches llvm-cov counts (clang only)")
 set(GRAPEVINE_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
 if(GRAPEVINE_JOIN_ROOMS)  # Earlier releases had this name for the option.
   set(GRAPEVINE_JOIN_LIBRARIES ON)

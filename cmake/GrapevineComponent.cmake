@@ -65,6 +65,11 @@ function(grapevine_component name)
     grapevine_short_names(${name} ${short_names})
     target_include_directories(grapevine_${name} INTERFACE $<BUILD_INTERFACE:${short_names}>)
   endif()
+  if(name IN_LIST GRAPEVINE_COVERAGE)  # Naming the folder keeps ccache from returning the paths of another checkout.
+    target_compile_options(grapevine_${name} PRIVATE -fprofile-instr-generate -fcoverage-mapping
+                           -fcoverage-compilation-dir=${PROJECT_BINARY_DIR})
+    target_link_options(grapevine_${name} INTERFACE -fprofile-instr-generate)
+  endif()
   foreach(dependency ${ARG_DEPENDS})
     target_link_libraries(grapevine_${name} ${kind} grapevine_${dependency})
   endforeach()

@@ -6,6 +6,10 @@ if(GRAPEVINE_JOIN_TESTS)
   get_directory_property(libraries DIRECTORY ${PROJECT_SOURCE_DIR}/src BUILDSYSTEM_TARGETS)
   list(FILTER libraries INCLUDE REGEX "^grapevine_")
   list(REMOVE_ITEM libraries grapevine_proto)
+  if(GRAPEVINE_COVERAGE)  # Here the instrumented copies must win, and libraries that no test uses are not built.
+    list(TRANSFORM GRAPEVINE_COVERAGE PREPEND grapevine_ OUTPUT_VARIABLE libraries)
+    target_link_libraries(all_tests PRIVATE "$<LINK_ONLY:${libraries}>")
+  endif()
   foreach(library ${libraries})
     target_link_options(all_tests PRIVATE $<TARGET_FILE:${library}>)
     add_dependencies(all_tests ${library})  # A link option alone does not make the linker wait for the file.

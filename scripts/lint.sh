@@ -56,7 +56,7 @@ fi
 # check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.
 check() { sed -nE "\,$1,p" | xargs -r -d '\n' "${@:2}"; }
 printf '%s\n' "${scripts[@]}" | check '\.sh$|^\.ci/run$' shellcheck --external-sources
-printf '%s\n' "${scripts[@]}" | check '^tests/interop/.*\.py$' /usr/bin/python3 -m flake8 --max-line-length 120
+printf '%s\n' "${scripts[@]}" | check '^(scripts|tests/interop)/.*\.py$' /usr/bin/python3 -m flake8 --max-line-length 120
 npm_ci() { npm ci --prefix "$1" --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null; }
 npm_ci scripts/eslint
 printf '%s\n' "${scripts[@]}" | check '\.[cm]?[jt]s$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs
