@@ -458,6 +458,7 @@ TEST_F(DockerTest, HealthFailsOnlyForADaemonThatHasAnsweredBefore) {
 TEST_F(DockerTest, ADaemonAtATcpPortIsReachedWithMutualTls) {
   const auto authority = msp::MakeRoot(msp::CaSpec("docker"));
   msp::CertificateSpec spec;
+  spec.lifetime = std::chrono::years(20);  // TLS compares it with the real date.
   spec.extensions = {{"subjectAltName", "IP:127.0.0.1"}};
   const auto both = msp::Issue(authority, spec);
   const auto write = [&](const char* name, const std::string& text) {

@@ -102,6 +102,7 @@ TEST_F(PackageLauncherTest, ABuildWithADamagedConnectionFileCountsAsMissing) {
 TEST_F(PackageLauncherTest, ACertificateMayNameAnotherHost) {
   const auto authority = msp::MakeRoot(msp::CaSpec("tls"));
   msp::CertificateSpec spec;
+  spec.lifetime = std::chrono::years(20);  // TLS compares it with the real date.
   spec.extensions = {{"subjectAltName", "DNS:basic.example.com"}};
   const auto service = msp::Issue(authority, spec);
   const auto identity = rpc::TlsIdentity::FromPem(service.pem(), service.key_pem()).value();

@@ -252,13 +252,20 @@ TEST_F(TokenPeerTest, TheLoopGoesOnWhileAHandshakeWaitsForTheToken) {
                                return key.SignDigest(digest);
                              }).value();
   const auto peer = world_.Start(std::move(options));
+  // A call of the device is no event of the loop, so a worker waits for it.
+  const auto is_called = [&](std::size_t times) {
+    bool has_ended = false;
+    const base::Handle wait = world_.workers.Submit(
+        base::WorkKind::kResolve, [device, times] { device->AwaitCalls(times); }, [&] { has_ended = true; });
+    return Until([&] { return has_ended; });
+  };
   const std::size_t before = device->calls();
   device->SetHanging(true);
   auto neighbour = StartNeighbour(*peer);
-  EXPECT_TRUE(Until([&] { return device->calls() > before; }));
+  EXPECT_TRUE(is_called(before + 1));
   neighbour.reset();  // its connection ends in the middle of the step
   neighbour = StartNeighbour(*peer);
-  EXPECT_TRUE(Until([&] { return device->calls() > before + 1; }));
+  EXPECT_TRUE(is_called(before + 2));
   device->SetHanging(false);
   EXPECT_TRUE(SeeEachOther(*peer, *neighbour));
 }
