@@ -1,12 +1,8 @@
 // What the Endorser service does with proposals that have to wait for a turn.
 #include <gtest/gtest.h>
 
-#include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
-#include <string>
-#include <utility>
 
 #include "delivery/client_name.h"
 #include "endorsement/admission.h"
@@ -16,45 +12,12 @@
 namespace grapevine::services {
 namespace {
 
-// The simulated network does not tell a server that a unary call was cancelled, so the test does it through this one.
-class CancellingServer final : public base::Server {
- public:
-  explicit CancellingServer(base::Server& server) : server_(server) {}
-
-  base::Handle ServeStream(std::string method, std::function<void(std::unique_ptr<base::Stream>)> handler) override {
-    return server_.ServeStream(std::move(method), std::move(handler));
-  }
-  base::Handle ServeUnary(std::string method, std::function<void(std::unique_ptr<base::UnaryCall>)> handler) override {
-    return server_.ServeUnary(std::move(method), [this, handler](std::unique_ptr<base::UnaryCall> call) {
-      handler(std::make_unique<Call>(std::move(call), cancelled.emplace_back(false)));
-    });
-  }
-  const base::Endpoint& address() const override { return server_.address(); }
-
-  std::deque<bool> cancelled;  // It has an entry for each call, in the order of their arrival.
-
- private:
-  struct Call final : base::UnaryCall {
-    Call(std::unique_ptr<base::UnaryCall> wrapped, const bool& flag) : call(std::move(wrapped)), cancelled(flag) {}
-    const base::Bytes& request() const override { return call->request(); }
-    const base::Metadata& metadata() const override { return call->metadata(); }
-    const base::PeerInfo& peer() const override { return call->peer(); }
-    void Respond(base::UnaryResult result) override { call->Respond(std::move(result)); }
-    bool is_cancelled() const override { return cancelled; }
-
-    std::unique_ptr<base::UnaryCall> call;
-    const bool& cancelled;
-  };
-
-  base::Server& server_;
-};
-
 // Its Endorser service has admission control.
 struct BusyQueryWorld : QueryWorld {
   BusyQueryWorld() {
     endorser.reset();
     endorser = std::make_unique<ProposalService>(
-        peer.environment(), server,
+        peer.environment(), peer.server(),
         EndorserIdentity{.msp = local->msp, .identity = local->serialized_identity, .crypto = *crypto},
         EndorserConfig{.admission = &admission});
     endorser->AddChannel("mychannel", chain);
@@ -81,7 +44,6 @@ struct BusyQueryWorld : QueryWorld {
                              [&code](const base::UnaryResult& result) { code = result.status.code; });
   }
 
-  CancellingServer server{peer.server()};
   endorsement::Admission admission{peer.executor(), peer.metrics(), {.memory_bytes = std::size_t{64} << 20}};
 };
 
@@ -95,9 +57,11 @@ TEST(EndorserLoad, AProposalThatIsCancelledWhileItWaitsForItsTurnIsNotBegun) {
   std::optional<base::StatusCode> patient;
   base::Handle first = world.Propose(hurried);
   const base::Handle second = world.Propose(patient);
-  ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return world.server.cancelled.size() == 2; }, 1s));
+  const auto both_wait = [&] {
+    return world.peer.metrics().Snapshot().at(R"(grapevine_admission_waiting_calls{resource="turn"})") == 2;
+  };
+  ASSERT_TRUE(world.world.scheduler().RunUntil(both_wait, 1s));
   first.Reset();
-  world.server.cancelled[0] = true;
   world.world.scheduler().RunFor(1s);
   EXPECT_EQ(patient, base::StatusCode::kOk);
   const auto metrics = world.peer.metrics().Snapshot();

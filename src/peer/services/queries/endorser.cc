@@ -89,15 +89,16 @@ void ProposalService::Begin(std::uint64_t id) {
     return;
   }
   // A chaincode cannot run one transaction twice at a time, so a repeat replaces the call that its client has given up.
-  for (auto earlier = calls_.begin(); earlier->first != id; ++earlier) {
-    const base::UnaryCall& call = *earlier->second.call;
-    if (!call.is_cancelled() || call.request().view() != running.call->request().view()) continue;
-    calls_.erase(earlier);
-    break;
+  const std::string_view request = running.call->request().view();
+  if (const auto oldest = begun_.lower_bound(request); oldest != begun_.end() && oldest->first == request) {
+    const auto earlier = calls_.find(oldest->second);
+    if (earlier->second.call->is_cancelled()) calls_.erase(earlier);
   }
+  running.entry = base::Handle([this, entry = begun_.emplace(request, id)] { begun_.erase(entry); });
   running.answer =
       Ask(running.call->request(), /*is_evaluation=*/false, running.admitted, [this, id](base::UnaryResult result) {
         const auto over = calls_.extract(id);
+        over.mapped().entry.Reset();
         if (over.mapped().admitted != nullptr) over.mapped().admitted->Answered(0);
         over.mapped().call->Respond(std::move(result));
       });

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "base/environment.h"
 #include "base/transport.h"
@@ -77,6 +78,7 @@ class ProposalService final : public LocalQueries {
     base::Handle place;
     std::unique_ptr<base::UnaryCall> call;
     std::shared_ptr<endorsement::AdmittedCall> admitted;  // null without admission control
+    base::Handle entry;                                   // It keeps the call in `begun_`.
     base::Handle answer;
   };
 
@@ -93,6 +95,7 @@ class ProposalService final : public LocalQueries {
   SystemChaincodes system_;
   SharedLimit places_;
   std::uint64_t next_id_ = 0;
+  std::multimap<std::string_view, std::uint64_t> begun_;  // It maps the request of each begun call to its id.
   std::map<std::uint64_t, Running> calls_;
   base::Handle method_;
 };
