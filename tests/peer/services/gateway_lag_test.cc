@@ -13,9 +13,9 @@ using ::testing::IsEmpty;
 using ::testing::SizeIs;
 using ::testing::UnorderedElementsAre;
 
-// The client knows of a commit that the other organisation's peer lacks until CatchUp.
+// The client knows of a commit that the other peer lacks until CatchUp.
 struct LaggingEndorserWorld : EndorseWorld {
-  LaggingEndorserWorld() {
+  explicit LaggingEndorserWorld(bool is_sibling = false) : other(is_sibling ? AddEndorser(0, 1) : AddEndorser(1, 0)) {
     AddTransactions({{.id = "written"}});
     EXPECT_EQ(Ask("CommitStatus", StatusRequest("written"))->code(), StatusCode::kOk);
     own.delay = 100ms;  // The other peer answers first.
@@ -29,7 +29,7 @@ struct LaggingEndorserWorld : EndorseWorld {
     Settle();
   }
 
-  OtherEndorser& other = AddEndorser(1, 0);
+  OtherEndorser& other;
   std::unique_ptr<base::UnaryCall> question;
   base::Handle statuses = other.host.server().ServeUnary(
       "/gateway.Gateway/CommitStatus", [this](std::unique_ptr<base::UnaryCall> call) { question = std::move(call); });
@@ -76,6 +76,17 @@ TEST(GatewayLag, TheOnlyEndorserCatchesUpFirst) {
   world.question.reset();
   EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org2MSP"})), SizeIs(1));
   EXPECT_EQ(world.question, nullptr) << "it is known to be up to date";
+}
+
+TEST(GatewayLag, OnlyACurrentSiblingEndorsesWhatTheChaincodeHasRejectedHere) {
+  LaggingEndorserWorld world(/*is_sibling=*/true);
+  world.own.answers.status = 404;
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({"Org1MSP"}))->code(), StatusCode::kAborted);
+  EXPECT_THAT(world.other.answers.asked, IsEmpty());
+  world.question.reset();
+  const auto call = world.Call("Endorse", world.EndorseRequest({"Org1MSP"}));
+  world.CatchUp();
+  EXPECT_THAT(EndorseWorld::EndorsersOf(*call), ElementsAre("peer1.org1"));
 }
 
 // This peer reaches no orderer. Its sibling has submitted a transaction, and has it in the next block.

@@ -240,10 +240,13 @@ void EndorseCall::Continue() {
 }
 
 void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
+  using Lag = PeerQuestion::Lag;
+  // A peer with an older state must not endorse what the chaincode has rejected in a newer one.
+  const Lag alone = was_rejected_here_ && payload_.empty() ? Lag::kRefuse : Lag::kWait;
   auto pending = std::make_unique<EndorserQuestion>(
-      context_, channel_, *endorsers_[endorser].member, request_.signed_proposal,
-      may_lag ? EndorserQuestion::Need::kSameEndorsement : EndorserQuestion::Need::kEndorsement,
-      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted());
+      context_, channel_, *endorsers_[endorser].member, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
+      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(),
+      may_lag ? Lag::kIgnore : alone);
   asked_[endorser] = {.pending = std::move(pending), .may_lag = may_lag};
 }
 
@@ -275,6 +278,7 @@ void EndorseCall::Record(std::size_t endorser) {
   EndorserAnswer answer = std::move(*asked_.extract(endorser).mapped().answer);
   const Member& peer = *endorsers_[endorser].member;
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
+  if (answer.is_final && peer.is_self) was_rejected_here_ = true;
   if (base::Status failure = Check(peer, answer); failure.ok()) {
     endorsements_[AddressOf(peer)] = std::move(*answer.response.mutable_endorsement());
     plan_->Endorsed(endorser);

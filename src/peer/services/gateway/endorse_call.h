@@ -75,6 +75,7 @@ class EndorseCall final : public GatewayTask {
   GatewayChannel& channel_;
   ProposalRequest request_;
   bool can_pass_on_ = false;
+  bool was_rejected_here_ = false;               // This peer or its chaincode has rejected the proposal.
   std::optional<std::uint64_t> current_height_;  // the channel's when the call began
   std::shared_ptr<const ChannelPeers> members_;
   std::vector<RankedPeer> endorsers_;    // by index, as the plan has them

@@ -8,7 +8,7 @@ namespace grapevine::services {
 
 EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
                                    const base::Bytes& signed_proposal, Need need, Done done,
-                                   std::weak_ptr<endorsement::AdmittedCall> call)
+                                   std::weak_ptr<endorsement::AdmittedCall> call, PeerQuestion::Lag lag)
     : is_own_(endorser.is_self), done_(std::move(done)), call_(std::move(call)) {
   if (is_own_) {  // its chaincodes have only their own limits, as in Fabric's gateways
     const auto ask = [this, &context, signed_proposal, need] {
@@ -24,7 +24,7 @@ EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& chan
       context, channel, endorser,
       PeerConnections::Request{
           .method = "/protos.Endorser/ProcessProposal", .message = signed_proposal, .deadline = executor.Now() + limit},
-      [this](const PeerConnections::Answer& answer) { End(answer); }, need == Need::kSameEndorsement);
+      [this](const PeerConnections::Answer& answer) { End(answer); }, lag);
   timeout_ = executor.After(limit, [this, limit] {
     End(base::Fail(base::ErrorCode::kTimeout, "it has not answered within {} ms",
                    std::chrono::duration_cast<std::chrono::milliseconds>(limit).count()));

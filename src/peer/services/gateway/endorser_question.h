@@ -18,17 +18,14 @@ namespace grapevine::services {
 class EndorserQuestion {
  public:
   using Done = std::move_only_function<void(EndorserAnswer)>;
-  enum class Need : std::uint8_t {
-    kEndorsement,
-    kResponse,
-    kSameEndorsement,  // The caller compares it with a current one, so another peer need not catch up first.
-  };
+  enum class Need : std::uint8_t { kEndorsement, kResponse };
 
   // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise. Another peer
   // that has not answered in GatewayConfig::endorsement_timeout has failed.
   EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
                    const base::Bytes& signed_proposal, Need need, Done done,
-                   std::weak_ptr<endorsement::AdmittedCall> call = {});
+                   std::weak_ptr<endorsement::AdmittedCall> call = {},
+                   PeerQuestion::Lag lag = PeerQuestion::Lag::kWait);
   EndorserQuestion(const EndorserQuestion&) = delete;
   EndorserQuestion& operator=(const EndorserQuestion&) = delete;
 

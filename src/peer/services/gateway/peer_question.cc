@@ -8,13 +8,14 @@
 namespace grapevine::services {
 
 PeerQuestion::PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer,
-                           PeerConnections::Request request, Done done, bool may_lag)
+                           PeerConnections::Request request, Done done, Lag lag)
     : context_(context),
       channel_(channel),
       address_(AddressOf(peer)),
       request_(std::move(request)),
-      done_(std::move(done)) {
-  !may_lag&& channel_.progress.IsBehind(peer) ? LetCatchUp() : Ask();
+      done_(std::move(done)),
+      lag_(lag) {
+  lag == Lag::kIgnore || !channel_.progress.IsBehind(peer) ? Ask() : LetCatchUp();
 }
 
 void PeerQuestion::LetCatchUp() {
@@ -32,8 +33,6 @@ void PeerQuestion::LetCatchUp() {
   });
 }
 
-// A peer that has not caught up in time is asked all the same, as by Fabric's gateway. That does not hold after a
-// sibling's commit status, because the peer may be cut off from the orderers as this one is.
 void PeerQuestion::AskForStatus(base::Bytes signed_request) {
   const base::SteadyTime limit = context_.environment.executor.Now() + context_.config.state_wait;
   pending_ = context_.peers.Call(
@@ -44,7 +43,9 @@ void PeerQuestion::AskForStatus(base::Bytes signed_request) {
       [this, height = channel_.progress.height()](const PeerConnections::Answer& answer) {
         if (!answer) return End(std::unexpected(answer.error()));
         if (answer->status.ok()) channel_.progress.Confirmed(address_.endpoint, height);
-        if (answer->status.code != base::StatusCode::kDeadlineExceeded || !channel_.is_behind()) return Ask();
+        // If a sibling has given the commit status, the peer may be cut off from the orderers as this one is.
+        const bool must_be_current = lag_ == Lag::kRefuse || channel_.is_behind();
+        if (answer->status.code != base::StatusCode::kDeadlineExceeded || !must_be_current) return Ask();
         End(base::Fail(base::ErrorCode::kUnavailable, "it has not committed block {} yet", height - 1));
       });
 }

@@ -1,6 +1,7 @@
 // A call of another peer about what the state says. Internal to the library.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 
 #include "base/handle.h"
@@ -16,11 +17,16 @@ inline constexpr char kCommitStatusPath[] = "/gateway.Gateway/CommitStatus";
 class PeerQuestion {
  public:
   using Done = std::move_only_function<void(PeerConnections::Answer)>;
+  // Says how a peer that may be behind is treated.
+  enum class Lag : std::uint8_t {
+    kIgnore,  // It is asked at once, and the caller must compare its answer with a current one.
+    kWait,    // It is asked even if it has not caught up in time, as by Fabric's gateway.
+    kRefuse,  // It has failed if it has not caught up in time.
+  };
 
-  // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise. With `may_lag` the
-  // peer is asked at once, and the caller must compare its answer with a current one.
+  // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise.
   PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer, PeerConnections::Request request,
-               Done done, bool may_lag = false);
+               Done done, Lag lag = Lag::kWait);
   PeerQuestion(const PeerQuestion&) = delete;
   PeerQuestion& operator=(const PeerQuestion&) = delete;
 
@@ -35,6 +41,7 @@ class PeerQuestion {
   PeerAddress address_;
   PeerConnections::Request request_;
   Done done_;
+  Lag lag_;
   base::Handle pending_;
 };
 
