@@ -107,8 +107,10 @@ fi
 
 # The sources of a joined unit are checked in a unit beside it that has only those to check.
 find build/lint -name '*.part.cc' -delete
-mapfile -t joined < <(find build/lint -path '*/joined/*.cc')
-mapfile -t together < <(find build/lint -name 'unity_*_cxx.cxx')
+# The build folder may also hold units of an earlier layout, which the compiler's commands do not name.
+current_units() { find build/lint "$@" | grep -oFf - build/lint/compile_commands.json | sort -u; }
+mapfile -t joined < <(current_units -path '*/joined/*.cc')
+mapfile -t together < <(current_units -name 'unity_*_cxx.cxx')
 units=()
 for file in "${files[@]}"; do
   has_new_code "$file" || continue
