@@ -22,14 +22,15 @@ constexpr ByteView kClose = "}}";
 constexpr base::Duration kShortestBareTime = std::chrono::milliseconds(1);
 
 Result<ordered_json> ParseObject(ByteView text, ByteView what) {
-  ordered_json parsed = ordered_json::parse(DecodeJson(text), IsShallowJson, false);
-  if (parsed.is_object()) return parsed;
+  auto parsed = ParsePackageJson(text);
+  if (!parsed) return Fail(ErrorCode::kInvalid, "{} is not a JSON object ({})", what, parsed.error().message);
+  if (parsed->is_object()) return parsed;
   return Fail(ErrorCode::kInvalid, "{} is not a JSON object", what);
 }
 
 Result<ordered_json> ParseValues(ByteView text) {
   auto values = ParseObject(text.empty() ? "{}" : text, "CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG");
-  if (!values) values.error().message += R"( such as {"peername": "peer0org1"}; a shell may have removed its quotes)";
+  if (!values) values.error().message += R"(; a shell may have removed the quotes of {"peername": "peer0org1"})";
   return values;
 }
 

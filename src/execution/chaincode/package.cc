@@ -42,14 +42,11 @@ std::string TextOf(const ordered_json& object, const char* key) {
 }
 
 Result<PackageMetadata> ParseMetadata(const std::string& text) {
-  ordered_json metadata;
-  try {
-    metadata = ordered_json::parse(DecodeJson(text), IsShallowJson);
-  } catch (const ordered_json::exception& error) {
-    const bool ends_early = base::ByteView(error.what()).contains("unexpected end of input");
-    return Fail(ErrorCode::kInvalid, "could not unmarshal {} as json: {}", kMetadataFile,
-                ends_early ? "unexpected end of JSON input" : error.what());
+  const auto parsed = ParsePackageJson(text);
+  if (!parsed) {
+    return Fail(ErrorCode::kInvalid, "could not unmarshal {} as json: {}", kMetadataFile, parsed.error().message);
   }
+  const ordered_json& metadata = *parsed;
   if (!metadata.is_object()) return Fail(ErrorCode::kInvalid, "{} is not a JSON object", kMetadataFile);
   return PackageMetadata{.type = TextOf(metadata, "type"),
                          .label = TextOf(metadata, "label"),

@@ -35,6 +35,22 @@ TEST(Connection, DeepNestingDoesNotOverflowTheStack) {
   EXPECT_EQ(ParseConnection(R"({"x":)" + nested + R"(,"address":"a:1"})", "").value().address, "a:1");
 }
 
+TEST(Connection, TooManyMembersAreRefused) {
+  const auto with_members = [](int count) {
+    std::string text = "{";
+    for (int i = 0; i < count; ++i) text += "\"" + std::to_string(i) + "\":0,";
+    return text + R"("address":"a:1"})";
+  };
+  EXPECT_EQ(ParseConnection(with_members(1'000), "").value().address, "a:1");
+  EXPECT_THAT(ErrorOf(with_members(10'000)), HasSubstr("more than 20000 names and values"));
+}
+
+TEST(Connection, ASyntaxErrorNamesItsLineButDoesNotQuoteAKey) {
+  const std::string error = ErrorOf("{\n\"client_key\": \"secret\t\"}");
+  EXPECT_THAT(error, HasSubstr("line 2"));
+  EXPECT_FALSE(error.contains("secret")) << error;
+}
+
 TEST(Connection, TakesPlacesFromThePeersEnvironment) {
   const std::string values = R"({"peername": "peer0org1", "org": {"name": "org1"}, "port": 9999})";
   EXPECT_EQ(ParseConnection(R"({"address": "{{.peername}}_{{ .org.name }}:{{.port}}"})", values).value().address,
