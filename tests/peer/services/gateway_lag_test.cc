@@ -89,6 +89,20 @@ TEST(GatewayLag, OnlyACurrentSiblingEndorsesWhatTheChaincodeHasRejectedHere) {
   EXPECT_THAT(EndorseWorld::EndorsersOf(*call), ElementsAre("peer1.org1"));
 }
 
+TEST(GatewayLag, AfterARejectionASiblingNeedsAlsoCommitsWhoseStatusNobodyHasAskedFor) {
+  LaggingEndorserWorld world(/*is_sibling=*/true);
+  world.own.answers.status = 404;
+  const auto first = world.Call("Endorse", world.EndorseRequest({"Org1MSP"}));
+  world.CatchUp();
+  ASSERT_EQ(first->code(), StatusCode::kOk);
+
+  world.AddTransactions({{.id = "seen in an event"}});
+  world.AddTransactions({{.id = "written", .code = protos::DUPLICATE_TXID}});
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({"Org1MSP"}))->code(), StatusCode::kAborted);
+  EXPECT_TRUE(world.question->request().ToString().contains("seen in an event"));
+  EXPECT_THAT(world.other.answers.asked, SizeIs(1));
+}
+
 // This peer reaches no orderer. Its sibling has submitted a transaction, and has it in the next block.
 struct CutOffGatewayWorld : EndorseWorld {
   CutOffGatewayWorld() {

@@ -7,18 +7,45 @@
 
 namespace grapevine::services {
 
+namespace {
+
+// The search for the newest valid transaction reads at most this many blocks.
+constexpr std::uint64_t kMaxSearchedBlocks = 8;
+
+}  // namespace
+
 PeerQuestion::PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer,
                            PeerConnections::Request request, Done done, Lag lag)
     : context_(context),
       channel_(channel),
       address_(AddressOf(peer)),
+      known_height_(channel.progress.HeightOf(peer)),
       request_(std::move(request)),
       done_(std::move(done)),
       lag_(lag) {
-  lag == Lag::kIgnore || !channel_.progress.IsBehind(peer) ? Ask() : LetCatchUp();
+  const std::uint64_t height = channel.judged.height();
+  if (lag == Lag::kRefuse) {
+    FindNewestCommit(height, height - std::min(height, kMaxSearchedBlocks));
+  } else {
+    lag == Lag::kIgnore ? Ask() : LetCatchUp();
+  }
+}
+
+// Clients also learn of commits from events and reads. Only a valid transaction's id is certain to be in no earlier
+// block.
+void PeerQuestion::FindNewestCommit(std::uint64_t height, std::uint64_t lowest) {
+  if (height <= std::max({lowest, known_height_, channel_.progress.height()})) return LetCatchUp();
+  pending_ = channel_.outcomes.Read(height - 1, [this, height, lowest](const base::Result<BlockOutcomePtr>& outcome) {
+    if (!outcome) return LetCatchUp();
+    for (const auto& [id, transaction] : (*outcome)->transactions) {
+      if (transaction.code == 0 && !id.empty()) channel_.progress.Told(id, {.block = height - 1});
+    }
+    FindNewestCommit(height - 1, lowest);
+  });
 }
 
 void PeerQuestion::LetCatchUp() {
+  if (known_height_ >= channel_.progress.height()) return Ask();
   ::gateway::CommitStatusRequest request;
   request.set_transaction_id(channel_.progress.transaction());
   request.set_channel_id(channel_.judged.config()->channel_id());

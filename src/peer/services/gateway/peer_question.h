@@ -21,7 +21,7 @@ class PeerQuestion {
   enum class Lag : std::uint8_t {
     kIgnore,  // It is asked at once, and the caller must compare its answer with a current one.
     kWait,    // It is asked even if it has not caught up in time, as by Fabric's gateway.
-    kRefuse,  // It has failed if it has not caught up in time.
+    kRefuse,  // It has failed if it has not caught up with this peer's own state in time.
   };
 
   // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise.
@@ -31,6 +31,7 @@ class PeerQuestion {
   PeerQuestion& operator=(const PeerQuestion&) = delete;
 
  private:
+  void FindNewestCommit(std::uint64_t height, std::uint64_t lowest);
   void LetCatchUp();
   void AskForStatus(base::Bytes signed_request);
   void Ask();
@@ -39,6 +40,7 @@ class PeerQuestion {
   GatewayContext& context_;
   GatewayChannel& channel_;
   PeerAddress address_;
+  std::uint64_t known_height_;  // The peer had this height when the question began.
   PeerConnections::Request request_;
   Done done_;
   Lag lag_;
