@@ -35,6 +35,29 @@ Status RefusalOfConnection(bool is_retired) {
   if (is_retired) return base::UnseenStatus(base::Unseen::kRetired, "the connection is about to end");
   return {StatusCode::kUnavailable, "the connection is closed", ""};
 }
+
+// Makes a unary call of a method that is served as a stream. In gRPC a client cannot tell the two apart.
+class StreamedCall final : public base::StreamHandler {
+ public:
+  StreamedCall(std::unique_ptr<base::Stream> stream, base::Bytes request, std::function<void(base::UnaryResult)> done)
+      : stream_(std::move(stream)), done_(std::move(done)) {
+    stream_->SetHandler(*this);
+    stream_->Send(std::move(request));
+    stream_->HalfClose();
+    stream_->Read(1);
+  }
+
+  void OnMessage(base::Bytes message) override { response_ = std::move(message); }
+  void OnSent(std::size_t) override {}
+  void OnHalfClose() override {}
+  void OnEnd(const Status& status) override { std::exchange(done_, nullptr)({status, std::move(response_)}); }
+
+ private:
+  std::unique_ptr<base::Stream> stream_;
+  std::function<void(base::UnaryResult)> done_;
+  base::Bytes response_;
+};
+
 }  // namespace
 
 std::shared_ptr<SimulatedConnection> SimulatedConnection::Establish(Network& network, Host& client, Host& server) {
@@ -294,6 +317,10 @@ base::Handle SimulatedConnection::Unary(std::string_view method, base::Bytes req
   if (!ends_[kClient].open || is_retired_) {
     call.deadline =
         executor(kClient).After({}, [this, id] { CompleteCall(id, {RefusalOfConnection(is_retired_), {}}); });
+  } else if (open(kServer) && host(kServer).accepting().StreamHandlerOf(std::string(method)) != nullptr) {
+    auto streamed = std::make_unique<StreamedCall>(Open(method, std::move(options)), std::move(request),
+                                                   std::bind_front(&SimulatedConnection::CompleteCall, this, id));
+    call.deadline = base::Handle([streamed = std::move(streamed)]() mutable { streamed.reset(); });
   } else {
     auto headers = std::make_unique<Packet::Headers>();
     headers->method = method;

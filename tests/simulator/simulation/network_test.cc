@@ -258,6 +258,29 @@ TEST_F(NetworkTest, UnaryCallsAreAnsweredOrTimeOut) {
   EXPECT_EQ(answers, (Log{"pong value", "DEADLINE_EXCEEDED"}));
 }
 
+TEST_F(NetworkTest, AUnaryCallReachesAMethodThatIsServedAsAStream) {
+  ASSERT_EQ(Dial(client_host, server_host), "connected");
+  Log answers;
+  const auto call = [&](const char* request) {
+    base::Handle handle = connection->Unary(kEcho, Bytes(request), {{}, 150ms}, [&](const base::UnaryResult& result) {
+      answers.push_back(result.status.ok() ? result.response.ToString() : base::ToString(result.status.code));
+    });
+    Run();
+    return handle;
+  };
+  const base::Handle answered = call("ping");
+  ASSERT_EQ(server.log, (Log{"ping", "half-close"}));
+  server.stream->Send(Bytes("pong"));
+  server.stream->Finish({});
+  Run();
+  call("cancelled").Reset();
+  world.scheduler().RunFor(10ms);
+  EXPECT_EQ(server.log.back(), "end CANCELLED");
+  const base::Handle late = call("late");
+  Run();
+  EXPECT_EQ(answers, (Log{"pong", "DEADLINE_EXCEEDED"}));
+}
+
 TEST_F(NetworkTest, EachEndSeesTheCertificateOfTheOthersRole) {
   Connect();
   EXPECT_TRUE(client.stream->peer().secure);
