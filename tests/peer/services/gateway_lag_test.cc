@@ -145,6 +145,23 @@ TEST(GatewayLag, TheSiblingThatSubmitsGivesTheStatusAndLaterReadsAreAsNew) {
   EXPECT_THAT(EndorseWorld::EndorsersOf(*waiting), ElementsAre("own"));
 }
 
+TEST(GatewayLag, AnotherPeerGetsOnlyTheStatusesThatThisPeerHasItself) {
+  CutOffGatewayWorld world;
+  ::gateway::SignedCommitStatusRequest signed_request;
+  ::gateway::CommitStatusRequest request;
+  ASSERT_TRUE(signed_request.ParseFromString(world.StatusRequest("t")));
+  ASSERT_TRUE(request.ParseFromString(signed_request.request()));
+  world.AddFabricPeer("asking", world.block, /*organization=*/1);
+  world.members.members.back().identity = base::Bytes(request.identity());
+  world.Settle();
+  const auto status = world.Call("CommitStatus", signed_request.SerializeAsString());
+  world.world.scheduler().RunFor(10s);
+  EXPECT_FALSE(status->end());
+  world.AddTransactions({{.id = "t"}});
+  world.Settle();
+  EXPECT_THAT(status->messages(), SizeIs(1));
+}
+
 TEST(GatewayLag, APeerThatStillGetsBlocksGivesTheStatusItself) {
   CutOffGatewayWorld world;
   const auto status = world.Call("CommitStatus", world.StatusRequest("t"));

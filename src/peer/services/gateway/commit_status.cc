@@ -1,5 +1,7 @@
 #include "services/gateway/commit_status.h"
 
+#include <algorithm>
+
 #include "gateway/gateway.pb.h"
 #include "services/gateway/peer_choice.h"
 #include "services/gateway/peer_question.h"
@@ -29,14 +31,19 @@ void CommitStatus::Start() {
     return context_.RefuseChannel(call_,
                                   {.code = StatusCode::kPermissionDenied, .message = "access denied", .details = {}});
   }
+  // Another peer's gateway asks in order to learn this peer's own height, so a sibling's answer would mislead it.
+  const auto is_caller = [&](const RankedPeer& peer) { return peer.member->identity.view() == request.identity(); };
+  const bool may_forward =
+      channel_->submitter && std::ranges::none_of(ListPeers(context_, *channel_, {})->others, is_caller);
   permission_.emplace(context_.environment, context_.checks, channel_->clients, channel_->judged,
                       "gateway/CommitStatus",
                       msp::SignedData{.data = base::Bytes(std::move(*signed_request.mutable_request())),
                                       .identity = base::Bytes(std::move(*request.mutable_identity())),
                                       .signature = base::Bytes(std::move(*signed_request.mutable_signature()))});
-  permission_->Ask([this](const base::Result<void>& granted) {
+  permission_->Ask([this, may_forward](const base::Result<void>& granted) {
     if (!granted) return call_.Fail(StatusCode::kPermissionDenied, "access denied: " + granted.error().message);
     Wait();
+    if (may_forward && channel_->submitter) AskSibling(*channel_->submitter);
   });
 }
 
@@ -46,7 +53,6 @@ void CommitStatus::Wait() {
     forwarding_.Reset();
     AwaitPrivateData(*commit);
   });
-  if (channel_->submitter) AskSibling(*channel_->submitter);
 }
 
 void CommitStatus::AskSibling(const PeerAddress& sibling) {
