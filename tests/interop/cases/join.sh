@@ -3,7 +3,8 @@
 case_join() {
   local node=peer2.org1 port peers="$PEERS"
   port=$(port_of $node)
-  set_up $node CORE_PEER_GOSSIP_EXTERNALENDPOINT="localhost:$port"
+  # Standby delivery would hide whether the Fabric leader's blocks arrive. The case `mixed` covers it.
+  set_up $node CORE_PEER_GOSSIP_EXTERNALENDPOINT="localhost:$port" CORE_GRAPEVINE_GOSSIP_STANDBYDELIVERY=false
   mark
   start_node $node
   note_identity $node
