@@ -86,17 +86,21 @@ holds_none() { # holds_none NODE COLLECTION...
 }
 has_set() { as_admin "$1" chaincode query -C $CHANNEL -n $CC -c "{\"Args\":[\"getpvt\",\"$2\",\"$3\"]}" | grep -q "^$3:"; } # has_set PEER COLLECTION KEY
 peers_have() { # peers_have "PEER..." COLLECTION...
-  local peers=$1 peer collection i count=0 share=$((${PRIVATE:-1000} / 4)) took
+  local peers=$1 peer collection i count=0 share=$((${PRIVATE:-1000} / 4)) took hash
   shift
   for peer in $peers; do
     for collection in "$@"; do
       for ((i = 0; i < share; i += share / 7)); do
+        # A key whose endorsement failed with a killed peer was never written.
+        hash=$(as_admin "$peer" chaincode query -C $CHANNEL -n $CC -c "{\"Args\":[\"getpvthash\",\"$collection\",\"all-$collection-$i\"]}") || return 1
+        [ -n "$hash" ] || continue
         took=$(until_true 90 has_set "$peer" "$collection" "all-$collection-$i") || { echo "$took"; return 1; }
         count=$((count + 1))
       done
     done
   done
   echo "$count keys"
+  [ $count -gt 0 ]
 }
 admitted_later() { # admitted_later NODE
   jq "map(if .name == \"colorg1\" then .policy = \"OR('Org1MSP.member','Org2MSP.member')\" else . end)" \
