@@ -97,7 +97,8 @@ TEST(GatewayLag, AfterARejectionASiblingNeedsAlsoCommitsWhoseStatusNobodyHasAske
   ASSERT_EQ(first->code(), StatusCode::kOk);
 
   world.AddTransactions({{.id = "seen in an event"}});
-  world.AddTransactions({{.id = "written", .code = protos::DUPLICATE_TXID}});
+  constexpr int kDuplicateId = 9;
+  world.AddTransactions({{.id = "written", .code = kDuplicateId}});
   EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({"Org1MSP"}))->code(), StatusCode::kAborted);
   EXPECT_TRUE(world.question->request().ToString().contains("seen in an event"));
   EXPECT_THAT(world.other.answers.asked, SizeIs(1));
