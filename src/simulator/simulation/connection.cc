@@ -317,7 +317,7 @@ base::Handle SimulatedConnection::Unary(std::string_view method, base::Bytes req
   if (!ends_[kClient].open || is_retired_) {
     call.deadline =
         executor(kClient).After({}, [this, id] { CompleteCall(id, {RefusalOfConnection(is_retired_), {}}); });
-  } else if (open(kServer) && host(kServer).accepting().StreamHandlerOf(std::string(method)) != nullptr) {
+  } else if (ends_[kServer].open && host(kServer).accepting().StreamHandlerOf(std::string(method)) != nullptr) {
     auto streamed = std::make_unique<StreamedCall>(Open(method, std::move(options)), std::move(request),
                                                    std::bind_front(&SimulatedConnection::CompleteCall, this, id));
     call.deadline = base::Handle([streamed = std::move(streamed)]() mutable { streamed.reset(); });
