@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <stdexcept>
 
 #include "base/bytes.h"
 #include "base/characters.h"
@@ -24,31 +23,9 @@ inline std::string DecodeJson(base::ByteView file) {
 
 // Deeper values are left out. They have no meaning, and copying them would overflow the stack.
 inline constexpr int kMaxPackageJsonDepth = 64;
-// The parser's time grows with the square of the number of names and values. Real files have about twenty.
-inline constexpr int kMaxPackageJsonItems = 20'000;
 
 // Decodes and parses a file. The error says what is wrong with it, but does not name it.
-inline base::Result<nlohmann::ordered_json> ParsePackageJson(base::ByteView file) {
-  using Json = nlohmann::ordered_json;
-  int items = 0;
-  const auto keep = [&items](int depth, Json::parse_event_t event, const Json& /*value*/) {
-    if (depth > kMaxPackageJsonDepth) return false;
-    if (event != Json::parse_event_t::object_end && event != Json::parse_event_t::array_end) ++items;
-    if (items > kMaxPackageJsonItems) throw std::length_error("");  // Nothing else stops the parser.
-    return true;
-  };
-  try {
-    return Json::parse(DecodeJson(file), keep);
-  } catch (const std::length_error&) {
-    return base::Fail(base::ErrorCode::kInvalid, "it has more than {} names and values", kMaxPackageJsonItems);
-  } catch (const Json::exception& error) {
-    // The rest of the parser's message quotes the file, which may hold a private key.
-    const base::ByteView message = error.what();
-    return base::Fail(base::ErrorCode::kInvalid, "{}",
-                      message.contains("unexpected end of input") ? "unexpected end of JSON input"
-                                                                  : message.substr(0, message.find("; last read")));
-  }
-}
+base::Result<nlohmann::ordered_json> ParsePackageJson(base::ByteView file);
 
 // `lower` has no capital letters.
 inline bool EqualsInAnyCase(base::ByteView text, base::ByteView lower) {

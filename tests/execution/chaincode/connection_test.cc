@@ -35,14 +35,20 @@ TEST(Connection, DeepNestingDoesNotOverflowTheStack) {
   EXPECT_EQ(ParseConnection(R"({"x":)" + nested + R"(,"address":"a:1"})", "").value().address, "a:1");
 }
 
-TEST(Connection, TooManyMembersAreRefused) {
-  const auto with_members = [](int count) {
-    std::string text = "{";
-    for (int i = 0; i < count; ++i) text += "\"" + std::to_string(i) + "\":0,";
-    return text + R"("address":"a:1"})";
-  };
-  EXPECT_EQ(ParseConnection(with_members(1'000), "").value().address, "a:1");
-  EXPECT_THAT(ErrorOf(with_members(10'000)), HasSubstr("more than 20000 names and values"));
+TEST(Connection, TheNumberOfMembersIsNotLimited) {
+  std::string text = "{";
+  for (int i = 0; i < 30'000; ++i) text += "\"" + std::to_string(i) + "\":{},";
+  EXPECT_EQ(ParseConnection(text + R"("address":"a:1"})", "").value().address, "a:1");
+}
+
+TEST(Connection, TheLastOfRepeatedMembersCounts) {
+  EXPECT_EQ(ParseConnection(R"({"address":"a:1","x":{"address":"b:2"},"address":"c:3"})", "").value().address, "c:3");
+  EXPECT_EQ(ParseConnection(R"({"address":"{{.a.b}}"})", R"({"a":{"b":1},"a":{"b":2}})").value().address, "2");
+}
+
+TEST(Connection, ATemplateTakesValuesOfEveryKind) {
+  const std::string value = R"({"z":[null,true,-1,2,0.5,"a",[],{}],"b":{"c":[[1]]}})";
+  EXPECT_EQ(ParseConnection(R"({"address":"{{.a}}"})", R"({"a":)" + value + "}").value().address, value);
 }
 
 TEST(Connection, ASyntaxErrorNamesItsLineButDoesNotQuoteAKey) {
