@@ -21,7 +21,7 @@ template <typename T>
 T Need(base::Result<T> result, const char* subject) {
   if (result) return *std::move(result);
   fmt::print(stderr, "error: {}: {}\n", subject, result.error().message);
-  std::exit(1);
+  std::_Exit(1);  // std::exit would free OpenSSL's state while the workers use it.
 }
 
 struct Warnings : base::LogSink {
@@ -41,7 +41,7 @@ auto Configure(channel::GossipService& service, msp::MspMessageCrypto& crypto, c
     }
   }
   crypto.SetChannel(config->channel_id(), config);
-  if (!service.JoinChannel(config->channel_id(), join)) std::exit(1);  // The log has the reason.
+  if (!service.JoinChannel(config->channel_id(), join)) std::_Exit(1);  // The log has the reason.
   service.SuspectPeers([] {});
   std::vector<std::string> pems;
   for (const auto& ca : config->application_tls_authorities()) pems.push_back(msp::EncodePem("CERTIFICATE", ca->der()));

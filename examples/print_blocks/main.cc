@@ -16,7 +16,7 @@ template <typename T>
 T Need(base::Result<T> result) {
   if (result) return *std::move(result);
   std::fprintf(stderr, "%s\n", result.error().message.c_str());
-  std::exit(1);
+  std::_Exit(1);  // std::exit would free OpenSSL's state while the workers use it.
 }
 
 int main(int argc, char** argv) {

@@ -129,6 +129,15 @@ TEST(SourceTree, ChecksCanFail) {
   EXPECT_EQ(Report(check, ""), "");
 }
 
+// std::exit frees OpenSSL's state without stopping the workers that use it, so the program crashes now and then.
+TEST(SourceTree, ExamplesDoNotRunExitHandlersBesideWorkers) {
+  const auto check = [](std::string_view path, std::string_view source) {
+    const bool is_unsafe = source.contains("WorkerPool") && source.contains("std::exit(");
+    return is_unsafe ? Findings{std::string(path) + ": call std::_Exit instead of std::exit"} : Findings();
+  };
+  EXPECT_EQ(Report(check, "examples/"), "");
+}
+
 TEST(SourceTree, OnlyAdaptersIncludeAdapters) {
   std::string report;
   for (const SourceFile& file : AllSources()) {
