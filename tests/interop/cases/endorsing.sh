@@ -10,6 +10,7 @@ case_endorsing() {
   set_up $node $STATIC
   if [ -n "${PLAIN:-}" ]; then start $node && join $node; else start_node $node; fi
   until_true 60 equal_chains $node $PEERS > /dev/null
+  [ -n "${PLAIN:-}" ] || until_true 120 judged $node > /dev/null
   installs
   until_true 30 answers $node > /dev/null || { row endorsing "all else" "not checked" "the node does not endorse: $(refusal $node)"; return; }
   endorses_alone

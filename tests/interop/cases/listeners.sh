@@ -9,6 +9,7 @@ case_listeners() {
   start_node $node
   cut_blocks 1
   until_true 60 equal_chains $node peer0.org1 peer1.org1 > /dev/null
+  until_true 120 judged $node > /dev/null # Catching up must not count as the cost of the listeners.
   for name in peer1.org1 $node; do
     report listeners "$(kind $name): ${LISTENERS:-200} listeners at ${RATE:-50} blocks per second, one transaction each" listened $name
   done

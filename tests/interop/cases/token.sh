@@ -16,6 +16,7 @@ case_token() {
     CORE_PEER_BCCSP_PKCS11_HASH=SHA2 CORE_PEER_BCCSP_PKCS11_SECURITY=256
   start_node $node
   report token "it gets the chain, and knows the other peers" both same_chains 60 $node $PEERS -- until_true 30 knows $node $PEERS
+  until_true 120 judged $node > /dev/null # Until then it endorses with an earlier definition of the chaincode.
   report token "it endorses" both installed $node -- until_true 30 answers $node
   report token "with a peer of the other organisation: 200 transactions, 50 at a time" load 200 -c 50 -peers "$(addresses $node $partner)"
   report token "the same endorsements, valid at both: public and private data" both together '{"Args":["put","both","1"]}' -- private_by_both colpush
