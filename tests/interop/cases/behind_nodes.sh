@@ -4,6 +4,8 @@
 case_behind_nodes() {
   if [ "$BFT" != 1 ]; then row "15, 22" "Fabric peers behind two nodes" "not checked" "BFT=1 starts SmartBFT orderers, with Fabric 3"; return; fi
   local nodes="peer5.org1 peer5.org2" name peers
+  # As in Fabric 3's sample file, no peer gossips blocks. So the Fabric peers get them only from their deliver streams.
+  local STATIC="$STATIC CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=false CORE_PEER_GOSSIP_STATE_ENABLED=false"
   peers=$(followers)
   # shellcheck disable=SC2086
   {

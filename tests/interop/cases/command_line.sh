@@ -3,7 +3,7 @@
 transcript_of() { # transcript_of PROGRAM FILE
   GRAPEVINE=$GRAPEVINE PEER=$1 ORGANIZATIONS=$CRYPTO SNAPSHOTS=$DATA/peer0.org1/snapshots ORDERER_ADDRESS=$ORDERER ORDERER_CA=$ORD_CA \
     PEER0_ORG1_ADDRESS=127.0.0.1:$(port_of peer0.org1) PEER0_ORG1_CA=$ORG1_CA PEER0_ORG2_ADDRESS=127.0.0.1:$(port_of peer0.org2) PEER0_ORG2_CA=$ORG2_CA \
-    FABRIC_2=$(grep -E '^v?2\.' <<< "$fabric_version") timeout 900 "$INTEROP/../peer/commands.sh" > "$2" 2>&1 || { tail -n 3 "$2"; return 1; }
+    FABRIC_2=$(grep -E '^v?2\.' <<< "$fabric_version") timeout 900 "$INTEROP/../peer_command/commands.sh" > "$2" 2>&1 || { tail -n 3 "$2"; return 1; }
   ! grep -E '^(NOT:|status 0)' "$2" && echo "$(grep -c '^\$ peer' "$2") commands"
 }
 

@@ -9,8 +9,8 @@ case_orderers() {
   mark
   start_node $node
   report 41 "a node pulls from a SmartBFT service" both load 20 -- same_chains 30 $node $PEERS
-  report 41 "the orderer it reads from is killed" loses_source $node kill start
-  report 41 "the orderer it reads from is frozen" loses_source $node freeze thaw
+  report 41 "the orderer it reads from is killed" loses_source $node kill
+  report 41 "the orderer it reads from is frozen" loses_source $node freeze
   report 41 "status shows the suspicion meanwhile" shown "without block"
   report 41 "one line in the log for each of these outages, and one for its end" until_true 10 outage_lines $node
   report 41 "equal chains" same_chains 60 $node $PEERS
@@ -27,7 +27,7 @@ has_left() { # has_left NODE ORDERER: for another one; keeps what the status has
   gv "$1" node status >> "$WORK/status"
   return 1
 }
-# loses_source NODE HARM REPAIR: what happens to the orderer; then transactions come by way of another one
+# loses_source NODE HARM: kills or freezes its orderer, sends transactions through another one, and restarts the first.
 loses_source() {
   local node=$1 lost other begin number loader status=0
   lost=$(source_of "$node")
@@ -48,7 +48,8 @@ loses_source() {
   POLL_INTERVAL=0.2 poll 60 has_left "$node" "$lost" || { echo "$lost is not left within 60 s"; status=1; }
   echo "pulls from $(source_of "$node") after $(seconds_since "$begin") s"
   # The service can do without one of the four: the next one is lost when this one takes part again.
-  { "$INTEROP/network/orderer.sh" "$3" "$lost" && until_true 60 takes_part "$lost" > /dev/null; } || { echo "$lost does not come back"; status=1; }
+  stop_one "$lost" -KILL
+  { "$INTEROP/network/orderer.sh" start "$lost" && until_true 60 takes_part "$lost" > /dev/null; } || { echo "$lost does not come back"; status=1; }
   kill "$loader" 2> /dev/null
   wait "$loader" 2> /dev/null
   return $status
