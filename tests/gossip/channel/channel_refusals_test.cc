@@ -196,6 +196,20 @@ TEST_F(ServiceRefusalsTest, OnlyBlocksAndLeadershipOfJoinedChannelsAreGossiped) 
   EXPECT_EQ(service().Channels(), std::vector<std::string>{kMyChannel});
 }
 
+TEST_F(ServiceRefusalsTest, ARemovedChannelIsAnsweredAsAFormerOne) {
+  service().LeaveChannel(kMyChannel);
+  ASSERT_TRUE(network_.RunUntil([&] { return service().Channels().empty(); }, 1min));
+  const auto state_info_bytes = [&] {
+    return network_.peer(0).host().metrics().CounterValue("gossip_comm_bytes_sent", {{"type", "state_info"}});
+  };
+  const std::uint64_t before = state_info_bytes();
+  GossipService& asking = network_.peer(1).gossip();
+  const auto mac = base::Bytes::Copy(msp::ChannelMac(asking.Self().pki_id, kMyChannel).view());
+  asking.Send(wire::NewMessage(wire::StateInfoPullRequest{mac}), {service().Self().remote()});
+  network_.RunFor(10ms);
+  EXPECT_GT(state_info_bytes(), before);
+}
+
 TEST_F(ServiceRefusalsTest, AMessageWithAWrongTagOrChannelIsRefused) {
   const wire::PullHello hello{1, wire::PullType::kBlock};
   const std::pair<wire::Message, const char*> cases[] = {
