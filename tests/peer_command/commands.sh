@@ -247,12 +247,14 @@ configuring() {
 }
 
 start_node() { # start_node FOLDER: a node with the first peer's identity, which gets no blocks
-  local own=$ORGANIZATIONS/peerOrganizations/org1.example.com/peers/peer0.org1.example.com
+  local own=$ORGANIZATIONS/peerOrganizations/org1.example.com/peers/peer0.org1.example.com clock
   mkdir -p "$1" && ln -sf "$GRAPEVINE" "$1/peer" && mkfifo "$1/ready"
   cat > "$1/core.yaml" <<< "peer: {id: new, localMspId: Org1MSP, mspConfigPath: $own/msp, fileSystemPath: data, address: '127.0.0.1:0', listenAddress: '127.0.0.1:0',
     chaincodeListenAddress: '127.0.0.1:0', gossip: {orgLeader: false, useLeaderElection: false},
     tls: {enabled: true, cert: {file: $own/tls/server.crt}, key: {file: $own/tls/server.key}, rootcert: {file: $own/tls/ca.crt}}}"
-  env -i FABRIC_CFG_PATH="$work/$1" "$1/peer" node start > "$1/ready" 2> "$1/log" &
+  # The peer inherits only the variables of libfaketime, so that its clock agrees with that of its clients.
+  mapfile -t clock < <(env | grep -E '^(LD_PRELOAD|NO_FAKE_STAT|FAKETIME[A-Z_]*)=')
+  env -i "${clock[@]}" FABRIC_CFG_PATH="$work/$1" "$1/peer" node start > "$1/ready" 2> "$1/log" &
   node=$!
   exec 3< "$1/ready"
   IFS=' ,' read -r _ _ _ _ _ _ CORE_PEER_ADDRESS _ <&3 || { cat "$1/log"; exit 1; }
