@@ -5,9 +5,9 @@
 set -euo pipefail
 grapevine=$1 source=$2
 work=$(mktemp -d)
-node_pid='' orderer_pid=''
+node_pid='' orderer_pid='' tail_pid=''
 finish() {
-  for pid in $node_pid $orderer_pid; do kill "$pid" || true; done
+  for pid in $node_pid $orderer_pid $tail_pid; do kill "$pid" || true; done
   wait
   rm -rf "$work"
 }
@@ -18,7 +18,7 @@ for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
 fail() { echo "$*" >&2; cat "$work/log" >&2; exit 1; }
 has() { grep -qE -- "$1" "$2" || fail "$2 lacks $1"; }
 
-data=$work/windows-drive/share/data preload=$3
+data=$work/windows-drive/share/data preload=$3${LD_PRELOAD:+ $LD_PRELOAD}
 mkdir -p "$data"
 ln -s "$grapevine" "$work/peer"
 make_network "$grapevine" 3
@@ -60,6 +60,7 @@ exec 6< <(exec "$grapevine" channel tail -c mychannel)
 tail_pid=$!
 timeout 60 grep -q '"block":3[,}]' <&6 || fail "the blocks are not committed"
 kill "$tail_pid" 2> /dev/null || true
+tail_pid=''
 
 # A package is installed where the Fabric peer finds it.
 echo '{"address": "127.0.0.1:1", "dial_timeout": "1s"}' > "$work/connection.json"
