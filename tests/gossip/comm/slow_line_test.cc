@@ -100,18 +100,8 @@ TEST_F(SlowLineTest, AnArrivalIsCancelledOnlyAfterAnAwaitedAcknowledgement) {
   EXPECT_TRUE(IsAcknowledged());
   RunFor(30s);
   EXPECT_TRUE(sender_.arrivals.empty());
-}
 
-TEST_F(SlowLineTest, AFinishedCancellationDoesNotRepeatALaterMessage) {
-  Node& receiver = AddReceiver();
-  SendWithAck(100, {receiver.remote()});
-  ASSERT_TRUE(RunUntil([&] { return receiver.arrivals.size() == 2; }));
-  receiver.arrivals[1]->Ack("");
-  receiver.arrivals[0]->Respond(Taking(20));
-  sender_.comm->CancelArrival(receiver.pki_id());
-  ASSERT_TRUE(IsAcknowledged());
-  RunFor(30s);
-
+  // The finished cancellation must not cause a later unacknowledged message to be sent again.
   results_.clear();
   SendWithAck(100, {receiver.remote()});
   EXPECT_FALSE(IsAcknowledged());
