@@ -44,7 +44,7 @@ struct ChannelConfig {
   std::size_t max_chaincodes = 10000;                             // in one state info
   std::size_t max_state_info_bytes = std::size_t{1} << 20;        // the largest state info
   std::size_t max_state_info_requests = 8;                        // answered per peer and request interval
-  base::Duration foreign_snapshot_age = std::chrono::seconds(1);  // how old an answer to a foreign peer may be
+  base::Duration foreign_snapshot_age = std::chrono::seconds(1);  // of a cached answer to a foreign or Fabric peer
   std::size_t snapshot_slice = 128;             // elements of a snapshot that are looked at in one event
   std::size_t max_snapshot_verifications = 64;  // at a time, per snapshot or configuration update
   std::size_t max_bad_signatures = 8;           // in one snapshot; then the rest of it is dropped

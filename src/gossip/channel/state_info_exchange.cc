@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "channel/block_announcer.h"
+#include "channel/marks.h"
 #include "channel/site_relay.h"
 #include "channel/state_info_schedule.h"
 #include "channel/withdrawal.h"
@@ -201,8 +202,10 @@ void StateInfoExchange::HandleSnapshot(const ReceivedMessagePtr& message, const 
   answered_ = true;
   // All peers send the same snapshot while the ledger is idle, and Grapevine peers send it byte for byte as this node
   // does.
-  const Answer& answer = answers_[1];
-  if (answer.valid && answer.version == cache_.version() && answer.envelope == message->envelope()) {
+  const auto is_same = [&](const Answer& answer) {
+    return answer.valid && answer.version == cache_.version() && answer.envelope == message->envelope();
+  };
+  if (std::ranges::any_of(answers_[1], is_same)) {
     return duplicates_.Add(message->message().As<wire::StateInfoSnapshot>()->elements.size());
   }
   // One at a time of each peer: more work than that nobody can make this node do.
@@ -277,7 +280,10 @@ void StateInfoExchange::HandlePullRequest(const ReceivedMessagePtr& message) {
   if (config_.is_scheduled && !is_own && digest != 0 && digest == ForeignDigest()) {
     return message->Respond(wire::UnsignedEnvelope(wire::NewMessage(wire::StateInfoSnapshot(), channel_)));
   }
-  message->Respond(AnswerFor(is_own));
+  // A Fabric peer stops reading a snapshot at the first author whose identity it lacks, and may never get that
+  // identity.
+  const bool is_grapevine = FollowsTrees(cache_.Find(requester.pki_id));
+  message->Respond(AnswerFor(is_own, is_grapevine ? Order::kByPkiId : Order::kBestKnownFirst).envelope);
 }
 
 // Foreign peers hear only of those whose external endpoint they may know.
@@ -289,28 +295,38 @@ bool StateInfoExchange::MayTellForeigners(const wire::PkiId& originator) const {
   return peer != nullptr && peer->has_external_endpoint();
 }
 
-const wire::Envelope& StateInfoExchange::AnswerFor(bool own_organization) {
-  Answer& answer = answers_[own_organization ? 1 : 0];
+int StateInfoExchange::RankOf(const ChannelMember& record) const {
+  if (record.peer.pki_id == self_) return 0;
+  if (!std::ranges::binary_search(parts_.peers.Alive(), record.peer.pki_id, {}, &gossip::Peer::pki_id)) return 3;
+  return record.peer.organization == own_organization() ? 1 : 2;
+}
+
+StateInfoExchange::Answer& StateInfoExchange::AnswerFor(bool own_organization, Order order) {
+  Answer& answer = answers_[own_organization ? 1 : 0][order == Order::kByPkiId ? 0 : 1];
   const base::SteadyTime now = environment_.executor.Now();
-  // What foreign peers may hear depends on the membership too.
-  const bool fresh = own_organization || now - answer.made < config_.foreign_snapshot_age;
-  if (answer.valid && answer.version == cache_.version() && fresh) return answer.envelope;
-  wire::StateInfoSnapshot snapshot;
+  // The ranks, and what foreign peers may hear, depend on the membership too.
+  const bool fresh = (own_organization && order == Order::kByPkiId) || now - answer.made < config_.foreign_snapshot_age;
+  if (answer.valid && answer.version == cache_.version() && fresh) return answer;
+  std::multimap<int, const wire::Envelope*> ranked;
   for (const auto& [pki_id, record] : cache_.records()) {
-    if (own_organization || MayTellForeigners(pki_id)) snapshot.elements.push_back(record.state_info);
+    if (!own_organization && !MayTellForeigners(pki_id)) continue;
+    ranked.emplace(order == Order::kByPkiId ? 0 : RankOf(record), &record.state_info);
   }
+  wire::StateInfoSnapshot snapshot;
+  for (const auto& [rank, state_info] : ranked) snapshot.elements.push_back(*state_info);
   const wire::Envelope envelope = wire::UnsignedEnvelope(wire::NewMessage(std::move(snapshot), channel_));
-  const std::uint64_t digest = envelope == answer.envelope ? answer.digest : 0;
-  answer = {.envelope = envelope, .version = cache_.version(), .made = now, .valid = true, .digest = digest};
-  return answer.envelope;
+  if (envelope != answer.envelope) answer = {.envelope = envelope};
+  answer.version = cache_.version();
+  answer.made = now;
+  answer.valid = true;
+  return answer;
 }
 
 // Two peers that know the same state infos have the same answer for foreign peers, whatever their organisations.
 std::uint64_t StateInfoExchange::ForeignDigest() {
-  const wire::Envelope& envelope = AnswerFor(/*own_organization=*/false);
-  std::uint64_t& digest = answers_[0].digest;
-  if (digest == 0) digest = base::FirstWord(crypto::Sha256(envelope.encoded()).view());
-  return digest;
+  Answer& answer = AnswerFor(/*own_organization=*/false, Order::kByPkiId);
+  if (answer.digest == 0) answer.digest = base::FirstWord(crypto::Sha256(answer.envelope.encoded()).view());
+  return answer.digest;
 }
 
 void StateInfoExchange::Request(base::Random& random, bool quiet) {

@@ -126,6 +126,8 @@ class StateInfoExchange {
     std::uint64_t configuration = 0;  // under which it is being checked
   };
   using CandidatePtr = std::shared_ptr<Candidate>;
+  // The order of an answer's elements. Peers with the same state infos have the same answer in order of PKI-ID.
+  enum class Order { kByPkiId, kBestKnownFirst };
   // An encoded answer to pull requests.
   struct Answer {
     wire::Envelope envelope;
@@ -154,7 +156,9 @@ class StateInfoExchange {
   bool LookAt(const std::shared_ptr<Snapshot>& snapshot, const wire::Envelope& element);
 
   bool MayTellForeigners(const wire::PkiId& originator) const;
-  const wire::Envelope& AnswerFor(bool own_organization);
+  // Returns a lower number the more certain it is that a requester has the identity of the record's author.
+  int RankOf(const ChannelMember& record) const;
+  Answer& AnswerFor(bool own_organization, Order order);
   std::uint64_t ForeignDigest();
   void Request(base::Random& random, bool quiet);
   // Tells the members whose turn it is, and adds those whose turn it is to be asked to `partners`.
@@ -183,7 +187,8 @@ class StateInfoExchange {
   std::uint64_t configuration_ = 0;           // counts SetOrganizations
   std::set<wire::PkiId> snapshots_;           // peers one of whose snapshots is being looked at
   std::map<wire::PkiId, std::size_t> asked_;  // pull requests of each peer since the last request tick
-  std::array<Answer, 2> answers_;             // to peers of other organisations, to those of the own one
+  // The first index is 1 for peers of the own organisation and 0 for others. The second is the Order.
+  std::array<std::array<Answer, 2>, 2> answers_;
   std::deque<wire::PkiId> to_verify_again_;
   std::size_t verifying_again_ = 0;
   bool verifying_own_ = false;  // one state info at a time that claims to be this node's

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "channel/marks.h"
 #include "channel/state_info_world.h"
 
 namespace grapevine::channel {
@@ -29,14 +30,55 @@ TEST_F(StateInfoSnapshotTest, ForeignPeersAreNotToldOfHiddenPeersOfTheOwnOrganis
   exchange_->HandlePullRequest(From(open, PullRequestBy(open)));
   exchange_->HandlePullRequest(From(foreign, PullRequestBy(foreign)));
   ASSERT_EQ(answers_.size(), 2U);
-  EXPECT_EQ(Named(answers_[0]),
+  EXPECT_EQ(Sorted(Named(answers_[0])),
             Sorted({open.pki_id, hidden.pki_id, unknown.pki_id, foreign.pki_id, foreign_hidden.pki_id}));
-  EXPECT_EQ(Named(answers_[1]), Sorted({open.pki_id, foreign.pki_id, foreign_hidden.pki_id}));
+  EXPECT_EQ(Sorted(Named(answers_[1])), Sorted({open.pki_id, foreign.pki_id, foreign_hidden.pki_id}));
   const auto message = wire::DecodeMessage(answers_[1].payload());
   EXPECT_EQ(message->channel, kMyChannel);
   EXPECT_EQ(message->tag, wire::Tag::kChannelOrOrg);
   EXPECT_EQ(message->nonce, 0U);
   EXPECT_FALSE(answers_[1].is_signed());
+}
+
+// A Fabric peer stops reading at the first author whose identity it lacks, such as a peer that died before it started.
+TEST_F(StateInfoSnapshotTest, AFabricPeerReadsTheBestKnownAuthorsFirst) {
+  std::vector<OtherPeer> siblings;
+  std::vector<wire::PkiId> foreign;
+  std::vector<wire::PkiId> dead;
+  for (int i = 0; i < 4; ++i) {
+    siblings.push_back(AddPeer("sibling" + std::to_string(i), kOrg1));
+    const OtherPeer other = AddPeer("foreign" + std::to_string(i), kOrg2);
+    const OtherPeer dying = AddPeer("dying" + std::to_string(i), i % 2 == 0 ? kOrg1 : kOrg2);
+    for (const auto& peer : {siblings.back(), other, dying}) PushAndWait(peer, StateInfoOf(peer, {7, 1}));
+    foreign.push_back(other.pki_id);
+    dead.push_back(dying.pki_id);
+  }
+  std::ranges::sort(siblings, {}, &OtherPeer::pki_id);
+  exchange_->Start();
+  exchange_->SetLedgerHeight(2);
+  RunFor(5s);
+  const auto answer_to = [&](const OtherPeer& peer) {
+    exchange_->HandlePullRequest(From(peer, PullRequestBy(peer)));
+    return Named(answers_.back());
+  };
+  const std::vector<OtherPeer> newcomers = {AddPeer("newcomer", kOrg1), AddPeer("foreign newcomer", kOrg2)};
+  for (const auto& newcomer : newcomers) EXPECT_EQ(answer_to(newcomer).front(), node_.pki_id());
+
+  // The order follows the membership, although no state info changes.
+  for (const auto& pki_id : dead) {
+    node_.peers.dead.push_back(*node_.peers.Find(pki_id));
+    std::erase_if(node_.peers.alive, [&](const gossip::Peer& peer) { return peer.pki_id == pki_id; });
+  }
+  RunFor(ChannelConfig().foreign_snapshot_age);
+  std::vector<wire::PkiId> expected = {node_.pki_id()};
+  for (const auto& sibling : siblings) expected.push_back(sibling.pki_id);
+  for (const auto& group : {Sorted(foreign), Sorted(dead)}) expected.insert(expected.end(), group.begin(), group.end());
+  for (const auto& newcomer : newcomers) EXPECT_EQ(answer_to(newcomer), expected);
+
+  // A Grapevine peer skips unknown authors, and compares the answer with its own.
+  const OtherPeer& grapevine = siblings.front();
+  PushAndWait(grapevine, Sign(grapevine, wire::NewMessage(Content(grapevine, {7, 2}), {}, kAnnouncementNonce)));
+  EXPECT_EQ(answer_to(grapevine), Sorted(expected));
 }
 
 // The own state info follows the same rule.
