@@ -124,7 +124,8 @@ random_turn() {
 
 warns_of_trimmed_set() {
   turn_of_node $RANDOM_PEER > /dev/null && has_expected_keys || return
-  if grep -a 'WARN.*Fabric peer' "$LOGS/$RANDOM_PEER.log"; then return 1; fi
+  # A turn on the full disk may have warned about that disk.
+  if grep -a 'WARN.*Fabric peer' "$LOGS/$RANDOM_PEER.log" | grep -av 'No space left on device'; then return 1; fi
   private_call putpvtn own pair 2 && private_call purgepvt own pair-0 || return
   disturb
   stop_one $RANDOM_PEER
