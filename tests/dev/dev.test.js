@@ -263,7 +263,8 @@ test('bad input is told with its remedy, and the next start works', async (t) =>
   fs.writeFileSync(`${source}/library/go.mod`, 'module library\ngo 1.21\n');
   assertFails(start(source), /\[assets Org1MSP\] goodbye[^]*ended before the chaincode registered.*shim.Start/);
   assert.equal(fs.readFileSync(`${source}/go.mod`, 'utf8'), incomplete);
-  assert.equal(start(example).status, 0);
+  const repaired = start(example);
+  assert.equal(repaired.status, 0, repaired.output);
 
   fs.writeFileSync(`${folder}/grapevine-dev/network.json`, '{"format": 0}');
   assertFails(start(example), /another release: --fresh/);

@@ -18,6 +18,9 @@ using base::Result;
 
 namespace {
 
+// Linux chooses this port or a higher one for a program that asks for any free port, unless configured otherwise.
+constexpr std::uint16_t kFirstEphemeralPort = 32768;
+
 enum class PortKind : std::uint8_t { kRequired, kAuthority, kAuxiliary };
 
 struct PortUse {
@@ -104,7 +107,7 @@ Result<std::unique_ptr<PortReservation>> PortReservation::Make(DevPlan& plan) {
 
 // A socket that is bound with SO_REUSEADDR and does not listen lets a server have its port, but nobody by chance.
 Result<void> PortReservation::Reserve(std::uint16_t& port) {
-  const int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (descriptor < 0) return Fail(ErrorCode::kIo, "no socket can be opened: {}", std::strerror(errno));
   sockets_.push_back(descriptor);
   const int on = 1;
@@ -122,6 +125,10 @@ Result<void> PortReservation::Reserve(std::uint16_t& port) {
   getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &size);
   port = ntohs(address.sin_port);
   reserved_.insert(port);
+  // A continued chain needs the same ports. A socket that is connected to itself stays in TIME_WAIT for a minute after
+  // the process has ended or was killed, and Linux does not choose its port for another program in that time. If the
+  // connection fails, only that protection is lost.
+  if (port >= kFirstEphemeralPort) (void)connect(descriptor, reinterpret_cast<sockaddr*>(&address), size);
   return {};
 }
 

@@ -20,7 +20,8 @@ base::Result<void> AssignPorts(std::uint16_t first, DevPlan& plan);
 // A certificate authority keeps a port that the plan names.
 void KeepPorts(const DevPlan& earlier, bool replaces, DevPlan& plan);
 
-// Keeps ports from being given to other programs by chance, also while the network's own servers are closed.
+// Keeps ports from being given to other programs by chance, also while the network's own servers are closed, and for a
+// minute after the reservation has ended.
 class PortReservation {
  public:
   // Replaces each port 0, and each preferred one that is taken, by a free one. kUnavailable names a required port that

@@ -1,6 +1,9 @@
 // The plan of a development network, from grapevine-dev.yaml to the files that applications read. No node runs here.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <nlohmann/json.hpp>
@@ -306,6 +309,26 @@ TEST_F(DevPlanTest, APreferredPortGivesWayToAPeer) {
   EXPECT_EQ(plan.peers[1].port, port);
   EXPECT_NE(plan.peers[0].chaincode_port, port);
   EXPECT_NE(plan.organizations[0].ca->port, port);
+}
+
+// Linux chooses a port for a program only if a socket without SO_REUSEADDR could be bound to it.
+bool MayBeChosenBySystem(std::uint16_t port) {
+  const int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const sockaddr_in address{
+      .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
+  const bool is_bound = bind(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  close(descriptor);
+  return is_bound;
+}
+
+TEST_F(DevPlanTest, FreePortsStayReservedForARestart) {
+  DevPlan plan = TestNetworkPlan({"A"}, {"c"});
+  ASSERT_TRUE(AssignPorts(0, plan));
+  for (const char* start : {"the first start", "a restart"}) {
+    ASSERT_TRUE(PortReservation::Make(plan)) << start;
+    if (plan.peers[0].port < 32768) GTEST_SKIP() << "this system has its own range of ephemeral ports";
+    EXPECT_FALSE(MayBeChosenBySystem(plan.peers[0].port)) << start;
+  }
 }
 
 TEST_F(DevPlanTest, AChainGoesOnUnlessWhatItsChannelsNameHasChanged) {
