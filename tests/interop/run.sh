@@ -17,6 +17,7 @@
 #               and wan, alone, which needs OWN_NETWORK=1
 #               and consortium, alone, which starts twenty peers
 #               and mixed, alone, which starts ten peers of one organisation
+#               and departed, alone, which stops all Fabric peers
 #               and gossip_alone, alone, which needs the target gossip_member
 #               and migration, alone, which needs Go and Fabric 2.5 or later
 #   --soak      instead: load and faults for that many minutes; soak.sh adds slow lines and keeps the plots
