@@ -200,8 +200,8 @@ void StateInfoExchange::Publish(const wire::StateInfo& info, const wire::Envelop
 
 void StateInfoExchange::HandleSnapshot(const ReceivedMessagePtr& message, const Ticket& ticket) {
   answered_ = true;
-  // All peers send the same snapshot while the ledger is idle, and Grapevine peers send it byte for byte as this node
-  // does.
+  // While the ledger is idle, all peers have the same state infos. A snapshot that equals one of this node's own
+  // answers byte for byte holds nothing new. Between Grapevine peers, that is the answer in order of PKI-ID.
   const auto is_same = [&](const Answer& answer) {
     return answer.valid && answer.version == cache_.version() && answer.envelope == message->envelope();
   };
