@@ -84,6 +84,9 @@ for module in "${!go_modules[@]}"; do (cd "$module" && gofmt -l . | diff /dev/nu
 mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\n')
 [ ${#files[@]} -eq 0 ] || clang-format-19 --dry-run -Werror "${files[@]}"
 
+# The rest uses only idle CPU time, because .ci/run builds and tests beside it. The steps above keep their priority: they
+# download packages, which can time out, and hold locks that tests need too.
+renice -n 19 -p $$ >/dev/null || true
 build lint -- grapevine_proto  # the compiler's commands as clang understands them, and the generated headers
 # These are the settings of malloc that the build gives the compiler.
 export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=0x4000000
