@@ -150,6 +150,16 @@ TEST_F(ConnectorTest, APeerThatIsGoneIsToldOfOnceUntilThereWasContact) {
   EXPECT_EQ(log_.lines.size(), 3U);
 }
 
+TEST_F(ConnectorTest, OnlyTheSecondMissingResponseIsAWarning) {
+  CommNode& peer = AddPeer("peer", kOrg1);
+  answers_ = false;
+  connector_->Want("bootstrap", {{peer.host.endpoint(), kOrg1, true}});
+  for (const std::size_t warnings : {0U, 1U, 1U}) {
+    ASSERT_EQ(NextAttempts(1, "no_response").size(), 1U);
+    EXPECT_EQ(log_.lines.size(), warnings);
+  }
+}
+
 TEST_F(ConnectorTest, ErrorsOfEveryKindPause) {
   CommNode& peer = AddPeer("peer", kOrg1);
   answers_ = false;
