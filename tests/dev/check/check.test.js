@@ -10,6 +10,8 @@ const { Network, grapevine } = require('../network');
 const limited = { timeout: 900_000 };
 
 const SECRET = 'price-48000-salt-9f2c';
+// Transaction ids are random, so they can contain the digits of a private value.
+const withoutIds = (output) => output.replace(/\b[0-9a-f]{8}([0-9a-f]{56})?\b/g, 'ID');
 
 // Evaluates the calls that have Get in their name, and submits the others. The command succeeds, so the status is that of the check.
 function runChecked(options, calls) {
@@ -99,7 +101,7 @@ test('Go: each deterministic mistake gets one warning, and the status is 0', lim
   assert.deepEqual(output.match(/(?<=^Warning: \w{8} {2}cc )\w+/gm).sort(), Object.keys(warnings).map(nameOf).sort());
   assert.match(output, new RegExp(`cc Encode: it had private${linesToCheck('go/main.go', 'c.PutState', 'c.put("deal"')}`));
   assert.match(output, new RegExp(`cc Hire: it had private${linesToCheck('go/main.go', '"clerk"')}`));
-  assert.doesNotMatch(output, /48000|left arm|74650/);
+  assert.doesNotMatch(withoutIds(output), /48000|left arm|74650/);
 });
 
 test('Go: the sound functions pass --strict, and so does a mistake that is accepted', limited, () => {
@@ -135,7 +137,7 @@ test('JavaScript: what is not deterministic is found with one peer, with its cau
     'cc Faulty [ignored-error]', 'cc Faulty [private-data-in-block]', 'cc Unsteady:Faulty [private-data-in-block]',
   ]) assert.ok(result.output.includes(line), `${line}\n${result.output}`);
   assert.match(result.output, new RegExp(`cc Faulty: it had private${linesToCheck('node/index.js', 'const put', 'hire:')}`));
-  assert.doesNotMatch(result.output, /cc Stamp|cc Sound|would refuse|74650|left arm/);
+  assert.doesNotMatch(withoutIds(result.output), /cc Stamp|cc Sound|would refuse|74650|left arm/);
 });
 
 test('JavaScript: what the package would lack fails the run, unless the chaincode is a service', limited, () => {
