@@ -91,3 +91,27 @@ access denied
 bicycle=250;boat=900;cart=40;
 END
 done
+
+mkdir "$work/8"
+tar -C "$work/8" -xf "$data/data-folder-8.tar.gz"
+cd "$work/8/project"
+sum_keys > ../sums
+sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
+grapevine dev --host fabric --run 'sha256sum --check --quiet ../sums && grapevine chaincode query assets get bicycle &&
+  grapevine chaincode query assets rangepvt prices z --org ShopMSP' > answers
+diff -u - answers <<'END'
+{"id":"bicycle","owner":"Eve"}
+bicycle=260;
+END
+
+# The peer's history is read from its sealed block files.
+cd "$work/8"
+export FABRIC_CFG_PATH=$PWD
+mkfifo ready
+grapevine node start --ready-fd 3 3> ready &
+peer=$!
+trap 'kill "$peer"; wait; rm -rf "$work"' EXIT
+grep -q ready ready
+timeout 60 grep -q '"block":20[,}]' < <(exec grapevine channel tail -c mychannel)
+diff -u <(echo white yellow green red blue) <(grapevine state get labcc asset1 --history | grep -oE 'white|yellow|green|red|blue' | xargs)
+ls data/lifecycle/chaincodes/basic.4a710b1d*
