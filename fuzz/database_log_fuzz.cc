@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "database/log_batches.h"
 #include "database/log_format.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -18,6 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   AppendLogRecord(log, bytes);
   const ParsedLog parsed = ParseLog(log);
   if (parsed.records.size() < 2 || parsed.records[1].content != bytes || parsed.intact_bytes > log.size()) std::abort();
+  if (ParseBatchLog(log, SequenceAfterBatch(bytes) - 1).records.size() < parsed.records.size()) std::abort();
   std::string written;
   for (const ParsedLog::Record& record : parsed.records) AppendLogRecord(written, record.content);
   const ParsedLog again = ParseLog(written);

@@ -34,6 +34,7 @@ seed_corpus() {
       done ;;
     config_block) cp $data/*.block $data/blocks/config-*.block "$2" ;;
     filtered_block) for block in tests/data/validation/malformed/blocks/*.block; do cp "$block" "$2"; done ;;
+    database_table) cp tests/data/data-folder-2/grapevine/private_data/*.sst "$2" ;;
     broadcast) cp tests/data/ordering/broadcast/*.pb "$2" ;;
     config_update) build/$preset/fuzz/config_update_seeds "$2" ;;
     ca_request)

@@ -34,7 +34,8 @@ grapevine_component(services DEPENDS delivery endorsement PRIVATE_LIBRARIES nloh
 grapevine_component(config DEPENDS statetransfer election delivery PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
 grapevine_component(node DEPENDS config privatedata services follower)
 grapevine_component(http DEPENDS os rpc PRIVATE_LIBRARIES PkgConfig::MICROHTTPD)
-grapevine_component(database DEPENDS os ledger PRIVATE_LIBRARIES leveldb::leveldb PkgConfig::ROCKSDB)
+grapevine_component(database DEPENDS os ledger PRIVATE_LIBRARIES leveldb::leveldb PkgConfig::ROCKSDB snappy)
+target_include_directories(grapevine_database SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 grapevine_component(storage DEPENDS database node ordering)
 grapevine_component(launching DEPENDS storage rpc PRIVATE_LIBRARIES PkgConfig::ARCHIVE nlohmann_json::nlohmann_json OpenSSL::Crypto)
 target_include_directories(grapevine_launching SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
@@ -89,7 +90,8 @@ if(PROJECT_IS_TOP_LEVEL)
     grapevine_join(peer services node rpc os http database storage launching operations runtime)
     grapevine_join(state state query validation chaincode endorsement follower privatedata)
     target_include_directories(grapevine_base PRIVATE ${GRAPEVINE_SOURCE_ROOTS})
-    target_include_directories(grapevine_base SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/proto ${BEAST_INCLUDE_DIR})
+    target_include_directories(grapevine_base SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/proto ${BEAST_INCLUDE_DIR}
+                               ${XXHASH_INCLUDE_DIR})
     target_link_libraries(grapevine_base PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
     # The long simulations spend most of their time in this unit. The basic tests use the demo's, and ThreadSanitizer
     # runs no simulations.

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "database/rocksdb_recovery.h"
 #include "database/storage_memory.h"
 #include "os/posix_files.h"
 #include "storage/data_folder.h"
@@ -54,6 +55,8 @@ struct Stores {
 void Work(const fs::path& folder, const std::vector<base::Bytes>& chain, std::atomic<std::size_t>& acknowledged) {
   std::optional<Stores> stores;
   for (std::size_t round = 0; round < chain.size(); ++round) {
+    // The second start recovers the private store.
+    if (round == kRoundsPerStart) fs::create_directory(folder / "grapevine/private_data" / runtime::kRecoveringFolder);
     if (round % kRoundsPerStart == 0) stores.emplace(folder);
     if (const auto error = stores->blocks->Append({&chain[round], 1}).error) throw std::runtime_error(error->message);
     ++acknowledged;

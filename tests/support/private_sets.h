@@ -91,10 +91,8 @@ struct PublicPart {
   std::string value;
 };
 
-// An endorsed transaction of the chaincode. The endorsers are serialised identities; they sign nothing.
-inline std::string PrivateTransaction(const std::string& tx_id, const std::vector<PrivatePart>& parts,
-                                      const std::vector<std::string>& endorsers = {},
-                                      const std::vector<PublicPart>& public_parts = {}) {
+// Returns the results of a transaction that writes these parts.
+inline ::rwset::TxReadWriteSet HashedResults(const std::vector<PrivatePart>& parts) {
   ::rwset::TxReadWriteSet results;
   auto* part = results.add_ns_rwset();
   part->set_namespace_(kChaincode);
@@ -112,6 +110,14 @@ inline std::string PrivateTransaction(const std::string& tx_id, const std::vecto
     collection->set_hashed_rwset(hashes.SerializeAsString());
     collection->set_pvt_rwset_hash(crypto::Sha256(WriteSet(written.writes)).ToString());
   }
+  return results;
+}
+
+// An endorsed transaction of the chaincode. The endorsers are serialised identities; they sign nothing.
+inline std::string PrivateTransaction(const std::string& tx_id, const std::vector<PrivatePart>& parts,
+                                      const std::vector<std::string>& endorsers = {},
+                                      const std::vector<PublicPart>& public_parts = {}) {
+  ::rwset::TxReadWriteSet results = HashedResults(parts);
   for (const PublicPart& written : public_parts) {
     ::kvrwset::KVRWSet rwset;
     auto* write = rwset.add_writes();

@@ -34,6 +34,8 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedRe
     return bytes <= max_bytes;
   });
   if (!read) return std::unexpected(read.error());
+  // Another thread may have recovered the store since the first check.
+  if (auto checked = reader.CheckPurgesHold(first); !checked) return std::unexpected(checked.error());
   RightsFinder finder(chain, stored_height);
   for (Held& set : held) {
     auto rights = finder.Find({set.place.chaincode, set.place.collection}, set.place.block);

@@ -2,12 +2,15 @@
 // that of another chain goes.
 #include <algorithm>
 #include <cstddef>
+#include <set>
 #include <utility>
 
 #include "base/damage_mark.h"
+#include "crypto/hash.h"
 #include "privatedata/committed_store.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
+#include "privatedata/value_entries.h"
 
 namespace grapevine::privatedata {
 
@@ -17,6 +20,17 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kMaxOpenChanges = 10'000;
+
+// Purges and expiry take keys out of a set, so any of them may be absent.
+bool HasOnlyCommittedValues(ByteView rwset, const CommittedSet& committed) {
+  if (crypto::Sha256(rwset).view() == committed.hash) return true;
+  std::set<std::pair<ByteView, ByteView>> hashes;
+  for (const state::KeyWrite* write : committed.writes) hashes.emplace(write->key, write->value);
+  return std::ranges::all_of(WrittenValuesOf(rwset), [&](const WrittenValue& write) {
+    return write.value.empty() ||
+           hashes.contains({crypto::Sha256(write.key).view(), crypto::Sha256(write.value).view()});
+  });
+}
 
 }  // namespace
 
@@ -55,6 +69,14 @@ Result<void> CommittedStore::Mend(const FindEnd& find_end, const GatherProgress&
   if (auto mended = MendMissing(); !mended) return mended;
   for (const auto& [name, use] : uses_) changed_uses_.insert(name);
   return WriteProgress(progress);
+}
+
+Result<void> CommittedStore::RemoveIfWrong(const SetPlace& place, const CommittedSet& committed) {
+  const auto held = Read(place);
+  if (!held) return std::unexpected(held.error());
+  if (!*held || HasOnlyCommittedValues(**held, committed)) return {};
+  RemoveHeld(place, **held);
+  return Write();
 }
 
 Result<void> CommittedStore::MendHeld(const FindEnd& find_end) {

@@ -493,11 +493,7 @@ Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashe
     RemoveKeys(place, **held, [&](ByteView hash) { return !kept.contains(hash); });
     Describe(place, *renewed);
   } else if (*held) {
-    --use.held;
-    use.bytes -= (*held)->size();
-    indexes_.Remove(place, **held, {}, batch_);
-    batch_.Delete(Key(kHeldKind, PlaceKey(place)));
-    LeaveGarbage(place.block);
+    RemoveHeld(place, **held);
     ++use.expired;
   } else if (const auto missing = FindMissing(place); !missing) {
     return std::unexpected(missing.error());
@@ -511,6 +507,15 @@ Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashe
     if (!kept.contains(hash)) batch_.Delete(Key(kKeyKind, NamedKey(place, hash)));
   });
   return {};
+}
+
+void CommittedStore::RemoveHeld(const SetPlace& place, ByteView rwset) {
+  CollectionUse& use = UseOf(place);
+  --use.held;
+  use.bytes -= rwset.size();
+  indexes_.Remove(place, rwset, {}, batch_);
+  batch_.Delete(Key(kHeldKind, PlaceKey(place)));
+  LeaveGarbage(place.block);
 }
 
 void CommittedStore::RemoveKeys(const SetPlace& place, ByteView rwset, const KeyTest& goes) {

@@ -254,6 +254,8 @@ class CommittedStore : public CommittedReader {
   // and counts it; the blocks have to tell what is not. `progress` is that from now on. Takes as long as reading
   // everything.
   base::Result<void> Mend(const FindEnd& find_end, const GatherProgress& progress);
+  // Removes a set that has outlasted damage if it has a value that its transaction did not write.
+  base::Result<void> RemoveIfWrong(const SetPlace& place, const CommittedSet& committed);
 
  private:
   CollectionUse& UseOf(const SetPlace& place);
@@ -266,6 +268,7 @@ class CommittedStore : public CommittedReader {
   void Describe(const SetPlace& place, const SetFacts& facts);
   base::Result<void> ExpireSet(const SetPlace& place, base::ByteView key_hashes, std::uint64_t block,
                                const FindRenewed& find_renewed);
+  void RemoveHeld(const SetPlace& place, base::ByteView rwset);
   void RemoveKeys(const SetPlace& place, base::ByteView rwset, const KeyTest& goes);
   base::Result<void> Trim(const SetPlace& place);
   base::Result<void> NotePurged(const SetPlace& place, base::ByteView key_hash, std::uint64_t block);

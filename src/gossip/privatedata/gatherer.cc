@@ -137,15 +137,18 @@ class Gatherer::BlockStep {
     if (!names_.insert(name).second) {  // an id twice in a block: the first one's data must be there
       if (auto written = gatherer_.store_.Write(); !written) return written;
     }
+    CommittedStore& store = gatherer_.store_;
+    const bool is_recovering = store.progress() && place.block < store.progress()->lost_to;
+    if (auto checked = is_recovering ? store.RemoveIfWrong(place, set) : Result<void>(); !checked) return checked;
     auto pushed = gatherer_.pushed_.Take(name, set.hash, gatherer_.store_.batch());
     if (!pushed) return std::unexpected(pushed.error());
     gathered_.wrong += pushed->wrong;
+    if (is_recovering && pushed->content) store.LeaveGarbage(place.block);  // It may have a purged value.
     const auto imported = imported_.find(place);
     const bool is_imported = imported != imported_.end() && IsCommittedSetOrRest(imported->second, set);
     // The Fabric peer may have had its right from a later definition, which is not known here yet.
     if (!is_imported && !rights->IsMember(gatherer_.organization_)) return {};
 
-    CommittedStore& store = gatherer_.store_;
     MissingRecord record{.tx_id = name.tx_id,
                          .hash = std::string(set.hash),
                          .endorsers = {},
@@ -244,6 +247,7 @@ Result<void> Gatherer::Mend(CommittedChain& chain, GatherProgress progress, cons
   progress.older = 0;
   progress.snapshot_key.clear();
   progress.older_end = std::max(progress.older_end, progress.next);
+  if (auto kept = pushed_.KeepBareContent(chain.height()); !kept) return kept;
   if (auto mended = pushed_.Mend(); !mended) return mended;
   RightsFinder finder(chain);
   return store_.Mend(

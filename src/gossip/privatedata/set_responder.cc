@@ -137,6 +137,11 @@ Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<Foun
     read.bytes += rwset.size();
     rwsets.push_back(std::move(rwset));
   }
+  // The store may have been recovered since the sets were found.
+  for (const wire::PrivateDataElement& element : read.elements) {
+    const auto checked = readers.chain ? readers.committed.CheckPurgesHold(element.digest.block) : Result<void>();
+    if (!checked) return std::unexpected(checked.error());
+  }
   return read;
 }
 

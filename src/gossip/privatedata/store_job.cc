@@ -133,13 +133,17 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   return WriteNote(work.now);
 }
 
-// The blocks that were not looked at may still need what was pushed for them.
+// The blocks that were not looked at, or not since damage, may still need what was pushed for them.
 std::uint64_t PrivateStore::PurgeBelow(const StoreWork& work) {
   if (work.purge_below == 0 || !work.retention) return work.purge_below;
   CommittedStore& store = gatherer_.store();
   if (!store.Load()) return 0;  // another time
+  const GatherProgress progress = store.progress().value_or(GatherProgress());
+  const bool gathers = store.progress() || work.chain != nullptr;
+  if (gathers && store.DamageMark() != progress.damage) return 0;
   if (!store.progress()) return work.purge_below;
-  const std::uint64_t next = store.progress()->next;
+  const std::uint64_t next =
+      progress.lost_to > 0 && progress.older < progress.older_end ? progress.older : progress.next;
   return std::min(work.purge_below, next - std::min(next, *work.retention));
 }
 

@@ -444,6 +444,18 @@ Result<TransientStore::Taken> TransientStore::Take(const SetName& name, ByteView
   return taken;
 }
 
+Result<void> TransientStore::KeepBareContent(std::uint64_t height) {
+  base::IndexBatch batch;
+  auto walked = WalkKeys(index_, prefix_ + kContentKind, [&](ByteView id) -> Result<void> {
+    const std::string key = prefix_ + kConfigKind + std::string(id);
+    const auto config = index_.Get(key);
+    if (!config) return std::unexpected(config.error());
+    if (!*config) batch.Put(key, wire::FieldWriter().Integer(3, height).Take());
+    return {};
+  });
+  return walked ? Write(batch, false) : walked;
+}
+
 Result<void> TransientStore::Mend() {
   loaded_ = false;
   base::IndexBatch batch;
@@ -470,10 +482,10 @@ Result<void> TransientStore::Mend() {
     if (!mended) return mended;
     mended = WalkKeys(index_, prefix_ + kind, [&](ByteView rest) -> Result<void> {
       ByteView id = rest;
-      if (kind == kAgeKind) ledger::TakeOrderPreserving(id);
+      const auto height = kind == kAgeKind ? ledger::TakeOrderPreserving(id) : std::nullopt;
       const auto config = index_.Get(prefix_ + kConfigKind + std::string(id));
       if (!config) return std::unexpected(config.error());
-      if (!*config) batch.Delete(prefix_ + kind + std::string(rest));
+      if (!*config || (height && *height != HeightIn(**config))) batch.Delete(prefix_ + kind + std::string(rest));
       return {};
     });
   }

@@ -134,6 +134,9 @@ class TransientStore {
 
   // Mends the store after damage of the index: a set that lacks its content or configuration is removed entirely.
   base::Result<void> Mend();
+  // Call this before Mend to keep a set that lacks only its configuration, as if it had been pushed at this height. It
+  // can be committed here, and no other peer gets it until then.
+  base::Result<void> KeepBareContent(std::uint64_t height);
 
   const StoreUse& use() const { return use_; }
 

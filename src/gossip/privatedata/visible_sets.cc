@@ -62,6 +62,8 @@ Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChai
   });
   if (!visited) return std::unexpected(visited.error());
   if (!read) return std::unexpected(read.error());
+  // Another thread may have recovered the store since the first check.
+  if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
   VisibleSets sets;
   for (const auto& [index, transaction] : transactions) sets.transactions[index] = transaction.SerializeAsString();
 

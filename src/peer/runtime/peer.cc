@@ -19,6 +19,7 @@
 #include "operations/logged_calls.h"
 #include "runtime/declarations.h"
 #include "runtime/peer_channels.h"
+#include "runtime/private_store_upkeep.h"
 #include "runtime/processor_use.h"
 #include "runtime/store_supervisor.h"
 #include "runtime/token/token_work.h"
@@ -228,26 +229,6 @@ Result<void> Peer::TakeFiles(PeerFiles files, std::optional<msp::LocalMsp> ident
   certificates_.Watch(CertificatesOf(*local_, files_));
   if (token_work_) token_work_->Watch(local_->key, files_.tls_keys_in_token);
   return {};
-}
-
-void Peer::OpenPrivateData() {
-  if (!opens_in_background_) return CheckPrivateData(data_->private_data().OpenExisting());
-  Run([data = data_.get(), stop = stop_.get_token()] { return data->private_data().OpenExisting(stop); },
-      [this](const Result<std::string>& damage) { CheckPrivateData(damage); });
-}
-
-// Reports the outcome of opening the private data store. The peer does everything else without it.
-void Peer::CheckPrivateData(const Result<std::string>& opened) {
-  static constexpr const char* kRepaired = "the store of private data was repaired, sets may be missing: {}";
-  if (!opened) return log_.Error("no private data is kept or served: {}", opened.error().message);
-  if (!opened->empty()) log_.Warn(kRepaired, *opened);
-  Run([data = data_.get(), stop = stop_.get_token()] { return data->private_data().FindDamage(stop); },
-      [this](const Result<std::string>& damage) {
-        if (!damage) return log_.Error("private data cannot be read: {}", damage.error().message);
-        if (damage->empty()) return;
-        log_.Warn(kRepaired, *damage);
-        RecoverPrivateData();
-      });
 }
 
 Result<void> Peer::Listen() {

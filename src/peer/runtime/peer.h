@@ -50,6 +50,7 @@ namespace grapevine::runtime {
 
 class Declarations;
 class PeerChannels;
+class PrivateStoreUpkeep;
 class StoreSupervisor;
 class TokenWork;
 using PeerReadiness = node::PeerReadiness;
@@ -272,7 +273,6 @@ class Peer {
   void RebuildState(const StoreError& report);
   void RecoverPrivateData();
   void OpenPrivateData();
-  void CheckPrivateData(const base::Result<std::string>& opened);
   base::Result<void> Listen();
   base::Result<void> StartNode();
   node::NodeSetup MakeNodeSetup();
@@ -304,6 +304,7 @@ class Peer {
   SnapshotStore snapshots_{host_.files, configuration_};
   TrackedWorkers workers_;                   // its jobs use the data folder and the snapshots
   std::unique_ptr<StoreSupervisor> stores_;  // null while the data folder is closed
+  std::unique_ptr<PrivateStoreUpkeep> private_upkeep_;
   CertificateWatch certificates_{MakeEnvironment()};
   std::unique_ptr<TokenWork> token_work_;  // null unless keys are in a token
   std::unique_ptr<PeerChannels> channels_;

@@ -4,6 +4,7 @@
 
 #include "runtime/peer.h"
 #include "runtime/peer_channels.h"
+#include "runtime/private_store_upkeep.h"
 #include "runtime/store_supervisor.h"
 
 namespace grapevine::runtime {
@@ -13,9 +14,8 @@ namespace {
 // A rebuild checks this often whether the damaged index is still in use.
 constexpr base::Duration kIndexUsersInterval = std::chrono::milliseconds(10);
 
-// Lists what the channels say about their parts of a store.
-std::vector<std::string> ChannelTroublesOf(Peer& peer, StoreKind store) {
-  std::vector<std::string> troubles;
+// Adds what the channels say about their parts of a store.
+std::vector<std::string> ChannelTroublesOf(Peer& peer, StoreKind store, std::vector<std::string> troubles = {}) {
   if (!peer.running()) return troubles;
   for (const std::string& name : peer.node()->Channels()) {
     const node::ChannelStatus status = peer.node()->FindChannel(name)->status();
@@ -28,6 +28,15 @@ std::vector<std::string> ChannelTroublesOf(Peer& peer, StoreKind store) {
   return troubles;
 }
 
+std::vector<std::string> RelayedChannelsOf(Peer& peer) {
+  std::vector<std::string> names = peer.running() ? peer.node()->Channels() : std::vector<std::string>();
+  std::erase_if(names, [&](const std::string& name) {
+    const follower::Follower* const follower = peer.node()->FindChannel(name)->follower();
+    return follower != nullptr && follower->work_state() != follower::FollowerState::kNotJudged;
+  });
+  return names;
+}
+
 }  // namespace
 
 void Peer::SuperviseStores() {
@@ -37,10 +46,16 @@ void Peer::SuperviseStores() {
                         {.probe = [data = data_.get()] { return data->block_index({}).Write({}, true); },
                          .repair = [this](const StoreError& report) { RebuildIndex(report.error); }});
   stores_->SetTreatment(StoreKind::kWorldState, {.repair = [this](const StoreError& report) { RebuildState(report); }});
-  stores_->SetTreatment(StoreKind::kPrivateData,
-                        {.probe = [data = data_.get()] { return data->private_data().Write({}, true); },
-                         .repair = [this](const StoreError&) { RecoverPrivateData(); },
-                         .troubles = [this] { return ChannelTroublesOf(*this, StoreKind::kPrivateData); }});
+  stores_->SetTreatment(
+      StoreKind::kPrivateData,
+      {.probe = [data = data_.get()] { return data->private_data().Write({}, true); },
+       .repair =
+           [this](const StoreError&) {
+             private_upkeep_->Check();
+             RecoverPrivateData();
+           },
+       .troubles = [this] { return ChannelTroublesOf(*this, StoreKind::kPrivateData, private_upkeep_->troubles()); },
+       .check_reads = [this] { private_upkeep_->Check(); }});
   // Each channel retries its own writes, and fetches its damaged blocks (node/block_repair.h).
   stores_->SetTreatment(StoreKind::kBlockFiles,
                         {.troubles = [this] { return ChannelTroublesOf(*this, StoreKind::kBlockFiles); }});
@@ -58,6 +73,15 @@ void Peer::RebuildState(const StoreError& report) {
   node::ChannelPeer* const channel = running() ? node()->FindChannel(report.channel) : nullptr;
   follower::Follower* const follower = channel != nullptr ? channel->follower() : nullptr;
   if (follower != nullptr && follower->blocks().is_open()) follower->Rebuild(report.error.message);
+}
+
+void Peer::OpenPrivateData() {
+  PrivateStoreUpkeep::Parts parts{.data = *data_,
+                                  .stop = stop_.get_token(),
+                                  .on_recovered = [this] { RecoverPrivateData(); },
+                                  .relayed_channels = [this] { return RelayedChannelsOf(*this); }};
+  private_upkeep_ = std::make_unique<PrivateStoreUpkeep>(MakeEnvironment(), std::move(parts));
+  private_upkeep_->Start(opens_in_background_);
 }
 
 // The next call repairs the store. All channels share it, so each must find out what it has lost.

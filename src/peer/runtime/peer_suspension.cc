@@ -6,6 +6,7 @@
 #include "runtime/declarations.h"
 #include "runtime/peer.h"
 #include "runtime/peer_channels.h"
+#include "runtime/private_store_upkeep.h"
 #include "runtime/store_supervisor.h"
 
 namespace grapevine::runtime {
@@ -36,6 +37,7 @@ void Peer::Suspend() {
 
 void Peer::CloseDataFolder() {
   stores_.reset();
+  private_upkeep_.reset();
   index_rebuild_.Reset();
   std::exchange(stop_, {}).request_stop();
   channels_.reset();

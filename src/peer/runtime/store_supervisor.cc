@@ -68,6 +68,7 @@ void StoreSupervisor::Handle(const StoreError& report) {
   if (!is_damage) {
     if (store.is_probed) return;
     if (log_limit_.Allow()) environment_.log.Warn("{} has a disk error: {}", names.text, report.error.message);
+    if (store.treatment.check_reads) store.treatment.check_reads();
     if (store.treatment.probe) Probe(report.store);
   } else if (store.treatment.repair) {
     store.treatment.repair(report);

@@ -29,6 +29,8 @@ class StoreSupervisor {
     std::function<void(const StoreError&)> repair{};
     // Describes the repairs and retries that the store's owner has not finished. It may be empty.
     std::function<std::vector<std::string>()> troubles{};
+    // Starts a check after a disk error, because the probe does not show whether reads work. It may be empty.
+    std::function<void()> check_reads{};
   };
 
   explicit StoreSupervisor(base::Environment environment);

@@ -6,6 +6,9 @@
 #include "base/damage_mark.h"
 #include "database/leveldb_index.h"
 #include "database/rocksdb_index.h"
+#include "database/rocksdb_recovery.h"
+#include "os/posix_files.h"
+#include "os/remove_folder.h"
 
 namespace grapevine::runtime {
 
@@ -17,22 +20,17 @@ namespace {
 
 constexpr std::size_t kMaxBatchBytes = 16UL << 20;
 
-// A path that cannot be examined is reported when it is opened.
-bool Exists(const std::string& path) {
-  std::error_code ignored;
-  return fs::exists(path, ignored);
-}
-
 // Whether the folder is LevelDB's. A RocksDB database has at least one file of its own, however damaged it is.
 bool IsLevelDb(const std::string& folder) {
   bool has_current = false;
   std::error_code error;
   for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
     const std::string name = entry->path().filename();
-    if (name == "IDENTITY" || name.starts_with("OPTIONS-") || name.ends_with(".sst")) return false;
+    if (name == "IDENTITY" || name.starts_with("OPTIONS-") || name.ends_with(".sst") || name == kReplacedFolder)
+      return false;
     has_current = has_current || name == "CURRENT";
   }
-  return has_current;
+  return has_current && !error;
 }
 
 Result<void> Copy(const std::string& from, const std::string& to, const std::stop_token& stop) {
@@ -59,6 +57,13 @@ Result<void> Copy(const std::string& from, const std::string& to, const std::sto
   return written ? (*target)->Write(batch, true) : written;
 }
 
+// LevelDB's repair leaves what it cannot read in the subfolder "lost".
+Result<void> RetireLevelDb(const std::string& earlier, const std::string& folder) {
+  if (auto synced = PosixFileSystem().SyncFolder(folder + "/.."); !synced) return synced;
+  std::error_code error;
+  return fs::exists(earlier + "/lost", error) || error ? SetAside(earlier, folder) : RemoveFolder(earlier);
+}
+
 }  // namespace
 
 Result<void> MoveToRocksDb(const std::string& folder, const std::stop_token& stop) {
@@ -74,9 +79,9 @@ Result<void> MoveToRocksDb(const std::string& folder, const std::stop_token& sto
     fs::rename(folder, earlier, error);
   }
   // There is an earlier one only if the copy is complete.
-  if (!error && Exists(earlier)) {
-    if (Exists(copy)) fs::rename(copy, folder, error);
-    if (!error) fs::remove_all(earlier, error);
+  if (std::error_code ignored; !error && fs::exists(earlier, ignored)) {
+    if (fs::exists(copy, error)) fs::rename(copy, folder, error);
+    if (!error) return RetireLevelDb(earlier, folder);
   }
   if (!error) return {};
   return base::Fail(base::ErrorCode::kIo, "cannot move private data from '{}' to '{}': {}", folder, copy,

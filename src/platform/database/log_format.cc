@@ -28,12 +28,39 @@ bool BeginsWithIntactFragment(base::ByteView rest) {
   return size > 0 && LittleEndianOf(rest.substr(0, kFragmentChecksumBytes)) == ChecksumOfFragment(rest.substr(0, size));
 }
 
+// Returns the size of a damaged fragment, or 0 if it has none. A sector that was never written may end within the
+// length.
+std::size_t SizeOfDamagedFragment(base::ByteView rest) {
+  const std::size_t size = ClaimedFragmentSize(rest);
+  return size > kFragmentHeaderBytes && LittleEndianOf(rest.substr(0, kFragmentChecksumBytes)) != 0 ? size : 0;
+}
+
+// Follows the lengths of damaged fragments, and returns the offset of the intact one to which they lead.
+std::optional<std::size_t> FollowDamagedLengths(base::ByteView rest) {
+  for (std::size_t at = 0; const std::size_t size = SizeOfDamagedFragment(rest.substr(at));) {
+    at += size;
+    if (BeginsWithIntactFragment(rest.substr(at))) return at;
+  }
+  return std::nullopt;
+}
+
+// Returns the offset of the first intact fragment that begins a record, or the size of `rest`.
+std::size_t SearchForRecord(base::ByteView rest) {
+  for (std::size_t at = 0; at + kFragmentHeaderBytes <= rest.size(); ++at) {
+    const char type = rest[at + kFragmentHeaderBytes - 1];
+    if ((type == kOnlyFragment || type == kFirstFragment) && BeginsWithIntactFragment(rest.substr(at))) return at;
+  }
+  return rest.size();
+}
+
 }  // namespace
 
-ParsedLog ParseLog(base::ByteView log) {
+ParsedLog ParseLog(base::ByteView log, AfterLogDamage after) {
   ParsedLog parsed;
   std::optional<std::string> record;  // It has the fragments so far.
   bool is_damaged = false;            // Something was skipped since the last intact record.
+  std::size_t searched_to = 0;        // The last block that was searched ends here.
+  bool is_from_search = false;
   for (std::size_t at = 0; at < log.size();) {
     const std::size_t left = kLogBlockBytes - at % kLogBlockBytes;
     if (left < kFragmentHeaderBytes) {
@@ -43,10 +70,10 @@ ParsedLog ParseLog(base::ByteView log) {
     const base::ByteView rest = log.substr(at, left);
     const std::size_t size = ClaimedFragmentSize(rest);
     if (!BeginsWithIntactFragment(rest)) {
-      // A sector that was never written may end within the length.
-      const bool has_length =
-          size > kFragmentHeaderBytes && LittleEndianOf(rest.substr(0, kFragmentChecksumBytes)) != 0;
-      at += has_length ? size : left;
+      const auto next = FollowDamagedLengths(rest);
+      const bool searches = !next && after == AfterLogDamage::kSearch;
+      if (searches) searched_to = at + left;
+      at += searches ? SearchForRecord(rest) : next.value_or(left);
       is_damaged = true;
       record.reset();
       continue;
@@ -55,13 +82,16 @@ ParsedLog ParseLog(base::ByteView log) {
     const char type = rest[kFragmentHeaderBytes - 1];
     const bool begins = type == kOnlyFragment || type == kFirstFragment;
     if (begins == record.has_value()) is_damaged = true;
-    if (begins) record.emplace();
+    if (begins) {
+      record.emplace();
+      is_from_search = at <= searched_to;
+    }
     if (!record) continue;
     *record += rest.substr(kFragmentHeaderBytes, size - kFragmentHeaderBytes);
     if (type != kOnlyFragment && type != kLastFragment) continue;
     parsed.has_gap = parsed.has_gap || is_damaged;
     if (!parsed.has_gap) parsed.intact_bytes = at;
-    parsed.records.push_back({*std::exchange(record, std::nullopt), std::exchange(is_damaged, false)});
+    parsed.records.push_back({*std::exchange(record, std::nullopt), std::exchange(is_damaged, false), is_from_search});
   }
   parsed.has_bad_end = is_damaged || record.has_value();
   return parsed;

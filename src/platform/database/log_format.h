@@ -36,6 +36,7 @@ struct ParsedLog {
   struct Record {
     std::string content;
     bool follows_damage = false;
+    bool is_from_search = false;  // It may be part of a value in a damaged record.
   };
 
   std::vector<Record> records;   // These are the intact ones.
@@ -44,9 +45,12 @@ struct ParsedLog {
   bool has_bad_end = false;      // Damage or an incomplete record follows the last intact one.
 };
 
-// Damage costs the records that it touches. If it touches a length, it also costs the rest of that block: a search for
-// the next header could find one that a client has put into a value.
-ParsedLog ParseLog(base::ByteView log);
+// Says what becomes of the rest of a block if a length is damaged. A search for the next header could find one that a
+// client has put into a value.
+enum class AfterLogDamage { kSkip, kSearch };
+
+// Damage costs the records that it touches.
+ParsedLog ParseLog(base::ByteView log, AfterLogDamage after = AfterLogDamage::kSkip);
 void AppendLogRecord(std::string& log, base::ByteView record);
 
 // Sets the checksum in the header of a fragment.

@@ -7,15 +7,19 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <system_error>
 #include <utility>
 
 #include "base/ascii.h"
 #include "base/damage_mark.h"
+#include "database/log_batches.h"
 #include "database/log_format.h"
+#include "database/rocksdb_recovery.h"
 #include "ledger/chain_start.h"
 #include "ledger/varint.h"
+#include "os/copy_file.h"
 #include "os/posix_files.h"
 
 namespace grapevine::runtime {
@@ -25,11 +29,6 @@ using base::Fail;
 using base::Result;
 
 namespace {
-
-// A batch begins with its first sequence number and the number of its changes.
-constexpr std::size_t kBatchSequenceBytes = 8;
-constexpr std::size_t kBatchCountBytes = 4;
-constexpr char kBatchPut = 1;
 
 struct NamedLog : ParsedLog {
   std::string name;
@@ -48,7 +47,8 @@ Result<std::string> ReadDatabaseFile(const std::string& path) {
 }
 
 // A library that finds no CURRENT would make a new database, remove the tables and keep what the logs have.
-Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder) {
+// Only RocksDB's databases have a number `synced`.
+Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder, std::optional<std::uint64_t> synced = std::nullopt) {
   const auto names = PosixFileSystem().List(folder);
   if (!names) return std::unexpected(names.error());
   const auto current = ReadDatabaseFile(folder + "/CURRENT");
@@ -65,7 +65,8 @@ Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder) {
     has_content = has_content || !content->empty();
     // Assigning a braced list to the conditional expression itself corrupts the heap with g++ 12.
     NamedLog& log = is_log ? database.logs[*number] : database.manifest;
-    log = NamedLog{ParseLog(*content), name};
+    ParsedLog parsed = is_log && synced ? ParseBatchLog(*content, *synced) : ParseLog(*content);
+    log = NamedLog{std::move(parsed), name};
   }
   if (database.manifest.name.empty() && (current || has_content)) {
     return Fail(ErrorCode::kCorrupt, "the file CURRENT names no manifest");
@@ -88,22 +89,24 @@ bool HasTornManifest(const DatabaseLogs& database) {
   return last.Varint() == std::to_underlying(ManifestTag::kLog) && database.logs.contains(last.Varint().value_or(0));
 }
 
-bool HasChanges(const ParsedLog::Record& batch) {
-  return batch.content.size() > kBatchSequenceBytes + kBatchCountBytes;
-}
+bool HasChanges(const ParsedLog::Record& batch) { return !ChangesOfBatch(batch.content).empty(); }
 
 // The batch takes the last sequence number of the lost ones.
 std::string DamageBatchBefore(base::ByteView next_batch) {
-  std::string batch;
-  const std::uint64_t next = LittleEndianOf(next_batch.substr(0, kBatchSequenceBytes));
-  AppendLittleEndian(batch, std::max<std::uint64_t>(next, 2) - 1, kBatchSequenceBytes);
-  AppendLittleEndian(batch, 1, kBatchCountBytes);
-  batch += kBatchPut;
-  for (const std::string& part : {std::string(base::kDamageMark), NewDamageMark()}) {
-    ledger::AppendVarint(batch, part.size());
-    batch += part;
-  }
-  return batch;
+  return MakeBatch(std::max<std::uint64_t>(FirstSequenceOfBatch(next_batch), 2) - 1, base::kDamageMark,
+                   NewDamageMark());
+}
+
+bool HasLostSyncedEnd(const ParsedLog& log, std::uint64_t synced) {
+  return log.has_bad_end && !log.records.empty() && SequenceAfterBatch(log.records.back().content) <= synced;
+}
+
+Result<void> SetLogAside(const std::string& folder, const std::string& name) {
+  PosixFileSystem files;
+  const std::string aside = folder + "/" + kSetAsideFolder;
+  Result<void> done = files.MakeFolder(aside);
+  if (done) done = CopyFile(files, folder + "/" + name, aside + "/" + name);
+  return done ? files.SyncFolder(aside) : done;
 }
 
 std::string DescribeLogDamage(const std::string& folder, const NamedLog& log) {
@@ -144,13 +147,20 @@ Result<void> CutLevelDbLogs(const std::string& folder) {
   return {};
 }
 
-Result<std::string> BridgeRocksDbLogs(const std::string& folder) {
-  const auto database = ReadDatabaseLogs(folder);
+Result<std::string> BridgeRocksDbLogs(const std::string& folder, std::uint64_t synced) {
+  const auto database = ReadDatabaseLogs(folder, synced);
   if (!database) return std::unexpected(database.error());
+  // Each change makes a new manifest, which is durable before CURRENT names it. So it is never torn.
+  if (database->manifest.is_damaged())
+    return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, database->manifest));
   std::string damage;
   const ParsedLog::Record* next = nullptr;  // It is the first change in the later logs.
   for (const auto& [number, log] : database->logs | std::views::reverse) {
-    if (log.has_gap || (log.has_bad_end && next != nullptr)) {
+    const bool has_gap = log.has_gap || (log.has_bad_end && next != nullptr);
+    if (has_gap || HasLostSyncedEnd(log, synced)) {
+      if (auto kept = SetLogAside(folder, log.name); !kept) return std::unexpected(kept.error());
+    }
+    if (has_gap) {
       std::string bridged;
       for (const ParsedLog::Record& record : log.records) {
         if (record.follows_damage) AppendLogRecord(bridged, DamageBatchBefore(record.content));
@@ -165,9 +175,7 @@ Result<std::string> BridgeRocksDbLogs(const std::string& folder) {
     }
     if (const auto first = std::ranges::find_if(log.records, HasChanges); first != log.records.end()) next = &*first;
   }
-  // Each change makes a new manifest, which is durable before CURRENT names it. So it is never torn.
-  if (!database->manifest.is_damaged()) return damage;
-  return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, database->manifest));
+  return damage;
 }
 
 std::string NewDamageMark() { return std::to_string(std::chrono::system_clock::now().time_since_epoch().count()); }

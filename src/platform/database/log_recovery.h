@@ -5,6 +5,7 @@
 // means that the database must not be opened as it is.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "base/result.h"
@@ -21,8 +22,9 @@ base::Result<bool> HasBadLogRecord(const std::string& folder);
 base::Result<void> CutLevelDbLogs(const std::string& folder);
 
 // Replaces each stretch of bad records in a RocksDB database's logs by a change of base::kDamageMark. A bad end is left
-// to RocksDB, which drops it. Returns a description of what was replaced, or an empty text.
-base::Result<std::string> BridgeRocksDbLogs(const std::string& folder);
+// to RocksDB, which drops it. A log that has lost more than an end above the sequence number `synced` is first copied
+// into kSetAsideFolder (rocksdb_recovery.h). Returns a description of what was replaced, or an empty text.
+base::Result<std::string> BridgeRocksDbLogs(const std::string& folder, std::uint64_t synced);
 
 // Returns a value for base::kDamageMark that no earlier call has returned.
 std::string NewDamageMark();

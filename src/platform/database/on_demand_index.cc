@@ -4,19 +4,51 @@
 #include <system_error>
 
 #include "database/leveldb_migration.h"
+#include "database/rocksdb_recovery.h"
 
 namespace grapevine::runtime {
 
 using base::Result;
 
+namespace {
+
+// All calls wait during a repair, so a failed one is followed by a pause that is much longer than the attempt.
+constexpr std::chrono::seconds kMinRepairPause(10);
+constexpr int kRepairPausesPerAttempt = 10;
+
+}  // namespace
+
 Result<RocksDbIndex*> OnDemandIndex::Open(bool create) const {
+  auto index = OpenUnrepaired(create);
+  const bool needs_repair = index && *index != nullptr && (*index)->is_damaged() && !is_repairing();
+  if (needs_repair && std::chrono::steady_clock::now() >= next_repair_.load()) (void)Repair(**index);
+  return index;
+}
+
+Result<RocksDbIndex*> OnDemandIndex::OpenAndRepair() {
+  auto index = OpenUnrepaired(false);
+  if (!index || *index == nullptr || !(*index)->is_damaged()) return index;
+  if (auto repaired = Repair(**index); !repaired) return std::unexpected(repaired.error());
+  return index;
+}
+
+Result<void> OnDemandIndex::Repair(RocksDbIndex& index) const {
+  std::unique_lock lock(mutex_);
+  const std::stop_token stop = stop_;
+  lock.unlock();
+  ++running_repairs_;
+  const auto begin = std::chrono::steady_clock::now();
+  auto repaired = index.Repair(stop);
+  const auto end = std::chrono::steady_clock::now();
+  next_repair_ = repaired ? end : end + kMinRepairPause + kRepairPausesPerAttempt * (end - begin);
+  --running_repairs_;
+  if (!repaired && report_) report_(repaired.error());
+  return repaired;
+}
+
+Result<RocksDbIndex*> OnDemandIndex::OpenUnrepaired(bool create) const {
   const std::scoped_lock lock(mutex_);
-  if (index_ != nullptr) {
-    if (index_->is_damaged()) {
-      if (auto repaired = index_->Repair(); !repaired) return std::unexpected(repaired.error());
-    }
-    return index_.get();
-  }
+  if (index_ != nullptr) return index_.get();
   if (move_failure_) return std::unexpected(*move_failure_);
   if (auto moved = MoveToRocksDb(folder_, stop_); !moved) {
     move_failure_ = moved.error();
@@ -24,7 +56,8 @@ Result<RocksDbIndex*> OnDemandIndex::Open(bool create) const {
   }
   std::error_code error;
   if (!create && !std::filesystem::exists(folder_, error) && !error) return nullptr;
-  auto opened = RocksDbIndex::Open(folder_);
+  auto opened = RocksDbIndex::OpenUnrepaired(folder_);
+  if (!opened && report_) report_(opened.error());
   if (!opened) return std::unexpected(opened.error());
   index_ = std::move(*opened);
   index_->ReportErrorsTo(report_);
@@ -36,7 +69,7 @@ Result<std::string> OnDemandIndex::OpenExisting(std::stop_token stop) {
     const std::scoped_lock lock(mutex_);
     stop_ = std::move(stop);
   }
-  const auto index = Open(false);
+  const auto index = OpenAndRepair();
   is_open_ = true;
   if (!index) return std::unexpected(index.error());
   return *index == nullptr ? std::string() : (*index)->repaired();
@@ -57,11 +90,19 @@ Result<std::string> OnDemandIndex::FindDamage(const std::stop_token& stop) {
     });
     if (read) continue;
     if (read.error().code != base::ErrorCode::kCorrupt) return std::unexpected(read.error());
-    const auto repaired = Open(false);
+    const auto repaired = OpenAndRepair();
     if (!repaired) return std::unexpected(repaired.error());
     return read.error().message;
   }
   return std::string();
+}
+
+std::string OnDemandIndex::set_aside_folder() const { return folder_ + "/" + kSetAsideFolder; }
+
+Result<void> OnDemandIndex::RemoveSetAside(const std::string& mark) {
+  const auto index = Open(false);
+  if (!index) return std::unexpected(index.error());
+  return *index == nullptr ? Result<void>() : (*index)->RemoveSetAside(mark);
 }
 
 Result<std::optional<std::string>> OnDemandIndex::Get(base::ByteView key) const {

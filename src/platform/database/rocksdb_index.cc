@@ -6,7 +6,6 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/iterator.h>
 #include <rocksdb/perf_context.h>
-#include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 #include <rocksdb/write_buffer_manager.h>
@@ -33,13 +32,15 @@
 #include "base/handle.h"
 #include "database/empty_ranges.h"
 #include "database/fail_stop_files.h"
-#include "database/log_format.h"
+#include "database/log_batches.h"
 #include "database/log_recovery.h"
 #include "database/race_detection.h"
 #include "database/rocksdb_calls.h"
+#include "database/rocksdb_recovery.h"
 #include "database/storage_memory.h"
 #include "database/storage_usage.h"
 #include "database/synced_sequence.h"
+#include "os/remove_folder.h"
 #include "os/throwaway_data.h"
 
 namespace grapevine::runtime {
@@ -99,6 +100,9 @@ rocksdb::BlockBasedTableOptions MakeTableOptions() {
   table.cache_index_and_filter_blocks = true;
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
+  // A recovery must be able to read the tables (table_reader.h), whatever a later RocksDB prefers.
+  table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
   return table;
 }
 
@@ -145,45 +149,12 @@ std::uint64_t WorkOnDeletedKeys() {
 
 bool HasEntry(const std::string& folder, const char* name) {
   std::error_code ignored;
-  return fs::exists(folder + name, ignored);
+  return fs::exists(folder + "/" + name, ignored);
 }
 
-// Classifies the status of a read: an unreadable sector or a missing file is damage, like wrong bytes.
+// Classifies the status of a read: a missing file is damage, like wrong bytes.
 rocksdb::Status WithDamage(const rocksdb::Status& status) {
-  const bool is_damage =
-      status.IsPathNotFound() || (status.IsIOError() && status.ToString().contains(std::strerror(EIO)));
-  return is_damage ? rocksdb::Status::Corruption(status.ToString()) : status;
-}
-
-// Where RocksDB puts what a repair leaves out.
-constexpr const char* kLeftOut = "/lost";
-
-// A table is left out for one byte that is wrong: what stands before and behind it is taken over, unless the database
-// has something newer.
-rocksdb::Status SaveLeftOut(rocksdb::DB& database, const std::string& folder) {
-  std::error_code error;
-  for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
-    const rocksdb::Options options = MakeOptions(*database.GetEnv());
-    const LibraryCode library;
-    rocksdb::SstFileReader table(options);
-    if (entry->path().extension() != ".sst" || !table.Open(entry->path()).ok()) continue;
-    rocksdb::Status saved;
-    const auto save = [&](const rocksdb::Iterator& at) {
-      std::string known;
-      const auto found = database.Get({}, at.key(), &known);
-      if (found.IsNotFound()) saved = database.Put({}, at.key(), at.value());
-    };
-    std::string last;  // before the damage
-    const std::unique_ptr<rocksdb::Iterator> forward(table.NewIterator({}));
-    for (forward->SeekToFirst(); forward->Valid() && saved.ok(); forward->Next()) {
-      last = forward->key().ToString();
-      save(*forward);
-    }
-    const std::unique_ptr<rocksdb::Iterator> back(table.NewIterator({}));
-    for (back->SeekToLast(); back->Valid() && back->key().compare(last) > 0 && saved.ok(); back->Prev()) save(*back);
-    if (!saved.ok()) return saved;
-  }
-  return {};
+  return status.IsPathNotFound() ? rocksdb::Status::Corruption(status.ToString()) : status;
 }
 
 rocksdb::Status WriteAndCountWait(rocksdb::DB& database, const rocksdb::WriteOptions& options,
@@ -203,11 +174,6 @@ rocksdb::Status ForgetRemovedTables(rocksdb::DB& database) {
   batch.Delete("\xff\xff new manifest");
   const rocksdb::Status written = WriteAndCountWait(database, {}, batch);
   return written.ok() ? LibraryCall(&database)->Flush({}) : written;
-}
-
-// RocksDB puts the number at the beginning of a batch when it writes it.
-std::uint64_t FirstSequenceOf(const rocksdb::WriteBatch& batch) {
-  return LittleEndianOf(base::ByteView(batch.Data()).substr(0, sizeof(rocksdb::SequenceNumber)));
 }
 
 std::uint64_t LastSequenceOf(const rocksdb::DB& database) { return LibraryCall(&database)->GetLatestSequenceNumber(); }
@@ -236,54 +202,64 @@ std::unexpected<base::Error> RocksDbIndex::Refused(const char* what, const rocks
   // After a failed write RocksDB misses what it believes to have written: that is no damage.
   const bool has_failed = files_->has_failed();
   const bool is_damage = !has_failed && status.IsCorruption();
-  if (is_damage) is_damaged_ = true;
+  if (is_damage) NoteDamage(status.ToString());
   auto refusal = Fail(is_damage ? ErrorCode::kCorrupt : ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_,
                       has_failed ? files_->failure().ToString() : status.ToString());
   if (report_) report_(refusal.error());
   return refusal;
 }
 
+void RocksDbIndex::NoteDamage(const std::string& reason) const {
+  const std::scoped_lock lock(damage_mutex_);
+  if (!is_damaged_.exchange(true)) damage_ = reason;
+}
+
 Result<std::unique_ptr<RocksDbIndex>> RocksDbIndex::Open(const std::string& folder) {
-  std::unique_ptr<RocksDbIndex> index(new RocksDbIndex(folder));
-  const bool is_half_repaired = HasEntry(folder, kLeftOut);
-  auto opened = is_half_repaired ? Fail(ErrorCode::kCorrupt, "a repair has left out parts of the index '{}'", folder)
-                                 : index->OpenDatabase(Access::kWrite);
-  if (!opened && opened.error().code == ErrorCode::kCorrupt) opened = index->RepairDatabase(opened.error().message);
-  if (!opened) return std::unexpected(opened.error());
+  auto index = OpenUnrepaired(folder);
+  if (auto repaired = index ? (*index)->Repair() : Result<void>(); !repaired) return std::unexpected(repaired.error());
   return index;
 }
 
-Result<void> RocksDbIndex::Repair() {
+Result<std::unique_ptr<RocksDbIndex>> RocksDbIndex::OpenUnrepaired(const std::string& folder) {
+  std::unique_ptr<RocksDbIndex> index(new RocksDbIndex(folder));
+  const auto opened = index->OpenDatabase(Access::kWrite);
+  if (!opened && !index->is_damaged_) return std::unexpected(opened.error());
+  if (HasEntry(folder, kRecoveringFolder)) index->NoteDamage("an earlier run has found damage");
+  return index;
+}
+
+Result<void> RocksDbIndex::Repair(const std::stop_token& stop) {
+  if (scanned_index == this) return Fail(ErrorCode::kIo, "the index '{}' cannot be repaired during a scan", folder_);
   const std::unique_lock lock(mutex_);
-  return is_damaged_ ? RepairDatabase("something in it could not be read") : Result<void>();
+  if (!is_damaged_) return {};
+  DeleteInLibrary(std::move(database_));
+  const auto recovered = WithLockedFolder([&] { return RecoverRocksDb(folder_, stop); });
+  {
+    const std::scoped_lock damage_lock(damage_mutex_);
+    if (!recovered) {
+      return Fail(ErrorCode::kIo, "cannot recover the damaged index '{}': {}; the damage is: {}", folder_,
+                  recovered.error().message, damage_);
+    }
+    repaired_ = damage_;
+    is_damaged_ = false;
+  }
+  return OpenDatabase(Access::kWrite);
+}
+
+Result<void> RocksDbIndex::RemoveSetAside(const std::string& mark) {
+  if (auto synced = Write({}, true); !synced) return synced;  // The records that replace the lost ones must be durable.
+  const auto lock = Use(Access::kWrite);
+  if (!lock) return std::unexpected(lock.error());
+  std::string current;
+  const rocksdb::Status status = LibraryCall(database_)->Get({}, AsSlice(base::kDamageMark), &current);
+  if (!status.ok() && !status.IsNotFound()) return Refused("read", WithDamage(status));
+  if (is_damaged_ || current != mark) return Fail(ErrorCode::kUnavailable, "the index '{}' has new damage", folder_);
+  return RemoveFolder(folder_ + "/" + kSetAsideFolder);
 }
 
 std::string RocksDbIndex::repaired() const {
   const std::shared_lock lock(mutex_);
   return repaired_;
-}
-
-// RocksDB begins with an empty database, which would make it delete the tables after a crash: as long as the folder of
-// what was left out is there, the repair is done again.
-Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
-  DeleteInLibrary(std::move(database_));
-  files_->Resume();
-  const std::string left_out = folder_ + kLeftOut;
-  std::error_code error;
-  fs::create_directories(left_out, error);
-  if (error) return Fail(ErrorCode::kIo, "cannot make the folder '{}': {}", left_out, error.message());
-  const rocksdb::Options options = MakeOptions(*environment_);
-  if (const auto repaired = InLibrary([&] { return rocksdb::RepairDB(folder_, options); });
-      !repaired.ok() || files_->has_failed()) {
-    return Refused("repair", repaired);
-  }
-  if (auto opened = OpenDatabase(Access::kWrite); !opened) return opened;
-  if (auto saved = SaveLeftOut(*database_, left_out); !saved.ok()) return Refused("repair", saved);
-  if (auto marked = MarkDamage(*database_, std::move(reason)); !marked) return marked;
-  fs::remove_all(left_out, error);
-  if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", left_out, error.message());
-  is_damaged_ = false;
-  return {};
 }
 
 Result<void> RocksDbIndex::MarkDamage(rocksdb::DB& database, std::string reason) const {
@@ -306,20 +282,30 @@ RocksDbIndex::RocksDbIndex(std::string folder)
 
 RocksDbIndex::~RocksDbIndex() {
   std::error_code ignored;
-  if (is_damaged_) fs::create_directory(folder_ + kLeftOut, ignored);
+  if (is_damaged_) fs::create_directory(folder_ + "/" + kRecoveringFolder, ignored);
   DeleteInLibrary(std::move(database_));
+}
+
+Result<void> RocksDbIndex::WithLockedFolder(const std::function<Result<void>()>& change) const {
+  if (auto made = MakeDatabaseFolder(folder_); !made) return made;
+  rocksdb::FileLock* lock = nullptr;
+  const rocksdb::Status locked = LibraryCall(environment_)->LockFile(folder_ + "/LOCK", &lock);
+  if (!locked.ok()) return Fail(ErrorCode::kIo, "{}", locked.ToString());
+  const base::Handle unlock([&] { (void)LibraryCall(environment_)->UnlockFile(lock); });
+  return change();
 }
 
 // RocksDB would stop at the first bad record, and drop all later ones without an error.
 rocksdb::Status RocksDbIndex::CheckLogs() const {
-  if (auto made = MakeDatabaseFolder(folder_); !made) return rocksdb::Status::IOError(made.error().message);
-  rocksdb::FileLock* lock = nullptr;
-  if (auto locked = LibraryCall(environment_)->LockFile(folder_ + "/LOCK", &lock); !locked.ok()) return locked;
-  const auto damage = BridgeRocksDbLogs(folder_);
-  rocksdb::Status unlocked = LibraryCall(environment_)->UnlockFile(lock);
-  if (damage && !damage->empty()) repaired_ = *damage;
-  if (damage) return unlocked;
-  const auto& [code, message] = damage.error();
+  const auto checked = WithLockedFolder([&]() -> Result<void> {
+    if (auto prepared = PrepareRocksDbFolder(folder_); !prepared) return prepared;
+    const auto damage = BridgeRocksDbLogs(folder_, synced_->Load());
+    if (!damage) return std::unexpected(damage.error());
+    if (!damage->empty()) repaired_ = *damage;
+    return {};
+  });
+  if (checked) return {};
+  const auto& [code, message] = checked.error();
   return code == ErrorCode::kCorrupt ? rocksdb::Status::Corruption(message) : rocksdb::Status::IOError(message);
 }
 
@@ -342,7 +328,7 @@ Result<void> RocksDbIndex::OpenDatabase(Access access) const {
   if (!status.ok() || files_->has_failed()) {
     DeleteInLibrary(std::move(database));
     // A missing CURRENT file means that there is no database, and perhaps no place for one either.
-    return Refused("open", HasEntry(folder_, "/CURRENT") ? WithDamage(status) : status);
+    return Refused("open", HasEntry(folder_, "CURRENT") ? WithDamage(status) : status);
   }
   if (access == Access::kWrite && LastSequenceOf(*database) < synced_->Load()) {
     auto marked = MarkDamage(*database, fmt::format("the log in '{}' has lost synced writes at its end", folder_));
@@ -370,10 +356,6 @@ Result<std::shared_lock<std::shared_mutex>> RocksDbIndex::Use(Access access) con
     }
     const std::unique_lock lock(mutex_);
     if (is_usable()) continue;
-    // Opening what a repair has left half done would delete its tables.
-    if (is_damaged_ && HasEntry(folder_, kLeftOut)) {
-      return Fail(ErrorCode::kIo, "the repair of the index '{}' is not complete", folder_);
-    }
     if (auto opened = OpenDatabase(access); !opened) return std::unexpected(opened.error());
   }
 }
@@ -441,7 +423,8 @@ Result<void> RocksDbIndex::Write(const base::IndexBatch& batch, bool sync) {
   const rocksdb::Status status = WriteAndCountWait(*database_, options, writes);
   empty_ranges_->EndWrite();
   if (status.ok() && !files_->has_failed()) {
-    if (sync && writes.Count() > 0) synced_->Advance(FirstSequenceOf(writes));
+    // RocksDB puts the sequence number into the batch when it writes it.
+    if (sync && writes.Count() > 0) synced_->Advance(FirstSequenceOfBatch(writes.Data()));
     return {};
   }
   auto refusal = Refused("write to", status);

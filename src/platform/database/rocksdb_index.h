@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <shared_mutex>
+#include <stop_token>
 #include <string>
 #include <utility>
 
@@ -31,13 +33,17 @@ class RocksDbIndex final : public base::KeyValueIndex {
   // Opens the database in `folder` or creates it; the folder's parent must exist. A damaged one is repaired. kIo if it
   // is open already.
   static base::Result<std::unique_ptr<RocksDbIndex>> Open(const std::string& folder);
+  // Opens it likewise, but leaves a damaged one to Repair. Until then, the calls that meet the damage fail.
+  static base::Result<std::unique_ptr<RocksDbIndex>> OpenUnrepaired(const std::string& folder);
   ~RocksDbIndex() override;
 
-  // Whether something could not be read. It stays so until Repair, or until the next Open.
+  // Returns whether a file is missing or has wrong bytes, until Repair or the next Open. An I/O error is no damage.
   bool is_damaged() const { return is_damaged_; }
-  // Keeps what can be read, and changes base::kDamageMark. Takes as long as reading everything; other calls wait. After
-  // a crash on the way the next Open goes on.
-  base::Result<void> Repair();
+  // Copies the readable records into a new database, changes base::kDamageMark, and sets the old files aside. Other
+  // calls wait. After an error, a stop or a crash nothing is lost, and the next Repair or Open tries again.
+  base::Result<void> Repair(const std::stop_token& stop = {});
+  // Removes the files that were set aside, unless base::kDamageMark differs from `mark` by now.
+  base::Result<void> RemoveSetAside(const std::string& mark);
   // Tells why it was repaired last, at Open or later; empty if it never was. Worth a line in the log.
   std::string repaired() const;
   // Passes every later error of the disk to `report`, on the thread that meets it. Call it before the index is shared.
@@ -66,9 +72,10 @@ class RocksDbIndex final : public base::KeyValueIndex {
   base::Result<std::shared_lock<std::shared_mutex>> Use(Access access) const;
   // The caller holds the mutex, but at Open.
   base::Result<void> OpenDatabase(Access access) const;
+  base::Result<void> WithLockedFolder(const std::function<base::Result<void>()>& change) const;
   rocksdb::Status CheckLogs() const;
+  void NoteDamage(const std::string& reason) const;
   base::Result<void> MarkDamage(rocksdb::DB& database, std::string reason) const;
-  base::Result<void> RepairDatabase(std::string reason);
 
   std::unexpected<base::Error> Refused(const char* what, const rocksdb::Status& status) const;
 
@@ -77,6 +84,8 @@ class RocksDbIndex final : public base::KeyValueIndex {
   const std::shared_ptr<FailStopFiles> files_;
   const std::unique_ptr<rocksdb::Env> environment_;
   mutable std::atomic<bool> is_damaged_ = false;
+  mutable std::mutex damage_mutex_;
+  mutable std::string damage_;  // guarded by damage_mutex_
   // Readers share it, opening anew excludes them.
   mutable std::shared_mutex mutex_;
   mutable std::string repaired_;                   // guarded by mutex_

@@ -3,6 +3,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <utility>
+
 #include "database/log_format.h"
 #include "os/posix_files.h"
 
@@ -16,6 +18,7 @@ SyncedSequence::~SyncedSequence() {
 std::uint64_t SyncedSequence::Load() {
   const std::scoped_lock lock(mutex_);
   written_ = 0;
+  if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
   const auto file = PosixFileSystem().OpenForRead(path_);
   if (!file) return 0;
   const ParsedLog note = ParseLog((*file)->ReadAt(0, kFragmentHeaderBytes + sizeof(written_)).value_or(""));
@@ -25,7 +28,10 @@ std::uint64_t SyncedSequence::Load() {
 void SyncedSequence::Advance(std::uint64_t sequence) {
   const std::scoped_lock lock(mutex_);
   if (sequence <= written_) return;
-  if (descriptor_ < 0) descriptor_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  if (descriptor_ < 0) {
+    ::unlink(path_.c_str());  // The file may have another name in a backup, whose note must not advance.
+    descriptor_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  }
   if (descriptor_ < 0) return;
   std::string number;
   AppendLittleEndian(number, sequence, sizeof(sequence));

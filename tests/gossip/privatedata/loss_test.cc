@@ -261,6 +261,7 @@ TEST_F(LossTest, AnyRecordMayBeLost) {
   const Records content = Content();
   for (const auto& [lost, value] : records) {
     SCOPED_TRACE("without " + lost);
+    if (lost.starts_with(Prefix() + 'c')) continue;  // The next test has this case.
     Records rest = records;
     rest.erase(lost);
     Fill(Damaged(rest));
@@ -271,6 +272,45 @@ TEST_F(LossTest, AnyRecordMayBeLost) {
     ExpectRecovery(expected, uses);
     if (HasFailure()) return;
   }
+}
+
+TEST_F(LossTest, AnUncommittedSetNeedsOnlyItsContent) {
+  FillWithEverything();
+  CommitNothing();
+  Records rest = Dump();
+  ASSERT_EQ(std::erase_if(rest, [](const auto& record) { return record.first.starts_with(Prefix() + 'c'); }), 1U);
+  Fill(Damaged(rest));
+  EXPECT_EQ(Work().pushed_use.sets, 1U);
+  chain_.AddUnsigned(
+      {testing::PrivateTransaction("waits", {{kCollection, {{.key = "d", .value = "is not committed"}}}})});
+  const StoreOutcome outcome = Work();
+  EXPECT_TRUE(outcome.gathered.missing.empty());
+  EXPECT_EQ(outcome.pushed_use.sets, 0U);
+}
+
+TEST_F(LossTest, AnOldPushedCopyOfALostSetIsUsedBeforeItsRetentionEnds) {
+  for (int i = 0; i < 9; ++i) CommitNothing();
+  Push("old", kCollection, {{.key = "a", .value = "the only copy"}});
+  const Records pushed = Dump();
+  Commit("old", kCollection, {{.key = "a", .value = "the only copy"}});
+  for (int i = 0; i < 9; ++i) CommitNothing();
+  Fill(Damaged(pushed));
+  StoreWork work;
+  work.chain = chain_.View(chain_.height());
+  work.retention = 2;
+  work.purge_below = chain_.height() - 2;
+  ASSERT_TRUE(store_->Do(work).health);
+  EXPECT_EQ(Work().uses.at({kChaincode, kCollection}).held, 1U);
+}
+
+TEST_F(LossTest, WhatOutlastsDamageIsCheckedAgainstTheChain) {
+  FillWithEverything();
+  const CollectionUses uses = Work().uses;
+  const Records content = Content();
+  Records records = Dump();
+  records.at(Prefix() + kHeldKind + PlaceKey({1, 0, kChaincode, kCollection})) = WriteSet({{"b", "wrong"}});
+  Fill(Damaged(records));
+  ExpectRecovery(content, uses);
 }
 
 TEST_F(LossTest, RemovedDataThatComesBackGoesAgain) {

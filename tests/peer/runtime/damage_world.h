@@ -157,22 +157,9 @@ class DamageWorld : public ::testing::Test {
   }
 
   static testnet::Invocation InvocationOf(std::size_t number) {
-    const testing::PrivateWrite write = PrivateWriteOf(number);
-    ::kvrwset::HashedRWSet hashes;
-    auto& hashed = *hashes.add_hashed_writes();
-    hashed.set_key_hash(crypto::Sha256(write.key).ToString());
-    hashed.set_is_delete(write.is_delete);
-    hashed.set_is_purge(write.is_purge);
-    if (!write.is_delete) hashed.set_value_hash(crypto::Sha256(write.value).ToString());
-    ::rwset::TxReadWriteSet results;
-    auto& part = *results.add_ns_rwset();
-    part.set_namespace_(testing::kChaincode);
-    part.set_rwset(
+    auto results = testing::HashedResults({{testing::kCollection, {PrivateWriteOf(number)}}});
+    results.mutable_ns_rwset(0)->set_rwset(
         testing::WriteSet({{std::to_string(number), ValueOf(1000 + number)}, {"last", std::to_string(number)}}));
-    auto& collection = *part.add_collection_hashed_rwset();
-    collection.set_collection_name(testing::kCollection);
-    collection.set_hashed_rwset(hashes.SerializeAsString());
-    collection.set_pvt_rwset_hash(crypto::Sha256(testing::WriteSet({write})).ToString());
     return {.chaincode = testing::kChaincode, .arguments = {"put"}, .results = results.SerializeAsString()};
   }
 

@@ -101,6 +101,7 @@ TEST_F(DamagedLogsTest, RocksDbLosesOnlyTheBadRecordsAndSaysSo) {
   DamageBatch('h');
   EXPECT_NE(RocksDbIndex::Open(folder_).value()->repaired(), "");
   EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "!acdefgij");
+  EXPECT_GT(std::filesystem::file_size(test::LargestFileWith(folder_ / "damaged", ".log")), 10 * 9000U);
 }
 
 TEST_F(DamagedLogsTest, ATornEndIsNoDamageOfRocksDb) {

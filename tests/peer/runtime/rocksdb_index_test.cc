@@ -184,7 +184,7 @@ TEST_F(RocksDbIndexTest, OfADamagedTableAllIsKeptButTheDamagedBlock) {
   EXPECT_TRUE(index_->Scan({}, nothing));
 }
 
-// RocksDB's repair makes an empty database first.
+// The repair of earlier versions made an empty database first.
 TEST_F(RocksDbIndexTest, ARepairThatWasInterruptedGoesOn) {
   Put("key", "value");
   ASSERT_TRUE(index_->Compact("k", "l"));
@@ -320,7 +320,6 @@ TEST_F(RocksDbIndexTest, ARefusedBatchIsNotRead) {
   EXPECT_TRUE(TryToPut("refused"));
 }
 
-// RocksDB's repair sets a write-ahead log aside even if it could not make a table of it.
 TEST_F(RocksDbIndexTest, ARepairOnAFullDiskLosesNothing) {
   ASSERT_TRUE(TryToPut("key"));
   index_.reset();

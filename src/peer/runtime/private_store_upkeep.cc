@@ -1,0 +1,140 @@
+#include "runtime/private_store_upkeep.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "base/backoff.h"
+#include "base/damage_mark.h"
+#include "privatedata/committed_store.h"
+
+namespace grapevine::runtime {
+
+using base::Result;
+
+namespace {
+
+constexpr base::Duration kUpkeepPause = std::chrono::seconds(1);
+// Each attempt may read the whole store, so the pauses between failed ones grow up to this.
+constexpr base::Duration kLongestUpkeepPause = std::chrono::minutes(10);
+
+bool HasSetAsideFiles(const OnDemandIndex& store) {
+  std::error_code error;
+  return std::filesystem::exists(store.set_aside_folder(), error) || error;
+}
+
+// Returns whether the channel has compared the store with its blocks since this damage, and has all its sets.
+bool LacksNoPrivateData(base::KeyValueIndex& index, const std::string& channel, const std::string& mark) {
+  privatedata::CommittedStore store(index, channel);
+  if (!store.Load() || !store.progress() || store.progress()->damage != mark || store.progress()->lost_to > 0)
+    return false;
+  return std::ranges::all_of(store.uses(), [](const auto& use) { return use.second.missing == 0; });
+}
+
+// Returns whether the files are gone, which the operator may also have seen to.
+bool RemoveReplacedFiles(DataFolder& data, const std::vector<std::string>& relayed, const std::string& mark) {
+  OnDemandIndex& store = data.private_data();
+  if (!HasSetAsideFiles(store)) return true;
+  const auto channels = data.Channels();
+  const auto is_complete = [&](const std::string& channel) {
+    return std::ranges::count(relayed, channel) > 0 || LacksNoPrivateData(store, channel, mark);
+  };
+  return store.IsOpen() && channels && std::ranges::all_of(*channels, is_complete) && store.RemoveSetAside(mark);
+}
+
+}  // namespace
+
+PrivateStoreUpkeep::PrivateStoreUpkeep(base::Environment environment, Parts parts)
+    : environment_(std::move(environment)), parts_(std::move(parts)) {}
+
+void PrivateStoreUpkeep::Start(bool in_background) {
+  in_background ? Open() : Scan(OpenStore(parts_.data.private_data(), parts_.stop));
+}
+
+void PrivateStoreUpkeep::Check() {
+  has_new_error_ = true;
+  if (!std::exchange(is_checking_, true)) check_ = environment_.executor.After(kUpkeepPause, [this] { Open(); });
+}
+
+Result<PrivateStoreUpkeep::Opened> PrivateStoreUpkeep::OpenStore(OnDemandIndex& store, const std::stop_token& stop) {
+  auto damage = store.OpenExisting(stop);
+  if (!damage) return std::unexpected(damage.error());
+  auto mark = store.Get(base::kDamageMark);
+  if (!mark) return std::unexpected(mark.error());
+  return Opened{.mark = mark->value_or(""), .damage = std::move(*damage), .has_set_aside = HasSetAsideFiles(store)};
+}
+
+void PrivateStoreUpkeep::Open() {
+  has_new_error_ = false;
+  check_ = environment_.workers.Run(
+      base::WorkKind::kDisk,
+      [store = &parts_.data.private_data(), stop = parts_.stop] { return OpenStore(*store, stop); },
+      [this](const Result<Opened>& opened) { Scan(opened); });
+}
+
+void PrivateStoreUpkeep::Scan(const Result<Opened>& opened) {
+  if (!opened) return Retry(opened.error());
+  if (std::exchange(mark_, opened->mark) != opened->mark && !opened->damage.empty()) {
+    environment_.log.Warn("the store of private data was repaired, sets may be missing: {}", opened->damage);
+    parts_.on_recovered();
+  }
+  has_set_aside_ = opened->has_set_aside;
+  ReleaseSetAside();
+  check_ = environment_.workers.Run(
+      base::WorkKind::kDisk,
+      [store = &parts_.data.private_data(), stop = parts_.stop] { return store->FindDamage(stop); },
+      [this](const Result<std::string>& damage) {
+        if (!damage) return Retry(damage.error());
+        if (!damage->empty()) return Open();
+        if (std::exchange(failures_, 0) > 0) environment_.log.Info("all private data can be read again");
+        is_checking_ = false;
+        if (has_new_error_) Check();
+      });
+}
+
+void PrivateStoreUpkeep::Retry(const base::Error& error) {
+  failure_ = fmt::format(
+      "private data cannot be read: {}; nothing was deleted: free or repair the disk, and the peer tries again",
+      error.message);
+  environment_.log.Error("{}", failure_);
+  const base::Duration pause = base::DoublingPause(failures_++, kUpkeepPause, kLongestUpkeepPause);
+  check_ = environment_.executor.After(pause, [this] { Open(); });
+}
+
+void PrivateStoreUpkeep::ReleaseSetAside() {
+  if (!has_set_aside_) return release_.Reset();
+  release_ = environment_.executor.After(kUpkeepPause, [this] {
+    if (is_checking_) return ReleaseSetAside();
+    release_ = environment_.workers.Run(
+        base::WorkKind::kDisk,
+        [data = &parts_.data, relayed = parts_.relayed_channels(), mark = mark_] {
+          return RemoveReplacedFiles(*data, relayed, mark);
+        },
+        [this](bool is_removed) {
+          has_set_aside_ = !is_removed;
+          if (is_removed) environment_.log.Info("the damaged files of the store of private data are removed");
+          ReleaseSetAside();
+        });
+  });
+}
+
+std::vector<std::string> PrivateStoreUpkeep::troubles() const {
+  std::vector<std::string> troubles;
+  const OnDemandIndex& store = parts_.data.private_data();
+  if (store.is_repairing()) troubles.emplace_back("the store of private data is damaged, and is being recovered");
+  if (failures_ > 0) troubles.push_back(failure_);
+  if (has_set_aside_) {
+    troubles.push_back(fmt::format(
+        "'{}' has damaged files, which may hold purged or expired values; the peer removes them once no channel lacks "
+        "private data (see `grapevine privatedata status`); all intact records were copied, so you may remove that "
+        "folder sooner",
+        store.set_aside_folder()));
+  }
+  return troubles;
+}
+
+}  // namespace grapevine::runtime
