@@ -113,5 +113,6 @@ peer=$!
 trap 'kill "$peer"; wait; rm -rf "$work"' EXIT
 grep -q ready ready
 timeout 60 grep -q '"block":20[,}]' < <(exec grapevine channel tail -c mychannel)
-diff -u <(echo white yellow green red blue) <(grapevine state get labcc asset1 --history | grep -oE 'white|yellow|green|red|blue' | xargs)
+grapevine state get labcc asset1 --history | sed -n '/^history/,$p' > answers
+diff -u <(echo white yellow green red blue) <(grep -oE 'white|yellow|green|red|blue' answers | xargs)
 ls data/lifecycle/chaincodes/basic.4a710b1d*
