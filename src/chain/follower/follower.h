@@ -156,6 +156,8 @@ class Follower {
   state::StateDatabase database() const { return config_.database; }
   // Builds these indexes for rich queries and removes all others, in small jobs that alternate with validation. Until
   // the first call, the state keeps the indexes that it has. Precondition: database() is CouchDB.
+  // A chaincode's old indexes go only once its new ones are complete. An element without columns stands for indexes
+  // that are not known yet, so its chaincode keeps all that it has.
   void KeepIndexes(std::vector<IndexedFields> indexes);
 
  private:

@@ -9,20 +9,48 @@ namespace grapevine::follower {
 using base::ByteView;
 using base::Result;
 
+namespace {
+
+Result<std::vector<StoredIndex>> ReadCompleteIndexes(const JudgedState& state, const std::string& chaincode) {
+  if (state.frozen_state() == nullptr) return {};
+  auto catalog = ReadIndexCatalog(*state.frozen_state(), query::Collator());
+  if (!catalog) return std::unexpected(catalog.error());
+  if (catalog->is_outdated) return {};
+  std::erase_if(catalog->indexes, [&](const StoredIndex& index) {
+    return index.phase != StoredIndex::Phase::kComplete || index.fields.chaincode != chaincode;
+  });
+  return std::move(catalog->indexes);
+}
+
+}  // namespace
+
 Result<std::optional<IndexCursor>> IndexCursor::Open(const JudgedState& state, const std::string& chaincode,
                                                      const query::IndexRange& range) {
-  const OpenState* const frozen = state.frozen_state();
-  if (frozen == nullptr) return std::nullopt;
-  const auto catalog = ReadIndexCatalog(*frozen, query::Collator());
-  if (!catalog) return std::unexpected(catalog.error());
-  if (catalog->is_outdated) return std::nullopt;
-  for (const StoredIndex& index : catalog->indexes) {
-    if (index.phase == StoredIndex::Phase::kComplete && index.fields.chaincode == chaincode &&
-        index.fields.columns == range.columns) {
-      return IndexCursor(*frozen->index, EntryPrefix(index), range);
-    }
+  const auto indexes = ReadCompleteIndexes(state, chaincode);
+  if (!indexes) return std::unexpected(indexes.error());
+  for (const StoredIndex& index : *indexes) {
+    if (index.fields.columns != range.columns) continue;
+    return IndexCursor(*state.frozen_state()->index, EntryPrefix(index), range);
   }
   return std::nullopt;
+}
+
+Result<std::vector<std::vector<std::string>>> IndexCursor::ListIndexes(const JudgedState& state,
+                                                                       const std::string& chaincode) {
+  const auto indexes = ReadCompleteIndexes(state, chaincode);
+  if (!indexes) return std::unexpected(indexes.error());
+  std::vector<std::vector<std::string>> columns;
+  for (const StoredIndex& index : *indexes) columns.push_back(index.fields.columns);
+  return columns;
+}
+
+Result<std::size_t> IndexCursor::Skip(std::size_t max) {
+  for (std::size_t skipped = 0; skipped < max; ++skipped) {
+    const auto entry = Next();
+    if (!entry) return std::unexpected(entry.error());
+    if (!*entry) return skipped;
+  }
+  return max;
 }
 
 Result<std::optional<IndexCursor::Entry>> IndexCursor::Next() {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/files.h"
 #include "base/result.h"
@@ -26,9 +27,14 @@ class IndexCursor {
   // Returns nothing if the state is not frozen, or has no complete and current index on the columns of the range.
   static base::Result<std::optional<IndexCursor>> Open(const JudgedState& state, const std::string& chaincode,
                                                        const query::IndexRange& range);
+  // Returns the columns of the indexes that Open finds.
+  static base::Result<std::vector<std::vector<std::string>>> ListIndexes(const JudgedState& state,
+                                                                         const std::string& chaincode);
 
   // Returns nothing after the last entry.
   base::Result<std::optional<Entry>> Next();
+  // Passes up to `max` entries, and returns their number.
+  base::Result<std::size_t> Skip(std::size_t max);
 
  private:
   static constexpr std::size_t kEntriesAtOnce = 128;

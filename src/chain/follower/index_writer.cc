@@ -81,12 +81,26 @@ std::string DescribeIndex(const StoredIndex& index, ByteView what) {
                      fmt::to_string(fmt::join(index.fields.columns, ", ")), what);
 }
 
+// Returns whether an index that is not wanted stays, because its successors are not known or not complete.
+bool AwaitsSuccessors(const StoredIndex& index, const IndexCatalog& catalog, std::span<const IndexedFields> wanted) {
+  return std::ranges::any_of(wanted, [&](const IndexedFields& fields) {
+    if (fields.chaincode != index.fields.chaincode) return false;
+    if (fields.columns.empty()) return true;
+    const auto is_complete = [&](const StoredIndex& other) {
+      return other.fields == fields && other.phase == IndexPhase::kComplete;
+    };
+    return index.phase == IndexPhase::kComplete && query::FieldsOfStoredIndex(fields.columns) &&
+           std::ranges::none_of(catalog.indexes, is_complete);
+  });
+}
+
 // Marks the indexes that are of no use for removal, and adds the missing ones.
 void PlanIndexes(IndexCatalog& catalog, std::span<const IndexedFields> wanted, std::vector<std::string>& news) {
   std::uint64_t free_number = 0;
   for (StoredIndex& index : catalog.indexes) {
     free_number = std::max(free_number, index.number + 1);
-    const bool is_wanted = std::ranges::find(wanted, index.fields) != wanted.end();
+    const bool is_wanted =
+        std::ranges::find(wanted, index.fields) != wanted.end() || AwaitsSuccessors(index, catalog, wanted);
     if (index.phase == IndexPhase::kRemoving || (is_wanted && !catalog.is_outdated)) continue;
     index.phase = IndexPhase::kRemoving;
     index.next.clear();
@@ -100,19 +114,38 @@ void PlanIndexes(IndexCatalog& catalog, std::span<const IndexedFields> wanted, s
     catalog.indexes.push_back({.number = free_number++, .fields = fields});
     news.push_back(DescribeIndex(catalog.indexes.back(), "is being built"));
   }
+  catalog.is_outdated = false;
 }
 
-// Adds the entries of the next keys. `index.next` is empty afterwards if they were the last ones.
-Result<void> BuildIndexPart(const OpenState& state, StoredIndex& index, const query::Collator& collator,
-                            query::Effort part, base::IndexBatch& batch) {
-  const IndexEntries entries(index, collator);
-  const std::string first = std::exchange(index.next, {});
-  return state.store.Scan(index.fields.chaincode, first, {}, [&](ByteView key, const state::StoredValue& stored) {
-    entries.Replace(key, std::nullopt, SortKeysOfValue(key, stored.value, {&entries, 1}).front(), batch);
-    if (part.Spend(kBytesOfIndexedKey + key.size() + stored.value.size())) return true;
-    index.next = std::string(key) + '\0';
+// Adds the entries of the next keys to `leader`, and to all indexes of its chaincode whose build is at the same key.
+Result<void> BuildIndexPart(const OpenState& state, IndexCatalog& catalog, const StoredIndex& leader,
+                            const query::Collator& collator, query::Effort part, base::IndexBatch& batch,
+                            std::vector<std::string>& news) {
+  const std::string& chaincode = leader.fields.chaincode;
+  std::vector<StoredIndex*> built;
+  std::vector<IndexEntries> entries;
+  for (StoredIndex& index : catalog.indexes) {
+    if (index.phase != IndexPhase::kBuilding || index.fields.chaincode != chaincode || index.next != leader.next)
+      continue;
+    built.push_back(&index);
+    entries.emplace_back(index, collator);
+  }
+  std::string next;
+  auto scanned = state.store.Scan(chaincode, leader.next, {}, [&](ByteView key, const state::StoredValue& stored) {
+    const auto sort_keys = SortKeysOfValue(key, stored.value, entries);
+    for (std::size_t i = 0; i < entries.size(); ++i) entries[i].Replace(key, std::nullopt, sort_keys[i], batch);
+    if (part.Spend(entries.size() * (kBytesOfIndexedKey + key.size()) + stored.value.size())) return true;
+    next = std::string(key) + '\0';
     return false;
   });
+  if (!scanned) return scanned;
+  for (StoredIndex* const index : built) {
+    index->next = next;
+    if (!next.empty()) continue;
+    index->phase = IndexPhase::kComplete;
+    news.push_back(DescribeIndex(*index, "is complete"));
+  }
+  return {};
 }
 
 // Deletes the next entries. `index.next` is empty afterwards if they were the last ones.
@@ -166,12 +199,10 @@ Result<IndexProgress> UpdateIndexes(const OpenState& state, std::span<const Inde
   base::IndexBatch batch;
   if (const auto built = std::ranges::find(indexes, IndexPhase::kBuilding, &StoredIndex::phase);
       built != indexes.end()) {
-    const auto done = BuildIndexPart(state, *built, collator, query::Effort(part_bytes), batch);
+    const auto done =
+        BuildIndexPart(state, *catalog, *built, collator, query::Effort(part_bytes), batch, progress.news);
     if (!done) return std::unexpected(done.error());
-    if (built->next.empty()) {
-      built->phase = IndexPhase::kComplete;
-      progress.news.push_back(DescribeIndex(*built, "is complete"));
-    }
+    PlanIndexes(*catalog, wanted, progress.news);  // The replaced indexes can go if that was the last part.
   } else if (const auto removed = std::ranges::find(indexes, IndexPhase::kRemoving, &StoredIndex::phase);
              removed != indexes.end()) {
     const auto done = RemoveIndexPart(state, *removed, query::Effort(part_bytes), batch);

@@ -28,7 +28,7 @@ struct IndexProgress {
   bool has_more = false;
   std::vector<std::string> news = {};  // These sentences are for the log.
 };
-// Does the next part of the work after which the state has exactly the `wanted` indexes, all of them complete.
+// Does the next part of the work that Follower::KeepIndexes describes.
 base::Result<IndexProgress> UpdateIndexes(const OpenState& state, std::span<const IndexedFields> wanted,
                                           std::size_t part_bytes = kBytesOfIndexPart);
 

@@ -1,8 +1,10 @@
 // Reads the values of a collection that this peer holds and that are up to date, in the order of an index.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "query/effort.h"
@@ -26,6 +28,11 @@ class PrivateCursor {
   virtual base::Result<std::optional<Row>> Next(query::Effort& part) = 0;
   // Returns whether Next has reached the end of the range.
   virtual bool is_over() const = 0;
+  // Passes up to `max` entries without reading their values, and returns their number. Outdated entries count too.
+  // Returns `max` if the index was removed meanwhile.
+  virtual base::Result<std::size_t> Skip(std::size_t max) = 0;
+  // Returns the columns of the collection's complete indexes of fields.
+  virtual base::Result<std::vector<std::vector<std::string>>> ListIndexes() const = 0;
 };
 
 }  // namespace grapevine::follower

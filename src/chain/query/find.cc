@@ -85,8 +85,7 @@ Result<Find> Find::Parse(ByteView query, ByteView bookmark, std::span<const Inde
   if (!find.bookmark_.empty() && !find.keys_.is_empty) {
     auto place = ReadBookmark(find.bookmark_);
     if (!place) return std::unexpected(place.error());
-    if (find.index_range_) find.BeginIndexRangeAfter(*place);
-    find.after_ = std::move(*place);
+    find.ContinueAfter(std::move(*place));
   }
   return find;
 }
@@ -181,9 +180,7 @@ Result<void> Find::Plan(const IndexWish& wish, std::span<const Index> indexes, b
     for (const std::string& name : wish.sort) order_.push_back(*ParseField(name));
   }
   is_by_key_ = !is_descending_ && std::ranges::all_of(order_, [&](const FieldPath& field) {
-    const auto range = ranges.find(field);
-    return range != ranges.end() && range->second.first && range->second.last &&
-           collator_.Compare(range->second.first->value, range->second.last->value) == 0;
+    return OnlyValueOf(ranges, field, collator_) != nullptr;
   });
   needs_version_ = TestsVersion(selector_.root()) || (filter_ && TestsVersion(filter_->root())) ||
                    std::ranges::any_of(order_, IsVersionField);
@@ -214,45 +211,63 @@ Result<void> Find::UseIndex(const Index& index, const FieldRanges& ranges) {
 
 // Chooses the index range. It excludes only documents that PlaceOf or the selector would reject.
 void Find::PlanIndexRange(const Index& index, const FieldRanges& ranges, bool sorts) {
-  if (keys_.is_empty || keys_.last || !FieldsOfStoredIndex(index.columns)) return;
+  if (!MayReadIndex() || !FieldsOfStoredIndex(index.columns)) return;
   // A scan is quicker than looking up all keys, unless a sorted page lets the query end early.
   if (first_values_.empty() && last_values_.empty() && !sorts) return;
-  // Such a query must fail on any document, even one outside the range.
-  if (DividesByZero(selector_.root())) return;
-  const auto edge = [&](std::span<const Value> values, std::optional<FieldRange::Bound> FieldRange::* bound) {
-    const bool is_first = bound == &FieldRange::first;
-    // A selector compares _id by bytes, so it may accept a key that equals an excluded bound in the index's order.
-    const auto excludes = [&](const FieldPath& field) {
-      return field[0] != kIdField && !(ranges.at(field).*bound)->is_included;
-    };
-    const auto fields = std::span(order_).first(values.size());
-    const auto included = static_cast<std::size_t>(std::ranges::find_if(fields, excludes) - fields.begin());
-    std::string key = SortKeyOf(values.first(std::min(included + 1, values.size())), collator_);
-    const bool is_excluded = included < values.size() && !IsCut(key);
-    return is_first == is_excluded ? AfterSortKey(std::move(key)) : key;
+  index_range_ = RangeOfIndex(index.columns, order_, ranges);
+}
+
+// A query that divides by zero must fail on any document, even one outside the range.
+bool Find::MayReadIndex() const {
+  return !keys_.is_empty && keys_.first.empty() && !keys_.last && !DividesByZero(selector_.root());
+}
+
+IndexRange Find::RangeOfIndex(const std::vector<std::string>& columns, std::span<const FieldPath> fields,
+                              const FieldRanges& ranges) const {
+  const auto edge = [&](bool is_first) {
+    Value::Array values;
+    bool is_excluded = false;
+    for (const FieldPath& field : fields) {
+      if (is_excluded || !ranges.contains(field)) break;
+      const auto& bound = is_first ? ranges.at(field).first : ranges.at(field).last;
+      if (!bound) break;
+      values.push_back(bound->value);
+      // A selector compares _id by bytes, so it may accept a key that equals an excluded bound in the index's order.
+      is_excluded = field[0] != kIdField && !bound->is_included;
+    }
+    std::string key = SortKeyOf(values, collator_);
+    return is_first == (is_excluded && !IsCut(key)) ? AfterSortKey(std::move(key)) : key;
   };
-  index_range_ = {.columns = index.columns,
-                  .first = edge(first_values_, &FieldRange::first),
-                  .end = edge(last_values_, &FieldRange::last),
-                  .is_descending = is_descending_};
+  return {.columns = columns, .first = edge(true), .end = edge(false), .is_descending = is_descending_};
+}
+
+void Find::ContinueAfter(Place place) {
+  if (index_range_) BeginIndexRangeAfter(place);
+  after_ = std::move(place);
 }
 
 void Find::BeginIndexRangeAfter(const Place& place) {
   IndexRange& range = *index_range_;
   if (is_by_key_) {  // All rows have the same sort key, with which the range begins.
-    range.first += place.id + '\0';
+    range.first = SortKeyOf(first_values_, collator_) + place.id + '\0';
     return;
   }
-  // A bookmark has no position in the index if it belongs to another query, or contains a NaN, which is not equal to
-  // itself.
-  const bool has_place = place.values.size() == order_.size() &&
-                         std::ranges::all_of(place.values, [](const Value& value) { return IsSame(value, value); });
-  if (!has_place) return index_range_.reset();
-  const std::string key = SortKeyOf(place.values, collator_);
+  // A bookmark has no position in the index if it contains a NaN, which is not equal to itself.
+  const auto values = std::span(place.values).first(std::min(place.values.size(), order_.size()));
+  if (!std::ranges::all_of(values, [](const Value& value) { return IsSame(value, value); }))
+    return index_range_.reset();
+  std::string edge = SortKeyOf(values, collator_);
+  // A bookmark from before an upgrade may have fewer or more values than the index. It then lies before or behind all
+  // entries that begin alike.
+  if (IsCut(edge) ? is_descending_ : place.values.size() > order_.size()) {
+    edge = AfterSortKey(std::move(edge));
+  } else if (!IsCut(edge) && place.values.size() == order_.size()) {
+    edge += is_descending_ ? place.id : place.id + '\0';
+  }
   if (is_descending_) {
-    range.end = std::min(range.end, IsCut(key) ? AfterSortKey(key) : key + place.id);
+    range.end = std::min(range.end, edge);
   } else {
-    range.first = std::max(range.first, IsCut(key) ? key : key + place.id + '\0');
+    range.first = std::max(range.first, edge);
   }
 }
 

@@ -23,6 +23,8 @@
 
 namespace grapevine::query {
 
+struct StandIn;
+
 // This limits the text of a query. It allows a list of about 30,000 hashes.
 inline constexpr std::size_t kMaxQueryBytes = std::size_t{2} << 20;
 
@@ -65,6 +67,12 @@ class Find {
   // Returns whether Document::AddVersion must be called on each document first.
   bool needs_version() const { return needs_version_; }
 
+  // Plans to read a stored index on these columns instead of the chosen one. Returns false if it may lack rows, or
+  // neither narrows nor orders them.
+  bool PlanStandIn(const std::vector<std::string>& columns, StandIn& plan) const;
+  // Moves after() and index_range() behind a row of this query.
+  void ContinueAfter(Place place);
+
   // Returns whether the document matches the selector, and also the filter of a partial index that is in use. The
   // errors are those of the selector.
   base::Result<bool> Matches(const Document& document, Effort& effort) const;
@@ -91,7 +99,12 @@ class Find {
   base::Result<void> Plan(const IndexWish& wish, std::span<const Index> indexes, bool allows_fallback);
   base::Result<void> UseIndex(const Index& index, const FieldRanges& ranges);
   void PlanIndexRange(const Index& index, const FieldRanges& ranges, bool sorts);
+  bool MayReadIndex() const;
+  IndexRange RangeOfIndex(const std::vector<std::string>& columns, std::span<const FieldPath> fields,
+                          const FieldRanges& ranges) const;
   void BeginIndexRangeAfter(const Place& place);
+  FieldRanges RangesOfRows() const;
+  void BeginStandInAfter(const Place& place, const FieldRanges& ranges, StandIn& plan) const;
 
   Selector selector_;
   std::optional<Selector> filter_;  // the filter of the partial index in use

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "query/sort_key.h"
+
 namespace grapevine::query {
 namespace {
 
@@ -46,7 +48,38 @@ void AddRanges(const Condition& condition, const Collator& collator, FieldRanges
   }
 }
 
+void AddEnclosingRanges(const Condition& condition, const Collator& collator, FieldRanges& ranges) {
+  if (condition.op == Operator::kAnd) {
+    for (const Condition& child : condition.children) AddEnclosingRanges(child, collator, ranges);
+    return;
+  }
+  if (condition.is_inverted || condition.field == FieldPath{"_id"}) return;  // A selector compares keys by bytes.
+  if (condition.op != Operator::kPrefix) return AddRanges(condition, collator, ranges);
+  // A character beyond ASCII may sort elsewhere together with the one that follows it.
+  const std::string& prefix = *condition.argument.As<std::string>();
+  if (!prefix.empty() && static_cast<unsigned char>(prefix.back()) > 0x7f) return;
+  // The sort key of this bound is cut, so its range also has the texts that go on behind kLastCharacter.
+  std::string last = prefix;
+  for (std::size_t i = 0; i < kMaxSortKeyBytes; ++i) last += kLastCharacter;
+  Narrow(ranges[condition.field].first, {.value = condition.argument}, 1, collator);
+  Narrow(ranges[condition.field].last, {.value = Value{std::move(last)}}, -1, collator);
+}
+
 }  // namespace
+
+FieldRanges EnclosingRangesOf(const Selector& selector, const Collator& collator) {
+  FieldRanges ranges;
+  AddEnclosingRanges(selector.root(), collator, ranges);
+  return ranges;
+}
+
+const Value* OnlyValueOf(const FieldRanges& ranges, const FieldPath& field, const Collator& collator) {
+  const auto found = ranges.find(field);
+  if (found == ranges.end()) return nullptr;
+  const FieldRange& range = found->second;
+  const bool is_one = range.first && range.last && collator.Compare(range.first->value, range.last->value) == 0;
+  return is_one ? &range.first->value : nullptr;
+}
 
 FieldRanges RangesOf(const Selector& selector, const Collator& collator) {
   FieldRanges ranges;

@@ -24,6 +24,10 @@ using FieldRanges = std::map<FieldPath, FieldRange>;
 
 // Returns the fields of which an index could give a range. If a range is empty, it is the only one.
 FieldRanges RangesOf(const Selector& selector, const Collator& collator);
+// Returns ranges that leave out no matching document, as those of RangesOf may for _id and $beginsWith.
+FieldRanges EnclosingRangesOf(const Selector& selector, const Collator& collator);
+// Returns the value at which a field's range both begins and ends, or null.
+const Value* OnlyValueOf(const FieldRanges& ranges, const FieldPath& field, const Collator& collator);
 
 struct KeyRange {
   std::string first;

@@ -97,6 +97,15 @@ Result<std::string> FindPackage(const state::StateReader& state, const msp::Chan
   return Fail(ErrorCode::kNotFound, "chaincode definition for '{}' exists, but chaincode is not installed", name);
 }
 
+Result<std::string> FindApprovedPackage(const state::StateReader& state, const std::string& organization,
+                                        const chaincode::PackageList& packages, const std::string& name,
+                                        std::int64_t sequence) {
+  const auto hash = chaincode::ReadPackageHash(HashedKeys(state, organization), name, sequence);
+  if (!hash) return std::unexpected(hash.error());
+  const std::string* const id = *hash ? packages.FindByHash(**hash) : nullptr;
+  return id == nullptr ? std::string() : *id;
+}
+
 Result<std::map<std::string, chaincode::Definition>> ListDefinitions(const state::StateReader& state) {
   const std::string prefix(chaincode::kDefinitionPrefix);
   std::vector<std::string> names;

@@ -38,6 +38,12 @@ base::Result<std::string> FindPackage(const state::StateReader& state, const msp
                                       const std::string& organization, const chaincode::PackageList& packages,
                                       const std::string& name, const chaincode::Definition& definition);
 
+// Returns the installed package that the organisation has approved for a sequence, which need not be committed. The id
+// is empty if there is none.
+base::Result<std::string> FindApprovedPackage(const state::StateReader& state, const std::string& organization,
+                                              const chaincode::PackageList& packages, const std::string& name,
+                                              std::int64_t sequence);
+
 // Lists the chaincodes that a channel has defined, by name.
 base::Result<std::map<std::string, chaincode::Definition>> ListDefinitions(const state::StateReader& state);
 

@@ -193,13 +193,16 @@ void Invocation::ReadIndexes(const std::string& package_id) {
     if (!package && package.error().code != ErrorCode::kNotFound) {
       return End(base::Wrap(package.error(), "could not read the indexes of {}", package_id));
     }
+    // The file of an installed package may come back, so its absence is not remembered.
+    const bool is_missing = !package && context_.parts.packages->list()->labels().contains(package_id);
     pending_ = scope_->jobs.Run(
         [package = std::move(package)] {
           return std::make_shared<const PackageIndexes>(package ? ReadPackageIndexes(*package) : PackageIndexes());
         },
-        [this, package_id](std::shared_ptr<const PackageIndexes> indexes) {
+        [this, package_id, is_missing](std::shared_ptr<const PackageIndexes> indexes) {
           context_.indexes[package_id] = std::move(indexes);
           Run(package_id);
+          if (is_missing) context_.indexes.erase(package_id);
         });
   });
 }

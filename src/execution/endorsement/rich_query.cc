@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "follower/index_cursor.h"
-#include "follower/private_cursor.h"
+#include "endorsement/query_source.h"
 #include "query/advice.h"
 #include "query/find.h"
+#include "query/sort_key.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::endorsement {
@@ -33,6 +33,8 @@ constexpr std::uint64_t kStepsOfKey = 100;
 constexpr std::uint64_t kStepsOfLookUp = 300;
 // Rows that are read ahead.
 constexpr std::size_t kRowsAhead = 100;
+// A query of a collection turns to another index at most this many times, if the one that it reads is removed.
+constexpr int kMaxChangesOfIndex = 2;
 
 std::size_t MemoryOfPlace(const Place& place) {
   std::size_t bytes = sizeof(Place) + place.id.size();
@@ -42,43 +44,34 @@ std::size_t MemoryOfPlace(const Place& place) {
 
 class RichRows final : public RowSource {
  public:
-  RichRows(Simulation& simulation, RichQuery query, query::Find find, std::optional<follower::IndexCursor> index,
-           std::size_t max)
+  RichRows(Simulation& simulation, RichQuery query, query::Find find, std::size_t max)
       : simulation_(simulation),
         query_(std::move(query)),
         find_(std::move(find)),
-        index_(std::move(index)),
-        rows_ahead_(index_ ? std::clamp<std::size_t>(max, 1, kRowsAhead) : kRowsAhead),
-        is_ranked_(!find_.is_by_key() && !index_),
+        max_(max),
         max_ranked_(max + find_.skip() * (max / query_.rows_at_a_time + 1)),
-        next_(find_.keys().first),
-        to_skip_(find_.skip()) {
+        to_skip_(find_.skip()) {}
+
+  // Opens the best source of the rows behind find_.after(). Call it first.
+  Result<void> Open() {
+    next_ = find_.keys().first;
     if (find_.keys().last) end_ = *find_.keys().last + '\0';
     if (find_.is_by_key() && find_.after()) next_ = std::max(next_, find_.after()->id + '\0');
     is_scanned_ = find_.keys().is_empty || (!end_.empty() && end_ <= next_);
-  }
-
-  // Makes a query of a collection read the index of its fields, or else that of its keys, if the peer has one.
-  Result<void> OpenCollection(std::size_t max) {
-    const auto open_index = [&](const query::IndexRange& range) {
-      return simulation_.state().OpenPrivate(query_.chaincode, query_.collection, range);
-    };
-    auto opened = find_.index_range() ? open_index(*find_.index_range()) : nullptr;
-    reads_fields_ = opened && *opened != nullptr;
-    if (opened && !reads_fields_) opened = open_index({.columns = {}, .first = next_, .end = end_});
-    if (!opened) return std::unexpected(opened.error());
-    collection_ = std::move(*opened);
-    if (reads_fields_) {
-      is_ranked_ = false;
-      rows_ahead_ = std::clamp<std::size_t>(max, 1, kRowsAhead);
-    }
+    auto source =
+        OpenQuerySource(simulation_.state(), query_, find_, {.columns = {}, .first = next_, .end = end_}, max_);
+    query_.indexes = {};  // They are only borrowed during RichQueryOf.
+    if (!source) return std::unexpected(source.error());
+    source_ = std::move(*source);
+    is_ranked_ = source_.reads_fields ? has_groups() : !find_.is_by_key();
+    rows_ahead_ = source_.reads_fields ? std::clamp<std::size_t>(max_, 1, kRowsAhead) : kRowsAhead;
     return {};
   }
 
   void DescribePlan(QueryReport& report) const {
     const query::KeyRange& keys = find_.keys();
     report.index = find_.index_name();
-    report.is_scan = !index_ && !reads_fields_ && !keys.is_empty && keys.first.empty() && !keys.last;
+    report.is_scan = !source_.reads_fields && !keys.is_empty && keys.first.empty() && !keys.last;
     report.missing_index = find_.missing_index();
     if (report.is_unindexed() || !report.missing_index.empty()) report.suggested_index = query::SuggestIndex(find_);
   }
@@ -87,15 +80,15 @@ class RichRows final : public RowSource {
     // A page is one answer, whose rows may take many parts.
     while (rows_.empty() && !is_over() && !part_.is_exhausted()) {
       Result<void> done;
-      if (!is_scanned_ && collection_ != nullptr) {
+      if (is_reading() && source_.collection != nullptr) {
         done = ReadCollectionPart();
-      } else if (!is_scanned_) {
+      } else if (is_reading()) {
         if (!query_.collection.empty() && !MayScan()) return false;
-        done = index_ ? ReadIndexPart() : ScanPart();
+        done = source_.index ? ReadIndexPart() : ScanPart();
       } else if (in_heap_ > 0) {
         SortPart();
       } else {
-        done = ReadRanked();
+        done = ranked_taken_ < ranked_.size() ? ReadRanked() : BeginNextGroup();
       }
       if (!done) return std::unexpected(done.error());
     }
@@ -131,9 +124,17 @@ class RichRows final : public RowSource {
 
   bool is_over() const { return is_scanned_ && ranked_taken_ == ranked_.size(); }
   bool has_room() const { return !part_.is_exhausted() && rows_.size() < rows_ahead_; }
+  bool is_reading() const { return !is_scanned_ && !is_group_over_; }
+  bool has_groups() const { return source_.stand_in && source_.stand_in->order != query::StandIn::Order::kSame; }
+  // An entry that is not cut comes after all that are ranked, and so do the entries behind it.
+  bool IsBehindAllRows(bool is_cut) const {
+    return source_.reads_fields && !has_groups() && ranked_.size() == max_ranked_ && !is_cut;
+  }
 
   std::function<bool(const Place&, const Place&)> IsBefore() {
-    return [this](const Place& a, const Place& b) { return find_.IsBefore(a, b, &part_); };
+    return [this](const Place& a, const Place& b) {
+      return find_.is_by_key() ? a.id < b.id : find_.IsBefore(a, b, &part_);
+    };
   }
 
   Result<void> Scan(const Visit& visit) const {
@@ -166,11 +167,10 @@ class RichRows final : public RowSource {
 
   // The index has the order of the rows up to its first entry that is cut. All rows from there on are ranked.
   Result<void> ReadIndexPart() {
-    while (has_room()) {
-      const auto entry = index_->Next();
+    while (has_room() && is_reading()) {
+      const auto entry = source_.index->Next();
       if (!entry) return std::unexpected(entry.error());
-      // An entry that is not cut comes after all that are ranked, and so do the entries behind it.
-      is_scanned_ = !*entry || (ranked_.size() == max_ranked_ && !(*entry)->is_cut);
+      is_scanned_ = !*entry || IsBehindAllRows((*entry)->is_cut);
       if (is_scanned_) break;
       const std::string& key = (*entry)->key;
       if ((*entry)->is_cut && !find_.is_by_key()) is_ranked_ = true;
@@ -190,10 +190,10 @@ class RichRows final : public RowSource {
 
   // An index of fields is read as in ReadIndexPart.
   Result<void> ReadCollectionPart() {
-    while (has_room()) {
-      const auto row = collection_->Next(part_);
-      if (!row) return std::unexpected(row.error());
-      is_scanned_ = *row ? reads_fields_ && ranked_.size() == max_ranked_ && !(*row)->is_cut : collection_->is_over();
+    while (has_room() && is_reading()) {
+      const auto row = source_.collection->Next(part_);
+      if (!row) return ChangeIndex(row.error());
+      is_scanned_ = *row ? IsBehindAllRows((*row)->is_cut) : source_.collection->is_over();
       if (is_scanned_ || !*row) break;
       if ((*row)->is_cut && !find_.is_by_key()) is_ranked_ = true;
       Document document((*row)->key, (*row)->value);
@@ -201,6 +201,16 @@ class RichRows final : public RowSource {
       if (auto taken = Take((*row)->key, (*row)->value, {}, document); !taken) return taken;
     }
     return {};
+  }
+
+  // The private store has no snapshots, so an upgrade can remove an index while a query reads it.
+  Result<void> ChangeIndex(const base::Error& error) {
+    if (error.code != ErrorCode::kUnavailable || !source_.reads_fields || ++changes_of_index_ > kMaxChangesOfIndex) {
+      return std::unexpected(error);
+    }
+    if (last_found_) find_.ContinueAfter(*last_found_);
+    ClearRanked();
+    return Open();
   }
 
   Result<void> Take(ByteView key, ByteView value, const state::Version& version, const Document& document) {
@@ -218,9 +228,17 @@ class RichRows final : public RowSource {
     if (query_.report != nullptr) query_.report->documents_read.fetch_add(1, std::memory_order_relaxed);
     if (query_.resumption != nullptr) *query_.resumption = part_.is_exhausted() ? BookmarkBehind(key, document) : "";
     auto place = *matches ? find_.PlaceOf(key, document) : std::nullopt;
+    if (place && (is_ranked_ || source_.stand_in) && find_.after() && !IsBefore()(*find_.after(), *place))
+      place.reset();
+    if (has_groups()) {
+      auto group = query::SortKeyOf(document, source_.stand_in->group_fields, find_.collator());
+      is_group_over_ = group != group_;
+      group_ = std::move(group);
+      if (is_group_over_) first_of_group_ = std::exchange(place, std::nullopt);
+    }
     if (!place) return {};
     if (is_ranked_) return Rank(std::move(*place));
-    if (!IsSkipped()) {
+    if (!IsSkipped(*place)) {
       rows_.push_back({.place = std::move(*place), .version = version, .value = find_.Extract(document, value)});
     }
     return {};
@@ -228,6 +246,8 @@ class RichRows final : public RowSource {
 
   std::string BookmarkBehind(ByteView key, const Document& document) const {
     if (is_ranked_ || find_.skip() > 0) return {};
+    // A document of a stand-in that does not match may lie anywhere in the order of the rows.
+    if (source_.stand_in && !find_.is_by_key()) return {};
     const auto place = find_.is_by_key() ? Place{.id = std::string(key)} : find_.PlaceOf(key, document);
     return place ? query::WriteBookmark(*place) : std::string();
   }
@@ -235,7 +255,6 @@ class RichRows final : public RowSource {
   // Keeps the first ones of all that were seen; the last of them is at the front.
   Result<void> Rank(Place place) {
     const auto is_before = IsBefore();
-    if (find_.after() && !is_before(*find_.after(), place)) return {};
     if (ranked_.size() == max_ranked_) {
       if (!is_before(place, ranked_.front())) return {};
       std::ranges::pop_heap(ranked_, is_before);
@@ -254,6 +273,17 @@ class RichRows final : public RowSource {
     return {};
   }
 
+  void ClearRanked() {
+    ranked_.clear();
+    in_heap_ = ranked_bytes_ = ranked_taken_ = 0;
+  }
+
+  Result<void> BeginNextGroup() {
+    ClearRanked();
+    is_group_over_ = false;
+    return first_of_group_ ? Rank(*std::exchange(first_of_group_, std::nullopt)) : Result<void>();
+  }
+
   void SortPart() {
     const auto is_before = IsBefore();
     for (; in_heap_ > 0 && part_.Spend(1); --in_heap_)
@@ -264,7 +294,7 @@ class RichRows final : public RowSource {
   Result<void> ReadRanked() {
     while (ranked_taken_ < ranked_.size() && has_room()) {
       Place& place = ranked_[ranked_taken_++];
-      if (IsSkipped()) continue;
+      if (IsSkipped(place)) continue;
       auto row = Read(place.id);
       if (!row) return std::unexpected(row.error());
       const Document document(place.id, row->value);
@@ -291,7 +321,8 @@ class RichRows final : public RowSource {
     return Fail(ErrorCode::kCorrupt, "the key '{}' was in the state, and is not any more", key);
   }
 
-  bool IsSkipped() {
+  bool IsSkipped(const Place& place) {
+    if (source_.collection != nullptr) last_found_ = place;
     if (to_skip_ > 0) {
       --to_skip_;
       return true;
@@ -301,13 +332,14 @@ class RichRows final : public RowSource {
   }
 
   Simulation& simulation_;
-  const RichQuery query_;
-  const query::Find find_;
-  std::optional<follower::IndexCursor> index_;           // nothing: the keys are scanned
-  std::shared_ptr<follower::PrivateCursor> collection_;  // null: the query is public, or the collection is scanned
-  bool reads_fields_ = false;                            // collection_ is an index of fields
-  std::size_t rows_ahead_;
-  bool is_ranked_;                // rows come in another order than they are read
+  RichQuery query_;
+  query::Find find_;
+  const std::size_t max_;
+  QuerySource source_;
+  int changes_of_index_ = 0;
+  std::optional<Place> last_found_;  // The query goes on behind this row if it changes its index.
+  std::size_t rows_ahead_ = kRowsAhead;
+  bool is_ranked_ = false;        // rows come in another order than they are read
   const std::size_t max_ranked_;  // places that are remembered
   std::string next_;              // to be looked at
   std::string end_;
@@ -317,6 +349,10 @@ class RichRows final : public RowSource {
   std::size_t in_heap_ = 0;
   std::size_t ranked_bytes_ = 0;
   std::size_t ranked_taken_ = 0;
+  // A stand-in's rows are ranked group by group. The first one of a group waits until the previous group is given out.
+  std::optional<std::string> group_;
+  bool is_group_over_ = false;
+  std::optional<Place> first_of_group_;
   std::deque<Row> rows_;  // found, and not given out yet
   std::uint64_t to_skip_;
   std::uint64_t found_ = 0;
@@ -332,15 +368,8 @@ Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const Ric
   if (!find->is_by_key() && find->skip() > kMaxSkippedRows / (max / query.rows_at_a_time + 1)) {
     return Fail(ErrorCode::kInvalid, "a query with \"sort\" cannot skip {} rows: use bookmarks", find->skip());
   }
-  Result<std::optional<follower::IndexCursor>> index;
-  if (query.collection.empty() && find->index_range()) {
-    index = follower::IndexCursor::Open(simulation.state(), query.chaincode, *find->index_range());
-    if (!index) return std::unexpected(index.error());
-  }
-  auto rows = std::make_unique<RichRows>(simulation, query, std::move(*find), std::move(*index), max);
-  if (!query.collection.empty()) {
-    if (auto opened = rows->OpenCollection(max); !opened) return std::unexpected(opened.error());
-  }
+  auto rows = std::make_unique<RichRows>(simulation, query, std::move(*find), max);
+  if (auto opened = rows->Open(); !opened) return std::unexpected(opened.error());
   if (query.report != nullptr) rows->DescribePlan(*query.report);
   return rows;
 }

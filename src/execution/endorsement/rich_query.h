@@ -56,8 +56,8 @@ struct RichQuery {
   std::string* resumption = nullptr;
 };
 
-// `max` rows at most. The state is read in parts: a range of the index that the query uses, if the state has that
-// index, and otherwise all keys, unless the query names a range of them. The rows are the same either way.
+// `max` rows at most. The state is read in parts: a range of the index that the query uses, or of one that can stand in
+// for it, and otherwise all keys, unless the query names a range of them. The rows are the same either way.
 base::Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const RichQuery& query, std::size_t max);
 
 }  // namespace grapevine::endorsement

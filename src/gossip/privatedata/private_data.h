@@ -107,7 +107,8 @@ class PrivateData {
   // Reports that the ledger has grown, or that more of its blocks are validated.
   void HeightChanged() { writer_.SetHeight(ledger_.height()); }
   // Builds these indexes of rich queries in the background, and removes all others. Until the first call the stored
-  // ones are kept.
+  // ones are kept. A collection's old indexes go only once its new ones are complete. An element that names only a
+  // chaincode stands for indexes that are not known yet, so its collections keep all that they have.
   void KeepIndexes(std::vector<IndexedCollection> indexes) { writer_.KeepIndexes(std::move(indexes)); }
 
   // Pushes an endorsed transaction's private writes to other members of their collections, and keeps them in the

@@ -133,6 +133,34 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
   return std::nullopt;
 }
 
+Result<std::size_t> ValueCursor::Skip(std::size_t max) {
+  std::size_t skipped = 0;
+  while (skipped < max && !is_over()) {
+    if (candidates_.empty()) {
+      const auto is_usable = ReadEntries();
+      if (!is_usable) return std::unexpected(is_usable.error());
+      if (!*is_usable) return max;
+    } else {
+      candidates_.pop_front();
+      ++skipped;
+    }
+  }
+  return skipped;
+}
+
+Result<std::vector<std::vector<std::string>>> ValueCursor::ListIndexes() const {
+  const auto catalog = ReadValueCatalog(*sets_.index_, sets_.prefix_);
+  if (!catalog) return std::unexpected(catalog.error());
+  std::vector<std::vector<std::string>> columns;
+  if (!*catalog) return columns;
+  for (const ValueCatalog::Index& index : (*catalog)->indexes) {
+    if (index.name.collection == index_.collection && index.phase == ValueCatalog::Phase::kComplete) {
+      columns.push_back(index.name.columns);
+    }
+  }
+  return columns;
+}
+
 Result<std::optional<std::string>> ValueCursor::ValueOf(const std::string& key, query::Effort& part) {
   part.Spend(kStepsOfPrivateRecord);
   const auto key_hash = crypto::Sha256(key);

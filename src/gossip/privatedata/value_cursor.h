@@ -33,6 +33,8 @@ class ValueCursor final : public follower::PrivateCursor {
 
   base::Result<std::optional<Row>> Next(query::Effort& part) override;
   bool is_over() const override { return candidates_.empty() && first_ >= end_; }
+  base::Result<std::size_t> Skip(std::size_t max) override;
+  base::Result<std::vector<std::vector<std::string>>> ListIndexes() const override;
 
  private:
   static constexpr std::size_t kFirstEntries = 16;

@@ -106,13 +106,17 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
   std::vector<ValueEntry> entries;
   const std::string version = VersionKey(place.block, place.transaction);
   std::optional<query::Collator> collator;
+  std::vector<std::pair<std::string, std::optional<std::vector<query::FieldPath>>>> layouts;
   for (const std::vector<std::string>& columns : indexes) {
-    const std::string prefix = ValueEntryPrefix(channel, {{place.chaincode, place.collection}, columns});
-    const auto fields = query::FieldsOfStoredIndex(columns);
-    if (fields && !collator) collator.emplace();
-    for (const auto& [key, value] : writes) {
-      if (value.empty()) continue;
-      auto sort_key = fields ? query::SortKeyOf(query::Document(key, value), *fields, *collator) : std::string();
+    layouts.emplace_back(ValueEntryPrefix(channel, {{place.chaincode, place.collection}, columns}),
+                         query::FieldsOfStoredIndex(columns));
+    if (layouts.back().second && !collator) collator.emplace();
+  }
+  for (const auto& [key, value] : writes) {
+    if (value.empty()) continue;
+    const auto document = collator ? std::make_optional<query::Document>(key, value) : std::nullopt;
+    for (const auto& [prefix, fields] : layouts) {
+      auto sort_key = fields ? query::SortKeyOf(*document, *fields, *collator) : std::string();
       if (!sort_key) continue;
       std::string length;
       ledger::AppendVarint(length, sort_key->size());

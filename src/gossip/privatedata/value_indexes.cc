@@ -26,6 +26,17 @@ std::string DescribeValueIndex(const IndexedCollection& name, ByteView what) {
                      name.collection.first, fmt::to_string(fmt::join(name.columns, ", ")), what);
 }
 
+// Returns whether an index that is not wanted stays, because its successors are not known or not complete.
+bool AwaitsSuccessors(const ValueCatalog::Index& index, const ValueCatalog& catalog,
+                      const std::vector<IndexedCollection>& wanted) {
+  return std::ranges::any_of(wanted, [&](const IndexedCollection& name) {
+    if (name == IndexedCollection{.collection = {index.name.collection.first, ""}}) return true;
+    if (name.collection != index.name.collection || index.phase != ValueCatalog::Phase::kComplete) return false;
+    const auto successor = std::ranges::find(catalog.indexes, name, &ValueCatalog::Index::name);
+    return successor != catalog.indexes.end() && successor->phase != ValueCatalog::Phase::kComplete;
+  });
+}
+
 // Closes at least half of the gaps: those whose two ends have the most leading bytes in common.
 void CloseNarrowGaps(std::map<std::string, std::string>& ranges) {
   const auto common_bytes = [](auto range) {
@@ -129,13 +140,6 @@ void ValueIndexes::Plan(const std::vector<IndexedCollection>& wanted,
                         const std::function<bool(const CollectionName&)>& has_sets, IndexWork& work) {
   std::vector<ValueCatalog::Index>& indexes = catalog_.indexes;
   if (indexes.front().phase != Phase::kComplete) return;
-  for (ValueCatalog::Index& index : std::span(indexes).subspan(1)) {
-    if (index.phase == Phase::kRemoving || std::ranges::find(wanted, index.name) != wanted.end()) continue;
-    index.phase = Phase::kRemoving;
-    is_catalog_changed_ = true;
-    removed_to_.clear();
-    work.news.push_back(DescribeValueIndex(index.name, "is removed"));
-  }
   for (const IndexedCollection& name : wanted) {
     const bool is_known = std::ranges::find(indexes, name, &ValueCatalog::Index::name) != indexes.end();
     if (is_known || !query::FieldsOfStoredIndex(name.columns)) continue;
@@ -143,6 +147,14 @@ void ValueIndexes::Plan(const std::vector<IndexedCollection>& wanted,
                        .phase = has_sets(name.collection) ? Phase::kBuilding : Phase::kComplete,
                        .sort_version = query::SortKeyVersion(query::Collator())});
     is_catalog_changed_ = true;
+  }
+  for (ValueCatalog::Index& index : std::span(indexes).subspan(1)) {
+    if (index.phase == Phase::kRemoving || std::ranges::find(wanted, index.name) != wanted.end()) continue;
+    if (AwaitsSuccessors(index, catalog_, wanted)) continue;
+    index.phase = Phase::kRemoving;
+    is_catalog_changed_ = true;
+    removed_to_.clear();
+    work.news.push_back(DescribeValueIndex(index.name, "is removed"));
   }
 }
 
@@ -177,49 +189,60 @@ Result<bool> ValueIndexes::RemovePart(const IndexedCollection& name, base::Index
   return true;
 }
 
-Result<void> ValueIndexes::BuildPart(ValueCatalog::Index& index, base::IndexBatch& batch, IndexWork& work) {
+// Adds the entries of the next sets to all indexes whose build is at the same place as that of `leader`. The index by
+// key is built before there are others.
+Result<void> ValueIndexes::BuildPart(const ValueCatalog::Index& leader, base::IndexBatch& batch, IndexWork& work) {
+  std::vector<ValueCatalog::Index*> built;
+  std::map<CollectionName, std::vector<std::vector<std::string>>> columns;
+  for (ValueCatalog::Index& index : catalog_.indexes) {
+    if (index.phase != Phase::kBuilding || index.next != leader.next) continue;
+    built.push_back(&index);
+    columns[index.name.collection].push_back(index.name.columns);
+  }
+  const auto report = [&](ByteView what) {
+    for (const ValueCatalog::Index* index : built) work.news.push_back(DescribeValueIndex(index->name, what));
+  };
   const std::string prefix = prefix_ + kHeldKind;
   std::vector<std::pair<SetPlace, std::string>> sets;
   query::Effort part(kBytesOfValuePart);
+  std::string next;
   bool reports = parts_built_++ % kValuePartsPerReport == 0;
-  auto scanned = store_->ScanFrom(prefix, prefix + std::exchange(index.next, {}), [&](ByteView key, ByteView rwset) {
+  auto scanned = store_->ScanFrom(prefix, prefix + leader.next, [&](ByteView key, ByteView rwset) {
     key.remove_prefix(prefix.size());
-    if (!part.Spend(kBytesOfValueRecord + rwset.size())) index.next = std::string(key) + '\0';
+    if (!part.Spend(kBytesOfValueRecord + rwset.size())) next = std::string(key) + '\0';
     auto place = TakePlace(key);
-    if (place && std::exchange(reports, false)) {
-      work.news.push_back(DescribeValueIndex(index.name, fmt::format("is being built, now at block {}", place->block)));
-    }
-    if (place &&
-        (index.name.is_by_key() || index.name.collection == CollectionName(place->chaincode, place->collection))) {
+    if (place && std::exchange(reports, false)) report(fmt::format("is being built, now at block {}", place->block));
+    if (place && (leader.name.is_by_key() || columns.contains({place->chaincode, place->collection}))) {
       sets.emplace_back(std::move(*place), rwset);
     }
-    return index.next.empty();
+    return next.empty();
   });
   if (!scanned) return scanned;
   for (const auto& [place, rwset] : sets) {
-    if (auto indexed = IndexSet(index.name, place, rwset, batch); !indexed) return indexed;
+    if (leader.name.is_by_key()) {
+      Add(place, rwset, batch);
+    } else if (auto done = IndexSet(columns.at({place.chaincode, place.collection}), place, rwset, batch); !done) {
+      return done;
+    }
   }
-  if (!index.next.empty()) return {};
-  index.phase = Phase::kComplete;
+  for (ValueCatalog::Index* const index : built) index->next = next;
+  if (!next.empty()) return {};
+  for (ValueCatalog::Index* const index : built) index->phase = Phase::kComplete;
   parts_built_ = 0;
-  work.news.push_back(DescribeValueIndex(index.name, "is complete"));
+  report("is complete");
   return {};
 }
 
 // An index of fields leaves out the values that were pruned from the index by key.
-Result<void> ValueIndexes::IndexSet(const IndexedCollection& name, const SetPlace& place, ByteView rwset,
-                                    base::IndexBatch& batch) {
-  if (name.is_by_key()) {
-    Add(place, rwset, batch);
-    return {};
-  }
+Result<void> ValueIndexes::IndexSet(const std::vector<std::vector<std::string>>& columns, const SetPlace& place,
+                                    ByteView rwset, base::IndexBatch& batch) {
   std::vector<WrittenValue> writes;
   for (const WrittenValue& write : WrittenValuesOf(rwset)) {
     const auto is_kept = HasEntry(place, write.key);
     if (!is_kept) return std::unexpected(is_kept.error());
     if (*is_kept) writes.push_back(write);
   }
-  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, {&name.columns, 1})) {
+  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, columns)) {
     batch.Put(std::move(entry.key), std::move(entry.value));
   }
   return {};

@@ -79,7 +79,7 @@ class ValueIndexes {
   base::Result<void> Restore(const SetPlace& place, const std::vector<const state::KeyWrite*>& writes,
                              base::IndexBatch& batch);
 
-  // Plans to have exactly these indexes of fields. `has_sets` tells whether there is anything to index.
+  // Plans what PrivateData::KeepIndexes describes. `has_sets` tells whether there is anything to index.
   void Plan(const std::vector<IndexedCollection>& wanted, const std::function<bool(const CollectionName&)>& has_sets,
             IndexWork& work);
   // Does the next part of building or removing an index.
@@ -108,9 +108,9 @@ class ValueIndexes {
   // Returns the columns of the indexes in which the sets of a collection have entries.
   std::vector<std::vector<std::string>> ColumnsOf(const SetPlace& place) const;
   void NoteUnchecked(const SetPlace& place, base::IndexBatch& batch);
-  base::Result<void> BuildPart(ValueCatalog::Index& index, base::IndexBatch& batch, IndexWork& work);
-  base::Result<void> IndexSet(const IndexedCollection& name, const SetPlace& place, base::ByteView rwset,
-                              base::IndexBatch& batch);
+  base::Result<void> BuildPart(const ValueCatalog::Index& leader, base::IndexBatch& batch, IndexWork& work);
+  base::Result<void> IndexSet(const std::vector<std::vector<std::string>>& columns, const SetPlace& place,
+                              base::ByteView rwset, base::IndexBatch& batch);
   base::Result<bool> RemovePart(const IndexedCollection& name, base::IndexBatch& batch, IndexWork& work);
   base::Result<bool> HasEntry(const SetPlace& place, base::ByteView key) const;
   base::Result<bool> FindOutdated(const follower::JudgedState& state);

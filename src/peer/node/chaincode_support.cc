@@ -29,6 +29,22 @@ void LogChanges(const base::Logger& log, const std::string& channel, const Chain
   }
 }
 
+Result<ChannelPackages> ListChannelPackages(const follower::JudgedBlocks& blocks, const std::string& organization,
+                                            const chaincode::PackageList& installed,
+                                            const ChaincodeSupport::Invocable& invocable) {
+  const auto defined = blocks.Chaincodes();
+  if (!defined) return std::unexpected(defined.error());
+  ChannelPackages packages;
+  for (const std::string& name : *defined) packages.try_emplace(name);
+  for (const auto& [name, chaincode] : invocable) {
+    auto next =
+        endorsement::FindApprovedPackage(*blocks.state(), organization, installed, name, chaincode.sequence + 1);
+    if (!next) return std::unexpected(next.error());
+    packages[name] = {.executed = chaincode.package_id, .next = std::move(*next)};
+  }
+  return packages;
+}
+
 }  // namespace
 
 ChaincodeSupport::ChaincodeSupport(const base::Environment& environment, const services::EndorserIdentity& identity,
@@ -106,15 +122,25 @@ void ChaincodeSupport::Look(const std::string& channel) {
   served.changed = true;
   if (std::exchange(served.looking, true)) return;
   served.changed = false;
+  using Listed = std::pair<Invocable, ChannelPackages>;
   served.pending = served.follower.Read(
-      [config = served.follower.config(), organization = organization_,
-       packages = packages_.list()](const follower::JudgedBlocks& blocks) -> Result<Invocable> {
+      [config = served.follower.config(), organization = organization_, has_indexes = served.indexes != nullptr,
+       packages = packages_.list()](const follower::JudgedBlocks& blocks) -> Result<Listed> {
         if (blocks.state() == nullptr || config == nullptr) {
           return base::Fail(ErrorCode::kUnavailable, "the world state is being built");
         }
-        return endorsement::ListInvocable(*blocks.state(), *config, organization, *packages);
+        auto invocable = endorsement::ListInvocable(*blocks.state(), *config, organization, *packages);
+        if (!invocable) return std::unexpected(invocable.error());
+        auto indexed =
+            has_indexes ? ListChannelPackages(blocks, organization, *packages, *invocable) : ChannelPackages();
+        if (!indexed) return std::unexpected(indexed.error());
+        return Listed(std::move(*invocable), std::move(*indexed));
       },
-      [this, channel](Result<Invocable> invocable) { Found(channel, std::move(invocable)); });
+      [this, channel, &served](Result<Listed> listed) {
+        if (!listed) return Found(channel, std::unexpected(listed.error()));
+        if (served.indexes != nullptr) served.indexes->SetPackages(std::move(listed->second));
+        Found(channel, std::move(listed->first));
+      });
 }
 
 void ChaincodeSupport::Found(const std::string& channel, Result<Invocable> invocable) {
@@ -135,11 +161,6 @@ void ChaincodeSupport::Found(const std::string& channel, Result<Invocable> invoc
   if (served.invocable == *invocable) return;
   LogChanges(environment_.log.With("channel", channel), channel, served.invocable.value_or(Invocable()), *invocable);
   served.invocable = std::move(*invocable);
-  if (served.indexes != nullptr) {
-    std::map<std::string, std::string> package_ids;
-    for (const auto& [name, chaincode] : *served.invocable) package_ids[name] = chaincode.package_id;
-    served.indexes->SetPackages(std::move(package_ids));
-  }
   KeepPackages();
   Advertise(channel);
 }

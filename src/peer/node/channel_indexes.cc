@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <vector>
 
 namespace grapevine::node {
 
@@ -11,33 +12,53 @@ constexpr base::Duration kPauseAfterUnreadPackage = std::chrono::minutes(1);
 
 }  // namespace
 
-void ChannelIndexes::SetPackages(std::map<std::string, std::string> package_ids) {
-  package_ids_ = std::move(package_ids);
+void ChannelIndexes::SetPackages(ChannelPackages chaincodes) {
+  if (chaincodes_ == chaincodes) return;
+  chaincodes_ = std::move(chaincodes);
   std::erase_if(indexes_, [&](const auto& known) {
-    return std::ranges::none_of(package_ids_, [&](const auto& used) { return used.second == known.first; });
+    return std::ranges::none_of(*chaincodes_, [&](const auto& used) {
+      return used.second.executed == known.first || used.second.next == known.first;
+    });
   });
+  unread_.clear();
   pending_.Reset();
   Continue();
 }
 
 std::shared_ptr<const endorsement::PackageIndexes> ChannelIndexes::Find(const std::string& chaincode) const {
-  const auto package = package_ids_.find(chaincode);
-  const auto known = package == package_ids_.end() ? indexes_.end() : indexes_.find(package->second);
+  if (!chaincodes_ || !chaincodes_->contains(chaincode)) return nullptr;
+  const auto known = indexes_.find(chaincodes_->at(chaincode).executed);
   return known == indexes_.end() ? nullptr : known->second;
 }
 
 void ChannelIndexes::Continue() {
-  std::vector<follower::IndexedFields> wanted;
-  std::vector<privatedata::IndexedCollection> wanted_private;
-  for (const auto& [chaincode, package_id] : package_ids_) {
-    const auto known = indexes_.find(package_id);
-    if (known == indexes_.end()) {
-      pending_ = packages_.Read(
-          package_id, [this, id = package_id](base::Result<std::string> package) { Parse(id, std::move(package)); });
+  for (const auto& [chaincode, packages] : *chaincodes_) {
+    for (const std::string& id : {packages.executed, packages.next}) {
+      if (id.empty() || indexes_.contains(id) || unread_.contains(id)) continue;
+      pending_ = packages_.Read(id, [this, id](base::Result<std::string> package) { Parse(id, std::move(package)); });
       return;
     }
-    for (const auto& [collection, indexes] : *known->second) {
+  }
+  KeepIndexes();
+  if (unread_.empty()) return;
+  pending_ = environment_.executor.After(kPauseAfterUnreadPackage, [this] {
+    unread_.clear();
+    Continue();
+  });
+}
+
+void ChannelIndexes::KeepIndexes() {
+  std::vector<follower::IndexedFields> wanted;
+  std::vector<privatedata::IndexedCollection> wanted_private;
+  const auto add = [&](const std::string& chaincode, const std::string& package_id) {
+    if (!indexes_.contains(package_id)) {  // These elements keep what the chaincode has.
+      wanted.push_back({.chaincode = chaincode, .columns = {}});
+      wanted_private.push_back({.collection = {chaincode, ""}});
+      return;
+    }
+    for (const auto& [collection, indexes] : *indexes_.at(package_id)) {
       for (const query::Index& index : indexes) {
+        if (index.columns.empty()) continue;
         if (collection.empty()) {
           wanted.push_back({.chaincode = chaincode, .columns = index.columns});
         } else {
@@ -45,25 +66,22 @@ void ChannelIndexes::Continue() {
         }
       }
     }
+  };
+  for (const auto& [chaincode, packages] : *chaincodes_) {
+    add(chaincode, packages.executed);
+    if (!packages.next.empty()) add(chaincode, packages.next);
   }
   follower_.KeepIndexes(std::move(wanted));
   if (private_data_ != nullptr) private_data_->KeepIndexes(std::move(wanted_private));
-  if (damaged_.empty()) return;
-  pending_ = environment_.executor.After(kPauseAfterUnreadPackage, [this] {
-    for (const std::string& package_id : std::exchange(damaged_, {})) indexes_.erase(package_id);
-    Continue();
-  });
 }
 
 void ChannelIndexes::Parse(const std::string& package_id, base::Result<std::string> package) {
-  // A chaincode in development mode has no package, and one with a damaged package answers no query.
-  if (!package && package.error().code != base::ErrorCode::kNotFound &&
-      package.error().code != base::ErrorCode::kCorrupt) {
+  // A chaincode in development mode is not installed, and has no indexes.
+  if (!package && packages_.list()->labels().contains(package_id)) {
     environment_.log.Warn("the indexes of package {} are not known: {}", package_id, package.error().message);
-    pending_ = environment_.executor.After(kPauseAfterUnreadPackage, [this] { Continue(); });
-    return;
+    unread_.insert(package_id);
+    return Continue();
   }
-  if (!package && package.error().code == base::ErrorCode::kCorrupt) damaged_.push_back(package_id);
   pending_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [package = std::move(package)] {

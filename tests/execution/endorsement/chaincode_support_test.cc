@@ -93,13 +93,15 @@ TEST_F(ChaincodeSupportTest, APackageThatComesRightBehindAnotherCounts) {
   EXPECT_GT(advertised_.back().size(), 1U);
 }
 
-TEST(ChaincodeSupportIndexes, AnIndexThatNoPackageHasIsRemoved) {
+TEST(ChaincodeSupportIndexes, OnlyADefinedChaincodeKeepsItsIndexesWithoutAPackage) {
   const RecordedFamily family(grapevine::testing::TestData() / "endorsement/public");
   const auto& [name, chain] = *family.chains.begin();
   SimulatedWorld world;
   RecordedChannel channel(world, name, chain, {.database = state::StateDatabase::kCouchDb});
-  channel.CommitTo(0);
-  channel.follower().KeepIndexes({{.chaincode = "gone", .columns = {"owner"}}});
+  channel.CommitTo(chain.blocks.size() - 1);
+  const std::string defined = channel.follower().blocks().Chaincodes().value().at(0);
+  channel.follower().KeepIndexes(
+      {{.chaincode = "gone", .columns = {"owner"}}, {.chaincode = defined, .columns = {"owner"}}});
   world.scheduler.RunFor(std::chrono::seconds(2));
   ASSERT_THAT(world.log.With(R"(the index of chaincode 'gone' on "owner" is complete)"), SizeIs(1));
   RecordedPeer peer(world, family, "Org1MSP", nullptr);
@@ -111,6 +113,7 @@ TEST(ChaincodeSupportIndexes, AnIndexThatNoPackageHasIsRemoved) {
   support.AddChannel(name, channel.follower(), {.ledger = channel.ledger()});
   world.scheduler.RunFor(std::chrono::seconds(2));
   EXPECT_THAT(world.log.With(R"(the index of chaincode 'gone' on "owner" is removed)"), SizeIs(1));
+  EXPECT_THAT(world.log.With("is removed"), SizeIs(1));
 }
 
 TEST(ChaincodeSupportLog, TellsOfEachChaincodeOnceHoweverManyFollow) {

@@ -255,6 +255,75 @@ TEST_F(IndexedQueryTest, AnUpgradeKeepsTheIndexesOnTheSameFieldsAndRemovesTheOth
   EXPECT_EQ(StoredKeysOfIndexes(), 0U);
 }
 
+TEST_F(IndexedQueryTest, NewIndexesAreBuiltInOnePassAndTheOldOnesGoOnlyThen) {
+  Fill();
+  Define({R"({"index":{"fields":["owner","size"]}})", R"({"index":{"fields":["size","owner"]}})"});
+  using ::testing::EndsWith;
+  const auto step = [&] { return follower::UpdateIndexes(*state_, wanted_, 20'000).value().news; };
+  EXPECT_THAT(step(), ::testing::ElementsAre(EndsWith("is being built"), EndsWith("is being built")));
+  std::vector<std::string> news;
+  for (int part = 0; part < 20 && news.empty(); ++part) {
+    EXPECT_FALSE(Ask(Freeze(), true, kQueryOfOwner, 100).has_scanned) << "no new index serves it, but an old one does";
+    news = step();
+  }
+  EXPECT_THAT(news, ::testing::ElementsAre(EndsWith("is complete"), EndsWith("is complete"), EndsWith("is removed"),
+                                           EndsWith("is removed")));
+  Build();
+  EXPECT_EQ(StoredKeysOfIndexes(), 800U);
+}
+
+TEST_F(IndexedQueryTest, OldIndexesStandInWithThePagesOfTheNewOnes) {
+  Fill();
+  const auto before = Freeze();
+  Define({R"({"index":{"fields":["owner","size"]}})", R"({"index":{"fields":["size","owner"]},"ddoc":"size"})"});
+  Build();
+  for (const char* text : {R"({"selector":{"owner":"o7","size":0}})",  // The index on the size has 200 of these.
+                           R"({"selector":{"owner":"o12","size":{"$gt":0}},"skip":1})",
+                           R"({"selector":{"owner":{"$beginsWith":"o12"},"size":{"$gt":0}},"use_index":"size"})",
+                           R"({"selector":{"size":{"$gte":0}},"sort":[{"owner":"desc"}]})",
+                           R"({"selector":{"owner":{"$gt":"o11"},"size":{"$ne":1}},"sort":["owner"]})"}) {
+    SCOPED_TRACE(text);
+    std::string bookmark;
+    for (int page = 0; page < 5; ++page) {
+      const IndexedAnswer answer = Ask(before, true, text, 9, bookmark);
+      const IndexedAnswer later = Ask(Freeze(), true, text, 9, bookmark);
+      EXPECT_FALSE(answer.has_scanned);
+      EXPECT_LE(answer.looked_up, 60U) << "two owners are sorted, and the rows are read again";
+      EXPECT_TRUE(page > 0 || answer.rows.size() == 9);
+      EXPECT_EQ(answer.rows, later.rows);
+      EXPECT_EQ(answer.read_set, later.read_set);
+      EXPECT_EQ(answer.bookmark, later.bookmark);
+      bookmark = answer.bookmark;
+    }
+  }
+}
+
+TEST_F(IndexedQueryTest, ABookmarkOfTheReplacedIndexCausesNoScan) {
+  Fill();
+  const std::string text = R"({"selector":{"owner":{"$gt":""},"size":{"$ne":1}},"sort":["owner"]})";
+  std::string bookmark = AskBothWays(Freeze(), text, 30).bookmark;
+  for (const char* index : {R"({"index":{"fields":["owner","size"]}})", R"({"index":{"fields":["owner"]}})"}) {
+    Define({index});
+    EXPECT_FALSE(AskBothWays(Freeze(), text, 5, bookmark).has_scanned);
+    Build();
+    const IndexedAnswer answer = AskBothWays(Freeze(), text, 5, bookmark);
+    EXPECT_FALSE(answer.has_scanned);
+    EXPECT_EQ(answer.looked_up, 5U);
+    bookmark = answer.bookmark;
+  }
+}
+
+TEST_F(IndexedQueryTest, AStandInLeavesOutNoRow) {
+  Commit({{{"k1", R"({"a":"x\uffffz","b":1})"}, {"k2", R"({"a":"\u0e40\u0e01","b":1})"}, {"k3", R"({"b":1})"}}})
+      .value();
+  Define({R"({"index":{"fields":["b","a"]}})"});
+  Build();
+  Define({R"({"index":{"fields":["b"]}})"});
+  for (const char* test : {R"("$beginsWith":"x")", R"("$beginsWith":"\u0e40")", R"("$exists":false)"}) {
+    EXPECT_EQ(AskBothWays(Freeze(), fmt::format(R"({{"selector":{{"b":1,"a":{{{}}}}}}})", test), 5).rows.size(), 1U);
+  }
+}
+
 // ---- Random histories
 
 class RandomIndexedQueryTest : public IndexedQueryTest {
@@ -284,6 +353,7 @@ class RandomIndexedQueryTest : public IndexedQueryTest {
     std::vector<std::string> definitions = {
         R"({"index":{"fields":["a"]}})",
         R"({"index":{"fields":["a","b"]}})",
+        R"({"index":{"fields":["b","a"]}})",
         R"({"index":{"fields":["b","_id"]}})",
         R"({"index":{"fields":["_id","a"]}})",
         R"({"index":{"fields":["a.x"]}})",
@@ -310,6 +380,10 @@ class RandomIndexedQueryTest : public IndexedQueryTest {
         const std::string condition = fmt::format(R"({{"{}":{{"{}":{}}}}})", column, op, value);
         conditions.push_back(random_.Chance(1, 10) ? R"({"$not":)" + condition + "}" : condition);
       }
+    }
+    if (random_.Chance(1, 4)) {  // This lets an index with more columns stand in.
+      const std::string op = OneTextOf(random_, {"$eq", "$gte", "$ne"});
+      conditions.push_back(fmt::format(R"({{"b":{{"{}":{}}}}})", op, RandomValue()));
     }
     std::string text = fmt::format(R"({{"selector":{{"$and":[{}]}})", fmt::join(conditions, ","));
     if (random_.Chance(1, 2)) text += fmt::format(R"(,"sort":[{}])", fmt::join(sort, ","));
@@ -378,6 +452,26 @@ TEST_F(RandomIndexedQueryTest, AnswersAreThoseOfAScan) {
     Define({});
     Build();
     ASSERT_EQ(StoredKeysOfIndexes(), 0U);
+  }
+}
+
+TEST_F(RandomIndexedQueryTest, AnswersOfStandInsAreThoseOfAScan) {
+  for (const std::uint64_t seed : grapevine::testing::Seeds(2)) {
+    SCOPED_TRACE("GRAPEVINE_SEED=" + std::to_string(seed));
+    random_ = base::Random(seed);
+    bookmark_.clear();
+    values_ = {'"' + std::string(520, 'a') + "b\"", '"' + std::string(520, 'a') + "c\"", "1"};
+    while (values_.size() < 5) values_.push_back(RandomJsonValue(random_));
+    state_->store.Clear().value();
+    Commit({RandomBlock(40)}).value();
+    std::size_t from_indexes = 0;
+    for (int step = 0; step < 100 && !HasFailure(); ++step) {
+      DefineRandomIndexes();
+      wanted_.resize(1 + random_.Below(2));
+      if (step % 10 == 0) Build();
+      from_indexes += AskRandomly(Freeze());
+    }
+    ASSERT_GT(from_indexes, 0U);
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -166,6 +167,7 @@ class PrivateQueryTest : public ::testing::Test {
       const auto row = source->Next().value();
       if (!row) break;
       rows.emplace_back(*row);
+      if (after_first_row_) std::exchange(after_first_row_, nullptr)();
     }
     return rows;
   }
@@ -211,6 +213,7 @@ class PrivateQueryTest : public ::testing::Test {
   std::uint64_t height_ = 0;
   std::string end_;
   std::size_t parts_ = 0;
+  std::function<void()> after_first_row_;
 };
 
 TEST_F(PrivateQueryTest, TenTimesTheKeysAndDeletionsCostNoMoreRecords) {
@@ -238,6 +241,47 @@ TEST_F(PrivateQueryTest, LongSearchesReadEachRecordOnceAndInParts) {
   Fill(0, 1990, "");
   EXPECT_EQ(AskBothWays(Freeze(), "k", 100), 10U);
   EXPECT_GT(parts_, 0U) << "a range can be cancelled between its parts";
+}
+
+TEST_F(PrivateQueryTest, AnOldIndexStandsInUntilOnePassHasBuiltTheNewOnes) {
+  Fill(0, 200, "ann");
+  Commit({{"large", std::string(300'000, 'x')}});  // The first part ends here.
+  Fill(200, 210, "tom");
+  Settle();
+  wanted_ = {{.collection = {"cc", ""}}};
+  Restart();
+  Settle();
+  EXPECT_TRUE(HasIndex(Freeze(), {"owner"})) << "the next package is not known yet";
+  indexes_[0].columns = {"owner", "_id"};
+  wanted_ = {{{"cc", "own"}, {"owner", "_id"}}, {{"cc", "own"}, {"_id"}}};
+  Step().value();
+  Restart();
+  EXPECT_FALSE(HasIndex(Freeze(), {"owner", "_id"}));
+  EXPECT_EQ(AskBothWays(Freeze(), R"({"selector":{"owner":"tom"}})", 100), 10U);
+  EXPECT_LT(index_.records, 50U);
+  Step().value();
+  EXPECT_TRUE(HasIndex(Freeze(), {"owner", "_id"}) && HasIndex(Freeze(), {"_id"}));
+  Settle();
+  EXPECT_FALSE(HasIndex(Freeze(), {"owner"}));
+}
+
+TEST_F(PrivateQueryTest, AQueryOutlivesTheIndexThatItReads) {
+  for (int i = 0; i < 20; ++i) Fill(10 * i, 10 * i + 10, fmt::format("o{}", i % 7));
+  const std::vector<std::string> narrow = {"owner"};
+  const std::vector<std::string> wide = {"owner", "_id"};
+  for (const auto& chosen : {narrow, wide}) {
+    for (const auto& successor : {wide, {"size"}}) {
+      indexes_[0].columns = chosen;
+      wanted_[0].columns = narrow;
+      Settle();
+      const std::string text = R"({"selector":{},"sort":[{"owner":"desc"}],"skip":3})";
+      const Rows rows = Ask(std::make_shared<UnindexedHeldState>(Freeze(), reader_), text, 1000);
+      wanted_[0].columns = successor;
+      after_first_row_ = [this] { Settle(); };
+      EXPECT_EQ(Ask(std::make_shared<privatedata::HeldState>(Freeze(), reader_), text, 1000), rows);
+      EXPECT_FALSE(HasIndex(Freeze(), narrow));
+    }
+  }
 }
 
 TEST_F(PrivateQueryTest, EntriesStayAsLongAsAnOlderStateIsRead) {

@@ -243,7 +243,7 @@ class Peer::Impl {
         Endorse("_lifecycle", {}, {"ApproveChaincodeDefinitionForMyOrg", approval.SerializeAsString()});
     if (approved.status != kOk) throw std::runtime_error("the approval fails: " + approved.message);
     Commit("_lifecycle", {approved}, 0);
-    indexes_.SetPackages({{name_, **id}});
+    indexes_.SetPackages({{name_, {.executed = **id}}});
     world_.scheduler.RunFor(std::chrono::seconds(1));  // The indexes of a chaincode without keys are complete at once.
   }
 
