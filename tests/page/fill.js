@@ -81,4 +81,4 @@ async function fill(variables, chaincode, count, make) {
   return ids;
 }
 
-module.exports = { fill };
+module.exports = { fill, message, sha256, signerOf };
