@@ -37,7 +37,7 @@ install -m 644 /usr/lib/os-release "$root/usr/lib"
 ln -s ../usr/lib/os-release "$root/etc/os-release"
 install -m 644 /etc/debian_version "$root/etc"
 # They find the packages as in other images without dpkg. RocksDB and ICU are linked into the program.
-for package in $(cat "$work/packages") base-files librocksdb-dev libicu-dev; do
+for package in $(cat "$work/packages") base-files librocksdb-dev libicu-dev libxxhash-dev; do
   dpkg-query -s "$package" > "$root/var/lib/dpkg/status.d/$package"
   [ ! -e "/usr/share/doc/$package/copyright" ] || install -D -m 644 {,"$root"}"/usr/share/doc/$package/copyright"
 done

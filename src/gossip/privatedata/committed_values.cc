@@ -8,7 +8,6 @@
 #include "crypto/hash.h"
 #include "privatedata/removed_sets.h"
 #include "privatedata/value_cursor.h"
-#include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {
 
@@ -206,8 +205,10 @@ Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, Byt
   const auto cursor =
       OpenPrivate(chaincode, collection, {.columns = {}, .first = std::string(start), .end = std::string(end)});
   if (!cursor) return std::unexpected(cursor.error());
-  if (*cursor == nullptr)
-    return CommittedValues(*sets_, *this, height()).Scan(chaincode, collection, start, end, visit);
+  if (*cursor == nullptr) {
+    auto scanned = CommittedValues(*sets_, *this, height()).Scan(chaincode, collection, start, end, visit);
+    return scanned ? CheckQueryIsWhole(*sets_, CollectionName(chaincode, collection)) : scanned;
+  }
   for (query::Effort unbounded;;) {
     const auto row = (*cursor)->Next(unbounded);
     if (!row) return std::unexpected(row.error());
@@ -219,14 +220,11 @@ Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView
                                                                         const query::IndexRange& range) const {
   if (!sets_) return nullptr;
   if (!sets_->IsOpen()) return StoreIsOpening();
-  // No chaincode could be launched during a recovery if the approvals could not be listed.
-  if (chaincode != validation::kLifecycleNamespace) {
-    const auto whole = sets_->CheckNothingLost(CollectionName(chaincode, collection));
-    if (!whole) return std::unexpected(whole.error());
-  }
   auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
   const auto is_usable = cursor->Open();
   if (!is_usable) return std::unexpected(is_usable.error());
+  if (auto whole = CheckQueryIsWhole(*sets_, CollectionName(chaincode, collection)); !whole)
+    return std::unexpected(whole.error());
   if (!*is_usable) return nullptr;
   return cursor;
 }

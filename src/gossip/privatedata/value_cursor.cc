@@ -6,6 +6,7 @@
 #include "crypto/hash.h"
 #include "ledger/varint.h"
 #include "query/sort_key.h"
+#include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {
 
@@ -19,6 +20,11 @@ constexpr std::uint64_t kStepsOfPrivateRecord = 300;
 constexpr std::uint64_t kSetBytesPerStep = 8;
 
 }  // namespace
+
+// No chaincode could be launched during a recovery if the approvals could not be listed.
+Result<void> CheckQueryIsWhole(const CommittedReader& sets, const CollectionName& collection) {
+  return collection.first == validation::kLifecycleNamespace ? Result<void>() : sets.CheckNothingLost(collection);
+}
 
 ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedState& state, CollectionName collection,
                          const query::IndexRange& range)
@@ -112,6 +118,7 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
     if (candidates_.empty()) {
       const auto is_usable = ReadEntries();
       if (!is_usable) return std::unexpected(is_usable.error());
+      if (auto whole = CheckQueryIsWhole(sets_, index_.collection); !whole) return std::unexpected(whole.error());
       if (*is_usable) continue;
       return base::Fail(base::ErrorCode::kUnavailable,
                         "an index of collection '{}' has changed during the query: try again",
@@ -176,6 +183,7 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(const std::string& key, 
     value = FindInSet(*version, key, (*known)->value, part);
   }
   if (!value || *value) return value;
+  if (auto whole = CheckQueryIsWhole(sets_, index_.collection); !whole) return std::unexpected(whole.error());
   part.Spend(removed_.values().size());
   return removed_.Find(key, (*known)->value);
 }

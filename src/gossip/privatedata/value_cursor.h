@@ -18,6 +18,10 @@
 
 namespace grapevine::privatedata {
 
+// Fails while a query of the collection could lack lost values. Another thread may recover the store at any time, so
+// call it after reading, too.
+base::Result<void> CheckQueryIsWhole(const CommittedReader& sets, const CollectionName& collection);
+
 // An entry only names a candidate: the world state decides whether its key exists, and with which value. So the rows
 // are those of CommittedValues::Scan. One thread at a time; calls block on the disk.
 class ValueCursor final : public follower::PrivateCursor {

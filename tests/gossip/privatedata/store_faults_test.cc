@@ -429,8 +429,12 @@ TEST_F(StoreFaultsTest, WhileAChaincodeScansACollection) {
   EXPECT_FALSE(state.Freeze()) << "this index has no snapshots";
   ExpectEachFaultReported([&] { return ErrorOf(state.ScanPrivate(kChaincode, kCollection, "", "", nullptr)); });
   const auto cursor = state.OpenPrivate(kChaincode, kCollection, {}).value();
-  index_.records.erase(Prefix(kCatalogKind));
+  const auto interrupted = state.OpenPrivate(kChaincode, kCollection, {}).value();
   query::Effort effort;
+  index_.records[std::string(base::kDamageMark)] = "repaired";
+  EXPECT_THAT(ErrorOf(interrupted->Next(effort)), ::testing::HasSubstr("recovering"));
+  index_.records.erase(std::string(base::kDamageMark));
+  index_.records.erase(Prefix(kCatalogKind));
   EXPECT_THAT(ErrorOf(cursor->Next(effort)), ::testing::HasSubstr("has changed during the query"));
   EXPECT_EQ(state.OpenPrivate(kChaincode, kCollection, {}).value(), nullptr);
   index_.records[std::string(base::kDamageMark)] = "repaired";
