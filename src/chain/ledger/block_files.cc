@@ -24,7 +24,7 @@ std::string BlockFilePath(const std::string& folder, std::uint64_t file) {
   return fmt::format("{}/{}{:06}", folder, kNamePrefix, file);
 }
 
-Result<std::vector<std::uint64_t>> ListBlockFiles(base::FileSystem& files, const std::string& folder) {
+Result<std::vector<std::uint64_t>> ListPresentBlockFiles(base::FileSystem& files, const std::string& folder) {
   const auto names = files.List(folder);
   if (!names) return std::unexpected(names.error());
   std::vector<std::uint64_t> numbers;
@@ -37,13 +37,17 @@ Result<std::vector<std::uint64_t>> ListBlockFiles(base::FileSystem& files, const
   }
   std::sort(numbers.begin(), numbers.end());
   numbers.erase(std::unique(numbers.begin(), numbers.end()), numbers.end());
-  for (std::size_t i = 1; i < numbers.size(); ++i) {
-    if (numbers[i] != numbers[i - 1] + 1) {
-      return Fail(ErrorCode::kCorrupt, "'{}' is missing: restore it, or remove the block files after it",
-                  BlockFilePath(folder, numbers[i - 1] + 1));
-    }
-  }
   return numbers;
+}
+
+Result<std::vector<std::uint64_t>> ListBlockFiles(base::FileSystem& files, const std::string& folder) {
+  auto numbers = ListPresentBlockFiles(files, folder);
+  if (!numbers) return numbers;
+  const auto gap = std::ranges::adjacent_find(*numbers, [](auto number, auto next) { return next != number + 1; });
+  if (gap == numbers->end()) return numbers;
+  return Fail(ErrorCode::kCorrupt,
+              "'{}' is missing: restore it; a Grapevine peer fetches its own files again when it starts",
+              BlockFilePath(folder, *gap + 1));
 }
 
 Result<ByteView> RecordReader::Peek(std::uint64_t count) {

@@ -1,5 +1,6 @@
 #include "ledger/block_maintenance.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "ledger/checksum.h"
@@ -17,17 +18,20 @@ using base::Result;
 namespace {
 
 // Returns a record's body with the header and the transactions of `block`, and the metadata that is on the disk.
-std::string WithStoredMetadata(base::FileSystem& files, const std::string& folder, const BlockEntry& entry,
-                               BlockView block) {
+Result<std::string> WithStoredMetadata(base::FileSystem& files, const std::string& folder, const BlockEntry& entry,
+                                       BlockView block) {
   block.metadata.clear();
   std::string record;
   AppendRecord(record, block);
   std::string body = record.substr(record.size() - BodySize(block));
   body.pop_back();  // This is the count of the metadata.
-  const auto file = OpenBlockFile(files, BlockFilePath(folder, entry.location.file));
-  if (!file || entry.body_bytes <= body.size()) return body;
-  const std::uint64_t offset = entry.location.offset + VarintSize(entry.body_bytes) + body.size();
-  return body + (*file)->ReadAt(offset, entry.body_bytes - body.size()).value_or("");
+  // An entry without a checksum has no size. The read then only shows whether the disk answers.
+  const std::uint64_t size = std::max<std::uint64_t>(entry.body_bytes, body.size() + 1);
+  const std::uint64_t offset = entry.location.offset + VarintSize(size) + body.size();
+  const auto file = OpenSettledBlockFile(files, BlockFilePath(folder, entry.location.file));
+  auto metadata = file ? (*file)->ReadAt(offset, size - body.size()) : std::unexpected(file.error());
+  if (!metadata && metadata.error().code == ErrorCode::kIo) return metadata;
+  return body + metadata.value_or("");
 }
 
 }  // namespace
@@ -49,6 +53,52 @@ Result<BlockMaintenance::Scrubbed> BlockMaintenance::Scrub(std::uint64_t first, 
   if (batch.changes.empty()) return scrubbed;
   if (auto written = store_.block_index_.Write(batch, false); !written) return std::unexpected(written.error());
   return scrubbed;
+}
+
+Result<void> BlockMaintenance::FindLostFiles() {
+  auto present = ListPresentBlockFiles(store_.files_, store_.config_.folder);
+  const auto size = present ? store_.file_->Size() : std::unexpected(present.error());
+  if (!size) return std::unexpected(size.error());
+  const BlockFilesInfo& info = store_.files_state_.info;
+  if (*size < info.latest_file_size) std::erase(*present, info.latest_file);
+  for (std::uint64_t file = 0; file <= info.latest_file; ++file) {
+    if (std::ranges::binary_search(*present, file)) continue;
+    std::uint64_t first = store_.first_block();
+    for (std::uint64_t end = store_.height(); first < end;) {
+      const std::uint64_t middle = first + (end - first) / 2;
+      const auto entry = reader_.FindEntry(middle);
+      if (!entry) return std::unexpected(entry.error());
+      if (entry->location.file < file) {
+        first = middle + 1;
+      } else {
+        end = middle;
+      }
+    }
+    // A read reports damage. In a copy of a running peer, the file before a missing one is often short.
+    for (const std::uint64_t block : {first - 1, first, info.last_block}) static_cast<void>(reader_.Read(block));
+  }
+  return {};
+}
+
+Result<void> BlockMaintenance::RestoreChainStart() {
+  if (reader_.FindEntry(0)) return {};
+  const auto unless_read_error = [](const base::Error& error) {
+    return error.code == ErrorCode::kIo ? std::unexpected(error) : Result<void>();
+  };
+  const std::string& folder = store_.config_.folder;
+  auto file = OpenSettledBlockFile(store_.files_, BlockFilePath(folder, 0));
+  if (!file) return unless_read_error(file.error());
+  RecordReader records(std::move(*file), 0, store_.config_.limits.max_record_bytes, RecordReader::kSingleBytes);
+  const auto first = records.Next();
+  if (!first) return unless_read_error(first.error());
+  if (first->state != ReadState::kRecord) return {};
+  const auto known = reader_.index().FindBlock(first->block.header.Hash().view());
+  if (!known) return std::unexpected(known.error());
+  if (*known != RecordLocation()) return {};
+  const ChainStart start{first->block.header.number, std::string(first->block.header.previous_hash)};
+  const auto stored = ReadChainStart(store_.files_, folder);
+  if (!stored && stored.error().code == ErrorCode::kIo) return std::unexpected(stored.error());
+  return stored && *stored == start ? Result<void>() : WriteChainStart(store_.files_, folder, start);
 }
 
 Result<FileDamage> BlockMaintenance::FindFileOf(std::uint64_t number, std::uint64_t height) const {
@@ -103,8 +153,9 @@ Result<CheckedCopy> BlockMaintenance::CheckCopy(std::uint64_t number, const base
   if (!codes) return std::unexpected(codes.error());
 
   const auto is_original = [&](const BlockView& candidate) { return ChecksumsOf(candidate).block == entry->checksum; };
-  const std::string body = WithStoredMetadata(store_.files_, store_.config_.folder, *entry, *block);
-  if (const DecodedBody stored = DecodeBody(body); stored.state == BodyState::kComplete && is_original(stored.block)) {
+  const auto body = WithStoredMetadata(store_.files_, store_.config_.folder, *entry, *block);
+  const DecodedBody stored = body ? DecodeBody(*body) : DecodedBody();
+  if (stored.state == BodyState::kComplete && is_original(stored.block)) {
     return CheckedCopy{base::Bytes(SerializeBlock(stored.block)), true};
   }
   if (block->metadata.size() <= kTransactionsFilterSlot) block->metadata.resize(kTransactionsFilterSlot + 1);
@@ -113,6 +164,7 @@ Result<CheckedCopy> BlockMaintenance::CheckCopy(std::uint64_t number, const base
     block->metadata.resize(kCommitHashSlot + 1);
     block->metadata[kCommitHashSlot] = {};
   }
+  if (!body && !is_original(*block)) return std::unexpected(body.error());
   if (RecordSize(*block) > store_.config_.limits.max_record_bytes) {
     return Fail(ErrorCode::kInvalid, "block {} is too large", number);
   }
@@ -203,7 +255,9 @@ Result<void> BlockMaintenance::MoveDraft(std::uint64_t file) {
   if (!has_draft) return std::unexpected(has_draft.error());
   auto done = *has_draft ? store_.files_.Rename(draft_path(), path) : Result<void>();
   if (done) done = store_.files_.SyncFolder(store_.config_.folder);
-  if (done && store_.files_.OpenForRead(path)) done = RemoveFileIfPresent(store_.files_, path + kSealedEnd);
+  const auto is_plain = FileExists(store_.files_, path);
+  if (!is_plain) return std::unexpected(is_plain.error());
+  if (done && *is_plain) done = RemoveFileIfPresent(store_.files_, path + kSealedEnd);
   base::IndexBatch batch;
   store_.block_index_.SetRepairedFile(batch, std::nullopt);
   return done ? store_.block_index_.Write(batch, true) : done;
@@ -211,6 +265,7 @@ Result<void> BlockMaintenance::MoveDraft(std::uint64_t file) {
 
 Result<bool> BlockMaintenance::SealNext() {
   const auto lock = reader_.sharing().rewriting.Hold();
+  if (auto finished = FinishReplacement(); !finished) return std::unexpected(finished.error());
   return SealNextBlockFile(store_.files_, store_.config_.folder, reader_.sharing().newest_file);
 }
 

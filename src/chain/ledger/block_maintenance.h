@@ -45,9 +45,15 @@ class BlockMaintenance {
   // Sound blocks of earlier releases get their checksums.
   base::Result<Scrubbed> Scrub(std::uint64_t first, std::uint64_t end, std::uint64_t max_bytes);
 
+  // Reports the blocks at the edges of missing files to StoreSharing::damaged. Call it before the store is shared.
+  base::Result<void> FindLostFiles();
+  // Writes a lost or damaged record of the ChainStart again, if the index confirms the first block's header.
+  base::Result<void> RestoreChainStart();
+
   // Checks all blocks in the file of this block.
   base::Result<FileDamage> Inspect(std::uint64_t number);
-  // Fails with kInvalid unless header and transactions are those of this chain's block `number`.
+  // Fails with kInvalid unless header and transactions are those of this chain's block `number`. While the stored
+  // metadata cannot be read, it fails with kIo unless the copy has the same.
   base::Result<CheckedCopy> CheckCopy(std::uint64_t number, const base::Bytes& copy) const;
   // Writes the file of these checked copies anew. It changes nothing if the file has another damaged block.
   base::Result<void> Replace(const BlockCopies& copies);

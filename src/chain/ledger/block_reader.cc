@@ -51,7 +51,7 @@ Result<std::uint64_t> BlockReader::FindNumber(base::ByteView header_hash) const 
   if (!*location) {
     return Fail(ErrorCode::kNotFound, "no block with hash '{}' is in '{}'", base::ToHex(header_hash), folder_);
   }
-  auto file = OpenBlockFile(*files_, BlockFilePath(folder_, (*location)->file));
+  auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, (*location)->file));
   if (!file) return std::unexpected(file.error());
   RecordReader reader(std::move(*file), (*location)->offset, max_record_bytes_, RecordReader::kSingleBytes);
   const auto record = reader.Next();
@@ -88,7 +88,7 @@ Result<Bytes> BlockReader::ReadTransaction(std::uint64_t block, std::uint64_t in
   if (!extent) return std::unexpected(extent.error());
   if (!*extent) return Fail(ErrorCode::kNotFound, "transaction {} of block {} is not in '{}'", index, block, folder_);
   const auto& [begin, size, checksum] = **extent;
-  if (const auto file = OpenBlockFile(*files_, BlockFilePath(folder_, begin.file)); file && checksum) {
+  if (const auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, begin.file)); file && checksum) {
     const Bytes bytes((*file)->ReadAt(begin.offset, std::min(size, max_record_bytes_)).value_or(""));
     const auto envelope = ByteReader(bytes).LengthPrefixed();
     if (envelope && Crc32c(*envelope) == checksum) return bytes.Slice(*envelope);
@@ -143,13 +143,14 @@ Result<void> BlockReader::VisitOnce(std::uint64_t number, const Visitor& visit) 
     return Fail(ErrorCode::kCorrupt, "block {} {} (block file {}, offset {}): {}", number, kDamageText, at.file,
                 at.offset, problem);
   };
-  auto file = OpenBlockFile(*files_, BlockFilePath(folder_, at.file));
+  auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, at.file));
   if (!file) return file.error().code == ErrorCode::kIo ? std::unexpected(file.error()) : damaged(file.error().message);
   const std::uint64_t limit = entry->checksum ? std::min(entry->body_bytes, max_record_bytes_) : max_record_bytes_;
   RecordReader reader(std::move(*file), at.offset, limit,
                       entry->checksum ? VarintSize(limit) + limit : RecordReader::kSingleBytes);
   const auto record = reader.Next();
-  if (!record) return damaged(record.error().message);  // An unreadable sector is repaired in the same way.
+  // The repair reads an unreadable block again, and replaces it only by the same bytes (BlockMaintenance::CheckCopy).
+  if (!record) return damaged(record.error().message);
   const BlockView& block = record->block;
   if (record->state != ReadState::kRecord || block.header.number != number)
     return damaged("its record does not decode");

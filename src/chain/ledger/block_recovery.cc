@@ -1,10 +1,12 @@
 #include "ledger/block_recovery.h"
 
+#include <algorithm>
 #include <optional>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "ledger/checksum.h"
 #include "ledger/sealed_files.h"
 
 namespace grapevine::ledger {
@@ -23,9 +25,11 @@ class Recovery {
            const BlockFilesLimits& limits, const StopAsked& stop_asked)
       : files_(files), index_(index), folder_(folder), start_(start), limits_(limits), stop_asked_(stop_asked) {}
 
-  Result<RecoveredFiles> Run() {
-    if (auto result = LoadInfo(); !result) return std::unexpected(result.error());
-    if (auto result = FindScanStart(); !result) return std::unexpected(result.error());
+  Result<RecoveredFiles> Run(bool is_repairable) {
+    auto begun = LoadInfo(is_repairable);
+    if (begun) begun = last_entry_ ? StartAtRecordedEnd() : CheckRecordedEnd();
+    if (begun && !last_entry_) begun = FindScanStart();
+    if (!begun) return std::unexpected(begun.error());
     if (auto result = Scan(); !result) {
       // A rollback needs the entries of the blocks before the damage.
       if (!recorded_ && result.error().code == ErrorCode::kCorrupt) static_cast<void>(WriteEntries());
@@ -50,17 +54,40 @@ class Recovery {
     return (*opened)->Size();
   }
 
-  Result<void> LoadInfo() {
-    auto numbers = ListBlockFiles(files_, folder_);
+  Result<void> LoadInfo(bool is_repairable) {
+    auto numbers = ListPresentBlockFiles(files_, folder_);
     if (!numbers) return std::unexpected(numbers.error());
     numbers_ = std::move(*numbers);
     auto recorded = index_.FilesInfo();
     if (!recorded) return std::unexpected(recorded.error());
     recorded_ = *recorded;
+    if (is_repairable && recorded_ && !recorded_->no_blocks) {
+      auto last = index_.FindEntry(recorded_->last_block);
+      if (!last) return std::unexpected(last.error());
+      if (*last && (*last)->checksum) last_entry_ = std::move(*last);
+    } else if (recorded_ && !is_repairable) {
+      if (auto whole = ListBlockFiles(files_, folder_); !whole) return std::unexpected(whole.error());
+    }
+    return {};
+  }
+
+  // The index has the hash of its last block, so no recorded block needs to be read.
+  Result<void> StartAtRecordedEnd() {
+    scan_from_ = {recorded_->latest_file, recorded_->latest_file_size};
+    expected_ = recorded_->last_block + 1;
+    indexed_until_ = expected_;
+    previous_hash_ = last_entry_->header_hash;
+    if (std::ranges::binary_search(numbers_, scan_from_.file)) return {};
+    numbers_.insert(std::ranges::lower_bound(numbers_, scan_from_.file), scan_from_.file);
+    const auto file = files_.OpenForAppend(Path(scan_from_.file));
+    return file ? files_.SyncFolder(folder_) : std::unexpected(file.error());
+  }
+
+  Result<void> CheckRecordedEnd() {
     if (numbers_.empty()) return Create();
     if (!recorded_) return {};
     std::uint64_t size = 0;
-    const bool exists = numbers_.front() <= recorded_->latest_file && recorded_->latest_file <= numbers_.back();
+    const bool exists = std::ranges::binary_search(numbers_, recorded_->latest_file);
     if (exists) {
       const auto found = SizeOf(recorded_->latest_file);
       if (!found) return std::unexpected(found.error());
@@ -139,12 +166,13 @@ class Recovery {
   Result<void> Scan() {
     for (const std::uint64_t file : numbers_) {
       if (file < scan_from_.file) continue;
+      if (file > scan_from_.file && file != end_.file + 1) return HandleGap();
       const RecordLocation from{file, file == scan_from_.file ? scan_from_.offset : 0};
       const auto reader = OpenReader(from);
       if (!reader) return std::unexpected(reader.error());
       end_ = from;
       while (true) {
-        if (stop_asked_ && stop_asked_()) {
+        if (stop_asked_ && (!last_entry_ || expected_ > indexed_until_) && stop_asked_()) {
           static_cast<void>(WriteEntries());  // without them the next recovery only takes longer
           return Fail(ErrorCode::kCancelled, "'{}' is not opened: it was given up", folder_);
         }
@@ -199,11 +227,31 @@ class Recovery {
                 end_.file == recorded_->latest_file && *size == recorded_->latest_file_size;
       out_.report.dropped_last = may_cut;
     } else {
-      may_cut = true;  // never advertised
+      const auto fits = FitsIndex(record);
+      if (!fits) return std::unexpected(fits.error());
+      may_cut = *fits;
     }
     if (!may_cut) return Corrupt(end_, problem);
     out_.report.cut_reason = fmt::format("'{}', offset {}: {}", Path(end_.file), end_.offset, problem);
-    return Cut(*size);
+    return Cut(*size, in_last_file && record.state == ReadState::kIncomplete && record.plausible);
+  }
+
+  // The file after end_ is missing, and the index does not know its blocks.
+  Result<void> HandleGap() {
+    if (!recorded_ || end_.file < recorded_->latest_file) return Corrupt({end_.file + 1, 0}, "the file is missing");
+    const auto size = SizeOf(end_.file);
+    if (!size) return std::unexpected(size.error());
+    out_.report.cut_reason = fmt::format("'{}' is missing", Path(end_.file + 1));
+    return Cut(*size, /*is_torn=*/false);
+  }
+
+  // Returns whether a record really ends before `bad`. The index of other files may point into a sound one.
+  Result<bool> FitsIndex(const ReadRecord& bad) const {
+    if (!last_entry_ || expected_ > indexed_until_ || (bad.part.has_hashes && Continues(bad.part))) return true;
+    const auto reader = OpenReader(last_entry_->location);
+    const auto last = reader ? (*reader)->Next() : std::unexpected(reader.error());
+    if (!last && last.error().code == ErrorCode::kIo) return std::unexpected(last.error());
+    return last && last->state == ReadState::kRecord && ChecksumsOf(last->block).block == last_entry_->checksum;
   }
 
   // Whether what is there of a cut-off record may be the beginning of the next block.
@@ -212,24 +260,27 @@ class Recovery {
            (!part.has_hashes || part.block.header.previous_hash == previous_hash_);
   }
 
-  Result<void> Cut(std::uint64_t size) {
+  Result<void> Cut(std::uint64_t size, bool is_torn) {
     // Give up the record in the index first: if the crash comes in between, the files are only longer than recorded.
     if (out_.report.dropped_last) {
       recorded_ = Info();
       indexed_until_ = std::min(indexed_until_, expected_);
       if (auto written = WriteInfo(*recorded_); !written) return written;
     }
-    auto file = OpenBlockFileForAppend(files_, Path(end_.file));
-    if (!file) return std::unexpected(file.error());
-    if (auto truncated = (*file)->Truncate(end_.offset); !truncated) return truncated;
-    out_.report.cut_bytes = size - end_.offset;
-    for (; numbers_.back() > end_.file; numbers_.pop_back()) {
-      const auto later = SizeOf(numbers_.back());
-      if (!later) return std::unexpected(later.error());
-      out_.report.cut_bytes += *later;
-      if (auto removed = RemoveBlockFile(files_, Path(numbers_.back())); !removed) return removed;
+    // The index learns of a file before its first record. So a later file shows that the index has lost writes, and
+    // that the blocks after the damage may have been advertised.
+    const bool is_kept = !is_torn && recorded_ && numbers_.back() > recorded_->latest_file;
+    if (is_kept) out_.report.cut_reason += fmt::format("; the files {}* keep what is cut off", kAsidePrefix);
+    out_.report.cut_bytes = size - std::min(size, end_.offset);
+    auto done = is_kept && size > end_.offset ? CopyBlockFileAside(files_, Path(end_.file)) : Result<void>();
+    for (; done && numbers_.back() > end_.file; numbers_.pop_back()) {
+      out_.report.cut_bytes += SizeOf(numbers_.back()).value_or(0);
+      done = SetFileAside(files_, Path(numbers_.back()));
+      if (done) done = SetFileAside(files_, Path(numbers_.back()) + kSealedEnd);
     }
-    return {};
+    if (!done || size <= end_.offset) return done;
+    const auto file = OpenBlockFileForAppend(files_, Path(end_.file));
+    return file ? (*file)->Truncate(end_.offset) : std::unexpected(file.error());
   }
 
   BlockFilesInfo Info() const {
@@ -279,6 +330,7 @@ class Recovery {
 
   std::vector<std::uint64_t> numbers_;  // the files' numbers
   std::optional<BlockFilesInfo> recorded_;
+  std::optional<BlockEntry> last_entry_;  // It is set if the recorded blocks are left to the repair.
   RecordLocation scan_from_;
   std::uint64_t indexed_until_ = 0;  // blocks below are in the index
 
@@ -294,7 +346,13 @@ class Recovery {
 Result<RecoveredFiles> RecoverBlockFiles(base::FileSystem& files, BlockIndex& index, const std::string& folder,
                                          const ChainStart& start, const BlockFilesLimits& limits,
                                          const StopAsked& stop_asked) {
-  return Recovery(files, index, folder, start, limits, stop_asked).Run();
+  return Recovery(files, index, folder, start, limits, stop_asked).Run(/*is_repairable=*/false);
+}
+
+Result<RecoveredFiles> RecoverRepairableBlockFiles(base::FileSystem& files, BlockIndex& index,
+                                                   const std::string& folder, const ChainStart& start,
+                                                   const BlockFilesLimits& limits, const StopAsked& stop_asked) {
+  return Recovery(files, index, folder, start, limits, stop_asked).Run(/*is_repairable=*/true);
 }
 
 }  // namespace grapevine::ledger

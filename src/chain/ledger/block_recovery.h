@@ -3,7 +3,8 @@
 // What the index records as durable is never given up, with one exception: a last record whose content is wrong is
 // dropped, it will be fetched again. What lies beyond the recorded position was never advertised: complete and correct
 // records there count as committed, the first other byte and all behind it are cut off. Damage before the recorded
-// position is an error that names file and offset, and nothing is changed.
+// position is an error that names file and offset, and nothing is changed. If later files show that the index is
+// behind, what is cut off is kept in files of another name.
 #pragma once
 
 #include <cstdint>
@@ -42,5 +43,11 @@ using StopAsked = std::function<bool()>;
 base::Result<RecoveredFiles> RecoverBlockFiles(base::FileSystem& files, BlockIndex& index, const std::string& folder,
                                                const ChainStart& start, const BlockFilesLimits& limits,
                                                const StopAsked& stop_asked = {});
+// Recovers a ledger whose damaged blocks get repaired. All blocks that the index has recorded count, even if their
+// files are damaged, short or missing.
+base::Result<RecoveredFiles> RecoverRepairableBlockFiles(base::FileSystem& files, BlockIndex& index,
+                                                         const std::string& folder, const ChainStart& start,
+                                                         const BlockFilesLimits& limits,
+                                                         const StopAsked& stop_asked = {});
 
 }  // namespace grapevine::ledger

@@ -24,20 +24,6 @@ constexpr base::ByteView kUnvalidatedText =
 // Records are written whenever this many bytes have accumulated, but synced only once for their group.
 constexpr std::size_t kWriteBytes = 256UL << 10;
 
-// Returns the state that the index has recorded, if the files end exactly there. No block needs to be read then.
-std::optional<RecoveredFiles> FindCleanEnd(base::FileSystem& files, const BlockIndex& index,
-                                           const std::string& folder) {
-  const auto info = index.FilesInfo().value_or(std::nullopt);
-  if (!info || info->no_blocks) return std::nullopt;
-  const auto last = index.FindEntry(info->last_block).value_or(std::nullopt);
-  const auto numbers = ListBlockFiles(files, folder);
-  if (!last || !last->checksum || !numbers || numbers->empty() || numbers->back() != info->latest_file)
-    return std::nullopt;
-  const auto file = files.OpenForRead(BlockFilePath(folder, info->latest_file));
-  if (!file || (*file)->Size() != info->latest_file_size) return std::nullopt;
-  return RecoveredFiles{.info = *info, .height = info->last_block + 1, .current_hash = last->header_hash, .report = {}};
-}
-
 }  // namespace
 
 // Blocks that are being appended to one file, and share one sync.
@@ -59,8 +45,13 @@ Result<std::unique_ptr<BlockStore>> BlockStore::Open(base::FileSystem& files, ba
   if (!lock) return std::unexpected(lock.error());
   std::unique_ptr<BlockStore> store(new BlockStore(files, index, std::move(config), std::move(*lock)));
   if (auto ready = store->block_index_.CheckFormat(); !ready) return std::unexpected(ready.error());
+  const bool is_repairable = store->config_.keeps_damaged_blocks;
+  // An unreadable first block must not prevent the start. The scrub tries again, and reports the error.
+  if (is_repairable) static_cast<void>(BlockMaintenance(*store).RestoreChainStart());
   if (auto prepared = store->PrepareFolder(); !prepared) return std::unexpected(prepared.error());
   if (auto recovered = store->Recover(stop_asked); !recovered) return std::unexpected(recovered.error());
+  const auto found = is_repairable ? BlockMaintenance(*store).FindLostFiles() : Result<void>();
+  if (!found) return std::unexpected(found.error());
   return store;
 }
 
@@ -94,10 +85,9 @@ Result<void> BlockStore::Recover(const StopAsked& stop_asked) {
   file_.reset();
   const auto lock = reader_.sharing().rewriting.Hold();
   if (auto finished = BlockMaintenance(*this).FinishReplacement(); !finished) return finished;
-  const auto clean = config_.keeps_damaged_blocks ? FindCleanEnd(files_, block_index_, config_.folder) : std::nullopt;
-  auto recovered =
-      clean ? *clean
-            : RecoverBlockFiles(files_, block_index_, config_.folder, config_.start, config_.limits, stop_asked);
+  if (auto settled = SettleBlockFiles(files_, config_.folder); !settled) return settled;
+  const auto recover = config_.keeps_damaged_blocks ? RecoverRepairableBlockFiles : RecoverBlockFiles;
+  auto recovered = recover(files_, block_index_, config_.folder, config_.start, config_.limits, stop_asked);
   if (!recovered) return std::unexpected(recovered.error());
   files_state_ = std::move(*recovered);
   reader_.sharing().newest_file = files_state_.info.latest_file;
@@ -157,6 +147,12 @@ bool BlockStore::AlreadyStored(const msp::Block& block) const {
 }
 
 Result<void> BlockStore::AppendAll(std::span<const msp::Block> blocks) {
+  // A file that has lost its end waits for its repair, and new blocks go into the next one.
+  const auto size = file_->Size();
+  if (!size) return Wrap(size.error(), "block {} is not stored", height());
+  if (config_.keeps_damaged_blocks && *size < files_state_.info.latest_file_size) {
+    if (auto rolled = Roll(); !rolled) return rolled;
+  }
   Group group;
   group.current_hash = current_hash();
   Result<void> added;

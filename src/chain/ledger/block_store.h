@@ -32,7 +32,7 @@ struct BlockStoreConfig {
   // Says where a new store begins if the peer joins from a snapshot. An existing store ignores it.
   ChainStart start;
   // Set this if damaged blocks get repaired, as by a node. Opening then keeps a damaged last block instead of dropping
-  // it, so the height does not fall.
+  // it, and accepts short and missing files, so the height does not fall.
   bool keeps_damaged_blocks = false;
 };
 

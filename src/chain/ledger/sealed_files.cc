@@ -1,11 +1,13 @@
 #include "ledger/sealed_files.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "ledger/block_files.h"
 #include "ledger/chain_start.h"
+#include "ledger/file_forms.h"
 #include "ledger/sealed_format.h"
 
 namespace grapevine::ledger {
@@ -32,15 +34,17 @@ Result<void> WriteUnpacked(const base::File& from, base::File& to) {
   }
 }
 
-// Writes the other form of a file, and gives it the name `to` once it is durable.
+// Writes a file anew, and gives it the name `to` once it is durable and `check` accepts the draft.
 Result<void> ConvertBlockFile(base::FileSystem& files, const base::File& from, const std::string& to,
-                              Result<void> (*convert)(const base::File&, base::File&)) {
+                              Result<void> (*convert)(const base::File&, base::File&),
+                              const std::function<Result<void>(const std::string& draft)>& check) {
   const std::string draft = FolderOfBlockFile(to) + kConversionDraft;
   if (auto removed = RemoveFileIfPresent(files, draft); !removed) return removed;
   const auto file = files.OpenForAppend(draft);
   if (!file) return std::unexpected(file.error());
   auto done = convert(from, **file);
   if (done) done = (*file)->Sync();
+  if (done && check) done = check(draft);
   if (done) done = files.Rename(draft, to);
   if (!done) static_cast<void>(files.Remove(draft));  // The disk may be full.
   return done;
@@ -53,10 +57,46 @@ Result<void> RemoveOtherForm(base::FileSystem& files, const std::string& path) {
   return done ? files.SyncFolder(FolderOfBlockFile(path)) : done;
 }
 
+Result<void> RequireEqualForms(base::FileSystem& files, const std::string& plain, const std::string& sealed) {
+  const auto choice = ChooseForm(files, plain, sealed);
+  if (!choice) return std::unexpected(choice.error());
+  if (choice->are_equal) return {};
+  return base::Fail(ErrorCode::kIo, "'{}' and '{}' differ after the conversion: check the disk", plain, sealed);
+}
+
+Result<std::unique_ptr<base::File>> OpenSealedForm(base::FileSystem& files, const std::string& path) {
+  auto sealed = files.OpenForRead(path + kSealedEnd);
+  if (!sealed) return sealed;
+  return ReadSealed(std::move(*sealed), path + kSealedEnd);
+}
+
+Result<std::string> FindAsidePath(base::FileSystem& files, const std::string& path) {
+  for (std::uint64_t count = 1;; ++count) {
+    std::string aside = path;
+    aside.insert(path.rfind('/') + 1, fmt::format("{}{}_", kAsidePrefix, count));
+    const auto is_taken = FileExists(files, aside);
+    if (!is_taken) return std::unexpected(is_taken.error());
+    if (!*is_taken) return aside;
+  }
+}
+
+Result<void> SettleBlockFile(base::FileSystem& files, const std::string& path) {
+  const auto choice = ChooseForm(files, path, path + kSealedEnd);
+  if (!choice) return choice.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(choice.error());
+  // The form that stays may have been restored a moment ago, and not be durable yet.
+  const auto kept = files.OpenForAppend(choice->is_sealed ? path + kSealedEnd : path);
+  if (!kept) return std::unexpected(kept.error());
+  if (auto synced = (*kept)->Sync(); !synced) return synced;
+  const std::string other = choice->is_sealed ? path : path + kSealedEnd;
+  if (choice->contains_other) return RemoveOtherForm(files, other);
+  const auto moved = SetFileAside(files, other);
+  return moved ? files.SyncFolder(FolderOfBlockFile(path)) : moved;
+}
+
 // Returns the paths of the plain files below `end`, without the newest file.
 Result<std::vector<std::string>> ListFullPlainFiles(base::FileSystem& files, const std::string& folder,
                                                     std::uint64_t end) {
-  const auto numbers = ListBlockFiles(files, folder);
+  const auto numbers = ListPresentBlockFiles(files, folder);
   const auto names = numbers ? files.List(folder) : std::unexpected(numbers.error());
   if (!names) return std::unexpected(names.error());
   std::vector<std::string> paths;
@@ -82,11 +122,27 @@ Result<void> RemoveFileIfPresent(base::FileSystem& files, const std::string& pat
 }
 
 Result<std::unique_ptr<base::File>> OpenBlockFile(base::FileSystem& files, const std::string& path) {
+  const auto choice = ChooseForm(files, path, path + kSealedEnd);
+  if (!choice && choice.error().code != ErrorCode::kNotFound) return std::unexpected(choice.error());
+  return choice && choice->is_sealed ? OpenSealedForm(files, path) : OpenSettledBlockFile(files, path);
+}
+
+Result<void> SettleBlockFiles(base::FileSystem& files, const std::string& folder) {
+  const auto names = files.List(folder);
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names) {
+    if (!name.starts_with("blockfile_") || !std::ranges::binary_search(*names, name + kSealedEnd)) continue;
+    if (auto settled = SettleBlockFile(files, folder + "/" + name); !settled) return settled;
+  }
+  return {};
+}
+
+Result<std::unique_ptr<base::File>> OpenSettledBlockFile(base::FileSystem& files, const std::string& path) {
   auto plain = files.OpenForRead(path);
   if (plain || plain.error().code != ErrorCode::kNotFound) return plain;
-  auto sealed = files.OpenForRead(path + kSealedEnd);
-  if (!sealed) return std::unexpected(sealed.error().code == ErrorCode::kNotFound ? plain.error() : sealed.error());
-  return ReadSealed(std::move(*sealed), path + kSealedEnd);
+  auto sealed = OpenSealedForm(files, path);
+  if (!sealed && sealed.error().code == ErrorCode::kNotFound) return plain;
+  return sealed;
 }
 
 Result<std::unique_ptr<base::File>> OpenBlockFileForAppend(base::FileSystem& files, const std::string& path) {
@@ -99,7 +155,24 @@ Result<void> RemoveBlockFile(base::FileSystem& files, const std::string& path) {
   return removed ? RemoveFileIfPresent(files, path) : removed;
 }
 
+Result<void> SetFileAside(base::FileSystem& files, const std::string& path) {
+  const auto aside = FindAsidePath(files, path);
+  if (!aside) return std::unexpected(aside.error());
+  const auto moved = files.Rename(path, *aside);
+  return !moved && moved.error().code == ErrorCode::kNotFound ? Result<void>() : moved;
+}
+
+Result<void> CopyBlockFileAside(base::FileSystem& files, const std::string& path) {
+  const auto aside = FindAsidePath(files, path);
+  if (!aside) return std::unexpected(aside.error());
+  const auto file = OpenBlockFile(files, path);
+  if (!file) return std::unexpected(file.error());
+  const auto copied = ConvertBlockFile(files, **file, *aside, WriteUnpacked, nullptr);
+  return copied ? files.SyncFolder(FolderOfBlockFile(path)) : copied;
+}
+
 Result<bool> SealNextBlockFile(base::FileSystem& files, const std::string& folder, std::uint64_t end) {
+  if (auto settled = SettleBlockFiles(files, folder); !settled) return std::unexpected(settled.error());
   const auto paths = ListFullPlainFiles(files, folder, end);
   if (!paths) return std::unexpected(paths.error());
   if (paths->empty()) return false;
@@ -109,7 +182,8 @@ Result<bool> SealNextBlockFile(base::FileSystem& files, const std::string& folde
   auto done = files.OpenForRead(folder + "/" + kSealedMark)
                   ? Result<void>()
                   : WriteFileOnce(files, folder, kSealedMark, kSealedMarkText);
-  if (done) done = ConvertBlockFile(files, **plain, path + kSealedEnd, WriteSealed);
+  const auto check = [&](const std::string& draft) { return RequireEqualForms(files, path, draft); };
+  if (done) done = ConvertBlockFile(files, **plain, path + kSealedEnd, WriteSealed, check);
   if (done) done = RemoveOtherForm(files, path);
   if (!done) return base::Wrap(done.error(), "'{}' is not compressed", path);
   return true;
@@ -137,10 +211,12 @@ std::uint64_t EstimateSealingSaving(base::FileSystem& files, const std::string& 
 }
 
 Result<bool> UnpackBlockFile(base::FileSystem& files, const std::string& path) {
+  if (auto settled = SettleBlockFile(files, path); !settled) return std::unexpected(settled.error());
   auto is_sealed = FileExists(files, path + kSealedEnd);
   if (!is_sealed || !*is_sealed) return is_sealed;
-  const auto file = OpenBlockFile(files, path);
-  auto done = file ? ConvertBlockFile(files, **file, path, WriteUnpacked) : std::unexpected(file.error());
+  const auto file = OpenSealedForm(files, path);
+  const auto check = [&](const std::string& draft) { return RequireEqualForms(files, draft, path + kSealedEnd); };
+  auto done = file ? ConvertBlockFile(files, **file, path, WriteUnpacked, check) : std::unexpected(file.error());
   if (done) done = RemoveOtherForm(files, path + kSealedEnd);
   if (!done) return std::unexpected(done.error());
   return true;

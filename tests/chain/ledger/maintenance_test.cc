@@ -12,6 +12,7 @@
 #include "ledger/sealed_format.h"
 #include "ledger/store_sharing.h"
 #include "ledger/varint.h"
+#include "support/unreadable_files.h"
 
 namespace grapevine::ledger {
 namespace {
@@ -58,6 +59,13 @@ struct MaintainedStore : StoreOnDisk {
       damage->copies[block] = copy->block;
     }
     return maintenance().Replace(damage->copies);
+  }
+  void RepairKnownDamage() {
+    while (!damaged().empty()) ASSERT_EQ(Message(Repair(*damaged().begin())), "ok");
+  }
+  std::size_t CountFilesAside() {
+    auto names = disk().List(kFolder).value();
+    return std::erase_if(names, [](const std::string& name) { return name.starts_with(kAsidePrefix); });
   }
   // Leaves the index as releases up to 0.3 wrote it.
   void RemoveChecksums() {
@@ -251,6 +259,120 @@ TEST(SealedFiles, DamageInFrameTableOrTrailerIsRepaired) {
     ASSERT_EQ(Message(on_disk.Repair(4)), "ok");
     on_disk.ExpectSound();
   }
+}
+
+TEST(SealedFiles, TheContentDecidesBetweenTwoForms) {
+  const std::string whole = MaintainedStore().Content(1);
+  const std::string path = BlockFilePath(kFolder, 1);
+  const std::string in_data = std::string(whole).replace(100, 4, "rot!");
+  const std::string in_metadata = std::string(whole).replace(whole.find("hash"), 4, "rot!");
+  const std::vector<std::pair<std::string, std::string>> forms = {
+      {whole, whole},   {"", whole},      {whole.substr(0, 200), whole}, {whole, whole.substr(0, 200)},
+      {in_data, whole}, {whole, in_data}, {in_metadata, whole}};
+  for (const auto& [plain, sealed] : forms) {
+    for (const char action : {'o', 's', 'u'}) {
+      MaintainedStore on_disk;
+      on_disk.SetContent(sealed, 1);
+      ASSERT_TRUE(SealFullBlockFiles(on_disk.disk(), kFolder));
+      on_disk.SetContent(plain, 1);
+      EXPECT_TRUE(OpenBlockFile(on_disk.disk(), path).value()->ReadAt(0, SIZE_MAX) == whole);
+      ASSERT_TRUE(action != 's' || SealFullBlockFiles(on_disk.disk(), kFolder));
+      ASSERT_TRUE(action != 'u' || UnpackBlockFiles(on_disk.disk(), kFolder));
+      ASSERT_EQ(Message(on_disk.Open()), "ok");
+      on_disk.ExpectSound();
+      EXPECT_EQ(on_disk.CountFilesAside(), (plain + sealed).contains("rot!") ? 1U : 0U);
+    }
+  }
+}
+
+TEST(LostBlockFiles, AnyOfThemAreFoundAtTheStartAndRepaired) {
+  for (unsigned lost = 1; lost < 8; ++lost) {
+    for (const bool is_sealed : {false, true}) {
+      SCOPED_TRACE(fmt::format("files {:03b}, sealed: {}", lost, is_sealed));
+      MaintainedStore on_disk;
+      ASSERT_TRUE(!is_sealed || SealFullBlockFiles(on_disk.disk(), kFolder));
+      for (unsigned file = 0; file < 3; ++file) {
+        ASSERT_TRUE((lost >> file & 1) == 0 || RemoveBlockFile(on_disk.disk(), BlockFilePath(kFolder, file)));
+      }
+      ASSERT_EQ(Message(on_disk.Open()), "ok");
+      EXPECT_EQ(Message(on_disk.maintenance().SealNext()), "ok");
+      on_disk.RepairKnownDamage();
+      on_disk.ExpectSound();
+    }
+  }
+}
+
+TEST(LostBlockFiles, NewBlocksAreStoredWhileTheIndexIsAheadOfTheFiles) {
+  const std::string whole = MaintainedStore().Content(2);
+  for (const std::size_t size : {std::size_t{0}, whole.size() / 2, whole.size() - 1}) {
+    MaintainedStore on_disk;
+    on_disk.SetContent(whole.substr(0, size), 2);
+    ASSERT_EQ(Message(on_disk.Open()), "ok");
+    ASSERT_FALSE(on_disk.store().Append(std::span(on_disk.chain).last(1)).error);
+    EXPECT_EQ(Message(on_disk.store().reader().Read(8)), "ok");
+    on_disk.RepairKnownDamage();
+    on_disk.Close();
+    on_disk.disk().RemoveIndex(kIndex);
+    ASSERT_EQ(Message(on_disk.Open()), "ok");
+    on_disk.ExpectSound();
+  }
+}
+
+TEST(LostBlockFiles, AnUnfinishedRecordIsCutAlthoughAFileIsMissing) {
+  MaintainedStore on_disk;
+  on_disk.SetContent(on_disk.Content(2) + StoredRecord(on_disk.chain[8]).substr(0, 20), 2);
+  ASSERT_TRUE(on_disk.disk().Remove(BlockFilePath(kFolder, 1)));
+  ASSERT_EQ(Message(on_disk.Open()), "ok");
+  on_disk.RepairKnownDamage();
+  on_disk.ExpectSound();
+}
+
+TEST(LostBlockFiles, FilesOfAnotherPeerAreNotCutToFitTheIndex) {
+  MaintainedStore on_disk;
+  std::string other;
+  for (const Bytes& block : std::span(on_disk.chain).last(3))
+    other += StoredRecord(WithSlots(block, "a longer signature", "\x0b", ""));
+  on_disk.SetContent(other, 2);
+  EXPECT_FALSE(on_disk.Open());
+  EXPECT_TRUE(on_disk.Content(2) == other);
+}
+
+TEST(LostBlockFiles, BlocksAfterDamageAreKeptIfTheIndexIsBehind) {
+  for (const bool is_missing : {false, true}) {
+    MaintainedStore on_disk;
+    on_disk.FlipInBlock(4, 100);
+    ASSERT_TRUE(!is_missing || on_disk.disk().Remove(BlockFilePath(kFolder, 1)));
+    base::IndexBatch batch;
+    on_disk.store().reader().index().SetInfo(batch, {0, on_disk.Content(0).size(), 2, false});
+    ASSERT_TRUE(on_disk.index().Write(batch, true));
+    ASSERT_EQ(Message(on_disk.Open()), "ok");
+    EXPECT_EQ(on_disk.CountFilesAside(), is_missing ? 1U : 2U);
+    ASSERT_FALSE(on_disk.store().Append(std::span(on_disk.chain).subspan(is_missing ? 3 : 4)).error);
+    on_disk.ExpectSound();
+  }
+}
+
+TEST(LostBlockFiles, TheBeginningOfTheChainIsRecordedAgain) {
+  const auto chain = MakeChain(4, 60);
+  simulation::SimulatedDisk disk;
+  const auto index = disk.OpenIndex(kIndex).value();
+  const ChainStart start{2, std::string(msp::Block(chain[1]).hash())};
+  ASSERT_FALSE(
+      BlockStore::Open(disk, *index, {kFolder, "c", {}, start, true}).value()->Append(std::span(chain).last(2)).error);
+  ASSERT_TRUE(disk.Remove(std::string(kFolder) + "/bootstrappingSnapshot.info"));
+  EXPECT_EQ(BlockStore::Open(disk, *index, {kFolder, "c", {}, {}, true}).value()->first_block(), 2U);
+}
+
+TEST(BlockChecks, AnUnreadableBlockIsReplacedOnlyByTheSameBytes) {
+  MaintainedStore on_disk;
+  on_disk.Close();
+  test::UnreadableFiles files(on_disk.disk());
+  const auto index = on_disk.disk().OpenIndex(kIndex).value();
+  const auto store = BlockStore::Open(files, *index, {kFolder, "mychannel", {}, {}, true}).value();
+  files.fails = [](const std::string&) { return true; };
+  const auto other = BlockMaintenance(*store).CheckCopy(4, WithSlots(on_disk.chain[4], "other", "\x0b", ""));
+  EXPECT_TRUE(!other && other.error().code == ErrorCode::kIo);
+  EXPECT_TRUE(BlockMaintenance(*store).CheckCopy(4, on_disk.chain[4]).value().is_original);
 }
 
 // The files are written by hand, so this also fixes the format. Each has one frame, which repeats a byte.

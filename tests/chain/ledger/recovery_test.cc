@@ -193,10 +193,8 @@ TEST(Recovery, AMissingFileInBetweenIsReported) {
   StoreOnDisk on_disk;
   on_disk.SetContent(StoredRecord(chain[0]), 0);
   on_disk.SetContent(StoredRecord(chain[2]), 2);
-  EXPECT_EQ(Message(on_disk.Open()),
-            fmt::format("'{}/blockfile_000001' is missing: restore it, or remove the block files "
-                        "after it",
-                        kFolder));
+  EXPECT_TRUE(
+      Message(on_disk.Open()).contains("blockfile_000001', offset 0, where block 1 was expected: the file is missing"));
 }
 
 // Row "failed append": truncated back, an error to the caller, and it works again as soon as the disk does. For every

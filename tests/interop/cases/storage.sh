@@ -26,7 +26,7 @@ case_storage() {
 
   report 65 "killed (SIGKILL) ${KILLS:-10} times under load" kills_under_load $node "$folder"
   report 66 "an unfinished record behind the last block: dropped" torn_block $node "$folder"
-  report 66 "synced bytes are missing: the node says what to do, and it helps" lost_bytes $node "$folder"
+  report 66 "synced bytes are missing: the node fetches the block again" lost_bytes $node "$folder"
   disturb; stop_one $node
   report "65, 66" "the node's ledger is intact" "$GRAPEVINE" ledger verify "$folder"
   if [ -x "$BIN/ledgerutil" ]; then
@@ -75,16 +75,13 @@ torn_block() {
   log_of "$1" | grep -oE "cut [0-9]+ bytes off the block files" | head -n 1
   load 5 && same_chains 60 "$1" $PEERS
 }
-# The disk has lost bytes that were synced: the node stops that channel and says what to do, and that works.
+# The disk has lost bytes that were synced: the node repairs its last block.
 lost_bytes() {
   disturb; stop_one "$1"
   truncate -s -100 "$(ls "$2"/blockfile_* | tail -n 1)"
   mark
   start "$1" > /dev/null || return 1
-  gv "$1" node status | grep -o "stopped: .*has [0-9]* bytes, but .*" || { echo "goes on as if nothing was lost"; return 1; }
-  stop_one "$1"
-  rm -rf "$2"/blockfile_* "$(dirname "$2")/../index"
-  start "$1" && join "$1" && until_true 60 equal_chains "$1" $PEERS
+  all_logged 60 "replaced 1 damaged block" "$1" && load 5 && same_chains 60 "$1" $PEERS
 }
 ledgerutil_verify() {
   local out=$WORK/ledgerutil
