@@ -8,6 +8,7 @@
 #include "base/backoff.h"
 #include "follower/collection_changes.h"
 #include "follower/index_writer.h"
+#include "follower/rebuild_check.h"
 
 namespace grapevine::follower {
 
@@ -15,6 +16,8 @@ using base::Bytes;
 using base::ErrorCode;
 using base::Handle;
 using base::Result;
+
+constexpr const char* kRebuildReason = "the world state is rebuilt from the blocks: ";
 
 Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder,
                    std::string channel, FollowerConfig config, msp::ChannelConfigPtr relative)
@@ -248,16 +251,40 @@ void Follower::BuildAnew(const std::string& reason) {
   first_height_ = std::max(first_height_, reach());  // A read may have seen the blocks that are being written.
   Close();
   state_of_work_ = FollowerState::kBuilding;
-  reason_ = "the world state is rebuilt from the blocks: " + reason;
+  reason_ = kRebuildReason + reason;
   environment_.log.Warn("channel {}: {}", channel_, reason_);
   chain_ = {};
   codes_ = {};
   metrics_.SetHeight(0);
+  RemoveState(reason, 0);
+}
+
+// A damaged state may have the last copy of what a damaged snapshot or block had, so these are checked first.
+void Follower::RemoveState(const std::string& reason, std::size_t attempt) {
   job_ = environment_.workers.Run(
-      base::WorkKind::kDisk, [folder = &folder_] { return folder->Remove(); },
-      [this](const Result<void>& removed) {
-        if (!removed) return Retry(removed.error());
-        Open();
+      base::WorkKind::kDisk,
+      [folder = &folder_, blocks = ledger_.reader(), first = ledger_.first_block(), end = ledger_.height(),
+       stop = stop_.get_token()]() -> Result<void> {
+        const auto snapshot = folder->snapshot();
+        if (first > 0 && !snapshot) {
+          return std::unexpected(WithSnapshotRemedy({ErrorCode::kNotFound, "the ledger's snapshot is missing"}));
+        }
+        const auto checked = CheckRebuild(snapshot, blocks, first, end, stop);
+        return checked ? folder->Remove() : checked;
+      },
+      [this, reason, attempt](const Result<void>& removed) {
+        if (removed) {
+          state_of_work_ = FollowerState::kBuilding;
+          reason_ = kRebuildReason + reason;
+          if (attempt > 0) metrics_.SetTrouble(false);
+          return Open();
+        }
+        const std::string text = "the world state is kept closed until it can be rebuilt: " + removed.error().message;
+        if (std::exchange(reason_, text) != text) environment_.log.Error("channel {}: {}", channel_, text);
+        state_of_work_ = FollowerState::kFailing;
+        metrics_.SetTrouble(true);
+        retry_ = environment_.executor.After(base::DoublingPause(attempt, config_.first_retry, config_.last_retry),
+                                             [this, reason, attempt] { RemoveState(reason, attempt + 1); });
       });
 }
 

@@ -150,7 +150,8 @@ class Follower {
   }
   // Returns the first block whose results are in dispute, or UINT64_MAX if there is none.
   std::uint64_t first_disputed() const { return first_disputed_; }
-  // Deletes the world state and validates all blocks again.
+  // Deletes the world state and validates all blocks again. While a block or the snapshot is damaged, the state is
+  // only closed, and status() says why.
   void Rebuild(const std::string& reason);
 
   state::StateDatabase database() const { return config_.database; }
@@ -173,6 +174,7 @@ class Follower {
   void Failed(const base::Error& error);
   void Retry(const base::Error& error);
   void BuildAnew(const std::string& reason);
+  void RemoveState(const std::string& reason, std::size_t attempt);
   void Stop(const base::Error& error);
   void Measure();
   bool is_near() const;

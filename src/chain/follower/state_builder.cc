@@ -6,6 +6,7 @@
 #include "common/common.pb.h"
 #include "follower/earlier_history.h"
 #include "follower/index_writer.h"
+#include "follower/rebuild_check.h"
 #include "follower/snapshot_import.h"
 #include "follower/snapshot_reader.h"
 #include "follower/trusted_blocks.h"
@@ -147,9 +148,12 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
   auto state = std::make_shared<OpenState>(std::move(*index));
   if (auto opened = state->store.Open(); !opened) return std::unexpected(opened.error());
   std::optional<SnapshotInfo>& beginning = state->beginning;
-  if (const auto snapshot = folder.snapshot()) {
+  const auto snapshot = folder.snapshot();
+  if (snapshot) {
     auto info = ReadSnapshotInfo(*snapshot);
-    if (!info) return std::unexpected(OfSnapshot(info.error()));
+    // A folder that could not be examined a moment ago may turn out to have no snapshot.
+    if (!info && !folder.snapshot()) return Fail(ErrorCode::kIo, "{}", info.error().message);
+    if (!info) return std::unexpected(OfSnapshot(WithSnapshotRemedy(info.error())));
     if (ledger_height <= info->last_block) {
       return Fail(ErrorCode::kUnavailable,
                   "the ledger has lost block {}, which precedes its snapshot and must be fetched", ledger_height);
@@ -158,8 +162,9 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
   }
   auto savepoint = state->store.ReadSavepoint();
   if (savepoint && !*savepoint && beginning) {
-    auto imported = ImportEarlierHistory(blocks, beginning->last_block, *state->index, stop);
-    if (imported) imported = ImportSnapshot(*folder.snapshot(), *beginning, state->store, stop);
+    auto imported = CheckSnapshot(*snapshot, stop);
+    if (imported) imported = ImportEarlierHistory(blocks, beginning->last_block, *state->index, stop);
+    if (imported) imported = ImportSnapshot(*snapshot, *beginning, state->store, stop);
     if (!imported) return std::unexpected(OfSnapshot(imported.error()));
     savepoint = state->store.ReadSavepoint();
   }

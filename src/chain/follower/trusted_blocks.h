@@ -9,18 +9,27 @@
 
 #include "base/result.h"
 #include "ledger/block.h"
+#include "ledger/block_maintenance.h"
 #include "ledger/block_store.h"
 
 namespace grapevine::follower {
 
 // The name of the file beside the blocks.
 inline constexpr const char* kTrustedBlocksNote = "grapevine_trusted_blocks";
+// This second record describes the same block by its header and its codes, which a repair keeps. It counts only while
+// the first file exists.
+inline constexpr const char* kTrustedCodesNote = "grapevine_trusted_codes";
 
-// Returns the content of that file for the blocks up to `last`: their height, and a hash of `last` with its metadata.
+// Returns the content of the first file for the blocks up to `last`: their height, and a hash of `last` with its
+// metadata.
 std::string DescribeTrustedBlocks(const ledger::BlockView& last);
 
-// Returns the height below which the blocks are trusted. It is 0 without the file, and if the ledger no longer has the
-// last block that the file describes. Fails with kIo, or with kCorrupt if the index is damaged.
+// Returns the height below which the blocks are trusted. It is 0 without the first file, and if the ledger no longer
+// has the block that either record describes. Fails with kIo, or with kCorrupt if the index is damaged.
 base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks);
+
+// Writes each record again that does not describe the last trusted block. Call it with the checked `copies` before they
+// replace damaged blocks.
+base::Result<void> RenewTrustedBlocks(const ledger::BlockReader& blocks, const ledger::BlockCopies& copies = {});
 
 }  // namespace grapevine::follower

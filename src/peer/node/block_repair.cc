@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "follower/trusted_blocks.h"
 #include "ledger/store_sharing.h"
 
 namespace grapevine::node {
@@ -71,6 +72,7 @@ void BlockRepair::Inspected(base::Result<ledger::FileDamage> damage) {
   file_ = std::move(*damage);
   if (file_.missing.empty() && file_.copies.empty()) return Begin();  // The error has passed.
   sources_.clear();
+  read_error_.clear();
   next_ = 0;
   std::vector<channel::ChannelMember> members = parts_.gossip.PeersOfChannel(parts_.context.channel);
   environment_.random.Shuffle(members);
@@ -89,6 +91,10 @@ void BlockRepair::FetchNext() {
   if (next_ > *file_.missing.rbegin()) {
     sources_.pop_front();
     next_ = 0;
+  }
+  if (sources_.empty() && !read_error_.empty()) {
+    return Failed(read_error_ +
+                  "; it is tried again. If the error lasts, restore that file, or move it away to have it fetched");
   }
   if (sources_.empty()) {
     return Failed(
@@ -121,6 +127,11 @@ void BlockRepair::CheckNext() {
 // The chain does not cover signatures. An old one may not satisfy today's configuration, so an orderer's copy is taken
 // without that check. Block 0 has no signature.
 void BlockRepair::Checked(std::uint64_t number, const base::Result<ledger::CheckedCopy>& copy) {
+  if (!copy && copy.error().code == base::ErrorCode::kIo) {
+    read_error_ = copy.error().message;
+    next_ = UINT64_MAX;  // Another source may have the same bytes as this peer.
+    return CheckNext();
+  }
   if (!copy) return Accept(number, std::unexpected(copy.error()));
   if (copy->is_original || number == 0 || std::holds_alternative<delivery::OrdererAddress>(sources_.front())) {
     return Accept(number, copy->block);
@@ -149,7 +160,8 @@ void BlockRepair::Replace() {
   const std::uint64_t first = file_.copies.begin()->first;
   step_ = parts_.ledger.Maintain<void>(
       [copies = std::exchange(file_.copies, {})](ledger::BlockStore& store) {
-        return ledger::BlockMaintenance(store).Replace(copies);
+        const auto renewed = follower::RenewTrustedBlocks(store.reader(), copies);
+        return renewed ? ledger::BlockMaintenance(store).Replace(copies) : renewed;
       },
       [this, count, first](const base::Result<void>& replaced) {
         if (!replaced) return Failed("the repaired file cannot be written: " + replaced.error().message);

@@ -57,6 +57,7 @@ class BlockRepair {
   std::deque<RepairSource> sources_;  // The first one is being asked.
   std::uint64_t next_ = 0;            // That source was asked for the missing blocks below this one.
   ledger::BlockCopies fetched_;       // not checked yet
+  std::string read_error_;            // It has kept a copy from being accepted.
   std::optional<BlockFetch> fetch_;
   base::Handle step_;
   base::Lifetime lifetime_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "follower/trusted_blocks.h"
 #include "ledger/store_sharing.h"
 
 namespace grapevine::node {
@@ -24,7 +25,7 @@ void WriteScrubNote(const ledger::BlockReader& blocks, std::uint64_t next) {
 }  // namespace
 
 BlockUpkeep::BlockUpkeep(base::Environment environment, ledger::Ledger& ledger, std::string channel,
-                         config::BlockFilesConfig config, UpkeepPace* pace)
+                         config::BlockFilesConfig config, UpkeepPace* pace, const follower::StateFolder* state)
     : environment_(std::move(environment)),
       ledger_(ledger),
       channel_(std::move(channel)),
@@ -40,7 +41,11 @@ BlockUpkeep::BlockUpkeep(base::Environment environment, ledger::Ledger& ledger, 
     ledger_.reader().sharing().max_file_bytes = std::min(config_.file_kilobytes, kMaxFileKilobytes) << 10;
   }
   if (config_.scrub_interval > base::Duration()) {
-    Delay(std::min(kDelay, config_.scrub_interval), scrubbing_, &BlockUpkeep::Scrub);
+    Delay(scrub_delay_, scrubbing_, &BlockUpkeep::Scrub);
+    if (auto snapshot = state != nullptr && ledger_.first_block() > 0 ? state->snapshot() : std::nullopt) {
+      snapshot_ = std::make_shared<follower::SnapshotCheck>(std::move(*snapshot));
+      Delay(scrub_delay_, scrubbing_snapshot_, &BlockUpkeep::ScrubSnapshot);
+    }
   }
   BlockStored();
 }
@@ -88,6 +93,22 @@ void BlockUpkeep::Seal() {
       });
 }
 
+void BlockUpkeep::ScrubSnapshot() {
+  scrubbing_snapshot_ = ledger_.Maintain<bool>(
+      [check = snapshot_](ledger::BlockStore&) { return check->Step(kScrubStepBytes); },
+      [this](const base::Result<bool>& is_done) {
+        turn_.Reset();
+        if (!is_done) {
+          const std::string text = "a rebuild of the world state would fail: " + is_done.error().message;
+          if (std::exchange(snapshot_trouble_, text) != text) environment_.log.Error("channel {}: {}", channel_, text);
+          return Delay(scrub_delay_, scrubbing_snapshot_, &BlockUpkeep::ScrubSnapshot);
+        }
+        if (!*is_done) return TakeTurn(scrubbing_snapshot_, &BlockUpkeep::ScrubSnapshot);
+        snapshot_trouble_.clear();
+        Delay(config_.scrub_interval, scrubbing_snapshot_, &BlockUpkeep::ScrubSnapshot);
+      });
+}
+
 void BlockUpkeep::Scrub() {
   // A pass has a fixed end, because the chain may grow faster than it is scrubbed.
   if (scrub_end_ == 0) scrub_end_ = ledger_.height();
@@ -96,6 +117,11 @@ void BlockUpkeep::Scrub() {
         std::uint64_t first = next ? *next : ReadScrubNote(store.reader());
         if (first < store.first_block() || first >= end) first = store.first_block();
         auto scrubbed = ledger::BlockMaintenance(store).Scrub(first, end, kScrubStepBytes);
+        if (scrubbed && scrubbed->next == end) {
+          auto renewed = ledger::BlockMaintenance(store).RestoreChainStart();
+          if (renewed) renewed = follower::RenewTrustedBlocks(store.reader());
+          if (!renewed) scrubbed = std::unexpected(renewed.error());
+        }
         if (scrubbed && (notes || scrubbed->next == end)) {
           WriteScrubNote(store.reader(), scrubbed->next == end ? 0 : scrubbed->next);
         }
@@ -107,9 +133,11 @@ void BlockUpkeep::Scrub() {
 void BlockUpkeep::Scrubbed(const base::Result<ledger::BlockMaintenance::Scrubbed>& scrubbed) {
   turn_.Reset();
   if (!scrubbed) {
-    environment_.log.Warn("channel {}: the scrub of the blocks is paused: {}", channel_, scrubbed.error().message);
-    return Delay(kDelay, scrubbing_, &BlockUpkeep::Scrub);
+    scrub_trouble_ = "the scrub of the blocks is paused: " + scrubbed.error().message;
+    environment_.log.Warn("channel {}: {}", channel_, scrub_trouble_);
+    return Delay(scrub_delay_, scrubbing_, &BlockUpkeep::Scrub);
   }
+  scrub_trouble_.clear();
   // A large block takes more than one step's share.
   const auto excess = static_cast<std::int64_t>(scrubbed->bytes - std::min(scrubbed->bytes, kScrubStepBytes));
   pace_.next_turn += kStep * excess / static_cast<std::int64_t>(kScrubStepBytes);

@@ -1,12 +1,15 @@
-// The background work on a channel's block files: the scrub, which reads all blocks slowly so that damage is found
-// while other peers still have them, and the sealing of full files.
+// The background work on a channel's block files: the scrub, which slowly reads all that a rebuild needs, so that
+// damage is found while there is still a copy, and the sealing of full files.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "base/environment.h"
+#include "follower/rebuild_check.h"
 #include "ledger/block_maintenance.h"
 #include "ledger/ledger.h"
 #include "node/channel_peer.h"
@@ -24,9 +27,10 @@ class BlockUpkeep {
   // A long pass records its position after so many steps, so that a restart continues it.
   static constexpr std::uint64_t kStepsPerNote = 300;
 
-  // `ledger` and `pace` are borrowed. If `pace` is null, the channel has a pace of its own.
+  // `ledger` and `pace` are borrowed. If `pace` is null, the channel has a pace of its own. `state` names
+  // the snapshot, and may be null.
   BlockUpkeep(base::Environment environment, ledger::Ledger& ledger, std::string channel,
-              config::BlockFilesConfig config, UpkeepPace* pace);
+              config::BlockFilesConfig config, UpkeepPace* pace, const follower::StateFolder* state);
   BlockUpkeep(const BlockUpkeep&) = delete;
   BlockUpkeep& operator=(const BlockUpkeep&) = delete;
 
@@ -34,12 +38,16 @@ class BlockUpkeep {
   void BlockStored();
   void FileRepaired();
 
+  // Says what the scrub cannot read or has found in the snapshot. It is empty if all is well.
+  const std::string& trouble() const { return snapshot_trouble_.empty() ? scrub_trouble_ : snapshot_trouble_; }
+
  private:
   using Step = void (BlockUpkeep::*)();
 
   void TakeTurn(base::Handle& pending, Step step);
   void Delay(base::Duration delay, base::Handle& pending, Step step);
   void Seal();
+  void ScrubSnapshot();
   void Scrub();
   void Scrubbed(const base::Result<ledger::BlockMaintenance::Scrubbed>& scrubbed);
 
@@ -47,6 +55,7 @@ class BlockUpkeep {
   ledger::Ledger& ledger_;
   const std::string channel_;
   const config::BlockFilesConfig config_;
+  const base::Duration scrub_delay_ = std::min(kDelay, config_.scrub_interval);
   UpkeepPace own_pace_;
   UpkeepPace& pace_;
   base::Gauge& scrub_height_;
@@ -57,9 +66,13 @@ class BlockUpkeep {
   std::optional<std::uint64_t> scrub_next_;  // empty until the note is read
   std::uint64_t scrub_end_ = 0;              // the height at which this pass began; 0 between passes
   std::uint64_t scrub_steps_ = 0;
+  std::string scrub_trouble_;
+  std::shared_ptr<follower::SnapshotCheck> snapshot_;  // Only jobs use it.
+  std::string snapshot_trouble_;
   base::Handle turn_;  // clears UpkeepPace::is_busy
   base::Handle sealing_;
   base::Handle scrubbing_;
+  base::Handle scrubbing_snapshot_;
 };
 
 }  // namespace grapevine::node

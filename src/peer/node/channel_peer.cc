@@ -144,7 +144,8 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
 
 void ChannelPeer::MaintainBlocks() {
   const base::Environment environment = base::WithLogger(environment_, "blkstorage");
-  upkeep_ = std::make_unique<BlockUpkeep>(environment, setup_.ledger, setup_.name, config_.blocks, parts_.upkeep);
+  upkeep_ = std::make_unique<BlockUpkeep>(environment, setup_.ledger, setup_.name, config_.blocks, parts_.upkeep,
+                                          setup_.state);
   repair_ = std::make_unique<BlockRepair>(
       BlockRepair::Parts{.context = {environment, parts_.orderers, parts_.crypto, setup_.name, parts_.identity,
                                      config_.deliver.conn_timeout},
@@ -366,6 +367,7 @@ ChannelStatus ChannelPeer::status() const {
     status.agreement_trouble = agreement_->trouble();
   }
   status.block_damage = repair_->trouble();
+  if (status.block_damage.empty()) status.block_damage = upkeep_->trouble();
   status.obstacle = FindObstacle();
   status.supply = lag_->status();
   status.supply.known_height = std::max(status.supply.known_height, status.height);

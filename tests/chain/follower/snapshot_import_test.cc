@@ -7,6 +7,7 @@
 
 #include "follower/follower_world.h"
 #include "follower/key_history.h"
+#include "follower/rebuild_check.h"
 #include "follower/snapshot_folder.h"
 #include "follower/snapshot_reader.h"
 #include "follower/snapshot_writer.h"
@@ -199,6 +200,45 @@ TEST(SnapshotBeginningTest, TellsWhichFileIsDamaged) {
   EXPECT_THAT(world.follower->status().reason, HasSubstr("'snapshot/public_state.data' is damaged"));
 }
 
+// The changed file still decodes, so only its hash shows the damage. A second call undoes it.
+void FlipLastBitOf(base::FileSystem& files, const std::string& path) {
+  const auto file = files.OpenForAppend(path).value();
+  std::string content = file->ReadAt(0, SIZE_MAX).value();
+  content.back() ^= 1;
+  ASSERT_TRUE(file->Truncate(0) && file->Append(content));
+}
+
+TEST(SnapshotBeginningTest, AChangedFileIsNotImported) {
+  const auto maker = MakeSnapshotAt("state", 5);
+  FlipLastBitOf(maker->disk, "snapshot/txids.data");
+  FollowerWorld world("state");
+  BeginWith(*maker, world);
+  world.Start();
+  world.Run();
+  EXPECT_THAT(world.follower->status().reason, HasSubstr("'snapshot/txids.data' is damaged"));
+}
+
+TEST(SnapshotBeginningTest, TheStateStaysUntilItCanBeRebuilt) {
+  const auto maker = MakeSnapshotAt("state", 5);
+  for (const std::string path : {"snapshot/txids.data", "chains/mychannel/blockfile_000000"}) {
+    FollowerWorld world("state");
+    BeginWith(*maker, world);
+    world.Start();
+    world.Commit(2);
+    ASSERT_TRUE(world.Reaches(7));
+    base::FileSystem& files = path.starts_with("snapshot") ? maker->disk : world.disk;
+    FlipLastBitOf(files, path);
+    world.follower->Rebuild("a test wants it");
+    world.scheduler.RunFor(std::chrono::minutes(1));
+    EXPECT_EQ(world.folder.removals, 0);
+    EXPECT_TRUE(world.follower->status().is_trouble());
+    EXPECT_THAT(world.follower->status().reason, HasSubstr("is damaged"));
+    FlipLastBitOf(files, path);
+    ASSERT_TRUE(world.Reaches(7));
+    EXPECT_EQ(world.follower->status().reason, "");
+  }
+}
+
 class SnapshotCopyTest : public ::testing::Test {
  protected:
   SnapshotCopyTest() {
@@ -242,6 +282,21 @@ TEST_F(SnapshotCopyTest, NamesTheFileThatIsMissingCutOrAltered) {
     ASSERT_TRUE(disk_.Remove("snapshot/" + name));
     EXPECT_THAT(Copy(), HasSubstr("'snapshot/" + name));
     Write(name, content);
+  }
+}
+
+TEST_F(SnapshotCopyTest, ACheckInSmallStepsNamesEachFileUntilItIsRestored) {
+  SnapshotCheck check({.files = &disk_, .folder = "snapshot"});
+  const auto finish = [&] {
+    auto is_done = check.Step(4000);
+    while (is_done && !*is_done) is_done = check.Step(4000);
+    return is_done ? "" : is_done.error().message;
+  };
+  for (const auto& [name, content] : RecordedSnapshot("state")) {
+    FlipLastBitOf(disk_, "snapshot/" + name);
+    EXPECT_THAT(finish(), HasSubstr(name));
+    Write(name, content);
+    EXPECT_EQ(finish(), "");
   }
 }
 

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "follower/trusted_blocks.h"
 #include "ledger/sealed_files.h"
 #include "node/block_upkeep.h"
 #include "simulation/node_network.h"
@@ -105,6 +106,37 @@ TEST_F(DamagedLedger, ThePeerStartsWithoutItsConfigurationBlockAndItsLastBlocks)
   EXPECT_EQ(network_->height(0), 32U);
   EXPECT_EQ(peer().ledger("mychannel").config_block().value().number, 1U);
   ExpectRepaired(5);
+}
+
+TEST_F(DamagedLedger, ThePeerStartsWithoutAnyOfItsBlockFiles) {
+  Start(1, {.file_kilobytes = 4, .scrub_interval = {}});
+  const auto files = ledger::ListBlockFiles(peer().disk(), "chains/mychannel").value();
+  for (const auto file : files) ASSERT_TRUE(peer().disk().Remove(ledger::BlockFilePath("chains/mychannel", file)));
+  peer().Stop();
+  ASSERT_TRUE(peer().Restart());
+  ExpectRepaired(32);
+}
+
+// Releases up to 0.4 wrote only this note, and accept only its form.
+TEST_F(DamagedLedger, ARepairKeepsTheTrustInFabricsCodes) {
+  Start(1);
+  const auto describe = [&] {
+    return follower::DescribeTrustedBlocks(ledger::ParseBlock(reader().Read(5).value()).value());
+  };
+  const base::Bytes stored = reader().Read(5).value();
+  ledger::BlockView other = ledger::ParseBlock(stored).value();
+  other.metadata[0] = "the signature of another orderer";
+  network_->orderer(0).Behave({.lies = {{5, base::Bytes(ledger::SerializeBlock(other))}}});
+  const std::string before = describe();
+  ASSERT_TRUE(reader().WriteNote(follower::kTrustedBlocksNote, before));
+  ZeroBlocks(5, 6);
+  ExpectRepaired(1);
+  ASSERT_NE(describe(), before);
+  EXPECT_EQ(reader().ReadNote(follower::kTrustedBlocksNote), describe());
+  ASSERT_TRUE(reader().WriteNote(follower::kTrustedBlocksNote, "damaged"));
+  EXPECT_EQ(follower::ReadTrustedHeight(reader()), 6U);
+  ASSERT_TRUE(peer().disk().Remove(std::string("chains/mychannel/") + follower::kTrustedBlocksNote));
+  EXPECT_EQ(follower::ReadTrustedHeight(reader()), 0U);
 }
 
 TEST_F(DamagedLedger, FullFilesAreSealedAlsoAfterARepair) {
