@@ -26,9 +26,33 @@ thread_local const LevelDbEnvironment* environment_being_read = nullptr;
 // The files that the job on this thread has asked to remove; null outside a job.
 thread_local std::vector<std::string>* files_to_remove = nullptr;
 
+// A missing table is damage, unless it is a link to a table that a running Fabric peer has removed.
 leveldb::Status TableError(const std::string& name) {
-  return leveldb::Status::IOError(name, std::generic_category().message(errno));
+  const int reason = errno;
+  std::error_code error;
+  if (reason == ENOENT &&
+      std::filesystem::symlink_status(name, error).type() == std::filesystem::file_type::not_found) {
+    return leveldb::Status::Corruption(name, "the table is missing");
+  }
+  return leveldb::Status::IOError(name, std::generic_category().message(reason));
 }
+
+// Notes a failed read in `error`.
+class WatchedSequentialFile final : public leveldb::SequentialFile {
+ public:
+  WatchedSequentialFile(leveldb::SequentialFile* file, leveldb::Status& error) : file_(file), error_(error) {}
+
+  leveldb::Status Read(std::size_t size, leveldb::Slice* result, char* scratch) override {
+    leveldb::Status status = file_->Read(size, result, scratch);
+    if (!status.ok()) error_ = status;
+    return status;
+  }
+  leveldb::Status Skip(std::uint64_t size) override { return file_->Skip(size); }
+
+ private:
+  std::unique_ptr<leveldb::SequentialFile> file_;
+  leveldb::Status& error_;
+};
 
 // LevelDB syncs its folder only before a manifest, which covers neither a new log nor the file CURRENT.
 leveldb::Status SyncNameOf(const std::string& path) {
@@ -184,6 +208,26 @@ void LevelDbEnvironment::WaitUntilIdle() {
   idle_.wait(lock, [this] { return started_jobs_ == 0; });
 }
 
+bool LevelDbEnvironment::FileExists(const std::string& name) {
+  return ::access(name.c_str(), F_OK) == 0 || errno != ENOENT;
+}
+
+leveldb::Status LevelDbEnvironment::GetChildren(const std::string& folder, std::vector<std::string>* names) {
+  const auto listed = PosixFileSystem().List(folder);
+  *names = listed.value_or(std::vector<std::string>());
+  return listed ? leveldb::Status::OK() : leveldb::Status::IOError(listed.error().message);
+}
+
+leveldb::Status LevelDbEnvironment::NewSequentialFile(const std::string& name, leveldb::SequentialFile** file) {
+  leveldb::Status status = target()->NewSequentialFile(name, file);
+  if (status.ok()) {
+    *file = new WatchedSequentialFile(*file, read_error_);
+  } else {
+    read_error_ = status;
+  }
+  return status;
+}
+
 leveldb::Status LevelDbEnvironment::NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) {
   *file = nullptr;
   const int descriptor = TableReader::Open(name);
@@ -193,6 +237,9 @@ leveldb::Status LevelDbEnvironment::NewRandomAccessFile(const std::string& name,
 }
 
 leveldb::Status LevelDbEnvironment::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
+  // An opening needs a new manifest before it removes the logs.
+  *file = nullptr;
+  if (!read_error_.ok()) return read_error_;
   // The copy of a Fabric peer's database links to that peer's tables, whose next number it may choose, too.
   std::error_code error;
   if (name.ends_with(".ldb") && std::filesystem::is_symlink(name, error) && !std::filesystem::remove(name, error)) {
@@ -245,9 +292,10 @@ leveldb::Status LevelDbEnvironment::UnlockFile(leveldb::FileLock* lock) {
 // Opening a database writes what its logs hold into a table, and syncs that.
 leveldb::Status LevelDbEnvironment::LockFile(const std::string& name, leveldb::FileLock** lock) {
   log_is_unsynced_ = false;
+  read_error_ = {};
   if (auto locked = target()->LockFile(name, lock); !locked.ok()) return locked;
-  leveldb::Status ready = RemoveUnfinishedCurrent(std::filesystem::path(name).parent_path());
-  if (ready.ok() && on_locked_) ready = on_locked_();
+  leveldb::Status ready = on_locked_ ? on_locked_() : leveldb::Status::OK();
+  if (ready.ok()) ready = RemoveUnfinishedCurrent(std::filesystem::path(name).parent_path());
   if (!ready.ok()) target()->UnlockFile(std::exchange(*lock, nullptr));
   return ready;
 }

@@ -10,6 +10,7 @@
 #include <functional>
 #include <mutex>
 #include <string>
+#include <vector>
 
 namespace grapevine::runtime {
 
@@ -56,6 +57,11 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
   // Waits until the background thread has finished with the files of a database that has been closed.
   void WaitUntilIdle();
 
+  // LevelDB would take an error of these calls for a missing file, or for the end of a log, and then remove files.
+  bool FileExists(const std::string& name) override;
+  leveldb::Status GetChildren(const std::string& folder, std::vector<std::string>* names) override;
+  leveldb::Status NewSequentialFile(const std::string& name, leveldb::SequentialFile** file) override;
+
   leveldb::Status NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) override;
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
   leveldb::Status RemoveFile(const std::string& name) override;
@@ -79,7 +85,8 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
   const std::function<void()> on_new_buffer_;
   const std::function<leveldb::Status()> on_locked_;
   std::atomic<bool> log_is_unsynced_ = false;
-  std::mutex mutex_;  // guards all below; it is locked after LevelDB's own
+  leveldb::Status read_error_;  // Only the opening of the database sets it, and then fails.
+  std::mutex mutex_;            // guards all below; it is locked after LevelDB's own
   std::condition_variable idle_;
   Job job_;
   bool is_postponed_ = false;

@@ -14,6 +14,7 @@
 #include "database/empty_ranges.h"
 #include "database/leveldb_cache.h"
 #include "database/leveldb_environment.h"
+#include "database/leveldb_lost_files.h"
 #include "database/leveldb_scan.h"
 #include "database/leveldb_write_buffer.h"
 #include "database/log_recovery.h"
@@ -128,8 +129,9 @@ Result<void> LevelDbIndex::Discard() {
 }
 
 leveldb::Status LevelDbIndex::CheckLogs() {
-  if (damage_ == Damage::kRepair || damage_ == Damage::kAsFabric) return leveldb::Status::OK();
-  const auto cut = CutLevelDbLogs(folder_);
+  const bool is_derived = damage_ == Damage::kDiscard || damage_ == Damage::kReport;
+  auto cut = is_derived ? CutLevelDbLogs(folder_) : RequireCurrentFile(folder_);
+  if (cut && is_derived) cut = RemoveLogsAfterGap(folder_);
   if (cut) return leveldb::Status::OK();
   const auto& [code, message] = cut.error();
   return code == ErrorCode::kCorrupt ? leveldb::Status::Corruption(message) : leveldb::Status::IOError(message);
@@ -214,15 +216,11 @@ Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
   options.snapshot = snapshot;
   const LevelDbEnvironment::Reading reading(*environment_);
   const std::unique_ptr<leveldb::Iterator> iterator(database_->NewIterator(options));
-  if (damage_ == Damage::kAsFabric) {
-    // An iterator skips a table that it cannot read, such as one that a running Fabric peer has removed.
-    const auto without_gap = [&](base::ByteView key, base::ByteView value) {
-      return iterator->status().ok() && visit(key, value);
-    };
-    empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, without_gap);
-  } else {
-    empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, visit);
-  }
+  // An iterator skips a table that it cannot read, and then shows the older values of other tables.
+  const auto without_gap = [&](base::ByteView key, base::ByteView value) {
+    return iterator->status().ok() && visit(key, value);
+  };
+  empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, without_gap);
   if (!iterator->status().ok()) return Refused("scan", iterator->status());
   return {};
 }
