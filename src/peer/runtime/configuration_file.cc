@@ -169,7 +169,7 @@ void ChooseDataFolder(config::Configuration& configuration) {
   const std::string named = configuration.data_folder;
   const std::string subfolder = OwnPartOf(named);
   std::error_code error;
-  if (named.empty() || fs::exists(named + "/grapevine", error)) return;
+  if (named.empty() || fs::exists(named + "/grapevine", error) || error == std::errc::io_error) return;
   if (!configuration.shares_data_folder && !fs::exists(subfolder, error)) return;
   configuration.snapshots_folder = config::SnapshotsFolder(configuration);
   if (configuration.admin_socket.starts_with(named + "/grapevine/")) {

@@ -110,7 +110,8 @@ std::unexpected<base::Error> NotIn(const std::string& channel) {
 
 // Marks the channel before leaving it, so that a crash in between does not join it again.
 Result<void> MarkLeft(DataFolder& data, const std::string& channel) {
-  return data.HasLedger(channel) ? data.MarkLeft(channel) : Result<void>();  // it may have been removed
+  return data.LedgerExists(channel).value_or(true) ? data.MarkLeft(channel)
+                                                   : Result<void>();  // it may have been removed
 }
 
 std::vector<std::string> PemOf(const std::vector<msp::CertificatePtr>& certificates) {
@@ -550,7 +551,8 @@ void PeerChannels::Stop(const std::string& name, const base::Error& reason) {
                                  ? "upgrade grapevine and start it again: the channel then goes on from its ledger"
                                  : fmt::format("repair its ledger in '{}', or remove that folder and join it again",
                                                parts_.data.LedgerFolder(name));
-  base::Error error{reason.code, fmt::format("{}; {}", reason.message, remedy)};
+  const char* const condition = reason.code == ErrorCode::kIo ? "if the error does not pass, " : "";
+  base::Error error{reason.code, fmt::format("{}; {}{}", reason.message, condition, remedy)};
   if (!stopped_.contains(name) || stopped_.at(name).message != error.message) {
     log_.With("channel", name).Error("channel {} is stopped: {}", name, error.message);
   }

@@ -11,6 +11,7 @@
 
 #include "channel/former_channels.h"
 #include "database/leveldb_index.h"
+#include "follower/rebuild_check.h"
 #include "follower/trusted_blocks.h"
 #include "membership/stored_members.h"
 #include "ordering/names.h"
@@ -153,8 +154,10 @@ Result<std::vector<std::string>> DataFolder::Channels() const {
   return names;
 }
 
-bool DataFolder::HasLedger(const std::string& channel) const {
-  return Contains(files_, chains_folder(), channel).value_or(false);
+bool DataFolder::HasLedger(const std::string& channel) const { return LedgerExists(channel).value_or(false); }
+
+Result<bool> DataFolder::LedgerExists(const std::string& channel) const {
+  return Contains(files_, chains_folder(), channel);
 }
 
 Result<std::unique_ptr<ledger::Ledger>> DataFolder::OpenLedger(base::Environment environment,
@@ -175,7 +178,9 @@ Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, 
   if (auto removed = FinishRemoval(channel); !removed) {
     return base::Wrap(removed.error(), "the channel was unjoined, but is not deleted yet");
   }
-  if (!HasLedger(channel)) {
+  const auto exists = LedgerExists(channel);
+  if (!exists) return std::unexpected(exists.error());
+  if (!*exists) {
     if (auto cleared = ClearPlace(channel); !cleared) return std::unexpected(cleared.error());
   }
   auto opened = ledger::OpenLedger(files_, *index_,
@@ -203,12 +208,24 @@ Result<void> DataFolder::DistrustReplacedBlocks(const ledger::BlockStore& store)
   const auto height = follower::ReadTrustedHeight(store.reader());
   if (!height) return std::unexpected(height.error());
   const std::string folder = LedgerFolder(store.channel());
-  if (*height > 0 || !files_.OpenForRead(folder + "/" + follower::kTrustedBlocksNote)) return {};
-  return RemoveIfThere(folder, follower::kTrustedBlocksNote);
+  if (*height > 0) {
+    // A full disk must not prevent the start. The scrub and each repair try again.
+    static_cast<void>(follower::RenewTrustedBlocks(store.reader()));
+    return {};
+  }
+  for (const char* note : {follower::kTrustedCodesNote, follower::kTrustedBlocksNote}) {
+    const auto is_there = Contains(files_, folder, note);
+    if (!is_there) return std::unexpected(is_there.error());
+    if (auto removed = *is_there ? RemoveIfThere(folder, note) : Result<void>(); !removed) return removed;
+  }
+  return {};
 }
 
 // Makes way for a new ledger. An unfinished take-over cannot go on without its part of the index.
 Result<void> DataFolder::ClearPlace(const std::string& channel) {
+  const auto names = files_.List(LedgerFolder(channel));
+  if (!names && names.error().code != ErrorCode::kNotFound) return std::unexpected(names.error());
+  if (names && !names->empty()) return Fail(ErrorCode::kInvalid, "'{}' exists already", LedgerFolder(channel));
   if (auto removed = RemoveFolder(ImportFolder(channel)); !removed) return removed;
   return ForgetIndex(channel);
 }
@@ -275,7 +292,9 @@ Result<void> DataFolder::UseRules(const std::string& name) {
   if (!name.empty()) {
     auto file = files_.OpenForRead(states_folder() + "/" + kRulesFile);
     if (!file && file.error().code != ErrorCode::kNotFound) return std::unexpected(file.error());
-    if (file && (*file)->ReadAt(0, kMaxRulesBytes).value_or("") == name + "\n") return {};
+    const auto rules = file ? (*file)->ReadAt(0, kMaxRulesBytes) : Result<std::string>();
+    if (!rules) return std::unexpected(rules.error());
+    if (*rules == name + "\n") return {};
   }
   if (auto removed = RemoveStates(); !removed) return removed;
   if (name.empty()) return {};
@@ -287,6 +306,16 @@ Result<void> DataFolder::UseRules(const std::string& name) {
 Result<void> DataFolder::RemoveStates() {
   const auto names = files_.List(states_folder());
   if (!names) return names.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(names.error());
+  // Blocks can be fetched again, but a snapshot cannot.
+  for (const std::string& name : *names) {
+    const auto snapshot = FindSnapshot(name);
+    if (const auto sound = snapshot ? follower::CheckSnapshot(*snapshot) : Result<void>(); !sound) {
+      return base::Wrap(sound.error(),
+                        "the validation settings differ from '{0}/{1}', but the world state '{0}/{2}' could not be "
+                        "rebuilt (change them back, or move that folder away)",
+                        states_folder(), kRulesFile, name);
+    }
+  }
   if (std::ranges::binary_search(*names, kRulesFile)) {
     if (auto removed = files_.Remove(states_folder() + "/" + kRulesFile); !removed) return removed;
   }

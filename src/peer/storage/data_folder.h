@@ -73,6 +73,8 @@ class DataFolder {
   base::Result<std::vector<std::string>> Channels() const;
   // Whether there is a ledger, left or not.
   bool HasLedger(const std::string& channel) const;
+  // Answers like HasLedger, but does not take a read error for a missing ledger.
+  base::Result<bool> LedgerExists(const std::string& channel) const;
   // Where a channel's blocks are.
   std::string LedgerFolder(const std::string& channel) const;
   // Opens the ledger of a channel, or makes one that begins with `start`. kInvalid if the name is none of a channel.
@@ -136,7 +138,8 @@ class DataFolder {
   // Everything of a channel, its private data too.
   base::Result<void> Remove(const std::string& channel);
   base::Result<void> RemovePrivateData(const std::string& channel);
-  // World states and the index of blocks, which the next start makes anew from the blocks.
+  // World states and the index of blocks, which the next start makes anew from the blocks. It reads all blocks and
+  // snapshots first, and removes nothing if one is damaged.
   base::Result<void> RemoveDatabases();
 
   // The height that a ledger had before it was rolled back; 0 if it was not, or has been there again.

@@ -7,11 +7,13 @@
 #include <system_error>
 
 #include "base/ascii.h"
+#include "follower/rebuild_check.h"
 #include "follower/snapshot_reader.h"
 #include "follower/trusted_blocks.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "ledger/sealed_files.h"
+#include "ledger/store_sharing.h"
 #include "ledger/varint.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
@@ -44,7 +46,7 @@ Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
 
 // Only the part that stays is unpacked from a sealed file, because the rest may be damaged.
 Result<void> ShortenBlockFile(base::FileSystem& files, const std::filesystem::path& path, std::uint64_t size) {
-  if (!files.OpenForRead(path)) {
+  if (size > 0 && !files.OpenForRead(path)) {
     const auto sealed = ledger::OpenBlockFile(files, path);
     const auto kept = sealed ? (*sealed)->ReadAt(0, size) : std::unexpected(sealed.error());
     if (!kept) return std::unexpected(kept.error());
@@ -193,13 +195,21 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
     return Fail(ErrorCode::kInvalid, "target block number [{}] should be less than the biggest block number [{}]",
                 last_block, blocks->end - 1);
   }
+  const ledger::BlockReader reader(files_, *index_,
+                                   {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
+  const auto sound = follower::CheckRebuild(FindSnapshot(channel), reader, blocks->first, last_block + 1);
+  if (const ledger::DamagedBlocks& damaged = reader.sharing().damaged; damaged.count() > 0) {
+    return Fail(ErrorCode::kCorrupt,
+                "channel '{}' is not rolled back, because block {} is damaged or unreadable: choose an earlier one, or "
+                "start the peer, whose scrub repairs it",
+                channel, damaged.lowest());
+  }
+  if (!sound) return base::Wrap(sound.error(), "channel '{}' is not rolled back", channel);
   const auto before = ResetHeight(channel);
   if (!before) return std::unexpected(before.error());
   const std::uint64_t validated = blocks->is_damaged ? HeightOfStoredState(state(channel)) : 0;
   auto done = ledger::WriteFileOnce(files_, LedgerFolder(channel), kResetHeightFile,
                                     fmt::format("{}", std::max({blocks->end, validated, *before})));
-  const ledger::BlockReader reader(files_, *index_,
-                                   {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
   if (done) done = TrustOnlyUpTo(reader, last_block);
   if (done) done = state(channel).Remove();
   return done ? CutBlocks(channel, last_block) : done;
@@ -210,7 +220,7 @@ Result<void> DataFolder::CutBlocks(const std::string& channel, std::uint64_t las
   const auto cut = FindEndOfBlock(block_index(channel), last_block);
   if (!cut) return base::Wrap(cut.error(), "channel '{}'", channel);
   const std::string folder = LedgerFolder(channel);
-  auto numbers = ledger::ListBlockFiles(files_, folder);
+  auto numbers = ledger::ListPresentBlockFiles(files_, folder);
   if (!numbers) return std::unexpected(numbers.error());
   if (auto own = MakeOwn(files_, ledger::BlockFilePath(folder, cut->file)); !own) return own;
   if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
@@ -292,6 +302,13 @@ Result<void> DataFolder::RemovePrivateData(const std::string& channel) {
 Result<void> DataFolder::RemoveDatabases() {
   const auto channels = Ledgers();
   if (!channels) return std::unexpected(channels.error());
+  for (const std::string& channel : *channels) {
+    const auto snapshot = FindSnapshot(channel);
+    auto sound = snapshot ? follower::CheckSnapshot(*snapshot) : Result<void>();
+    if (sound) sound = follower::CheckIndexRebuild(files_, LedgerFolder(channel), block_index(channel));
+    if (!sound)
+      return base::Wrap(sound.error(), "nothing is removed, because channel '{}' could not be rebuilt", channel);
+  }
   for (const std::string& channel : *channels) {
     if (auto removed = state(channel).Remove(); !removed) return removed;
     if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;

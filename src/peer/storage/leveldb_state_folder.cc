@@ -29,7 +29,7 @@ Result<std::unique_ptr<base::KeyValueIndex>> LevelDbStateFolder::Open() {
 std::optional<follower::SnapshotSource> LevelDbStateFolder::FindSnapshot(base::FileSystem& files,
                                                                          const std::string& folder) {
   std::error_code error;
-  if (!std::filesystem::exists(folder, error)) return std::nullopt;
+  if (!std::filesystem::exists(folder, error) && !error) return std::nullopt;
   return follower::SnapshotSource{.files = &files, .folder = folder};
 }
 

@@ -25,7 +25,7 @@ class LevelDbStateFolder final : public follower::StateFolder {
   // Passes the errors of the open database to `report`, on any thread. Call it before Open.
   void ReportErrorsTo(std::function<void(const base::Error&)> report) { report_ = std::move(report); }
 
-  // Nothing if there is no such folder.
+  // Returns nothing only if the folder is known to be missing.
   static std::optional<follower::SnapshotSource> FindSnapshot(base::FileSystem& files, const std::string& folder);
 
  private:

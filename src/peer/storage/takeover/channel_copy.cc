@@ -110,8 +110,10 @@ class ChannelCopier {
     if (auto copied = CopyFiles(); !copied) return std::unexpected(copied.error());
     if (height_ == 0) return Fail(ErrorCode::kCorrupt, "'{}' has no complete block", source_);
     const std::string reset = source_ + "/" + kFabricResetNote;
-    auto done = files_.OpenForRead(reset) ? CopyFile(files_, reset, folder_ + "/" + kFabricResetNote)
-                                          : RemoveNote(files_, folder_, kFabricResetNote);
+    const auto is_reset = ledger::FileExists(files_, reset);
+    if (!is_reset) return std::unexpected(is_reset.error());
+    auto done = *is_reset ? CopyFile(files_, reset, folder_ + "/" + kFabricResetNote)
+                          : RemoveNote(files_, folder_, kFabricResetNote);
     if (done) done = files_.SyncFolder(folder_);
     if (!done) return std::unexpected(done.error());
     return CopiedChannel{.height = height_};
@@ -140,7 +142,10 @@ class ChannelCopier {
     const auto digest = DigestInSource();
     if (!digest) return std::unexpected(digest.error());
     const RecordLocation own = at_.InCopy(at_.end);
-    const bool is_whole = SizeOrZero(ledger::BlockFilePath(folder_, own.file)) >= own.offset;
+    const auto file = files_.OpenForRead(ledger::BlockFilePath(folder_, own.file));
+    const auto size = file ? (*file)->Size() : std::unexpected(file.error());
+    if (!size && size.error().code != ErrorCode::kNotFound) return std::unexpected(size.error());
+    const bool is_whole = size.value_or(0) >= own.offset;
     if (*digest == at_.digest && is_whole) {
       const auto trusted = ReadPart(files_, folder_ + "/" + follower::kTrustedBlocksNote, 0, kMaxCopyNoteBytes);
       if (!trusted) return std::unexpected(trusted.error());
@@ -183,7 +188,9 @@ class ChannelCopier {
     at_ = {.begin = snapshot->next, .end = snapshot->next, .record_bytes = snapshot->record_bytes, .digest = {}};
     ledger::ChainStart start{info.last_block + 1, info.last_block_hash};
     // The earlier blocks cannot be validated here, so they are kept only with a Fabric peer's validation codes.
-    if (!files_.OpenForRead(source_ + "/" + ledger::kUnvalidatedMark)) {
+    const auto is_unvalidated = ledger::FileExists(files_, source_ + "/" + ledger::kUnvalidatedMark);
+    if (!is_unvalidated) return std::unexpected(is_unvalidated.error());
+    if (!*is_unvalidated) {
       start = snapshot->chain_start;
       at_ = {.begin = snapshot->first, .end = snapshot->first, .record_bytes = 0, .digest = {}};
     }
@@ -312,7 +319,9 @@ class ChannelCopier {
     if (!digest) return std::unexpected(digest.error());
     at_.digest = std::move(*digest);
     // Files that Grapevine once wrote have codes that no local peer has checked.
-    if (is_trust_withdrawn_ || files_.OpenForRead(source_ + "/" + ledger::kUnvalidatedMark)) return WritePosition();
+    const auto is_unvalidated = ledger::FileExists(files_, source_ + "/" + ledger::kUnvalidatedMark);
+    if (!is_unvalidated) return std::unexpected(is_unvalidated.error());
+    if (is_trust_withdrawn_ || *is_unvalidated) return WritePosition();
     // The position comes last, so that a crash does not look like a removal of this file.
     const auto written = ledger::WriteFileOnce(files_, folder_, follower::kTrustedBlocksNote,
                                                follower::DescribeTrustedBlocks(last->block));
@@ -350,7 +359,9 @@ Result<void> DiscardChannelCopy(base::FileSystem& files, DataFolder& to, const s
   const std::string folder = to.ImportFolder(channel);
   const auto names = files.List(folder);
   if (!names) return names.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(names.error());
-  if (to.HasLedger(channel)) return RemoveFolder(folder);
+  const auto has_ledger = to.LedgerExists(channel);
+  if (!has_ledger) return std::unexpected(has_ledger.error());
+  if (*has_ledger) return RemoveFolder(folder);
   const auto prepared = ReadPart(files, folder + "/" + kPreparedNote, 0, kMaxCopyNoteBytes);
   if (!prepared) return std::unexpected(prepared.error());
   auto done = RemoveNote(files, folder, kCopyPositionNote);

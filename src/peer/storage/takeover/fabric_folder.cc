@@ -16,6 +16,7 @@
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "ledger/chain_start.h"
+#include "ledger/sealed_files.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
 #include "privatedata/index_walk.h"
@@ -89,6 +90,21 @@ std::map<std::string, std::uintmax_t> ManifestsOf(base::FileSystem& files, const
       sizes[name] = fs::file_size(database + "/" + name, error);
   }
   return sizes;
+}
+
+// Damaged blocks count too, unlike in HeightOfFabricBlocks.
+Result<bool> HasMoreThanGenesisBlock(base::FileSystem& files, const std::string& folder, std::size_t genesis_bytes) {
+  const auto numbers = ledger::ListPresentBlockFiles(files, folder);
+  if (!numbers && numbers.error().code != ErrorCode::kNotFound) return std::unexpected(numbers.error());
+  if (!numbers || numbers->empty()) return false;
+  if (numbers->back() > 0) return true;
+  auto file = files.OpenForRead(ledger::BlockFilePath(folder, 0));
+  const auto size = file ? (*file)->Size() : std::unexpected(file.error());
+  if (!size) return std::unexpected(size.error());
+  ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes);
+  const auto first = reader.Next();
+  if (!first) return std::unexpected(first.error());
+  return *size > std::max(first->record.size(), genesis_bytes);
 }
 
 std::optional<FabricPrivateSet> ParsePrivateSet(ByteView key, ByteView value) {
@@ -285,7 +301,7 @@ Result<void> FabricFolder::CopyBlocks(const std::string& channel, const std::str
   if (!earlier) return std::unexpected(earlier.error());
   std::error_code error;
   for (const std::string& name : *earlier) {
-    if (fs::exists(from + "/" + name, error)) continue;
+    if (fs::exists(from + "/" + name, error) || error) continue;
     if (auto removed = files_.Remove(to + "/" + name); !removed) return removed;
   }
   for (const std::uint64_t number : *numbers) {
@@ -293,7 +309,7 @@ Result<void> FabricFolder::CopyBlocks(const std::string& channel, const std::str
     if (done) done = CopyUnlessCurrent(files_, ledger::BlockFilePath(from, number), ledger::BlockFilePath(to, number));
     if (!done) return done;
   }
-  if (const std::string mark = from + "/" + kHeightBeforeReset; fs::exists(mark, error)) {
+  if (const std::string mark = from + "/" + kHeightBeforeReset; fs::exists(mark, error) || error) {
     if (auto copied = CopyFile(files_, mark, to + "/" + kHeightBeforeReset); !copied) return copied;
   }
   return files_.SyncFolder(to);
@@ -376,7 +392,9 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
   std::string record;
   ledger::AppendRecord(record, *block);
   const std::string blocks = folder + "/ledgersData/chains/chains/" + channel;
-  if (HeightOfFabricBlocks(files, blocks) > 1) {
+  const auto has_blocks = HasMoreThanGenesisBlock(files, blocks, record.size());
+  if (!has_blocks) return std::unexpected(has_blocks.error());
+  if (*has_blocks || HeightOfFabricBlocks(files, blocks) > 1) {
     return Fail(ErrorCode::kInvalid, "'{}' has blocks that it does not list; restore its ledgersData, or remove them",
                 blocks);
   }
@@ -390,7 +408,7 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
 
 Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel) {
   std::error_code error;
-  if (!fs::exists(folder + kLedgersPath, error)) return false;
+  if (!fs::exists(folder + kLedgersPath, error) && !error) return false;
   const auto ledgers = LevelDbIndex::Open(folder + kLedgersPath, LevelDbIndex::Damage::kAsFabric);
   if (!ledgers) return std::unexpected(ledgers.error());
   const auto metadata = (*ledgers)->Get(kLedgerKind + channel);

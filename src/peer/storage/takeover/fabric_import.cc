@@ -36,7 +36,9 @@ class Importer {
       : files_(files), from_(from), to_(to), requests_folder_(SnapshotRequestsFolder(to.folder())), control_(control) {}
 
   Result<ImportedLedger> Import(const FabricLedger& ledger) {
-    const bool was_here = to_.HasLedger(ledger.channel);
+    const auto exists = to_.LedgerExists(ledger.channel);
+    if (!exists) return std::unexpected(exists.error());
+    const bool was_here = *exists;
     ImportedLedger imported{.channel = ledger.channel,
                             .height = ledger.height,
                             .private_sets = 0,

@@ -9,7 +9,9 @@ namespace grapevine::runtime {
 
 base::Result<void> AdoptRestoredBlocks(base::FileSystem& files, const std::string& shared_folder,
                                        const std::string& data_folder, const base::Logger& log) {
-  if (files.List(shared_folder + "/ledgersData/ledgerProvider")) return {};  // the import handles this folder
+  // The import handles a Fabric peer's folder, and reports an error of reading it.
+  const auto fabric = files.List(shared_folder + "/ledgersData/ledgerProvider");
+  if (fabric || fabric.error().code != base::ErrorCode::kNotFound) return {};
   const std::string chains = ChainsFolder(shared_folder);
   auto channels = files.List(chains).value_or(std::vector<std::string>());
   std::erase_if(channels, [](const std::string& name) { return !IsChannelName(name); });

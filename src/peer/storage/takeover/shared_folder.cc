@@ -133,7 +133,7 @@ Result<void> SharedFolder::ShareChaincodes() {
 
 Result<void> SharedFolder::Import(const std::string& organization, const ImportControl& control) {
   std::vector<ImportedLedger> ledgers;
-  if (std::error_code error; fs::exists(folder_ + "/ledgersData/ledgerProvider", error)) {
+  if (std::error_code error; fs::exists(folder_ + "/ledgersData/ledgerProvider", error) || error) {
     auto done = ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, control);
     // The damage may be in the node's own databases, which are repaired when they are opened again.
     if (!done && done.error().code == ErrorCode::kCorrupt) {

@@ -196,7 +196,7 @@ Result<void> WayBack::Report() const {
 
 Result<void> RemoveWayBack(const std::string& folder, const std::string& channel) {
   std::error_code error;
-  if (!IsChannelName(channel) || !std::filesystem::exists(TransientStoreOf(folder), error)) return {};
+  if (!IsChannelName(channel) || (!std::filesystem::exists(TransientStoreOf(folder), error) && !error)) return {};
   const auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
   if (!store) return std::unexpected(store.error());
   return MakeMirror(**store, channel, {})->Clear();

@@ -1,0 +1,171 @@
+// Read errors and lost files make the peer remove nothing that it cannot replace (docs/internals/removals.md).
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "follower/trusted_blocks.h"
+#include "os/throwaway_data.h"
+#include "runtime/fabric_import_world.h"
+#include "storage/takeover/channel_copy.h"
+#include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/restored_blocks.h"
+#include "support/file_damage.h"
+#include "support/scratch_folder.h"
+#include "support/unreadable_files.h"
+
+namespace grapevine::runtime {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::HasSubstr;
+
+class KeptDataTest : public FabricImportWorld {
+ protected:
+  void SetUp() override {
+    SplitBlocks();
+    ASSERT_EQ(ErrorOfImport(), "");
+    data_ = DataFolder::Open(unreadable_, to_).value();
+    ASSERT_TRUE(data_->UseRules("goleveldb") && data_->state("mychannel").Open() && data_->OpenLedger("mychannel"));
+  }
+
+  // Runs `action` once for each of its reads, which fails.
+  void FailEachRead(const std::function<void()>& action) {
+    for (int failing = 0, reads = 1; failing <= reads; ++failing) {
+      SCOPED_TRACE(failing);
+      reads = 0;
+      unreadable_.fails = [&](const std::string&) { return reads++ == failing; };
+      action();
+      unreadable_.fails = [](const std::string&) { return false; };
+    }
+  }
+  void ExpectDatabasesKept() {
+    EXPECT_TRUE(fs::exists(to_ / "ledgersData/stateLeveldb/mychannel/CURRENT"));
+    EXPECT_EQ(data_->block_index("mychannel").LastIndexed().value(), kHeight - 1);
+  }
+
+  const ThrowawayData no_syncs_;
+  test::UnreadableFiles unreadable_{files_};
+  std::unique_ptr<DataFolder> data_;
+};
+
+TEST_F(KeptDataTest, AReadErrorAtTheStartRemovesNothing) {
+  FailEachRead([&] {
+    static_cast<void>(data_->UseRules("goleveldb"));
+    const auto opened = data_->OpenLedger("mychannel");
+    EXPECT_TRUE(opened ? opened->store->recovery().indexed_blocks == 0 : opened.error().code == base::ErrorCode::kIo);
+    fs::create_directory(data_->ImportFolder("mychannel"));
+    static_cast<void>(DiscardChannelCopy(unreadable_, *data_, "mychannel"));
+    ExpectDatabasesKept();
+  });
+  EXPECT_EQ(follower::ReadTrustedHeight(data_->OpenLedger("mychannel").value().store->reader()), kHeight);
+}
+
+TEST_F(KeptDataTest, AReadErrorDoesNotCostTheFabricPeerItsBlocks) {
+  const base::Bytes genesis = data_->OpenLedger("mychannel").value().store->reader().Read(0).value();
+  data_.reset();
+  fs::remove_all(from_ / "ledgersData/pvtdataStore");
+  for (std::uint64_t file = 1; file < 4; ++file) fs::remove(BlockFile(from_, file));
+  const auto before = Original();
+  FailEachRead([&] {
+    EXPECT_FALSE(JoinFabricPeer(unreadable_, from_, "mychannel", genesis));
+    static_cast<void>(AdoptRestoredBlocks(unreadable_, from_, world_.folder / "other", log_.logger()));
+  });
+  EXPECT_TRUE(Original() == before);
+}
+
+TEST_F(KeptDataTest, OfflineCommandsKeepTheIndexThatARepairNeeds) {
+  test::FlipBitAt(BlockFile(to_, 1), fs::file_size(BlockFile(to_, 1)) - 1);
+  for (const bool is_missing : {false, true}) {
+    if (is_missing) fs::remove(BlockFile(to_, 1));
+    EXPECT_FALSE(data_->RemoveDatabases());
+    EXPECT_FALSE(data_->RollBack("mychannel", 5));
+    ExpectDatabasesKept();
+  }
+  ASSERT_TRUE(data_->RollBack("mychannel", 1));
+  EXPECT_EQ(data_->OpenLedger("mychannel").value().store->height(), 2U);
+}
+
+TEST_F(KeptDataTest, WithoutAnIndexAMissingFileIsRolledBackAsThePeerAdvises) {
+  ASSERT_TRUE(data_->RemoveDatabases());
+  fs::remove(BlockFile(to_, 1));
+  const auto opened = data_->OpenLedger("mychannel");
+  EXPECT_THAT(opened ? "" : opened.error().message, HasSubstr("rollback -c mychannel -b 1"));
+  ASSERT_TRUE(data_->RollBack("mychannel", 1));
+  EXPECT_EQ(follower::ReadTrustedHeight(data_->OpenLedger("mychannel").value().store->reader()), 2U);
+}
+
+TEST_F(KeptDataTest, AStateWithADamagedSnapshotIsKept) {
+  fs::create_directory(data_->LedgerFolder("mychannel") + "/grapevine_snapshot");
+  EXPECT_FALSE(data_->RemoveDatabases());
+  EXPECT_FALSE(data_->RollBack("mychannel", 5));
+  EXPECT_FALSE(data_->UseRules("CouchDB"));
+  ExpectDatabasesKept();
+}
+
+// The database has the key "a" in a table, and "b", "c" and "d" in its log.
+class LostLevelDbFilesTest : public ::testing::Test {
+ protected:
+  using enum LevelDbIndex::Damage;
+
+  void SetUp() override {
+    fs::remove_all(folder_);
+    for (const std::string keys : {"a", "bcd"}) {
+      const auto index = LevelDbIndex::Open(folder_).value();
+      for (const char key : keys) ASSERT_TRUE(index->Write({{{std::string(1, key), "value"}}}, false));
+    }
+  }
+  std::string ReadKeys(LevelDbIndex::Damage damage) const {
+    const auto index = LevelDbIndex::Open(folder_, damage);
+    if (!index) return index.error().code == base::ErrorCode::kCorrupt ? "damage" : "error";
+    std::string keys;
+    EXPECT_TRUE((*index)->Scan({}, [&](base::ByteView key, base::ByteView) { return !keys.append(key).empty(); }));
+    return keys;
+  }
+
+  const ThrowawayData no_syncs_;
+  const test::ScratchFolder scratch_;
+  const fs::path folder_ = scratch_.path() / "database";
+  const fs::path away_ = scratch_.path() / "away";
+};
+
+TEST_F(LostLevelDbFilesTest, AMissingOrUnreadableFileChangesNothing) {
+  for (const auto damage : {kReport, kAsFabric}) {
+    for (const std::string part : {".ldb", "MANIFEST", "CURRENT", ".log"}) {
+      SCOPED_TRACE(part);
+      SetUp();
+      const fs::path file = test::LargestFileWith(folder_, part);
+      fs::rename(file, away_);
+      EXPECT_TRUE(part == ".log" || ReadKeys(damage) == "damage");
+      fs::create_directory_symlink(".", file);  // It can be opened, but not read.
+      EXPECT_TRUE(part == ".ldb" || ReadKeys(damage) == "error");
+      fs::rename(away_, file);
+      EXPECT_EQ(ReadKeys(damage), "abcd");
+    }
+  }
+}
+
+TEST_F(LostLevelDbFilesTest, ATableThatVanishesIsDamage) {
+  const fs::path table = test::LargestFileWith(folder_, ".ldb");
+  const auto index = LevelDbIndex::Open(folder_, kReport).value();
+  fs::remove(table);
+  EXPECT_FALSE(index->Get("a"));
+  EXPECT_TRUE(index->is_damaged());
+}
+
+TEST_F(LostLevelDbFilesTest, NoLogIsUsedAfterAMissingOrShortOne) {
+  for (const int kept : {-1, 0, 1, 2}) {
+    SetUp();
+    const fs::path log = test::LargestFileWith(folder_, ".log");
+    const std::string content = grapevine::testing::WholeFile(log);
+    const std::size_t batch = content.size() / 3;
+    std::ofstream(folder_ / "000099.log") << content.substr(2 * batch);
+    fs::remove(log);
+    if (kept >= 0) std::ofstream(log) << content.substr(0, static_cast<std::size_t>(kept) * batch);
+    EXPECT_EQ(ReadKeys(kReport), kept == 2 ? "abcd" : kept == 1 ? "ab" : "a");
+  }
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
