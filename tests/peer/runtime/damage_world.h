@@ -67,8 +67,11 @@ class DamageWorld : public ::testing::Test {
     if (!shared) return shared.error().message;
     shared_ = std::move(*shared);
     shared_->Attach(options.hooks);
-    damaged_ = world_.Start(std::move(options));
-    return damaged_ ? "" : "it does not open";
+    auto peer = world_.TryOpen(std::move(options));
+    if (!peer) return peer.error().message;
+    damaged_ = std::move(*peer);
+    const auto started = damaged_->Start();
+    return started ? "" : started.error().message;
   }
 
   void Stop() {

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "runtime/damage_world.h"
+#include "runtime/read_errors.h"
 #include "support/file_damage.h"
 #include "support/nearly_full_disk.h"
 #include "support/seeds.h"
@@ -26,8 +27,8 @@ class DamagedStoresTest : public DamageWorld {
   }
   void TearDown() override { EXPECT_THAT(wrong_, ::testing::IsEmpty()); }
 
-  // Damages a random file, and returns its kind. All kinds are equally likely.
-  std::string DamageRandomly(std::uint64_t seed) {
+  // Starts the peer after a fault of a random file, and returns the kinds of both. All kinds are equally likely.
+  std::string StartWithFault(std::uint64_t seed, bool is_alone) {
     std::map<std::string, std::set<fs::path>> kinds;
     for (const auto& entry : fs::recursive_directory_iterator(folder_)) {
       std::string kind = entry.path().lexically_relative(folder_);
@@ -41,19 +42,26 @@ class DamagedStoresTest : public DamageWorld {
     const auto [kind, files] = pick(kinds);
     const fs::path file = pick(files);
     const std::size_t offset = random() % fs::file_size(file);
-    random() % 2 == 0 ? test::FlipBitAt(file, offset, random() % 8) : test::ZeroPageAt(file, offset);
-    return kind;
+    const std::string fault = pick(std::vector<std::string>{"bit", "page", "missing", "read errors"});
+    if (fault == "bit") test::FlipBitAt(file, offset, random() % 8);
+    if (fault == "page") test::ZeroPageAt(file, offset);
+    if (fault == "missing") fs::remove(file);
+    if (fault == "read errors") {
+      const test::ReadErrors errors(file);
+      // A start may fail while reads do, and is then repeated.
+      Start(is_alone).empty() ? (void)Within(std::chrono::seconds(3), [&] { return AnswersAll(); }) : Stop();
+    }
+    EXPECT_EQ(damaged_ ? "" : Start(is_alone), "") << "seed " << seed << ", " << kind << ", " << fault;
+    return kind + " | " + fault;
   }
 
   void Sweep(bool is_alone) {
     std::map<std::string, std::size_t> outcomes;
     for (const std::uint64_t seed : testing::Seeds(2)) {
       Restore();
-      const std::string kind = DamageRandomly(seed);
+      const std::string kind = StartWithFault(seed, is_alone);
       SCOPED_TRACE(fmt::format("seed {}, {}", seed, kind));
-      const std::string refusal = Start(is_alone);
-      EXPECT_EQ(refusal, "");
-      if (!refusal.empty()) continue;
+      if (!damaged_) continue;
       // The peer is also asked while its jobs run, because wrong answers are most likely during a repair.
       std::size_t events = 0;
       EXPECT_TRUE(world_.loop.RunUntil(
