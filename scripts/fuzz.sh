@@ -51,6 +51,7 @@ seed_corpus() {
       done ;;
     signature) for blocks in 1 3 20; do head -c $((blocks * 130)) $data/blocks/peer.blockfile_000000 >"$2/$blocks"; done ;;
     plan_file) sed -n '/^configtx:/,/^  - {from:/p' docs/develop/dev-file.md >"$2/manual" ;;
+    backup_contents) printf '%s\n' 'grapevine-backup-1 "peer" "" 0' 'channel "c" 0 1 "ab" 1' 'file "a/b" 2 "cd" ""' >"$2/list" ;;
     ignore_rules) cp .gitignore "$2" ;;
     policy_text) cp examples/assets/collections_config.json "$2"; printf "OutOf(1, 'A.peer', AND('B.admin', \"C.member\"))" >"$2/policy" ;;
     peer_words) printf '%s\n' chaincode query -C a --name=b -xc '{"Args":["c"]}' >"$2/words"; printf '{"Args":["a"]}' >"$2/input" ;;

@@ -13,6 +13,7 @@
 #include "database/rocksdb_recovery.h"
 #include "database/storage_memory.h"
 #include "os/posix_files.h"
+#include "storage/backup/backup.h"
 #include "storage/data_folder.h"
 #include "synced_disk.h"
 #include "testnet/block_maker.h"
@@ -137,6 +138,49 @@ std::string Sweep(const fs::path& scratch, const std::vector<base::Bytes>& chain
   return faults;
 }
 
+// Cuts the power below the target of three backups. The last one that has finished must be there, or the next one.
+std::string SweepBackups(const fs::path& scratch, const std::vector<base::Bytes>& chain, std::size_t step) {
+  constexpr std::size_t kBackups = 3;
+  runtime::PosixFileSystem files;
+  for (std::size_t round = 0; round < kBackups; ++round) {
+    {
+      const Stores stores(scratch / "peer");
+      stores.blocks->Append(std::span(chain).subspan(round, 1));
+      Must(stores.data->private_data().Write({{{KeyOf(round, true), "value"}}}, true));
+    }
+    fs::copy(scratch / "peer", scratch / std::to_string(round), fs::copy_options::recursive);
+  }
+  fs::create_directory(scratch / "target");
+  std::vector<std::pair<fs::path, std::size_t>> images;
+  {
+    std::size_t finished = 0;
+    std::size_t syncs = 0;
+    const auto cut = [&](const SyncedDisk& disk) {
+      for (const std::size_t seed : {std::size_t{0}, syncs}) {
+        images.emplace_back(scratch / fmt::format("backup-cut-{}", images.size()), finished);
+        disk.WriteImage(images.back().first, seed);
+      }
+    };
+    SyncedDisk disk(scratch / "target", [&](const std::string&) {
+      if (finished > 0 && ++syncs % step == 0) cut(disk);
+      return true;
+    });
+    while (finished < kBackups) {
+      Must(runtime::MakeBackup(
+          files, {.peer = "peer", .data_folder = scratch / std::to_string(finished), .target = scratch / "target"}));
+      ++finished;
+      cut(disk);
+    }
+  }
+  std::string faults;
+  for (const auto& [image, finished] : images) {
+    const auto verified = runtime::VerifyBackup(files, image, [](const std::string&, std::uint64_t) {});
+    if (verified && verified->contents.channels.at(kChannel).height >= finished) continue;
+    faults += fmt::format("{}: {}\n", image.filename().string(), verified ? "it is too old" : verified.error().message);
+  }
+  return faults;
+}
+
 int RunPowerCuts(std::size_t step) {
   std::string scratch = fs::temp_directory_path() / "grapevine_XXXXXX";
   if (mkdtemp(scratch.data()) == nullptr) throw std::runtime_error("cannot make " + scratch);
@@ -146,6 +190,7 @@ int RunPowerCuts(std::size_t step) {
   std::vector<base::Bytes> chain = {base::Bytes(maker.genesis())};
   while (chain.size() < kRounds) chain.emplace_back(maker.Next());
   std::string faults = Sweep(scratch + "/cuts", chain, step, "");
+  faults += SweepBackups(scratch + "/backups", chain, step);
   chain.resize(3);
   for (const char* const part :
        {"blockfile_", "/index/0", "stateLeveldb/mychannel/0", "/private_data/0", "/incarnation"}) {

@@ -104,6 +104,8 @@ manual() {
 systemctl() { "$1_node"; }
 # shellcheck disable=SC2317
 chown() { :; }
+# shellcheck disable=SC2317
+grapevine() { command "$grapevine" "$@" > "$work/report" 2>&1 || fail "$(cat "$work/report")"; }
 # has_chain LAST_BLOCK: waits until the node has validated that block.
 has_chain() {
   local tail_pid found=0
@@ -118,14 +120,37 @@ lose_folder() { stop_node; rm -rf "$data"; }
 
 # backs_up LAST_BLOCK: no orderer or other peer gives the node any block.
 backs_up() {
-  rm -rf "$work/backup"
-  mkdir "$work/backup"
-  for _ in first second; do manual 1; manual 2; done
+  local own=$data old=$work/old
+  [ ! -d "$data/grapevine-node" ] || own=$data/grapevine-node
+  rm -rf "$work/backup" "$old"
+  mkdir "$old"
+  for _ in first second; do
+    manual 1
+    # The manual of version 0.4 copied the blocks of a running peer, or hard links to all files of a stopped one.
+    cp -r "$own/ledgersData/chains/chains" "$old/"
+    stop_node
+    manual 1
+    cp -al "$data" "$old/links"
+    start_node
+    rm -rf "$old/all"
+    cp -a "$old/links" "$old/all"
+    rm -r "$old/links"
+  done
   lose_folder
-  manual 3
+  manual 2
+  has_chain "$1"
+  [ -d "$own/grapevine" ] || fail "the restored folder has another layout"
+  [ "$own" = "$data" ] || [ -d "$data/ledgersData/chains/chains/mychannel" ] || fail "the Fabric peer gets no channel"
+  diff <(cd "$old/all" && find . -name '*.tar.gz') <(cd "$data" && find . -name '*.tar.gz') || fail "packages differ"
+  manual 1 # It would refuse a peer that has less than its backup.
+  lose_folder
+  mkdir -p "$data/ledgersData/chains"
+  cp -r "$old/chains" "$data/ledgersData/chains/"
+  start_node
   has_chain "$1"
   lose_folder
-  manual 4
+  cp -a "$old/all" "$data"
+  start_node
   has_chain "$1"
 }
 

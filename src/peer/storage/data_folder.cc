@@ -16,6 +16,7 @@
 #include "membership/stored_members.h"
 #include "ordering/names.h"
 #include "os/remove_folder.h"
+#include "storage/backup/backup_folder.h"
 #include "storage/snapshot_ledger.h"
 
 namespace grapevine::runtime {
@@ -93,6 +94,7 @@ Result<void> DataFolder::Prepare() {
   }
   if (!lock) return std::unexpected(lock.error());
   lock_ = std::move(*lock);
+  if (auto restored = BackupFolder::Restore(files_, folder_); !restored) return restored;
   if (auto removed = RemoveDrafts(); !removed) return removed;
   MoveStates();
   auto index = LevelDbIndex::Open(folder_ + "/ledgersData/chains/index");

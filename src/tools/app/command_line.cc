@@ -56,6 +56,7 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddStateCommand(app, context);
   AddPrivateDataCommand(app, context);
   AddSnapshotCommand(app, context);
+  AddBackupCommand(app, context);
   AddRelayCommand(app, context);
   AddLedgerCommand(app, context);
   AddOrdererCommand(app, context);

@@ -7,6 +7,7 @@ namespace grapevine::app {
 
 struct ClientArguments;
 
+void AddBackupCommand(CLI::App& app, CommandContext& context);
 void AddChaincodeCommand(CLI::App& app, CommandContext& context);
 void AddChannelCommand(CLI::App& app, CommandContext& context);
 void AddDemoCommand(CLI::App& app, CommandContext& context);

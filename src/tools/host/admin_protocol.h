@@ -14,6 +14,7 @@ namespace grapevine::app {
 // {} -> {"version", "pid", "id", "mspId", "pkiId", "endpoint", "externalEndpoint", "tls", "certificateExpires",
 //        "dataFolder", "alive", "dead", "channels": [as GetInfo, {"channel", "stopped": why}, or
 //        {"channel", "opening": true} while its ledger is being opened, or {"channel", "paused": true}],
+//        "sharedFolder": the folder around "dataFolder" that a Fabric peer uses too; absent if there is none,
 //        "bootstrap": [endpoints], "hiddenBecause": why other organisations do not see it; absent if they do,
 //        "ready": whether it can serve applications, "notReadyBecause": [reasons]; absent if it can,
 //        "warnings": [what could not be deleted at the start]; absent if there are none,

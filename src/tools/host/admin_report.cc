@@ -199,6 +199,7 @@ json DescribePeer(runtime::Peer& peer) {
                  {"tls", configuration.tls.enabled},
                  {"certificateExpires", base::FormatRfc3339(peer.identity().identity->not_after())},
                  {"dataFolder", configuration.data_folder}};
+  if (!configuration.shared_folder.empty()) status["sharedFolder"] = configuration.shared_folder;
   const runtime::CertificateWatch& certificates = peer.certificates();
   for (const runtime::PeerCertificate& certificate : certificates.certificates()) {
     json entry = {{"use", ToString(certificate.use)}, {"expires", base::FormatRfc3339(certificate.expires)}};

@@ -101,6 +101,29 @@ TEST_F(SnapshotCommandTest, WritesNothingBelowCompletedBeforeItIsComplete) {
   EXPECT_FALSE(fs::exists(world_.folder / "peer/snapshots/completed"));
 }
 
+TEST_F(SnapshotCommandTest, ABackupHasTheSnapshotOfAJoin) {
+  Read("state");
+  Start("early");
+  ASSERT_TRUE(world_.Join(*peer_, ContentOf(chain_ / "genesis.block")));
+  Offer(1, 5);
+  ASSERT_EQ(Run({"snapshot", "--out", world_.folder / "snapshot"}).status, 0);
+  Start("peer");
+  ASSERT_EQ(Join(world_.folder / "snapshot").status, 0);
+  const fs::path folder = world_.folder / "backup";
+  EXPECT_THAT(Run({"backup", folder}).out, HasSubstr("channel mychannel: height 5\n"));
+  EXPECT_EQ(RunJson({"backup", "--verify", folder})["verified"], true);
+  for (const auto& entry : fs::recursive_directory_iterator(folder)) {
+    EXPECT_EQ(entry.status().permissions() & (fs::perms::group_all | fs::perms::others_all), fs::perms::none) << entry;
+  }
+  fs::copy(folder, world_.folder / "without-blocks", fs::copy_options::recursive);
+  Offer(5, 7);
+  EXPECT_EQ(RunJson({"backup", folder})["channels"][0]["height"], 7);
+  Start("without-blocks");
+  Offer(5, 6);
+  Start("backup");
+  Offer(7, 8);
+}
+
 TEST_F(SnapshotCommandTest, JoinsByFabricsSnapshot) {
   Read("state");
   Start("peer");

@@ -1,0 +1,20 @@
+// The list of a backup's contents: any text is read, and what is accepted is written and read again unchanged.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <string>
+
+#include "crypto/hash.h"
+#include "storage/backup/contents.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace grapevine;
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  static_cast<void>(runtime::DecodeBackupContents(text));
+  const auto contents = runtime::DecodeBackupContents(crypto::Sha256(text).ToHex() + "\n" + text);
+  if (!contents) return 0;
+  const std::string encoded = runtime::EncodeBackupContents(*contents);
+  const auto again = runtime::DecodeBackupContents(encoded);
+  if (!again || runtime::EncodeBackupContents(*again) != encoded) std::abort();
+  return 0;
+}

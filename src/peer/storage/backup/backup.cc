@@ -1,0 +1,239 @@
+#include "storage/backup/backup.h"
+
+#include <fmt/chrono.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "follower/snapshot_reader.h"
+#include "follower/trusted_blocks.h"
+#include "ledger/chain_verifier.h"
+#include "storage/backup/block_backup.h"
+#include "storage/backup/private_backup.h"
+#include "storage/data_folder.h"
+#include "storage/snapshot_ledger.h"
+#include "storage/takeover/shared_folder.h"
+#include "storage/takeover/take_over_check.h"
+
+namespace grapevine::runtime {
+
+namespace fs = std::filesystem;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+Result<std::vector<std::string>> ListIfPresent(base::FileSystem& files, const std::string& folder) {
+  auto names = files.List(folder);
+  return !names && names.error().code == ErrorCode::kNotFound ? std::vector<std::string>() : names;
+}
+
+// Lists also the channels that are paused or left, but none that is being unjoined.
+Result<std::vector<std::string>> ListChannelsToBackUp(base::FileSystem& files, const std::string& data_folder) {
+  auto removed = ListIfPresent(files, data_folder + "/grapevine/removed_channels");
+  if (!removed) return removed;
+  auto names = files.List(ChainsFolder(data_folder));
+  if (!names) return names;
+  std::erase_if(*names,
+                [&](const auto& name) { return !IsChannelName(name) || std::ranges::count(*removed, name) > 0; });
+  return names;
+}
+
+bool IsLedgerNote(std::string_view name) {
+  if (name == "bootstrappingSnapshot.info" || name == "__preResetHeight") return true;
+  return name.starts_with("grapevine_") && !name.starts_with("grapevine_aside_") && !name.contains('.') &&
+         name != "grapevine_converting" && name != "grapevine_repairing" && name != follower::kTrustedBlocksNote;
+}
+
+bool IsPeerNote(std::string_view name) { return name == "incarnation" || name == "members" || name == "announced"; }
+
+// Copies the small files of a folder, which the peer replaces whole or removes.
+Result<void> BackUpNotes(BackupDraft& draft, const std::string& path, bool (*is_wanted)(std::string_view)) {
+  const std::string folder = draft.order().data_folder + "/" + path;
+  const auto names = ListIfPresent(draft.files(), folder);
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names) {
+    if (std::error_code error; !is_wanted(name) || fs::is_directory(folder + "/" + name, error)) continue;
+    const auto file = draft.files().OpenForRead(folder + "/" + name);
+    if (!file && file.error().code == ErrorCode::kNotFound) continue;
+    const auto size = file ? (*file)->Size() : std::unexpected(file.error());
+    if (!size) return std::unexpected(size.error());
+    if (auto put = draft.Put(path + "/" + name, **file, *size); !put) return put;
+  }
+  return {};
+}
+
+Result<void> BackUpJoinSnapshot(BackupDraft& draft, const std::string& channel) {
+  const std::string path = SnapshotFolderOf(LedgerPathOf(channel));
+  const std::string folder = draft.order().data_folder + "/" + path;
+  const auto names = ListIfPresent(draft.files(), folder);
+  if (!names) return std::unexpected(names.error());
+  if (names->empty()) {
+    const bool is_lost = draft.next().channels[channel].first_block > 0 &&
+                         !BackupPathsWith(draft.previous().contents(), path + "/").empty();
+    return is_lost ? draft.Lose("the snapshot of channel " + channel) : Result<void>();
+  }
+  auto info = follower::ReadSnapshotInfo({.files = &draft.files(), .folder = folder});
+  if (!info) return std::unexpected(info.error());
+  info->files.insert({{follower::kSignableFile, ""}, {follower::kAdditionalFile, ""}});
+  for (const auto& [name, hash] : info->files) {
+    if (auto copied = draft.Copy(path + "/" + name, folder + "/" + name, hash); !copied) return copied;
+  }
+  return {};
+}
+
+// A package's name is LABEL.HASH.tar.gz. Keeping one that the peer has lost does no harm.
+Result<void> BackUpPackages(BackupDraft& draft) {
+  const BackupOrder& order = draft.order();
+  const std::string path = "lifecycle/chaincodes/";
+  if (!order.accepts_loss) {
+    for (const std::string& kept : BackupPathsWith(draft.previous().contents(), path)) draft.Keep(kept);
+  }
+  const std::string folder = ChaincodeFolder(order.data_folder, order.shared_folder, "lifecycle") + "/chaincodes/";
+  const auto names = ListIfPresent(draft.files(), folder);
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names) {
+    const std::string hash = fs::path(name).stem().stem().extension();
+    if (!name.ends_with(".tar.gz") || hash.size() != 1 + 2 * crypto::Digest::kSize) continue;
+    if (auto copied = draft.Copy(path + name, folder + name, hash.substr(1)); !copied) return copied;
+  }
+  return {};
+}
+
+// The notes and the ends of the chains are read before the private store. So the store has all that the notes promise,
+// and the private data of these blocks, committed or not.
+Result<void> FillBackupDraft(BackupDraft& draft) {
+  const std::string& source = draft.order().data_folder;
+  const auto channels = ListChannelsToBackUp(draft.files(), source);
+  if (!channels) return std::unexpected(channels.error());
+  auto done = BackUpNotes(draft, "grapevine", IsPeerNote);
+  for (const char* const name : {"snapshot_requests", "removed_channels", "left_out_channels"}) {
+    if (done) done = BackUpNotes(draft, std::string("grapevine/") + name, IsChannelName);
+  }
+  for (const auto& [channel, kept] : draft.previous().contents().channels) {
+    if (done && std::ranges::count(*channels, channel) == 0) done = draft.Lose("channel " + channel);
+  }
+  std::map<std::string, ChainPlace> ends;
+  for (const std::string& channel : *channels) {
+    if (done) done = BackUpNotes(draft, LedgerPathOf(channel), IsLedgerNote);
+    if (!done) return done;
+    const auto end = FindChainPlace(draft.files(), source + "/" + LedgerPathOf(channel));
+    if (!end) return std::unexpected(end.error());
+    ends[channel] = *end;
+    draft.next().channels[channel] = {};
+  }
+  if (done) done = BackUpPrivateStore(draft);
+  for (const auto& [channel, end] : ends) {
+    if (done) done = BackUpBlocks(draft, channel, end);
+    if (done) done = BackUpJoinSnapshot(draft, channel);
+  }
+  if (done) done = BackUpPackages(draft);
+  if (!done) return done;
+  const auto remaining = ListChannelsToBackUp(draft.files(), source);
+  if (!remaining) return std::unexpected(remaining.error());
+  if (std::ranges::includes(*remaining, *channels)) return {};
+  return Fail(ErrorCode::kUnavailable, "a channel was unjoined during the backup: try again");
+}
+
+std::unexpected<base::Error> WithBackupRemedy(base::Error error) {
+  if (IsFullDisk(error)) error.message += ". Make room on that volume, or name another folder";
+  if (error.code == ErrorCode::kCorrupt) {
+    error.message +=
+        ". Repeat the backup when the peer has repaired this: it checks its private store at a start, and a block when "
+        "`grapevine channel fetch` reads it";
+  }
+  return std::unexpected(std::move(error));
+}
+
+// Returns false if the file is missing or differs.
+Result<bool> IsAsListed(base::FileSystem& files, const std::string& path, const BackupContents::File& listed) {
+  const auto file = files.OpenForRead(path);
+  if (!file && file.error().code == ErrorCode::kNotFound) return false;
+  const auto size = file ? (*file)->Size() : std::unexpected(file.error());
+  const auto hash = size ? HashFileStart(**file, *size) : std::unexpected(size.error());
+  if (!hash) return std::unexpected(hash.error());
+  return *hash == listed.hash;
+}
+
+}  // namespace
+
+Result<void> CheckBackupOrder(const BackupOrder& order) {
+  std::error_code error;
+  if (!fs::is_directory(ChainsFolder(order.data_folder), error) ||
+      !fs::is_directory(order.data_folder + "/grapevine/.", error)) {
+    return Fail(
+        ErrorCode::kInvalid,
+        "cannot read a Grapevine peer's data in '{}' ({}): run this command where the peer runs, as its user or "
+        "as root",
+        order.data_folder, error.message());
+  }
+  const fs::path target = fs::weakly_canonical(fs::absolute(order.target, error), error);
+  for (fs::path above = target; above.has_relative_path(); above = above.parent_path()) {
+    for (const std::string& own : {order.shared_folder, order.data_folder, order.data_folder + "/ledgersData",
+                                   ChainsFolder(order.data_folder)}) {
+      if (!fs::equivalent(above, own, error)) continue;
+      return Fail(ErrorCode::kInvalid, "'{}' lies within the data folder '{}': name a folder on another volume",
+                  order.target, own);
+    }
+  }
+  return {};
+}
+
+Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder& order) {
+  if (const auto checked = CheckBackupOrder(order); !checked) return std::unexpected(checked.error());
+  auto folder = BackupFolder::OpenOrMake(files, order.target, !order.shared_folder.empty());
+  if (!folder) return IsFullDisk(folder.error()) ? WithBackupRemedy(folder.error()) : std::unexpected(folder.error());
+  if (const std::string& peer = folder->contents().peer; !peer.empty() && peer != order.peer) {
+    return Fail(ErrorCode::kInvalid, "'{}' holds the backup of {}, and this is {}: name another folder", order.target,
+                peer, order.peer);
+  }
+  BackupDraft draft(files, order, *folder);
+  draft.next().peer = order.peer;
+  draft.next().began = fmt::format("{:%FT%TZ}", fmt::gmtime(std::time(nullptr)));
+  draft.next().is_shared = folder->contents().is_shared;
+  auto done = folder->KeepOthersOut(order.data_folder + "/grapevine");
+  if (done) done = folder->Begin();
+  if (done) done = FillBackupDraft(draft);
+  if (done) done = folder->Commit(draft.next());
+  const auto settled = folder->Settle();
+  if (!done || !settled) return WithBackupRemedy((done ? settled : done).error());
+  for (const auto& [name, channel] : draft.next().channels) {
+    if (channel.gathered <= channel.height) continue;
+    draft.report().warnings.push_back(fmt::format("channel {}: the peer once had height {}, but its files end at {}",
+                                                  name, channel.gathered, channel.height));
+  }
+  return std::move(draft.report());
+}
+
+Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& folder, const BackupProgress& progress) {
+  const auto backup = BackupFolder::Open(files, folder);
+  if (!backup) return std::unexpected(backup.error());
+  std::vector<std::string> problems;
+  std::uint64_t bytes = 0;
+  for (const auto& [path, listed] : backup->contents().files) {
+    progress(path, bytes);
+    const auto is_sound = IsAsListed(files, backup->Path(path), listed);
+    if (!is_sound) return std::unexpected(is_sound.error());
+    if (!*is_sound) problems.push_back(backup->Path(path));
+    bytes += listed.size;
+  }
+  for (const auto& [name, channel] : backup->contents().channels) {
+    if (!problems.empty() || channel.height == 0) continue;
+    progress(LedgerPathOf(name), bytes);
+    const auto chain = ledger::VerifyChain(files, backup->Path(LedgerPathOf(name)));
+    if (!chain) return std::unexpected(chain.error());
+    for (const ledger::ChainProblem& problem : chain->problems)
+      problems.push_back(problem.file + ": " + problem.message);
+  }
+  if (problems.empty()) return BackupReport{.contents = backup->contents()};
+  return Fail(ErrorCode::kCorrupt,
+              "these files are damaged or missing; move them out of the backup, and back up again:\n  {}",
+              fmt::join(problems, "\n  "));
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,12 @@
+// Backs up the private store. Internal to the library. It blocks on the disk.
+#pragma once
+
+#include "storage/backup/backup_draft.h"
+
+namespace grapevine::runtime {
+
+// Copies the store as it is now, and sets `gathered` for the draft's channels. Fails with kCorrupt if a new file is
+// damaged. Calls BackupDraft::Lose if a set of the previous backup is gone, unless it was purged or has expired.
+base::Result<void> BackUpPrivateStore(BackupDraft& draft);
+
+}  // namespace grapevine::runtime

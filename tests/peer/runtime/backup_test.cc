@@ -1,0 +1,276 @@
+// Backups of a folder that was taken over: eight blocks in four files, private data and a package.
+#include "storage/backup/backup.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <string>
+#include <thread>
+
+#include "ledger/sealed_files.h"
+#include "runtime/fabric_import_world.h"
+#include "support/file_damage.h"
+
+namespace grapevine::runtime {
+namespace {
+
+namespace fs = std::filesystem;
+using grapevine::testing::WholeFile;
+using ::testing::HasSubstr;
+
+class BackupTest : public FabricImportWorld {
+ protected:
+  BackupTest() {
+    SplitBlocks();
+    EXPECT_EQ(ErrorOfImport(), "");
+  }
+
+  // These return the error's message, or an empty text.
+  std::string BackUp() {
+    auto made = MakeBackup(files_, order_);
+    if (made) report_ = *made;
+    return made ? "" : made.error().message;
+  }
+  std::string Verify() {
+    const auto verified = VerifyBackup(files_, target_, order_.progress);
+    return verified ? "" : verified.error().message;
+  }
+  void ExpectRefusal(const std::string& reason) {
+    const auto before = FilesIn(target_);
+    EXPECT_THAT(BackUp(), HasSubstr(reason));
+    EXPECT_TRUE(FilesIn(target_) == before) << reason;
+  }
+
+  static std::map<std::string, std::string> FilesIn(const fs::path& folder) {
+    std::map<std::string, std::string> files;
+    for (const auto& entry : fs::recursive_directory_iterator(folder)) {
+      if (entry.is_regular_file()) files[entry.path().lexically_relative(folder)] = WholeFile(entry.path());
+    }
+    return files;
+  }
+  static void Replace(const fs::path& to, const fs::path& from) {
+    fs::remove_all(to);
+    fs::copy(from, to, fs::copy_options::recursive);
+  }
+  std::unique_ptr<DataFolder> Open(const fs::path& folder) { return DataFolder::Open(world_.files, folder).value(); }
+  // Returns the height and the value of the key `a` that a start on a copy of the backup finds.
+  std::string Restored() {
+    Replace(spare_, target_);
+    const auto data = Open(spare_);
+    return fmt::format("{} {}", data->OpenLedger("mychannel").value().store->height(),
+                       data->private_data().Get("a").value().value_or("none"));
+  }
+  void WriteTable(const std::string& value) {
+    const auto data = Open(to_);
+    ASSERT_TRUE(data->private_data().Write({{{"a", value}}}, true));
+    ASSERT_TRUE(data->private_data().Compact("a", "z"));
+  }
+  // Makes a backup that ends within the second block file.
+  void BackUpThreeBlocks() {
+    Replace(spare_, to_);
+    ASSERT_TRUE(Open(to_)->RollBack("mychannel", 2));
+    fs::remove(ledger_ / "grapevine_trusted_blocks");
+    ASSERT_EQ(BackUp(), "");
+    Replace(to_, spare_);
+    fs::remove(ledger_ / "grapevine_trusted_blocks");
+  }
+
+  const fs::path target_ = world_.folder / "backup";
+  const fs::path spare_ = world_.folder / "spare";
+  const fs::path ledger_ = ChainsFolder(to_) + "/mychannel";
+  const fs::path store_ = to_ / "grapevine/private_data";
+  BackupOrder order_{.peer = "peer0", .data_folder = to_, .target = target_};
+  BackupReport report_;
+};
+
+TEST_F(BackupTest, RestoresBlocksPrivateDataPackagesAndTrust) {
+  ASSERT_TRUE(NodeHolds(kImportedSets));
+  fs::create_directories(target_ / "lost+found");
+  ASSERT_EQ(BackUp(), "");
+  EXPECT_EQ(Verify(), "");
+  EXPECT_TRUE(FilesIn(target_ / "lifecycle") == FilesIn(to_ / "lifecycle"));
+  const std::string trust = WholeFile(ledger_ / "grapevine_trusted_blocks");
+  Replace(to_, target_);
+  ASSERT_EQ(BackUp(), "");
+  EXPECT_EQ(report_.copied_bytes, 0U);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+  EXPECT_EQ(WholeFile(ledger_ / "grapevine_trusted_blocks"), trust);
+}
+
+TEST_F(BackupTest, CopiesOnlyNewBlocksAndNoUnfinishedOne) {
+  BackUpThreeBlocks();
+  const auto bytes = fs::file_size(BlockFile(to_, 1)) - fs::file_size(BlockFile(target_, 1)) +
+                     fs::file_size(BlockFile(to_, 2)) + fs::file_size(BlockFile(to_, 3));
+  std::ofstream(BlockFile(to_, 3), std::ios::app) << WholeFile(BlockFile(to_, 2)).substr(0, 100);
+  ASSERT_EQ(BackUp(), "");
+  EXPECT_EQ(report_.copied_bytes, bytes);
+  EXPECT_EQ(Restored(), "8 none");
+}
+
+TEST_F(BackupTest, LeavesALinkedGenerationAlone) {
+  BackUpThreeBlocks();
+  const auto before = FilesIn(target_);
+  fs::copy(target_, world_.folder / "monday", fs::copy_options::recursive | fs::copy_options::create_hard_links);
+  ASSERT_EQ(BackUp(), "");
+  EXPECT_EQ(Verify(), "");
+  EXPECT_TRUE(FilesIn(world_.folder / "monday") == before);
+}
+
+TEST_F(BackupTest, AKillAtAnyStepLeavesTheOldBackupOrTheNew) {
+  BackUpThreeBlocks();
+  ASSERT_TRUE(ledger::SealFullBlockFiles(files_, ledger_));
+  WriteTable("new");
+  Replace(world_.folder / "old", target_);
+  std::set<std::string> outcomes;
+  for (std::size_t changes = 0;; ++changes) {
+    Replace(target_, world_.folder / "old");
+    files_.changes_left = changes;
+    const std::string error = BackUp();
+    files_.changes_left.reset();
+    outcomes.insert(Restored());
+    if (error.empty()) break;
+    ASSERT_THAT(error, HasSubstr("killed"));
+    ASSERT_EQ(changes % 2 == 0 ? BackUp() : Verify(), "") << changes;
+  }
+  EXPECT_THAT(outcomes, ::testing::ElementsAre("3 none", "8 new"));
+  EXPECT_TRUE(FilesIn(ChainsFolder(target_)) == FilesIn(ChainsFolder(to_)));
+}
+
+TEST_F(BackupTest, AFullTargetLosesNothing) {
+  files_.full_at = "blockfile_000002";
+  EXPECT_THAT(BackUp(), HasSubstr("Make room"));
+  EXPECT_THAT(Verify(), HasSubstr("no finished backup"));
+  EXPECT_FALSE(DataFolder::Open(files_, target_));
+  BackUpThreeBlocks();
+  ExpectRefusal("Make room");
+}
+
+TEST_F(BackupTest, TakesOneMomentOfAStoreThatIsWrittenAndCompacted) {
+  const auto data = Open(to_);
+  std::atomic<int> written = 0;
+  const std::jthread writer([&](const std::stop_token& stop) {
+    for (int i = 1; !stop.stop_requested(); ++i) {
+      EXPECT_TRUE(data->private_data().Write({{{"a", std::to_string(i)}, {fmt::format("b{}", i), ""}}}, true));
+      written = i;
+      EXPECT_TRUE(i % 8 != 0 || data->private_data().Compact("a", "c"));
+    }
+  });
+  for (int round = 0; round < 10; ++round) {
+    const int before = written;
+    ASSERT_EQ(BackUp(), "");
+    Replace(spare_, target_);
+    const auto restored = Open(spare_);
+    int count = 0;
+    ASSERT_TRUE(restored->private_data().Scan("b", [&](base::ByteView, base::ByteView) { return ++count > 0; }));
+    EXPECT_GE(count, before);
+    EXPECT_EQ(restored->private_data().Get("a").value().value_or("0"), std::to_string(count));
+  }
+}
+
+TEST_F(BackupTest, TellsApartTablesOfTheSameName) {
+  for (const std::string value : {"one", "two"}) {
+    fs::remove_all(store_);
+    WriteTable(value);
+    ASSERT_EQ(BackUp(), "");
+    EXPECT_EQ(Restored(), "8 " + value);
+  }
+}
+
+TEST_F(BackupTest, DamageInThePeerDoesNotReachTheBackup) {
+  WriteTable("good");
+  BackUpThreeBlocks();
+  ASSERT_TRUE(Open(to_)->private_data().Write({{{"b", std::string(2000, 'b')}}}, true));
+  for (const fs::path& file :
+       {fs::path(BlockFile(to_, 2)), test::LargestFileWith(store_, ".sst"), test::LargestFileWith(store_, ".log")}) {
+    test::FlipBitAt(file, 500);
+    ExpectRefusal("when the peer has repaired this");
+    test::FlipBitAt(file, 500);
+  }
+  test::FlipBitAt(BlockFile(to_, 0), 500);
+  test::FlipBitAt(BlockFile(to_, 1), 500);
+  test::FlipBitAt(test::LargestFileWith(to_ / "lifecycle/chaincodes", ".tar.gz"), 50);
+  ASSERT_TRUE(ledger::SealFullBlockFiles(files_, ledger_));
+  ASSERT_EQ(BackUp(), "");
+  EXPECT_EQ(Verify(), "");
+  EXPECT_EQ(Restored(), "8 good");
+}
+
+TEST_F(BackupTest, FindsAndReplacesEachDamagedFileOfTheBackup) {
+  WriteTable("good");
+  ASSERT_EQ(BackUp(), "");
+  for (const auto& [path, content] : FilesIn(target_)) {
+    if (content.empty() || path == "grapevine/backup") continue;
+    test::FlipBitAt(target_ / path, content.size() / 2);
+    EXPECT_THAT(Verify(), HasSubstr(path));
+    fs::remove(target_ / path);
+    ASSERT_EQ(BackUp(), "");
+    EXPECT_EQ(report_.copied_bytes, content.size()) << path;
+  }
+  EXPECT_EQ(Verify(), "");
+  test::FlipBitAt(target_ / "grapevine/backup", 100);
+  ExpectRefusal("is damaged");
+  EXPECT_EQ(Restored(), "8 good");
+}
+
+TEST_F(BackupTest, RefusesAPeerThatHasLostPrivateData) {
+  ASSERT_TRUE(NodeHolds(kImportedSets));
+  ASSERT_EQ(BackUp(), "");
+  fs::remove_all(store_);
+  ExpectRefusal("the backup has private data,");
+  WriteTable("the loss is not noticed yet");
+  ExpectRefusal("the backup has private data of collection");
+  ASSERT_TRUE(NodeHolds(0));
+  ExpectRefusal("the backup has private data of collection");
+  for (const bool accepts_loss : {true, false}) {
+    order_.accepts_loss = accepts_loss;
+    EXPECT_EQ(BackUp(), "");
+    EXPECT_THAT(report_.warnings, ::testing::Contains(HasSubstr("the peer lacks 14 private sets")));
+  }
+}
+
+TEST_F(BackupTest, FollowsARollbackOrAnUnjoinOnlyOnRequest) {
+  ASSERT_EQ(BackUp(), "");
+  ASSERT_TRUE(Open(to_)->RollBack("mychannel", 2));
+  ExpectRefusal("the backup has block 7 of channel mychannel");
+  order_.accepts_loss = true;
+  ASSERT_EQ(BackUp(), "");
+  EXPECT_TRUE(FilesIn(ChainsFolder(target_)) == FilesIn(ChainsFolder(to_)));
+  ASSERT_TRUE(Open(to_)->Remove("mychannel"));
+  order_.accepts_loss = false;
+  ExpectRefusal("the backup has channel mychannel");
+  order_.accepts_loss = true;
+  ASSERT_EQ(BackUp(), "");
+  EXPECT_FALSE(Open(target_)->HasLedger("mychannel"));
+}
+
+TEST_F(BackupTest, RefusesAnyFolderButThisPeersBackup) {
+  fs::create_directory_symlink(to_, spare_);
+  for (const fs::path& inside : {to_, to_ / "a/b", spare_ / "a"}) {
+    order_.target = inside;
+    EXPECT_THAT(BackUp(), HasSubstr("lies within the data folder"));
+  }
+  order_.target = target_;
+  fs::create_directory(target_);
+  for (const char* const name : {"letter", "ledgersData/letter"}) {
+    std::ofstream(target_ / name) << "text";
+    ExpectRefusal("letter' is not part of a backup");
+    fs::remove(target_ / name);
+    ASSERT_EQ(BackUp(), "");
+  }
+  order_.progress = [&](const std::string&, std::uint64_t) {
+    EXPECT_THAT(BackUp(), HasSubstr("in use by another backup"));
+    EXPECT_FALSE(DataFolder::Open(files_, target_));
+  };
+  ASSERT_EQ(BackUp(), "");
+  order_.peer = "peer1";
+  ExpectRefusal("holds the backup of peer0, and this is peer1");
+  Open(target_);
+  ExpectRefusal("a peer has been started on it");
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
