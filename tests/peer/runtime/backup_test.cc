@@ -8,10 +8,12 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 #include <string>
 #include <thread>
 
 #include "ledger/sealed_files.h"
+#include "os/throwaway_data.h"
 #include "runtime/fabric_import_world.h"
 #include "support/file_damage.h"
 
@@ -79,6 +81,7 @@ class BackupTest : public FabricImportWorld {
     fs::remove(ledger_ / "grapevine_trusted_blocks");
   }
 
+  const ThrowawayData no_syncs_;
   const fs::path target_ = world_.folder / "backup";
   const fs::path spare_ = world_.folder / "spare";
   const fs::path ledger_ = ChainsFolder(to_) + "/mychannel";

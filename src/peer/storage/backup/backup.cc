@@ -74,8 +74,10 @@ Result<void> BackUpJoinSnapshot(BackupDraft& draft, const std::string& channel) 
   const auto names = ListIfPresent(draft.files(), folder);
   if (!names) return std::unexpected(names.error());
   if (names->empty()) {
-    const bool is_lost = draft.next().channels[channel].first_block > 0 &&
-                         !BackupPathsWith(draft.previous().contents(), path + "/").empty();
+    const BackupContents& kept = draft.previous().contents();
+    // A ledger that was joined again from an earlier block needs none.
+    const bool is_lost = kept.channels.contains(channel) && !BackupPathsWith(kept, path + "/").empty() &&
+                         draft.next().channels[channel].first_block >= kept.channels.at(channel).first_block;
     return is_lost ? draft.Lose("the snapshot of channel " + channel) : Result<void>();
   }
   auto info = follower::ReadSnapshotInfo({.files = &draft.files(), .folder = folder});
@@ -145,7 +147,7 @@ std::unexpected<base::Error> WithBackupRemedy(base::Error error) {
   if (error.code == ErrorCode::kCorrupt) {
     error.message +=
         ". Repeat the backup when the peer has repaired this: it checks its private store at a start, and a block when "
-        "`grapevine channel fetch` reads it";
+        "`grapevine channel fetch` reads it. If the peer finds nothing, check the backup with --verify";
   }
   return std::unexpected(std::move(error));
 }
@@ -203,6 +205,10 @@ Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder& orde
   const auto settled = folder->Settle();
   if (!done || !settled) return WithBackupRemedy((done ? settled : done).error());
   for (const auto& [name, channel] : draft.next().channels) {
+    if (channel.gathered == 0 && draft.next().files.contains(LedgerPathOf(name) + "/grapevine_private_data")) {
+      draft.report().warnings.push_back(
+          fmt::format("channel {}: the peer once had private data, but has none now", name));
+    }
     if (channel.gathered <= channel.height) continue;
     draft.report().warnings.push_back(fmt::format("channel {}: the peer once had height {}, but its files end at {}",
                                                   name, channel.gathered, channel.height));
