@@ -16,7 +16,7 @@ namespace {
 void ReadTable(const std::string& content) {
   grapevine::simulation::SimulatedDisk disk;
   if (!disk.MakeFolder("store") || !disk.OpenForAppend("store/table").value()->Append(content)) std::abort();
-  auto table = grapevine::runtime::TableReader::Open(disk.OpenForRead("store/table").value()).value();
+  auto table = grapevine::runtime::RocksDbTableReader::Open(disk.OpenForRead("store/table").value()).value();
   std::string last;
   for (auto block = table.NextBlock().value(); !block.empty(); block = table.NextBlock().value()) {
     if (block.front().key < last || block.back().key < block.front().key) std::abort();

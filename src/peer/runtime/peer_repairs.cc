@@ -78,6 +78,7 @@ void Peer::RebuildState(const StoreError& report) {
 void Peer::OpenPrivateData() {
   PrivateStoreUpkeep::Parts parts{.data = *data_,
                                   .stop = stop_.get_token(),
+                                  .scrub_interval = configuration_.blocks.scrub_interval,
                                   .on_recovered = [this] { RecoverPrivateData(); },
                                   .relayed_channels = [this] { return RelayedChannelsOf(*this); }};
   private_upkeep_ = std::make_unique<PrivateStoreUpkeep>(MakeEnvironment(), std::move(parts));

@@ -92,7 +92,12 @@ void PrivateStoreUpkeep::Scan(const Result<Opened>& opened) {
         if (!damage->empty()) return Open();
         if (std::exchange(failures_, 0) > 0) environment_.log.Info("all private data can be read again");
         is_checking_ = false;
-        if (has_new_error_) Check();
+        if (has_new_error_) return Check();
+        if (parts_.scrub_interval > base::Duration())
+          check_ = environment_.executor.After(parts_.scrub_interval, [this] {
+            is_checking_ = true;
+            Open();
+          });
       });
 }
 

@@ -1,7 +1,7 @@
 // Looks after the private store that all channels share (docs/operate/operations.md#private-data).
 //
-// It reads the whole store at the start and after an error, and repeats that until it succeeds; damage is recovered on
-// the way. It removes the files that a recovery has set aside once no channel lacks anything.
+// It reads the whole store at the start, after an error and with each scrub, and repeats that until it succeeds; damage
+// is recovered on the way. It removes the files that a recovery has set aside once no channel lacks anything.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +22,7 @@ class PrivateStoreUpkeep {
   struct Parts {
     DataFolder& data;  // It must outlive the jobs of the environment's workers.
     std::stop_token stop;
+    base::Duration scrub_interval{};  // Zero means that a sound store is not read again.
     // Lets each channel find out what it has lost.
     std::function<void()> on_recovered;
     // Lists the open channels that do not validate, and so cannot compare the store with their blocks.

@@ -76,25 +76,13 @@ Result<std::string> OnDemandIndex::OpenExisting(std::stop_token stop) {
 }
 
 Result<std::string> OnDemandIndex::FindDamage(const std::stop_token& stop) {
-  // The scan goes in parts, so that a write that must reopen the database does not wait for all of it.
-  constexpr std::size_t kPartBytes = 64UL << 20;
-  std::string next;
-  for (bool more = true; more && !stop.stop_requested();) {
-    more = false;
-    std::size_t bytes = 0;
-    const auto read = ScanFrom({}, next, [&](base::ByteView key, base::ByteView value) {
-      more = bytes > kPartBytes;
-      if (more) next = key;
-      bytes += key.size() + value.size();
-      return !more && !stop.stop_requested();
-    });
-    if (read) continue;
-    if (read.error().code != base::ErrorCode::kCorrupt) return std::unexpected(read.error());
-    const auto repaired = OpenAndRepair();
-    if (!repaired) return std::unexpected(repaired.error());
-    return read.error().message;
-  }
-  return std::string();
+  const auto index = Open(false);
+  if (!index) return std::unexpected(index.error());
+  const auto verified = *index == nullptr ? Result<void>() : (*index)->Verify(stop);
+  if (verified) return std::string();
+  if (verified.error().code != base::ErrorCode::kCorrupt) return std::unexpected(verified.error());
+  if (const auto repaired = OpenAndRepair(); !repaired) return std::unexpected(repaired.error());
+  return verified.error().message;
 }
 
 std::string OnDemandIndex::set_aside_folder() const { return folder_ + "/" + kSetAsideFolder; }

@@ -13,6 +13,7 @@
 #include "base/ascii.h"
 #include "database/log_format.h"
 #include "database/rocksdb_calls.h"
+#include "database/rocksdb_recovery.h"
 #include "database/synced_sequence.h"
 #include "os/posix_files.h"
 
@@ -66,8 +67,9 @@ Result<RocksDbCheckpoint> OpenCheckpointFiles(base::FileSystem& files, const std
     checkpoint.files[name] = {std::move(*file), *size, is_table ? StampOfFile(folder + "/" + name) : ""};
   }
   // These subfolders mark a repair that is due or unfinished.
-  const bool is_whole = std::ranges::none_of(
-      *names, [](const std::string& name) { return name == "lost" || name == "recovering" || name == "replaced"; });
+  const bool is_whole = std::ranges::none_of(*names, [](const std::string& name) {
+    return name == kRepairDbFolder || name == kRecoveringFolder || name == kReplacedFolder;
+  });
   // RocksDB writes IDENTITY first, and LevelDB has none.
   if (is_whole && checkpoint.files.size() == checkpoint.files.count("IDENTITY")) return RocksDbCheckpoint();
   if (is_whole && checkpoint.files.contains(manifest) && checkpoint.files.contains("IDENTITY")) return checkpoint;
@@ -117,7 +119,8 @@ class ScatteredFiles final : public rocksdb::FileSystemWrapper {
 };
 
 std::unexpected<base::Error> UnreadableCopy(const rocksdb::Status& status) {
-  return Fail(status.IsCorruption() ? ErrorCode::kCorrupt : ErrorCode::kIo, "{}", status.ToString());
+  return Fail(status.IsCorruption() || status.IsNotSupported() ? ErrorCode::kCorrupt : ErrorCode::kIo, "{}",
+              status.ToString());
 }
 
 // It is empty until it is opened.

@@ -36,6 +36,7 @@
 #include "database/log_recovery.h"
 #include "database/race_detection.h"
 #include "database/rocksdb_calls.h"
+#include "database/rocksdb_checkpoint.h"
 #include "database/rocksdb_recovery.h"
 #include "database/storage_memory.h"
 #include "database/storage_usage.h"
@@ -226,6 +227,36 @@ Result<std::unique_ptr<RocksDbIndex>> RocksDbIndex::OpenUnrepaired(const std::st
   if (!opened && !index->is_damaged_) return std::unexpected(opened.error());
   if (HasEntry(folder, kRecoveringFolder)) index->NoteDamage("an earlier run has found damage");
   return index;
+}
+
+Result<void> RocksDbIndex::Verify(const std::stop_token& stop) {
+  using Table = rocksdb::LiveFileMetaData;
+  const auto list_tables = [this]() -> Result<std::vector<Table>> {
+    const auto lock = Use(Access::kRead);
+    if (!lock) return std::unexpected(lock.error());
+    std::vector<Table> tables;
+    LibraryCall(database_)->GetLiveFilesMetaData(&tables);
+    return tables;
+  };
+  const auto tables = list_tables();
+  if (!tables) return std::unexpected(tables.error());
+  for (const Table& table : *tables) {
+    const std::string path = folder_ + "/" + table.relative_filename;
+    const auto checked = stop.stop_requested() ? Result<void>() : CheckRocksDbTable(path);
+    if (checked) continue;
+    std::error_code error;
+    const bool is_missing = !fs::exists(path, error) && !error;
+    // A compaction may have replaced the table meanwhile.
+    const auto live = list_tables();
+    if (!live) return std::unexpected(live.error());
+    if (std::ranges::count(*live, table.relative_filename, &Table::relative_filename) == 0) continue;
+    // A deleted table can be rewritten while it is still open.
+    if (is_missing && Compact(table.smallestkey, table.largestkey)) continue;
+    const bool is_damage = is_missing || checked.error().code == ErrorCode::kCorrupt;
+    const std::string reason = fmt::format("{}: {}", table.relative_filename, checked.error().message);
+    return Refused("verify", is_damage ? rocksdb::Status::Corruption(reason) : rocksdb::Status::IOError(reason));
+  }
+  return {};
 }
 
 Result<void> RocksDbIndex::Repair(const std::stop_token& stop) {

@@ -27,8 +27,6 @@ namespace {
 
 // The copy gets this name when all old files have left the database's folder.
 constexpr const char* kRecoveredFolder = "recovered";
-// Earlier versions used RocksDB's RepairDB, which moves logs and unreadable tables into this subfolder.
-constexpr const char* kRepairDbFolder = "lost";
 constexpr std::size_t kRecoveryBatchBytes = 256UL << 10;
 // The copy's logs need up to this much space besides its tables.
 constexpr std::uintmax_t kRecoveryLogBytes = 64UL << 20;

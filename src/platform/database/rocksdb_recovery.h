@@ -18,6 +18,8 @@ inline constexpr const char* kSetAsideFolder = "damaged";
 inline constexpr const char* kRecoveringFolder = "recovering";
 // The old files gather in this subfolder. While it exists, the copy is verified and is being moved into place.
 inline constexpr const char* kReplacedFolder = "replaced";
+// Earlier versions used RocksDB's RepairDB, which moves logs and unreadable tables into this subfolder.
+inline constexpr const char* kRepairDbFolder = "lost";
 
 // The copy has a new value at base::kDamageMark, and is begun only if the disk has room for it. An error or a stop
 // before it is verified leaves the database as it was.

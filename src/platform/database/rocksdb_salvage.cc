@@ -48,7 +48,7 @@ class SalvagedFile {
     auto file = PosixFileSystem().OpenForRead(path_);
     if (!file) return std::unexpected(file.error());
     if (path_.ends_with(".log")) return ReadLog(**file);
-    auto table = TableReader::Open(std::move(*file));
+    auto table = RocksDbTableReader::Open(std::move(*file));
     if (!table) return std::unexpected(table.error());
     table_.emplace(std::move(*table));
     return ReadBlock();
@@ -77,7 +77,7 @@ class SalvagedFile {
   const std::string path_;
   const std::uint64_t synced_;
   bool has_begun_ = false;
-  std::optional<TableReader> table_;
+  std::optional<RocksDbTableReader> table_;
   std::vector<StoredChange> changes_;
   std::size_t next_ = 0;
 };

@@ -140,10 +140,10 @@ std::vector<StoredChange> ParseDataBlock(ByteView block) {
 
 }  // namespace
 
-Result<TableReader> TableReader::Open(std::unique_ptr<base::File> file) {
+Result<RocksDbTableReader> RocksDbTableReader::Open(std::unique_ptr<base::File> file) {
   const auto size = file->Size();
   if (!size) return std::unexpected(size.error());
-  TableReader table(std::move(file), *size);
+  RocksDbTableReader table(std::move(file), *size);
   const auto index = table.ReadFooter();
   if (!index) return std::unexpected(index.error());
   Result<void> read = table.ReadIndex(*index, /*is_top_level=*/true);
@@ -152,7 +152,7 @@ Result<TableReader> TableReader::Open(std::unique_ptr<base::File> file) {
   return table;
 }
 
-std::optional<TableReader::Extent> TableReader::TakeExtent(ByteView& bytes) {
+std::optional<RocksDbTableReader::Extent> RocksDbTableReader::TakeExtent(ByteView& bytes) {
   ledger::ByteReader reader(bytes);
   const auto offset = reader.Varint();
   const auto size = reader.Varint();
@@ -161,7 +161,7 @@ std::optional<TableReader::Extent> TableReader::TakeExtent(ByteView& bytes) {
 }
 
 // Returns where the index is. The footer may be wrong, which the checksum of the index then shows.
-Result<TableReader::Extent> TableReader::ReadFooter() {
+Result<RocksDbTableReader::Extent> RocksDbTableReader::ReadFooter() {
   const std::uint64_t offset = size_ - std::min<std::uint64_t>(size_, kTableFooterBytes);
   const auto footer = file_->ReadAt(offset, kTableFooterBytes);
   if (!footer) return std::unexpected(footer.error());
@@ -182,7 +182,7 @@ Result<TableReader::Extent> TableReader::ReadFooter() {
 }
 
 // An entry of an index has a whole key and an extent. The index has two levels unless it names the first data block.
-Result<void> TableReader::ReadIndex(Extent extent, bool is_top_level) {
+Result<void> RocksDbTableReader::ReadIndex(Extent extent, bool is_top_level) {
   const auto block = ReadContent(extent);
   if (!block) return std::unexpected(block.error());
   for (ByteView entries = EntriesOfBlock(*block); !entries.empty();) {
@@ -202,7 +202,7 @@ Result<void> TableReader::ReadIndex(Extent extent, bool is_top_level) {
 }
 
 // Replaces the salt of a doubtful footer by the one on which the first two blocks agree.
-Result<void> TableReader::DeriveSalt() {
+Result<void> RocksDbTableReader::DeriveSalt() {
   const auto first = ReadDataBlock(0);
   const auto second = first && !first->empty() ? ReadDataBlock(first->size()) : first;
   if (!second) return std::unexpected(second.error());
@@ -212,20 +212,20 @@ Result<void> TableReader::DeriveSalt() {
   return {};
 }
 
-Result<std::string> TableReader::ReadContent(Extent extent) const {
+Result<std::string> RocksDbTableReader::ReadContent(Extent extent) const {
   if (extent.offset > size_ || extent.size > size_ - extent.offset) return {};
   auto stored = file_->ReadAt(extent.offset, extent.size + kTableTrailerBytes);
   if (!stored) return stored;
   return UnpackTableBlock(*stored, salt_, extent.offset);
 }
 
-std::uint64_t TableReader::NextStartAfter(std::uint64_t offset) const {
+std::uint64_t RocksDbTableReader::NextStartAfter(std::uint64_t offset) const {
   const auto next = std::ranges::upper_bound(starts_, offset);
   return next == starts_.end() ? size_ : *next;
 }
 
 // Returns the unchecked block at this offset with its trailer, or nothing if it has no end.
-Result<std::string> TableReader::ReadDataBlock(std::uint64_t offset) const {
+Result<std::string> RocksDbTableReader::ReadDataBlock(std::uint64_t offset) const {
   const std::uint64_t limit = NextStartAfter(offset) - offset;
   for (std::uint64_t wanted = kFirstBlockReadBytes;; wanted *= 4) {
     auto bytes = file_->ReadAt(offset, std::min(wanted, limit));
@@ -240,7 +240,7 @@ Result<std::string> TableReader::ReadDataBlock(std::uint64_t offset) const {
   }
 }
 
-Result<std::vector<StoredChange>> TableReader::NextBlock() {
+Result<std::vector<StoredChange>> RocksDbTableReader::NextBlock() {
   for (; next_ < size_; next_ = NextStartAfter(next_)) {
     const auto stored = ReadDataBlock(next_);
     if (!stored) return std::unexpected(stored.error());

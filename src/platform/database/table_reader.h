@@ -17,9 +17,9 @@
 namespace grapevine::runtime {
 
 // Use it on one thread at a time. Calls block on the disk, and fail only with the errors of the file.
-class TableReader {
+class RocksDbTableReader {
  public:
-  static base::Result<TableReader> Open(std::unique_ptr<base::File> file);
+  static base::Result<RocksDbTableReader> Open(std::unique_ptr<base::File> file);
 
   // Returns the changes of the next intact block, ordered by key, or none at the end of the table.
   base::Result<std::vector<StoredChange>> NextBlock();
@@ -30,7 +30,7 @@ class TableReader {
     std::uint64_t size = 0;  // The size does not include the block's trailer.
   };
 
-  TableReader(std::unique_ptr<base::File> file, std::uint64_t size) : file_(std::move(file)), size_(size) {}
+  RocksDbTableReader(std::unique_ptr<base::File> file, std::uint64_t size) : file_(std::move(file)), size_(size) {}
 
   static std::optional<Extent> TakeExtent(base::ByteView& bytes);
   base::Result<Extent> ReadFooter();

@@ -184,6 +184,18 @@ TEST_F(RocksDbRecoveryTest, AStoreThatCannotBeRecoveredYetServesWhatIsIntact) {
   EXPECT_EQ(index.FindDamage(), "");
 }
 
+TEST_F(RocksDbRecoveryTest, ATableThatIsDeletedWhileItIsOpenIsWrittenAgain) {
+  Fill(4);
+  {
+    OnDemandIndex index(folder_);
+    ASSERT_TRUE(index.Compact("0", "a"));
+    ASSERT_TRUE(HasAll(index));
+    ASSERT_TRUE(fs::remove(test::LargestFileWith(folder_, ".sst")));
+    EXPECT_EQ(index.FindDamage(), "");
+  }
+  EXPECT_TRUE(HasAll(*RocksDbIndex::Open(folder_).value()));
+}
+
 TEST_F(RocksDbRecoveryTest, ACopyByLinksDoesNotSeemToHaveLostLaterWrites) {
   Fill(2);
   fs::copy(folder_, scratch_.path() / "links", fs::copy_options::recursive | fs::copy_options::create_hard_links);

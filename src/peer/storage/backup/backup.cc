@@ -12,6 +12,7 @@
 #include "follower/snapshot_reader.h"
 #include "follower/trusted_blocks.h"
 #include "ledger/chain_verifier.h"
+#include "ledger/sealed_files.h"
 #include "storage/backup/block_backup.h"
 #include "storage/backup/private_backup.h"
 #include "storage/data_folder.h"
@@ -46,7 +47,7 @@ Result<std::vector<std::string>> ListChannelsToBackUp(base::FileSystem& files, c
 
 bool IsLedgerNote(std::string_view name) {
   if (name == "bootstrappingSnapshot.info" || name == "__preResetHeight") return true;
-  return name.starts_with("grapevine_") && !name.starts_with("grapevine_aside_") && !name.contains('.') &&
+  return name.starts_with("grapevine_") && !name.starts_with(ledger::kAsidePrefix) && !name.contains('.') &&
          name != "grapevine_converting" && name != "grapevine_repairing" && name != follower::kTrustedBlocksNote;
 }
 
