@@ -121,6 +121,22 @@ TEST_F(RocksDbRecoveryTest, AWrongBitInATableCostsOnlyItsBlock) {
   ExpectThatABitCostsOnlyItsBlock(scratch_.path() / "default.sst");
 }
 
+// RocksDB has many ways to report a wrong footer, index or filter. The first 424 seeds cover the footer.
+TEST_F(RocksDbRecoveryTest, AWrongBitBehindTheDataCostsNothing) {
+  Fill(4);
+  const fs::path copy = scratch_.path() / "copy";
+  for (const std::uint64_t seed : testing::Seeds(2)) {
+    fs::remove_all(copy);
+    fs::copy(folder_, copy);
+    const fs::path table = test::LargestFileWith(copy, ".sst");
+    test::FlipBitAt(table, fs::file_size(table) - 1 - (seed < 424 ? seed / 8 : seed % 1100), seed % 8);
+    OnDemandIndex index(copy);
+    const auto damage = index.FindDamage();
+    EXPECT_TRUE(damage) << seed << ": " << damage.error().message;
+    EXPECT_TRUE(HasAll(index)) << seed;
+  }
+}
+
 TEST_F(RocksDbRecoveryTest, SeveralLevelsKeepTheirNewestValuesAndDeletionsWithoutAManifest) {
   Fill(200);
   for (int round = 0; round < 2; ++round) {
