@@ -251,6 +251,28 @@ std::optional<follower::SnapshotSource> DataFolder::FindSnapshot(const std::stri
   return LevelDbStateFolder::FindSnapshot(files_, SnapshotFolderOf(LedgerFolder(channel)));
 }
 
+// A ledger that was joined by a later configuration block has no snapshot either, but gets no world state.
+Result<std::optional<follower::SnapshotSource>> DataFolder::FindNeededSnapshot(const std::string& channel) const {
+  if (auto snapshot = FindSnapshot(channel)) return snapshot;
+  const auto start = ledger::ReadChainStart(files_, LedgerFolder(channel));
+  if (!start) return std::unexpected(start.error());
+  if (start->first_block == 0) return std::nullopt;
+  const std::string state_path = states_folder() + "/" + channel;
+  const auto state_files = files_.List(state_path);
+  if (!state_files && state_files.error().code != ErrorCode::kNotFound) return std::unexpected(state_files.error());
+  if (!state_files) return std::nullopt;
+  return Fail(ErrorCode::kCorrupt,
+              "'{}' is missing: restore it from a backup or from the original, or rejoin the channel by a new "
+              "snapshot; if the channel was joined without one, remove '{}'",
+              SnapshotFolderOf(LedgerFolder(channel)), state_path);
+}
+
+Result<void> DataFolder::CheckNeededSnapshot(const std::string& channel) const {
+  const auto snapshot = FindNeededSnapshot(channel);
+  if (!snapshot) return std::unexpected(snapshot.error());
+  return *snapshot ? follower::CheckSnapshot(**snapshot) : Result<void>();
+}
+
 Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& folder) {
   if (auto removed = FinishRemoval(channel); !removed) return removed;
   if (auto cleared = ClearPlace(channel); !cleared) return cleared;
@@ -310,8 +332,7 @@ Result<void> DataFolder::RemoveStates() {
   if (!names) return names.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(names.error());
   // Blocks can be fetched again, but a snapshot cannot.
   for (const std::string& name : *names) {
-    const auto snapshot = FindSnapshot(name);
-    if (const auto sound = snapshot ? follower::CheckSnapshot(*snapshot) : Result<void>(); !sound) {
+    if (const auto sound = CheckNeededSnapshot(name); !sound) {
       return base::Wrap(sound.error(),
                         "the validation settings differ from '{0}/{1}', but the world state '{0}/{2}' could not be "
                         "rebuilt (change them back, or move that folder away)",

@@ -89,6 +89,8 @@ class DataFolder {
   std::string chains_folder() const { return ChainsFolder(folder_); }
   // The snapshot with which the ledger of a channel begins; nothing if it begins with a block.
   std::optional<follower::SnapshotSource> FindSnapshot(const std::string& channel) const;
+  // Is like FindSnapshot, but fails with kCorrupt if the channel has a world state whose snapshot is lost.
+  base::Result<std::optional<follower::SnapshotSource>> FindNeededSnapshot(const std::string& channel) const;
   // Makes a ledger, not open yet, of the folder with what it begins with. kInvalid if there is one already.
   base::Result<void> BeginLedger(const std::string& channel, FolderDraft& folder);
   // Moves a folder with durable block files, on the same file system, into the place of a channel that has no ledger.
@@ -177,6 +179,7 @@ class DataFolder {
   base::Result<void> FinishRemoval(const std::string& channel);
   base::Result<void> RemoveState(const std::string& channel);
   base::Result<void> RemoveStates();
+  base::Result<void> CheckNeededSnapshot(const std::string& channel) const;
   void LeaveOver(const base::Error& error);
   std::string removals_folder() const { return own_folder() + "/removed_channels"; }
   std::string own_folder() const { return folder_ + "/grapevine"; }

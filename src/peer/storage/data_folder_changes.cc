@@ -197,7 +197,8 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   }
   const ledger::BlockReader reader(files_, *index_,
                                    {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
-  const auto sound = follower::CheckRebuild(FindSnapshot(channel), reader, blocks->first, last_block + 1);
+  auto sound = CheckNeededSnapshot(channel);
+  if (sound) sound = follower::CheckRebuild(std::nullopt, reader, blocks->first, last_block + 1);
   if (const ledger::DamagedBlocks& damaged = reader.sharing().damaged; damaged.count() > 0) {
     return Fail(ErrorCode::kCorrupt,
                 "channel '{}' is not rolled back, because block {} is damaged or unreadable: choose an earlier one, or "
@@ -303,8 +304,7 @@ Result<void> DataFolder::RemoveDatabases() {
   const auto channels = Ledgers();
   if (!channels) return std::unexpected(channels.error());
   for (const std::string& channel : *channels) {
-    const auto snapshot = FindSnapshot(channel);
-    auto sound = snapshot ? follower::CheckSnapshot(*snapshot) : Result<void>();
+    auto sound = CheckNeededSnapshot(channel);
     if (sound) sound = follower::CheckIndexRebuild(files_, LedgerFolder(channel), block_index(channel));
     if (!sound)
       return base::Wrap(sound.error(), "nothing is removed, because channel '{}' could not be rebuilt", channel);

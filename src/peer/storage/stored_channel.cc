@@ -22,13 +22,15 @@ Result<StoredChannel> OpenStoredChannel(DataFolder& data, const std::string& nam
                       "`grapevine node resume -c {0}`",
                       name);
   }
+  const bool joins_by_block = start.first_block > 0;
   auto ledger = data.OpenLedger(name, std::move(start), [&stop] { return stop.stop_requested(); });
   if (!ledger) return std::unexpected(ledger.error());
   StoredChannel stored{.ledger = std::move(*ledger), .snapshot_config = {}};
   if (stored.ledger.config_block) return stored;
-  if (const auto snapshot = data.FindSnapshot(name)) {
-    stored.snapshot_config = follower::ReadSnapshotConfig(*snapshot, name);
-  }
+  // A join may find the world state of an earlier ledger.
+  const auto snapshot = joins_by_block ? data.FindSnapshot(name) : data.FindNeededSnapshot(name);
+  if (!snapshot) return std::unexpected(snapshot.error());
+  if (*snapshot) stored.snapshot_config = follower::ReadSnapshotConfig(**snapshot, name);
   return stored;
 }
 

@@ -8,6 +8,7 @@
 #include "follower/trusted_blocks.h"
 #include "os/throwaway_data.h"
 #include "runtime/fabric_import_world.h"
+#include "storage/stored_channel.h"
 #include "storage/takeover/channel_copy.h"
 #include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/restored_blocks.h"
@@ -102,6 +103,18 @@ TEST_F(KeptDataTest, AStateWithADamagedSnapshotIsKept) {
   EXPECT_FALSE(data_->RollBack("mychannel", 5));
   EXPECT_FALSE(data_->UseRules("CouchDB"));
   ExpectDatabasesKept();
+}
+
+TEST_F(KeptDataTest, AStateWhoseSnapshotIsLostIsKept) {
+  const ledger::ChainStart start{5, std::string(32, 'h')};
+  const fs::path state = to_ / "ledgersData/stateLeveldb/late";
+  ASSERT_TRUE(data_->state("late").Open() && OpenStoredChannel(*data_, "late", start, {}));
+  const auto opened = OpenStoredChannel(*data_, "late", {}, {});
+  EXPECT_THAT(opened ? "" : opened.error().message, HasSubstr("grapevine_snapshot' is missing"));
+  EXPECT_FALSE(data_->RemoveDatabases());
+  EXPECT_FALSE(data_->UseRules("CouchDB"));
+  ASSERT_GT(fs::remove_all(state), 0U);
+  EXPECT_TRUE(data_->RemoveDatabases()) << "a ledger without a world state needs no snapshot";
 }
 
 // The database has the key "a" in a table, and "b", "c" and "d" in its log.
