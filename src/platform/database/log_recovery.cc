@@ -128,6 +128,18 @@ Result<bool> HasBadLogRecord(const std::string& folder) {
   return std::ranges::any_of(database->logs, [](const auto& log) { return log.second.is_damaged(); });
 }
 
+bool HasSoundLogs(const std::string& folder, std::uint64_t sequence) {
+  const auto database = ReadDatabaseLogs(folder);
+  if (!database || database->logs.empty()) return false;
+  if (database->manifest.is_damaged() || database->manifest.records.empty()) return false;
+  bool is_reached = sequence == 0;
+  for (const auto& [number, log] : database->logs) {
+    if (log.is_damaged()) return false;
+    is_reached = is_reached || (!log.records.empty() && SequenceAfterBatch(log.records.back().content) > sequence);
+  }
+  return is_reached;
+}
+
 Result<void> CutLevelDbLogs(const std::string& folder) {
   const auto database = ReadDatabaseLogs(folder);
   if (!database) return std::unexpected(database.error());

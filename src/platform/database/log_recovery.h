@@ -18,6 +18,10 @@ base::Result<void> MakeDatabaseFolder(const std::string& folder);
 // Returns whether a log has a bad record. It only reads.
 base::Result<bool> HasBadLogRecord(const std::string& folder);
 
+// Returns whether the manifest and the logs can be read, have no bad record, and reach this sequence number unless it
+// is 0. The answer can also be false while the database writes one of them.
+bool HasSoundLogs(const std::string& folder, std::uint64_t sequence);
+
 // Cuts a LevelDB database's logs at the first bad record, so that it has the content of an earlier moment.
 base::Result<void> CutLevelDbLogs(const std::string& folder);
 

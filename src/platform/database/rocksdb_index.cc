@@ -179,6 +179,14 @@ rocksdb::Status ForgetRemovedTables(rocksdb::DB& database) {
 
 std::uint64_t LastSequenceOf(const rocksdb::DB& database) { return LibraryCall(&database)->GetLatestSequenceNumber(); }
 
+// The content of the logs and the manifest is still in memory, and a flush replaces them. A needless one is harmless.
+rocksdb::Status ReplaceBadLogs(rocksdb::DB& database, const std::string& folder) {
+  std::uint64_t unflushed = 0;
+  LibraryCall(&database)->GetIntProperty(rocksdb::DB::Properties::kNumEntriesActiveMemTable, &unflushed);
+  if (HasSoundLogs(folder, unflushed > 0 ? LastSequenceOf(database) : 0)) return {};
+  return ForgetRemovedTables(database);
+}
+
 bool IsDiskFull(const std::string& folder) {
   std::error_code error;
   const fs::space_info space = fs::space(folder, error);
@@ -240,6 +248,9 @@ Result<void> RocksDbIndex::Verify(const std::stop_token& stop) {
   };
   const auto tables = list_tables();
   if (!tables) return std::unexpected(tables.error());
+  if (const auto lock = Use(Access::kRead); lock && access_ == Access::kWrite) {
+    files_->Check(ReplaceBadLogs(*database_, folder_));  // RocksDB takes no more writes after an error.
+  }
   for (const Table& table : *tables) {
     const std::string path = folder_ + "/" + table.relative_filename;
     const auto checked = stop.stop_requested() ? Result<void>() : CheckRocksDbTable(path);

@@ -40,6 +40,7 @@ class RocksDbIndex final : public base::KeyValueIndex {
   // Returns whether a file is missing or has wrong bytes, until Repair or the next Open. An I/O error is no damage.
   bool is_damaged() const { return is_damaged_; }
   // Reads all tables from the disk, past the cache, and fails like a read of the damaged place. Other calls go on.
+  // A damaged or missing log or manifest is replaced from memory.
   base::Result<void> Verify(const std::stop_token& stop = {});
   // Copies the readable records into a new database, changes base::kDamageMark, and sets the old files aside. Other
   // calls wait. After an error, a stop or a crash nothing is lost, and the next Repair or Open tries again.

@@ -212,6 +212,27 @@ TEST_F(RocksDbRecoveryTest, ATableThatIsDeletedWhileItIsOpenIsWrittenAgain) {
   EXPECT_TRUE(HasAll(*RocksDbIndex::Open(folder_).value()));
 }
 
+TEST_F(RocksDbRecoveryTest, ALogOrManifestThatIsDamagedWhileItIsOpenIsWrittenAgain) {
+  for (const char* part : {".log", "MANIFEST"}) {
+    for (const std::string fault : {"flipped", "missing", "empty"}) {
+      SCOPED_TRACE(part + (" " + fault));
+      fs::remove_all(folder_);
+      {
+        OnDemandIndex index(folder_);
+        ASSERT_TRUE(index.Write({{{"key", records_["key"] = "value"}}}, true));
+        const fs::path file = test::LargestFileWith(folder_, part);
+        test::FlipBitAt(file, fs::file_size(file) - 1);
+        if (fault == "missing") fs::remove(file);
+        if (fault == "empty") fs::resize_file(file, 0);
+        EXPECT_EQ(index.FindDamage(), "");
+      }
+      const auto index = RocksDbIndex::Open(folder_).value();
+      EXPECT_TRUE(HasAll(*index));
+      EXPECT_EQ(index->repaired(), "");
+    }
+  }
+}
+
 TEST_F(RocksDbRecoveryTest, ACopyByLinksDoesNotSeemToHaveLostLaterWrites) {
   Fill(2);
   fs::copy(folder_, scratch_.path() / "links", fs::copy_options::recursive | fs::copy_options::create_hard_links);
