@@ -123,7 +123,7 @@ metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-clas
 provisioner: kubernetes.io/no-provisioner
 allowVolumeExpansion: true
 END
-  for volume in {1..6}; do
+  for volume in {1..7}; do
     mkdir "$work/volume$volume"
     cat <<END
 ---

@@ -15,8 +15,10 @@ describe_failure() {
 
 # The peer's image has the files, user and command of packaging/Containerfile, without the rest of Debian.
 make_images() {
+  local name
   add_program "$work/root" "$grapevine" grapevine
   add_program "$work/root" "$(command -v busybox)" sleep
+  for name in sh mkdir mv cp; do add_program "$work/root" "$(command -v "$name")" "$name"; done
   mkdir -p "$work/root"/{etc/grapevine,var/lib/grapevine}
   sed /externalEndpoint/d packaging/core.yaml >"$work/root/etc/grapevine/core.yaml"
   import_image "$work/root" grapevine '{"User": "705:705", "WorkingDir": "/var/lib/grapevine", "Cmd": ["grapevine", "node", "start"],
@@ -74,9 +76,10 @@ act_as_administrator() {
 
 quietly() { "$@" >>"$work/logs/commands.log" 2>&1 || fail "$*: $(tail -n 8 "$work/logs/commands.log")"; }
 
-# page_block HEADING LANGUAGE: prints that block of the manual's page.
+# page_block HEADING LANGUAGE [NUMBER]: prints that block of the manual's page.
 page_block() {
-  awk -v heading="### $1" -v fence="\`\`\`$2" '$0 == heading {found = 1} inside && /^```/ {exit} inside; found && $0 == fence {inside = 1}' \
+  awk -v heading="### $1" -v fence="\`\`\`$2" -v number="${3:-1}" \
+    '$0 == heading {found = 1} inside && /^```/ {exit} inside; found && $0 == fence && --number == 0 {inside = 1}' \
     "$source/docs/operate/kubernetes.md"
 }
 

@@ -62,6 +62,13 @@ podSecurityContext: {runAsUser: 1000680000, runAsGroup: 0, fsGroup: 1000680000}
 serviceAccount: {create: true}
 gateway: {maxConnectionAgeSeconds: 30}
 config: {peer: {gossip: {useLeaderElection: true, orgLeader: false}}}
+$(page_block 'Backup and restore' yaml)
+END
+  quietly kubectl apply -f - <<END
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: backups}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 END
   act_as_administrator org1
   run_page 'A first transaction'
@@ -146,6 +153,19 @@ stop_load() {
   load_says 'none of'
 }
 
+# The second backup is refused if the restored peer lacks anything.
+back_up_and_restore() {
+  run_page 'Backup and restore'
+  page_block 'Backup and restore' bash 2 >restore.part
+  page_block 'Offline commands for one peer' bash | sed -e '/rebuild-dbs/{r restore.part' -e 'd}' >restore.sh
+  quietly bash -euxo pipefail restore.sh
+  await_ready org1-0
+  quietly kubectl exec org1-0 -- sh -c 'test -d old/ledgersData'
+  quietly grapevine peer chaincode query -C mychannel -n basic -c '{"Args": ["Write", "restored"]}'
+  run_page 'Backup and restore'
+  echo "pass: the page's procedures for a backup and a restore"
+}
+
 maintain_volumes() {
   local answer pod
   pod=$(uid pod/org1-2)
@@ -179,5 +199,6 @@ upgrade_beside_unready_peer
 add_peer
 lose_volume
 stop_load
+back_up_and_restore
 maintain_volumes
 [ -z "$(kubectl get events --field-selector reason=Pulling -o name)" ] || fail "an image was pulled"
