@@ -14,8 +14,11 @@
 
 #include "ledger/sealed_files.h"
 #include "os/throwaway_data.h"
+#include "privatedata/committed_store.h"
+#include "privatedata/transient_store.h"
 #include "runtime/fabric_import_world.h"
 #include "support/file_damage.h"
+#include "support/private_sets.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -121,6 +124,22 @@ TEST_F(BackupTest, LeavesALinkedGenerationAlone) {
   ASSERT_EQ(BackUp(), "");
   EXPECT_EQ(Verify(), "");
   EXPECT_TRUE(FilesIn(world_.folder / "monday") == before);
+}
+
+TEST_F(BackupTest, APeerOnALinkedGenerationLeavesTheOthersAlone) {
+  BackUpThreeBlocks();
+  fs::copy(target_, world_.folder / "monday", fs::copy_options::recursive | fs::copy_options::create_hard_links);
+  Open(world_.folder / "monday");
+  std::ofstream(BlockFile(world_.folder / "monday", 1), std::ios::app) << "the next block";
+  EXPECT_EQ(Verify(), "");
+}
+
+TEST_F(BackupTest, WarnsIfTheFabricPeerIsAhead) {
+  order_.shared_folder = from_;
+  BackUpThreeBlocks();
+  EXPECT_THAT(report_.warnings, ::testing::Contains(HasSubstr("the Fabric peer has height 8")));
+  ASSERT_EQ(BackUp(), "");
+  EXPECT_THAT(report_.warnings, ::testing::IsEmpty());
 }
 
 TEST_F(BackupTest, AKillAtAnyStepLeavesTheOldBackupOrTheNew) {
@@ -233,6 +252,29 @@ TEST_F(BackupTest, RefusesAPeerThatHasLostPrivateData) {
     EXPECT_EQ(BackUp(), "");
     EXPECT_THAT(report_.warnings, ::testing::Contains(HasSubstr("the peer lacks 14 private sets")));
   }
+}
+
+TEST_F(BackupTest, KeepsTheUncommittedCopyOfASetThatThePeerHasLost) {
+  ASSERT_TRUE(NodeHolds(kImportedSets));
+  Replace(spare_, to_);
+  fs::remove_all(store_);
+  ASSERT_TRUE(NodeHolds(0));
+  auto data = Open(to_);
+  const auto [place, record] =
+      privatedata::CommittedReader(data->private_data(), "mychannel").ListMissing({}, kImportedSets).value().back();
+  const auto rwset = privatedata::CommittedReader(Open(spare_)->private_data(), "mychannel").Read(place).value();
+  const privatedata::PushedSet set{
+      .name = {record.tx_id, place.chaincode, place.collection},
+      .rwset = base::Bytes(rwset.value()),
+      .collection_configs = base::Bytes(testing::ConfigsFor({"Org1MSP"}, place.collection)),
+      .sender = wire::PkiId::From(std::string(32, 'n')).value()};
+  ASSERT_TRUE(privatedata::TransientStore(data->private_data(), "mychannel", {}).Add({&set, 1}).front());
+  ASSERT_EQ(BackUp(), "");
+  ASSERT_EQ(BackUp(), "");
+  data.reset();
+  fs::remove_all(store_);
+  ASSERT_TRUE(NodeHolds(0));
+  ExpectRefusal("the backup has private data of collection");
 }
 
 TEST_F(BackupTest, FollowsARollbackOrAnUnjoinOnlyOnRequest) {

@@ -17,6 +17,7 @@
 #include "storage/backup/private_backup.h"
 #include "storage/data_folder.h"
 #include "storage/snapshot_ledger.h"
+#include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/shared_folder.h"
 #include "storage/takeover/take_over_check.h"
 
@@ -143,6 +144,20 @@ Result<void> FillBackupDraft(BackupDraft& draft) {
   return Fail(ErrorCode::kUnavailable, "a channel was unjoined during the backup: try again");
 }
 
+// A scheduled backup may go on after the Fabric peer has taken the folder back.
+void WarnOfFabricsBlocks(BackupDraft& draft) {
+  if (draft.order().shared_folder.empty()) return;
+  const std::string chains = ChainsFolder(draft.order().shared_folder);
+  const auto& channels = draft.next().channels;
+  for (const std::string& name : draft.files().List(chains).value_or(std::vector<std::string>())) {
+    const std::uint64_t height = HeightOfFabricBlocks(draft.files(), chains + "/" + name);
+    if (height <= (channels.contains(name) ? channels.at(name).height : 0)) continue;
+    draft.report().warnings.push_back(
+        fmt::format("channel {}: the Fabric peer has height {}, and the backup lacks what Grapevine has not taken over",
+                    name, height));
+  }
+}
+
 std::unexpected<base::Error> WithBackupRemedy(base::Error error) {
   if (IsFullDisk(error)) error.message += ". Make room on that volume, or name another folder";
   if (error.code == ErrorCode::kCorrupt) {
@@ -214,6 +229,7 @@ Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder& orde
     draft.report().warnings.push_back(fmt::format("channel {}: the peer once had height {}, but its files end at {}",
                                                   name, channel.gathered, channel.height));
   }
+  WarnOfFabricsBlocks(draft);
   return std::move(draft.report());
 }
 

@@ -140,7 +140,7 @@ Result<void> BackupDraft::Write(const std::string& path, const base::File& from,
 Result<void> BackupDraft::Lose(const std::string& what) {
   if (!order_.accepts_loss) {
     return Fail(ErrorCode::kInvalid,
-                "the backup has {}, which the peer lacks: let the peer catch up, restore it, or name another folder. "
+                "the backup has {}, which the peer lacks: let the peer catch up, or name another folder. "
                 "To drop this from the backup, add --accept-loss",
                 what);
   }

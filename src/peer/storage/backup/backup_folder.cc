@@ -6,9 +6,12 @@
 #include <system_error>
 #include <utility>
 
+#include "ledger/block_files.h"
 #include "ledger/chain_start.h"
 #include "ledger/sealed_files.h"
+#include "os/copy_file.h"
 #include "os/remove_folder.h"
+#include "storage/data_folder.h"
 #include "storage/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
@@ -58,6 +61,23 @@ Result<void> CheckNoPeerHasRun(const std::string& root, const std::string& data)
               root);
 }
 
+// Other generations of a backup may be hard links to its files, and a peer appends to each channel's last block file.
+Result<void> CopyLinkedChainEnds(base::FileSystem& files, const std::string& data) {
+  const auto channels = files.List(ChainsFolder(data));
+  if (!channels) return std::unexpected(channels.error());
+  for (const std::string& channel : *channels) {
+    const std::string folder = ChainsFolder(data) + "/" + channel;
+    const auto numbers = ledger::ListPresentBlockFiles(files, folder);
+    if (!numbers || numbers->empty()) continue;  // Opening the channel reports a folder that cannot be read.
+    const std::string last = ledger::BlockFilePath(folder, numbers->back());
+    if (std::error_code error; fs::hard_link_count(last, error) == 1 || error) continue;
+    auto done = CopyFile(files, last, last);
+    if (done) done = files.SyncFolder(folder);
+    if (!done) return done;
+  }
+  return {};
+}
+
 }  // namespace
 
 bool BackupFolder::IsInterrupted(const std::string& root) { return IsUnsettled(DataPartOfBackup(root)); }
@@ -93,6 +113,7 @@ Result<void> BackupFolder::Restore(base::FileSystem& files, const std::string& d
                   folder.Path(kUnsettledMark));
     }
   }
+  if (auto copied = CopyLinkedChainEnds(files, data_folder); !copied) return copied;
   const auto removed = ledger::RemoveFileIfPresent(files, folder.Path(kBackupList));
   return removed ? files.SyncFolder(folder.Path("grapevine")) : removed;
 }

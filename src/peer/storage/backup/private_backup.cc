@@ -9,6 +9,7 @@
 #include "database/rocksdb_checkpoint.h"
 #include "privatedata/committed_store.h"
 #include "privatedata/imported_sets.h"
+#include "privatedata/transient_store.h"
 
 namespace grapevine::runtime {
 
@@ -54,12 +55,12 @@ Result<RocksDbCopy> OpenPreviousStore(const BackupFolder& folder) {
   return OpenRocksDbCopy(paths, 0);
 }
 
-// Looks among the sets that the peer knows to be missing.
-LostSet FindMissedSet(base::KeyValueIndex& before, const privatedata::CommittedReader& now,
-                      const std::string& channel) {
+// Looks among the sets that the peer knows to be missing. The backup may have one as committed, imported or
+// uncommitted.
+LostSet FindMissedSet(base::KeyValueIndex& before, base::KeyValueIndex& now, const std::string& channel) {
   const privatedata::CommittedReader committed(before, channel);
   for (std::optional<privatedata::SetPlace> after;;) {
-    const auto missing = now.ListMissing(after, kComparedSetsAtOnce);
+    const auto missing = privatedata::CommittedReader(now, channel).ListMissing(after, kComparedSetsAtOnce);
     if (!missing) return std::unexpected(missing.error());
     if (missing->empty()) return std::nullopt;
     for (const auto& [place, record] : *missing) {
@@ -70,6 +71,13 @@ LostSet FindMissedSet(base::KeyValueIndex& before, const privatedata::CommittedR
       if (*standing == privatedata::Standing::kHeld ||
           (*standing == privatedata::Standing::kUnknown && imported->contains(place)))
         return place;
+      const privatedata::SetName name{record.tx_id, place.chaincode, place.collection};
+      const auto had = privatedata::TransientReader(before, channel).Find(name, record.hash);
+      if (!had) return std::unexpected(had.error());
+      if (had->empty()) continue;
+      const auto has = privatedata::TransientReader(now, channel).Find(name, record.hash);
+      if (!has) return std::unexpected(has.error());
+      if (has->empty()) return place;
     }
     after = missing->back().first;
   }
@@ -114,7 +122,7 @@ Result<void> ComparePrivateData(BackupDraft& draft, const std::string& channel, 
                                   previous->error().message, channel));
   }
   const privatedata::CommittedReader before(*(*previous)->index, channel);
-  LostSet lost = FindMissedSet(*(*previous)->index, store, channel);
+  LostSet lost = FindMissedSet(*(*previous)->index, index, channel);
   if (lost && !*lost) lost = FindUnnoticedLoss(before, store, progress.older, progress.older_end);
   if (lost && !*lost) lost = FindUnnoticedLoss(before, store, known, UINT64_MAX);
   if (!lost) return std::unexpected(lost.error());
