@@ -323,6 +323,8 @@ RocksDbIndex::RocksDbIndex(std::string folder)
       synced_(std::make_unique<SyncedSequence>(folder_)) {}
 
 RocksDbIndex::~RocksDbIndex() {
+  const bool is_writable = database_ != nullptr && access_ == Access::kWrite && !files_->has_failed();
+  if (is_writable && HasEntry(folder_, "LOCK")) (void)ReplaceBadLogs(*database_, folder_);
   std::error_code ignored;
   if (is_damaged_) fs::create_directory(folder_ + "/" + kRecoveringFolder, ignored);
   DeleteInLibrary(std::move(database_));

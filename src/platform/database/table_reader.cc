@@ -26,7 +26,7 @@ constexpr char kUncompressedBlock = 0;
 // A stored key ends with the type of the change and its sequence number.
 constexpr std::size_t kTableKeyTagBytes = 8;
 constexpr std::size_t kTableFooterBytes = 53;
-// From format 6 on, the footer has this mark after its first byte, and then these fields.
+// The footer of format 6 and later has this mark after its first byte, and then these fields.
 constexpr ByteView kSaltedFooterMark("\x3e\x00\x7a\x00", 4);
 constexpr std::size_t kFooterSaltOffset = 9;
 constexpr std::size_t kFooterMetaindexSizeOffset = 13;

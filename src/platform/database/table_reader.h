@@ -42,7 +42,7 @@ class RocksDbTableReader {
 
   std::unique_ptr<base::File> file_;
   std::uint64_t size_;
-  std::uint32_t salt_ = 0;             // From format 6 on, checksums depend on it and on the block's offset.
+  std::uint32_t salt_ = 0;             // Checksums of format 6 and later depend on it and on the offset.
   std::vector<std::uint64_t> starts_;  // The readable parts of the index name these data blocks, in ascending order.
   std::uint64_t next_ = 0;
   std::string last_key_;

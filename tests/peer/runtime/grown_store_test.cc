@@ -82,8 +82,8 @@ class GrownStoreTest : public GrownStoreWorld {
     const auto lost = FindLostSets();
     for (const auto& [place, set] : lost) {
       bool was_hit = false;
-      for (std::size_t i = 0; i < kValuesPerSet && !was_hit; ++i)
-        was_hit = destroyed.contains(ValueOf(set.first + i).substr(100, 16));
+      for (std::size_t i = 0; i < kValuesPerSet; ++i)
+        was_hit = was_hit || destroyed.contains(ValueOf(set.first + i).substr(100, 16));
       EXPECT_TRUE(was_hit) << "the intact set " << place.transaction << " of block " << place.block << " is lost";
     }
     const std::size_t missing = channel()->status().missing_private_data;

@@ -233,6 +233,15 @@ TEST_F(RocksDbRecoveryTest, ALogOrManifestThatIsDamagedWhileItIsOpenIsWrittenAga
   }
 }
 
+TEST_F(RocksDbRecoveryTest, ClosingSavesWhatADamagedLogHad) {
+  {
+    OnDemandIndex index(folder_);
+    ASSERT_TRUE(index.Write({{{"key", records_["key"] = RandomValue(200)}}}, true));
+    test::FlipBitAt(test::LargestFileWith(folder_, ".log"), 100);
+  }
+  EXPECT_TRUE(HasAll(*RocksDbIndex::Open(folder_).value()));
+}
+
 TEST_F(RocksDbRecoveryTest, ACopyByLinksDoesNotSeemToHaveLostLaterWrites) {
   Fill(2);
   fs::copy(folder_, scratch_.path() / "links", fs::copy_options::recursive | fs::copy_options::create_hard_links);
