@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <ranges>
+#include <set>
 #include <system_error>
 #include <utility>
 
@@ -91,10 +92,25 @@ bool HasTornManifest(const DatabaseLogs& database) {
 
 bool HasChanges(const ParsedLog::Record& batch) { return !ChangesOfBatch(batch.content).empty(); }
 
-// The batch takes the last sequence number of the lost ones.
-std::string DamageBatchBefore(base::ByteView next_batch) {
-  return MakeBatch(std::max<std::uint64_t>(FirstSequenceOfBatch(next_batch), 2) - 1, base::kDamageMark,
-                   NewDamageMark());
+// Returns the sequence numbers of the marks of damage. RocksDB aborts or fails if a key has one number twice.
+Result<std::set<std::uint64_t>> FindDamageMarks(const DatabaseLogs& database) {
+  std::set<std::uint64_t> marks;
+  for (const auto& [number, log] : database.logs) {
+    for (const ParsedLog::Record& batch : log.records) {
+      const std::uint64_t sequence = FirstSequenceOfBatch(batch.content);
+      std::string beginning = MakeBatch(sequence, base::kDamageMark, "");
+      beginning.pop_back();  // This is the length of the value.
+      if (!batch.content.starts_with(beginning) || marks.insert(sequence).second) continue;
+      return Fail(ErrorCode::kCorrupt, "the log {} repeats a mark of damage", log.name);
+    }
+  }
+  return marks;
+}
+
+// The mark takes the last sequence number of the lost batches, unless another mark has it.
+void AppendMarkBefore(base::ByteView next_batch, std::set<std::uint64_t>& marks, std::string& log) {
+  const std::uint64_t sequence = std::max<std::uint64_t>(FirstSequenceOfBatch(next_batch), 2) - 1;
+  if (marks.insert(sequence).second) AppendLogRecord(log, MakeBatch(sequence, base::kDamageMark, NewDamageMark()));
 }
 
 bool HasLostSyncedEnd(const ParsedLog& log, std::uint64_t synced) {
@@ -165,6 +181,8 @@ Result<std::string> BridgeRocksDbLogs(const std::string& folder, std::uint64_t s
   // Each change makes a new manifest, which is durable before CURRENT names it. So it is never torn.
   if (database->manifest.is_damaged())
     return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, database->manifest));
+  auto marks = FindDamageMarks(*database);
+  if (!marks) return std::unexpected(marks.error());
   std::string damage;
   const ParsedLog::Record* next = nullptr;  // It is the first change in the later logs.
   for (const auto& [number, log] : database->logs | std::views::reverse) {
@@ -175,10 +193,10 @@ Result<std::string> BridgeRocksDbLogs(const std::string& folder, std::uint64_t s
     if (has_gap) {
       std::string bridged;
       for (const ParsedLog::Record& record : log.records) {
-        if (record.follows_damage) AppendLogRecord(bridged, DamageBatchBefore(record.content));
+        if (record.follows_damage) AppendMarkBefore(record.content, *marks, bridged);
         AppendLogRecord(bridged, record.content);
       }
-      if (log.has_bad_end && next != nullptr) AppendLogRecord(bridged, DamageBatchBefore(next->content));
+      if (log.has_bad_end && next != nullptr) AppendMarkBefore(next->content, *marks, bridged);
       PosixFileSystem files;
       if (auto done = ledger::WriteFileOnce(files, folder, log.name, bridged); !done) {
         return std::unexpected(done.error());

@@ -6,6 +6,7 @@
 
 #include "base/damage_mark.h"
 #include "database/leveldb_index.h"
+#include "database/log_batches.h"
 #include "database/rocksdb_index.h"
 #include "support/file_damage.h"
 #include "support/nearly_full_disk.h"
@@ -102,6 +103,27 @@ TEST_F(DamagedLogsTest, RocksDbLosesOnlyTheBadRecordsAndSaysSo) {
   EXPECT_NE(RocksDbIndex::Open(folder_).value()->repaired(), "");
   EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "!acdefgij");
   EXPECT_GT(std::filesystem::file_size(test::LargestFileWith(folder_ / "damaged", ".log")), 10 * 9000U);
+}
+
+// A power cut during a flush can tear the end of one log and the beginning of the next.
+TEST_F(DamagedLogsTest, RocksDbOpensWithAGapThatSpansTwoLogs) {
+  Fill(*RocksDbIndex::Open(folder_).value(), "ab");
+  DamageBatch('b');
+  std::string next;
+  AppendLogRecord(next, MakeBatch(3, "c", ""));
+  next.back() = 'x';
+  AppendLogRecord(next, MakeBatch(4, "d", ""));
+  std::ofstream(Log().replace_filename("000099.log"), std::ios::binary) << next;
+  EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "!ad");
+}
+
+// Version 0.4 wrote the mark twice for such a gap.
+TEST_F(DamagedLogsTest, RocksDbOpensWithTwoMarksOfOneSequenceNumber) {
+  Fill(*RocksDbIndex::Open(folder_).value(), "a");
+  std::string next;
+  for (const char* mark : {"1", "2"}) AppendLogRecord(next, MakeBatch(3, base::kDamageMark, mark));
+  std::ofstream(Log().replace_filename("000099.log"), std::ios::binary) << next;
+  EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "!a");
 }
 
 TEST_F(DamagedLogsTest, ATornEndIsNoDamageOfRocksDb) {
