@@ -246,6 +246,11 @@ Result<void> RocksDbIndex::Verify(const std::stop_token& stop) {
     LibraryCall(database_)->GetLiveFilesMetaData(&tables);
     return tables;
   };
+  const auto is_live = [&](const Table& table) -> Result<bool> {
+    const auto live = list_tables();
+    if (!live) return std::unexpected(live.error());
+    return std::ranges::count(*live, table.relative_filename, &Table::relative_filename) > 0;
+  };
   const auto tables = list_tables();
   if (!tables) return std::unexpected(tables.error());
   if (const auto lock = Use(Access::kRead); lock && access_ == Access::kWrite) {
@@ -257,14 +262,16 @@ Result<void> RocksDbIndex::Verify(const std::stop_token& stop) {
     if (checked) continue;
     std::error_code error;
     const bool is_missing = !fs::exists(path, error) && !error;
-    // A compaction may have replaced the table meanwhile.
-    const auto live = list_tables();
+    auto live = is_live(table);  // A compaction may have replaced it meanwhile.
+    if (live.value_or(false) && is_missing) {
+      (void)Compact(table.smallestkey, table.largestkey);  // A deleted table can be rewritten while it is still open.
+      live = is_live(table);
+    }
     if (!live) return std::unexpected(live.error());
-    if (std::ranges::count(*live, table.relative_filename, &Table::relative_filename) == 0) continue;
-    // A deleted table can be rewritten while it is still open.
-    if (is_missing && Compact(table.smallestkey, table.largestkey)) continue;
+    if (!*live) continue;
     const bool is_damage = is_missing || checked.error().code == ErrorCode::kCorrupt;
     const std::string reason = fmt::format("{}: {}", table.relative_filename, checked.error().message);
+    if (is_damage) NoteDamage(reason);  // The damage can make writes fail, after which Refused would not count it.
     return Refused("verify", is_damage ? rocksdb::Status::Corruption(reason) : rocksdb::Status::IOError(reason));
   }
   return {};
