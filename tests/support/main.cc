@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/inspection.h"
 #include "support/seeds.h"
 
 namespace grapevine::testing {
@@ -40,6 +41,13 @@ class SkipRecorder : public ::testing::EmptyTestEventListener {
   }
 
   std::ofstream file_;
+};
+
+// Fails the running test when an invariant does not hold.
+class FailingInspector : public base::Inspector {
+  void OnViolation(const char* condition, const char* file, int line) override {
+    ADD_FAILURE_AT(file, line) << "this invariant does not hold: " << condition;
+  }
 };
 
 // Returns a filter for the tests that are defined in a folder of that name. It is empty if there is none.
@@ -96,5 +104,6 @@ int main(int argc, char** argv) {
   ::testing::TestEventListeners& listeners = ::testing::UnitTest::GetInstance()->listeners();
   listeners.Append(new grapevine::testing::IterationCounter);
   if (const char* path = std::getenv("GRAPEVINE_SKIPS")) listeners.Append(new grapevine::testing::SkipRecorder(path));
+  grapevine::testing::FailingInspector inspector;
   return RUN_ALL_TESTS();
 }

@@ -25,11 +25,15 @@ enum class ErrorCode {
 
 const char* ToString(ErrorCode code);
 
+// Tells apart errors of one code to which callers react differently. base/error_cause.h has the values.
+enum class ErrorCause;
+
 struct Error {
   ErrorCode code = ErrorCode::kInternal;
   std::string message;
+  ErrorCause cause{};
 
-  friend bool operator==(const Error&, const Error&) = default;
+  friend bool operator==(const Error& a, const Error& b) { return a.code == b.code && a.message == b.message; }
 };
 
 template <typename T>
@@ -44,7 +48,8 @@ std::unexpected<Error> Fail(ErrorCode code, fmt::format_string<Args...> format, 
 // Passes an error of one Result on as the error of another, with what was being done in front of it.
 template <typename... Args>
 std::unexpected<Error> Wrap(const Error& cause, fmt::format_string<Args...> format, Args&&... args) {
-  return std::unexpected(Error{cause.code, fmt::format(format, std::forward<Args>(args)...) + ": " + cause.message});
+  return std::unexpected(
+      Error{cause.code, fmt::format(format, std::forward<Args>(args)...) + ": " + cause.message, cause.cause});
 }
 
 }  // namespace grapevine::base

@@ -138,7 +138,7 @@ constexpr ConfigKey kKeys[] = {
      "how long a stopping peer then waits for running calls"},
     OneOf({"grapevine.compatibility", kRaw, "node", &At<&C::compatibility>,
            "where the behaviour of releases differs, as in logger names and buckets, follow this one"},
-          {{"0.2", "0.3"}, "names no earlier release", true}),
+          {{"0.2", "0.3", "0.4"}, "names no earlier release", true}),
     OneOf({"grapevine.emptyVariablesClear",
            kIgnored,
            "node",

@@ -43,7 +43,7 @@ channel::GossipConfig ToGossipConfig(const Configuration& configuration) {
   channel::GossipConfig config;
   FillComm(keys, config.comm);
   FillMembership(keys, config.membership);
-  config.membership.keeps_default_pace = configuration.compatibility.empty();
+  config.membership.keeps_default_pace = configuration.compatibility != "0.2" && configuration.compatibility != "0.3";
   config.emitter.propagate_iterations = keys.propagate_iterations;
   config.emitter.max_burst_size = keys.max_burst_messages;
   config.emitter.max_burst_latency = keys.max_burst_latency;
