@@ -17,9 +17,10 @@ inline constexpr std::uint64_t kStateTransferNonce = 0x4757;
 inline constexpr std::uint64_t kMarkBits = 0xffff;
 
 // The roles are bits of a field of their own, because Grapevine 0.3 interprets every bit of the nonce.
-inline constexpr std::uint8_t kSponsorRole = 1;  // The peer pushes to peers outside the trees.
-inline constexpr std::uint8_t kStandbyRole = 2;  // It can pull from the orderers beside the leader.
-inline constexpr std::uint8_t kRescueRole = 4;   // It rescues stalled peers, and itself.
+inline constexpr std::uint8_t kSponsorRole = 1;    // The peer pushes to peers outside the trees.
+inline constexpr std::uint8_t kStandbyRole = 2;    // It can replace the leader at once.
+inline constexpr std::uint8_t kRescueRole = 4;     // It rescues stalled peers, and itself.
+inline constexpr std::uint8_t kStartingRole = 16;  // It has not served since its start, so it may lack blocks.
 
 // Returns the encoded state info with the roles appended.
 base::Bytes WithRoles(const base::Bytes& payload, std::uint8_t roles);

@@ -105,7 +105,7 @@ void OwnStateInfo::Sign(bool publish) {
   if (publish) dirty_ = !has_audience_();
   if (left()) std::erase_if(properties().chaincodes, IsWithdrawalMark);
   wire::StateInfo state = state_;
-  state.properties->left_channel = left() || IsWithdrawn(properties());
+  if (IsWithdrawn(properties())) std::erase_if(state.properties->chaincodes, std::not_fn(IsWithdrawalMark));
   const base::Bytes payload = WithRoles(wire::EncodeMessage(wire::NewMessage(state, {}, nonce_)), roles_);
   signature_ = crypto_.Sign(
       payload, [this, state = std::move(state), payload, publish, urgent](const base::Result<base::Bytes>& signature) {

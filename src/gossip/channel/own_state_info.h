@@ -50,6 +50,7 @@ class OwnStateInfo {
   bool Outrank(const wire::PeerTime& timestamp);
 
   bool left() const { return properties().left_channel; }
+  const std::vector<wire::Chaincode>& chaincodes() const { return properties().chaincodes; }
   // The last signed one; nothing before the first signature.
   const std::optional<wire::Envelope>& envelope() const { return envelope_; }
 

@@ -166,6 +166,7 @@ void StateInfoExchange::Add(const wire::StateInfo& info, const wire::Envelope& e
                        .properties = info.properties.value_or(wire::Properties()),
                        .timestamp = info.timestamp,
                        .state_info = envelope};
+  // Grapevine 0.4 sets left_channel when it withdraws.
   if (record.properties.left_channel && IsWithdrawn(record.properties)) record.properties.left_channel = false;
   const ChannelMember* before = cache_.Find(info.pki_id);
   const bool was_member = before != nullptr && !before->properties.left_channel;

@@ -103,6 +103,8 @@ class StateInfoExchange {
   std::vector<ChannelMember> Members() const;
   // Last signed own one; nothing before the first signature.
   std::optional<wire::Envelope> own_state_info() const { return own_.envelope(); }
+  // Returns this peer's chaincodes, also while it is withdrawn and does not announce them.
+  const std::vector<wire::Chaincode>& own_chaincodes() const { return own_.chaincodes(); }
   // State infos cached, with the own one once it is published.
   std::size_t size() const { return cache_.size(); }
 

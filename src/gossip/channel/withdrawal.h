@@ -1,6 +1,5 @@
-// A peer withdraws from a channel's applications, but stays in its gossip, by adding a mark to the chaincodes that it
-// announces (docs/protocol/dissemination.md#state-info). Its state info then says `left_channel`, which is all that
-// Fabric's discovery and gateway understand. Receivers that know the mark still treat the peer as a member.
+// A peer withdraws from a channel's applications by announcing a mark in the place of its chaincodes
+// (docs/protocol/dissemination.md#state-info). It stays a member for blocks, elections and private data.
 #pragma once
 
 #include <algorithm>

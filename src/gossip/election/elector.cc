@@ -92,6 +92,16 @@ void Elector::WatchOfferingLeader() {
   });
 }
 
+void Elector::TakeOver() {
+  if (state_ != State::kFollowing || leader_ == wire::PkiId()) return;
+  if (Reluctance() > base::Duration::zero() || IsFarBehindView()) return;
+  environment_.log.Info("taking over from the leader {}", leader_.Short());
+  gone_ = leader_;
+  late_.Reset();
+  reach_.Reset();
+  LeadNow();
+}
+
 void Elector::LeaderIsGone() {
   environment_.log.Info("no declaration of the leader {} for {} ms", leader_.Short(),
                         (environment_.executor.Now() - silent_since_) / 1ms);
@@ -239,9 +249,11 @@ bool Elector::OfferLeadership() {
   if (state_ != State::kLeading || is_offering_ || host_.View().empty()) return false;
   is_offering_ = true;
   offered_ = environment_.executor.Now();
-  // A Fabric peer forgets a proposal that comes in the same window as a declaration.
-  host_.SendDeclaration();
-  host_.SendProposal();
+  // Fabric's peers only wait for silence. They forget a proposal that comes in the same window as a declaration.
+  if (!std::ranges::all_of(host_.View(), &Candidate::is_fabric)) {
+    host_.SendDeclaration();
+    host_.SendProposal();
+  }
   timer_ = environment_.executor.After(config_.failover_bound() + 2 * config_.leader_election_duration,
                                        [this] { Declare(); });
   return true;
@@ -262,6 +274,12 @@ void Elector::WithdrawOffer() {
 
 void Elector::HandleProposal(const wire::PkiId& from) {
   if (from == gone_) gone_ = {};
+  // A Fabric 3 peer that gets a block by gossip while it starts to pull rejects the orderers' blocks from then on.
+  const auto is_fabric_proposer = [&](const Candidate& peer) { return peer.pki_id == from && peer.is_fabric; };
+  if (is_offering_ && std::ranges::any_of(host_.View(), is_fabric_proposer)) {
+    StepDown();
+    Stand();
+  }
   if (state_ == State::kLeading) return DeclareSoon();  // the proposer has not heard of this leader
   const base::SteadyTime now = environment_.executor.Now();
   proposals_.insert_or_assign(from, now);

@@ -18,6 +18,7 @@ namespace grapevine::election {
 struct Candidate {
   wire::PkiId pki_id;
   std::uint64_t height = 0;  // blocks in its ledger, as it last said
+  bool is_fabric = false;
 };
 
 // What an elector knows of its channel, and does there. Implemented by LeaderElection, and by tests.
@@ -68,6 +69,8 @@ class Elector {
   bool OfferLeadership();
   // Like OfferLeadership, but the leader never declares itself again: a slow one may hear its successor very late.
   bool Resign();
+  // A follower declares itself without an election, unless it is far behind or has recently given up the leadership.
+  void TakeOver();
   // The reason for the last offer has gone.
   void WithdrawOffer();
   // Notes that this leader is being replaced. Its PKI-ID will not win the leadership back from this node.

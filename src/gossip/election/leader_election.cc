@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "channel/marks.h"
+
 namespace grapevine::election {
 
 using comm::ReceivedMessagePtr;
@@ -72,7 +74,9 @@ std::vector<Candidate> LeaderElection::View() const {
   if (channel == nullptr || channel->left()) return view;
   for (const gossip::Peer& peer : gossip_.Peers()) {
     if (!gossip_.IsInMyOrg(peer) || ignored_.contains(peer.pki_id)) continue;
-    if (const auto height = channel->HeightOf(peer.pki_id)) view.push_back({peer.pki_id, *height});
+    if (const auto height = channel->HeightOf(peer.pki_id)) {
+      view.push_back({peer.pki_id, *height, !channel::FollowsTrees(channel->state_infos().Find(peer.pki_id))});
+    }
   }
   return view;
 }

@@ -50,6 +50,11 @@ class LeaderElection final : private ElectorHost {
   bool OfferLeadership() { return elector_ && elector_->OfferLeadership(); }
   // Like OfferLeadership, but the offer stands until a peer has taken over.
   bool Resign() { return elector_ && elector_->Resign(); }
+  // Replaces a leader that has ended or offers the leadership, without an election. See Elector::TakeOver.
+  void TakeOver() {
+    if (elector_) elector_->TakeOver();
+  }
+  bool is_leader_offering() const { return elector_ && elector_->is_leader_offering(); }
   // Withdraws the last offer, because its reason no longer holds.
   void WithdrawOffer() {
     if (elector_) elector_->WithdrawOffer();

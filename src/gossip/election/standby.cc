@@ -1,28 +1,80 @@
 #include "election/standby.h"
 
+#include <utility>
+
+#include "base/inspection.h"
 #include "channel/marks.h"
 
 namespace grapevine::election {
 
-StandbyView FindStandbyView(const channel::GossipService& gossip, const channel::StateInfoExchange& state_infos,
-                            const LeaderElection& election, std::uint64_t height) {
-  constexpr std::uint64_t kMaxStandbyLag = ElectionConfig().max_blocks_behind;
-  const wire::PkiId leader = election.leader();
-  StandbyView view;
-  for (const gossip::Peer& peer : gossip.Peers()) {
-    const auto claimed = gossip.IsInMyOrg(peer) ? state_infos.HeightOf(peer.pki_id) : std::nullopt;
-    if (!claimed) continue;
-    const channel::ChannelMember* member = state_infos.Find(peer.pki_id);
-    view.has_fabric_peer |= !channel::FollowsTrees(member);
-    if (!channel::HasRole(member, channel::kStandbyRole) || *claimed + kMaxStandbyLag < height) continue;
-    view.has_other_standby = true;
-    view.has_preferred_standby |= peer.pki_id < gossip.Self().pki_id && peer.pki_id != leader;
+namespace {
+constexpr base::Duration kStandbyInterval = 100ms;
+// A dial retries a refused connection until its timeout, so the standby sets a shorter one, which grows with the
+// leader's distance.
+constexpr base::Duration kStandbyProbeTimeout = 400ms;
+constexpr int kStandbyProbeFactor = 3;
+constexpr base::Duration kStandbyProbeRetry = 1min;
+}  // namespace
+
+Standby::Standby(base::Executor& executor, channel::GossipService& gossip, LeaderElection& election,
+                 std::string channel)
+    : executor_(executor), gossip_(gossip), election_(election), channel_(std::move(channel)) {}
+
+void Standby::Update(bool is_candidate) {
+  channel::Channel* const joined = gossip_.FindChannel(channel_);
+  if (joined == nullptr) return;
+  joined->state_infos().SetRole(channel::kStandbyRole, is_candidate);
+  bool is_mixed = false;
+  bool is_first = is_candidate && !election_.is_leader();
+  for (const gossip::Peer& peer : gossip_.Peers()) {
+    if (!is_first) break;
+    if (!gossip_.IsInMyOrg(peer) || !joined->IsEligible(peer.pki_id)) continue;
+    const channel::ChannelMember* const member = joined->state_infos().Find(peer.pki_id);
+    is_mixed |= !channel::FollowsTrees(member);
+    is_first = gossip_.Self().pki_id < peer.pki_id || peer.pki_id == election_.leader() ||
+               !channel::HasRole(member, channel::kStandbyRole);
   }
-  // The push of Grapevine 0.3 is complete only without Fabric's peers.
-  const channel::ChannelMember* leading = election.has_steady_leader() ? state_infos.Find(leader) : nullptr;
-  view.has_grapevine_leader =
-      view.has_fabric_peer ? channel::HasRole(leading, channel::kSponsorRole) : channel::FollowsTrees(leading);
-  return view;
+  is_chosen_ = is_mixed && is_first;
+  Watch();
+}
+
+void Standby::Watch() {
+  if (is_chosen_) next_look_ = executor_.After(kStandbyInterval, [this] { Watch(); });
+  const wire::PkiId leader = is_chosen_ && !election_.is_leader() ? election_.leader() : wire::PkiId();
+  if (std::exchange(leader_, leader) != leader) {
+    probe_.Reset();
+    probe_timeout_.Reset();
+    probe_time_.reset();
+    probed_.reset();
+  }
+  if (leader == wire::PkiId()) return;
+  if (election_.is_leader_offering()) return election_.TakeOver();
+  const auto link = gossip_.comm().Peer(leader);
+  const bool is_connected = link && (link->outgoing || link->incoming > 0);
+  const bool has_broken = std::exchange(was_connected_, is_connected) && !is_connected;
+  if (probe_time_ ? has_broken : !probed_ || executor_.Now() - *probed_ >= kStandbyProbeRetry) Probe();
+}
+
+void Standby::Probe() {
+  const gossip::Peer* const peer = gossip_.membership().Find(leader_);
+  if (peer == nullptr || peer->endpoint.empty()) return;
+  probed_ = executor_.Now();
+  probe_ =
+      gossip_.comm().Probe(peer->endpoint, [this](const base::Result<void>& answer) { Probed(answer.has_value()); });
+  if (!probe_time_) return;
+  probe_timeout_ = executor_.After(kStandbyProbeTimeout + kStandbyProbeFactor * *probe_time_, [this] {
+    probe_.Reset();
+    Probed(false);
+  });
+}
+
+void Standby::Probed(bool is_reachable) {
+  probe_timeout_.Reset();
+  const bool was_reachable = probe_time_.has_value();
+  probe_time_ = is_reachable ? std::optional(executor_.Now() - *probed_) : std::nullopt;
+  if (is_reachable || !was_reachable || was_connected_ || election_.leader() != leader_) return;
+  base::MarkRecovery("standby-takes-over");
+  election_.TakeOver();
 }
 
 }  // namespace grapevine::election

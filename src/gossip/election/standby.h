@@ -1,31 +1,45 @@
-// Decides whether a follower pulls blocks from the ordering service too, so that the end of a leader leaves no gap
-// among Fabric's peers (docs/protocol/mixed.md#standby-delivery).
+// Replaces a leader that has ended, without the wait of Fabric's election (docs/protocol/mixed.md#standby-delivery).
 #pragma once
 
-#include <cstdint>
+#include <optional>
+#include <string>
 
 #include "channel/gossip_service.h"
 #include "election/leader_election.h"
 
 namespace grapevine::election {
 
-// What the state infos say about the other peers of this organisation in a channel.
-struct StandbyView {
-  bool has_fabric_peer = false;        // A sibling follows no trees.
-  bool has_other_standby = false;      // A sibling that is not far behind can be the standby.
-  bool has_preferred_standby = false;  // Such a sibling has a smaller PKI-ID, and is not the leader.
-  bool has_grapevine_leader = false;   // A sibling that follows trees leads, and has not offered the leadership.
+// One follower of an organisation with Fabric's peers watches its connection to the leader. It pulls no blocks until it
+// has declared itself, because a second source can strand a Fabric 3 leader. Use it on the executor of `gossip`.
+class Standby {
+ public:
+  // The references are borrowed and must outlive it.
+  Standby(base::Executor& executor, channel::GossipService& gossip, LeaderElection& election, std::string channel);
+  Standby(const Standby&) = delete;
+  Standby& operator=(const Standby&) = delete;
 
-  // Returns whether only Fabric's election could replace this peer as the source of blocks.
-  bool is_alone() const { return has_fabric_peer && !has_other_standby; }
-  // A standby goes on when the last Fabric peer has gone, because that may have been the leader.
-  bool ShouldPull(bool pulls) const {
-    return (has_fabric_peer || pulls) && !has_grapevine_leader && !has_preferred_standby;
-  }
+  // Sets whether this peer could lead, and finds out whether it is the standby. Call it periodically.
+  void Update(bool is_candidate);
+
+ private:
+  void Watch();
+  void Probe();
+  void Probed(bool is_reachable);
+
+  base::Executor& executor_;
+  channel::GossipService& gossip_;
+  LeaderElection& election_;
+  std::string channel_;
+  bool is_chosen_ = false;
+  wire::PkiId leader_;
+  bool was_connected_ = false;
+  // This is how long the last probe of the leader took. It is empty unless that succeeded: behind a firewall a failed
+  // dial says nothing about the leader.
+  std::optional<base::Duration> probe_time_;
+  std::optional<base::SteadyTime> probed_;  // when the last probe of the leader began
+  base::Handle probe_;
+  base::Handle probe_timeout_;
+  base::Handle next_look_;
 };
-
-// `height` is that of this peer's ledger. Call it on the executor of `gossip`.
-StandbyView FindStandbyView(const channel::GossipService& gossip, const channel::StateInfoExchange& state_infos,
-                            const LeaderElection& election, std::uint64_t height);
 
 }  // namespace grapevine::election

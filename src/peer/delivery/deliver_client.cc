@@ -128,7 +128,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     failed_.reset();
     ForgetFailures();
     current_ = 0;
-    addresses_ = OrdererAddresses(sources_, options_.overrides);
+    addresses_ = BlockSources(sources_, options_.overrides);
     const bool is_byzantine = IsByzantine(options_.config, sources_);
     context_.environment.log.Info("Creating a {} BlockDeliverer for channel `{}`",
                                   is_byzantine ? "BFT (byzantine fault tolerant)" : "CFT (crash fault tolerant)",

@@ -1,6 +1,7 @@
 #include "delivery/orderer_endpoints.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 
 #include "msp/pem.h"
@@ -54,7 +55,26 @@ std::vector<OrdererAddress> OrdererAddresses(const OrdererSources& sources,
   return addresses;
 }
 
+std::vector<OrdererAddress> BlockSources(const OrdererSources& sources, const std::vector<OrdererOverride>& overrides) {
+  std::vector<OrdererAddress> addresses = OrdererAddresses(sources, overrides);
+  for (const OrdererAddress& declared : sources.declared) {
+    const auto replaced = std::ranges::find(overrides, declared.endpoint, &OrdererOverride::from);
+    const OrdererAddress& added = replaced == overrides.end() ? declared : replaced->to;
+    // An empty list stands for the system's authorities, and cannot be joined with another.
+    const auto same = std::ranges::find_if(addresses, [&](const OrdererAddress& known) {
+      return known.endpoint == added.endpoint && known.tls_authorities.empty() == added.tls_authorities.empty();
+    });
+    if (same == addresses.end()) {
+      addresses.push_back(added);
+    } else if (*same != added) {
+      std::ranges::copy(added.tls_authorities, std::back_inserter(same->tls_authorities));
+    }
+  }
+  return addresses;
+}
+
 bool OrderersDiffer(const OrdererSources& before, const OrdererSources& after) {
+  if (before.declared != after.declared) return true;
   if (before.consensus_type != after.consensus_type || before.organizations != after.organizations) return true;
   return !AnyOrganizationHasAddresses(after) && before.addresses != after.addresses;
 }

@@ -17,6 +17,9 @@ OrdererSources MakeOrdererSources(const msp::ChannelConfig& config);
 std::vector<OrdererAddress> OrdererAddresses(const OrdererSources& sources,
                                              const std::vector<OrdererOverride>& overrides);
 
+// Returns OrdererAddresses and the declared orderers. An address that is in both gets the authorities of both.
+std::vector<OrdererAddress> BlockSources(const OrdererSources& sources, const std::vector<OrdererOverride>& overrides);
+
 // Whether streams to orderers must be made anew after `before` became `after`.
 bool OrderersDiffer(const OrdererSources& before, const OrdererSources& after);
 

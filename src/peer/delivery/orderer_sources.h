@@ -21,21 +21,23 @@ struct OrdererOrganization {
   friend bool operator==(const OrdererOrganization&, const OrdererOrganization&) = default;
 };
 
-// What a channel configuration says. One value per applied configuration.
-struct OrdererSources {
-  std::vector<base::Endpoint> addresses;                     // the channel's own; used if no organisation has any
-  std::map<std::string, OrdererOrganization> organizations;  // by the name of its group
-  std::string consensus_type;                                // "etcdraft", "BFT"; decides on the deliverer
-
-  friend bool operator==(const OrdererSources&, const OrdererSources&) = default;
-};
-
 // Where to dial, and whom to trust there. No authorities: the system's roots.
 struct OrdererAddress {
   base::Endpoint endpoint;
   std::vector<std::string> tls_authorities;  // PEM
 
   friend bool operator==(const OrdererAddress&, const OrdererAddress&) = default;
+};
+
+// What a channel configuration says. One value per applied configuration.
+struct OrdererSources {
+  std::vector<base::Endpoint> addresses;                     // the channel's own; used if no organisation has any
+  std::map<std::string, OrdererOrganization> organizations;  // by the name of its group
+  std::string consensus_type;                                // "etcdraft", "BFT"; decides on the deliverer
+  // The operator has named these. They deliver blocks too, because old blocks may have outdated addresses or CAs.
+  std::vector<OrdererAddress> declared{};
+
+  friend bool operator==(const OrdererSources&, const OrdererSources&) = default;
 };
 
 // An override of an address with its CA file read (peer.deliveryclient.addressOverrides).

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "delivery/orderer_endpoints.h"
+#include "election/standby.h"
 #include "follower/collection_lookup.h"
 #include "node/block_repair.h"
 #include "node/block_upkeep.h"
+#include "node/chain_heights.h"
 #include "node/hand_over.h"
 #include "node/judged_chain.h"
 #include "node/lag_watch.h"
@@ -24,35 +26,6 @@ namespace {
 BlockCommitterConfig WithChannel(BlockCommitterConfig config, const std::string& channel) {
   config.channel = channel;
   return config;
-}
-
-// The heights that other peers advertise. Each is 0 if there is no such peer.
-struct ClaimedHeights {
-  std::uint64_t greatest = 0;
-  std::uint64_t own_organization = 0;  // the greatest in this peer's organisation
-  std::uint64_t half_of_others = 0;    // what at least half of the peers of other organisations have reached
-};
-
-ClaimedHeights FindClaimedHeights(channel::GossipService& gossip, const std::string& name) {
-  ClaimedHeights claimed;
-  const channel::Channel* channel = gossip.FindChannel(name);
-  if (channel == nullptr) return claimed;
-  std::vector<std::uint64_t> others;
-  for (const gossip::Peer& peer : gossip.Peers()) {
-    const auto height = channel->HeightOf(peer.pki_id);
-    if (!height) continue;
-    claimed.greatest = std::max(claimed.greatest, *height);
-    if (gossip.IsInMyOrg(peer)) {
-      claimed.own_organization = std::max(claimed.own_organization, *height);
-    } else {
-      others.push_back(*height);
-    }
-  }
-  if (others.empty()) return claimed;
-  const auto middle = others.begin() + std::ssize(others) / 2;
-  std::ranges::nth_element(others, middle);
-  claimed.half_of_others = *middle;
-  return claimed;
 }
 
 }  // namespace
@@ -72,10 +45,10 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
                   .refused =
                       [this](std::uint64_t number) {
                         if (auto* channel = parts_.gossip.FindChannel(setup_.name)) channel->blocks().Discard(number);
-                      }}),
-      serving_rule_(std::make_unique<ServingRule>(config_.listing, environment_.executor.Now())) {
+                      }}) {
   committer_.SetEpoch(setup_.configuration.join.sequence);
   parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join, committer_);
+  PrepareServing();
   Advertise();
   UpdateWithdrawal();
   if (setup_.state != nullptr) {
@@ -146,13 +119,11 @@ void ChannelPeer::MaintainBlocks() {
   const base::Environment environment = base::WithLogger(environment_, "blkstorage");
   upkeep_ = std::make_unique<BlockUpkeep>(environment, setup_.ledger, setup_.name, config_.blocks, parts_.upkeep,
                                           setup_.state);
-  repair_ = std::make_unique<BlockRepair>(
-      BlockRepair::Parts{.context = {environment, parts_.orderers, parts_.crypto, setup_.name, parts_.identity,
-                                     config_.deliver.conn_timeout},
-                         .gossip = parts_.gossip,
-                         .ledger = setup_.ledger,
-                         .find_orderers = [this] { return FindOrderers().orderers; },
-                         .repaired = [this] { upkeep_->FileRepaired(); }});
+  repair_ = std::make_unique<BlockRepair>(BlockRepair::Parts{.context = MakeOrdererContext("blkstorage"),
+                                                             .gossip = parts_.gossip,
+                                                             .ledger = setup_.ledger,
+                                                             .find_orderers = [this] { return FindBlockSources(); },
+                                                             .repaired = [this] { upkeep_->FileRepaired(); }});
 }
 
 // Starts the components that monitor whether blocks keep arriving, and that replace a slow or cut-off leader.
@@ -165,14 +136,13 @@ void ChannelPeer::WatchSupply() {
                                           config_.supply, *election_);
   lag_ = std::make_unique<LagWatch>(base::WithLogger(environment_, "peer"), setup_.name, config_.supply, parts_.gossip);
   if (config_.election.use_leader_election) {
-    leader_watch_ = std::make_unique<LeaderWatch>(
-        LeaderWatch::Parts{.context = {base::WithLogger(environment_, "gossip.election"), parts_.orderers,
-                                       parts_.crypto, setup_.name, parts_.identity, config_.deliver.conn_timeout},
-                           .gossip = parts_.gossip,
-                           .election = *election_,
-                           .blocks = committer_,
-                           .find_orderers = [this] { return FindOrderers().orderers; }},
-        config_.supply.interval, config_.election.leader_alive_threshold);
+    leader_watch_ =
+        std::make_unique<LeaderWatch>(LeaderWatch::Parts{.context = MakeOrdererContext("gossip.election"),
+                                                         .gossip = parts_.gossip,
+                                                         .election = *election_,
+                                                         .blocks = committer_,
+                                                         .find_orderers = [this] { return FindBlockSources(); }},
+                                      config_.supply.interval, config_.election.leader_alive_threshold);
   }
   if (parts_.relay != nullptr && setup_.configuration.config != nullptr) {
     OfferToPeers();
@@ -237,12 +207,30 @@ services::OrderingService ChannelPeer::FindOrderers() const {
           .is_byzantine = sources.consensus_type == "BFT"};
 }
 
+std::vector<delivery::OrdererAddress> ChannelPeer::FindBlockSources() const {
+  return delivery::BlockSources(setup_.configuration.orderers, config_.orderer_overrides);
+}
+
+void ChannelPeer::SetDeclaredOrderers(std::vector<delivery::OrdererAddress> orderers) {
+  setup_.configuration.orderers.declared = std::move(orderers);
+  if (deliver_) deliver_->SetSources(setup_.configuration.orderers);
+}
+
+delivery::OrdererStreamContext ChannelPeer::MakeOrdererContext(const char* logger) const {
+  return {base::WithLogger(environment_, logger),
+          parts_.orderers,
+          parts_.crypto,
+          setup_.name,
+          parts_.identity,
+          config_.deliver.conn_timeout};
+}
+
 // Runs the periodic checks of the block sources, and returns their state. A peer that pulls from an orderer believes
 // only the heights of its own organisation. Any other peer has only gossip to go by, and believes all of them.
 Supply ChannelPeer::LookAtSupply() {
-  const bool pulls = deliver_ != nullptr && !is_standby_;  // A standby is supplied without its orderer too.
-  const ClaimedHeights claimed = FindClaimedHeights(parts_.gossip, setup_.name);
-  Supply supply{.height = setup_.ledger.height(), .known = pulls ? claimed.own_organization : claimed.greatest};
+  const bool pulls = deliver_ != nullptr;
+  const PeerHeights claimed = FindPeerHeights(parts_.gossip, setup_.name);
+  Supply supply{.height = setup_.ledger.height(), .known = pulls ? claimed.sibling : claimed.greatest};
   supply.has_source = supply.known > 0;
   if (pulls) {
     const delivery::DeliverState state = deliver_->state();
@@ -254,7 +242,8 @@ Supply ChannelPeer::LookAtSupply() {
   hand_over_->Look(supply, election_->is_leader() ? deliver_.get() : nullptr);
   if (leader_watch_) leader_watch_->Look();
   UpdateFollowerDelivery();
-  lag_->Look(supply.height, std::max(claimed.own_organization, claimed.half_of_others), deliver_.get());
+  UpdateStandby(claimed.second_greatest);
+  lag_->Look(supply.height, std::max({claimed.sibling, claimed.half_of_others, heights_->orderers()}), deliver_.get());
   return supply;
 }
 
@@ -267,14 +256,14 @@ std::string ChannelPeer::FindObstacle() const {
   const std::string not_member = fmt::format("{} is not in the channel as its configuration {} has it", organization,
                                              setup_.configuration.join.sequence);
   if (deliver_ != nullptr) {
-    if (delivery::OrdererAddresses(setup_.configuration.orderers, config_.orderer_overrides).empty()) {
+    if (FindBlockSources().empty()) {
       return "the channel's configuration names no orderer; leave the channel and join it by the newest configuration "
              "block (peer channel fetch config)";
     }
     if (is_member) return {};
     return not_member +
-           ", and the ordering service gives no later one; have the organisation added, or leave the "
-           "channel";
+           ", and the ordering service gives no later one; if its addresses have changed, declare them in "
+           "grapevine.channels; otherwise have the organisation added, or leave the channel";
   }
   if (config_.election.use_leader_election) return {};
   constexpr std::string_view kRemedy = "set peer.gossip.useLeaderElection or peer.gossip.orgLeader to true";
@@ -309,7 +298,7 @@ void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::
     return;
   }
   if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name);
-      joined && deliver_ && !election_->is_leader() && !is_standby_) {
+      joined && deliver_ && !election_->is_leader()) {
     return joined->blocks().Keep(number, block);  // The leader pushes it.
   }
   if (const auto given = parts_.gossip.GossipBlock(setup_.name, number, block); !given) {
@@ -373,7 +362,7 @@ ChannelStatus ChannelPeer::status() const {
   status.supply.known_height = std::max(status.supply.known_height, status.height);
   if (status.trouble || !status.obstacle.empty()) status.supply.trouble.clear();  // these name the cause
   if (!status.supply.trouble.empty() && !config_.state.enabled && !config_.state.rescue &&
-      FindClaimedHeights(parts_.gossip, setup_.name).own_organization > status.height) {
+      FindPeerHeights(parts_.gossip, setup_.name).sibling > status.height) {
     status.supply.trouble += "; set grapevine.gossip.rescue to true to get the blocks from this organisation's peers";
   }
   return status;

@@ -15,6 +15,7 @@
 #include "base/environment.h"
 #include "channel/gossip_service.h"
 #include "delivery/deliver_client.h"
+#include "delivery/orderer_stream.h"
 #include "election/leader_election.h"
 #include "follower/follower.h"
 #include "ledger/ledger.h"
@@ -33,6 +34,10 @@
 #include "statetransfer/state_responder.h"
 #include "statetransfer/state_transfer.h"
 
+namespace grapevine::election {
+class Standby;
+}  // namespace grapevine::election
+
 namespace grapevine::statetransfer {
 class Rescue;
 }  // namespace grapevine::statetransfer
@@ -41,6 +46,7 @@ namespace grapevine::node {
 
 class BlockRepair;
 class BlockUpkeep;
+class ChainHeights;
 class HandOver;
 class LagWatch;
 class LeaderWatch;
@@ -194,8 +200,10 @@ class ChannelPeer {
   void AdvertiseJudged(bool judged);
   // Lets another peer be elected, and pulls blocks until then. Returns false unless that has begun with this call.
   bool Resign() { return election_->Resign(); }
-  // Returns whether Fabric's peers would get no blocks until their next election if this leader stopped now.
-  bool NeedsSuccessor() const;
+  // A stopping leader does not wait for a successor, whom its blocks could strand. This remains for released programs.
+  bool NeedsSuccessor() const { return false; }
+  // Sets OrdererSources::declared until the next configuration is applied.
+  void SetDeclaredOrderers(std::vector<delivery::OrdererAddress> orderers);
   // Sets whether this peer leads, for a program that chooses leaders itself. It is ignored if leaders are elected.
   void SetStaticLeader(bool leads) { election_->SetStaticLeader(leads); }
   // Ends a dispute about the world state on the operator's command. Returns false if there is none.
@@ -216,7 +224,11 @@ class ChannelPeer {
   void StartDelivery(std::optional<election::Term> term);
   void StartStateTransfer();
   void ServeSiblings();
-  bool MayBeStandby() const;
+  void UpdateStandby(std::uint64_t confirmed_height);
+  void PrepareServing();
+  void CheckAdmission();
+  delivery::OrdererStreamContext MakeOrdererContext(const char* logger) const;
+  std::vector<delivery::OrdererAddress> FindBlockSources() const;
   void UpdateFollowerDelivery();
   void OfferToApplications();
   void WatchSupply();
@@ -235,7 +247,13 @@ class ChannelPeer {
   std::unique_ptr<follower::Follower> follower_;  // null if validation is off
   base::Handle growth_;
   bool advertises_judged_ = true;
+  std::unique_ptr<ChainHeights> heights_;
   std::unique_ptr<ServingRule> serving_rule_;
+  std::optional<bool> is_new_ledger_;  // whether the ledger has never served; empty until its note is read
+  base::Handle ledger_note_;
+  std::optional<std::uint64_t> admission_sequence_;  // the configuration that admits this peer, or is being checked
+  std::string exclusion_;                            // why the configuration does not admit this peer
+  base::Handle admission_check_;
   ServingStatus serving_;
   base::Handle serving_gauge_;               // sets the gauge of the present state back to 0
   std::vector<wire::Chaincode> chaincodes_;  // those that are advertised
@@ -249,7 +267,7 @@ class ChannelPeer {
   std::unique_ptr<delivery::DeliverClient> deliver_;              // set while this peer pulls blocks from an orderer
   base::Handle watched_delivery_;  // keeps gossip from fetching what an orderer is sending
   std::unique_ptr<election::LeaderElection> election_;
-  bool is_standby_ = false;  // This follower pulls blocks for its organisation.
+  std::unique_ptr<election::Standby> standby_;
   base::Handle leadership_messages_;
   std::unique_ptr<statetransfer::Rescue> rescue_;  // null without grapevine.gossip.rescue
   std::unique_ptr<HandOver> hand_over_;

@@ -6,7 +6,10 @@
 #include <set>
 #include <utility>
 
+#include "channel/marks.h"
 #include "channel/withdrawal.h"
+#include "delivery/height_query.h"
+#include "node/chain_heights.h"
 #include "node/channel_peer.h"
 #include "node/serving_rule.h"
 
@@ -14,17 +17,16 @@ namespace grapevine::node {
 
 namespace {
 
-// A sibling without chaincodes may only store blocks, so its height says nothing about validation.
-std::uint64_t FindSiblingHeight(channel::GossipService& gossip, const std::string& name) {
-  std::uint64_t height = 0;
-  channel::Channel* const joined = gossip.FindChannel(name);
-  for (const gossip::Peer& peer : gossip.Peers()) {
-    if (joined == nullptr || !gossip.IsInMyOrg(peer) || !joined->IsEligible(peer.pki_id)) continue;
-    const wire::Properties& properties = joined->state_infos().Find(peer.pki_id)->properties;
-    if (properties.chaincodes.empty() || channel::IsWithdrawn(properties)) continue;
-    height = std::max(height, properties.ledger_height);
-  }
-  return height;
+// This note has "1" from a join until the channel first serves, and then "0". A ledger with blocks but without the note
+// comes from Fabric or an earlier release, and has served there.
+constexpr const char* kNewLedgerNote = "grapevine_new";
+
+bool ReadOrWriteNewLedgerNote(const ledger::BlockReader& blocks, bool has_just_joined) {
+  const std::string note = blocks.ReadNote(kNewLedgerNote).value_or("");
+  if (!note.empty()) return note == "1";
+  // A disk that fails here fails for the blocks too, and is reported there.
+  if (has_just_joined) static_cast<void>(blocks.WriteNote(kNewLedgerNote, "1"));
+  return has_just_joined;
 }
 
 std::string FindUnknownOrganizations(channel::GossipService& gossip, const ChannelSetup& setup) {
@@ -37,23 +39,76 @@ std::string FindUnknownOrganizations(channel::GossipService& gossip, const Chann
 
 }  // namespace
 
+void ChannelPeer::PrepareServing() {
+  heights_ = std::make_unique<ChainHeights>(environment_.executor, [this](delivery::HeightQuery::Done done) {
+    return base::Handle(
+        [query = std::make_shared<delivery::HeightQuery>(MakeOrdererContext("peer"), FindBlockSources(),
+                                                         FindOrderers().is_byzantine, std::move(done))] {});
+  });
+  serving_rule_ = std::make_unique<ServingRule>(config_.listing, *heights_, environment_.executor.Now());
+  if (setup_.state == nullptr || (config_.listing.endpoint.empty() && parts_.services == nullptr)) return;
+  if (auto* joined = parts_.gossip.FindChannel(setup_.name))
+    joined->state_infos().SetRole(channel::kStartingRole, true);
+  const bool has_just_joined = setup_.ledger.height() <= std::max<std::uint64_t>(setup_.ledger.first_block(), 1);
+  ledger_note_ = setup_.ledger.Maintain<bool>(
+      [has_just_joined](ledger::BlockStore& store) -> base::Result<bool> {
+        return ReadOrWriteNewLedgerNote(store.reader(), has_just_joined);
+      },
+      [this, has_just_joined](const base::Result<bool>& is_new) { is_new_ledger_ = is_new.value_or(has_just_joined); });
+}
+
+// Applies the check that other peers apply to this one, after each configuration and for as long as it fails.
+void ChannelPeer::CheckAdmission() {
+  const channel::JoinMessage& join = setup_.configuration.join;
+  if (std::exchange(admission_sequence_, join.sequence) == join.sequence) return;
+  const auto exclude = [this, sequence = join.sequence](const std::string& reason) {
+    exclusion_ = fmt::format("configuration {} does not admit this peer: {}", sequence, reason);
+    admission_sequence_.reset();
+  };
+  if (std::ranges::count(join.organizations, parts_.gossip.Self().organization) == 0) {
+    admission_check_.Reset();
+    return exclude("its organisation is no member");
+  }
+  const auto verified = [this, exclude](const base::Result<void>& verdict) {
+    const bool is_refused = !verdict && (verdict.error().code == base::ErrorCode::kDenied ||
+                                         verdict.error().code == base::ErrorCode::kInvalid);
+    is_refused ? exclude(verdict.error().message) : exclusion_.clear();
+  };
+  admission_check_ = parts_.crypto.Sign(parts_.identity, [this, verified](base::Result<base::Bytes> signature) {
+    if (!signature) return admission_sequence_.reset();
+    admission_check_ =
+        parts_.crypto.VerifyByChannel(setup_.name, parts_.identity, std::move(*signature), parts_.identity, verified);
+  });
+}
+
 void ChannelPeer::UpdateServing(const std::string& peer_fault) {
+  if (follower_) {
+    CheckAdmission();
+    heights_->Update(setup_.ledger.height(), follower_->shown_height(), FindPeerHeights(parts_.gossip, setup_.name));
+  }
   const ChaincodeSupport* const support = parts_.services != nullptr ? parts_.services->chaincodes() : nullptr;
   ServingFacts facts{.refusal = follower_ ? FindRefusingState(*follower_) : ServingState::kStopped,
                      .peer_fault = peer_fault,
+                     .exclusion = exclusion_,
                      .progress = progress(),
-                     .sibling_height = FindSiblingHeight(parts_.gossip, setup_.name),
+                     .stored = setup_.ledger.height(),
+                     // A program that offers the blocks itself has no orderer to ask.
+                     .is_new_ledger = is_new_ledger_.value_or(true) && !FindBlockSources().empty(),
                      .knows_chaincodes = support == nullptr || support->Find(setup_.name) != nullptr};
-  // A sibling's claim of blocks that the ordering service does not have must not stop this peer.
-  if (deliver_ && deliver_->state().has_all) {
-    facts.progress.known = setup_.ledger.height();
-    facts.sibling_height = std::min(facts.sibling_height, facts.progress.known);
-  }
   // A peer without an external endpoint never meets other organisations.
   if (!serving_rule_->has_served() && !config_.listing.endpoint.empty()) {
     facts.unknown_organizations = FindUnknownOrganizations(parts_.gossip, setup_);
   }
   const ServingStatus before = std::exchange(serving_, serving_rule_->Update(environment_.executor.Now(), facts));
+  if (auto* joined = parts_.gossip.FindChannel(setup_.name); joined != nullptr && serving_rule_->has_served()) {
+    joined->state_infos().SetRole(channel::kStartingRole, false);
+  }
+  if (serving_rule_->has_served() && is_new_ledger_.value_or(false)) {
+    is_new_ledger_ = false;
+    ledger_note_ = setup_.ledger.Maintain<void>(
+        [](ledger::BlockStore& store) { return store.reader().WriteNote(kNewLedgerNote, "0"); },
+        [this](const base::Result<void>& written) { is_new_ledger_ = !written; });
+  }
   const bool is_first = before.state != ServingState::kServing && before.reason.empty();
   if (follower_ == nullptr || (before.state == serving_.state && !is_first)) return;
   Advertise();
@@ -104,16 +159,9 @@ ChannelProgress ChannelPeer::progress() const {
     progress.trouble = "this peer only passes blocks on";
     return progress;
   }
-  const channel::Channel* channel = parts_.gossip.FindChannel(setup_.name);
-  std::size_t known = 0;
-  std::size_t silent = 0;
-  for (const gossip::Peer& peer : parts_.gossip.Peers()) {
-    if (channel == nullptr || !parts_.gossip.IsInMyOrg(peer)) continue;
-    const auto height = channel->HeightOf(peer.pki_id);
-    ++(height ? known : silent);
-    progress.known = std::max(progress.known, height.value_or(0));
-  }
-  progress.is_compared = (known > 0 && silent == 0) || (deliver_ && deliver_->state().has_all);
+  const PeerHeights peers = FindPeerHeights(parts_.gossip, setup_.name);
+  progress.known = std::max({progress.known, peers.sibling, heights_->orderers()});
+  progress.is_compared = peers.has_all_siblings || heights_->orderers() > 0;
   const follower::FollowerStatus status = follower_->status();
   progress.judged = status.height;
   if (status.state == follower::FollowerState::kNotJudged || status.is_trouble()) progress.trouble = status.reason;

@@ -1,7 +1,6 @@
 // How a channel stands in for its leader, and rescues stalled peers of its organisation (docs/protocol/mixed.md).
 #include <utility>
 
-#include "channel/marks.h"
 #include "delivery/orderer_endpoints.h"
 #include "election/standby.h"
 #include "node/channel_peer.h"
@@ -27,7 +26,8 @@ void ChannelPeer::ServeSiblings() {
       setup_.name, [this](const comm::ReceivedMessagePtr& received) {
         if (received->connection().pki_id == election_->leader()) UpdateFollowerDelivery();
       });
-  UpdateFollowerDelivery();
+  standby_ = std::make_unique<election::Standby>(environment_.executor, parts_.gossip, *election_, setup_.name);
+  UpdateStandby(0);
   if (!config_.state.rescue) return;
   const auto read = [this](std::uint64_t first, std::uint64_t last, std::size_t max_bytes, auto done) {
     return ReadBlocks(first, last, max_bytes, std::move(done));
@@ -43,37 +43,19 @@ void ChannelPeer::ServeSiblings() {
       setup_.name, config_.state_info_interval, config_.state.buffer_blocks);
 }
 
-bool ChannelPeer::MayBeStandby() const {
-  return config_.election.use_leader_election && config_.election.standby_delivery &&
-         delivery::PassesBlocksOn(config_.deliver, setup_.configuration.orderers);
+void ChannelPeer::UpdateStandby(std::uint64_t confirmed_height) {
+  constexpr std::uint64_t kMaxStandbyLag = election::ElectionConfig().max_blocks_behind;
+  standby_->Update(config_.election.use_leader_election && config_.election.standby_delivery &&
+                   delivery::PassesBlocksOn(config_.deliver, setup_.configuration.orderers) && committer_.health() &&
+                   confirmed_height <= setup_.ledger.height() + kMaxStandbyLag);
 }
 
-// Starts or stops the delivery of a follower, which pulls blocks as the standby or to bypass a slow leader.
+// Starts or stops the delivery of a follower that bypasses a slow leader.
 void ChannelPeer::UpdateFollowerDelivery() {
-  constexpr std::uint64_t kMaxStandbyFailures = 3;
-  channel::Channel* const joined = parts_.gossip.FindChannel(setup_.name);
-  if (!leader_watch_ || joined == nullptr) return;
-  const auto view = election::FindStandbyView(parts_.gossip, joined->state_infos(), *election_, setup_.ledger.height());
-  const bool is_standby = MayBeStandby() && !election_->is_leader() && view.ShouldPull(is_standby_);
-  if (std::exchange(is_standby_, is_standby) != is_standby) {
-    environment_.log.Info("channel {}: standby delivery {}", setup_.name, is_standby ? "starts" : "ends");
-  }
-  // A standby that fails keeps trying, but gives up its claim, so that the next peer pulls too.
-  const bool fails =
-      is_standby && deliver_ && (deliver_->state().failures > kMaxStandbyFailures || !committer_.health());
-  joined->state_infos().SetRole(channel::kStandbyRole, MayBeStandby() && !fails);
-  election_->SetStandsAside(is_standby && view.is_alone());
-  if (election_->is_leader()) return;
-  if (!is_standby && !leader_watch_->has_left_leader()) return deliver_.reset();
+  if (!leader_watch_ || election_->is_leader()) return;
+  if (!leader_watch_->has_left_leader()) return deliver_.reset();
   // While this peer may still be elected, it does not pull for itself: as the leader it would also push the blocks.
-  if (!deliver_ && (is_standby || leader_watch_->follows_successor())) StartDelivery(std::nullopt);
-}
-
-bool ChannelPeer::NeedsSuccessor() const {
-  channel::Channel* const joined = parts_.gossip.FindChannel(setup_.name);
-  if (joined == nullptr || !MayBeStandby() || !election_->is_leader() || !deliver_) return false;
-  return !deliver_->state().endpoint.empty() &&
-         election::FindStandbyView(parts_.gossip, joined->state_infos(), *election_, setup_.ledger.height()).is_alone();
+  if (!deliver_ && leader_watch_->follows_successor()) StartDelivery(std::nullopt);
 }
 
 }  // namespace grapevine::node

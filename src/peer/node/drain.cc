@@ -38,10 +38,7 @@ void Drain::AwaitQuiet() {
   const base::SteadyTime now = executor_.Now();
   last_busy_ = server_.HasStream(HasFollowingCall) ? now : std::max(last_busy_, server_.last_watched_call());
   const bool is_quiet = server_.connections() == 0 || now - last_busy_ >= kQuietTime;
-  if (options_.needs_successor && now - began_ < kSuccessorWait && options_.needs_successor()) needed_ = now;
-  const bool is_needed = needed_ == now;
-  if (is_needed || now - began_ < options_.delay ||
-      (!is_quiet && now - needed_.value_or(began_) < std::min(kQuietWait, options_.timeout))) {
+  if (now - began_ < options_.delay || (!is_quiet && now - began_ < std::min(kQuietWait, options_.timeout))) {
     next_look_ = executor_.After(kBetweenDrainLooks, [this] { AwaitQuiet(); });
     return;
   }

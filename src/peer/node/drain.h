@@ -3,7 +3,6 @@
 
 #include <chrono>
 #include <functional>
-#include <optional>
 
 #include "base/executor.h"
 #include "base/handle.h"
@@ -20,16 +19,12 @@ class Drain {
   // retired only when it has seen neither of the first two for kQuietTime, or after kQuietWait.
   static constexpr base::Duration kQuietTime = std::chrono::milliseconds(200);
   static constexpr base::Duration kQuietWait = std::chrono::seconds(2);
-  // Fabric's peers with default settings elect a leader within 25 s.
-  static constexpr base::Duration kSuccessorWait = std::chrono::seconds(26);
 
   struct Options {
     base::Duration delay{};    // grapevine.drain.delay
     base::Duration timeout{};  // grapevine.drain.timeout
     // Runs at the beginning and then periodically, because the peer may be elected meanwhile.
     std::function<void()> resign;
-    // The server works on while this optional function returns true, for kSuccessorWait at most.
-    std::function<bool()> needs_successor{};
   };
 
   // `executor` and `server` must outlive it. `done` runs once, as an event of its own, and may destroy it.
@@ -47,8 +42,7 @@ class Drain {
   Options options_;
   base::Task done_;
   const base::SteadyTime began_ = executor_.Now();
-  base::SteadyTime last_busy_ = began_;     // when an Endorse or Submit was last seen
-  std::optional<base::SteadyTime> needed_;  // when a successor was last needed
+  base::SteadyTime last_busy_ = began_;  // when an Endorse or Submit was last seen
   base::SteadyTime retired_{};
   base::Handle next_look_;
 };

@@ -17,7 +17,7 @@ services::Member WithStateInfo(services::Member member, const wire::Properties& 
   // Discovery omits a withdrawn peer, and the gateways of other peers ask it only as a last resort.
   if (channel::IsWithdrawn(properties)) {
     member.external_endpoint.clear();
-    if (!member.is_self) member.chaincodes = {services::LifecycleOfNode()};
+    member.chaincodes = {services::LifecycleOfNode()};
   }
   return member;
 }
@@ -51,6 +51,10 @@ std::vector<services::Member> GossipMembers::OfChannel(const std::string& channe
     const auto* info = message ? std::get_if<wire::StateInfo>(&message->content) : nullptr;
     if (info != nullptr && info->properties) {
       members.push_back(WithStateInfo(DescribeSelf(), *info->properties, *own));
+      // A withdrawn peer still executes the calls that reach it.
+      if (channel::IsWithdrawn(*info->properties)) {
+        members.back().chaincodes = gossip_.FindChannel(channel)->state_infos().own_chaincodes();
+      }
     }
   }
   for (const channel::ChannelMember& peer : gossip_.PeersOfChannel(channel)) {

@@ -71,14 +71,16 @@ std::string Node::FindPeerFault() const {
   return host_fault_;
 }
 
-// The endpoint is published with the first listed channel, and then stays. Without it the peer would lose the other
+// The endpoint is published when the first channel needs it, and then stays. Without it the peer would lose the other
 // organisations, which it needs for private data and to compare its world state.
 void Node::UpdateListing() {
   const bool has_listed =
       std::ranges::any_of(channels_, [](const auto& entry) { return IsListed(entry.second->serving().state); });
-  if (has_listed && !gossip_.Self().has_external_endpoint()) {
+  const auto needs_endpoint = [](const auto& entry) { return entry.second->serving().needs_endpoint; };
+  if (std::ranges::any_of(channels_, needs_endpoint) && !gossip_.Self().has_external_endpoint()) {
     gossip_.membership().UpdateExternalEndpoint(config_.listing.endpoint);
-    environment_.log.Info("{} is published: discovery lists this peer", config_.listing.endpoint);
+    environment_.log.Info("{} is published{}", config_.listing.endpoint,
+                          has_listed ? ": discovery lists this peer" : "");
   }
   for (const auto& [name, channel] : channels_) channel->UpdateWithdrawal();
   listed_.Set(has_listed ? 1 : 0);

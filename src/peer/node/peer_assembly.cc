@@ -133,21 +133,10 @@ void PeerAssembly::BeginDrain(base::Task done) {
       if (node_->FindChannel(name)->Resign()) environment_.log.Info("channel {}: handing the leadership over", name);
     }
   };
-  const auto needs_successor = [this] {
-    return node_ != nullptr && std::ranges::any_of(node_->Channels(), [this](const std::string& name) {
-             return node_->FindChannel(name)->NeedsSuccessor();
-           });
-  };
-  if (needs_successor()) {
-    environment_.log.Info("waiting up to {} s for a Fabric peer to take over as the leader",
-                          Drain::kSuccessorWait / std::chrono::seconds(1));
-  }
-  drain_ = std::make_unique<Drain>(environment_.executor, host_.control, environment_.log,
-                                   Drain::Options{.delay = configuration().drain_delay,
-                                                  .timeout = configuration().drain_timeout,
-                                                  .resign = resign,
-                                                  .needs_successor = needs_successor},
-                                   std::move(done));
+  drain_ = std::make_unique<Drain>(
+      environment_.executor, host_.control, environment_.log,
+      Drain::Options{.delay = configuration().drain_delay, .timeout = configuration().drain_timeout, .resign = resign},
+      std::move(done));
   if (readiness_) readiness_->Check();
 }
 

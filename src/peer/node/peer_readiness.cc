@@ -89,7 +89,7 @@ std::vector<FailedCheck> PeerReadiness::FindReasons() {
       served_.insert(name);
       continue;
     }
-    is_starting = is_starting || (!was_ready_ && IsOnItsWay(channel.state));
+    is_starting = is_starting || (!was_ready_ && IsOnItsWay(channel.state) && !channel.is_stuck);
     reasons.push_back({.component = IsOnItsWay(channel.state) ? "catchup" : "channel",
                        .reason = fmt::format("channel {}: {}", name, channel.reason)});
   }

@@ -17,15 +17,17 @@ enum class ServingState : std::uint8_t {
   kDisputed,    // Other organisations agree on another world state.
   kRecovering,  // The world state is below a height that applications may have seen.
   kPeerFault,   // The whole peer has a fault, such as a full disk or an expired certificate.
-  kStalled,     // The height stands still, although another peer of the organisation is ahead.
+  kStalled,     // The peer does not keep up with a serving sibling, or the configuration does not admit it.
   kCatchingUp,  // The channel is not yet up to date after a join, a start or one of the states above.
-  kConnecting,  // Discovery lists the peer, but its gateway does not know all endorsers yet.
+  kConnecting,  // Discovery lists the peer, but it lacks the chain's end, private data or endorsers.
   kServing,     // The channel is listed and ready, however far load puts validation behind.
 };
 
 struct ServingStatus {
   ServingState state = ServingState::kCatchingUp;
-  std::string reason{};  // This explains the state to an operator. It is empty for kServing.
+  std::string reason{};         // This explains the state to an operator. It is empty for kServing.
+  bool is_stuck = false;        // The channel has not served yet and does not advance, so others need not wait for it.
+  bool needs_endpoint = false;  // The external endpoint is needed, for applications or to meet other organisations.
 };
 
 // Returns the name of the state in metrics and in `node status`.

@@ -16,6 +16,7 @@
 #include "os/read_file.h"
 #include "runtime/genesis_fetch.h"
 #include "runtime/peer.h"
+#include "runtime/peer_channels.h"
 
 namespace grapevine::runtime {
 
@@ -74,9 +75,9 @@ bool HasChannel(const Peer& peer, const std::string& name) {
          std::ranges::count(peer.OpeningChannels(), name) > 0;
 }
 
-Declarations::Declarations(base::Environment environment, Peer& peer, base::FileSystem& files,
+Declarations::Declarations(base::Environment environment, Peer& peer, PeerChannels& channels, base::FileSystem& files,
                            delivery::Dialer& orderers)
-    : environment_(std::move(environment)), peer_(peer), files_(files), orderers_(orderers) {
+    : environment_(std::move(environment)), peer_(peer), channels_(channels), files_(files), orderers_(orderers) {
   for (const auto& declared : peer.configuration().declared_chaincodes) entries_.emplace_back().chaincode = &declared;
   for (const auto& declared : peer.configuration().declared_channels) entries_.emplace_back().channel = &declared;
   for (Entry& entry : entries_) entry.step = environment_.executor.After({}, [this, &entry] { Attempt(entry); });
@@ -208,6 +209,7 @@ void Declarations::FetchOrigin(Entry& entry) {
   Run(
       entry, [declared = *entry.channel] { return LoadDeclaredOrderers(declared); },
       [this, &entry, fetched](const std::vector<delivery::OrdererAddress>& addresses) {
+        channels_.SetDeclaredOrderers(entry.channel->name, addresses);
         entry.fetch = std::make_unique<GenesisFetch>(environment_, orderers_, peer_.identity(), entry.channel->name,
                                                      addresses, fetched);
       });

@@ -20,6 +20,7 @@ namespace grapevine::runtime {
 
 class GenesisFetch;
 class Peer;
+class PeerChannels;
 
 // Returns whether the peer has the channel in any state: running, opening, stopped, paused or left out by a take-over.
 bool HasChannel(const Peer& peer, const std::string& name);
@@ -35,8 +36,9 @@ class Declarations {
   static constexpr base::Duration kLongestRetry = std::chrono::seconds(10);
   static constexpr base::Duration kLongestCostlyRetry = std::chrono::minutes(5);  // for snapshots and builds
 
-  // `peer`, `files` and `orderers` must outlive it.
-  Declarations(base::Environment environment, Peer& peer, base::FileSystem& files, delivery::Dialer& orderers);
+  // The references must outlive it.
+  Declarations(base::Environment environment, Peer& peer, PeerChannels& channels, base::FileSystem& files,
+               delivery::Dialer& orderers);
   ~Declarations();
   Declarations(const Declarations&) = delete;
   Declarations& operator=(const Declarations&) = delete;
@@ -85,6 +87,7 @@ class Declarations {
 
   const base::Environment environment_;
   Peer& peer_;
+  PeerChannels& channels_;
   base::FileSystem& files_;
   delivery::Dialer& orderers_;
   std::list<Entry> entries_;  // An entry is removed when it has succeeded.

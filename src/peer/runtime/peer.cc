@@ -397,7 +397,8 @@ Result<void> Peer::StartNode() {
   membership_changes_ = node()->gossip().membership().OnChange([this] { PersistIncarnation(); });
   node()->Start();
   channels_->SetNode(node(), crypto_.get(), assembly_->services());
-  if (!declarations_) declarations_ = std::make_unique<Declarations>(MakeEnvironment(), *this, host_.files, *orderers_);
+  if (!declarations_)
+    declarations_ = std::make_unique<Declarations>(MakeEnvironment(), *this, *channels_, host_.files, *orderers_);
   return {};
 }
 

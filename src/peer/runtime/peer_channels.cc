@@ -503,8 +503,14 @@ ChannelStorage PeerChannels::StorageOf(const std::string& name) const {
 node::AppliedConfiguration PeerChannels::Describe(const std::string& name, const msp::ChannelConfigPtr& config) const {
   node::AppliedConfiguration applied{
       .join = node::MakeJoinMessage(*config), .orderers = delivery::MakeOrdererSources(*config), .config = config};
+  if (declared_orderers_.contains(name)) applied.orderers.declared = declared_orderers_.at(name);
   if (parts_.hooks.configuration) parts_.hooks.configuration(name, applied);
   return applied;
+}
+
+void PeerChannels::SetDeclaredOrderers(const std::string& name, const std::vector<delivery::OrdererAddress>& orderers) {
+  declared_orderers_[name] = orderers;
+  if (auto* running = node_ != nullptr ? node_->FindChannel(name) : nullptr) running->SetDeclaredOrderers(orderers);
 }
 
 // ---- Leaving, and whatever else ends it

@@ -66,6 +66,9 @@ class PeerChannels {
   base::Result<void> Leave(const std::string& name);
   void Leave(const std::string& name, Done done);
 
+  // Adds sources of blocks to a channel, which need not be joined yet.
+  void SetDeclaredOrderers(const std::string& name, const std::vector<delivery::OrdererAddress>& orderers);
+
   // Tells which of them do not accept the identity and the files in force, as each configuration block does.
   void CheckOwnCertificates() const;
 
@@ -158,6 +161,7 @@ class PeerChannels {
   std::map<std::string, Channel> channels_;
   std::map<std::string, base::Error> stopped_;                       // why; also while they are joined again
   std::map<std::string, std::weak_ptr<const void>> private_stores_;  // by channel, also after it was left
+  std::map<std::string, std::vector<delivery::OrdererAddress>> declared_orderers_;
   std::vector<std::string> paused_;
   std::map<std::string, std::string> left_out_;  // why the take-over has left them out, and what to do
   std::vector<base::Task> when_open_;

@@ -95,13 +95,5 @@ TEST_F(DrainStepsTest, KeepsResigningWhileCallsMayStillCome) {
   EXPECT_GT(resignations_, 0);
 }
 
-TEST_F(DrainStepsTest, WaitsForASuccessorAndThenForQuiet) {
-  options_.needs_successor = [this, until = executor_.Now() + 10s] { return executor_.Now() <= until; };
-  open_call_ = "/gateway.Gateway/Endorse";
-  EXPECT_EQ(RunDrain().first, 12'000);
-  options_.needs_successor = [] { return true; };
-  EXPECT_EQ(RunDrain().first, Drain::kSuccessorWait / 1ms);
-}
-
 }  // namespace
 }  // namespace grapevine::node

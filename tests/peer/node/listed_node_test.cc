@@ -94,14 +94,17 @@ class ListedNodeTest : public ::testing::Test {
     Start(foreign_, {.endpoint = foreign_.host.endpoint(), .always = true}, nullptr);
   }
   // Returns the height at which the other organisation's discovery lists the node, or 0 if it does not. A Fabric peer
-  // goes by the signed state info, and must come to the same result.
+  // goes by the signed state info, in which a withdrawn peer is a member without any chaincode.
   std::uint64_t HeightSeen(const std::string& name = kChannel) {
     for (const services::Member& member : GossipMembers(foreign_.node->gossip()).OfChannel(name)) {
       if (member.is_self) continue;
       const wire::Envelope info = foreign_.node->gossip().PeersOfChannel(name).at(0).state_info;
-      const bool has_left = wire::DecodeMessage(info.payload())->As<wire::StateInfo>()->properties->left_channel;
-      EXPECT_EQ(member.external_endpoint.empty(), has_left);
-      if (!has_left) return member.height;
+      const wire::Properties told = *wire::DecodeMessage(info.payload())->As<wire::StateInfo>()->properties;
+      EXPECT_FALSE(told.left_channel);
+      const bool is_withdrawn = member.external_endpoint.empty();
+      EXPECT_THAT(told.chaincodes, ::testing::ElementsAre(::testing::Field(
+                                       &wire::Chaincode::name, is_withdrawn ? "_withdrawn" : "_lifecycle")));
+      if (!is_withdrawn) return member.height;
     }
     return 0;
   }
@@ -152,6 +155,7 @@ TEST_F(ListedNodeTest, AWithdrawnPeerKeepsItsMembersAndReturns) {
   follower.SetDispute("others differ", 5);
   EXPECT_TRUE(world_.scheduler().RunUntil([&] { return HeightSeen() == 0; }, 2s));
   EXPECT_THAT(own_.node->listing_obstacle(), HasSubstr("others differ"));
+  EXPECT_EQ(GossipMembers(own_.node->gossip()).OfChannel(kChannel).at(0).chaincodes.at(0).name, "_lifecycle");
   EXPECT_FALSE(world_.scheduler().RunUntil([&] { return own_.node->gossip().PeersOfChannel(kChannel).empty(); }, 2min));
   follower.SetDispute({});
   EXPECT_TRUE(world_.scheduler().RunUntil([&] { return HeightSeen() == 10; }, 2s));

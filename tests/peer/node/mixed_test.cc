@@ -86,17 +86,16 @@ TEST(MixedPush, UsesAFarLinkThatIsWide) {
   EXPECT_EQ(network.PushedBy(0), 3U * 8);
 }
 
-TEST(MixedStandby, TheEndOfAFabricLeaderCostsNoWait) {
-  for (const char* programs : {"fgff", "fgg", "fg"}) {
+TEST(MixedStandby, TakesOverFromALeaderThatHasEndedAndPullsNothingBefore) {
+  for (const char* programs : {"fgff", "fgg", "fg", "gfg"}) {
     SCOPED_TRACE(programs);
     MixedNetwork network(1, {.programs = programs});
     ASSERT_TRUE(network.Settle());
-    EXPECT_EQ(network.orderer(0).streams(), 2U);
+    EXPECT_EQ(network.orderer(0).streams(), 1U);
     network.peer(0).Crash(CrashKind::kProcess);
-    EXPECT_LE(network.Measure(40, 200, 1s).longest, 100ms);
-    ASSERT_EQ(network.Leaders(0).size(), 1U);
-    // A single Grapevine peer lets a Fabric peer lead. Among Grapevine's peers the standby ends.
-    EXPECT_EQ(network.orderer(0).streams(), network.size() == 4 ? 2U : 1U);
+    EXPECT_LE(network.Measure(30, 200, 1s).longest, 700ms);
+    EXPECT_EQ(network.Leaders(0).size(), 1U);
+    EXPECT_EQ(network.orderer(0).streams(), 1U);
   }
 }
 
@@ -109,37 +108,49 @@ TEST(MixedStandby, CanBeSwitchedOff) {
   EXPECT_GT(network.Measure(1).longest, 1s);
 }
 
-TEST(MixedStandby, OneWithoutOrderersIsReplacedAndStaysSupplied) {
-  MixedNetwork network(1, {.programs = "fgg"});
-  ASSERT_TRUE(network.Settle());
-  const std::size_t standby = network.Pulls(1) ? 1 : 2;
-  network.SetOrdererReachable(standby, false);
-  network.RunFor(40s);
-  EXPECT_TRUE(network.Pulls(3 - standby));
-  EXPECT_TRUE(network.peer(standby).Find(kName)->is_supplied());
-}
-
-TEST(MixedStandby, AStoppingLeaderLeavesNoGap) {
-  for (const std::string programs : {"gfg", "gff"}) {
-    SCOPED_TRACE(programs);
-    MixedNetwork network(1, {.programs = programs});
+TEST(MixedStandby, ABrokenConnectionAloneDeposesNoLeader) {
+  for (const bool is_dialable : {true, false}) {
+    SCOPED_TRACE(is_dialable);
+    MixedNetwork network(1, {.programs = "fgf"});
+    simulation::Host& leader = network.peer(0).host();
+    simulation::Host& standby = network.peer(1).host();
     ASSERT_TRUE(network.Settle());
-    network.peer(0).Drain([] {});
-    EXPECT_LE(network.Measure(6, 200).longest, 100ms);
-    EXPECT_EQ(network.peer(0).running(), programs == "gff");
-    EXPECT_LE(network.Measure(50, 200).longest, 100ms);
-    EXPECT_FALSE(network.peer(0).running());
+    network.network().SetDialable(standby, leader, is_dialable);
+    int takeovers = 0;
+    for (int i = 0; i < 5; ++i) {
+      const bool has_led = network.Pulls(1);
+      network.network().ResetConnections(standby, leader);
+      if (!has_led && network.RunUntil([&] { return network.Pulls(1); }, 2s)) ++takeovers;
+      network.RunFor(20s);
+    }
+    // A new firewall looks like the leader's end, but only once.
+    EXPECT_LE(takeovers, is_dialable ? 0 : 1);
   }
 }
 
-TEST(MixedStandby, ALeaderStopsEvenIfNoFabricPeerStands) {
-  const auto first_elects = [](std::size_t i, NodePeerOptions& peer) {
-    peer.channel.election.use_leader_election = i == 0;
-  };
-  MixedNetwork network(1, {.programs = "gf", .adjust = first_elects});
+TEST(MixedStandby, TakesOverFromAStoppingLeader) {
+  MixedNetwork network(1, {.programs = "gfg"});
   ASSERT_TRUE(network.Settle());
   network.peer(0).Drain([] {});
-  EXPECT_TRUE(network.RunUntil([&] { return !network.peer(0).running(); }, 29s));
+  EXPECT_LE(network.Measure(50, 200).longest, 200ms);
+  EXPECT_FALSE(network.peer(0).running());
+}
+
+TEST(MixedStandby, ALeaderOfFabricsPeersStopsAtOnce) {
+  MixedNetwork network(1, {.programs = "gff"});
+  ASSERT_TRUE(network.Settle());
+  network.peer(0).Drain([] {});
+  EXPECT_TRUE(network.RunUntil([&] { return !network.peer(0).running(); }, 3s));
+  EXPECT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 25s));
+}
+
+TEST(MixedStandby, ALeaderThatHasResignedStopsPullingBeforeAFabricPeerStarts) {
+  MixedNetwork network(1, {.programs = "gf"});
+  ASSERT_TRUE(network.Settle());
+  ASSERT_TRUE(network.peer(0).Find(kName)->Resign());
+  ASSERT_TRUE(network.RunUntil([&] { return !network.Pulls(0); }, 21s));
+  EXPECT_FALSE(network.RunUntil([&] { return network.Pulls(1); }, 4s));
+  EXPECT_TRUE(network.RunUntil([&] { return network.Pulls(1); }, 2s));
 }
 
 TEST(MixedRescue, PeersWithoutOrderersGetBlocksFromTheirSiblings) {

@@ -6,6 +6,7 @@
 
 #include "node/peer_assembly.h"
 #include "node/serving_node.h"
+#include "simulation/model_orderer.h"
 #include "simulation/server_control.h"
 #include "simulation/simulated_crypto.h"
 
@@ -46,13 +47,13 @@ class ReadyPeerTest : public ::testing::Test {
                      .config = config})
         .Start();
   }
-  void Join(const std::string& name) {
+  void Join(const std::string& name, const delivery::OrdererSources& orderers = {}) {
     StoredChannel& stored = channels_.try_emplace(name, *this, name).first->second;
     if (stored.ledger->height() == 0) Store(name, stored.blocks.genesis());
     const channel::JoinMessage join{.organizations = {"Org1MSP"}, .anchor_peers = {}};
     ASSERT_TRUE(peer_.node()->JoinChannel({.name = name,
                                            .ledger = *stored.ledger,
-                                           .configuration = {.join = join, .orderers = {}},
+                                           .configuration = {.join = join, .orderers = orderers},
                                            .apply = {},
                                            .committed = {},
                                            .state = &stored.state}));
@@ -112,6 +113,38 @@ TEST_F(ReadyPeerTest, AStartWaitsForAllChannelsWithoutAFaultAndThenOneSuffices) 
   EXPECT_TRUE(IsReadyAfter(1s));
   FollowerOf("b").SetDispute("others differ", 0);
   EXPECT_FALSE(IsReadyAfter(1s));
+}
+
+TEST_F(ReadyPeerTest, OnlyALedgerThatHasServedStartsWithoutOrderers) {
+  simulation::Host& orderer_host = world_.AddHost("orderer");
+  simulation::OrderedChain chain(authority_, "b");
+  delivery::OrdererSources orderers;
+  orderers.addresses = {orderer_host.endpoint()};
+  const auto rejoin = [&] {
+    peer_.node()->LeaveChannel("b");
+    world_.scheduler().RunFor(2s);
+    Join("b", orderers);
+  };
+  Join("b", orderers);
+  Store("b", channels_.at("b").blocks.Next({.value_bytes = 1}));
+  rejoin();
+  EXPECT_TRUE(IsReadyAfter(1min)) << "the other channel does not wait for ever";
+  EXPECT_EQ(StateOf("b"), "connecting");
+  std::optional<simulation::ModelOrderer> orderer(std::in_place, orderer_host, chain);
+  world_.scheduler().RunFor(15s);
+  EXPECT_EQ(StateOf("b"), "serving");
+  orderer.reset();
+  rejoin();
+  world_.scheduler().RunFor(15s);
+  EXPECT_EQ(StateOf("b"), "serving");
+}
+
+TEST_F(ReadyPeerTest, APeerIsReadyOnlyWhileTheConfigurationAdmitsIt) {
+  authority_.SetReaders("a", {"Org2MSP"});
+  EXPECT_FALSE(IsReadyAfter(1min));
+  EXPECT_THAT(peer_.node()->listing_obstacle(), ::testing::HasSubstr("does not admit this peer"));
+  authority_.SetReaders("a", {"Org1MSP"});
+  EXPECT_TRUE(IsReadyAfter(3s));
 }
 
 TEST_F(ReadyPeerTest, LoadMakesNoPeerUnready) {

@@ -1,73 +1,141 @@
-// The serving state of one channel, over time.
+// The serving state of one channel, as its own height and those of orderers and other peers change.
 #include "node/serving_rule.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "simulation/world.h"
 
 namespace grapevine::node {
 namespace {
 
 using namespace std::chrono_literals;
 
+// The ledger is new, and has the 100 blocks of its chain.
 class ServingRuleTest : public ::testing::Test {
  protected:
-  // Updates the rule now and after `time`, and returns the name of the second state.
-  std::string After(base::Duration time) {
-    rule_.Update(now_, facts_);
-    now_ += time;
-    return NameOf(rule_.Update(now_, facts_).state);
+  // Calls `step` and updates the rule once a second, and returns the name of the last state.
+  std::string After(base::Duration time, const std::function<void()>& step = [] {}) {
+    for (; time > 0s; time -= 1s) {
+      world_.scheduler().RunFor(1s);
+      step();
+      heights_.Update(facts_.stored, facts_.progress.judged, peers_);
+      status_ = rule_.Update(executor_.Now(), facts_);
+    }
+    return NameOf(status_.state);
   }
+  void Reach(std::uint64_t height) { facts_.stored = facts_.progress.judged = height; }
+  base::Handle Ask(std::function<void(base::Result<std::uint64_t>)> done) {
+    ++queries_;
+    return executor_.After(10ms, [this, done = std::move(done)] { done(chain_); });
+  }
+  void LoseOrderers() { chain_ = base::Fail(base::ErrorCode::kUnavailable, "connection refused"); }
 
-  base::SteadyTime now_;
-  ServingRule rule_{{}, now_};
-  ServingFacts facts_{.progress = {.judged = 100, .known = 100}};
+  simulation::World world_{1};
+  base::Executor& executor_ = world_.AddHost("peer").environment().executor;
+  base::Result<std::uint64_t> chain_ = 100;
+  int queries_ = 0;
+  PeerHeights peers_;
+  ChainHeights heights_{executor_, [this](auto done) { return Ask(std::move(done)); }};
+  ServingRule rule_{{}, heights_, executor_.Now()};
+  ServingFacts facts_{.progress = {.judged = 100}, .stored = 100, .is_new_ledger = true};
+  ServingStatus status_;
 };
 
-TEST_F(ServingRuleTest, OrderersAndOrganisationsThatAreDownOnlyDelayTheStart) {
-  facts_.unknown_organizations = "Org2MSP";
-  facts_.progress.judged = 79;
-  EXPECT_EQ(After(1h), "catchingUp");
-  facts_.progress.judged = 80;
-  EXPECT_EQ(After(9s), "catchingUp");
+TEST_F(ServingRuleTest, ANewLedgerServesOnlyAtTheEndThatTheChainHasByThen) {
+  Reach(13);
+  EXPECT_EQ(After(1min, [&] { Reach(facts_.stored + 1); }), "catchingUp");
+  EXPECT_FALSE(status_.is_stuck);
+  chain_ = 200;
+  Reach(100);
+  EXPECT_EQ(After(2s), "catchingUp");
+  Reach(199);
   EXPECT_EQ(After(1s), "connecting");
-  EXPECT_EQ(After(9s), "connecting");
+  Reach(200);
+  facts_.fetches_private_data = true;
+  EXPECT_EQ(After(1min), "connecting");
+  facts_.fetches_private_data = false;
+  EXPECT_EQ(After(1min), "serving");
+  EXPECT_EQ(queries_, 2);
+}
+
+TEST_F(ServingRuleTest, WithoutOrderersANewLedgerNeedsAnEstablishedPeer) {
+  LoseOrderers();
+  EXPECT_EQ(After(10min), "connecting");
+  EXPECT_THAT(status_.reason, ::testing::HasSubstr("connection refused"));
+  EXPECT_TRUE(status_.is_stuck);
+  peers_.most_established = 150;
+  EXPECT_EQ(After(1min), "catchingUp");
+  Reach(150);
   EXPECT_EQ(After(1s), "serving");
 }
 
-TEST_F(ServingRuleTest, KnownHeightsShortenTheStart) {
-  facts_.progress.is_compared = true;
-  facts_.knows_chaincodes = false;
+TEST_F(ServingRuleTest, OrderersAndOrganisationsThatAreDownOnlyDelayARestart) {
+  LoseOrderers();
+  facts_.is_new_ledger = false;
+  facts_.unknown_organizations = "Org2MSP";
+  EXPECT_EQ(After(9s), "catchingUp");
+  EXPECT_EQ(After(10s), "connecting");
+  EXPECT_EQ(After(1s), "serving");
+}
+
+TEST_F(ServingRuleTest, ARestartWaitsForTheChainsEndWhileBlocksArrive) {
+  facts_.is_new_ledger = false;
+  chain_ = 1000;
+  EXPECT_EQ(After(5min, [&] { Reach(facts_.stored + 1); }), "catchingUp");
+  EXPECT_EQ(After(30s), "serving");
+}
+
+TEST_F(ServingRuleTest, OnlyAServingSiblingThatIsFarAheadKeepsTheEndpointHidden) {
+  chain_ = peers_.serving_sibling = 1000;
+  After(1min);
+  EXPECT_FALSE(status_.needs_endpoint);
+  peers_ = {};
   EXPECT_EQ(After(1s), "catchingUp");
-  EXPECT_EQ(After(1s), "connecting");
-  facts_.progress.is_compared = false;
-  facts_.knows_chaincodes = true;
-  EXPECT_EQ(After(0s), "serving");
+  EXPECT_TRUE(status_.needs_endpoint);
 }
 
 TEST_F(ServingRuleTest, LoadNeitherEndsServingNorPreventsItsReturn) {
-  ASSERT_EQ(After(10s), "serving");
-  facts_.progress.known = 10'000;
-  facts_.sibling_height = 100;
-  EXPECT_EQ(After(1h), "serving");
+  ASSERT_EQ(After(2s), "serving");
+  chain_ = facts_.stored = 10'000;
+  peers_.serving_sibling = 100;
+  EXPECT_EQ(After(10min), "serving");
+  facts_.exclusion = "the certificate is revoked";
+  EXPECT_EQ(After(1s), "stalled");
   facts_.peer_fault = "the disk is full";
-  EXPECT_EQ(After(0s), "peerFault");
+  EXPECT_EQ(After(1s), "peerFault");
   facts_.refusal = ServingState::kDisputed;
-  EXPECT_EQ(After(0s), "disputed");
+  EXPECT_EQ(After(1s), "disputed");
   facts_.refusal.reset();
-  facts_.peer_fault.clear();
-  EXPECT_EQ(After(0s), "serving");
+  facts_.peer_fault = facts_.exclusion = "";
+  EXPECT_EQ(After(1s), "serving");
 }
 
-TEST_F(ServingRuleTest, OnlyAPeerThatStandsStillBehindASiblingIsStalled) {
-  ASSERT_EQ(After(10s), "serving");
-  facts_.sibling_height = facts_.progress.known = 1000;
-  EXPECT_EQ(After(29s), "serving");
-  ++facts_.progress.judged;
-  EXPECT_EQ(After(29s), "serving");
-  EXPECT_EQ(After(1s), "stalled");
-  ++facts_.progress.judged;
-  EXPECT_EQ(After(0s), "catchingUp");
-  facts_.sibling_height = 0;
-  EXPECT_EQ(After(0s), "serving") << "the sibling is gone";
+TEST_F(ServingRuleTest, APeerMustKeepUpWithItsSiblingInTimeAndNotInBlocks) {
+  ASSERT_EQ(After(2s), "serving");
+  peers_.serving_sibling = 600;
+  std::uint64_t own_rate = 50;
+  const auto grow = [&] {
+    peers_.second_greatest = peers_.serving_sibling += 50;
+    Reach(facts_.stored + own_rate);
+  };
+  EXPECT_EQ(After(5min, grow), "serving");
+  own_rate = 1;
+  EXPECT_EQ(After(25s, grow), "stalled");
+  EXPECT_EQ(After(5min, grow), "stalled");
+  peers_.serving_sibling = 0;
+  EXPECT_EQ(After(1s), "serving") << "the sibling is gone";
+  EXPECT_EQ(queries_, 1);
+}
+
+TEST_F(ServingRuleTest, OneClaimCountsOnlyIfNothingContradictsIt) {
+  peers_.serving_sibling = peers_.most_established = UINT64_MAX;
+  EXPECT_EQ(After(2min), "serving");
+  LoseOrderers();
+  peers_.second_greatest = 100;
+  EXPECT_EQ(After(2min), "serving");
+  peers_.second_greatest = 0;
+  EXPECT_EQ(After(31s), "stalled");
 }
 
 }  // namespace
