@@ -43,6 +43,11 @@ class DeclarationsTest : public ::testing::Test {
     options.configuration.declared_channels = read.declared_channels;
     options.configuration.declared_chaincodes = read.declared_chaincodes;
     options.opens_in_background = true;
+    // The configured orderer is down, and would keep a new channel from becoming ready.
+    options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
+      applied.orderers.addresses.clear();
+      applied.orderers.organizations.clear();
+    };
     peer_.reset();
     peer_ = world_.Start(std::move(options));
   }
@@ -149,6 +154,9 @@ TEST_F(DeclarationsTest, AsksTheOrderersInTurnUntilOneHasTheChannel) {
   world_.manual_time.Advance(Declarations::kFirstRetry);
   ASSERT_TRUE(Validates("mychannel"));
   EXPECT_THAT(peer_->declarations()->Errors(), IsEmpty());
+  CheckReadiness(*peer_);
+  EXPECT_TRUE(Until([&] { return peer_->node()->FindChannel("mychannel")->progress().is_compared; }))
+      << "a declared orderer tells the chain's height";
 }
 
 TEST_F(DeclarationsTest, ASnapshotIsNeededOnlyForTheJoin) {

@@ -22,7 +22,7 @@ std::vector<std::string> ReadinessReasons(const std::vector<FailedCheck>& checks
   return reasons;
 }
 
-// The peer has no TLS, its time is the test's, and its orderer is down.
+// The peer has no TLS, its time is the test's, and its channel has no orderer.
 class PeerReadinessTest : public ::testing::Test {
  protected:
   PeerReadinessTest() {
@@ -30,6 +30,9 @@ class PeerReadinessTest : public ::testing::Test {
     options.configuration.tls = {};
     options.configuration.election.org_leader = true;
     options.files.tls = {};
+    options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
+      applied.orderers = {};
+    };
     peer_ = world_.Start(std::move(options));
     const base::Handle dial = transport_.Dial(peer_->endpoint(), test::kDeadline,
                                               [&](auto dialled) { connection_ = std::move(dialled.value()); });
