@@ -1,0 +1,125 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"comparison/plan"
+)
+
+const (
+	firstChaincodePort = 16000
+	// A supervisor starts a crashed chaincode again after this time.
+	restartDelay = time.Second
+)
+
+// A deployment is the chaincode's definition, and a service for each organisation.
+type deployment struct {
+	network
+	onCrash           func()
+	services          [2]*service
+	sequence          int
+	collectionChanges int
+}
+
+func (d *deployment) serviceOf(peer plan.Peer) *service { return d.services[peer.Organisation-1] }
+
+// upgrade deploys new packages. The earlier services keep running for peers that are behind.
+func (d *deployment) upgrade() error {
+	for i := range d.services {
+		name := fmt.Sprintf("bank%d.org%d", d.sequence+1, i+1)
+		address := fmt.Sprint("127.0.0.1:", firstChaincodePort+len(d.services)*d.sequence+i)
+		id, packageErr := d.ask("make_package", name, address)
+		output, outputErr := os.Create(filepath.Join(d.folder, "logs", name+".log"))
+		if err := errors.Join(packageErr, outputErr); err != nil {
+			return err
+		}
+		command := []string{os.Args[0], "chaincode", id, address}
+		if d.plan.Shim != "Go" {
+			command = []string{"node", inCheckout("tests/comparison/chaincode.js"), id, address}
+		}
+		d.services[i] = &service{name: name, packageID: id, command: command, output: output, onCrash: d.onCrash}
+		if err := errors.Join(d.services[i].start(), d.do("wait_port", address, "60"),
+			d.doAt(names(d.plan.PeersOf(i+1)), "install_package", name)); err != nil {
+			return err
+		}
+	}
+	return d.define()
+}
+
+// changeCollections adds a collection, and lets the bank's go to one more peer.
+func (d *deployment) changeCollections() error {
+	d.collectionChanges++
+	return d.define()
+}
+
+// define keeps the channel's endorsement policy, so public transfers need both organisations. Private ones need either.
+func (d *deployment) define() error {
+	const either = "OR('Org1MSP.member','Org2MSP.member')"
+	var collections []map[string]any
+	for i := range d.collectionChanges + 1 {
+		collections = append(collections, map[string]any{
+			"name": collectionName(i), "policy": either, "endorsementPolicy": map[string]string{"signaturePolicy": either},
+			"requiredPeerCount": d.plan.RequiredPeers, "maxPeerCount": d.plan.MaxPeers + d.collectionChanges, "memberOnlyRead": true,
+		})
+	}
+	if err := writeJSON(d.folder+"/collections.json", collections); err != nil {
+		return err
+	}
+	d.sequence++
+	return d.do("define", fmt.Sprint(d.sequence), d.services[0].packageID, d.services[1].packageID)
+}
+
+func collectionName(number int) string { return fmt.Sprint("accounts", number) }
+
+// A service is the process of one package.
+type service struct {
+	name, packageID string
+	command         []string
+	output          *os.File
+	onCrash         func()
+	process         atomic.Pointer[os.Process]
+}
+
+func (s *service) start() error {
+	command := exec.Command(s.command[0], s.command[1:]...)
+	command.Env = append(os.Environ(), "NODE_PATH="+nodeFolder()+"/node_modules", "CORE_CHAINCODE_LOGGING_LEVEL=ERROR")
+	command.Stdout, command.Stderr = s.output, s.output
+	if err := command.Start(); err != nil {
+		return err
+	}
+	s.process.Store(command.Process)
+	go func() {
+		// A process that a signal has ended was killed on purpose.
+		if _ = command.Wait(); !command.ProcessState.Exited() {
+			return
+		}
+		s.onCrash()
+		pause(restartDelay)
+		if err := s.start(); err != nil {
+			log.Fatal(err)
+		}
+	}()
+	return nil
+}
+
+func (s *service) kill(downtime time.Duration) error {
+	if err := s.process.Load().Kill(); err != nil {
+		return err
+	}
+	pause(downtime)
+	return s.start()
+}
+
+func (s *service) freeze(duration time.Duration) error {
+	err := s.process.Load().Signal(syscall.SIGSTOP)
+	pause(duration)
+	return errors.Join(err, s.process.Load().Signal(syscall.SIGCONT))
+}
