@@ -158,9 +158,9 @@ func (b *bank) leave(peers []plan.Peer) {
 	pause(history.SlowCall)
 }
 
-func (b *bank) awaitHealing() bool {
+func (b *bank) awaitHealing(limit time.Duration) bool {
 	since := b.clock.now()
-	return poll(patience, func() (isHealed bool) {
+	return poll(limit, func() (isHealed bool) {
 		b.locked(func() { isHealed = b.history.IsHealed(since, b.clock.now()) })
 		return isHealed
 	})

@@ -31,8 +31,8 @@ type deployment struct {
 
 func (d *deployment) serviceOf(peer plan.Peer) *service { return d.services[peer.Organisation-1] }
 
-// upgrade deploys new packages. The earlier services keep running for peers that are behind.
-func (d *deployment) upgrade() error {
+// approveUpgrade starts, installs and approves new packages. The earlier services keep running for peers that are behind.
+func (d *deployment) approveUpgrade() error {
 	for i := range d.services {
 		name := fmt.Sprintf("bank%d.org%d", d.sequence+1, i+1)
 		address := fmt.Sprint("127.0.0.1:", firstChaincodePort+len(d.services)*d.sequence+i)
@@ -51,17 +51,17 @@ func (d *deployment) upgrade() error {
 			return err
 		}
 	}
-	return d.define()
+	return d.approve()
 }
 
-// changeCollections adds a collection, and lets the bank's go to one more peer.
-func (d *deployment) changeCollections() error {
+// approveCollections adds a collection, and lets the bank's go to one more peer.
+func (d *deployment) approveCollections() error {
 	d.collectionChanges++
-	return d.define()
+	return d.approve()
 }
 
-// define keeps the channel's endorsement policy, so public transfers need both organisations. Private ones need either.
-func (d *deployment) define() error {
+// approve keeps the channel's endorsement policy, so public transfers need both organisations. Private ones need either.
+func (d *deployment) approve() error {
 	const either = "OR('Org1MSP.member','Org2MSP.member')"
 	var collections []map[string]any
 	for i := range d.collectionChanges + 1 {
@@ -74,8 +74,10 @@ func (d *deployment) define() error {
 		return err
 	}
 	d.sequence++
-	return d.do("define", fmt.Sprint(d.sequence), d.services[0].packageID, d.services[1].packageID)
+	return d.do("approve", fmt.Sprint(d.sequence), d.services[0].packageID, d.services[1].packageID)
 }
+
+func (d *deployment) commit() error { return d.do("commit", fmt.Sprint(d.sequence)) }
 
 func collectionName(number int) string { return fmt.Sprint("accounts", number) }
 

@@ -38,9 +38,9 @@ func (s *side) inject(fault plan.Fault) error {
 	case plan.FreezeChaincode:
 		return s.deployment.serviceOf(fault.Peers[0]).freeze(fault.Duration)
 	case plan.Upgrade:
-		return s.deployment.upgrade()
+		return s.define(s.deployment.approveUpgrade, fault.Phase)
 	case plan.Collections:
-		return s.deployment.changeCollections()
+		return s.define(s.deployment.approveCollections, fault.Phase)
 	case plan.Configuration:
 		return s.do("change_batch_size")
 	case plan.Removal:
@@ -56,6 +56,15 @@ func (s *side) restart(machines []string, signal string, downtime time.Duration)
 	}
 	pause(downtime)
 	return s.doAt(machines, "start")
+}
+
+// define commits at the same phase on every side, because a new definition invalidates the transfers under way.
+func (s *side) define(approve func() error, phase float64) error {
+	if err := approve(); err != nil {
+		return err
+	}
+	s.bank.clock.awaitPhase(phase)
+	return s.deployment.commit()
 }
 
 func (s *side) loseVolume(peer plan.Peer) error {

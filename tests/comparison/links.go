@@ -74,6 +74,7 @@ func (l links) slowDown(peers []string, kilobits int, duration time.Duration) er
 		return err
 	}
 	all := slices.Collect(maps.Keys(l))
-	err = keepRules(duration, l.rules("sending", peers, all, "meta priority set 1:1"), l.rules("sending", all, peers, "meta priority set 1:2"))
+	err = keepRules(duration, l.rules("sending", peers, all, `meta priority set "1:1"`),
+		l.rules("sending", all, peers, `meta priority set "1:2"`))
 	return errors.Join(err, tc("qdisc del dev lo root"))
 }

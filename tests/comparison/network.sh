@@ -47,15 +47,24 @@ make_package() {
 
 install_package() { as_admin "$1" lifecycle chaincode install "$ART/$2/package.tgz"; }
 
-# Usage: define SEQUENCE PACKAGE_ID_OF_ORG1 PACKAGE_ID_OF_ORG2
-define() {
-  local definition=(-C "$CHANNEL" -n bank -v "$1" --sequence "$1" --collections-config "$NET/collections.json") sending endorsers
-  read -ra sending <<< "$(ord_flags org1) --waitForEventTimeout 2m"
+DEFINITION=(-C "$CHANNEL" -n bank -v 1 --collections-config "$NET/collections.json")
+
+# Usage: send_definition PEER COMMAND OPTION...
+send_definition() {
+  as_admin "$1" lifecycle chaincode "${@:2}" "${DEFINITION[@]}" -o "$ORDERER" --tls --cafile "$ORD_CA" --waitForEventTimeout 2m
+}
+
+# Usage: approve SEQUENCE PACKAGE_ID_OF_ORG1 PACKAGE_ID_OF_ORG2
+approve() {
+  send_definition peer0.org1 approveformyorg --sequence "$1" --package-id "$2" &&
+    send_definition peer0.org2 approveformyorg --sequence "$1" --package-id "$3" &&
+    POLL_INTERVAL=1 poll 60 is_approved "${DEFINITION[@]}" --sequence "$1"
+}
+
+commit() {
+  local endorsers
   read -ra endorsers <<< "$(both_peers)"
-  as_admin peer0.org1 lifecycle chaincode approveformyorg "${sending[@]}" "${definition[@]}" --package-id "$2" &&
-    as_admin peer0.org2 lifecycle chaincode approveformyorg "${sending[@]}" "${definition[@]}" --package-id "$3" &&
-    POLL_INTERVAL=1 poll 60 is_approved "${definition[@]}" &&
-    as_admin peer0.org1 lifecycle chaincode commit "${sending[@]}" "${definition[@]}" "${endorsers[@]}"
+  send_definition peer0.org1 commit --sequence "$1" "${endorsers[@]}"
 }
 
 change_batch_size() {

@@ -71,14 +71,26 @@ func (c comparison) runSeed(p plan.Plan) (err error) {
 		}
 		sides = append(sides, side)
 	}
-	// The first step starts the calls, each further one a fault, and the last one ends the calls.
-	for step := 0; step < len(p.Faults)+2 && takeStep(sides); step++ {
+	if areReady(sides) {
 		hasStarted()
-		if step > 0 && step <= len(p.Faults) {
-			log.Printf("seed %d: %v", p.Seed, p.Faults[step-1])
-		}
+		conduct(p, sides)
 	}
 	return nil
+}
+
+// conduct starts the calls, and then each fault, on all sides at the same moment. It returns early if a side has ended.
+func conduct(p plan.Plan, sides []*sideProcess) {
+	rounds := newClock()
+	takeStep(sides)
+	for _, fault := range p.Faults {
+		if !areReady(sides) {
+			return
+		}
+		rounds.awaitPhase(fault.Phase)
+		takeStep(sides)
+		log.Printf("seed %d: %v", p.Seed, fault)
+	}
+	areReady(sides)
 }
 
 // A sideProcess prints a line when it is ready for a step, and takes the step when it reads one.
@@ -101,17 +113,20 @@ func startSide(n network) (*sideProcess, error) {
 	return &sideProcess{command, input, bufio.NewScanner(output)}, command.Start()
 }
 
-// takeStep lets all sides go on at the same moment. It returns false if one of them has ended.
-func takeStep(sides []*sideProcess) bool {
+// areReady waits for all sides. It returns false if one of them has ended.
+func areReady(sides []*sideProcess) bool {
 	for _, side := range sides {
 		if !side.output.Scan() {
 			return false
 		}
 	}
+	return true
+}
+
+func takeStep(sides []*sideProcess) {
 	for _, side := range sides {
 		fmt.Fprintln(side.input)
 	}
-	return true
 }
 
 func (s *sideProcess) finish() error { return errors.Join(s.input.Close(), s.command.Wait()) }

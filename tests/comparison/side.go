@@ -12,8 +12,12 @@ import (
 	"comparison/plan"
 )
 
-// The patience for healing outlasts the samples' pullRetryThreshold and one reconnectInterval.
-const patience = 90 * time.Second
+const (
+	// The patience for healing outlasts the samples' pullRetryThreshold and one reconnectInterval.
+	patience = 90 * time.Second
+	// A Fabric peer waits for that threshold at each block whose private data is lost, such as its own approvals.
+	patienceAfterRepair = 4 * time.Minute
+)
 
 // A side is one network with its chaincodes and clients, in namespaces of its own.
 type side struct {
@@ -44,7 +48,7 @@ func (s *side) start() (err error) {
 	if s.links, err = s.network.start(); err != nil {
 		return err
 	}
-	if err := s.deployment.upgrade(); err != nil {
+	if err := s.define(s.deployment.approveUpgrade, 0); err != nil {
 		return err
 	}
 	return s.bank.open(s.folder, s.links)
@@ -61,7 +65,7 @@ func (s *side) followPlan() error {
 	}
 	s.bank.start()
 	defer s.bank.stop()
-	if !s.bank.awaitHealing() {
+	if !s.bank.awaitHealing(patience) {
 		return errors.New("calls fail before the first fault")
 	}
 	for i, fault := range s.plan.Faults {
@@ -84,7 +88,7 @@ func (s *side) goThrough(fault plan.Fault) (isHealed bool, err error) {
 	episode := history.Episode{Start: s.bank.clock.now()}
 	err = s.inject(fault)
 	episode.End = s.bank.clock.now()
-	if isHealed = s.bank.awaitHealing(); !isHealed {
+	if isHealed = s.bank.awaitHealing(patience); !isHealed {
 		episode.GaveUp, episode.Stranded = s.bank.clock.now(), s.bank.strandedPeers()
 	}
 	s.bank.locked(func() { s.bank.history.Episodes = append(s.bank.history.Episodes, episode) })
@@ -96,7 +100,7 @@ func (s *side) repair() error {
 	if err := s.restart(names(s.plan.Peers), "-TERM", 0); err != nil {
 		return err
 	}
-	if !s.bank.awaitHealing() {
+	if !s.bank.awaitHealing(patienceAfterRepair) {
 		return errors.New("calls still fail after a restart of all peers")
 	}
 	return nil

@@ -85,7 +85,8 @@ type Fault struct {
 	Peers    []Peer
 	Orderer  string
 	Duration time.Duration
-	Kilobits int // This is the rate of a slow link in each direction, per second.
+	Phase    float64 // The fault begins after this fraction of a round of calls.
+	Kilobits int     // This is the rate of a slow link in each direction, per second.
 }
 
 func (p Plan) drawKinds(random *rand.Rand) (names []string) {
@@ -109,7 +110,7 @@ func (p Plan) drawFault(random *rand.Rand, name string) (Fault, error) {
 	}
 	shape := shapes[index]
 	tenths := 10*shape.minSeconds + random.IntN(10*(shape.maxSeconds-shape.minSeconds)+1)
-	fault := Fault{Kind: shape.kind, Duration: time.Duration(tenths) * time.Second / 10}
+	fault := Fault{Kind: shape.kind, Duration: time.Duration(tenths) * time.Second / 10, Phase: random.Float64()}
 	switch shape.target {
 	case onePeer:
 		fault.Peers = []Peer{pick(random, p.Peers...)}
@@ -127,7 +128,7 @@ func (p Plan) drawFault(random *rand.Rand, name string) (Fault, error) {
 		}
 	}
 	if fault.Kind == SlowLink {
-		fault.Kilobits = pick(random, 128, 256, 512)
+		fault.Kilobits = pick(random, 64, 128, 256)
 	}
 	if fault.Kind == Removal && len(p.Neighbours()) == 0 {
 		return fault, fmt.Errorf("%s needs a Fabric peer, and seed %d has none", kind, p.Seed)
