@@ -133,6 +133,7 @@ grapevine_extended(follower ordering ca testnet)  # These are slow until gossip 
 if(GRAPEVINE_EXTENDED_TESTS AND TEST rpc)
   add_subdirectory(oracles)
 endif()
+add_subdirectory(comparison)
 add_subdirectory(interop)
 # No test runs these programs. The phase `programs` of .ci/run builds them.
 if(GRAPEVINE_JOIN_TESTS OR GRAPEVINE_SANITIZE OR GRAPEVINE_TEST_FOLDERS OR NOT GRAPEVINE_EXTENDED_TESTS)
