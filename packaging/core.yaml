@@ -19,11 +19,16 @@ peer:
   gossip:
     bootstrap: [peer0.org1.example.com:7051]            # (!) a few peers of its own organisation
     externalEndpoint: grapevine0.org1.example.com:7051  # (!) where other organisations and applications reach it
-    useLeaderElection: true                             # the same as on the organisation's other peers
-    orgLeader: false
+    useLeaderElection: false                            # With these two, the peer pulls its own blocks from the orderers.
+    orgLeader: true
     sendBuffSize: 200
     state: {enabled: true}
     pvtData: {pullRetryThreshold: 60s, pushAckTimeout: 3s, reconciliationEnabled: true}
+  deliveryclient:
+    blockGossipEnabled: false                           # Followers and elections need true: see docs/protocol/mixed.md#settings
+
+grapevine:
+  electByVariable: true                                 # CORE_PEER_GOSSIP_USELEADERELECTION=true also switches block gossip on.
 
 operations:
   listenAddress: 127.0.0.1:9443                         # /healthz, /troubles, /metrics

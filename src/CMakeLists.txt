@@ -13,6 +13,7 @@ grapevine_component(statetransfer DEPENDS channel)
 grapevine_component(election DEPENDS channel)
 grapevine_component(rpc DEPENDS base crypto PRIVATE_LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto)
 grapevine_component(os DEPENDS msp LIBRARIES Threads::Threads)
+grapevine_component(embedding DEPENDS election os rpc)
 if(GRAPEVINE_GOSSIP_ONLY)
   return()
 endif()
@@ -87,7 +88,7 @@ if(PROJECT_IS_TOP_LEVEL)
     grapevine_join(gossip base wire crypto msp comm gossip membership channel ledger statetransfer election delivery
                    config simulation)
     grapevine_join(app ca ordering view testnet scenario client host project dev app)
-    grapevine_join(peer services node rpc os http database storage launching operations runtime)
+    grapevine_join(peer services node rpc os embedding http database storage launching operations runtime)
     grapevine_join(state state query validation chaincode endorsement follower privatedata)
     target_include_directories(grapevine_base PRIVATE ${GRAPEVINE_SOURCE_ROOTS})
     target_include_directories(grapevine_base SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/proto ${BEAST_INCLUDE_DIR}
@@ -110,5 +111,5 @@ if(PROJECT_IS_TOP_LEVEL)
   install(TARGETS grapevine COMPONENT program)
   grapevine_install(base view wire crypto msp comm gossip membership channel ledger state query validation chaincode
                     follower endorsement services statetransfer privatedata election delivery ordering config node
-                    simulation testing rpc os http database storage launching operations runtime)
+                    simulation testing rpc os embedding http database storage launching operations runtime)
 endif()

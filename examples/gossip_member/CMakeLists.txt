@@ -17,4 +17,4 @@ else()
 endif()
 
 add_executable(gossip_member main.cc)
-target_link_libraries(gossip_member PRIVATE Grapevine::channel Grapevine::os Grapevine::rpc)
+target_link_libraries(gossip_member PRIVATE Grapevine::embedding)

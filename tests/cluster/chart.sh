@@ -50,6 +50,14 @@ has 'chaincodes[0].name=a,chaincodes[0].image=a,chaincodes[0].package=a.tgz,chan
 has 'extraVolumes[0].name=v,extraVolumeMounts[0].mountPath=/v,extraContainers[0].name=c,commonLabels.team=t,serviceAccount.name=s' \
   'name: v' 'mountPath: /v' 'name: c' 'team: t' 'serviceAccountName: s'
 has 'securityContext.readOnlyRootFilesystem=false,secretKeys.msp/admincerts/a=admin' 'readOnlyRootFilesystem: false' org1-1/msp/admincerts/a
+has 'bootstrap[0]=fabric:7051' 'blockGossipEnabled: false'
+has config.peer.gossip.useLeaderElection=true,config.peer.gossip.orgLeader=false 'blockGossipEnabled: true'
+election='env[0].name=CORE_PEER_GOSSIP_USELEADERELECTION,env[0]'
+has "$election.value=T" 'blockGossipEnabled: true'
+has "$election.value=F" 'blockGossipEnabled: false'
+has "$election.valueFrom.configMapKeyRef.key=elects" 'blockGossipEnabled: true'
+objects=$(render config.peer.deliveryClient.blockGossipEnabled=true)
+[[ $objects != *'blockGossipEnabled: false'* ]] || fail "the chart repeats a key that the values spell differently"
 objects=$(render 'assignedUser=true,chaincodes[0].name=a,chaincodes[0].image=a')
 [[ $objects != *runAsUser* ]] || fail "a user is set although the cluster assigns it"
 

@@ -46,6 +46,7 @@ END
   pod=$(uid pod/org2-0)
   quietly helm upgrade org2 packaging/chart --reuse-values --wait
   [ "$(uid pod/org2-0)" != "$pod" ] || fail "the upgrade has left the pod of 0.3 running"
+  [[ $(kubectl get configmap org2 -o jsonpath='{.data}') != *blockGossipEnabled* ]] || fail "the upgrade has ended block gossip"
   echo "pass: a release of 0.3's chart upgrades with its values and its volume"
 }
 

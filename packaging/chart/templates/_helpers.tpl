@@ -77,9 +77,29 @@ chaincodes:
 {{- end }}
 {{- end }}
 
+{{/*
+Gives the chart's value of blockGossipEnabled (docs/protocol/mixed.md#settings), which is true only with elections. It gives
+nothing if `config` has the key, or if the running release lacks it: that release pushes, and other peers may depend on it.
+*/}}
+{{- define "grapevine.pushes" -}}
+{{- $config := toJson .Values.config | lower }}
+{{- $elects := regexMatch `useleaderelection":"?[t1]` $config }}
+{{- range .Values.env }}
+  {{- if eq .name "CORE_PEER_GOSSIP_USELEADERELECTION" }}{{ $elects = hasKey . "valueFrom" | or .value | default $elects }}{{ end }}
+{{- end }}
+{{- $running := dict }}
+{{- if .Release.IsUpgrade }}{{ $running = lookup "v1" "ConfigMap" .Release.Namespace (include "grapevine.name" .) }}{{ end }}
+{{- if not (contains "blockgossipenabled" $config) }}
+  {{- if has (toString $elects | trim | lower) (list "true" "t" "1") }}true
+  {{- else if or (not $running) (toJson $running.data | lower | contains "blockgossipenabled") }}false
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The data of the ConfigMap: the MSP's config.yaml, and a core.yaml for each pod. */}}
 {{- define "grapevine.files" -}}
 {{- $name := include "grapevine.name" . }}
+{{- $pushes := include "grapevine.pushes" . }}
 {{- $addresses := list }}
 {{- $used := dict }}
 {{- range $index, $peer := .Values.peers }}
@@ -101,7 +121,7 @@ orderer-ca.pem: {{ toJson . }}
 {{- range $index, $peer := .Values.peers }}
 {{- $pod := printf "%s-%d" $name $index }}
 {{- $address := index $addresses $index }}
-{{- $own := dict "Values" $.Values "Release" $.Release "pod" $pod "peer" $peer "address" $address "others" (without $addresses $address) }}
+{{- $own := dict "Values" $.Values "Release" $.Release "pushes" $pushes "pod" $pod "peer" $peer "address" $address "others" (without $addresses $address) }}
 {{ $pod }}.yaml: |
   {{- mergeOverwrite (include "grapevine.core" $own | fromYaml) (deepCopy $.Values.config) | toYaml | nindent 2 }}
 {{- end }}
@@ -129,6 +149,11 @@ peer:
     sendBuffSize: 200
     state: {enabled: true}
     pvtData: {pullRetryThreshold: 60s, pushAckTimeout: 3s, reconciliationEnabled: true}
+  {{- if eq .pushes "true" }}
+  deliveryclient: {blockGossipEnabled: {{ .pushes }}}
+  {{- else if .pushes }}
+  deliveryclient: {blockGossipEnabled: false}
+  {{- end }}
 operations:
   listenAddress: 0.0.0.0:9443
 metrics:

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "config/keys.h"
+#include "config/siblings.h"
 #include "config/value.h"
 
 // An error is what cannot work whatever the other peers are like. What works in networks today, if not as well as it
@@ -346,7 +347,7 @@ class Checker {
 ConfigFindings Check(const Configuration& configuration) { return Checker(configuration).Run(); }
 
 ConfigFindings Advise(const Configuration& configuration) {
-  ConfigFindings findings;
+  ConfigFindings findings = FindSiblingHazards(configuration);
   if (configuration.gossip.external_endpoint.empty() && MayBeListed(configuration)) {
     findings.push_back({Severity::kNote, "peer.gossip.externalEndpoint", "",
                         "this peer sees no other organisation, so applications cannot submit through it what needs "

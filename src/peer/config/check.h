@@ -10,7 +10,8 @@ namespace grapevine::config {
 // error among the findings the peer must not start.
 ConfigFindings Check(const Configuration& configuration);
 
-// Finds what is legal and yet often a slip: no external endpoint, or a port that the peer does not listen on.
+// Finds what is legal and yet often a slip: no external endpoint, a port that the peer does not listen on, or
+// settings that can strand a sibling.
 ConfigFindings Advise(const Configuration& configuration);
 
 // Names the key from which the peer has its endpoint: peer.address, unless peer.gossip.endpoint says something else.

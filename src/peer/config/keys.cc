@@ -146,6 +146,13 @@ constexpr ConfigKey kKeys[] = {
            "an empty environment variable removes the file's value, as in Fabric 3; otherwise it sets nothing, as in "
            "Fabric 2"},
           {{"true", "false"}, "is neither true nor false", true}),
+    OneOf({"grapevine.electByVariable",
+           kIgnored,
+           "node",
+           {},
+           "a variable that sets useLeaderElection to true, or only orgLeader to false, switches to elections with "
+           "block gossip"},
+          {{"true", "false"}, "is neither true nor false", true}),
     // Addresses and transport.
     {"peer.address", kRaw, "node", &At<&C::address>,
      "where other peers of the organisation reach this one; for 0.0.0.0 the host is detected, as in Fabric"},

@@ -13,6 +13,7 @@
 #include "base/yaml.h"
 #include "config/declared.h"
 #include "config/keys.h"
+#include "config/siblings.h"
 #include "config/system_switches.h"
 #include "config/value.h"
 #include "wire/field_reader.h"
@@ -222,6 +223,7 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
   static constexpr std::string_view kPrefix = "CORE_";
   ConfigFindings findings;
   std::string trimmed;
+  ConfigValues variables;
   std::vector<const ConfigKey*> empty;
   const bool has_allow_list = std::ranges::any_of(values, EnablesSystemChaincode);
   for (const auto& [name, text] : environment) {
@@ -239,12 +241,11 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
     const std::string_view without_blanks = Trim(text);
     if (without_blanks.size() < text.size()) trimmed += (trimmed.empty() ? "" : ", ") + key;
     if (clean.size() < without_blanks.size()) findings.push_back(Unquoted(key, std::string(without_blanks)));
+    variables.emplace(key, clean);
     if (known == nullptr || !TakeYaml(*known, clean, values)) values.insert_or_assign(key, clean);
   }
-  // Only the file's list disables the system chaincodes that it omits. Without that list, an absent key enables.
-  const auto release = values.find("grapevine.compatibility");
-  const bool variables_form_list = release != values.end() && release->second == "0.3";
-  if (!has_allow_list && !variables_form_list) std::erase_if(values, EnablesSystemChaincode);
+  if (!has_allow_list) DropEnablingVariables(values, findings);
+  CompleteLeaderVariables(variables, values, findings);
   TakeEmpty(empty, values, findings);
   if (!trimmed.empty()) {
     findings.push_back({Severity::kNote, "environment", trimmed,

@@ -34,6 +34,20 @@ bool EnablesSystemChaincode(const ConfigValues::value_type& entry) {
   return IsSystemSwitch(key) && FindConfigKey(key) != nullptr && IsAmongWords(kEnablingWords, text);
 }
 
+void DropEnablingVariables(ConfigValues& values, ConfigFindings& findings) {
+  const auto release = values.find("grapevine.compatibility");
+  if (release != values.end() && release->second == "0.3") return;
+  if (std::ranges::none_of(values, EnablesSystemChaincode)) return;
+  for (const ConfigKey& key : ConfigKeys()) {
+    const auto found = values.find(key.name);
+    if (!IsSystemSwitch(key.name) || (found != values.end() && !Trim(found->second).empty())) continue;
+    findings.push_back({Severity::kWarning, std::string(key.name), "",
+                        "answers although the variables enable others only, with which release 0.3 disabled it",
+                        "set it to enable or disable"});
+  }
+  std::erase_if(values, EnablesSystemChaincode);
+}
+
 void ReadSystemSwitches(const ConfigValues& values, ConfigReading& reading) {
   const bool is_allow_list = std::ranges::any_of(values, EnablesSystemChaincode);
   for (const auto& [name, text] : values) {

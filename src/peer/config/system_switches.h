@@ -15,6 +15,10 @@ bool IsDisablingWord(std::string_view text);
 // Returns whether the key and its text enable one of the system chaincodes.
 bool EnablesSystemChaincode(const ConfigValues::value_type& entry);
 
+// Keeps variables from forming a list where the file has none, and warns of each system chaincode that answers although
+// they omit it. With grapevine.compatibility 0.3 it does nothing.
+void DropEnablingVariables(ConfigValues& values, ConfigFindings& findings);
+
 // A list that enables a system chaincode disables those that it omits, as in Fabric. Without such a list they answer
 // unless they are disabled by name, so that one variable can disable one of them.
 void ReadSystemSwitches(const ConfigValues& values, ConfigReading& reading);

@@ -1,8 +1,11 @@
 #include "scenario/remedy.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "config/siblings.h"
 #include "scenario/machines.h"
 #include "scenario/run.h"
 #include "scenario/settings.h"
@@ -10,9 +13,9 @@
 namespace grapevine::scenario {
 namespace {
 
-constexpr std::string_view kRescueKey = "grapevine.gossip.rescue";
-constexpr std::string_view kElectionKey = "peer.gossip.useLeaderElection";
-constexpr std::string_view kStaticLeaderKey = "peer.gossip.orgLeader";
+using config::kElectionKey;
+using config::kRescueKey;
+using config::kStaticLeaderKey;
 
 // The recommended values are the defaults, with every way of getting blocks switched on.
 config::Configuration RecommendedFor(const Organization& organization, bool has_applications) {
@@ -126,6 +129,14 @@ std::optional<std::vector<KeyChange>> FindRemedy(const Scenario& scenario, std::
     change->where.push_back(one.peer ? PeerName(organization, *one.peer) : organization.name);
   }
   return changes;
+}
+
+void AddCautions(const std::vector<KeyChange>& changes, std::vector<std::string>& sentences) {
+  for (const KeyChange& change : changes) {
+    if (change.to != "true" || (change.key != kRescueKey && change.key != config::kBlockGossipKey)) continue;
+    sentences.push_back(fmt::format("But {} can strand a Fabric 3 sibling that pulls from the orderers; see {}.",
+                                    change.key, config::kSiblingsPage));
+  }
 }
 
 }  // namespace grapevine::scenario

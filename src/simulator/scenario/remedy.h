@@ -28,4 +28,7 @@ struct KeyChange {
 std::optional<std::vector<KeyChange>> FindRemedy(const Scenario& scenario, std::uint64_t seed,
                                                  const std::function<bool()>& stop);
 
+// Adds a sentence for each change that can strand a Fabric peer.
+void AddCautions(const std::vector<KeyChange>& changes, std::vector<std::string>& sentences);
+
 }  // namespace grapevine::scenario

@@ -2,8 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
+#include "base/ascii.h"
+#include "config/siblings.h"
 #include "config/source.h"
 #include "scenario/machines.h"
 #include "scenario/settings.h"
@@ -76,12 +80,48 @@ std::size_t IndexOfOwnPeer(const YamlValue& value, const Organization& organizat
                          organization.peers - 1));
 }
 
+// Returns the different configurations of the organisation's Fabric peers, or of its other peers.
+std::vector<config::Configuration> ConfigurationsOf(const Organization& organization, bool is_fabric) {
+  std::vector<config::Configuration> configurations;
+  bool has_common = false;
+  for (std::size_t peer = 0; peer < organization.peers; ++peer) {
+    if (Has(organization.fabric_peers, peer) != is_fabric) continue;
+    if (organization.peer_core.contains(peer) || !std::exchange(has_common, true)) {
+      configurations.push_back(ConfigurationOf(organization, peer));
+    }
+  }
+  return configurations;
+}
+
+// Where the scenario has no Fabric peers, a real network may have any.
+void WarnOfStrandedSiblings(const Organization& organization, std::vector<std::string>& warnings) {
+  std::set<std::string> texts;
+  const auto add = [&](const config::ConfigFindings& hazards) {
+    for (const config::ConfigFinding& hazard : hazards) texts.insert(organization.name + ": " + ToString(hazard));
+  };
+  const auto siblings = ConfigurationsOf(organization, /*is_fabric=*/true);
+  for (const config::Configuration& own : ConfigurationsOf(organization, /*is_fabric=*/false)) {
+    if (siblings.empty()) add(config::FindSiblingHazards(own));
+    for (const config::Configuration& sibling : siblings) add(config::FindSiblingHazards(own, sibling));
+  }
+  warnings.insert(warnings.end(), texts.begin(), texts.end());
+}
+
 }  // namespace
+
+bool HasCoreSections(const base::YamlNode& root) {
+  std::set<std::string> sections;
+  for (const base::YamlNode& entry : root.Entries()) {
+    sections.insert(base::ToLower(entry.key.substr(0, entry.key.find('.'))));
+  }
+  const std::set<std::string> others = {"chaincode", "grapevine", "ledger", "metrics", "operations", "vm"};
+  return sections.contains("peer") || (!sections.empty() && std::ranges::includes(others, sections));
+}
 
 void ReadSettings(const SettingsFields& fields, const LoadFile& load, Organization& organization,
                   std::vector<std::string>& warnings) {
   CoreReader reader(load, warnings);
-  const bool has_file = fields.core && reader.Read(*fields.core, organization.core);
+  bool has_file = fields.core && reader.Read(*fields.core, organization.core);
   if (has_file && fields.names_supply && organization.supply != Supply::kRelays) {
     fields.core->Fail("the file says which peers pull from the orderers; remove supply");
   }
@@ -89,8 +129,9 @@ void ReadSettings(const SettingsFields& fields, const LoadFile& load, Organizati
     const auto [own, is_new] =
         organization.peer_core.emplace(IndexOfOwnPeer(entry, organization, entry.key()), organization.core);
     if (!is_new) entry.Fail("appears twice; remove one of them");
-    reader.Read(entry, own->second);
+    has_file |= reader.Read(entry, own->second);
   }
+  if (has_file || !organization.fabric_peers.empty()) WarnOfStrandedSiblings(organization, warnings);
   if (!fields.anchors) return;
   organization.anchors.clear();
   for (const YamlValue& anchor : fields.anchors->Elements()) {

@@ -18,6 +18,9 @@ struct SettingsFields {
   bool names_supply = false;
 };
 
+// Returns whether a file has the section `peer`, or only other sections of a core.yaml.
+bool HasCoreSections(const base::YamlNode& root);
+
 // Changes the organisation's default keys and anchor peers, and adds what a peer would log about the files to
 // `warnings`. Throws base::YamlError for settings with which a peer would not start.
 void ReadSettings(const SettingsFields& fields, const LoadFile& load, Organization& organization,

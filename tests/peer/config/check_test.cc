@@ -432,9 +432,11 @@ TEST(ConfigCheckTest, AdvisesOnWhatIsOftenASlip) {
   configuration.has_expiration_check = false;
   Lines keys;
   for (const ConfigFinding& finding : Advise(configuration)) keys.push_back(finding.key);
-  EXPECT_EQ(keys, (Lines{"peer.gossip.externalEndpoint", "peer.listenAddress", "peer.handlers.authFilters"}));
+  EXPECT_EQ(keys, (Lines{"peer.deliveryclient.blockGossipEnabled", "peer.gossip.externalEndpoint", "peer.listenAddress",
+                         "peer.handlers.authFilters"}));
   configuration = Good();
   configuration.listen_address = ":7051";
+  configuration.deliver.block_gossip_enabled = false;
   configuration.gossip.external_endpoint = "peer0.example.com:443";
   EXPECT_EQ(Advise(configuration), ConfigFindings());
 }

@@ -156,7 +156,11 @@ TEST(FabricKeysTest, TheSettingsOfDeploymentToolsAreNoErrors) {
 }
 
 ConfigReading ReadSettings(const std::string& yaml, const Variables& variables = {}) {
-  return ReadConfiguration(WithVariables(ReadCoreYaml("peer.gossip.sendBuffSize: 200\n" + yaml).value(), variables));
+  ConfigValues values = ReadCoreYaml("peer.gossip.sendBuffSize: 200\n" + yaml).value();
+  const ConfigFindings of_variables = OverrideFromEnvironment(variables, values);
+  ConfigReading reading = ReadConfiguration(values);
+  reading.findings.insert(reading.findings.end(), of_variables.begin(), of_variables.end());
+  return reading;
 }
 
 TEST(FabricKeysTest, AHandlerThatIsNotBuiltInIsAnErrorUntilItIsAccepted) {
@@ -204,9 +208,13 @@ TEST(FabricKeysTest, SystemChaincodesAreDisabledAsInFabric) {
   expect(ReadSettings("chaincode.system.qcss: disable"), {}, {"warning chaincode.system.qcss"});
   expect(ReadSettings("chaincode.system: [qscc]"), {}, {"warning chaincode.system"});
   const Variables enable_qscc = {{"CORE_CHAINCODE_SYSTEM_QSCC", "enable"}};
-  expect(ReadSettings("", enable_qscc), {}, {});
+  expect(ReadSettings("", {{"CORE_CHAINCODE_SYSTEM__LIFECYCLE", "enable"},
+                           {"CORE_CHAINCODE_SYSTEM_CSCC", "enable"},
+                           {"CORE_CHAINCODE_SYSTEM_LSCC", "disable"}}),
+         {.lscc = false}, {"warning chaincode.system.qscc"});
   EXPECT_FALSE(ReadSettings("grapevine.compatibility: 0.3", enable_qscc).configuration.system_chaincodes.cscc);
-  expect(ReadSettings("chaincode.system: {cscc: disable, qscc: disable}", enable_qscc), {.cscc = false}, {});
+  expect(ReadSettings("chaincode.system: {cscc: disable, qscc: disable}", enable_qscc), {.cscc = false},
+         {"warning chaincode.system._lifecycle", "warning chaincode.system.lscc"});
   expect(ReadSettings("chaincode.system: {_lifecycle: enable, cscc: enable}", enable_qscc), {.lscc = false},
          {"warning chaincode.system.lscc"});
 }

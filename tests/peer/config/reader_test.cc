@@ -154,6 +154,7 @@ const std::set<std::string> kOthers = {
     "peer.fileSystemPath",
     "grapevine.admin.socket",
     "grapevine.emptyVariablesClear",
+    "grapevine.electByVariable",
     "peer.address",
     "peer.listenAddress",
     "peer.tls.cert.file",

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "config/check.h"
+#include "config/siblings.h"
 #include "runtime/configuration_file.h"
 #include "support/paths.h"
 
@@ -42,6 +43,33 @@ TEST(PackagingTest, VariablesOfContainersAreUnderstood) {
     EXPECT_TRUE(variables.contains("CORE_PEER_GOSSIP_BOOTSTRAP")) << file;
     ExpectNoFinding(variables);
   }
+}
+
+TEST(PackagingTest, NoFileCanStrandASibling) {
+  for (const char* file : {"core.yaml", "peer/core.yaml"}) {
+    const auto configuration = LoadConfiguration(kPackaging / file, {}).value().reading.configuration;
+    EXPECT_TRUE(configuration.election.org_leader) << file;
+    EXPECT_EQ(config::FindSiblingHazards(configuration), config::ConfigFindings()) << file;
+  }
+}
+
+TEST(PackagingTest, VariablesForTheFileOfEarlierReleasesKeepTheirElection) {
+  const ProcessEnvironment::value_type elects = {"CORE_PEER_GOSSIP_USELEADERELECTION", "true"};
+  const ProcessEnvironment::value_type follows = {"CORE_PEER_GOSSIP_ORGLEADER", "false"};
+  const auto read = [](const ProcessEnvironment& variables, const char* file = "core.yaml") {
+    return LoadConfiguration(kPackaging / file, variables).value().reading;
+  };
+  for (const auto& reading : {read({elects}), read({follows}), read({elects, follows})}) {
+    EXPECT_TRUE(reading.configuration.election.use_leader_election);
+    EXPECT_FALSE(reading.configuration.election.org_leader);
+    EXPECT_TRUE(reading.configuration.deliver.block_gossip_enabled);
+  }
+  EXPECT_FALSE(read({follows, {elects.first, "false"}}).configuration.election.use_leader_election);
+  EXPECT_FALSE(read({follows}, "peer/core.yaml").configuration.election.use_leader_election);
+  const ProcessEnvironment::value_type silent = {"CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED", "false"};
+  EXPECT_FALSE(read({elects, silent}).configuration.deliver.block_gossip_enabled);
+  EXPECT_EQ(read({{follows.first, "true"}, {elects.first, "false"}}).findings.at(0).key, config::kBlockGossipKey);
+  ExpectNoFinding({{follows.first, "true"}, silent});
 }
 
 // Without an external endpoint no application can submit through the node.

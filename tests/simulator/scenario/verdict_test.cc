@@ -77,6 +77,35 @@ TEST_F(VerdictTest, StaticLeadersPassAndKeysThatAreNotModelledAreNamed) {
   EXPECT_THAT(verdict.notes, Contains(HasSubstr("Warning: static.yaml: peer.gossip.pullIntervall")));
 }
 
+TEST_F(VerdictTest, NamesTheKeysThatCanStrandASibling) {
+  const auto warnings = [&](const std::string& fields) {
+    return Load("organizations: {org1: {peers: 2, " + fields + "}}").value().warnings;
+  };
+  const auto pushes = HasSubstr("org1: peer.deliveryclient.blockGossipEnabled = true: can strand");
+  EXPECT_THAT(warnings("core: static.yaml"), Contains(pushes));
+  EXPECT_THAT(warnings("fabric: 1, peerCore: {peer0: static.yaml}"), Contains(pushes));
+  EXPECT_THAT(warnings("fabric: 1, peerCore: {peer1: static.yaml}"), Contains(pushes));
+  EXPECT_THAT(warnings("fabric: 1, core: {grapevine.gossip.rescue: true}"), ElementsAre(HasSubstr("rescue = true")));
+  EXPECT_THAT(warnings("fabric: 1, peerCore: {peer0: {peer.gossip.state.enabled: false}, "
+                       "peer1: {peer.deliveryclient.blockGossipEnabled: false}}"),
+              ElementsAre(HasSubstr("strands followers")));
+  EXPECT_THAT(warnings("fabric: 1"), ElementsAre());
+  EXPECT_THAT(warnings("fabric: 1, supply: orderers"), ElementsAre());
+}
+
+TEST_F(VerdictTest, AdviceToRescueMentionsFabric3) {
+  const Verdict verdict = VerdictOn(
+      "organizations: {org1: {peers: 2, supply: orderers}}\nblocks: 5\n"
+      "events: [{at: 1s, cut: peer0.org1, from: orderers, for: 90s}]");
+  EXPECT_THAT(verdict.sentences, Contains(HasSubstr("But grapevine.gossip.rescue can strand a Fabric 3 sibling")));
+}
+
+TEST_F(VerdictTest, ACoreYamlNeedsNoPeerSection) {
+  EXPECT_TRUE(IsCoreYaml("operations: {listenAddress: ':9443'}\nchaincode: {mode: net}"));
+  EXPECT_FALSE(IsCoreYaml("General: {ListenPort: 7050}\nOperations: {ListenAddress: ':9443'}"));
+  EXPECT_FALSE(IsCoreYaml("{}"));
+}
+
 TEST_F(VerdictTest, NamesOnlyTheKeyAtFault) {
   const Verdict verdict = VerdictOn(R"(
 organizations:

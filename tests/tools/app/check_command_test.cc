@@ -24,6 +24,7 @@ peer:
   fileSystemPath: data
   address: peer0.org1.example.com:PORT
   listenAddress: 127.0.0.1:PORT
+  deliveryclient: {blockGossipEnabled: false}
   gossip: {orgLeader: true, sendBuffSize: 200, externalEndpoint: peer0.org1.example.com:7051}
   tls:
     enabled: true

@@ -1,0 +1,73 @@
+#include "config/siblings.h"
+
+#include <fmt/format.h>
+
+#include "config/value.h"
+
+namespace grapevine::config {
+namespace {
+
+bool HasBoolean(const ConfigValues& values, std::string_view key, bool wanted) {
+  const auto found = values.find(key);
+  return found != values.end() && ParseBoolean(found->second).value_or(!wanted) == wanted;
+}
+
+}  // namespace
+
+ConfigFindings FindSiblingHazards(const Configuration& configuration) {
+  ConfigFindings findings;
+  const auto add = [&](Severity severity, const char* key, const char* value, const char* rule, const char* remedy) {
+    findings.push_back({severity, key, value, rule, fmt::format("{} ({})", remedy, kSiblingsPage)});
+  };
+  const bool pushes = configuration.deliver.block_gossip_enabled;
+  const bool elects = configuration.election.use_leader_election;
+  if (pushes && elects) {
+    add(Severity::kNote, kBlockGossipKey, "true", "can strand a Fabric 3 sibling that is a static leader",
+        "unless the siblings elect too, set it and peer.gossip.useLeaderElection to false, and peer.gossip.orgLeader "
+        "to true");
+  } else if (pushes && configuration.election.org_leader) {
+    add(Severity::kWarning, kBlockGossipKey, "true", "can strand a Fabric 3 sibling that pulls from the orderers",
+        "set it to false, unless followers depend on this peer");
+  } else if (elects) {
+    add(Severity::kWarning, kBlockGossipKey, "false",
+        "strands followers without peer.gossip.state.enabled while this peer is their elected leader",
+        "set it to true if the siblings elect too");
+  }
+  if (configuration.state.rescue) {
+    add(Severity::kWarning, kRescueKey, "true", "can strand a Fabric 3 sibling that pulls from the orderers",
+        "beside such peers, set it to false, or restart each one that was rescued");
+  }
+  return findings;
+}
+
+ConfigFindings FindSiblingHazards(const Configuration& configuration, const Configuration& sibling) {
+  const bool pulls = sibling.election.org_leader || sibling.election.use_leader_election;
+  const bool both_elect = configuration.election.use_leader_election && sibling.election.use_leader_election;
+  ConfigFindings findings = FindSiblingHazards(configuration);
+  std::erase_if(findings, [&](const ConfigFinding& finding) {
+    if (finding.key == kRescueKey) return !pulls;
+    if (configuration.deliver.block_gossip_enabled) return !pulls || both_elect;
+    return sibling.election.org_leader || sibling.state.enabled;
+  });
+  return findings;
+}
+
+void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values, ConfigFindings& findings) {
+  if (!HasBoolean(values, "grapevine.electByVariable", true)) return;
+  const bool names_election = variables.contains(kElectionKey);
+  if (!names_election && !variables.contains(kStaticLeaderKey)) return;
+  if (names_election ? HasBoolean(variables, kElectionKey, true) : HasBoolean(variables, kStaticLeaderKey, false)) {
+    values[kElectionKey] = "true";
+    if (!variables.contains(kStaticLeaderKey)) values[kStaticLeaderKey] = "false";
+    if (!variables.contains(kBlockGossipKey)) values[kBlockGossipKey] = "true";
+  } else if (HasBoolean(values, kStaticLeaderKey, true) && HasBoolean(values, kBlockGossipKey, false) &&
+             !variables.contains(kBlockGossipKey)) {
+    findings.push_back({Severity::kWarning, kBlockGossipKey, "false",
+                        "this static leader pushes no blocks, unlike with the packaged file of release 0.4",
+                        fmt::format("set CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED to true if followers depend on "
+                                    "it, and otherwise to false ({})",
+                                    kSiblingsPage)});
+  }
+}
+
+}  // namespace grapevine::config

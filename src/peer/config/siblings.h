@@ -1,0 +1,28 @@
+// Finds the settings that can leave another peer of the organisation without blocks (docs/protocol/mixed.md#settings).
+#pragma once
+
+#include <string_view>
+
+#include "config/configuration.h"
+#include "config/finding.h"
+#include "config/reader.h"
+
+namespace grapevine::config {
+
+inline constexpr const char* kElectionKey = "peer.gossip.useLeaderElection";
+inline constexpr const char* kStaticLeaderKey = "peer.gossip.orgLeader";
+inline constexpr const char* kBlockGossipKey = "peer.deliveryclient.blockGossipEnabled";
+inline constexpr const char* kRescueKey = "grapevine.gossip.rescue";
+inline constexpr std::string_view kSiblingsPage = "docs/protocol/mixed.md#settings";
+
+// Returns a finding for each key that can strand a sibling. No peer can see its siblings' settings, so each finding
+// says which siblings it concerns.
+ConfigFindings FindSiblingHazards(const Configuration& configuration);
+// Returns the findings that concern a Fabric 3 sibling whose settings are known.
+ConfigFindings FindSiblingHazards(const Configuration& configuration, const Configuration& sibling);
+
+// Applies grapevine.electByVariable to `values`, which already include `variables`. The packaged file of earlier
+// releases had elections and block gossip, and the variables of existing containers rely on that.
+void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values, ConfigFindings& findings);
+
+}  // namespace grapevine::config

@@ -1,0 +1,293 @@
+#include "embedding/gossip_member.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <optional>
+#include <random>
+#include <set>
+#include <utility>
+
+#include "base/inspection.h"
+#include "channel/config_update.h"
+#include "election/leader_election.h"
+#include "embedding/config_fetch.h"
+#include "msp/block_verifier.h"
+#include "os/read_file.h"
+#include "rpc/client.h"
+#include "rpc/server.h"
+
+namespace grapevine::embedding {
+namespace {
+
+// Other peers are told this height, so that they ask the member for no old blocks.
+constexpr std::uint64_t kAdvertisedHeight = 1;
+
+class StandardErrorLog final : public base::LogSink {
+ public:
+  bool Enabled(base::LogLevel level, std::string_view) const override { return level >= base::LogLevel::kWarn; }
+  void Write(base::LogLevel, std::string_view, std::string_view line) override {
+    (void)std::fputs(fmt::format("{}\n", line).c_str(), stderr);
+  }
+};
+
+class AssembledMember final : public GossipMember {
+ public:
+  AssembledMember(base::IoLoop& loop, base::Workers& workers, GossipMemberOptions options)
+      : options_(std::move(options)),
+        environment_{.executor = loop,
+                     .workers = workers,
+                     .random = random_,
+                     .metrics = metrics_,
+                     .log = {options_.log != nullptr ? options_.log : &standard_error_, "gossip"}} {}
+
+  base::Result<void> Start(base::IoLoop& loop) {
+    const auto block = runtime::ReadFile(options_.config_block_file, "the configuration block");
+    if (!block) return std::unexpected(block.error());
+    if (auto loaded = LoadIdentity(); !loaded) return loaded;
+    if (auto listening = Listen(loop); !listening) return listening;
+    StartGossip();
+    if (auto applied = Configure(base::Bytes(*block)); !applied) {
+      return base::Wrap(applied.error(), "'{}'", options_.config_block_file);
+    }
+    gossip_->UpdateLedgerHeight(channel_, kAdvertisedHeight);
+    Subscribe();
+    ReportMembers();
+    if (options_.may_lead) StartElection();
+    return {};
+  }
+
+  base::Result<void> Publish(const msp::Block& block) override {
+    if (auto verified = Verify(block); !verified) return verified;
+    if (auto pushed = gossip_->GossipBlock(channel_, block.view()->header.number, block); !pushed) return pushed;
+    Follow(block);
+    return {};
+  }
+
+  const gossip::Peer& self() const override { return gossip_->Self(); }
+
+ private:
+  base::Result<void> LoadIdentity() {
+    const std::string folder = options_.peer_folder + "/msp";
+    const auto files = runtime::ReadMspFolder(folder);
+    if (!files) return std::unexpected(files.error());
+    auto local = msp::LoadLocalMsp(*files, options_.msp_id, msp::MspVersion::kV3_0, environment_.executor.WallNow());
+    if (!local) return base::Wrap(local.error(), "'{}'", folder);
+    crypto_ = std::make_unique<msp::MspMessageCrypto>(environment_, std::move(*local));
+    return {};
+  }
+
+  // Connections use mutual TLS, and trust the authorities of the current configuration.
+  base::Result<void> Listen(base::IoLoop& loop) {
+    const std::string folder = options_.peer_folder + "/tls";
+    const auto certificate = runtime::ReadFile(folder + "/server.crt", "the TLS certificate");
+    if (!certificate) return std::unexpected(certificate.error());
+    const auto key = runtime::ReadFile(folder + "/server.key", "the TLS key");
+    if (!key) return std::unexpected(key.error());
+    const auto tls = rpc::TlsIdentity::FromPem(*certificate, *key);
+    if (!tls) return base::Wrap(tls.error(), "'{}'", folder);
+    const auto identity = [own = *tls] { return own; };
+    const auto trust = [this] { return trust_; };
+
+    rpc::ServerOptions listening;
+    listening.listen_address = options_.address;
+    listening.tls =
+        rpc::TlsServerConfig{.identity = identity, .client_trust = trust, .require_client_certificate = true};
+    auto server = rpc::GrpcServer::Listen(loop, std::move(listening));
+    if (!server) return std::unexpected(server.error());
+    server_ = std::move(*server);
+    rpc::ClientOptions dialling;
+    dialling.tls = rpc::TlsClientConfig{.identity = identity, .trust = trust};
+    transport_ = std::make_unique<rpc::GrpcTransport>(loop, environment_.workers, std::move(dialling));
+    return {};
+  }
+
+  void StartGossip() {
+    membership::MembershipConfig& own = options_.settings.membership;
+    if (own.endpoint.empty()) own.endpoint = options_.address.ends_with(":0") ? server_->address() : options_.address;
+    if (own.external_endpoint.empty() && options_.is_listed) own.external_endpoint = own.endpoint;
+    own.bootstrap.insert(own.bootstrap.end(), options_.bootstrap.begin(), options_.bootstrap.end());
+    gossip_ = std::make_unique<channel::GossipService>(
+        environment_, channel::GossipParts{.transport = *transport_, .server = *server_, .crypto = *crypto_},
+        crypto_->own_identity(), options_.settings);
+    gossip_->Start();
+  }
+
+  void Subscribe() {
+    declarations_ = gossip_->dispatcher().Register<wire::LeadershipMessage>(
+        channel_, [this](const comm::ReceivedMessagePtr& received) {
+          const auto& message = *received->message().As<wire::LeadershipMessage>();
+          if (message.is_declaration && IsInChannel(message.pki_id)) NoteDeclaration(message.pki_id);
+        });
+    // An endorser that has chosen this member would otherwise wait for its timeout.
+    private_data_ = gossip_->dispatcher().Register<wire::PrivateDataMessage>(
+        channel_, [](const comm::ReceivedMessagePtr& push) { push->Ack("this member keeps no private data"); });
+    blocks_
+        .emplace(gossip_->Accept("blocks",
+                                 [](const comm::ReceivedMessage& received) {
+                                   return received.message().As<wire::DataMessage>() != nullptr;
+                                 }))
+        .ReceiveAll([this](const comm::ReceivedMessagePtr& received) {
+          const msp::Block block = received->message().As<wire::DataMessage>()->payload.block;
+          const std::uint64_t number = block.view()->header.number;
+          if (!seen_.contains(number)) Report(options_.on_block, number, block);
+          Follow(block);
+        });
+  }
+
+  void StartElection() {
+    const auto changed = [this](election::Term) { ReportLeader(); };
+    election_ = std::make_unique<election::LeaderElection>(
+        environment_, *gossip_, channel_,
+        election::ElectionConfig{.use_leader_election = true,
+                                 .leader_alive_threshold = options_.settings.channel.leader_alive_threshold},
+        [] { return kAdvertisedHeight; }, election::LeaderElection::Observers{.gained = changed, .lost = changed});
+  }
+
+  base::Result<void> Verify(const msp::Block& block) const {
+    if (!block.view()) return base::Wrap(block.view().error(), "the bytes are no block");
+    return msp::VerifyBlock(*config_, block.view()->header.number, block.bytes().view());
+  }
+
+  // Takes note of a verified block, and gives up those that gossip no longer holds.
+  void Follow(const msp::Block& block) {
+    const std::uint64_t number = block.view()->header.number;
+    const std::uint64_t oldest = number - std::min(number, options_.settings.channel.block_window);
+    seen_.insert(number);
+    seen_.erase(seen_.begin(), seen_.lower_bound(oldest));
+    gossip_->UpdateLedgerHeight(channel_, oldest, kAdvertisedHeight);
+    FollowConfig(block);
+  }
+
+  // Every block names the configuration block that was in force, so a missed one is noticed.
+  void FollowConfig(const msp::Block& block) {
+    const std::uint64_t named =
+        block.is_config() ? block.view()->header.number : msp::LastConfigIndex(*block.view()).value_or(0);
+    if (has_left_ || named <= config_number_) return;
+    if (block.is_config()) {
+      if (const auto applied = Configure(block); !applied) Leave(applied.error());
+    } else if (!fetch_ || fetch_->number() < named) {
+      environment_.log.Warn("channel {}: fetching the missed configuration block {}", channel_, named);
+      fetch_ = std::make_unique<ConfigFetch>(environment_, *gossip_, channel_, named, [this](const msp::Block& answer) {
+        if (Verify(answer)) FollowConfig(answer);
+      });
+    }
+  }
+
+  base::Result<void> Configure(const msp::Block& block) {
+    const auto config = msp::ChannelConfig::FromBlock(block.bytes());
+    if (!config) return std::unexpected(config.error());
+    if (channel_.empty()) channel_ = (*config)->channel_id();
+    if (!(*config)->application_organizations().contains(options_.msp_id)) {
+      return base::Fail(base::ErrorCode::kDenied, "{} is not an organisation of channel {}", options_.msp_id, channel_);
+    }
+    const auto set_authorities = [this](const std::vector<std::string>& authorities) -> base::Result<void> {
+      auto trust = rpc::TlsTrust::FromPem(authorities);
+      if (!trust) return std::unexpected(trust.error());
+      trust_ = std::move(*trust);
+      return {};
+    };
+    if (auto trusted = channel::TrustConfig(channel_, *config, set_authorities, crypto_.get()); !trusted)
+      return trusted;
+    channel::ReconfigureGossip(*gossip_, channel_, channel::JoinMessageOf(**config));
+    GRAPEVINE_INVARIANT(config_ == nullptr || block.view()->header.number > config_number_);
+    config_ = *config;
+    config_number_ = block.view()->header.number;
+    if (fetch_ && fetch_->number() <= config_number_) fetch_.reset();
+    return {};
+  }
+
+  void Leave(const base::Error& reason) {
+    environment_.log.Error("leaving channel {}, whose configuration cannot be applied: {}", channel_, reason.message);
+    has_left_ = true;
+    fetch_.reset();
+    election_.reset();
+    gossip_->LeaveChannel(channel_);
+    crypto_->RemoveChannel(channel_);
+    ReportLeader();
+    Report(options_.on_left, reason);
+  }
+
+  bool IsInChannel(const wire::PkiId& peer) const {
+    return !has_left_ && gossip_->FindChannel(channel_)->IsEligible(peer);
+  }
+
+  void NoteDeclaration(const wire::PkiId& leader) {
+    declared_ = leader;
+    declaration_expiry_ = environment_.executor.After(options_.settings.channel.leader_alive_threshold, [this] {
+      declared_ = {};
+      ReportLeader();
+    });
+    ReportLeader();
+  }
+
+  void ReportLeader() {
+    const gossip::Peer* leader = election_ && election_->is_leader() ? &self() : gossip_->membership().Find(declared_);
+    const wire::PkiId id = leader != nullptr ? leader->pki_id : wire::PkiId();
+    if (std::exchange(reported_leader_, id) == id || !options_.on_leader) return;
+    environment_.executor.Post(lifetime_.Guard(
+        [&callback = options_.on_leader, copy = leader != nullptr ? std::optional(*leader) : std::nullopt] {
+          callback(copy ? &*copy : nullptr);
+        }));
+  }
+
+  void ReportMembers() {
+    constexpr base::Duration kMemberCheckInterval = std::chrono::seconds(1);
+    next_member_check_ = environment_.executor.After(kMemberCheckInterval, [this] { ReportMembers(); });
+    std::vector<gossip::Peer> members = gossip_->Peers();
+    std::erase_if(members, [this](const gossip::Peer& peer) { return !IsInChannel(peer.pki_id); });
+    const auto is_same = [](const gossip::Peer& a, const gossip::Peer& b) {
+      return a.pki_id == b.pki_id && a.endpoint == b.endpoint && a.external_endpoint == b.external_endpoint;
+    };
+    if (std::ranges::equal(reported_members_, members, is_same)) return;
+    reported_members_ = std::move(members);
+    Report(options_.on_members, reported_members_);
+  }
+
+  template <typename Callback, typename... Arguments>
+  void Report(const Callback& callback, const Arguments&... arguments) {
+    if (callback) environment_.executor.Post(lifetime_.Guard([&callback, arguments...] { callback(arguments...); }));
+  }
+
+  GossipMemberOptions options_;
+  StandardErrorLog standard_error_;
+  base::Random random_{std::random_device()()};
+  base::Metrics metrics_;
+  base::Environment environment_;
+
+  std::string channel_;
+  msp::ChannelConfigPtr config_;
+  std::uint64_t config_number_ = 0;
+  std::shared_ptr<const rpc::TlsTrust> trust_;
+  bool has_left_ = false;
+  std::set<std::uint64_t> seen_;  // Gossip forgets the blocks of a quiet channel, and may then get them again.
+  wire::PkiId declared_;
+  wire::PkiId reported_leader_;
+  std::vector<gossip::Peer> reported_members_;
+
+  std::unique_ptr<msp::MspMessageCrypto> crypto_;
+  std::unique_ptr<rpc::GrpcServer> server_;
+  std::unique_ptr<rpc::GrpcTransport> transport_;
+  std::unique_ptr<channel::GossipService> gossip_;
+  std::unique_ptr<election::LeaderElection> election_;  // null unless the member may lead
+  std::unique_ptr<ConfigFetch> fetch_;                  // null unless a configuration block is missing
+  std::optional<channel::AcceptedMessages> blocks_;
+  base::Handle next_member_check_;
+  base::Handle declarations_;
+  base::Handle private_data_;
+  base::Handle declaration_expiry_;
+  base::Lifetime lifetime_;
+};
+
+}  // namespace
+
+base::Result<std::unique_ptr<GossipMember>> GossipMember::Open(base::IoLoop& loop, base::Workers& workers,
+                                                               GossipMemberOptions options) {
+  auto member = std::make_unique<AssembledMember>(loop, workers, std::move(options));
+  if (const auto started = member->Start(loop); !started) return std::unexpected(started.error());
+  return member;
+}
+
+}  // namespace grapevine::embedding

@@ -1,0 +1,128 @@
+// The member without a ledger, over real sockets, beside its own kind and beside a peer.
+#include "embedding/gossip_member.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <list>
+
+#include "runtime/peer_world.h"
+
+namespace grapevine::embedding {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class GossipMemberTest : public ::testing::Test {
+ protected:
+  struct Watched {
+    std::size_t members = 0;
+    std::string leader;
+    std::vector<std::uint64_t> blocks;
+    bool has_left = false;
+    std::unique_ptr<GossipMember> member;
+  };
+
+  GossipMemberTest() {
+    for (const auto& [path, text] : testnet::OrganizationTree(organization_, "orderers")) {
+      std::filesystem::create_directories((world_.folder / path).parent_path());
+      std::ofstream(world_.folder / path) << text;
+    }
+    std::ofstream(world_.folder / "genesis") << world_.blocks.genesis();
+  }
+
+  GossipMemberOptions Options(std::size_t index, std::vector<base::Endpoint> bootstrap = {}) {
+    return {.msp_id = organization_.msp_id,
+            .peer_folder = world_.folder / "peers" / organization_.nodes[index].name,
+            .config_block_file = world_.folder / "genesis",
+            .address = "127.0.0.1:0",
+            .bootstrap = std::move(bootstrap),
+            .log = &world_.log};
+  }
+
+  Watched& Start(GossipMemberOptions options) {
+    Watched& seen = started_.emplace_back();
+    options.on_members = [&](const auto& members) { seen.members = members.size(); };
+    options.on_leader = [&](const gossip::Peer* leader) { seen.leader = leader != nullptr ? leader->endpoint : ""; };
+    options.on_block = [&](std::uint64_t number, const msp::Block&) { seen.blocks.push_back(number); };
+    options.on_left = [&](const base::Error&) { seen.has_left = true; };
+    seen.member = GossipMember::Open(world_.manual_time, world_.workers, std::move(options)).value();
+    return seen;
+  }
+
+  std::string NextMsp(std::string value) {
+    return world_.blocks.NextConfig({{.group = {"Application", "Org1MSP"}, .key = "MSP", .value = std::move(value)}});
+  }
+  std::string Revoke(const testnet::Member& peer) {
+    return NextMsp(testnet::MspValue(
+        organization_,
+        {testnet::IssueRevocationList(organization_.ca.issuer, {peer.serial}, world_.network.config().not_before)}));
+  }
+
+  test::PeerWorld world_;
+  const testnet::Organization& organization_ = world_.network.organizations().front();
+  std::list<Watched> started_;
+};
+
+TEST_F(GossipMemberTest, ReportsTheLeaderAndItsBlocksUntilAConfigurationRevokesIt) {
+  auto options = Options(0);
+  options.may_lead = true;
+  const Watched& first = Start(options);
+  const base::Endpoint endpoint = first.member->self().endpoint;
+  const Watched& second = Start(Options(1, {endpoint}));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return first.leader == endpoint && second.leader == endpoint; }));
+  EXPECT_EQ(second.members, 1U);
+  ASSERT_TRUE(first.member->Publish(base::Bytes(world_.blocks.Next())));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return !second.blocks.empty(); }));
+
+  ASSERT_TRUE(second.member->Publish(base::Bytes(Revoke(organization_.nodes[0]))));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return second.members == 0; }, std::chrono::seconds(2)));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return second.leader.empty(); }));
+  EXPECT_THAT(second.blocks, ElementsAre(1));
+}
+
+TEST_F(GossipMemberTest, FetchesAMissedConfiguration) {
+  auto options = world_.Options(0, 0, "peer");
+  options.configuration.deliver.block_gossip_enabled = false;
+  const auto peer = world_.Start(options);
+  ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  const testnet::Member revoked = world_.network.Issue(organization_, testnet::Role::kPeer, "peer9.org1.example.com");
+  world_.Offer(*peer, 1, Revoke(revoked));
+  ASSERT_TRUE(world_.Reaches(*peer, 2));
+
+  options = world_.Options(0, 1, "revoked");
+  options.files = world_.Files(organization_, revoked);
+  const auto other = world_.Start(options);
+  ASSERT_TRUE(world_.Join(*other, world_.blocks.genesis()));
+  const Watched& late = Start(Options(1, {peer->endpoint(), other->endpoint()}));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return late.members == 2; }));
+  ASSERT_FALSE(world_.AdvanceUntil([&] { return late.members == 1; }));
+  ASSERT_TRUE(peer->node()->gossip().GossipBlock("mychannel", 2, base::Bytes(world_.blocks.Next())));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return late.members == 1; }));
+  EXPECT_THAT(late.blocks, ElementsAre(2));
+}
+
+TEST_F(GossipMemberTest, LeavesTheChannelIfItCannotApplyAConfiguration) {
+  const Watched& alone = Start(Options(0));
+  ASSERT_TRUE(alone.member->Publish(base::Bytes(NextMsp("no MSP"))));
+  EXPECT_TRUE(world_.Await([&] { return alone.has_left; }));
+  EXPECT_FALSE(alone.member->Publish(base::Bytes(world_.blocks.Next())));
+}
+
+TEST_F(GossipMemberTest, RefusesWhatIsNoBlockOfItsChannel) {
+  GossipMember& member = *Start(Options(0)).member;
+  const auto refused = member.Publish(base::Bytes(std::string("hello")));
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().message, HasSubstr("no block"));
+  EXPECT_FALSE(member.Publish(base::Bytes()));
+  testnet::BlockMaker strangers(testnet::Network({.seed = 2}), world_.UnreachableChannel());
+  EXPECT_FALSE(member.Publish(base::Bytes(strangers.Next())));
+
+  std::ofstream(world_.folder / "genesis") << "hello";
+  EXPECT_FALSE(GossipMember::Open(world_.manual_time, world_.workers, Options(1)));
+}
+
+}  // namespace
+}  // namespace grapevine::embedding
