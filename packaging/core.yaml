@@ -28,7 +28,7 @@ peer:
     blockGossipEnabled: false                           # Followers and elections need true: see docs/protocol/mixed.md#settings
 
 grapevine:
-  electByVariable: true                                 # CORE_PEER_GOSSIP_USELEADERELECTION=true also switches block gossip on.
+  leaderVariables: true                                 # Setting CORE_PEER_GOSSIP_USELEADERELECTION also switches block gossip on.
 
 operations:
   listenAddress: 127.0.0.1:9443                         # /healthz, /troubles, /metrics

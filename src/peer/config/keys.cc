@@ -146,12 +146,12 @@ constexpr ConfigKey kKeys[] = {
            "an empty environment variable removes the file's value, as in Fabric 3; otherwise it sets nothing, as in "
            "Fabric 2"},
           {{"true", "false"}, "is neither true nor false", true}),
-    OneOf({"grapevine.electByVariable",
+    OneOf({"grapevine.leaderVariables",
            kIgnored,
            "node",
            {},
-           "a variable that sets useLeaderElection to true, or only orgLeader to false, switches to elections with "
-           "block gossip"},
+           "a variable for useLeaderElection, or for a false orgLeader, gives these keys and blockGossipEnabled the "
+           "defaults true, false and true"},
           {{"true", "false"}, "is neither true nor false", true}),
     // Addresses and transport.
     {"peer.address", kRaw, "node", &At<&C::address>,
@@ -296,8 +296,7 @@ constexpr ConfigKey kKeys[] = {
      "a member silent for this many aliveExpirationTimeouts is forgotten"},
     // Election and leadership.
     {"grapevine.gossip.standbyDelivery", kWhenAbsent, "node", &At<&C::election, &E::standby_delivery>,
-     "where leaders are elected, one Grapevine peer pulls blocks beside a Fabric leader, and a stopping leader waits "
-     "for its successor"},
+     "where leaders are elected beside Fabric's peers, one Grapevine peer replaces an ended leader at once"},
     {"grapevine.gossip.rescue", kRaw, "node", &At<&C::state, &S::rescue>,
      "a stalled peer gets blocks from its organisation, even without block gossip and state transfer: this peer "
      "fetches them, or pushes them to that peer"},

@@ -52,22 +52,12 @@ ConfigFindings FindSiblingHazards(const Configuration& configuration, const Conf
   return findings;
 }
 
-void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values, ConfigFindings& findings) {
-  if (!HasBoolean(values, "grapevine.electByVariable", true)) return;
-  const bool names_election = variables.contains(kElectionKey);
-  if (!names_election && !variables.contains(kStaticLeaderKey)) return;
-  if (names_election ? HasBoolean(variables, kElectionKey, true) : HasBoolean(variables, kStaticLeaderKey, false)) {
-    values[kElectionKey] = "true";
-    if (!variables.contains(kStaticLeaderKey)) values[kStaticLeaderKey] = "false";
-    if (!variables.contains(kBlockGossipKey)) values[kBlockGossipKey] = "true";
-  } else if (HasBoolean(values, kStaticLeaderKey, true) && HasBoolean(values, kBlockGossipKey, false) &&
-             !variables.contains(kBlockGossipKey)) {
-    findings.push_back({Severity::kWarning, kBlockGossipKey, "false",
-                        "this static leader pushes no blocks, unlike with the packaged file of release 0.4",
-                        fmt::format("set CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED to true if followers depend on "
-                                    "it, and otherwise to false ({})",
-                                    kSiblingsPage)});
-  }
+void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values) {
+  if (!HasBoolean(values, "grapevine.leaderVariables", true)) return;
+  if (!variables.contains(kElectionKey) && !HasBoolean(variables, kStaticLeaderKey, false)) return;
+  if (!variables.contains(kElectionKey)) values[kElectionKey] = "true";
+  if (!variables.contains(kStaticLeaderKey)) values[kStaticLeaderKey] = "false";
+  if (!variables.contains(kBlockGossipKey)) values[kBlockGossipKey] = "true";
 }
 
 }  // namespace grapevine::config

@@ -21,8 +21,8 @@ ConfigFindings FindSiblingHazards(const Configuration& configuration);
 // Returns the findings that concern a Fabric 3 sibling whose settings are known.
 ConfigFindings FindSiblingHazards(const Configuration& configuration, const Configuration& sibling);
 
-// Applies grapevine.electByVariable to `values`, which already include `variables`. The packaged file of earlier
+// Applies grapevine.leaderVariables to `values`, which already include `variables`. The packaged file of earlier
 // releases had elections and block gossip, and the variables of existing containers rely on that.
-void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values, ConfigFindings& findings);
+void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values);
 
 }  // namespace grapevine::config

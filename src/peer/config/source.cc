@@ -245,7 +245,7 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
     if (known == nullptr || !TakeYaml(*known, clean, values)) values.insert_or_assign(key, clean);
   }
   if (!has_allow_list) DropEnablingVariables(values, findings);
-  CompleteLeaderVariables(variables, values, findings);
+  CompleteLeaderVariables(variables, values);
   TakeEmpty(empty, values, findings);
   if (!trimmed.empty()) {
     findings.push_back({Severity::kNote, "environment", trimmed,

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "channel/config_update.h"
 #include "delivery/orderer_endpoints.h"
 #include "election/standby.h"
 #include "follower/collection_lookup.h"
@@ -329,10 +330,9 @@ base::Result<void> ChannelPeer::ApplyConfiguration(const base::Bytes& block) {
   setup_.configuration = std::move(*configuration);
   if (follower_) follower_->SetStoredConfig(setup_.configuration.config);
   committer_.SetEpoch(setup_.configuration.join.sequence);
-  parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join);
+  channel::ReconfigureGossip(parts_.gossip, setup_.name, setup_.configuration.join);
   if (deliver_) deliver_->SetSources(setup_.configuration.orderers);
   if (ordered_ && setup_.configuration.config) ConfigureOrdered();
-  parts_.gossip.SuspectPeers([] {});
   return {};
 }
 
@@ -363,7 +363,9 @@ ChannelStatus ChannelPeer::status() const {
   if (status.trouble || !status.obstacle.empty()) status.supply.trouble.clear();  // these name the cause
   if (!status.supply.trouble.empty() && !config_.state.enabled && !config_.state.rescue &&
       FindPeerHeights(parts_.gossip, setup_.name).sibling > status.height) {
-    status.supply.trouble += "; set grapevine.gossip.rescue to true to get the blocks from this organisation's peers";
+    status.supply.trouble +=
+        "; set grapevine.gossip.rescue to true to get the blocks from this organisation's peers, "
+        "or beside Fabric 3 peer.gossip.state.enabled";
   }
   return status;
 }

@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include "base/work_queue.h"
+#include "channel/config_update.h"
 #include "delivery/orderer_endpoints.h"
 #include "msp/block.h"
 #include "msp/pem.h"
@@ -429,12 +430,8 @@ Result<void> PeerChannels::Take(const std::string& name, Result<StoredChannel> s
 
 // Updates identities and TLS trust with a configuration before gossip hears of it.
 Result<void> PeerChannels::UseConfig(const std::string& name, msp::ChannelConfigPtr config) {
-  if (config->channel_id() != name) {
-    return Fail(ErrorCode::kCorrupt, "the configuration is that of channel '{}'", config->channel_id());
-  }
-  auto trusted = parts_.tls.SetChannel(name, PemOf(config->application_tls_authorities()));
-  if (!trusted) return base::Wrap(trusted.error(), "the TLS authorities");
-  if (crypto_ != nullptr) crypto_->SetChannel(name, config);
+  const auto set_authorities = [&](const auto& authorities) { return parts_.tls.SetChannel(name, authorities); };
+  if (auto trusted = channel::TrustConfig(name, config, set_authorities, crypto_); !trusted) return trusted;
   channels_.at(name).config = std::move(config);
   CheckOwnCertificates(name);
   return {};

@@ -361,14 +361,8 @@ auto Reading(const std::string& name, const std::string& text, Read read) -> bas
 }  // namespace
 
 bool IsCoreYaml(const std::string& text) {
-  const auto has_peer_section = [&] {
-    const base::YamlNode root = base::ParseYamlTree(base::DecodeText(text));
-    return std::ranges::any_of(root.Entries(), [](const base::YamlNode& entry) {
-      const std::string section = entry.key.substr(0, entry.key.find('.'));
-      return !config::KeyLess()(section, "peer") && !config::KeyLess()("peer", section);
-    });
-  };
-  return text.size() <= Limits().file_bytes && Reading("", text, has_peer_section).value_or(false);
+  const auto is_core = [&] { return HasCoreSections(base::ParseYamlTree(base::DecodeText(text))); };
+  return text.size() <= Limits().file_bytes && Reading("", text, is_core).value_or(false);
 }
 
 base::Result<Scenario> ReadScenario(const std::string& text, const std::string& name, const Limits& limits,

@@ -55,6 +55,7 @@ void AddCause(const Scenario& scenario, const Outcome& run, const VerdictOptions
   if (const auto changes = FindRemedy(scenario, run.seed, options.stop)) {
     verdict.changes = *changes;
     verdict.sentences.push_back(RemedyText(*changes));
+    AddCautions(*changes, verdict.sentences);
   }
 }
 
@@ -83,7 +84,7 @@ void AddSettingsNotes(const Scenario& scenario, Verdict& verdict) {
   if (!scenario.warnings.empty()) verdict.sentences.emplace_back("A peer would warn of some keys; see below.");
   const std::vector<std::string> unmodelled = UnmodelledSections(scenario);
   if (unmodelled.empty()) return;
-  verdict.sentences.emplace_back("The verdict does not cover the keys that are listed below as not modelled.");
+  verdict.sentences.emplace_back("The verdict covers neither CORE_ variables nor the keys listed as not modelled.");
   verdict.notes.push_back(
       fmt::format("Not modelled: {}. Every simulated peer has an external endpoint, and bootstraps from peer0 and "
                   "peer1 of its organisation.",

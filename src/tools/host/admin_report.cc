@@ -10,6 +10,7 @@
 
 #include "base/base64.h"
 #include "base/utc_time.h"
+#include "host/sibling_warnings.h"
 #include "runtime/declarations.h"
 #include "runtime/operations_peer.h"
 #include "validation/validation_code.h"
@@ -183,6 +184,7 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
   std::vector<std::string> warnings = peer.CertificateWarnings(name);
   if (!status.block_damage.empty()) warnings.push_back(status.block_damage);
   if (!status.agreement_trouble.empty()) warnings.push_back(status.agreement_trouble);
+  AddSiblingWarnings(peer, name, status.leader, warnings);
   if (!warnings.empty()) info["warnings"] = std::move(warnings);
   if (std::string rollback = peer.DescribeRollback(name); !rollback.empty()) info["rollback"] = std::move(rollback);
   if (peer.chaincodes() != nullptr) info["chaincodes"] = DescribeChaincodes(*peer.chaincodes(), name);

@@ -154,7 +154,7 @@ const std::set<std::string> kOthers = {
     "peer.fileSystemPath",
     "grapevine.admin.socket",
     "grapevine.emptyVariablesClear",
-    "grapevine.electByVariable",
+    "grapevine.leaderVariables",
     "peer.address",
     "peer.listenAddress",
     "peer.tls.cert.file",

@@ -68,7 +68,7 @@ TEST(PackagingTest, VariablesForTheFileOfEarlierReleasesKeepTheirElection) {
   EXPECT_FALSE(read({follows}, "peer/core.yaml").configuration.election.use_leader_election);
   const ProcessEnvironment::value_type silent = {"CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED", "false"};
   EXPECT_FALSE(read({elects, silent}).configuration.deliver.block_gossip_enabled);
-  EXPECT_EQ(read({{follows.first, "true"}, {elects.first, "false"}}).findings.at(0).key, config::kBlockGossipKey);
+  EXPECT_TRUE(read({{follows.first, "true"}, {elects.first, "false"}}).configuration.deliver.block_gossip_enabled);
   ExpectNoFinding({{follows.first, "true"}, silent});
 }
 
