@@ -160,10 +160,7 @@ void Connector::Fail(const base::Endpoint& endpoint, Target& target, const char*
   const base::Duration pause = NextPause(target);
   const std::string& organization = target.owners.begin()->second.organization;
   const std::string of_whom = organization.empty() ? std::string() : " of " + organization;
-  // The first missing response is no warning. On a slow line, it can wait behind blocks that a Fabric peer has queued
-  // for this node while it was down.
-  const bool may_be_late = std::string_view(result) == "no_response" && target.failures.insert("late_response").second;
-  if (!may_be_late && target.failures.insert(result).second) {
+  if (target.failures.insert(result).second) {
     environment_.log.Warn("no contact with {}{} ({}), trying again until there is: {}", endpoint, of_whom, result,
                           reason);
   } else {

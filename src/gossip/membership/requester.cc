@@ -1,8 +1,10 @@
 #include "membership/requester.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
+#include "gossip/transfer_watch.h"
 #include "membership/disclosure.h"
 
 namespace grapevine::membership {
@@ -50,8 +52,13 @@ base::Handle Requester::Introduce(const comm::ConnectionInfo& remote, const base
   // busy.
   constexpr int kIntroductionRoundTrips = 12;
   const base::Duration wait = std::max(config_.response_wait, kIntroductionRoundTrips * remote.round_trip);
-  introductions_[nonce] = {remote.pki_id, environment_.executor.After(wait, [this, nonce] { Finish(nonce, false); }),
-                           std::move(done)};
+  // The response may wait behind blocks that the peer has queued for this node while it was down.
+  auto watch =
+      std::make_unique<gossip::TransferWatch>(environment_.executor, comm_, [](const comm::Arrival&) { return false; });
+  base::Handle timer = watch->AwaitAnswer(remote.pki_id, wait, [this, nonce] { Finish(nonce, false); });
+  introductions_[nonce] = {
+      remote.pki_id, base::Handle([watch = std::move(watch), timer = std::move(timer)]() mutable { timer.Reset(); }),
+      std::move(done)};
   const bool own_organization = !self_.organization.empty() && remote.organization == self_.organization;
   own_.Sign(lifetime_.Guard([this, nonce, own_organization, peer = comm::RemotePeer{endpoint, remote.pki_id}](
                                 const base::Result<wire::Envelope>& self) {

@@ -31,7 +31,8 @@ class Requester {
   void Ask(const std::vector<gossip::Peer>& peers, News news, std::uint64_t nonce = kRoutineNonce);
 
   // Asks the peer that was found at `endpoint`, of which no more is known; `done` gets true when its response has come,
-  // false after `response_wait`, or later for a far peer. The internal endpoint is told to the own organisation only.
+  // false after `response_wait`, or later for a peer that is far or is sending other data. The internal endpoint is
+  // told to the own organisation only.
   base::Handle Introduce(const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
                          std::move_only_function<void(bool answered)> done);
   // A response has come.

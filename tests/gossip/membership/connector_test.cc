@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "comm_node.h"
+#include "membership/requester.h"
 
 namespace grapevine::membership {
 namespace {
@@ -150,13 +151,25 @@ TEST_F(ConnectorTest, APeerThatIsGoneIsToldOfOnceUntilThereWasContact) {
   EXPECT_EQ(log_.lines.size(), 3U);
 }
 
-TEST_F(ConnectorTest, OnlyTheSecondMissingResponseIsAWarning) {
-  CommNode& peer = AddPeer("peer", kOrg1);
-  answers_ = false;
-  connector_->Want("bootstrap", {{peer.host.endpoint(), kOrg1, true}});
-  for (const std::size_t warnings : {0U, 1U, 1U}) {
-    ASSERT_EQ(NextAttempts(1, "no_response").size(), 1U);
-    EXPECT_EQ(log_.lines.size(), warnings);
+TEST_F(ConnectorTest, AnIntroductionWaitsWhileThePeersDataArrivesButNotForEver) {
+  constexpr std::size_t kRate = 20'000;
+  const base::Environment environment = node_.host.environment();
+  const MembershipConfig config;
+  const gossip::Peer self{};
+  OwnAlive own(environment, node_.crypto, config, node_.pki_id(), {});
+  Requester requester(environment, *node_.comm, config, self, own);
+  for (const auto& [busy, waited] : {std::pair{1U, 5}, std::pair{15U, 16}, std::pair{60U, 30}}) {
+    CommNode& peer = AddPeer("peer" + std::to_string(busy), kOrg1);
+    world_.network().AddSite({&peer.host}, {.upload = kRate});
+    const wire::DataMessage data{.payload = {.number = 1, .block = base::Bytes(std::string(busy * kRate, 'x'))}};
+    peer.comm->Send(wire::UnsignedEnvelope(wire::NewMessage(data, "channel")), node_.pki_id(), node_.host.endpoint());
+    comm::ConnectionInfo remote;
+    remote.pki_id = peer.pki_id();
+    const SteadyTime start = Now();
+    bool has_ended = false;
+    const base::Handle request = requester.Introduce(remote, peer.host.endpoint(), [&](bool) { has_ended = true; });
+    ASSERT_TRUE(world_.scheduler().RunUntil([&] { return has_ended; }, 1min));
+    EXPECT_NEAR(std::chrono::duration<double>(Now() - start).count(), waited, 2);
   }
 }
 
