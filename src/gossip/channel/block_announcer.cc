@@ -7,12 +7,18 @@ namespace grapevine::channel {
 
 namespace {
 constexpr base::Duration kPauseOfPushes = std::chrono::minutes(2);
+// Under a Fabric leader some peers must fetch an announced block, which pays only from this size on.
+constexpr std::size_t kMinMixedAnnouncedBytes = std::size_t{1} << 20;
 }  // namespace
 
-// One tree reaches every peer only if all peers follow it. Fabric's peers push at random.
 bool BlockAnnouncer::MayAnnounce(const wire::Envelope& block) const {
-  if (!config_.announces_blocks || block.encoded().size() < comm::kLargeMessageBytes) return false;
-  return std::ranges::all_of(parts_.peers.Alive(), [this](const gossip::Peer& peer) {
+  const std::size_t bytes = block.encoded().size();
+  if (!config_.announces_blocks || bytes < comm::kLargeMessageBytes) return false;
+  return (config_.sponsors_peers && bytes >= kMinMixedAnnouncedBytes) || !IsMixed();
+}
+
+bool BlockAnnouncer::IsMixed() const {
+  return !std::ranges::all_of(parts_.peers.Alive(), [this](const gossip::Peer& peer) {
     if (peer.organization != parts_.peers.Self().organization || !state_infos_.IsEligible(peer.pki_id)) return true;
     return FollowsTrees(state_infos_.Find(peer.pki_id));
   });

@@ -37,6 +37,8 @@ class BlockAnnouncer {
         channel_(std::move(channel)),
         config_(config) {}
 
+  // Returns whether a peer of this organisation in the channel follows no trees.
+  bool IsMixed() const;
   // Whether second copies of this data message may be announced.
   bool MayAnnounce(const wire::Envelope& block) const;
   void Announce(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer);

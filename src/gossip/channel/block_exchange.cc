@@ -41,7 +41,7 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
           std::make_shared<BlockAnnouncer>(environment_.executor, parts, state_infos, window_, channel, config_)),
       relay_(std::make_shared<SiteRelay>(environment_, parts, state_infos, window_, *announcer_, channel)) {
   if (config_.announces_blocks && config_.sponsors_peers) {
-    mixed_ = std::make_shared<MixedPush>(environment_, parts, state_infos, channel);
+    mixed_ = std::make_shared<MixedPush>(environment_, parts, state_infos, window_, channel);
   }
   transfers_->SetBusy([weak = std::weak_ptr(relay_)](const wire::PkiId& peer) {
     const auto relay = weak.lock();
@@ -158,6 +158,11 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const go
       if (number && window_.WouldAccept(*number)) height = std::max(height, *number + 1);
     }
     repair_.SourceHint(message->connection().pki_id, height);
+    if (digest->nonce == kOfferNonce) {
+      // On a far link the offer may have overtaken a pushed copy.
+      if (height > 0 && parts_.comm.RoundTrip(message->connection().pki_id) < kFarRoundTrip) repair_.Hurry();
+      return;
+    }
     if (relay_->IsBusy(message->connection().pki_id)) return;
   }
   if (message->message().As<wire::PullRequest>() != nullptr) announcer_->ResumePushes(message->connection().pki_id);

@@ -46,6 +46,10 @@ class BlockRepair {
   void SourceHint(const wire::PkiId& peer, std::uint64_t height);
   // `peer` has announced the block below `height`, which another peer is expected to push.
   void Announced(const wire::PkiId& peer, std::uint64_t height);
+  // Skips the jitter, because no push is expected.
+  void Hurry() {
+    if (state_ == State::kJitter) Step();
+  }
   // The window or the candidates have changed: what was missing may be there, or missing again.
   void Changed();
   // Ends the cycle, if there is one.

@@ -19,6 +19,9 @@ constexpr base::Duration kLinkProbeDelay = std::chrono::milliseconds(100);
 constexpr base::Duration kLinkProbeTimeout = std::chrono::milliseconds(400);
 // A peer can delay its handshake, so a longer round trip does not extend the timeout further.
 constexpr base::Duration kMaxProbeRoundTrip = std::chrono::seconds(2);
+// A peer serves only a few pull requests of another one at a time, so blocks beyond this rate are pushed.
+constexpr std::size_t kMaxOffers = 6;
+constexpr base::Duration kOfferPeriod = std::chrono::seconds(2);
 }  // namespace
 
 std::optional<std::vector<std::size_t>> MixedPush::Choose(std::uint64_t number, const gossip::Emission& block,
@@ -35,11 +38,7 @@ std::optional<std::vector<std::size_t>> MixedPush::Choose(std::uint64_t number, 
     if (is_sponsor) sponsors.Add(members[i]);
   }
   const wire::PkiId& self = parts_.peers.Self().pki_id;
-  // A block from outside may enter at many sponsors, so each passes it only to the two roots.
-  const bool is_from_outside = sender && !HasRole(state_infos_.Find(*sender), kSponsorRole);
-  std::vector<std::size_t> targets = is_from_outside
-                                         ? gossip::MakeRingPush({.entries = 1})->Targets(self, sponsors, block.key, {})
-                                         : gossip::MakeRingPush()->Targets(self, sponsors, block.key, sender);
+  std::vector<std::size_t> targets = ChooseSponsors(number, block, sponsors);
   for (std::size_t& target : targets) target = inside[target];
 
   // Where Fabric's peers are too few to make up for a failed sponsor, each has a second one.
@@ -49,13 +48,56 @@ std::optional<std::vector<std::size_t>> MixedPush::Choose(std::uint64_t number, 
     return members[i].pki_id == sender || state_infos_.HeightOf(members[i].pki_id).value_or(0) > number;
   });
   environment_.random.Shuffle(outside);
-  const auto rest = std::ranges::partition(
-      outside, [&](std::size_t i) { return gossip::IsSponsor(self, sponsors, block.key, members[i].pki_id, count); });
+  // Other sponsors may have fetched a block that the leader has held back, and then do not forward it.
+  const bool was_held_back = !sender && number + 1 < window_.height();
+  const auto rest = std::ranges::partition(outside, [&](std::size_t i) {
+    return was_held_back || gossip::IsSponsor(self, sponsors, block.key, members[i].pki_id, count);
+  });
   // The source of a block starts Fabric's own push, whatever the other sponsors do.
   outside.resize(std::max(outside.size() - rest.size(), sender ? 0 : std::min(kFabricCopies, outside.size())));
   FitToLink(members, bytes, outside);
   targets.insert(targets.end(), outside.begin(), outside.end());
   return targets;
+}
+
+// Returns the sponsors that get the block itself, and announces it to the other targets.
+std::vector<std::size_t> MixedPush::ChooseSponsors(std::uint64_t number, const gossip::Emission& block,
+                                                   const gossip::Candidates& sponsors) {
+  const wire::PkiId& self = parts_.peers.Self().pki_id;
+  const std::optional<wire::PkiId>& sender = block.received_from;
+  // A block from outside may enter at many sponsors. So each pushes a small one only to the two roots, and lets the
+  // tops of the trees fetch a large one.
+  const bool is_from_outside = sender && !HasRole(state_infos_.Find(*sender), kSponsorRole);
+  if (is_from_outside && !block.announce) {
+    return gossip::MakeRingPush({.entries = 1})->Targets(self, sponsors, block.key, {});
+  }
+  auto targets = gossip::MakeRingPush()->Targets(self, sponsors, block.key, is_from_outside ? std::nullopt : sender);
+  if (!block.announce) return targets;
+  const bool pushes_to_tops = !sender || (is_from_outside && !TakeOffer());
+  const auto essential = gossip::EssentialTargets(self, sponsors, block.key, sender.value_or(self));
+  std::erase_if(targets, [&](std::size_t i) {
+    const gossip::Peer& target = sponsors[i];
+    const bool is_top = gossip::IsTop(self, sponsors, block.key, i);
+    if (is_top ? pushes_to_tops : std::ranges::find(essential, i) != essential.end()) {
+      return block.replace_push(target.pki_id);
+    }
+    block.announce(target.pki_id);
+    if (is_from_outside && is_top) {
+      const wire::PullDigest offer{
+          .nonce = kOfferNonce, .digests = {EncodeBlockId(number)}, .type = wire::PullType::kBlock};
+      parts_.comm.Send(wire::UnsignedEnvelope(wire::NewMessage(offer, channel_)), target.pki_id, target.endpoint);
+    }
+    return true;
+  });
+  return targets;
+}
+
+bool MixedPush::TakeOffer() {
+  const base::SteadyTime now = environment_.executor.Now();
+  while (!offers_.empty() && now - offers_.front() >= kOfferPeriod) offers_.pop_front();
+  if (offers_.size() == kMaxOffers) return false;
+  offers_.push_back(now);
+  return true;
 }
 
 void MixedPush::FitToLink(const gossip::Candidates& members, std::size_t block_bytes,

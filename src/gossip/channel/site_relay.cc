@@ -66,7 +66,7 @@ void SiteRelay::SendBlock(const HeldBlock& block, const wire::PkiId& peer) {
 // ---- The sender
 
 bool SiteRelay::Push(std::uint64_t number, const HeldBlock& block) {
-  if (!announcer_.MayAnnounce(block.envelope)) return false;
+  if (!announcer_.MayAnnounce(block.envelope) || announcer_.IsMixed()) return false;
   gossip::Candidates members;
   for (const gossip::Peer& peer : parts_.peers.Alive()) {
     if (!IsMember(&peer)) continue;

@@ -163,19 +163,19 @@ std::unique_ptr<PushStrategy> MakeRandomPush(std::size_t fan_out, base::Random& 
   return std::make_unique<RandomPush>(fan_out, random);
 }
 
+bool IsTop(const wire::PkiId& self, const Candidates& candidates, base::ByteView key, std::size_t index) {
+  const std::uint64_t seed = SeedOf(key);
+  const std::uint64_t point = RingPush::PointOf(seed, candidates.words()[index]);
+  std::size_t below = RingPush::PointOf(seed, Candidates::WordOf(self)) < point ? 1 : 0;
+  for (const std::uint64_t word : candidates.words()) below += RingPush::PointOf(seed, word) < point ? 1 : 0;
+  const RingConfig ring;
+  return candidates.size() <= ring.trees * ring.entries || std::min(below, candidates.size() - below) < ring.entries;
+}
+
 std::vector<std::size_t> EssentialTargets(const wire::PkiId& self, const Candidates& candidates, base::ByteView key,
                                           const wire::PkiId& received_from) {
-  const RingConfig ring;
-  if (candidates.size() <= ring.trees * ring.entries) return {};
-  const std::uint64_t seed = SeedOf(key);
-  std::vector<std::uint64_t> points = {RingPush::PointOf(seed, Candidates::WordOf(self))};
-  for (const std::uint64_t word : candidates.words()) points.push_back(RingPush::PointOf(seed, word));
-  std::ranges::sort(points);
   auto targets = RingPush({.trees = 1}).Targets(self, candidates, key, received_from);
-  std::erase_if(targets, [&](std::size_t index) {
-    const std::uint64_t point = RingPush::PointOf(seed, candidates.words()[index]);
-    return point <= points[ring.entries - 1] || point >= points[points.size() - ring.entries];
-  });
+  std::erase_if(targets, [&](std::size_t index) { return IsTop(self, candidates, key, index); });
   return targets;
 }
 

@@ -75,4 +75,7 @@ std::vector<std::size_t> EssentialTargets(const wire::PkiId& self, const Candida
 bool IsSponsor(const wire::PkiId& self, const Candidates& others, base::ByteView key, const wire::PkiId& peer,
                std::size_t count);
 
+// Returns whether the candidate is at the top of a tree, so that it is no forwarding peer's essential target.
+bool IsTop(const wire::PkiId& self, const Candidates& candidates, base::ByteView key, std::size_t index);
+
 }  // namespace grapevine::gossip

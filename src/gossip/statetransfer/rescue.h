@@ -2,42 +2,28 @@
 // (docs/protocol/mixed.md#rescue).
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "base/environment.h"
-#include "channel/gossip_service.h"
-#include "ledger/ledger.h"
+#include "statetransfer/paced_sender.h"
 
 namespace grapevine::statetransfer {
 
 // If this peer stalls, it fetches blocks. If a sibling stalls that cannot do so, this peer pushes them from its ledger.
-// All siblings share one stream in order of block numbers, because Fabric's peers forward what they get, and refuse a
-// block once they have seen a much later one.
 //
 // It works from construction until destruction, on one executor. Failures are logged, and repeated after a pause.
 class Rescue {
  public:
-  // The references are borrowed and must outlive the rescue. `gossip` has joined the channel.
-  struct Parts {
-    channel::GossipService& gossip;
-    const ledger::Ledger& ledger;
-    std::function<base::Handle(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
-                               ledger::Done<std::vector<base::Bytes>> done)>
-        read_blocks;
-    std::function<void(bool is_on)> set_fetching;  // Starts or stops state transfer within the organisation.
-  };
-
-  // `buffer_blocks` is peer.gossip.state.blockBufferSize, which siblings are assumed to share.
-  Rescue(base::Environment environment, Parts parts, std::string channel, base::Duration state_info_interval,
-         std::uint64_t buffer_blocks);
+  // `set_fetching` starts or stops state transfer within the organisation.
+  Rescue(base::Environment environment, PacedSender::Parts parts, std::function<void(bool is_on)> set_fetching);
   Rescue(const Rescue&) = delete;
   Rescue& operator=(const Rescue&) = delete;
+
+  // Names the Fabric peers that were sent blocks and have not restarted since, and the remedy. It is empty without any.
+  std::string trouble() const;
 
  private:
   struct Progress {
@@ -50,6 +36,8 @@ class Rescue {
     bool is_present = false;  // It is alive and eligible.
     bool follows_trees = false;
     bool is_rescuer = false;
+    bool is_supplied = false;  // It was sent a block in this incarnation.
+    std::uint64_t incarnation = 0;
     std::uint64_t next = 0;  // the first block that it neither has nor was sent
     std::uint64_t failures = 0;
     base::SteadyTime paused_until{};
@@ -59,25 +47,18 @@ class Rescue {
   void Check();
   void ReadStateInfos();
   void CheckSelf();
-  void CheckSibling(Sibling& sibling);
-  void CheckPace();
-  void Pause(Sibling& sibling, const std::string& reason);
-  Sibling* FindLowest();
-  void ReadNext();
-  void Push(std::uint64_t number, const base::Bytes& block);
+  void CheckSibling(const wire::PkiId& id, Sibling& sibling);
+  void Pause(const wire::PkiId& id, const std::string& reason);
+  bool IsRescuing() const;
+  void Push(std::uint64_t number, const msp::Block& block);
 
   base::Environment environment_;
-  Parts parts_;
-  std::string channel_;
-  base::Duration interval_;
-  std::uint64_t max_lead_;
+  PacedSender::Parts parts_;
+  std::function<void(bool is_on)> set_fetching_;
+  PacedSender sender_;
   base::Counter& pushed_;
   Progress own_;
   std::map<wire::PkiId, Sibling> siblings_;
-  base::SteadyTime pace_since_{};
-  std::uint64_t pace_from_ = 0;  // the front of the stream at `pace_since_`
-  bool is_reading_ = false;
-  base::Handle read_;
   base::Handle timer_;
 };
 

@@ -110,9 +110,8 @@ TEST_F(TransferRefusalsTest, AStalledPeerFetchesUntilItHasKeptUpForAWhile) {
   Build(1);
   const auto blocks = OpenLedger(1);
   std::vector<bool> switches;
-  const Rescue rescue(node_->host().environment(),
-                      {node_->gossip(), *blocks, nullptr, [&](bool is_on) { switches.push_back(is_on); }}, kChannel, 4s,
-                      20);
+  const Rescue rescue(node_->host().environment(), {node_->gossip(), *blocks, nullptr, kChannel, 4s, 20},
+                      [&](bool is_on) { switches.push_back(is_on); });
   Advertise({5});
   RunFor(3s);
   EXPECT_TRUE(switches.empty());
@@ -134,7 +133,7 @@ TEST_F(TransferRefusalsTest, ARescueThatCannotReadItsBlocksPausesLongerEachTime)
     if (reads.size() == 2) none = base::Fail(base::ErrorCode::kIo, "broken");
     return node_->host().executor().After(700ms, [none, done = std::move(done)]() mutable { done(none); });
   };
-  const Rescue rescue(node_->host().environment(), {node_->gossip(), *blocks, read, nullptr}, kChannel, 4s, 20);
+  const Rescue rescue(node_->host().environment(), {node_->gossip(), *blocks, read, kChannel, 4s, 20}, nullptr);
   ASSERT_TRUE(RunUntil([&] { return reads.size() == 3; }, 1min));
   EXPECT_EQ((reads[1] - reads[0]) / 1s, 9);
   EXPECT_EQ((reads[2] - reads[1]) / 1s, 17);
