@@ -159,7 +159,7 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const go
     }
     repair_.SourceHint(message->connection().pki_id, height);
     if (digest->nonce == kOfferNonce) {
-      // On a far link the offer may have overtaken a pushed copy.
+      // The offer of a far peer may have overtaken a pushed copy.
       if (height > 0 && parts_.comm.RoundTrip(message->connection().pki_id) < kFarRoundTrip) repair_.Hurry();
       return;
     }
