@@ -18,6 +18,7 @@
 #include "node/lag_watch.h"
 #include "node/leader_watch.h"
 #include "node/serving_rule.h"
+#include "statetransfer/leader_push.h"
 #include "statetransfer/rescue.h"
 
 namespace grapevine::node {
@@ -103,6 +104,7 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
                                                                std::move(responder), setup_.name, config_.state,
                                                                config_.state_limits);
   if (config_.state.enabled) StartStateTransfer();
+  StartSenders();
   election_ = std::make_unique<election::LeaderElection>(
       environment_, parts_.gossip, setup_.name, config_.election, [this] { return setup_.ledger.height(); },
       election::LeaderElection::Observers{.gained = [this](election::Term term) { StartDelivery(term); },
@@ -176,6 +178,7 @@ void ChannelPeer::StartDelivery(std::optional<election::Term> term) {
     environment_.log.Info("Elected as a leader, starting delivery service for channel {} (term {})", setup_.name,
                           *term);
   }
+  push_->ExpectBacklog();
   deliver_ = std::make_unique<delivery::DeliverClient>(
       environment_, delivery::DeliverParts{.dialer = parts_.orderers, .crypto = parts_.crypto, .blocks = committer_},
       delivery::DeliverOptions{.channel = setup_.name,
@@ -301,6 +304,11 @@ void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::
   if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name);
       joined && deliver_ && !election_->is_leader()) {
     return joined->blocks().Keep(number, block);  // The leader pushes it.
+  }
+  if (deliver_) {
+    // The count of failures is reset only after the first block of a new stream.
+    if (deliver_->state().failures > 0) push_->ExpectBacklog();
+    return push_->Push(number, block);
   }
   if (const auto given = parts_.gossip.GossipBlock(setup_.name, number, block); !given) {
     environment_.log.Warn("block {} of channel {} is not passed on: {}", number, setup_.name, given.error().message);

@@ -39,6 +39,7 @@ class Standby;
 }  // namespace grapevine::election
 
 namespace grapevine::statetransfer {
+class LeaderPush;
 class Rescue;
 }  // namespace grapevine::statetransfer
 
@@ -194,6 +195,8 @@ class ChannelPeer {
   void UpdateWithdrawal();
   // Skips the waits of a start, because an earlier node of this process has served the channel.
   void ResumeServing();
+  // Names the Fabric peers that need a restart because a rescue has supplied them. It is empty without any.
+  std::string rescue_trouble() const;
   // Returns whether new blocks reach this peer.
   bool is_supplied() const { return ordered_ ? ordered_->is_supplied() : supply_->is_supplied(); }
   // Sets whether other peers are told the validated height, as by default, or the stored height.
@@ -223,6 +226,7 @@ class ChannelPeer {
   // Starts pulling blocks from an orderer. `term` is empty if this peer is not the leader and pulls only for itself.
   void StartDelivery(std::optional<election::Term> term);
   void StartStateTransfer();
+  void StartSenders();
   void ServeSiblings();
   void UpdateStandby(std::uint64_t confirmed_height);
   void PrepareServing();
@@ -278,6 +282,7 @@ class ChannelPeer {
   std::unique_ptr<BlockUpkeep> upkeep_;
   std::unique_ptr<BlockRepair> repair_;
   std::unique_ptr<SupplyMonitor> supply_;  // null if ordered_ is set, which has its own monitor
+  std::unique_ptr<statetransfer::LeaderPush> push_;
 };
 
 }  // namespace grapevine::node

@@ -5,6 +5,7 @@
 #include "election/standby.h"
 #include "node/channel_peer.h"
 #include "node/leader_watch.h"
+#include "statetransfer/leader_push.h"
 #include "statetransfer/rescue.h"
 
 namespace grapevine::node {
@@ -28,19 +29,27 @@ void ChannelPeer::ServeSiblings() {
       });
   standby_ = std::make_unique<election::Standby>(environment_.executor, parts_.gossip, *election_, setup_.name);
   UpdateStandby(0);
-  if (!config_.state.rescue) return;
+}
+
+std::string ChannelPeer::rescue_trouble() const { return rescue_ ? rescue_->trouble() : std::string(); }
+
+void ChannelPeer::StartSenders() {
+  const base::Environment environment = base::WithLogger(environment_, "gossip.state");
   const auto read = [this](std::uint64_t first, std::uint64_t last, std::size_t max_bytes, auto done) {
     return ReadBlocks(first, last, max_bytes, std::move(done));
   };
-  const auto set_fetching = [this](bool is_on) {
+  const statetransfer::PacedSender::Parts parts{.gossip = parts_.gossip,
+                                                .ledger = setup_.ledger,
+                                                .read_blocks = read,
+                                                .channel = setup_.name,
+                                                .state_info_interval = config_.state_info_interval,
+                                                .buffer_blocks = config_.state.buffer_blocks};
+  push_ = std::make_unique<statetransfer::LeaderPush>(environment, parts, [this] { return deliver_ != nullptr; });
+  if (!config_.state.rescue) return;
+  rescue_ = std::make_unique<statetransfer::Rescue>(environment, parts, [this](bool is_on) {
     if (config_.state.enabled) return;
     is_on ? StartStateTransfer() : state_transfer_.reset();
-  };
-  rescue_ = std::make_unique<statetransfer::Rescue>(
-      base::WithLogger(environment_, "gossip.state"),
-      statetransfer::Rescue::Parts{
-          .gossip = parts_.gossip, .ledger = setup_.ledger, .read_blocks = read, .set_fetching = set_fetching},
-      setup_.name, config_.state_info_interval, config_.state.buffer_blocks);
+  });
 }
 
 void ChannelPeer::UpdateStandby(std::uint64_t confirmed_height) {

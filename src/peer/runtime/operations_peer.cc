@@ -80,6 +80,9 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (status.judgement && status.judgement->is_trouble()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});
     }
+    if (const std::string supplied = channel->rescue_trouble(); !supplied.empty()) {
+      failed.push_back({.component = "gossip", .reason = "channel " + name + ": " + supplied});
+    }
     if (!status.agreement_trouble.empty()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.agreement_trouble});
     }

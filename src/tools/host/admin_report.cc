@@ -185,6 +185,7 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
   if (!status.block_damage.empty()) warnings.push_back(status.block_damage);
   if (!status.agreement_trouble.empty()) warnings.push_back(status.agreement_trouble);
   AddSiblingWarnings(peer, name, status.leader, warnings);
+  if (std::string supplied = channel->rescue_trouble(); !supplied.empty()) warnings.push_back(std::move(supplied));
   if (!warnings.empty()) info["warnings"] = std::move(warnings);
   if (std::string rollback = peer.DescribeRollback(name); !rollback.empty()) info["rollback"] = std::move(rollback);
   if (peer.chaincodes() != nullptr) info["chaincodes"] = DescribeChaincodes(*peer.chaincodes(), name);
