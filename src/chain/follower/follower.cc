@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/inspection.h"
 #include "follower/collection_changes.h"
 #include "follower/index_writer.h"
 #include "follower/rebuild_check.h"
@@ -18,6 +19,8 @@ using base::Handle;
 using base::Result;
 
 constexpr const char* kRebuildReason = "the world state is rebuilt from the blocks: ";
+// Further blocks join the last step that waits to be shown.
+constexpr std::size_t kMaxUnshownSteps = 10'000;
 
 Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder,
                    std::string channel, FollowerConfig config, msp::ChannelConfigPtr relative)
@@ -46,20 +49,22 @@ void Follower::Open() {
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [folder = &folder_, blocks = ledger_.reader(), height = ledger_.height(), channel = channel_,
-       database = config_.database, stop = stop_.get_token(),
-       relative = relative_]() -> Result<std::shared_ptr<StateBuilder>> {
-        return StateBuilder::Open(*folder, blocks, height, channel, database, stop, relative);
+       database = config_.database, stop = stop_.get_token(), relative = relative_] {
+        auto builder = StateBuilder::Open(*folder, blocks, height, channel, database, stop, relative);
+        auto frozen = builder ? (*builder)->Freeze() : nullptr;
+        return std::pair(std::move(builder), std::move(frozen));
       },
-      [this](Result<std::shared_ptr<StateBuilder>> builder) { Opened(std::move(builder)); });
+      [this](auto opened) { Opened(std::move(opened.first), std::move(opened.second)); });
 }
 
-void Follower::Opened(Result<std::shared_ptr<StateBuilder>> builder) {
+void Follower::Opened(Result<std::shared_ptr<StateBuilder>> builder, std::shared_ptr<const OpenState> frozen) {
   if (!builder) return Failed(builder.error());
   builder_ = std::move(*builder);
   state_ = builder_->state();
-  const bool grown = builder_->chain().height > chain_.height;
+  const bool grown = builder_->chain().height > shown_.height;
   if (chain_.height != builder_->chain().height) codes_ = {.first_block = builder_->chain().height, .transactions = {}};
   chain_ = builder_->chain();
+  shown_ = {chain_, is_awaited_ ? std::move(frozen) : nullptr};  // The disk has no older state.
   metrics_.SetHeight(chain_.height);
   state_of_work_ = FollowerState::kCurrent;
   Measure();
@@ -114,8 +119,9 @@ void Follower::JudgeNext() {
   job_ = environment_.workers.Run(
       is_near() ? base::WorkKind::kJudge : base::WorkKind::kCatchUp,
       [builder = builder_, blocks = std::move(blocks), &executor = environment_.executor,
+       steps_from = is_awaited_ ? first_height_ : UINT64_MAX,
        validated = base::Task(lifetime_.Guard([this] { writes_since_ = environment_.executor.Now(); }))]() mutable {
-        return builder->Judge(blocks, [&] { executor.Post(std::move(validated)); });
+        return builder->Judge(blocks, [&] { executor.Post(std::move(validated)); }, steps_from);
       },
       [this, since = environment_.executor.Now()](StateBuilder::Outcome outcome) {
         Judged(std::move(outcome), since);
@@ -134,6 +140,11 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
                     outcome.transactions);
     LogCommitted(outcome.blocks, writes_since_ - since, now - writes_since_);
     for (const auto& [kind, count] : outcome.transactions) codes_.transactions[kind.code] += count;
+    for (FrozenChain& step : outcome.steps) {
+      if (unshown_.size() == kMaxUnshownSteps) unshown_.pop_back();
+      unshown_.emplace_back(std::move(step), now + max_wait_);
+    }
+    Show();
   }
   if (outcome.error) {
     Failed(*outcome.error);
@@ -145,6 +156,37 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     JudgeNext();
   }
   if (validated > 0) observers_.Tell();
+}
+
+void Follower::ShowAfter(IsAwaited is_awaited, base::Duration max_wait) {
+  is_awaited_ = std::move(is_awaited);
+  max_wait_ = max_wait;
+}
+
+void Follower::AwaitedChanged() {
+  if (Show()) observers_.Tell();
+}
+
+// Returns whether applications see more blocks than before.
+bool Follower::Show() {
+  // A change of collections is shown at once, because it may revoke a member.
+  for (const auto& [name, after] : collections_heights_) {
+    if (after <= chain_.height) first_height_ = std::max(first_height_, after);
+  }
+  const std::uint64_t before = shown_.height;
+  for (show_timer_.Reset(); !unshown_.empty(); unshown_.pop_front()) {
+    auto& [step, deadline] = unshown_.front();
+    const base::Duration left = deadline - environment_.executor.Now();
+    const bool may_wait = left > base::Duration::zero() && shown_.state != nullptr && shown_.height >= first_height_;
+    if (may_wait && shown_.height < step.public_from && is_awaited_(shown_.height, step.public_from)) {
+      show_timer_ = environment_.executor.After(left, [this] { AwaitedChanged(); });
+      break;
+    }
+    GRAPEVINE_INVARIANT(shown_.height < step.height && step.height <= chain_.height);
+    shown_ = std::move(step);
+  }
+  if (shown_.height >= ledger_.height()) waiting_since_.reset();
+  return shown_.height > before;
 }
 
 void Follower::KeepIndexes(std::vector<IndexedFields> indexes) {
@@ -160,19 +202,20 @@ void Follower::IndexNext() {
   // kJudge has a low priority, so the indexing would yield to the very queries that must scan until it is complete.
   job_ = environment_.workers.Run(
       base::WorkKind::kCatchUp,
-      [state = state_, wanted = wanted_indexes_] {
+      [state = state_, builder = builder_, wanted = wanted_indexes_] {
         auto progress = UpdateIndexes(*state, *wanted);
         const bool may_be_closed = !progress && progress.error().code != ErrorCode::kCorrupt;
         if (may_be_closed && !state->store.ReadSavepoint()) progress.error().code = ErrorCode::kUnavailable;
-        return progress;
+        return std::pair(progress, progress ? builder->Freeze() : nullptr);
       },
-      [this](const Result<IndexProgress>& progress) { Indexed(progress); });
+      [this](auto indexed) { Indexed(indexed.first, std::move(indexed.second)); });
 }
 
 // If writing a part of an index fails, the state stays open for as long as it can still be read.
-void Follower::Indexed(const Result<IndexProgress>& progress) {
+void Follower::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<const OpenState> frozen) {
   judging_ = false;
   if (progress) {
+    if (is_awaited_) (unshown_.empty() ? shown_ : unshown_.back().first).state = std::move(frozen);
     for (const std::string& line : progress->news) environment_.log.Info("channel {}: {}", channel_, line);
     has_index_work_ = has_index_work_ || progress->has_more;
   } else if (progress.error().code == ErrorCode::kCorrupt) {
@@ -185,9 +228,13 @@ void Follower::Indexed(const Result<IndexProgress>& progress) {
       has_index_work_ = true;
       IndexNext();
     });
+    // The database is reopened after a failed write, which ends its snapshots.
+    shown_.state = nullptr;
+    for (auto& [step, deadline] : unshown_) step.state = nullptr;
   }
   JudgeNext();
   IndexNext();
+  AwaitedChanged();
 }
 
 // Logs the line that Fabric's peers log for each block, because scripts and dashboards look for it. Each block gets an
@@ -254,6 +301,7 @@ void Follower::BuildAnew(const std::string& reason) {
   reason_ = kRebuildReason + reason;
   environment_.log.Warn("channel {}: {}", channel_, reason_);
   chain_ = {};
+  shown_ = {};
   codes_ = {};
   metrics_.SetHeight(0);
   RemoveState(reason, 0);
@@ -297,6 +345,8 @@ void Follower::Close() {
   job_.Reset();
   retry_.Reset();
   judging_ = false;
+  unshown_.clear();
+  shown_.state = nullptr;
   if (builder_ == nullptr) return;
   environment_.workers
       .Submit(
@@ -309,14 +359,14 @@ void Follower::Close() {
 bool Follower::is_near() const { return ledger_.height() - chain_.height <= config_.near_blocks; }
 
 bool Follower::fell_behind_within(base::Duration time) const {
-  return chain_.height < ledger_.height() && (!waiting_since_ || environment_.executor.Now() - *waiting_since_ < time);
+  return shown_.height < ledger_.height() && (!waiting_since_ || environment_.executor.Now() - *waiting_since_ < time);
 }
 
 // Switches between kCurrent and kBuilding according to the distance from the ledger's height.
 void Follower::Measure() {
   std::erase_if(collections_heights_, [this](const auto& entry) { return entry.second <= chain_.height; });
   if (!waiting_since_) waiting_since_ = environment_.executor.Now();
-  if (chain_.height >= ledger_.height()) waiting_since_.reset();
+  if (shown_.height >= ledger_.height()) waiting_since_.reset();
   if (state_of_work_ == FollowerState::kCurrent && !is_near()) {
     state_of_work_ = FollowerState::kBuilding;
     behind_since_ = environment_.executor.Now();

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <limits>
 #include <map>
@@ -98,16 +99,28 @@ class Follower {
   // The owner sets it before it reports that block with HeightChanged, and it is null until first set.
   const msp::ChannelConfigPtr& stored_config() const { return stored_config_; }
   void SetStoredConfig(msp::ChannelConfigPtr config) { stored_config_ = std::move(config); }
-  // Calls `grown` in a later event whenever height() has increased: by one or several blocks, or by all of them when
-  // the state is opened. The callback may destroy the follower.
+  // Calls `grown` in a later event whenever height() or shown() has increased: by one or several blocks, or by all of
+  // them when the state is opened. The callback may destroy the follower.
   base::Handle OnGrowth(std::function<void()> grown) { return observers_.Add(std::move(grown)); }
   FollowerStatus status() const;
   FollowerState work_state() const { return state_of_work_; }
   // Returns the greatest height that applications may have seen. Any block that was stored before the start counts,
   // because an earlier process or a Fabric peer may have validated it.
-  std::uint64_t shown_height() const { return std::max(chain_.height, first_height_); }
+  std::uint64_t shown_height() const { return std::max(shown_.height, first_height_); }
   // Returns whether validation is on its way to shown_height().
   bool is_rebuilding() const { return chain_.height < first_height_ && state_of_work_ != FollowerState::kStopped; }
+
+  // Lets applications see validated blocks only once `is_awaited` is false for them, or after `max_wait`. Validation
+  // goes on meanwhile. Call it in the event that constructs the follower; `end` is excluded.
+  using IsAwaited = std::function<bool(std::uint64_t first, std::uint64_t end)>;
+  void ShowAfter(IsAwaited is_awaited, base::Duration max_wait);
+  // Reports that fewer blocks may be awaited. The observers of growth may run within this call.
+  void AwaitedChanged();
+  // These return what applications see. Without ShowAfter, that is all that is validated.
+  const JudgedChain& shown() const { return shown_; }
+  JudgedBlocks shown_blocks() const {
+    return {ledger_.reader(), shown_.state ? shown_.state : state_, shown_.height, ledger_.first_block()};
+  }
 
   // These read a validated block with this peer's validation codes and commit hash; JudgedState lists the errors.
   // `done` runs in a later event, unless the handle is destroyed. Callers must limit their concurrent reads.
@@ -130,7 +143,7 @@ class Follower {
   // Returns the height after the last stored block that may change the collections of `chaincode`, or of any chaincode
   // if that is empty. It returns 0 if all such blocks are validated.
   std::uint64_t collections_height(const std::string& chaincode) const;
-  // Returns whether stored blocks wait for validation, and none did less than `time` ago.
+  // Returns whether stored blocks wait to be shown, and none did less than `time` ago.
   bool fell_behind_within(base::Duration time) const;
   const ledger::Ledger& ledger() const { return ledger_; }
   const base::Environment& environment() const { return environment_; }
@@ -163,11 +176,12 @@ class Follower {
 
  private:
   void Open();
-  void Opened(base::Result<std::shared_ptr<StateBuilder>> builder);
+  void Opened(base::Result<std::shared_ptr<StateBuilder>> builder, std::shared_ptr<const OpenState> frozen);
+  bool Show();
   void JudgeNext();
   void Judged(StateBuilder::Outcome outcome, base::SteadyTime since);
   void IndexNext();
-  void Indexed(const base::Result<IndexProgress>& progress);
+  void Indexed(const base::Result<IndexProgress>& progress, std::shared_ptr<const OpenState> frozen);
   void LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration judging,
                     base::Duration writing) const;
   void Close();
@@ -211,12 +225,17 @@ class Follower {
   base::Observers<> observers_;
   const msp::ChannelConfigPtr relative_;
   msp::ChannelConfigPtr stored_config_;
-  std::uint64_t first_height_ = ledger_.height();  // the shown height at the start, or when the state was removed
-  std::optional<base::SteadyTime> waiting_since_;  // empty while all stored blocks are validated
+  std::uint64_t first_height_ = ledger_.height();                     // Applications must not see a lower height.
+  std::optional<base::SteadyTime> waiting_since_;                     // empty while all stored blocks are shown
   std::map<std::string, std::uint64_t> collections_heights_;          // by chaincode
   std::shared_ptr<const std::vector<IndexedFields>> wanted_indexes_;  // null until KeepIndexes is called
   bool has_index_work_ = false;
   base::Handle index_retry_;
+  IsAwaited is_awaited_;
+  base::Duration max_wait_{};
+  FrozenChain shown_;
+  std::deque<std::pair<FrozenChain, base::SteadyTime>> unshown_;  // Each step is shown at its time at the latest.
+  base::Handle show_timer_;
   base::Lifetime lifetime_;
 };
 

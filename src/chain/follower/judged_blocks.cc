@@ -112,6 +112,7 @@ base::Error JudgedBlocks::ExplainMissing(base::ByteView id, base::Error error) c
 
 Result<JudgedBlocks> JudgedBlocks::AtOneMoment() const {
   if (state_ == nullptr) return NotOpen();
+  if (frozen_state() != nullptr) return *this;
   auto snapshot = state_->index->TakeSnapshot();
   if (!snapshot) return std::unexpected(snapshot.error());
   auto state = std::make_shared<const OpenState>(state_, std::move(*snapshot));

@@ -229,7 +229,13 @@ Result<state::BlockChanges> StateBuilder::JudgeOne(const NextBlock& block) {
               changes.error().message, kTrustedBlocksNote);
 }
 
-StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, base::Task judged_all) {
+std::shared_ptr<const OpenState> StateBuilder::Freeze() const {
+  auto snapshot = state_->index->TakeSnapshot();
+  return snapshot ? std::make_shared<const OpenState>(state_, std::move(*snapshot)) : nullptr;
+}
+
+StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, base::Task judged_all,
+                                          std::uint64_t steps_from) {
   Outcome outcome{.chain = chain_, .transactions = {}, .error = {}};
   std::vector<state::BlockChanges> changes;
   for (const NextBlock& block : blocks) {
@@ -247,12 +253,21 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
     outcome.chain.height = judge_.position().height;
     outcome.blocks.push_back({block.number, judged->codes.size(), judged->commit_hash});
     changes.push_back(std::move(*judged));
+    if (outcome.steps.empty() || (block.number >= steps_from && state_->public_from > block.number))
+      outcome.steps.emplace_back();
+    outcome.steps.back() = {outcome.chain, nullptr, state_->public_from};
   }
   judged_all();
-  auto of_indexes = has_indexes_ ? IndexChangesOf(*state_, changes) : base::IndexBatch();
-  if (!of_indexes) return {.chain = chain_, .transactions = {}, .error = of_indexes.error()};
-  if (auto written = state_->store.Write(changes, true, std::move(*of_indexes)); !written) {
-    return {.chain = chain_, .transactions = {}, .error = written.error()};
+  std::uint64_t next = chain_.height;
+  for (FrozenChain& step : outcome.steps) {
+    const auto part = std::span(changes).subspan(next - chain_.height, step.height - next);
+    next = step.height;
+    auto of_indexes = has_indexes_ ? IndexChangesOf(*state_, part) : base::IndexBatch();
+    if (!of_indexes) return {.chain = chain_, .transactions = {}, .error = of_indexes.error()};
+    if (auto written = state_->store.Write(part, next == outcome.chain.height, std::move(*of_indexes)); !written) {
+      return {.chain = chain_, .transactions = {}, .error = written.error()};
+    }
+    if (steps_from != UINT64_MAX) step.state = Freeze();
   }
   written_.Forget();
   pending_ = state::MemoryState(written_);

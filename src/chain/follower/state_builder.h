@@ -37,6 +37,12 @@ struct JudgedChain {
   std::uint64_t config_number = 0;
 };
 
+// A chain with its world state, which later blocks do not change.
+struct FrozenChain : JudgedChain {
+  std::shared_ptr<const OpenState> state{};  // It is null if the database has given no snapshot.
+  std::uint64_t public_from = 0;             // No block from this one on touches a collection.
+};
+
 // All calls block on the disk: from one worker job at a time.
 class StateBuilder {
  public:
@@ -62,9 +68,13 @@ class StateBuilder {
     // the builder is of no use any more, and a new one goes on.
     std::optional<base::Error> error;
     std::vector<CommittedBlock> blocks{};  // that have become durable
+    std::vector<FrozenChain> steps{};      // The last one is at `chain`.
   };
   // The next blocks of the chain. They are durable together; `judged` runs before they are written.
-  Outcome Judge(const std::vector<NextBlock>& blocks, base::Task judged = [] {});
+  // From block `steps_from` on, the outcome has a step before each block that touches a collection.
+  Outcome Judge(const std::vector<NextBlock>& blocks, base::Task judged = [] {}, std::uint64_t steps_from = UINT64_MAX);
+  // Returns a snapshot of the state, or null if the database gives none.
+  std::shared_ptr<const OpenState> Freeze() const;
 
   const JudgedChain& chain() const { return chain_; }
   // The blocks below this height are applied with the codes that a Fabric peer has recorded in them.

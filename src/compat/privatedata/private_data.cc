@@ -1,9 +1,24 @@
-// Released programs wait for all private data of a height at once, and then check a collection.
+// Released programs wait for the private data of a transaction or a height, and then check a collection.
 #include "privatedata/private_data.h"
 
-#include "privatedata/awaited_sets.h"
-
 namespace grapevine::privatedata {
+
+std::optional<base::Handle> PrivateData::AwaitTransaction(std::uint64_t block, std::uint64_t index,
+                                                          std::function<void()> done) {
+  if (!collector_ || config_.pull_time <= base::Duration::zero()) return std::nullopt;
+  const auto is_pending = [this, block, index] {
+    return gathered_to() <= block || collector_->fetches().FindAwaited({block, index}, {block, index}) != nullptr;
+  };
+  if (!is_pending()) return std::nullopt;
+  auto change = std::make_unique<base::Handle>();
+  // Observers keeps this function alive while it runs.
+  *change = changes_.Add([is_pending, change = change.get(), done = std::move(done)] {
+    if (is_pending()) return;
+    change->Reset();
+    done();
+  });
+  return base::Handle([change = std::move(change)]() mutable { change.reset(); });
+}
 
 bool PrivateData::IsSettled(std::uint64_t height) const {
   return !collector_ || (gathered_to() >= height && !collector_->IsFetchingBelow(height));
@@ -29,13 +44,14 @@ base::Handle PrivateData::AwaitSettled(std::uint64_t height, std::function<void(
 
 base::Result<void> PrivateData::CheckComplete(std::uint64_t height, base::ByteView chaincode,
                                               base::ByteView collection) const {
-  if (awaited_ == nullptr || height == 0) return {};
+  if (!collector_ || height == 0) return {};
   if (gathered_to() < height) {
     return base::Fail(base::ErrorCode::kUnavailable,
                       "the private data of the newest blocks is not stored yet: try again, or ask another peer");
   }
+  const CollectionName name(chaincode, collection);
   if (config_.pull_time > base::Duration::zero() &&
-      awaited_->IsExpected(CollectionName(chaincode, collection), {}, {height - 1, UINT64_MAX})) {
+      collector_->fetches().FindAwaited({}, {height - 1, UINT64_MAX}, &name) != nullptr) {
     return base::Fail(base::ErrorCode::kUnavailable,
                       "private data of collection {} is still being fetched: try again, or ask another peer",
                       collection);

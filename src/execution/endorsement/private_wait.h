@@ -1,5 +1,5 @@
-// Lets a read wait for private data that is on its way to this peer (docs/develop/applications.md#late-private-data).
-// Call these functions on the executor.
+// Lets a read wait for private data if its block had to be shown early, as after a restart
+// (docs/develop/applications.md#late-private-data). Call these functions on the executor.
 #pragma once
 
 #include <string>

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::privatedata {
 
 namespace {
@@ -14,98 +16,109 @@ constexpr std::size_t kMaxNamed = 10;
 
 }  // namespace
 
-BlockFetches::BlockFetches(const base::Environment& environment, CommittedReader reader, const std::string& channel,
-                           base::Duration patience)
-    : environment_(environment),
-      reader_(std::move(reader)),
+BlockFetches::BlockFetches(base::Environment environment, const std::string& channel, base::Duration patience,
+                           std::function<void()> timed_out, std::size_t max_sets)
+    : environment_(std::move(environment)),
       channel_(channel),
-      patience_(std::max(patience, base::Duration::zero())),
+      patience_(patience),
+      timed_out_(std::move(timed_out)),
+      max_sets_(max_sets),
       durations_(environment_.metrics.GetTimeHistogram(
           "gossip_privdata_fetch_duration", "Seconds to fetch the missing private data of a block from peers",
           {{"channel", channel}})) {}
 
-void BlockFetches::Begin(const std::vector<MissingSet>& sets) {
-  const bool has_timer = !fetches_.empty();
-  for (const MissingSet& set : sets) {
-    Fetch& fetch = fetches_.try_emplace(set.place.block, Fetch{.since = environment_.executor.Now()}).first->second;
-    fetch.missing.emplace(set.place, set.tx_id);
+void BlockFetches::Update(const StoreOutcome& outcome) {
+  const base::SteadyTime now = environment_.executor.Now();
+  for (std::size_t i = 0; const MissingSet& set : outcome.gathered.missing) {
+    Add(set.place, set.tx_id, i++ < outcome.gathered.new_missing, set.is_valid, now);
   }
-  if (has_timer || sets.empty()) return;
-  timer_ = environment_.executor.After(patience_, [this] { EndOverdue(); });
+  for (const auto& [place, record] : outcome.listed_missing) {
+    // The disk has the time in whole seconds, and the clock may have been set back since.
+    const auto age =
+        std::max<base::Duration>(environment_.executor.WallNow() - record.since - std::chrono::seconds(1), {});
+    if (record.is_awaited && age < patience_) Add(place, record.tx_id, /*is_new=*/true, /*is_valid=*/true, now - age);
+  }
+  for (const SetPlace& place : outcome.found) {
+    if (Has(place) || !outcome.received.empty()) Found(place);
+  }
+  GRAPEVINE_INVARIANT(awaited_.size() <= sets_.size() && sets_.empty() == oldest_first_.empty());
+  SetTimer();
 }
 
-bool BlockFetches::Has(const SetPlace& place) const {
-  const auto fetch = fetches_.find(place.block);
-  return fetch != fetches_.end() && fetch->second.missing.contains(place);
+void BlockFetches::Add(SetPlace place, const std::string& tx_id, bool is_new, bool is_valid, base::SteadyTime since) {
+  if (Has(place) || (!is_new && sets_.size() >= max_sets_)) return;
+  if (pending_.size() >= max_sets_) place = {place.block, 0, {}, {}};
+  Fetch& fetch = fetches_.try_emplace(place.block, Fetch{.since = since}).first->second;
+  oldest_first_.emplace(fetch.since, place.block);
+  if (sets_.emplace(place, tx_id).second) ++fetch.missing;
+  if (is_new) pending_.insert(place);
+  if (is_new && is_valid) awaited_.insert(place);
+}
+
+bool BlockFetches::IsPending(std::uint64_t block) const {
+  return pending_.lower_bound({block, 0, {}, {}}) != pending_.lower_bound({block + 1, 0, {}, {}});
+}
+
+const SetPlace* BlockFetches::FindAwaited(const state::Version& first, const state::Version& last,
+                                          const CollectionName* collection) const {
+  for (auto set = awaited_.lower_bound({first.block, 0, {}, {}}); set != awaited_.end() && set->block <= last.block;
+       ++set) {
+    const state::Version version{set->block, set->transaction};
+    const bool matches =
+        collection == nullptr || (set->chaincode == collection->first && set->collection == collection->second);
+    if (set->chaincode.empty() || (matches && first <= version && version <= last)) return &*set;
+  }
+  return nullptr;
+}
+
+bool BlockFetches::EndRound(const MissingSet& set, bool waits_one_round) {
+  return set.is_valid ? waits_one_round && awaited_.erase(set.place) > 0 : pending_.erase(set.place) > 0;
 }
 
 void BlockFetches::Found(const SetPlace& place) {
-  const auto fetch = fetches_.find(place.block);
-  if (fetch == fetches_.end() || fetch->second.missing.erase(place) == 0) {
+  if (sets_.erase(place) == 0) {
     ++reconciled_;
     reconciled_blocks_ = BlockRange::Around(reconciled_blocks_, {place.block, place.block});
     return;
   }
-  ++fetch->second.found;
-  if (!fetch->second.missing.empty()) return;
-  durations_.Observe(environment_.executor.Now() - fetch->second.since);
-  fetches_.erase(fetch);
+  pending_.erase(place);
+  awaited_.erase(place);
+  Fetch& fetch = fetches_.at(place.block);
+  ++fetch.found;
+  if (--fetch.missing == 0) End(place.block);
 }
 
-void BlockFetches::EndOverdue() {
-  const base::SteadyTime now = environment_.executor.Now();
-  base::SteadyTime next = base::SteadyTime::max();
-  Fetches overdue;
-  for (auto fetch = fetches_.begin(); fetch != fetches_.end();) {
-    const base::SteadyTime end = fetch->second.since + patience_;
-    if (end > now) {
-      next = std::min(next, end);
-      ++fetch;
-    } else {
-      durations_.Observe(now - fetch->second.since);
-      overdue.insert(fetches_.extract(fetch++));
-    }
-  }
-  if (next != base::SteadyTime::max()) timer_ = environment_.executor.After(next - now, [this] { EndOverdue(); });
-  if (overdue.empty()) return;
-  environment_.workers
-      .Run(
-          base::WorkKind::kDisk,
-          [reader = reader_, overdue = std::move(overdue)]() mutable {
-            return StillMissing(reader, std::move(overdue));
-          },
-          lifetime_.Guard([this](const Fetches& fetches) {
-            for (const auto& [block, fetch] : fetches) Tell(block, fetch);
-          }))
-      .Detach();
+void BlockFetches::SetTimer() {
+  if (oldest_first_.empty()) return timer_.Reset();
+  const auto left = [this] { return oldest_first_.begin()->first + patience_ - environment_.executor.Now(); };
+  timer_ = environment_.executor.After(std::max(left(), base::Duration::zero()), [this, left] {
+    while (!oldest_first_.empty() && left() <= base::Duration::zero()) End(oldest_first_.begin()->second);
+    const auto timed_out = timed_out_;  // The callback may destroy this object.
+    SetTimer();
+    timed_out();
+  });
 }
 
-// Others may have been pushed or purged meanwhile.
-BlockFetches::Fetches BlockFetches::StillMissing(const CommittedReader& reader, Fetches fetches) {
-  for (auto& [block, fetch] : fetches) {
-    std::erase_if(fetch.missing, [&](const auto& set) {
-      const auto record = reader.FindMissing(set.first);
-      return record && !*record;
-    });
-  }
-  std::erase_if(fetches, [](const auto& fetch) { return fetch.second.missing.empty(); });
-  return fetches;
-}
-
-void BlockFetches::Tell(std::uint64_t block, const Fetch& fetch) const {
+void BlockFetches::End(std::uint64_t block) {
+  const Fetch fetch = fetches_.extract(block).mapped();
+  oldest_first_.erase({fetch.since, block});
+  durations_.Observe(environment_.executor.Now() - fetch.since);
+  if (fetch.missing == 0) return;
   std::string sets;
-  std::size_t named = 0;
-  for (const auto& [place, tx_id] : fetch.missing) {
-    if (named++ == kMaxNamed) break;
-    sets += fmt::format("{}txID: {}, seq: {}, namespace: {}, collection: {}", sets.empty() ? "" : "; ", tx_id,
-                        place.transaction, place.chaincode, place.collection);
+  for (std::size_t i = 0; i < fetch.missing; ++i) {
+    const auto set = sets_.extract(sets_.lower_bound({block, 0, {}, {}}));
+    pending_.erase(set.key());
+    awaited_.erase(set.key());
+    if (i >= kMaxNamed) continue;
+    sets += fmt::format("{}txID: {}, seq: {}, namespace: {}, collection: {}", sets.empty() ? "" : "; ", set.mapped(),
+                        set.key().transaction, set.key().chaincode, set.key().collection);
   }
-  if (fetch.missing.size() > kMaxNamed) sets += fmt::format("; and {} more", fetch.missing.size() - kMaxNamed);
+  if (fetch.missing > kMaxNamed) sets += fmt::format("; and {} more", fetch.missing - kMaxNamed);
   environment_.log.Warn(
       "channel {}: Could not fetch (or mark to reconcile later) {} eligible collection private write sets for block "
       "[{}] (0 from local cache, 0 from transient store, {} from other peers). Will commit block with missing private "
       "write sets:[{}]",
-      channel_, fetch.missing.size() + fetch.found, block, fetch.found, sets);
+      channel_, fetch.missing + fetch.found, block, fetch.found, sets);
 }
 
 void BlockFetches::Settled() {

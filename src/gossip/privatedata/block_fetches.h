@@ -1,59 +1,74 @@
-// What becomes of the private data that new blocks lack, in the metrics and the log. Internal to the library.
+// Tracks the private data that blocks lack while applications wait for it, and logs the result. Internal to the
+// library.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "base/environment.h"
-#include "privatedata/committed_store.h"
-#include "privatedata/missing_set.h"
+#include "privatedata/store_job.h"
 
 namespace grapevine::privatedata {
 
-// A block's sets belong to its fetch until they are here, or `patience` is over. What comes later is reconciled. One
-// executor.
+// A block's sets belong to its fetch until they are here, or `patience` is over. What comes later is reconciled. The
+// sets of new blocks are pending: listeners of private data wait for them. Those of valid transactions are also
+// awaited: their block is not shown. One executor.
 class BlockFetches {
  public:
-  // The index of `reader` must outlive the workers' jobs.
-  BlockFetches(const base::Environment& environment, CommittedReader reader, const std::string& channel,
-               base::Duration patience);
+  // One entry without a chaincode stands for all further sets of a block, until its time is over.
+  static constexpr std::size_t kMaxSets = 200'000;
 
-  // Sets that are missing since just now.
-  void Begin(const std::vector<MissingSet>& sets);
-  // Whether the set belongs to a fetch.
-  bool Has(const SetPlace& place) const;
-  bool empty() const { return fetches_.empty(); }
-  // The set is here.
+  // `timed_out` runs in an event of its own, and may destroy this object.
+  BlockFetches(base::Environment environment, const std::string& channel, base::Duration patience,
+               std::function<void()> timed_out, std::size_t max_sets = kMaxSets);
+
+  // Takes note of what a job of the store has found missing, and what it has stored.
+  void Update(const StoreOutcome& outcome);
+  // Reports that a set is no longer missing.
   void Found(const SetPlace& place);
-  // Nothing is being asked for now.
+  // Reports that a round of asking has not brought the set. Returns whether that ends a wait.
+  bool EndRound(const MissingSet& set, bool waits_one_round);
+  // Reports that nothing is being asked for now.
   void Settled();
+
+  bool Has(const SetPlace& place) const { return sets_.contains(place); }
+  bool empty() const { return sets_.empty(); }
+  bool IsPending(std::uint64_t block) const;
+  // Returns the first awaited set of these transactions, both included, or null. Without `collection` any one counts.
+  const SetPlace* FindAwaited(const state::Version& first, const state::Version& last,
+                              const CollectionName* collection = nullptr) const;
 
  private:
   struct Fetch {
-    std::map<SetPlace, std::string> missing{};  // with the ids of their transactions
-    std::size_t found = 0;
     base::SteadyTime since;
+    std::size_t missing = 0;
+    std::size_t found = 0;
   };
-  using Fetches = std::map<std::uint64_t, Fetch>;  // by block
 
-  static Fetches StillMissing(const CommittedReader& reader, Fetches fetches);
-  void EndOverdue();
-  void Tell(std::uint64_t block, const Fetch& fetch) const;
+  void Add(SetPlace place, const std::string& tx_id, bool is_new, bool is_valid, base::SteadyTime since);
+  void End(std::uint64_t block);
+  void SetTimer();
 
   base::Environment environment_;
-  CommittedReader reader_;
   std::string channel_;
   base::Duration patience_;
+  std::function<void()> timed_out_;
+  std::size_t max_sets_;
   base::Histogram& durations_;
-  Fetches fetches_;
+  std::map<std::uint64_t, Fetch> fetches_;  // by block
+  std::set<std::pair<base::SteadyTime, std::uint64_t>> oldest_first_;
+  std::map<SetPlace, std::string> sets_;  // with the ids of their transactions
+  std::set<SetPlace> pending_;
+  std::set<SetPlace> awaited_;
   std::size_t reconciled_ = 0;  // sets since it was told last, and their blocks
   std::optional<BlockRange> reconciled_blocks_;
   base::Handle timer_;
-  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::privatedata

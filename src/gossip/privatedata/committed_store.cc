@@ -38,7 +38,7 @@ std::string EncodeMissing(const MissingRecord& record) {
   writer.Bytes(1, record.tx_id).Bytes(2, record.hash);
   for (const wire::PkiId& endorser : record.endorsers) writer.Element(3, endorser.view());
   writer.Bytes(4, record.facts.key_hashes).Integer(5, record.facts.expires_with);
-  return writer.Integer(6, ToSeconds(record.since)).Take();
+  return writer.Integer(6, ToSeconds(record.since)).Integer(7, record.is_awaited ? 1 : 0).Take();
 }
 
 std::optional<MissingRecord> DecodeMissing(ByteView value) {
@@ -52,6 +52,7 @@ std::optional<MissingRecord> DecodeMissing(ByteView value) {
     if (field.IsBytes(4)) record.facts.key_hashes = field.bytes;
     if (field.IsVarint(5)) record.facts.expires_with = field.integer;
     if (field.IsVarint(6)) record.since = FromSeconds(field.integer);
+    if (field.IsVarint(7)) record.is_awaited = field.integer != 0;
   }
   if (reader.malformed()) return std::nullopt;
   return record;

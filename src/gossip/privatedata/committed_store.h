@@ -94,7 +94,8 @@ struct MissingRecord {
   std::string hash;  // empty: its block was never here, and `facts` need not name all keys
   std::vector<wire::PkiId> endorsers;
   SetFacts facts;
-  base::WallTime since{};  // in seconds
+  base::WallTime since{};   // in seconds
+  bool is_awaited = false;  // The transaction is valid, and its block was new at that time.
 };
 
 // The keys of an index whose values are the sets of these blocks.

@@ -8,19 +8,20 @@
 
 namespace grapevine::privatedata {
 
-// Keys of peer.gossip.pvtData, but for the last one.
+// Keys of peer.gossip.pvtData, unless another key is named.
 struct StoreConfig {
   // transientstoreMaxBlockRetention: sets are kept while the ledger grows by so many blocks.
   std::uint64_t retention_blocks = 20000;
   // pushAckTimeout: so long an endorsement waits for others to have a set.
   base::Duration push_ack_timeout = std::chrono::seconds(3);
-  // pullRetryThreshold: reads, listeners and commit statuses wait at most so long for private data that a new block
-  // lacks; then the log names it. With 0 only reads and listeners wait, up to PrivateData::kDefaultListenerWait.
+  // pullRetryThreshold: applications see a block without its private data after this time. 0 implies `waits_one_round`.
   base::Duration pull_time = std::chrono::seconds(60);
   // reconciliationEnabled: what is missing is asked for until it is here; else only for that long, and 0 is not at all.
   bool reconciles = true;
   // ledger.pvtdataStore.purgedKeyAuditLogging: the log names each value that a purge removes.
   bool logs_purged_keys = true;
+  // grapevine.compatibility: a block waits only for one short round of asking.
+  bool waits_one_round = false;
 };
 
 // Bounds without a key. What one sender may take of `max_bytes` and `max_waiting_bytes` is what is free then: nobody

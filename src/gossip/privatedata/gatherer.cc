@@ -153,7 +153,8 @@ class Gatherer::BlockStep {
                          .hash = std::string(set.hash),
                          .endorsers = {},
                          .facts = {.key_hashes = set.key_hashes, .expires_with = rights->ExpiresWith(place.block)},
-                         .since = now_};
+                         .since = now_,
+                         .is_awaited = is_valid && store.progress() && place.block >= store.progress()->next};
     if (store.IsOver(record.facts)) return {};  // gone already
     const auto standing = store.StandingOf(place);
     if (!standing) return std::unexpected(standing.error());

@@ -10,6 +10,7 @@ namespace {
 // A peer is left out for kAlone after this many unanswered requests in a row.
 constexpr std::uint32_t kMaxSilences = 5;
 constexpr base::Duration kAlone = std::chrono::seconds(30);
+constexpr base::Duration kCutOffAfter = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -107,11 +108,22 @@ void Givers::Answered(const wire::PkiId& peer, std::size_t sets, std::size_t byt
 }
 
 // A set that is too large to be sent at all also looks like an unanswered request.
-void Givers::Unanswered(const wire::PkiId& peer, std::size_t sets, base::SteadyTime now) {
+void Givers::Unanswered(const wire::PkiId& peer, std::size_t sets, base::SteadyTime now, std::uint64_t received_bytes) {
   Giver& giver = givers_.at(peer);
   Free(giver);
   giver.max_sets = std::max<std::size_t>(sets / 2, 1);
+  if (giver.silences == 0) std::tie(giver.silent_since, giver.received_bytes) = std::pair(now, received_bytes);
   if (++giver.silences >= kMaxSilences) giver.alone_until = now + kAlone;
+}
+
+bool Givers::IsCutOff(const wire::PkiId& peer, base::SteadyTime now, std::uint64_t received_bytes) const {
+  const auto found = givers_.find(peer);
+  return found != givers_.end() && found->second.silences > 0 && now - found->second.silent_since >= kCutOffAfter &&
+         (received_bytes == 0 || received_bytes == found->second.received_bytes);
+}
+
+void Givers::Readmit(const wire::PkiId& peer) {
+  if (const auto found = givers_.find(peer); found != givers_.end()) found->second.alone_until = {};
 }
 
 void Givers::Free(Giver& giver) {

@@ -67,10 +67,14 @@ class Givers {
   // No more sets go into the request. Where it goes.
   comm::RemotePeer Sent(const wire::PkiId& peer);
   void Answered(const wire::PkiId& peer, std::size_t sets, std::size_t bytes);
-  void Unanswered(const wire::PkiId& peer, std::size_t sets, base::SteadyTime now);
+  void Unanswered(const wire::PkiId& peer, std::size_t sets, base::SteadyTime now, std::uint64_t received_bytes = 0);
 
   // Whether the last request to a known peer is unanswered.
   bool IsSilent(const wire::PkiId& peer) const { return givers_.at(peer).silences > 0; }
+  // Returns whether nothing at all has come from a silent peer for a while, going by comm::PeerState::received_bytes.
+  bool IsCutOff(const wire::PkiId& peer, base::SteadyTime now, std::uint64_t received_bytes) const;
+  // Stops leaving a silent peer out.
+  void Readmit(const wire::PkiId& peer);
   // Something came from it, late or not.
   void Lives(const wire::PkiId& peer);
   void Judged(const wire::PkiId& peer, bool right);
@@ -91,6 +95,8 @@ class Givers {
     std::uint32_t silences = 0;
     bool wrong = false;  // what it gave last
     base::SteadyTime alone_until{};
+    base::SteadyTime silent_since{};
+    std::uint64_t received_bytes = 0;  // at that time
   };
 
   bool IsBusy(const Giver& giver, std::size_t max_sets) const;

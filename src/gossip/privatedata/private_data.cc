@@ -1,47 +1,33 @@
 #include "privatedata/private_data.h"
 
-#include "privatedata/awaited_sets.h"
-
 namespace grapevine::privatedata {
 
-void PrivateData::TrackAwaitedSets() {
-  awaited_ = std::make_shared<AwaitedSets>(environment_.executor, listener_wait(), [this] { changes_.Tell(); });
-  writer_.OnOutcome([this](const StoreOutcome& outcome) {
-    awaited_->Update(outcome, config_);
-    for (const SetPlace& place : outcome.found) collector_->Stored(place);
-  });
-  collector_->OnFailed([this](const SetPlace& place, bool is_first, bool is_conclusive) {
-    const bool is_retried = is_first && config_.pull_time > base::Duration::zero();
-    if (is_conclusive && is_retried) awaited_->ReleaseQueries(place);
-    if ((is_conclusive && !is_retried && awaited_->GiveUp(place)) || is_first) changes_.Tell();
-  });
+void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string& channel,
+                                const PrivateDataLimits& limits) {
+  const bool pulls = config_.pull_time > base::Duration::zero();
+  if (!pulls) config_.waits_one_round = true;
+  const base::Duration patience = pulls || config_.reconciles ? listener_wait() : base::Duration::zero();
+  companion_.emplace(environment_, parts.crypto, parts.index, parts.chain, channel);
+  collector_.emplace(
+      environment_,
+      SetCollector::Parts{parts.gossip, parts.index, writer_, parts.chain, patience, [this] { changes_.Tell(); }},
+      channel, config_, limits);
+}
+
+// A failing store would delay every block. Only the reads that need it are refused instead.
+bool PrivateData::IsAwaited(std::uint64_t first, std::uint64_t end) const {
+  return collector_ && ((gathered_to() < end && !health().is_failing()) ||
+                        collector_->fetches().FindAwaited({first, 0}, {end - 1, UINT64_MAX}) != nullptr);
 }
 
 bool PrivateData::IsPending(std::uint64_t block) const {
-  return awaited_ != nullptr && (gathered_to() <= block || awaited_->InBlock(block));
-}
-
-std::optional<base::Handle> PrivateData::AwaitTransaction(std::uint64_t block, std::uint64_t index,
-                                                          std::function<void()> done) {
-  if (awaited_ == nullptr || config_.pull_time <= base::Duration::zero()) return std::nullopt;
-  const auto is_pending = [this, block, index] {
-    return gathered_to() <= block || awaited_->InTransaction(block, index);
-  };
-  if (!is_pending()) return std::nullopt;
-  auto change = std::make_unique<base::Handle>();
-  // Observers keeps this function alive while it runs.
-  *change = changes_.Add([is_pending, change = change.get(), done = std::move(done)] {
-    if (is_pending()) return;
-    change->Reset();
-    done();
-  });
-  return base::Handle([change = std::move(change)]() mutable { change.reset(); });
+  return collector_ && (gathered_to() <= block || collector_->fetches().IsPending(block));
 }
 
 // A read of one set also waits for the first attempt to reconcile it. Queries do not, because that can go on for hours.
 bool PrivateData::IsLate(const CollectionName& collection, const state::Version& first,
                          const state::Version& last) const {
-  return gathered_to() <= last.block || awaited_->IsExpected(collection, first, last) ||
+  return gathered_to() <= last.block || collector_->fetches().FindAwaited(first, last, &collection) != nullptr ||
          (first == last && collector_->IsFetching({last.block, last.transaction, collection.first, collection.second}));
 }
 
@@ -93,7 +79,7 @@ class PrivateData::ReadWait {
 std::optional<base::Handle> PrivateData::AwaitSets(CollectionName collection, state::Version first, state::Version last,
                                                    std::function<void(const base::Result<void>&)> done) {
   auto is_late = [this, collection = std::move(collection), first, last] { return IsLate(collection, first, last); };
-  if (awaited_ == nullptr || !is_late()) return std::nullopt;
+  if (!collector_ || !is_late()) return std::nullopt;
   auto wait = std::make_unique<ReadWait>(*this, last.block, std::move(is_late), std::move(done));
   return base::Handle([wait = std::move(wait)]() mutable { wait.reset(); });
 }

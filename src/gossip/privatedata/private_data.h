@@ -5,6 +5,7 @@
 // A "set" is the private write set of one transaction for one collection.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -31,8 +32,6 @@
 
 namespace grapevine::privatedata {
 
-class AwaitedSets;
-
 // The components that private data uses. They are borrowed and must outlive it. The ledger and the index must also
 // outlive the workers' jobs.
 struct PrivateDataParts {
@@ -48,13 +47,14 @@ struct PrivateDataParts {
 };
 
 // node::ChannelPeer owns it, and calls HeightChanged as blocks are validated. The endorser calls Distribute. Private
-// data is committed after its block, in the background, so readers wait for it with AwaitSets or
-// AwaitTransaction. Failures of the store appear in health().
+// data is committed after its block, in the background, so applications see the block only when IsAwaited allows it.
+// Failures of the store appear in health().
 //
 // Use it on one executor. Destroying it keeps the stored data, and a later instance continues with that.
 class PrivateData {
  public:
-  // AwaitSets waits at most this long for a store that is failing or not open. It also bounds AwaitSettled.
+  // AwaitSets waits at most this long for a store that is failing or not open. It also bounds AwaitSettled, and one
+  // short round of asking.
   static constexpr base::Duration kMaxWait = std::chrono::seconds(2);
   // Event listeners wait this long for the missing data of a new block if StoreConfig::pull_time is 0.
   static constexpr base::Duration kDefaultListenerWait = std::chrono::seconds(5);
@@ -92,15 +92,7 @@ class PrivateData {
         distributor_(environment_,
                      {.gossip = parts.gossip, .crypto = parts.crypto, .ledger = parts.ledger, .writer = writer_},
                      channel, config) {
-    if (parts.chain) {
-      companion_.emplace(environment_, parts.crypto, parts.index, parts.chain, channel);
-      collector_.emplace(
-          environment_,
-          SetCollector::Parts{
-              .gossip = parts.gossip, .index = parts.index, .writer = writer_, .chain = std::move(parts.chain)},
-          channel, config, limits);
-      TrackAwaitedSets();
-    }
+    if (parts.chain) StartFetching(parts, channel, limits);
     writer_.OnChange([this] { changes_.Tell(); });
   }
 
@@ -119,10 +111,23 @@ class PrivateData {
     return distributor_.Distribute(std::move(tx_id), height, std::move(sets), std::move(done));
   }
 
-  // Waits for the sets that the valid transactions from `first` to `last`, both included, wrote to a collection: until
-  // each is stored, no reachable peer can have it, or listener_wait() has passed. Returns nullopt if no wait is needed.
-  // Otherwise `done` runs once, in a later event, with kUnavailable if this peer's own store has not processed their
-  // blocks. Destroying the handle cancels the wait, and the handle may outlive this object.
+  // Returns whether applications should not see these validated blocks yet: the store is about to process one, or a
+  // valid transaction's set is being fetched. `end` is excluded. A block waits for block_wait() at most.
+  bool IsAwaited(std::uint64_t first, std::uint64_t end) const;
+  base::Duration block_wait() const {
+    return config_.waits_one_round ? std::min(kMaxWait, listener_wait()) : config_.pull_time;
+  }
+  // Returns the oldest set that is awaited, or null. It is valid until the end of the event.
+  const SetPlace* FindAwaited() const {
+    return collector_ ? collector_->fetches().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
+  }
+  // Returns whether the blocks below `height` may lack a set for which a reachable peer has not been asked yet.
+  bool HasUnasked(std::uint64_t height) const { return collector_ && collector_->HasUnasked(height); }
+
+  // Protects a read of a state that is shown early, as after a restart. Waits while a set that the transactions from
+  // `first` to `last`, both included, wrote to the collection is awaited. Returns nullopt if none is. Otherwise `done`
+  // runs once, in a later event, with kUnavailable if this peer's own store has not processed their blocks. Destroying
+  // the handle cancels the wait, and the handle may outlive this object.
   std::optional<base::Handle> AwaitSets(CollectionName collection, state::Version first, state::Version last,
                                         std::function<void(const base::Result<void>&)> done);
 
@@ -133,13 +138,11 @@ class PrivateData {
   // Returns whether private data of a validated block is still expected: the store has not processed the block, or a
   // set of it has been missing for less than listener_wait(). The observer of OnChange runs when that ends.
   bool IsPending(std::uint64_t block) const;
-  // Waits until the store has processed the block, and then up to StoreConfig::pull_time for the transaction's missing
-  // sets. Returns nullopt if no wait is needed. Otherwise `done` runs once, in a later event. Destroying the handle
-  // cancels the wait, and the handle may outlive this object.
-  std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index, std::function<void()> done);
 
-  // The next three functions serve released programs. AwaitSets replaces them.
+  // The next four functions serve released programs. IsAwaited replaces them.
   //
+  // Calls `done` once, in a later event, when no set of the transaction is awaited. Returns nullopt if none is now.
+  std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index, std::function<void()> done);
   // Returns whether the private data of the blocks below `height` is stored, or was requested in vain.
   bool IsSettled(std::uint64_t height) const;
   // Calls `done` once, in a later event: at the next change after which IsSettled is true, or after kMaxWait.
@@ -160,6 +163,8 @@ class PrivateData {
   // Sets the single observer, which runs in a later event when the stored sets, the missing sets or gathered_to() may
   // have changed.
   void OnChange(std::function<void()> changed) { change_ = changes_.Add(std::move(changed)); }
+  // Adds a further such observer, until the handle is destroyed.
+  base::Handle Observe(std::function<void()> changed) { return changes_.Add(std::move(changed)); }
   // Returns a reader of the committed private data. Any thread may use it for as long as the index exists.
   CommittedReader reader() const { return reader_; }
   // These return null if there is no validated chain. The companion finds the private data that is sent along with
@@ -170,18 +175,17 @@ class PrivateData {
  private:
   class ReadWait;
 
-  void TrackAwaitedSets();
+  void StartFetching(const PrivateDataParts& parts, const std::string& channel, const PrivateDataLimits& limits);
   bool IsLate(const CollectionName& collection, const state::Version& first, const state::Version& last) const;
 
   const ledger::Ledger& ledger_;
-  const StoreConfig config_;
+  StoreConfig config_;
   std::shared_ptr<ReaderHeights> readers_ = std::make_shared<ReaderHeights>();
   CommittedReader reader_;
   StoreWorkers workers_;
   const base::Environment environment_;
   base::Observers<> changes_;
   base::Handle change_;
-  std::shared_ptr<AwaitedSets> awaited_;  // null if nothing is validated here
   SetWriter writer_;
   PushReceiver receiver_;
   SetResponder responder_;

@@ -14,16 +14,10 @@ constexpr int kPausesPerRound = 10;
 constexpr std::size_t kPageSets = 1000;
 // Rounds whose pauses are shorter may come before everybody is there.
 constexpr base::Duration kPatience = std::chrono::seconds(16);
-// The log reports missing data after this time, unless the configuration sets another.
-constexpr base::Duration kUntold = std::chrono::seconds(60);
 // Then a loss ends even if nobody is there who could be asked.
 constexpr base::Duration kLongestLoneliness = std::chrono::hours(1);
-// A peer that has just started needs this long to learn of the members of its channel.
-constexpr base::Duration kTimeToFindMembers = std::chrono::seconds(10);
-
-base::Duration FetchTime(const StoreConfig& config) {
-  return config.reconciles && config.pull_time <= base::Duration::zero() ? kUntold : config.pull_time;
-}
+// A peer may not find a set while it commits the block, so a round includes a second attempt after this pause.
+constexpr base::Duration kCommitPause = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -35,7 +29,7 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
       config_(config),
       limits_(limits),
       reader_(parts_.index, channel),
-      fetches_(environment_, reader_, channel, FetchTime(config)),
+      fetches_(environment_, channel, parts_.patience, parts_.changed),
       list_durations_(environment_.metrics.GetTimeHistogram("gossip_privdata_list_missing_duration",
                                                             "Seconds to list the missing private data of a block",
                                                             {{"channel", channel}})),
@@ -47,13 +41,29 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
            .not_found = [this](const MissingSet& set,
                                const std::vector<wire::PkiId>& asked) { NotFound(set, asked); }}),
       pause_(kFirstPause) {
+  parts_.writer.OnOutcome([this](const StoreOutcome& outcome) { Update(outcome); });
   if (config_.reconciles) Wait();  // something may be missing since an earlier time
 }
 
+void SetCollector::Update(const StoreOutcome& outcome) {
+  is_gathering_ = outcome.gathered.more;
+  fetches_.Update(outcome);
+  for (const SetPlace& place : outcome.found) new_sets_.erase(place);
+  if (!outcome.listed_missing.empty() && config_.pull_time > base::Duration::zero()) Wait();
+}
+
+bool SetCollector::HasUnasked(std::uint64_t height) const {
+  if (parts_.writer.health().is_failing()) return false;
+  if (parts_.writer.gathered_to() < height || is_gathering_ || IsFetchingBelow(height)) return true;
+  return config_.reconciles && parts_.writer.health().missing() > 0 &&
+         (owes_round_ || is_owed_round_ || !std::ranges::includes(members_, requester_.FindReachable()));
+}
+
 void SetCollector::Ask(std::vector<MissingSet> sets) {
-  sets.resize(std::min(sets.size(), limits_.max_wanted - std::min(limits_.max_wanted, requester_.size())));
+  const std::size_t room = limits_.max_wanted - std::min(limits_.max_wanted, requester_.size());
+  owes_round_ = owes_round_ || sets.size() > room;
+  sets.resize(std::min(sets.size(), room));
   is_in_vain_ = false;
-  fetches_.Begin(sets);
   if (!config_.reconciles && config_.pull_time <= base::Duration::zero()) return;
   for (const MissingSet& set : sets) new_sets_.emplace(set.place, environment_.executor.Now());
   requester_.Ask(std::move(sets));
@@ -65,20 +75,18 @@ void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId
   asked_[{set.place.chaincode, set.place.collection}].insert(asked.begin(), asked.end());
   is_alone_ = is_alone_ || asked.empty();
   if (requester_.size() == 0) fetches_.Settled();
-  if (config_.pull_time > base::Duration::zero() && fetches_.Has(set.place)) RetrySoon(set);
-  // A peer may not find a set while it commits the block, so a quick first attempt is not conclusive.
-  const base::SteadyTime now = environment_.executor.Now();
   const auto first = new_sets_.extract(set.place);
-  const bool is_early =
-      now - started_ < kTimeToFindMembers || (first && now - first.mapped() < limits_.late_answer_timeout);
-  if (failed_) failed_(set.place, !first.empty(), !is_early || config_.pull_time <= base::Duration::zero());
+  const bool is_quick = first && !asked.empty() && environment_.executor.Now() - first.mapped() < kFirstPause;
+  if (fetches_.Has(set.place)) RetrySoon(set, is_quick ? kCommitPause : kFirstPause);
+  const auto changed = parts_.changed;  // The callback may destroy this object.
+  if ((!is_quick && fetches_.EndRound(set, config_.waits_one_round)) || first) changed();
 }
 
 // Clients wait for the data of new blocks, so its retries do not depend on the rounds, whose pauses may be long.
-void SetCollector::RetrySoon(const MissingSet& set) {
+void SetCollector::RetrySoon(const MissingSet& set, base::Duration pause) {
   to_retry_.push_back(set);
   if (to_retry_.size() > 1) return;
-  retry_ = environment_.executor.After(kFirstPause, [this] {
+  retry_ = environment_.executor.After(pause, [this] {
     std::vector<MissingSet> sets = std::exchange(to_retry_, {});
     std::erase_if(sets, [&](const MissingSet& missing) { return !fetches_.Has(missing.place); });
     sets.resize(std::min(sets.size(), limits_.max_wanted - std::min(limits_.max_wanted, requester_.size())));
@@ -88,6 +96,9 @@ void SetCollector::RetrySoon(const MissingSet& set) {
 
 void SetCollector::AskAgain(std::vector<MissingSet> sets) {
   if (!config_.reconciles) std::erase_if(sets, [&](const MissingSet& set) { return !fetches_.Has(set.place); });
+  if (is_owed_round_) {
+    for (const MissingSet& set : sets) new_sets_.emplace(set.place, environment_.executor.Now());
+  }
   requester_.Ask(std::move(sets));
 }
 
@@ -102,7 +113,7 @@ void SetCollector::Received(std::vector<ReceivedSet> sets,
       if (!right[i]) continue;
       is_in_vain_ = false;
       new_sets_.erase(places[i]);
-      fetches_.Found(places[i]);
+      if (fetches_.Has(places[i])) fetches_.Found(places[i]);
     }
     done(right);
     if (requester_.size() == 0) fetches_.Settled();
@@ -116,9 +127,9 @@ void SetCollector::Wait() {
 }
 
 bool SetCollector::HasNewMember() {
-  std::set<wire::PkiId> members;
-  for (const channel::ChannelMember& member : parts_.gossip.PeersOfChannel(channel_)) {
-    members.insert(member.peer.pki_id);
+  std::set<wire::PkiId> members = requester_.FindReachable();
+  for (const wire::PkiId& member : members) {
+    if (!members_.contains(member)) requester_.AskAgain(member);
   }
   const bool has_new = !std::ranges::includes(members_, members);
   members_ = std::move(members);
@@ -128,7 +139,8 @@ bool SetCollector::HasNewMember() {
 // The next page, once it is time for a round and there is room for more.
 void SetCollector::Look() {
   const base::SteadyTime now = environment_.executor.Now();
-  if (!last_ && HasNewMember()) {
+  if (HasNewMember()) owes_round_ = true;
+  if (!last_ && owes_round_) {
     due_ = now;
     is_in_vain_ = false;
   }
@@ -153,6 +165,7 @@ void SetCollector::BeginRound(base::SteadyTime now) {
       (!is_alone_ || environment_.executor.WallNow() - loss->since > kLongestLoneliness)) {
     parts_.writer.GiveUpLoss();
   }
+  is_owed_round_ = std::exchange(owes_round_, false);
   has_news_ = false;
   is_in_vain_ = true;
   is_alone_ = false;
@@ -172,7 +185,7 @@ void SetCollector::Listed(base::Result<std::vector<MissingSet>> sets) {
   }
   if (is_full) return Look();
   last_.reset();
-  active_ = false;
+  active_ = is_owed_round_ = false;
   if (is_empty || (!config_.reconciles && fetches_.empty())) {
     pause_ = kFirstPause;
     asked_.clear();

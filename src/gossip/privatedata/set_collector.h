@@ -25,7 +25,8 @@ namespace grapevine::privatedata {
 using AskedPeers = std::map<CollectionName, std::set<wire::PkiId>>;
 
 // New sets are asked for at once. What nobody has given is asked for again and again, the newest first, with pauses
-// that grow; a new member of the channel ends the pause. StoreConfig may limit both. One executor.
+// that grow; a member of the channel that is new or reachable again ends the pause. StoreConfig may limit both. One
+// executor.
 class SetCollector {
  public:
   // Borrowed; must outlive the collector, the index also the workers' jobs.
@@ -34,6 +35,8 @@ class SetCollector {
     base::KeyValueIndex& index;
     SetWriter& writer;
     GetCommittedChain chain;
+    base::Duration patience;        // See BlockFetches.
+    std::function<void()> changed;  // It runs when a wait ends without its data, and may destroy the collector.
   };
   SetCollector(const base::Environment& environment, Parts parts, const std::string& channel, StoreConfig config,
                PrivateDataLimits limits);
@@ -47,17 +50,15 @@ class SetCollector {
     return !new_sets_.empty() && new_sets_.begin()->first.block < height;
   }
   bool IsFetching(const SetPlace& place) const { return new_sets_.contains(place); }
-  // Reports that a set is no longer missing, for example because it was pushed.
-  void Stored(const SetPlace& place) { new_sets_.erase(place); }
-  // Sets the single observer, which runs whenever all members were asked for a set in vain. `is_first` says that this
-  // was the first attempt, and `is_conclusive` that no reachable peer can have the set.
-  using Failed = std::function<void(const SetPlace& place, bool is_first, bool is_conclusive)>;
-  void OnFailed(Failed failed) { failed_ = std::move(failed); }
+  // Returns whether the blocks below `height` may lack a set for which a reachable peer has not been asked yet.
+  bool HasUnasked(std::uint64_t height) const;
+  const BlockFetches& fetches() const { return fetches_; }
 
  private:
   void Received(std::vector<ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done);
   void NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked);
-  void RetrySoon(const MissingSet& set);
+  void Update(const StoreOutcome& outcome);
+  void RetrySoon(const MissingSet& set, base::Duration pause);
   void AskAgain(std::vector<MissingSet> sets);
   void Wait();
   void Look();
@@ -77,17 +78,18 @@ class SetCollector {
   SetRequester requester_;
   AskedPeers asked_;
   std::map<SetPlace, base::SteadyTime> new_sets_;  // These sets are in their first attempt, which began then.
-  Failed failed_;
-  const base::SteadyTime started_ = environment_.executor.Now();
-  std::vector<MissingSet> to_retry_;  // sets of new blocks that were asked for in vain
+  std::vector<MissingSet> to_retry_;               // sets of new blocks that were asked for in vain
   base::Handle retry_;
-  std::set<wire::PkiId> members_;  // the channel's members at the last look
+  std::set<wire::PkiId> members_;  // the channel's reachable members at the last look
 
   // A round goes through everything that is missing, a page at a time.
-  bool active_ = false;      // a round is under way or due
-  bool has_news_ = false;    // sets went missing since it began
-  bool is_in_vain_ = false;  // since the last round began nothing has come, and nothing else is missing
-  bool is_alone_ = false;    // no peer could be asked for some of it
+  bool active_ = false;         // a round is under way or due
+  bool has_news_ = false;       // sets went missing since it began
+  bool is_in_vain_ = false;     // since the last round began nothing has come, and nothing else is missing
+  bool is_alone_ = false;       // no peer could be asked for some of it
+  bool is_gathering_ = false;   // The store has further blocks to look at.
+  bool owes_round_ = true;      // A reachable peer may not have been asked for some of it.
+  bool is_owed_round_ = false;  // The round that is under way makes up for that.
   base::Duration pause_;
   base::SteadyTime due_;
   base::SteadyTime since_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
 #include "privatedata/carried_sets.h"
 
 namespace grapevine::privatedata {
@@ -13,6 +14,10 @@ namespace {
 constexpr base::Duration kBudgetLifetime = std::chrono::minutes(1);
 // Sets from state responses wait this long for their blocks to be validated.
 constexpr base::Duration kCarriedLifetime = std::chrono::minutes(2);
+
+std::uint64_t BytesReceivedFrom(const comm::Comm& comm, const wire::PkiId& peer) {
+  return comm.Peer(peer).value_or(comm::PeerState()).received_bytes;
+}
 
 wire::PrivateDataDigest DigestOfMissing(const MissingSet& set) {
   return {.tx_id = set.tx_id,
@@ -106,6 +111,26 @@ void SetRequester::NotFound(const SetPlace& place) {
 }
 
 // ---- Asking
+
+std::set<wire::PkiId> SetRequester::FindReachable() const {
+  std::set<wire::PkiId> peers;
+  for (const channel::ChannelMember& member : gossip_.PeersOfChannel(channel_)) {
+    const wire::PkiId& peer = member.peer.pki_id;
+    if (!givers_.IsCutOff(peer, environment_.executor.Now(), BytesReceivedFrom(gossip_.comm(), peer)))
+      peers.insert(peer);
+  }
+  return peers;
+}
+
+void SetRequester::AskAgain(const wire::PkiId& peer) {
+  givers_.Readmit(peer);
+  for (const WantedPtr& wanted : waiting_) {
+    if (std::ranges::count(wanted->late, peer) == 0) continue;
+    base::MarkRecovery("private-holder-returns");
+    wanted->asked.Find(peer)->again = limits_.max_request_sets;
+  }
+  StepSoon();
+}
 
 void SetRequester::StepSoon() {
   if (waiting_.empty() || std::exchange(step_soon_, true)) return;
@@ -257,7 +282,7 @@ void SetRequester::Unanswered(const wire::PkiId& peer) {
   if (found.empty()) return;
   const Request& request = found.mapped();
   const base::SteadyTime now = environment_.executor.Now();
-  givers_.Unanswered(peer, request.sets.size(), now);
+  givers_.Unanswered(peer, request.sets.size(), now, BytesReceivedFrom(gossip_.comm(), peer));
   if (transfers_.IsSending(peer)) budget_ = gossip::RequestBudget(1);  // the sets are far larger than expected
   for (const WantedPtr& wanted : request.sets) {
     wanted->late_until = std::max(wanted->late_until, now + limits_.late_answer_timeout);

@@ -58,6 +58,10 @@ class SetRequester {
   void Ask(std::vector<MissingSet> sets);
   // The number of sets that are being asked for; the caller of Ask keeps it below PrivateDataLimits::max_wanted.
   std::size_t size() const { return wanted_.size(); }
+  // Returns the members of the channel, without those that seem to be cut off.
+  std::set<wire::PkiId> FindReachable() const;
+  // Repeats the requests that a peer has not answered, because it is reachable again.
+  void AskAgain(const wire::PkiId& peer);
 
  private:
   struct Wanted {

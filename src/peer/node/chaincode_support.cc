@@ -123,9 +123,10 @@ void ChaincodeSupport::Look(const std::string& channel) {
   if (std::exchange(served.looking, true)) return;
   served.changed = false;
   using Listed = std::pair<Invocable, ChannelPackages>;
-  served.pending = served.follower.Read(
-      [config = served.follower.config(), organization = organization_, has_indexes = served.indexes != nullptr,
-       packages = packages_.list()](const follower::JudgedBlocks& blocks) -> Result<Listed> {
+  served.pending = environment_.workers.Run(
+      base::WorkKind::kDisk,
+      [blocks = served.follower.shown_blocks(), config = served.follower.shown().config, organization = organization_,
+       has_indexes = served.indexes != nullptr, packages = packages_.list()]() -> Result<Listed> {
         if (blocks.state() == nullptr || config == nullptr) {
           return base::Fail(ErrorCode::kUnavailable, "the world state is being built");
         }

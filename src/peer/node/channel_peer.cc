@@ -61,30 +61,14 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
     follower_->SetStoredConfig(setup_.configuration.config);
     growth_ = follower_->OnGrowth([this] {
       Advertise();
-      if (private_data_) private_data_->HeightChanged();
+      if (!private_data_) return;
+      shown_values_ = private_data_->reader().PinnedAt(follower_->shown().height);
+      private_data_->HeightChanged();
     });
     agreement_ = std::make_unique<AgreementCheck>(base::WithLogger(environment_, "committer"), parts_.gossip,
                                                   *follower_, setup_.name, config_.agreement);
   }
-  if (setup_.private_data != nullptr) {
-    private_data_ = std::make_unique<privatedata::PrivateData>(
-        base::WithLogger(environment_, "gossip.privdata"),
-        privatedata::PrivateDataParts{
-            .gossip = parts_.gossip,
-            .crypto = parts_.crypto,
-            .ledger = setup_.ledger,
-            .index = *setup_.private_data,
-            .is_undefined =
-                [this](const std::string& chaincode, const std::string& collection, std::uint64_t height, auto done) {
-                  return follower_ == nullptr
-                             ? std::nullopt
-                             : follower::LooksUndefined(*follower_, config_.follower.database, chaincode, collection,
-                                                        height, std::move(done));
-                },
-            .chain = follower_ ? ChainOf(*follower_, setup_.ledger) : setup_.judged,
-            .previous_store = setup_.previous_private_store},
-        setup_.name, config_.private_data, config_.private_data_limits);
-  }
+  if (setup_.private_data != nullptr) OpenPrivateData();
   if (follower_ && parts_.services != nullptr) OfferToApplications();
   statetransfer::StateResponderParts responder{
       .gossip = parts_.gossip,
@@ -116,6 +100,31 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
   WatchSupply();
   ServeSiblings();
   MaintainBlocks();
+}
+
+void ChannelPeer::OpenPrivateData() {
+  // Calls wait for all blocks of an orderer in this process, so they would fail during a long wait.
+  if (config_.follower.ordered_height) config_.private_data.waits_one_round = true;
+  private_data_ = std::make_unique<privatedata::PrivateData>(
+      base::WithLogger(environment_, "gossip.privdata"),
+      privatedata::PrivateDataParts{
+          .gossip = parts_.gossip,
+          .crypto = parts_.crypto,
+          .ledger = setup_.ledger,
+          .index = *setup_.private_data,
+          .is_undefined =
+              [this](const std::string& chaincode, const std::string& collection, std::uint64_t height, auto done) {
+                return follower_ == nullptr ? std::nullopt
+                                            : follower::LooksUndefined(*follower_, config_.follower.database, chaincode,
+                                                                       collection, height, std::move(done));
+              },
+          .chain = follower_ ? ChainOf(*follower_, setup_.ledger) : setup_.judged,
+          .previous_store = setup_.previous_private_store},
+      setup_.name, config_.private_data, config_.private_data_limits);
+  if (!follower_) return;
+  follower_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
+                       private_data_->block_wait());
+  private_data_->Observe([this] { follower_->AwaitedChanged(); }).Detach();
 }
 
 void ChannelPeer::MaintainBlocks() {
@@ -357,6 +366,10 @@ ChannelStatus ChannelPeer::status() const {
     status.private_data = private_data_->use();
     status.missing_private_data = private_data_->health().missing();
     status.private_data_trouble = private_data_->health().trouble();
+    if (const privatedata::SetPlace* set = private_data_->FindAwaited()) {
+      status.awaited_private_data = fmt::format("block {}, transaction {}, chaincode {}, collection {}", set->block,
+                                                set->transaction, set->chaincode, set->collection);
+    }
   }
   if (follower_) status.judgement = follower_->status();
   if (agreement_) {

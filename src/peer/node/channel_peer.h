@@ -154,8 +154,9 @@ struct ChannelStatus {
   // This says why no block can arrive, and what would help. It is empty if one can, or if it is too early to say.
   std::string obstacle{};
   SupplyStatus supply{};
-  std::string agreement_trouble{};  // See AgreementCheck::trouble.
-  std::string block_damage{};       // names the damaged blocks and the remedy, or is empty
+  std::string agreement_trouble{};     // See AgreementCheck::trouble.
+  std::string block_damage{};          // names the damaged blocks and the remedy, or is empty
+  std::string awaited_private_data{};  // names what applications wait for, or is empty
 };
 
 // Node owns one for each joined channel. The constructor joins the channel's gossip and starts all components, so there
@@ -184,6 +185,12 @@ class ChannelPeer {
   // Reports that the private data store was damaged, and now holds only what could be recovered.
   void PrivateDataWasRepaired() {
     if (private_data_) private_data_->StoreWasRepaired();
+  }
+  // Returns whether validated blocks are not shown, because their private data is being fetched or stored.
+  bool is_held_for_private_data() const { return follower_ && follower_->shown().height < follower_->height(); }
+  // Returns whether the shown blocks may lack private data for which a reachable peer has not been asked yet.
+  bool has_unasked_private_data() const {
+    return follower_ && private_data_ && private_data_->HasUnasked(follower_->shown().height);
   }
   // Returns the progress of validation.
   ChannelProgress progress() const;
@@ -234,6 +241,7 @@ class ChannelPeer {
   delivery::OrdererStreamContext MakeOrdererContext(const char* logger) const;
   std::vector<delivery::OrdererAddress> FindBlockSources() const;
   void UpdateFollowerDelivery();
+  void OpenPrivateData();
   void OfferToApplications();
   void WatchSupply();
   void MaintainBlocks();
@@ -262,10 +270,11 @@ class ChannelPeer {
   base::Handle serving_gauge_;               // sets the gauge of the present state back to 0
   std::vector<wire::Chaincode> chaincodes_;  // those that are advertised
   bool is_withdrawn_ = false;
-  std::unique_ptr<AgreementCheck> agreement_;               // null if validation is off
-  std::unique_ptr<privatedata::PrivateData> private_data_;  // null without a store for private data
-  std::unique_ptr<HeldPrivateBlocks> private_blocks_;       // null without private data or validation
-  base::Handle offered_;                                    // keeps the channel registered with the services
+  std::unique_ptr<AgreementCheck> agreement_;                 // null if validation is off
+  std::unique_ptr<privatedata::PrivateData> private_data_;    // null without a store for private data
+  std::optional<privatedata::CommittedReader> shown_values_;  // keeps the values that later blocks remove
+  std::unique_ptr<HeldPrivateBlocks> private_blocks_;         // null without private data or validation
+  base::Handle offered_;                                      // keeps the channel registered with the services
   std::unique_ptr<statetransfer::StateResponder> responder_;
   std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null if state transfer is disabled
   std::unique_ptr<delivery::DeliverClient> deliver_;              // set while this peer pulls blocks from an orderer

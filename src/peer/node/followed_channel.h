@@ -1,4 +1,4 @@
-// Keeps a judged channel where its follower stands.
+// Keeps a judged channel at the height that its follower shows.
 #pragma once
 
 #include <algorithm>
@@ -25,7 +25,8 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
             follower.environment(),
             [&follower, sets = private_data] {
               return std::make_unique<privatedata::HeldState>(
-                  follower.blocks(), sets ? std::optional(sets->PinnedAt(follower.height())) : std::nullopt);
+                  follower.shown_blocks(),
+                  sets ? std::optional(sets->PinnedAt(follower.shown().height)) : std::nullopt);
             },
             [this] { return CurrentHeight(); }),
         ChannelState(static_cast<const JudgedChannel&>(*this)),
@@ -48,13 +49,13 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
                                                                                                     : validated;
   }
   bool is_config_validated() const override {
-    const msp::ChannelConfigPtr& validated = follower_.config();
+    const msp::ChannelConfigPtr& validated = follower_.shown().config;
     const msp::ChannelConfigPtr& stored = follower_.stored_config();
     return validated != nullptr && (stored == nullptr || validated->sequence() >= stored->sequence());
   }
   bool is_rebuilding() const override { return follower_.is_rebuilding(); }
   bool answers_while_behind() const override {
-    return !FindRefusingState(follower_) && !is_rebuilt() && follower_.height() >= follower_.ordered_height();
+    return !FindRefusingState(follower_) && !is_rebuilt() && follower_.shown().height >= follower_.ordered_height();
   }
   std::uint64_t collections_height(const std::string& chaincode) const override {
     return follower_.collections_height(chaincode);
@@ -69,12 +70,13 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
   bool Refresh() {
     if (is_rebuilt()) return false;
     if (!snapshot_block_ && follower_.first_block() > 0) snapshot_block_ = JudgedChannel::snapshot_block();
-    Advance({follower_.height(), follower_.first_block(), follower_.config(), follower_.config_number()});
+    Advance(
+        {follower_.shown().height, follower_.first_block(), follower_.shown().config, follower_.shown().config_number});
     return true;
   }
 
  private:
-  bool is_rebuilt() const { return follower_.height() < JudgedChannel::height(); }
+  bool is_rebuilt() const { return follower_.shown().height < JudgedChannel::height(); }
   std::optional<std::uint64_t> CurrentHeight() const {
     const std::optional<ServingState> refusal = FindRefusingState(follower_);
     // Calls wait for a recovery that has only a few blocks left, as after a restart.

@@ -33,7 +33,8 @@ inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 //                 "chaincodes": those that are executed here: [{"name", "version", "sequence", "packageId", "running",
 //                 "failure": why it does not run}],
 //                 "privateData": {"sets", "bytes": pushed and not committed yet, "missing": committed sets that should
-//                                 be here, "trouble": why more may be missing; absent if nothing is wrong},
+//                                 be here, "trouble": why more may be missing; absent if nothing is wrong,
+//                                 "awaited": the oldest set that applications wait for; absent if there is none},
 //                 "validation": {"state": building, current, failing, stopped or notJudged, "height", "secondsLeft",
 //                                "reason", "disputed": true while peers with another world state outvote it,
 //                                "transactions": {"firstBlock", "valid", "invalid", "codes": {name: number}}:

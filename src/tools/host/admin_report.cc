@@ -172,6 +172,7 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
                          {"bytes", status.private_data.bytes},
                          {"missing", status.missing_private_data}};
   if (!status.private_data_trouble.empty()) info["privateData"]["trouble"] = status.private_data_trouble;
+  if (!status.awaited_private_data.empty()) info["privateData"]["awaited"] = status.awaited_private_data;
   if (status.judgement) info["validation"] = DescribeValidation(*status.judgement);
   if (status.agreement) info["agreement"] = {{"block", status.agreement->block}, {"peer", status.agreement->peer}};
   if (status.trouble) info["trouble"] = status.trouble->message;

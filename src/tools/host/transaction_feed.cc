@@ -77,7 +77,7 @@ void TransactionFeed::Go(std::uint64_t id) {
   Waiting& waiting = calls_.at(id);
   const auto judge = FindJudge(peer_, waiting.question);
   if (!judge) return End(id, std::unexpected(judge.error()));
-  if (waiting.question.from.block >= (*judge)->height()) {
+  if (waiting.question.from.block >= (*judge)->shown().height) {
     waiting.growth = (*judge)->OnGrowth([this, id] { Go(id); });
     return;
   }
@@ -85,8 +85,8 @@ void TransactionFeed::Go(std::uint64_t id) {
   waiting.is_reading = true;
   waiting.read = (*judge)->Read(
       [question = waiting.question, bounds = config_.bounds,
-       end = (*judge)->first_disputed()](const follower::JudgedBlocks& blocks) {
-        return ReadTransactionLines(blocks.Until(std::min(blocks.height(), end)), question, bounds);
+       end = std::min((*judge)->first_disputed(), (*judge)->shown().height)](const follower::JudgedBlocks& blocks) {
+        return ReadTransactionLines(blocks.Until(end), question, bounds);
       },
       [this, id](const Result<FeedLines>& lines) { End(id, lines); });
 }

@@ -46,7 +46,7 @@ class PrivateBookkeepingTest : public ::testing::Test {
 };
 
 TEST_F(PrivateBookkeepingTest, EachReconciliationReportsOnlyItsOwnBlocks) {
-  BlockFetches fetches(host_.environment(), {*index_, "a"}, "a", 1s);
+  BlockFetches fetches(host_.environment(), "a", 1s, [] {});
   for (const std::uint64_t block : {3U, 7U}) {
     fetches.Found(At(block));
     fetches.Found(At(block + 1));
@@ -58,12 +58,12 @@ TEST_F(PrivateBookkeepingTest, EachReconciliationReportsOnlyItsOwnBlocks) {
 }
 
 TEST_F(PrivateBookkeepingTest, AnOverdueBlockNamesTenOfItsSets) {
-  CommittedStore store(*index_, "a");
-  std::vector<MissingSet> sets{MissingAt(At(2))};
-  for (std::uint64_t i = 0; i < 13; ++i) store.Note(sets.emplace_back(MissingAt(At(1, i))).place, {});
-  ASSERT_TRUE(store.Write());
-  BlockFetches fetches(host_.environment(), {*index_, "a"}, "a", 1s);
-  fetches.Begin(sets);
+  StoreOutcome outcome;
+  outcome.gathered.missing = {MissingAt(At(2))};
+  for (std::uint64_t i = 0; i < 13; ++i) outcome.gathered.missing.push_back(MissingAt(At(1, i)));
+  BlockFetches fetches(host_.environment(), "a", 1s, [] {});
+  fetches.Update(outcome);
+  EXPECT_FALSE(fetches.IsPending(1)) << "the block is not new";
   for (const SetPlace& place : {At(1), At(1), At(2)}) fetches.Found(place);
   EXPECT_FALSE(fetches.Has(At(1)));
   world_.scheduler().RunFor(2s);
@@ -71,6 +71,19 @@ TEST_F(PrivateBookkeepingTest, AnOverdueBlockNamesTenOfItsSets) {
   EXPECT_THAT(line, HasSubstr(" 1 from other peers"));
   EXPECT_THAT(line, HasSubstr("seq: 10, namespace: cc, collection: c; and 2 more]"));
   EXPECT_EQ(host_.metrics().GetTimeHistogram("gossip_privdata_fetch_duration", "", {{"channel", "a"}}).count(), 2U);
+}
+
+TEST_F(PrivateBookkeepingTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout) {
+  BlockFetches fetches(host_.environment(), "a", 1s, [] {}, /*max_sets=*/2);
+  StoreOutcome outcome;
+  outcome.gathered = {.missing = {MissingAt(At(1, 0)), MissingAt(At(1, 1)), MissingAt(At(1, 2))}, .new_missing = 3};
+  outcome.found = {At(1, 0), At(1, 1)};
+  fetches.Update(outcome);
+  const CollectionName other("cc", "other");
+  EXPECT_NE(fetches.FindAwaited({1, 2}, {1, 2}, &other), nullptr);
+  world_.scheduler().RunFor(2s);
+  EXPECT_EQ(fetches.FindAwaited({}, {2, 0}), nullptr);
+  EXPECT_TRUE(fetches.empty());
 }
 
 TEST_F(PrivateBookkeepingTest, CarriedSetsAreBoundedAndGiveTheirRoomBack) {

@@ -79,6 +79,7 @@ struct CollectorWorld : BuiltWorld {
     givers_.back()->peer.Start();
     givers_.back()->Listen();
   }
+  void SetReachable(bool is_reachable) { world_.network().Partition({&node_->host()}, is_reachable); }
   std::size_t Members() { return node_->gossip().PeersOfChannel(kChannel).size(); }
   base::SteadyTime Now() { return world_.scheduler().Now(); }
   void Run(base::Duration duration) { world_.scheduler().RunFor(duration); }
@@ -178,8 +179,9 @@ base::Duration WaitAsQuery(CollectorWorld& world) {
   return world.Now() - since;
 }
 
-TEST(SetCollectorTest, AQueryWaitsOnlyWhileAReachablePeerMayHaveTheSet) {
-  CollectorWorld world;
+TEST(SetCollectorTest, OneRoundLastsOnlyWhileAReachablePeerMayHaveTheSet) {
+  CollectorWorld world({.waits_one_round = true});
+  EXPECT_EQ(world.data->block_wait(), 2s);
   world.Run(10s);
   int requests = 0;
   world.giver(0).play = [&](const PlayedGiver::Request& request) {
@@ -195,17 +197,34 @@ TEST(SetCollectorTest, AQueryWaitsOnlyWhileAReachablePeerMayHaveTheSet) {
   EXPECT_LT(WaitAsQuery(world), 8s) << "the silent peer is no longer a member";
 }
 
-TEST(SetCollectorTest, TheReadOfAKeyWaitsForASecondAttemptAtASilentPeer) {
-  for (const bool resumes : {true, false}) {
+TEST(SetCollectorTest, AsksAsSoonAsTheHolderIsReachableAgain) {
+  for (const base::Duration outage : {8s, 15s, 100s}) {
     CollectorWorld world;
+    world.SetReachable(false);
     world.giver(0).play = PlayedGiver::BeSilent;
-    bool may_read = false;
-    const auto wait = world.data->AwaitSets({testing::kChaincode, testing::kCollection}, {1, 0}, {1, 0},
-                                            [&](const base::Result<void>& outcome) { may_read = outcome.has_value(); });
-    EXPECT_LT(WaitAsQuery(world), 12s);
-    if (resumes) world.giver(0).play = PlayedGiver::GiveAll;
-    EXPECT_TRUE(world.RunUntil([&] { return may_read; }, 13s));
-    EXPECT_EQ(world.Use().held, resumes ? 1U : 0U);
+    for (int i = 0; i < 30; ++i) world.AddBlock(std::to_string(i));
+    world.Run(outage);
+    world.SetReachable(true);
+    world.Run(100ms);  // The requests from the outage are lost.
+    world.giver(0).play = PlayedGiver::GiveAll;
+    ASSERT_TRUE(world.RunUntil([&] { return world.Members() == 1; }, 1min));
+    EXPECT_TRUE(world.RunUntil([&] { return world.Use().held == 30; }, 3s)) << outage.count();
+  }
+}
+
+TEST(SetCollectorTest, DataIsUnaskedUntilEachReachablePeerHasHadItsChance) {
+  for (const auto play : {PlayedGiver::Refuse, PlayedGiver::BeSilent}) {
+    CollectorWorld world;
+    const auto has_asked = [&] { return !world.data->HasUnasked(2); };
+    world.giver(0).play = play;
+    world.AddBlock("tx");
+    ASSERT_TRUE(world.RunUntil(has_asked, 15s));
+    EXPECT_FALSE(world.giver(0).requests.empty());
+    EXPECT_FALSE(world.RunUntil(std::not_fn(has_asked), 3min));
+    world.AddGiver();
+    ASSERT_TRUE(world.RunUntil([&] { return world.Members() == 2; }, 1min));
+    ASSERT_TRUE(world.RunUntil(has_asked, 3s));
+    EXPECT_EQ(world.Use().held, 1U);
   }
 }
 

@@ -35,23 +35,25 @@ struct LateDataNode : ServingNode {
   std::uint64_t block = 0;
 };
 
-TEST(LatePrivateData, OfAllEventsOnlyTheBlockWithItsDataAndItsOwnCommitStatusWait) {
+TEST(LatePrivateData, EventsAndCommitStatusesOfTheBlockAndLaterOnesWait) {
   LateDataNode node;
-  const auto listener = node.Listen(node.block);
-  const auto status = node.CommitStatus(node.ids[0], node.user);
   const std::string later = node.Store(node.blocks.Invoke({ServingNode::PublicWrite()}))[0];
-  const std::vector others = {node.CommitStatus(node.ids[1], node.user), node.CommitStatus(later, node.user),
-                              node.Deliver(services::kBlocks, node.block, node.user), node.Listen(1),
-                              node.Propose(testing::kChaincode, {"get"}, node.user)};
-  node.RunFor(1s);
-  for (const auto& other : others) EXPECT_TRUE(node.HasAnswer(other));
-  node.RunFor(11s);
-  EXPECT_FALSE(node.HasAnswer(listener));
-  EXPECT_FALSE(node.HasAnswer(status));
+  const std::vector waiting = {node.Listen(node.block), node.CommitStatus(node.ids[1], node.user),
+                               node.CommitStatus(later, node.user),
+                               node.Deliver(services::kBlocks, node.block, node.user)};
+  const auto earlier = node.Listen(1);
+  node.RunFor(50s);
+  EXPECT_TRUE(node.HasAnswer(earlier));
+  for (const auto& call : waiting) EXPECT_FALSE(node.HasAnswer(call));
+  EXPECT_TRUE(node.channel().is_held_for_private_data());
+  EXPECT_EQ(node.channel().status().awaited_private_data,
+            "block 3, transaction 0, chaincode marbles, collection prices");
   node.Push();
   node.RunFor(1s);
-  EXPECT_TRUE(node.HasValue(listener));
-  EXPECT_TRUE(node.HasAnswer(status));
+  for (const auto& call : waiting) EXPECT_TRUE(node.HasAnswer(call));
+  EXPECT_TRUE(node.HasValue(waiting[0]));
+  EXPECT_FALSE(node.channel().is_held_for_private_data());
+  EXPECT_EQ(node.channel().status().awaited_private_data, "");
   EXPECT_EQ(node.Range(), "1 rows");
 }
 
@@ -63,7 +65,6 @@ TEST(LatePrivateData, TheThresholdEndsTheWaitForGoodAlsoAcrossARestart) {
   const auto status = node.CommitStatus(node.ids[0], node.user);
   node.RunFor(9s);
   EXPECT_FALSE(node.HasAnswer(listener));
-  EXPECT_FALSE(node.HasAnswer(status));
   node.RunFor(3s);
   EXPECT_TRUE(node.HasAnswer(listener));
   EXPECT_FALSE(node.HasValue(listener));
@@ -95,6 +96,7 @@ TEST(LatePrivateData, AListenerThatIsRevokedWhileItWaitsGetsNothing) {
       testnet::IssueRevocationList(node.own.ca.issuer, {node.user.serial}, node.network.config().not_before);
   node.Store(node.blocks.NextConfig(
       {{.group = {"Application", "Org1MSP"}, .key = "MSP", .value = testnet::MspValue(node.own, {list})}}));
+  EXPECT_THAT(node.Range(), ::testing::Not(::testing::HasSubstr("rows"))) << "the revocation does not wait";
   node.Push();
   node.RunFor(1s);
   protos::DeliverResponse response;
@@ -114,16 +116,13 @@ TEST(LatePrivateData, NothingIsOmittedWhileThePeersOwnStoreLags) {
   node.ReleaseValidation();
   const auto listener = node.Listen(node.height() - 1);
   const auto status = node.CommitStatus(node.ids[0], node.user);
-  const auto public_status = node.CommitStatus(node.ids[1], node.user);
   EXPECT_EQ(node.Range(), "UNAVAILABLE");
   node.RunFor(20s);
-  EXPECT_TRUE(node.HasAnswer(public_status));
+  EXPECT_TRUE(node.HasAnswer(status));
   EXPECT_FALSE(node.HasAnswer(listener));
-  EXPECT_FALSE(node.HasAnswer(status));
   node.private_disk.SetReadOnly(false);
   node.RunFor(2s);
   EXPECT_TRUE(node.HasValue(listener));
-  EXPECT_TRUE(node.HasAnswer(status));
   EXPECT_EQ(node.Range(), "1 rows");
 }
 

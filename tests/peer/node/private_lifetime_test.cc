@@ -29,7 +29,7 @@ TEST(PrivateLifetime, AValueLivesAsLongAsItsHashAlsoAcrossRestartsAndRebuilds) {
 }
 
 TEST(PrivateLifetime, TheValueStaysWithoutThePolicysSetAndCanBePurged) {
-  PrivateDataNode node("brief");
+  PrivateDataNode node("brief", 0s);
   node.Write({{"key", "secret"}});
   node.AddBlocks(2);
   node.Order({}, {"key"});

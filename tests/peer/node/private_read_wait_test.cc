@@ -1,4 +1,4 @@
-// A chaincode's read waits if it may need a late private value, and no other read does.
+// Chaincodes read the last whole state while private data is late. If that is gone, reads that need the data wait.
 #include <gtest/gtest.h>
 
 #include "node/private_data_node.h"
@@ -6,11 +6,86 @@
 namespace grapevine::node {
 namespace {
 
-TEST(PrivateReadWait, OnlyReadsThatMayNeedTheLateValueWaitForIt) {
+TEST(WholeStates, ReadsGetTheOlderStateAlsoIfLaterBlocksPurgeItsValues) {
+  PrivateDataNode node(testing::kCollection);
+  node.HoldValidation();  // All blocks are validated as one group.
+  node.Write({{"a", "1"}, {"b", "secret"}, {"c", "1"}});
+  const auto late = node.Order({{"a", "2"}});
+  node.Write({{"c", "2"}});
+  node.Purge("b");
+  node.ReleaseValidation();
+  node.RunFor(50s);
+  EXPECT_FALSE(node.IsStored("secret"));
+  EXPECT_EQ(node.Ask({"read:a", "read:b", "read:c", "range"}), "1, secret, 1, 3 rows");
+  node.Push(late);
+  EXPECT_EQ(node.Ask({"read:a", "read:b", "read:c", "range"}), "2, none, 2, 2 rows");
+}
+
+TEST(WholeStates, TheWaitsOfManyBlocksOverlap) {
+  PrivateDataNode node(testing::kCollection);
+  node.Write({{"key", "old"}});
+  for (int i = 0; i < (getenv("MANY") ? 1000 : 70); ++i)
+    node.Store(node.blocks.Invoke({ServingNode::PrivateWrite("lost")}));
+  node.RunFor(50s);
+  EXPECT_EQ(node.Ask({"range", "read:key"}), "1 rows, old");
+  node.RunFor(11s);
+  EXPECT_EQ(node.channel().follower()->shown_height(), node.height());
+  EXPECT_EQ(node.Ask({"range", "read:key"}), "0 rows, error");
+}
+
+TEST(WholeStates, AWaitingPeerGivesTheDataOfLaterBlocks) {
+  PrivateDataNode node(testing::kCollection);
+  node.Order({{"lost", "1"}});
+  const auto later = node.Order({{"key", "2"}});
+  node.Push(later);
+  node.Send(node.endorser, wire::PrivateDataRequest{{testing::DigestOf(later.tx_id, node.height() - 1, 0)}});
+  node.RunFor(1s);
+  EXPECT_TRUE(node.channel().is_held_for_private_data());
+  EXPECT_EQ(node.endorser.sets, std::vector{later.rwset.ToString()});
+}
+
+TEST(WholeStates, NoBlockWaitsForPurgedInvalidOrForeignData) {
+  PrivateDataNode node(testing::kCollection);
+  node.Order({{"lost", "1"}});
+  node.Purge("lost");
+  testnet::Invocation invalid = ServingNode::PrivateWrite("invalid");
+  invalid.version = "unknown";
+  node.Store(node.blocks.Invoke({invalid}));
+  node.RunFor(100ms);
+  EXPECT_EQ(node.channel().status().missing_private_data, 1U);
+  EXPECT_FALSE(node.channel().is_held_for_private_data());
+  node.Rejoin();
+  EXPECT_EQ(node.Ask({"range"}), "0 rows");
+  PrivateDataNode outsider("_implicit_org_Org2MSP");
+  outsider.Order({{"foreign", "1"}});
+  EXPECT_EQ(outsider.channel().follower()->shown_height(), outsider.height());
+}
+
+TEST(WholeStates, NoListIsShortAfterARebuildOrAChangeOfCollections) {
+  for (const bool rebuilds : {true, false}) {
+    PrivateDataNode node(testing::kCollection);
+    const auto late = node.Order({{"key", "1"}});
+    if (rebuilds) {
+      node.channel().follower()->Rebuild("a test");
+    } else {
+      node.Store(node.blocks.Invoke({testnet::CommitDefinition("other", {"Org1MSP", "Org2MSP", "Org3MSP", "Org4MSP"},
+                                                               testing::ConfigsFor({"Org1MSP"}, "new"))}));
+    }
+    node.RunFor(2s);
+    EXPECT_EQ(node.channel().follower()->shown().height, node.height());
+    const auto range = node.Begin({"range"});
+    node.RunFor(20s);
+    node.Push(late);
+    EXPECT_EQ(node.ResultOf(range), "1 rows");
+  }
+}
+
+TEST(PrivateReadWait, AfterARestartOnlyReadsThatMayNeedTheLateValueWaitForIt) {
   PrivateDataNode node(testing::kCollection);
   node.Write({{"old", "1"}});
   const auto other = node.Order({{"other", "2"}});
   const auto late = node.Order({{"late", "3"}});
+  node.Rejoin();
   const auto key = node.Begin({"read:old", "read:late"});
   const auto range = node.Begin({"range"});
   EXPECT_EQ(node.Ask({"read:old", "read:absent", "in:brief", "range"}), "1, none, 0 rows");
@@ -28,15 +103,15 @@ TEST(PrivateReadWait, AKeyWithANewPolicyWaitsForTheEarlierSetWithItsValue) {
   PrivateDataNode node(testing::kCollection);
   const auto late = node.Order({{"key", "value"}});
   node.Write({}, {"key"});
+  node.Rejoin();
   const auto read = node.Begin({"read:key"});
   node.Push(late);
   EXPECT_EQ(node.ResultOf(read), "value");
 }
 
-TEST(PrivateReadWait, AValueThatNoPeerHasDelaysReadsOnceAndBriefly) {
-  PrivateDataNode node(testing::kCollection);
+TEST(PrivateReadWait, WithoutAThresholdALostValueDelaysReadsOnceAndBriefly) {
+  PrivateDataNode node(testing::kCollection, 0s);
   node.Write({{"old", "1"}});
-  node.RunFor(10s);  // The peer has had time to find the channel's members.
   node.Order({{"lost", "2"}});
   const auto read = node.Begin({"range", "read:lost"});
   node.RunFor(1s);

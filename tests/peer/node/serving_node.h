@@ -355,7 +355,15 @@ class ServingNode {
                                            return base::Result<void>();
                                          },
                                          testing::kChaincode, 1, parameters, ""));
-    Store(blocks.Invoke({HashedWrites("_lifecycle", "_implicit_org_Org1MSP", writes)}));
+    const std::string implicit = "_implicit_org_Org1MSP";
+    const std::string id = Store(blocks.Invoke({HashedWrites("_lifecycle", implicit, writes)}))[0];
+    const base::Handle endorsed = channel().private_data()->Distribute(
+        id, height() - 1,
+        {{.chaincode = "_lifecycle",
+          .collection = implicit,
+          .rwset = base::Bytes(testing::WriteSet(writes)),
+          .collection_config = base::Bytes(testing::ConfigsFor({"Org1MSP"}, implicit))}},
+        [](const base::Result<void>& stored) { EXPECT_TRUE(stored) << stored.error().message; });
     ReleaseValidation();
     RunFor(1s);
   }

@@ -51,7 +51,7 @@ void CommitStatus::Wait() {
   waiting_ = channel_->commits.Wait(transaction_, [this](const base::Result<Commit>& commit) {
     if (!commit) return call_.Fail(StatusCode::kUnavailable, commit.error().message);
     forwarding_.Reset();
-    AwaitPrivateData(*commit);
+    Answer(*commit);
   });
 }
 
@@ -89,22 +89,6 @@ void CommitStatus::TakeSiblingsAnswer(const PeerAddress& sibling, const PeerConn
     waiting_.Reset();
     Answer(commit);
   });
-}
-
-// A client that is told of a commit may read the transaction's private data at once.
-void CommitStatus::AwaitPrivateData(const Commit& commit) {
-  PrivateBlocks* const private_blocks = channel_->private_blocks;
-  if (commit.code != 0 || private_blocks == nullptr || !private_blocks->IsPending(commit.block)) return Answer(commit);
-  waiting_ = channel_->outcomes.Read(
-      commit.block, [this, private_blocks, commit](const base::Result<BlockOutcomePtr>& outcome) {
-        if (!outcome) return call_.Fail(StatusCode::kUnavailable, outcome.error().message);
-        const auto found = (*outcome)->transactions.find(transaction_);
-        if (found == (*outcome)->transactions.end() || !found->second.writes_private_data) return Answer(commit);
-        auto waiting =
-            private_blocks->AwaitTransaction(commit.block, found->second.position, [this, commit] { Answer(commit); });
-        if (!waiting) return Answer(commit);
-        waiting_ = std::move(*waiting);
-      });
 }
 
 // It may have taken long: the client may be another one's by now.

@@ -21,7 +21,6 @@ class CommitStatus final : public GatewayTask {
 
  private:
   void Wait();
-  void AwaitPrivateData(const Commit& commit);
   void AskSibling(const PeerAddress& sibling);
   void AskSiblingLater();
   void TakeSiblingsAnswer(const PeerAddress& sibling, const PeerConnections::Answer& answer);

@@ -18,7 +18,7 @@ bool IsPeerBehind(const DevWorld& world, const DevNodes& nodes, std::size_t inde
                   std::uint64_t height) {
   if (nodes.IsInMaintenance(channel)) return false;
   const follower::Follower* const follower = nodes.FindFollower(index, channel);
-  if (follower == nullptr || follower->height() >= height || follower->status().is_trouble()) return false;
+  if (follower == nullptr || follower->shown().height >= height || follower->status().is_trouble()) return false;
   return std::ranges::count(world.plan.channels, channel, &DevChannel::name) == 0 ||
          std::ranges::count(nodes.PeersIn(channel), index) > 0;
 }
