@@ -24,8 +24,7 @@ TEST(WholeStates, ReadsGetTheOlderStateAlsoIfLaterBlocksPurgeItsValues) {
 TEST(WholeStates, TheWaitsOfManyBlocksOverlap) {
   PrivateDataNode node(testing::kCollection);
   node.Write({{"key", "old"}});
-  for (int i = 0; i < (getenv("MANY") ? 1000 : 70); ++i)
-    node.Store(node.blocks.Invoke({ServingNode::PrivateWrite("lost")}));
+  for (int i = 0; i < 70; ++i) node.Store(node.blocks.Invoke({ServingNode::PrivateWrite("lost")}));
   node.RunFor(50s);
   EXPECT_EQ(node.Ask({"range", "read:key"}), "1 rows, old");
   node.RunFor(11s);
@@ -49,7 +48,7 @@ TEST(WholeStates, NoBlockWaitsForPurgedInvalidOrForeignData) {
   node.Order({{"lost", "1"}});
   node.Purge("lost");
   testnet::Invocation invalid = ServingNode::PrivateWrite("invalid");
-  invalid.version = "unknown";
+  invalid.chaincode = "undefined";
   node.Store(node.blocks.Invoke({invalid}));
   node.RunFor(100ms);
   EXPECT_EQ(node.channel().status().missing_private_data, 1U);
