@@ -133,7 +133,7 @@ leveldb::Status LevelDbIndex::CheckLogs() {
   auto cut = is_derived ? CutLevelDbLogs(folder_) : RequireCurrentFile(folder_);
   if (cut && is_derived) cut = RemoveLogsAfterGap(folder_);
   if (cut) return leveldb::Status::OK();
-  const auto& [code, message, cause] = cut.error();
+  const auto& [code, message] = cut.error();
   return code == ErrorCode::kCorrupt ? leveldb::Status::Corruption(message) : leveldb::Status::IOError(message);
 }
 

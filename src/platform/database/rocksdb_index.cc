@@ -356,7 +356,7 @@ rocksdb::Status RocksDbIndex::CheckLogs() const {
     return {};
   });
   if (checked) return {};
-  const auto& [code, message, cause] = checked.error();
+  const auto& [code, message] = checked.error();
   return code == ErrorCode::kCorrupt ? rocksdb::Status::Corruption(message) : rocksdb::Status::IOError(message);
 }
 
