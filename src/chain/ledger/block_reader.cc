@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "ledger/block_store.h"
 #include "ledger/checksum.h"
 #include "ledger/sealed_files.h"
@@ -21,9 +22,7 @@ constexpr base::ByteView kDamageText = "is damaged on this peer's disk";
 
 }  // namespace
 
-bool IsBlockDamage(const base::Error& error) {
-  return error.code == ErrorCode::kCorrupt && error.message.contains(kDamageText);
-}
+bool IsBlockDamage(const base::Error& error) { return error.cause == base::ErrorCause::kBlockDamage; }
 
 BlockReader::BlockReader(base::FileSystem& files, base::KeyValueIndex& index, const BlockStoreConfig& config)
     : files_(&files),
@@ -57,7 +56,8 @@ Result<std::uint64_t> BlockReader::FindNumber(base::ByteView header_hash) const 
   const auto record = reader.Next();
   if (!record) return std::unexpected(record.error());
   if (record->state != ReadState::kRecord || record->block.header.Hash().view() != header_hash) {
-    return Fail(ErrorCode::kCorrupt, "the block with hash '{}' {}", base::ToHex(header_hash), kDamageText);
+    return WithCause(base::ErrorCause::kBlockDamage,
+                     Fail(ErrorCode::kCorrupt, "the block with hash '{}' {}", base::ToHex(header_hash), kDamageText));
   }
   return record->block.header.number;
 }
@@ -140,8 +140,9 @@ Result<void> BlockReader::VisitOnce(std::uint64_t number, const Visitor& visit) 
   if (!entry) return std::unexpected(entry.error());
   const RecordLocation at = entry->location;
   const auto damaged = [&](base::ByteView problem) {
-    return Fail(ErrorCode::kCorrupt, "block {} {} (block file {}, offset {}): {}", number, kDamageText, at.file,
-                at.offset, problem);
+    return WithCause(base::ErrorCause::kBlockDamage,
+                     Fail(ErrorCode::kCorrupt, "block {} {} (block file {}, offset {}): {}", number, kDamageText,
+                          at.file, at.offset, problem));
   };
   auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, at.file));
   if (!file) return file.error().code == ErrorCode::kIo ? std::unexpected(file.error()) : damaged(file.error().message);

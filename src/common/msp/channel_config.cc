@@ -10,6 +10,7 @@
 #include "msp/block_problem.h"
 #include "msp/certificate_fields.h"
 #include "msp/config_message.h"
+#include "msp/consenters.h"
 #include "msp/default_policies.h"
 #include "msp/msp_config.pb.h"
 #include "orderer/configuration.pb.h"
@@ -159,6 +160,8 @@ PolicyGroup PoliciesOf(const ConfigGroup& group) {
 // Fills a ChannelConfig from the tree, in the order in which later parts need earlier ones.
 class ChannelConfigBuilder {
  public:
+  static const auto& ConsentersOf(const ChannelConfig& config) { return config.consenters_; }
+
   ChannelConfigBuilder(std::string channel_id, const ::common::Config& config, ChannelConfig::Relatives relatives)
       : root_(config.channel_group()), relatives_(relatives) {
     config_->channel_id_ = std::move(channel_id);
@@ -382,6 +385,8 @@ Result<ChannelConfigPtr> ChannelConfig::FromEnvelope(std::string channel_id, bas
   if (!config) return base::Wrap(config.error(), "configuration of channel '{}'", channel_id);
   return config;
 }
+
+std::size_t CountConsenters(const ChannelConfig& config) { return ChannelConfigBuilder::ConsentersOf(config).size(); }
 
 const Consenter* ChannelConfig::FindConsenter(std::uint32_t id) const {
   const auto found = consenters_.find(id);

@@ -8,10 +8,10 @@
 #include <optional>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "base/text.h"
 #include "base/yaml.h"
 #include "msp/msp_config.pb.h"
-#include "msp/msp_state.h"
 #include "msp/pem.h"
 #include "msp/pem_problem.h"
 #include "msp/serialized_identity.h"
@@ -334,7 +334,7 @@ Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, Ms
   const auto config = reader.Read();
   if (!config) return std::unexpected(config.error());
   auto msp = Msp::Create(*config, version);
-  if (!msp && msp.error().message.contains(kNoAdministrators)) {
+  if (!msp && msp.error().cause == base::ErrorCause::kNoAdministrator) {
     return Fail(ErrorCode::kInvalid,
                 "the MSP has no administrator: {}, and admincerts has no certificate; copy the config.yaml of another "
                 "peer of the organisation, or write one as in docs/operate/joining.md#the-msp-folder",

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "msp/msp.h"
 #include "msp/msp_config.pb.h"
 #include "msp/msp_state.h"
@@ -263,9 +264,10 @@ class Setup {
     }
     if (state_.version >= MspVersion::kV1_4_3 && state_.administrators.empty() &&
         !(state_.node_ous_enabled && state_.admin_ou)) {
-      return Fail(ErrorCode::kInvalid,
-                  "{}; list an administrator's certificate or set fabric_node_ous.admin_ou_identifier",
-                  kNoAdministrators);
+      return WithCause(base::ErrorCause::kNoAdministrator,
+                       Fail(ErrorCode::kInvalid,
+                            "{}; list an administrator's certificate or set fabric_node_ous.admin_ou_identifier",
+                            kNoAdministrators));
     }
     return {};
   }

@@ -234,7 +234,7 @@ void Chaincodes::Start(const std::string& id, const std::shared_ptr<Call>& call)
         if (!outcome && outcome.error().code == ErrorCode::kTimeout) metrics_.ExecutionTimedOut(id);
         auto ended = std::move(call->ended);
         EndIfUnused(id);
-        if (!outcome) return ended(Fail(outcome.error().code, "error sending: {}", outcome.error().message));
+        if (!outcome) return ended(base::Wrap(outcome.error(), "error sending"));
         ended(std::move(outcome));
       });
 }

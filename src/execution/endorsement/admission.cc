@@ -148,6 +148,8 @@ void AdmittedCall::KeepMemory(std::size_t bytes) {
 
 // The guess follows a larger call at once, and smaller ones by a quarter of the difference.
 void AdmittedCall::Answered(std::size_t response_bytes) {
+  if (is_prolonged_) return;
+  place_.Reset();
   runs_alone_ = false;
   if (std::exchange(has_begun_, false)) {
     const std::size_t guess = Guess();

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "base/executor.h"
 #include "base/fair_queue.h"
@@ -102,6 +103,10 @@ class AdmittedCall {
   void KeepMemory(std::size_t bytes);
   // Gives back all but the memory of the response, and improves the guess for the client's next call.
   void Answered(std::size_t response_bytes);
+  // Keeps the call's place of a limit until Answered.
+  void KeepPlace(base::Handle place) { place_ = std::move(place); }
+  // Says that the call's execution goes on without it. Answered then does nothing.
+  void Prolong() { is_prolonged_ = true; }
 
   // Ends the present turn, and asks for one that costs `cost`. If that returns false, call AwaitTurn.
   bool TakeTurn(std::size_t cost);
@@ -131,7 +136,9 @@ class AdmittedCall {
   bool runs_alone_;  // Its request is too large to share the memory with other proposals.
   bool holds_guess_ = false;
   bool has_begun_ = false;
+  bool is_prolonged_ = false;
   std::uint64_t turn_number_ = 0;
+  base::Handle place_;
   base::Handle guess_timeout_;
   base::Handle turn_timeout_;
   std::optional<base::Lifetime> lifetime_;  // Only a call that waits for a turn needs it.

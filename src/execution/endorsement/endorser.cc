@@ -57,6 +57,7 @@ void Endorser::Leave(const std::string& channel) {
   context_->creators.Forget(channel);
   context_->chaincodes.Forget(channel);
   context_->values.Forget(channel);
+  context_->overdue_heights.erase(channel);
   for (const auto& [id, run] : runs_) {
     if (run->Concerns(channel)) run->Abort(base::StatusCode::kUnavailable, "the peer leaves the channel");
   }
@@ -71,16 +72,20 @@ base::Handle Endorser::Evaluate(base::Bytes signed_proposal, std::move_only_func
 }
 
 base::Handle Endorser::Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
-                             std::move_only_function<void(base::UnaryResult)> done) {
+                             std::move_only_function<void(base::UnaryResult)> done,
+                             std::function<bool()> is_cancelled) {
   const std::uint64_t id = next_id_++;
   auto run = std::make_unique<ProposalRun>(*context_, std::move(signed_proposal),
                                            [this, id, done = std::move(done)](base::UnaryResult result) mutable {
                                              const auto over = runs_.extract(id);
                                              done(std::move(result));
                                            });
-  run->Start(is_evaluation, std::move(call));
+  run->Start(is_evaluation, std::move(call), std::move(is_cancelled));
   runs_[id] = std::move(run);
-  return base::Handle(lifetime_.Guard([this, id] { runs_.erase(id); }));
+  return base::Handle(lifetime_.Guard([this, id] {
+    const auto left = runs_.find(id);
+    if (left != runs_.end() && !left->second->Detach([this, id](const auto&) { runs_.erase(id); })) runs_.erase(left);
+  }));
 }
 
 }  // namespace grapevine::endorsement

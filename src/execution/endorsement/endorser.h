@@ -60,8 +60,11 @@ struct EndorserConfig {
   EnabledSystemChaincodes system_chaincodes{};
   bool answers_history = true;   // whether chaincodes and `_state` may read the history of a key
   std::size_t max_searches = 4;  // jobs of rich queries that run at a time
-  // If this is zero, an evaluation waits for stored blocks as an endorsement does. Otherwise it does not wait.
+  // An evaluation waits at most so long for the validation of stored blocks, and then reads the state before them. With
+  // zero it waits as an endorsement does, and with kNoPatience not at all.
   base::Duration evaluation_patience{};
+  static constexpr base::Duration kNoPatience{1};
+};
 };
 
 // The components that the endorser uses. The references are borrowed and must outlive it.
@@ -88,6 +91,9 @@ struct QueryParts {
 // AddSystemChaincode, and passes each proposal to Process or Evaluate. Errors are part of the answer, as a gRPC status
 // or as the response's status.
 //
+// An execution that a chaincode has begun goes on without its caller, until it ends or times out, because a failed read
+// can end the chaincode's process. A repeated proposal waits for that end, and is then executed anew.
+//
 // Use it on one executor. Destroying it abandons the proposals in progress without calling their callbacks.
 class Endorser {
  public:
@@ -111,16 +117,17 @@ class Endorser {
   void SetQueriedChannel(const std::string& name, Channel* channel);
 
   // Endorses a serialised protos.SignedProposal. `done` runs once, in a later event, with the answer of
-  // /protos.Endorser/ProcessProposal. Destroying the handle cancels the proposal.
+  // /protos.Endorser/ProcessProposal. Destroying the handle suppresses it.
   base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
   // Works like Process, for a caller that needs only the chaincode's response. The answer may lack the endorsement, and
   // its payload must not be used.
   base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
   // Does the same as Evaluate or Process, in the turns that the peer's admission control gives to `call`, which may be
-  // empty.
+  // empty. A caller that is not told when its client leaves passes `is_cancelled`, which is used while the handle
+  // lives.
   base::Handle Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
-                     std::move_only_function<void(base::UnaryResult)> done);
+                     std::move_only_function<void(base::UnaryResult)> done, std::function<bool()> is_cancelled = {});
 
   // Returns the indexes of the package that runs a chaincode, for queries that no chaincode makes. The result is null
   // if the peer keeps no indexes for that chaincode, or no source is set.

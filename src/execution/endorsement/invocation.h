@@ -32,6 +32,8 @@ class Invocation {
 
   // Call it once. Without `invocable` it is looked up first.
   void Start(std::optional<InvocableChaincode> invocable);
+  // Keeps the invocation from being sent to the process that replaces a stuck one.
+  void ForbidRestart() { has_asked_ = true; }
 
  private:
   void Run(const std::string& package_id);

@@ -4,13 +4,13 @@
 
 #include <utility>
 
+#include "base/inspection.h"
 #include "endorsement/admission.h"
 #include "endorsement/disabled_calls.h"
 #include "endorsement/distributed_sets.h"
 #include "endorsement/execution.h"
 #include "endorsement/interest.h"
 #include "endorsement/lifecycle.h"
-#include "endorsement/private_wait.h"
 #include "endorsement/proposal_log.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
@@ -29,6 +29,7 @@ constexpr int kFirstInternalFailure = 500;
 
 constexpr char kSystemVersion[] = "syscc";
 constexpr char kPlugin[] = "escc";
+constexpr char kNotAwaited[] = "the client no longer waits for the answer";
 
 // TargetOf stops at bytes that Go's decoder refuses, and protobuf's reads on: the two may find different names.
 constexpr char kAmbiguousHeader[] = "error unmarshalling ChannelHeader: proto: cannot parse invalid wire-format data";
@@ -40,16 +41,26 @@ bool IsQuery(const Proposal& proposal) {
   return arguments.empty() || arguments[0].starts_with("Query") || arguments[0].starts_with("Check");
 }
 
-// Returns whether a proposal to _lifecycle reads the private data of the peer's organisation.
-bool ReadsApprovals(const Proposal& proposal) {
-  const auto& arguments = proposal.input.args();
-  return !arguments.empty() && (arguments[0].starts_with("QueryApproved") || arguments[0].starts_with("Approve"));
-}
-
 }  // namespace
 
-ProposalRun::~ProposalRun() {
-  if (answer_ == nullptr || (invocation_ == nullptr && record_ == nullptr)) return;
+ProposalRun::~ProposalRun() { ReportDeparture(); }
+
+bool ProposalRun::Detach(std::move_only_function<void(base::UnaryResult)> ended) {
+  if (invocation_ == nullptr || !context_.parts.chaincodes->IsRunning(invocable_.package_id)) return false;
+  GRAPEVINE_INVARIANT(answer_ != nullptr && !is_detached_);
+  base::MarkRecovery("execution-outlives-call");
+  if (record_ != nullptr) record_ = std::make_shared<Execution>(*record_);  // The scope still adds to its own.
+  ReportDeparture();
+  is_detached_ = true;
+  answer_ = std::move(ended);
+  invocation_->ForbidRestart();
+  kept_call_ = call_.lock();
+  if (kept_call_ != nullptr) kept_call_->Prolong();
+  return true;
+}
+
+void ProposalRun::ReportDeparture() {
+  if (answer_ == nullptr || is_detached_ || (invocation_ == nullptr && record_ == nullptr)) return;
   const auto waited = std::chrono::floor<std::chrono::milliseconds>(context_.environment.executor.Now() - since_);
   const std::string reason =
       fmt::format("the call was given up after {} ms, before the answer was ready", waited.count());
@@ -59,8 +70,9 @@ ProposalRun::~ProposalRun() {
 
 // ---- Checks
 
-void ProposalRun::Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call) {
+void ProposalRun::Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call, std::function<bool()> is_cancelled) {
   call_ = std::move(call);
+  is_cancelled_ = std::move(is_cancelled);
   const ProposalTarget target = TargetOf(signed_proposal_);
   channel_ = target.channel;
   if (context_.config.observer != nullptr && !IsSystemChaincode(target.chaincode)) {
@@ -74,6 +86,7 @@ void ProposalRun::Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call) {
 }
 
 void ProposalRun::Check(const ProposalTarget& target) {
+  GRAPEVINE_INVARIANT(invocation_ == nullptr && scope_ == nullptr);
   proposal_ = nullptr;
   config_ = nullptr;
   judged_ = context_.FindFor(target.chaincode, channel_);
@@ -142,11 +155,28 @@ void ProposalRun::Checked(CheckedProposal proposal) {
 // The members of a collection decide which clients may read it, and which peers get its new values.
 void ProposalRun::AwaitCollections(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
   const std::uint64_t needed = judged_->collections_height(chaincode);
-  if (needed <= judged_->height() || IsSystemChaincode(chaincode)) return OpenState(chaincode, std::move(check));
+  if (IsSystemChaincode(chaincode)) return OpenState(chaincode, std::move(check));
+  if (needed <= judged_->height()) return AwaitStoredBlocks(chaincode, std::move(check));
   auto reached = [this, chaincode, check = std::move(check)](const Result<void>& outcome) mutable {
     outcome ? OpenState(chaincode, std::move(check)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
   pending_ = judged_->RequireHeight(needed, std::move(reached)).value_or(base::Handle());
+}
+
+// Blocks that have outlasted the patience of one evaluation do not delay the next.
+void ProposalRun::AwaitStoredBlocks(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
+  const base::Duration patience = context_.config.evaluation_patience;
+  const bool is_patient = is_evaluation_ && patience > EndorserConfig::kNoPatience &&
+                          judged_->height() >= context_.overdue_heights[channel_];
+  const std::uint64_t wanted = is_patient ? judged_->current_height().value_or(0) : 0;
+  if (wanted <= judged_->height()) return OpenState(chaincode, std::move(check));
+  const auto open = [this, wanted, chaincode,
+                     kept = std::make_shared<decltype(check)>(std::move(check))](const auto&...) {
+    context_.overdue_heights[channel_] = wanted;
+    OpenState(chaincode, std::move(*kept));
+  };
+  pending_ = base::Handle(
+      [timer = context_.environment.executor.After(patience, open), growth = judged_->RequireHeight(wanted, open)] {});
 }
 
 void ProposalRun::OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
@@ -166,7 +196,7 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
     found->proposal = check();
     if (found->proposal) LookUpIn(std::move(*state), *found);
   };
-  // An evaluation waits for no block, so that other clients' large blocks do not delay it.
+  // An evaluation waits for no further block, so that other clients' large blocks do not delay it.
   const bool reads_at_once = is_evaluation_ && context_.config.evaluation_patience != base::Duration::zero();
   if (reads_at_once && !IsSystemChaincode(chaincode) && judged_->answers_while_behind()) {
     pending_ = judged_->ReadState(
@@ -270,6 +300,26 @@ void ProposalRun::Invoke() {
         fmt::format("failed to execute transaction {}: could not launch chaincode {}.syscc: it does not run here",
                     proposal_->transaction_id, proposal_->chaincode));
   }
+  Execute();
+}
+
+// A chaincode cannot run one transaction twice at a time. A repeat does not take the first execution's result, whose
+// state may lack commits that the client has heard of since.
+void ProposalRun::Execute() {
+  if (!IsAwaited()) return Refuse(StatusCode::kCancelled, kNotAwaited);
+  const auto [entry, is_first] = context_.executing.try_emplace(proposal_->transaction_id, this);
+  if (is_first) {
+    id_claim_ = base::Handle([this] {
+      context_.executing.erase(proposal_->transaction_id);
+      repeats_.Tell();
+    });
+  } else if (!entry->second->IsAwaited()) {
+    base::MarkRecovery("repeated-proposal");
+    scope_.reset();
+    pending_ = entry->second->repeats_.Add(
+        [this] { pending_ = context_.environment.executor.After({}, [this] { Check(TargetOf(signed_proposal_)); }); });
+    return;
+  }
   outcome_.version = invocable_.version;
   invocation_ = std::make_unique<Invocation>(context_, proposal_, scope_, proposal_->chaincode, proposal_->input,
                                              [this](Result<Message> message) { Ended(std::move(message)); });
@@ -288,16 +338,6 @@ void ProposalRun::InvokeSystemChaincode(SystemChaincode& chaincode) {
 }
 
 void ProposalRun::InvokeLifecycle() {
-  if (scope_ == nullptr || !ReadsApprovals(*proposal_)) return RunLifecycle();
-  const NeededSets approvals =
-      SetsOfQuery(*scope_, std::string(validation::kLifecycleNamespace),
-                  std::string(validation::kImplicitCollectionPrefix) + context_.parts.msp->id());
-  ReadWhenStored(context_, *scope_, approvals, pending_, [this](const Result<void>& stored) {
-    stored ? RunLifecycle() : Refuse(StatusCode::kUnavailable, stored.error().message);
-  });
-}
-
-void ProposalRun::RunLifecycle() {
   outcome_.version = kSystemVersion;
   // A response, or nothing: it is about packages.
   auto invoke = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, config = config_, proposal = proposal_,
@@ -333,6 +373,7 @@ void ProposalRun::Ended(Result<Message> message) {
     return FailSimulation(
         fmt::format("failed to execute transaction {}: {}", proposal_->transaction_id, message.error().message));
   }
+  if (!IsAwaited()) return Refuse(StatusCode::kCancelled, kNotAwaited);
   if (message->type() == Message::ERROR) {
     return FailSimulation("transaction returned with failure: " + message->payload());
   }
@@ -490,7 +531,7 @@ void ProposalRun::Answer() {
 
 void ProposalRun::Report(const std::string& error) {
   if (record_ == nullptr) return;
-  record_->outcome = std::move(outcome_);
+  record_->outcome = outcome_;
   if (error.empty()) record_->payload = response_.payload();
   record_->error = error;
   report_(std::exchange(record_, nullptr));
@@ -498,9 +539,9 @@ void ProposalRun::Report(const std::string& error) {
 
 void ProposalRun::Refuse(StatusCode code, std::string message, const std::string& cause) {
   const std::string reason = cause.empty() ? message : message + ": " + cause;
-  if (code != StatusCode::kUnimplemented) {  // gateways and clients turn to another peer as a matter of course
+  // After UNIMPLEMENTED, gateways and clients turn to another peer as a matter of course.
+  if (code != StatusCode::kUnimplemented && !is_detached_)
     LogRefusal(context_.environment.log, signed_proposal_, reason);
-  }
   Report(reason);
   End({.status = {.code = code, .message = std::move(message), .details = {}}, .response = {}});
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/handle.h"
+#include "base/observers.h"
 #include "base/transport.h"
 #include "endorsement/endorsement_payload.h"
 #include "endorsement/endorser_context.h"
@@ -30,7 +31,9 @@ class ProposalRun {
   ~ProposalRun();
 
   // Call it once. An evaluation records no reads and signs nothing, unless the endorser has an observer.
-  void Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call = {});
+  void Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call, std::function<bool()> is_cancelled);
+  // Says that the caller has left. If a chaincode has the proposal, it returns true, and `ended` replaces `answer`.
+  bool Detach(std::move_only_function<void(base::UnaryResult)> ended);
   // Whether it needs the channel.
   bool Concerns(const std::string& channel) const { return channel_ == channel; }
   // Whatever it is doing, the client gets this status.
@@ -72,6 +75,7 @@ class ProposalRun {
   // `check` runs on a worker, and is about a proposal for `chaincode`.
   void OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
   void AwaitCollections(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
+  void AwaitStoredBlocks(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
   void LookUpId(const std::shared_ptr<LookUp>& found, std::move_only_function<CheckedProposal()> check);
   // These run on a worker.
   static bool IsNew(const follower::JudgedState& state, LookUp& found);
@@ -81,7 +85,7 @@ class ProposalRun {
   void Invoke();
   void InvokeSystemChaincode(SystemChaincode& chaincode);
   void InvokeLifecycle();
-  void RunLifecycle();
+  void Execute();
 
   void Ended(base::Result<chaincode::Message> message);
   void Respond(protos::Response response);
@@ -98,12 +102,17 @@ class ProposalRun {
   void End(base::UnaryResult result);
   // Gives the record to the observer, if there is one and it does not have the record yet.
   void Report(const std::string& error);
+  void ReportDeparture();
+  bool IsAwaited() const { return !is_detached_ && !(is_cancelled_ && is_cancelled_()); }
 
   const EndorserContext& context_;
   const base::SteadyTime since_;
   base::Bytes signed_proposal_;
   std::move_only_function<void(base::UnaryResult)> answer_;
-  std::weak_ptr<AdmittedCall> call_;  // empty without admission control
+  std::weak_ptr<AdmittedCall> call_;         // empty without admission control
+  std::shared_ptr<AdmittedCall> kept_call_;  // It holds the client's share after Detach.
+  std::function<bool()> is_cancelled_;
+  bool is_detached_ = false;
   bool is_evaluation_ = false;
   bool is_successful_ = false;
   std::string channel_;           // the channel that it names
@@ -120,6 +129,8 @@ class ProposalRun {
   protos::ProposalResponse response_;
   std::shared_ptr<Execution> record_;  // null unless it is observed
   std::move_only_function<void(std::shared_ptr<const Execution>)> report_;
+  base::Observers<> repeats_;  // They are told when the transaction id is free.
+  base::Handle id_claim_;
   base::Handle pending_;
 };
 

@@ -23,6 +23,7 @@ constexpr base::Duration kLeavingTime = std::chrono::milliseconds(200);
 
 // A peer that is up to date has discovered the other organisations this long after its start.
 constexpr base::Duration kWarmUp = std::chrono::seconds(20);
+constexpr base::Duration kPatienceOfRelease03 = std::chrono::milliseconds(20);
 
 // Converts a configured limit, in which 0 means unlimited.
 std::size_t CallLimit(std::uint64_t limit) { return limit == 0 ? std::numeric_limits<std::size_t>::max() : limit; }
@@ -96,8 +97,9 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
                     .snapshots = given.snapshots,
                     .opens_ledgers = [this] { return !host_condition().opening.empty(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_.processors);
-  // Any value but zero lets evaluations read the validated state at once.
-  if (configuration.compatibility != "0.2") more.chaincode_support.endorsing.evaluation_patience = base::Duration(1);
+  base::Duration& patience = more.chaincode_support.endorsing.evaluation_patience;
+  if (configuration.compatibility != "0.2") patience = endorsement::EndorserConfig::kNoPatience;
+  if (configuration.compatibility == "0.3") patience = kPatienceOfRelease03;
   const MemoryBudget memory(configuration);
   more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
   delivery::DeliverServiceConfig events{

@@ -12,7 +12,7 @@
 
 namespace grapevine::services {
 
-// One executor. It must outlive the places that it gives.
+// One executor. A place may outlive it.
 class SharedLimit {
  public:
   // The names of a client and of the ever larger groups to which it belongs. A group without a name has no share.
@@ -36,13 +36,13 @@ class SharedLimit {
       ++counts[level]->second;
     }
     ++taken_;
-    base::Handle place([this, counts] {
+    base::Handle place(lifetime_.Guard([this, counts] {
       --taken_;
       for (std::size_t level = 0; level < counts.size(); ++level) {
         Places::value_type* const count = counts[level];
         if (count != nullptr && --count->second == 0) places_[level].erase(places_[level].find(count->first));
       }
-    });
+    }));
     if (is_refused) return std::nullopt;
     return place;
   }
@@ -60,6 +60,7 @@ class SharedLimit {
   std::size_t max_;
   std::size_t taken_ = 0;
   std::array<Places, kShares.size()> places_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::services

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "os/throwaway_data.h"
 
 namespace grapevine::runtime {
@@ -26,8 +27,9 @@ constexpr mode_t kFolderMode = 0755;
 
 std::unexpected<base::Error> Refused(const char* what, const std::string& path) {
   const int error = errno;
-  return Fail(error == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo, "cannot {} '{}': {}", what, path,
-              std::generic_category().message(error));
+  return WithCause(error == ENOSPC || error == EDQUOT ? base::ErrorCause::kFullDisk : base::ErrorCause::kNone,
+                   Fail(error == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo, "cannot {} '{}': {}", what, path,
+                        std::generic_category().message(error)));
 }
 
 // Owns a descriptor.

@@ -85,8 +85,38 @@ TEST(GatewayLag, OnlyACurrentSiblingEndorsesWhatTheChaincodeHasRejectedHere) {
   EXPECT_THAT(world.other.answers.asked, IsEmpty());
   world.question.reset();
   const auto call = world.Call("Endorse", world.EndorseRequest({"Org1MSP"}));
+  world.world.scheduler().RunFor(200ms);
+  EXPECT_EQ(call->code(), StatusCode::kAborted) << "it is not waited for again";
   world.CatchUp();
-  EXPECT_THAT(EndorseWorld::EndorsersOf(*call), ElementsAre("peer1.org1"));
+  EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("peer1.org1"));
+}
+
+TEST(GatewayLag, ALaggingPeerCostsOneWaitUntilItHasCaughtUp) {
+  for (const bool is_announced : {false, true}) {
+    LaggingEndorserWorld world;
+    const auto waits = [&] {
+      const auto call = world.Call("Evaluate", world.EndorseRequest({"Org2MSP"}));
+      world.world.scheduler().RunFor(200ms);
+      return call->messages().empty();
+    };
+    const auto commit = [&](const std::string& id) {
+      world.AddTransactions({{.id = id}});
+      EXPECT_THAT(world.Ask("CommitStatus", world.StatusRequest(id))->messages(), SizeIs(1));
+    };
+    EXPECT_TRUE(waits());
+    commit("second");
+    EXPECT_FALSE(waits()) << "the first question has outlasted its call";
+    const auto probe = std::move(world.question);
+    EXPECT_FALSE(waits());
+    EXPECT_EQ(world.question, nullptr) << "one question is open at a time";
+    if (is_announced) {
+      world.members.members.back().height = world.chain.height();
+    } else {
+      probe->Respond({});
+    }
+    commit("third");
+    EXPECT_TRUE(waits());
+  }
 }
 
 TEST(GatewayLag, AfterARejectionASiblingNeedsAlsoCommitsWhoseStatusNobodyHasAskedFor) {

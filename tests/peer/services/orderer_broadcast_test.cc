@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "common/configuration.pb.h"
 #include "services/relay_world.h"
 
 namespace grapevine::services {
@@ -153,6 +154,30 @@ TEST(OrdererBroadcast, AByzantineServiceNeedsAQuorum) {
   EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre(StartsWith("SERVICE_UNAVAILABLE"), "end OK"));
   world.orderers[1]->status = common::BAD_REQUEST;
   EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre(StartsWith("BAD_REQUEST"), "end OK"));
+}
+
+TEST(OrdererBroadcast, TheQuorumCountsConsenters) {
+  RelayWorld world(4);
+  OrderingService& service = world.ledger.service;
+  service.is_byzantine = true;
+  common::Orderers consenters;
+  for (std::uint32_t id = 1; id <= 4; ++id) {
+    consenters.add_consenter_mapping()->set_id(id);
+    service.orderers.push_back({.endpoint = "unreachable:" + std::to_string(id), .tls_authorities = {}});
+  }
+  world.chain.Add(Judged(
+      world.blocks.NextConfig({{.group = {"Orderer"}, .key = "Orderers", .value = consenters.SerializeAsString()}})));
+  world.orderers[0]->status = common::SERVICE_UNAVAILABLE;
+  EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre("SUCCESS"));
+
+  simulation::HostOptions options;
+  options.tls.server_certificate = world.orderer_hosts[3]->server_certificate();
+  GivenOrderer alias(world.world.AddHost("alias", options));
+  service.orderers[1] = alias.address();
+  EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre(StartsWith("SERVICE_UNAVAILABLE"), "end OK"))
+      << "two addresses of one consenter are one vote";
+  service.orderers = {alias.address()};
+  EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre("SUCCESS")) << "it may be a load balancer";
 }
 
 // With orderers that do not answer.

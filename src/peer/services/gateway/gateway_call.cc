@@ -27,6 +27,7 @@ GatewayCall::GatewayCall(base::Executor& executor, std::unique_ptr<base::Stream>
 void GatewayCall::Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, base::Task begin) {
   admitted_ = std::move(admitted);
   if (admitted_ == nullptr) return begin();
+  admitted_->KeepPlace(std::move(place_));
   if (admitted_->TakeMemory()) return BeginInTurn(std::move(begin));
   admitted_->AwaitMemory([this, begin = std::move(begin)]() mutable { BeginInTurn(std::move(begin)); });
 }
@@ -62,13 +63,13 @@ void GatewayCall::Run(std::unique_ptr<GatewayTask> task) {
 void GatewayCall::Finish(base::UnaryResult result) {
   if (std::exchange(finished_, true)) return;
   if (auto observe = std::exchange(observe_, nullptr)) observe(result.status);
+  task_.reset();  // An execution that goes on takes over the call's share now.
   const std::chrono::seconds transfer(result.response.size() / kSlowestClient);
   if (admitted_ != nullptr) admitted_->Answered(result.response.size());
   if (result.status.ok()) stream_->Send(std::move(result.response));
   stream_->Finish(std::move(result.status));
   cut_off_ = executor_.After(finish_timeout_ + transfer, [this] { End(); });
   place_.Reset();
-  const auto task = std::move(task_);
 }
 
 void GatewayCall::Fail(base::StatusCode code, std::string message) {

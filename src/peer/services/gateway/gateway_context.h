@@ -52,6 +52,7 @@ struct GatewayChannel {
   CommitWatch commits;
   PeerProgress progress{};
   SettledHeight settled;
+  std::map<base::Endpoint, base::Handle> probes{};  // PeerQuestion's open questions for a commit status
   RecentMembers recent_members{};
   std::shared_ptr<const MemberIdentities> identities = std::make_shared<const MemberIdentities>();  // Workers read it.
   endorsement::KnownCreators clients{};       // clients that were allowed to wait or listen

@@ -34,12 +34,20 @@ class PeerProgress {
   void Confirmed(const base::Endpoint& peer, std::uint64_t height) {
     std::uint64_t& confirmed = confirmed_[peer];
     confirmed = std::max(confirmed, height);
+    missed_.erase(peer);
+  }
+  // Notes that the peer has not reached `height` in time. It is overdue until it has, or confirms another in time.
+  void Missed(const base::Endpoint& peer, std::uint64_t height) { missed_[peer] = height; }
+  bool IsOverdue(const base::Endpoint& peer, std::uint64_t known_height) const {
+    const auto missed = missed_.find(peer);
+    return missed != missed_.end() && known_height < missed->second;
   }
 
  private:
   std::uint64_t height_ = 0;
   std::string transaction_;
   std::map<base::Endpoint, std::uint64_t> confirmed_;
+  std::map<base::Endpoint, std::uint64_t> missed_;
 };
 
 }  // namespace grapevine::services

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
 #include "gateway/gateway.pb.h"
 
 namespace grapevine::services {
@@ -60,21 +61,38 @@ void PeerQuestion::LetCatchUp() {
   });
 }
 
+// The channel owns one question to each peer, so that it learns the outcome even if no call waits that long.
 void PeerQuestion::AskForStatus(base::Bytes signed_request) {
-  const base::SteadyTime limit = context_.environment.executor.Now() + context_.config.state_wait;
-  pending_ = context_.peers.Call(
-      address_,
-      {.method = kCommitStatusPath,
-       .message = std::move(signed_request),
-       .deadline = std::min(limit, request_.deadline.value_or(limit))},
-      [this, height = channel_.progress.height()](const PeerConnections::Answer& answer) {
-        if (!answer) return End(std::unexpected(answer.error()));
-        if (answer->status.ok()) channel_.progress.Confirmed(address_.endpoint, height);
-        // If a sibling has given the commit status, the peer may be cut off from the orderers as this one is.
-        const bool must_be_current = lag_ == Lag::kRefuse || channel_.is_behind();
-        if (answer->status.code != base::StatusCode::kDeadlineExceeded || !must_be_current) return Ask();
-        End(base::Fail(base::ErrorCode::kUnavailable, "it has not committed block {} yet", height - 1));
-      });
+  const std::uint64_t height = channel_.progress.height();
+  // While this peer is behind itself, a call that did not wait would fail.
+  const bool waits = channel_.is_behind() || !channel_.progress.IsOverdue(address_.endpoint, known_height_);
+  const bool is_probe = !channel_.probes.contains(address_.endpoint);
+  auto go_on = lifetime_.Guard([this, height](const PeerConnections::Answer& answer) {
+    if (!answer) return End(answer);
+    answer->status.code == base::StatusCode::kDeadlineExceeded ? GoOnWithout(height) : Ask();
+  });
+  auto note = [&channel = channel_, peer = address_.endpoint, height, waits, is_probe,
+               go_on = std::move(go_on)](const PeerConnections::Answer& answer) mutable {
+    if (answer && answer->status.ok()) channel.progress.Confirmed(peer, height);
+    if (answer && answer->status.code == base::StatusCode::kDeadlineExceeded) channel.progress.Missed(peer, height);
+    if (is_probe) channel.probes.erase(peer);
+    if (waits) go_on(answer);
+  };
+  if (waits || is_probe) {
+    const base::SteadyTime limit = context_.environment.executor.Now() + context_.config.state_wait;
+    base::Handle& question = is_probe ? channel_.probes[address_.endpoint] : pending_;
+    question = context_.peers.Call(
+        address_, {.method = kCommitStatusPath, .message = std::move(signed_request), .deadline = limit},
+        std::move(note));
+  }
+  if (!waits) GoOnWithout(height);
+}
+
+// If a sibling has given the commit status, the peer may be cut off from the orderers as this one is.
+void PeerQuestion::GoOnWithout(std::uint64_t height) {
+  base::MarkRecovery("lagging-endorser");
+  if (lag_ != Lag::kRefuse && !channel_.is_behind()) return Ask();
+  End(base::Fail(base::ErrorCode::kUnavailable, "it has not committed block {} yet", height - 1));
 }
 
 void PeerQuestion::Ask() {

@@ -13,7 +13,8 @@ namespace grapevine::services {
 inline constexpr char kCommitStatusPath[] = "/gateway.Gateway/CommitStatus";
 
 // A client that has been told of a commit reads what it wrote: a peer that may be behind is asked for the status of
-// that transaction first, which it gives as soon as it has committed it. One executor.
+// that transaction first, which it gives as soon as it has committed it. No call waits for a peer that has let
+// that question time out, until it has caught up. One executor.
 class PeerQuestion {
  public:
   using Done = std::move_only_function<void(PeerConnections::Answer)>;
@@ -34,6 +35,7 @@ class PeerQuestion {
   void FindNewestCommit(std::uint64_t height, std::uint64_t lowest);
   void LetCatchUp();
   void AskForStatus(base::Bytes signed_request);
+  void GoOnWithout(std::uint64_t height);
   void Ask();
   void End(PeerConnections::Answer answer);
 
@@ -45,6 +47,7 @@ class PeerQuestion {
   Done done_;
   Lag lag_;
   base::Handle pending_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::services

@@ -11,6 +11,7 @@
 
 #include "common/common.pb.h"
 #include "endorsement/system_chaincode.h"
+#include "msp/consenters.h"
 #include "services/gateway/peer_choice.h"
 #include "validation/system_chaincodes.h"
 
@@ -32,10 +33,11 @@ bool RunsChaincode(const RankedPeer& peer, const std::string& chaincode) {
 }
 
 // Returns whether an evaluation that has failed at this peer must stay in the peer's organisation. A peer outside a
-// collection would answer a range over it with no rows and no error. Failures have no codes for these causes.
+// collection would answer a range over it with no rows and no error. The Endorser protocol has only Fabric's texts
+// for these causes, whether a peer or a chaincode reports them.
 bool MayConcernCollection(const Member& endorser, const base::Status& failure) {
   if (endorser.is_self && failure.code == StatusCode::kUnavailable) return true;
-  // An execution that has timed out, or still has the id, may have been waiting for a private value.
+  // An execution that has timed out, or still has the id, may have been reading a collection.
   constexpr std::array kCauses = {"private data", "private collection", "timeout expired while executing", "txid: "};
   return std::ranges::any_of(kCauses, [&](const char* cause) { return failure.message.contains(cause); });
 }
@@ -149,8 +151,10 @@ void RelayedCall::AskHere() {
 }
 
 void RelayedCall::AskOrderers() {
-  submission_.emplace(context_.environment, *context_.orderers, channel_->find_orderers(), envelope_,
-                      [this](const base::Result<BroadcastAnswer>& answer) { TakeOrderersAnswer(answer); });
+  submission_.emplace(
+      context_.environment, *context_.orderers, channel_->find_orderers(), envelope_,
+      [this](const base::Result<BroadcastAnswer>& answer) { TakeOrderersAnswer(answer); },
+      msp::CountConsenters(*channel_->judged.config()));
   if (!peers_.empty()) WatchUpload();
 }
 

@@ -77,7 +77,7 @@ void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
   Begin(id);
 }
 
-// A proposal that has begun runs to its end without its client, as on Fabric's peers: installations rely on that.
+// The endorser decides what goes on without its client, so a call stays until it is answered.
 void ProposalService::Begin(std::uint64_t id) {
   Running& running = calls_.at(id);
   if (running.call->is_cancelled()) {
@@ -88,20 +88,13 @@ void ProposalService::Begin(std::uint64_t id) {
     running.answer = running.admitted->AwaitTurn([this, id] { Begin(id); });
     return;
   }
-  // A chaincode cannot run one transaction twice at a time, so a repeat replaces the call that its client has given up.
-  const std::string_view request = running.call->request().view();
-  if (const auto oldest = begun_.lower_bound(request); oldest != begun_.end() && oldest->first == request) {
-    const auto earlier = calls_.find(oldest->second);
-    if (earlier->second.call->is_cancelled()) calls_.erase(earlier);
-  }
-  running.entry = base::Handle([this, entry = begun_.emplace(request, id)] { begun_.erase(entry); });
-  running.answer =
-      Ask(running.call->request(), /*is_evaluation=*/false, running.admitted, [this, id](base::UnaryResult result) {
-        const auto over = calls_.extract(id);
-        over.mapped().entry.Reset();
-        if (over.mapped().admitted != nullptr) over.mapped().admitted->Answered(0);
-        over.mapped().call->Respond(std::move(result));
-      });
+  const auto respond = [this, id](base::UnaryResult result) {
+    const auto over = calls_.extract(id);
+    if (over.mapped().admitted != nullptr) over.mapped().admitted->Answered(0);
+    over.mapped().call->Respond(std::move(result));
+  };
+  running.answer = Start(running.call->request(), /*is_evaluation=*/false, running.admitted, respond,
+                         [&running] { return running.call->is_cancelled(); });
 }
 
 base::Handle ProposalService::Answer(base::Bytes signed_proposal,
@@ -117,6 +110,13 @@ base::Handle ProposalService::Evaluate(base::Bytes signed_proposal,
 base::Handle ProposalService::Ask(base::Bytes signed_proposal, bool is_evaluation,
                                   const std::weak_ptr<endorsement::AdmittedCall>& call,
                                   std::move_only_function<void(base::UnaryResult)> done) {
+  return Start(std::move(signed_proposal), is_evaluation, call, std::move(done), nullptr);
+}
+
+base::Handle ProposalService::Start(base::Bytes signed_proposal, bool is_evaluation,
+                                    const std::weak_ptr<endorsement::AdmittedCall>& call,
+                                    std::move_only_function<void(base::UnaryResult)> done,
+                                    std::function<bool()> is_cancelled) {
   metrics_.Received();
   base::UnaryResult refusal;
   if (control_ != nullptr && control_->is_incomplete()) {
@@ -124,7 +124,7 @@ base::Handle ProposalService::Ask(base::Bytes signed_proposal, bool is_evaluatio
   } else if (auto why = system_.DescribeUnready(std::string(endorsement::ChannelOf(signed_proposal)))) {
     refusal = RefusalWith(base::StatusCode::kUnavailable, std::move(*why));
   } else {
-    return endorser_.Start(std::move(signed_proposal), is_evaluation, call, std::move(done));
+    return endorser_.Start(std::move(signed_proposal), is_evaluation, call, std::move(done), std::move(is_cancelled));
   }
   endorsement::LogRefusal(log_, signed_proposal, refusal.status.message);
   return executor_.After(

@@ -7,7 +7,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include "base/environment.h"
 #include "base/transport.h"
@@ -78,12 +77,14 @@ class ProposalService final : public LocalQueries {
     base::Handle place;
     std::unique_ptr<base::UnaryCall> call;
     std::shared_ptr<endorsement::AdmittedCall> admitted;  // null without admission control
-    base::Handle entry;                                   // It keeps the call in `begun_`.
     base::Handle answer;
   };
 
   void Serve(std::unique_ptr<base::UnaryCall> call);
   void Begin(std::uint64_t id);
+  base::Handle Start(base::Bytes signed_proposal, bool is_evaluation,
+                     const std::weak_ptr<endorsement::AdmittedCall>& call,
+                     std::move_only_function<void(base::UnaryResult)> done, std::function<bool()> is_cancelled);
 
   base::Executor& executor_;
   const base::Logger log_;
@@ -95,7 +96,6 @@ class ProposalService final : public LocalQueries {
   SystemChaincodes system_;
   SharedLimit places_;
   std::uint64_t next_id_ = 0;
-  std::multimap<std::string_view, std::uint64_t> begun_;  // It maps the request of each begun call to its id.
   std::map<std::uint64_t, Running> calls_;
   base::Handle method_;
 };

@@ -7,6 +7,7 @@
 
 #include "common/common.pb.h"
 #include "delivery/client_name.h"
+#include "msp/consenters.h"
 #include "orderer/ab.pb.h"
 #include "services/access.h"
 #include "services/relay/submission.h"
@@ -98,15 +99,17 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
     if (!channel->second->is_supplied() && service_.unreached_.contains(name)) {
       return Answer(common::SERVICE_UNAVAILABLE, "no orderer takes envelopes from this peer at the moment");
     }
-    submission_.emplace(service_.environment_, service_.links_, channel->second->ordering_service(), envelope_,
-                        [this, name](const Result<BroadcastAnswer>& answer) {
-                          if (answer) {
-                            service_.unreached_.erase(name);
-                            return Answer(answer->status, answer->info);
-                          }
-                          service_.unreached_.insert(name);
-                          Answer(common::SERVICE_UNAVAILABLE, answer.error().message);
-                        });
+    submission_.emplace(
+        service_.environment_, service_.links_, channel->second->ordering_service(), envelope_,
+        [this, name](const Result<BroadcastAnswer>& answer) {
+          if (answer) {
+            service_.unreached_.erase(name);
+            return Answer(answer->status, answer->info);
+          }
+          service_.unreached_.insert(name);
+          Answer(common::SERVICE_UNAVAILABLE, answer.error().message);
+        },
+        msp::CountConsenters(*channel->second->config()));
   }
 
   void Answer(int status, const std::string& info) {

@@ -20,12 +20,12 @@ constexpr std::size_t kMaxAnswerBytes = 64UL << 10;
 // Further envelopes wait here, where their time does not run, instead of in the orderer's queue.
 constexpr std::size_t kMaxUnansweredBytes = 8UL << 20;
 
-Result<BroadcastAnswer> ParseAnswer(const base::Bytes& message) {
+Result<BroadcastAnswer> ParseAnswer(const base::Bytes& message, const base::PeerInfo& sender) {
   orderer::BroadcastResponse response;
   if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return Fail(ErrorCode::kUnavailable, "its answer is no BroadcastResponse");
   }
-  return BroadcastAnswer{.status = response.status(), .info = response.info()};
+  return BroadcastAnswer{.status = response.status(), .info = response.info(), .certificate = sender.certificate};
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
   void OnMessage(base::Bytes message) override {
     link_.failed_.reset();
     unanswered_.Reset();
-    if (auto done = std::exchange(done_, nullptr)) done(ParseAnswer(message));
+    if (auto done = std::exchange(done_, nullptr)) done(ParseAnswer(message, stream_->peer()));
   }
   // The orderer's time begins anew when the envelope has left, however long the connection has taken.
   void OnSent(std::size_t) override { AwaitAnswer(); }

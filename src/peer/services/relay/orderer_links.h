@@ -30,8 +30,9 @@ struct OrdererLinksConfig {
 
 // An orderer's answer to an envelope.
 struct BroadcastAnswer {
-  std::int32_t status = 0;  // common.Status
-  std::string info;         // why, if it is no success
+  std::int32_t status = 0;    // common.Status
+  std::string info;           // why, if it is no success
+  base::Bytes certificate{};  // the orderer's; empty without TLS
 };
 
 // One executor. The caller bounds it: there is a connection for each address in use, and a stream for each envelope.

@@ -40,8 +40,12 @@ std::size_t QuorumOf(std::size_t orderers) { return (orderers + FaultsOf(orderer
 }  // namespace
 
 Submission::Submission(const base::Environment& environment, OrdererLinks& links, const OrderingService& service,
-                       base::Bytes envelope, Done<BroadcastAnswer> done)
-    : links_(links), orderers_(service.orderers), envelope_(std::move(envelope)), done_(std::move(done)) {
+                       base::Bytes envelope, Done<BroadcastAnswer> done, std::size_t consenters)
+    : links_(links),
+      orderers_(service.orderers),
+      envelope_(std::move(envelope)),
+      done_(std::move(done)),
+      consenters_(consenters) {
   environment.random.Shuffle(orderers_);
   if (orderers_.empty()) {
     last_failure_ = "the channel's configuration names no orderer";
@@ -92,7 +96,11 @@ void Submission::TakeVote(const delivery::OrdererAddress& orderer, Result<Broadc
   if (done_ == nullptr) return;
   ++answered_;
   if (answer && (IsSuccess(*answer) || IsKnownAlready(*answer))) {
-    if (++accepted_ == QuorumOf(orderers_.size())) return End(BroadcastAnswer{.status = kSuccessStatus, .info = {}});
+    // A consenter may have several addresses. A quorum of addresses is enough too, because a proxy may hide consenters.
+    acceptors_.insert(answer->certificate.empty() ? orderer.endpoint : answer->certificate.ToString());
+    if (++accepted_ == QuorumOf(orderers_.size()) || (consenters_ > 0 && acceptors_.size() == QuorumOf(consenters_))) {
+      return End(BroadcastAnswer{.status = kSuccessStatus, .info = {}});
+    }
   } else {
     if (answer && IsRefusal(*answer) && ++refused_ > FaultsOf(orderers_.size())) return End(std::move(answer));
     NoteFailure(orderer, answer);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,9 +21,10 @@ namespace grapevine::services {
 class Submission {
  public:
   // `done` runs once, as an event of its own, and may destroy this object: the orderer's answer, or kUnavailable with
-  // what the last one said. `links` is borrowed and must outlive it.
+  // what the last one said. `links` is borrowed and must outlive it. `consenters` is their number in a Byzantine
+  // service; with 0, only addresses are counted.
   Submission(const base::Environment& environment, OrdererLinks& links, const OrderingService& service,
-             base::Bytes envelope, Done<BroadcastAnswer> done);
+             base::Bytes envelope, Done<BroadcastAnswer> done, std::size_t consenters = 0);
   Submission(const Submission&) = delete;
   Submission& operator=(const Submission&) = delete;
 
@@ -51,6 +53,8 @@ class Submission {
   base::Handle pending_;
 
   // Byzantine.
+  std::size_t consenters_;
+  std::set<std::string> acceptors_;  // their TLS certificates, or else their addresses
   std::size_t answered_ = 0;
   std::size_t accepted_ = 0;
   std::size_t refused_ = 0;

@@ -83,7 +83,7 @@ class Importer {
     static_cast<void>(DiscardChannelCopy(files_, to_, channel));
     const DiskNeed need =
         EstimateDiskNeed(files_, from_.folder(), to_.folder(), {channel}, control_.snapshots_folder, control_.compress);
-    return {error.code, error.message + "; the channel needs " + need.ToString()};
+    return {error.code, error.message + "; the channel needs " + need.ToString(), error.cause};
   }
 
   // A preparation has read a running peer, which may have reconciled sets below the import's position since. Without

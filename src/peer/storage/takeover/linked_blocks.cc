@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_cause.h"
 #include "ledger/block_files.h"
 #include "ledger/block_store.h"
 #include "ledger/sealed_files.h"
@@ -57,7 +58,9 @@ class LinkCopier {
       const bool is_last = !ledger::OpenBlockFile(files_, ledger::BlockFilePath(folder_, linked[i] + 1));
       auto copied = CopyFile(files_, path, path, is_last ? CopyMethod::kAny : method);
       if (!copied && copied.error().code == base::ErrorCode::kUnavailable) {
-        return base::Fail(base::ErrorCode::kIo, "No space left on the disk for copies of {} files", linked.size() - i);
+        return WithCause(
+            base::ErrorCause::kFullDisk,
+            base::Fail(base::ErrorCode::kIo, "No space left on the disk for copies of {} files", linked.size() - i));
       }
       if (!copied) return copied;
     }

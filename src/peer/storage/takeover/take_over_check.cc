@@ -14,6 +14,7 @@
 #include <limits>
 #include <system_error>
 
+#include "base/error_cause.h"
 #include "ledger/sealed_files.h"
 #include "storage/data_folder.h"
 #include "storage/left_out_channels.h"
@@ -79,9 +80,7 @@ std::uint64_t FreeBytesFor(const std::string& folder) {
   return found.f_bavail * static_cast<std::uint64_t>(found.f_frsize);
 }
 
-bool IsFullDisk(const base::Error& error) {
-  return error.message.contains("No space left") || error.message.contains("Disk quota exceeded");
-}
+bool IsFullDisk(const base::Error& error) { return base::LacksDiskSpace(error); }
 
 DiskNeed EstimateDiskNeed(base::FileSystem& files, const std::string& from, const std::string& to,
                           const std::vector<std::string>& channels, const std::string& snapshots_folder,

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "client/printable.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/dev_protocol.h"
@@ -36,9 +37,7 @@ std::string DescribeHeights(const DevNetwork& network) {
 }  // namespace
 
 base::Error WithDiskRemedy(base::Error error) {
-  if (error.message.contains("No space left on device") || error.message.contains("Disk quota exceeded")) {
-    error.message += "; make room on that disk, or name a --folder on another one";
-  }
+  if (base::LacksDiskSpace(error)) error.message += "; make room on that disk, or name a --folder on another one";
   return error;
 }
 

@@ -1,0 +1,26 @@
+// The causes by which callers tell errors of one code apart. Wrap keeps an error's cause, and Fail makes one without.
+#pragma once
+
+#include "base/result.h"
+
+namespace grapevine::base {
+
+enum class ErrorCause {
+  kNone = 0,
+  kBlockDamage,      // A stored block is not what was written.
+  kFullDisk,         // A volume or a quota has no room; use LacksDiskSpace.
+  kNoAdministrator,  // An MSP's configuration makes no identity an administrator.
+};
+
+inline std::unexpected<Error> WithCause(ErrorCause cause, std::unexpected<Error> failure) {
+  failure.error().cause = cause;
+  return failure;
+}
+
+// Databases and other programs report a full disk only by the C library's texts for ENOSPC and EDQUOT.
+inline bool LacksDiskSpace(const Error& error) {
+  return error.cause == ErrorCause::kFullDisk || error.message.contains("No space left on device") ||
+         error.message.contains("Disk quota exceeded");
+}
+
+}  // namespace grapevine::base
