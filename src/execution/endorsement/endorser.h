@@ -65,7 +65,6 @@ struct EndorserConfig {
   base::Duration evaluation_patience{};
   static constexpr base::Duration kNoPatience{1};
 };
-};
 
 // The components that the endorser uses. The references are borrowed and must outlive it.
 struct EndorserParts {

@@ -11,6 +11,7 @@
 #include "endorsement/execution.h"
 #include "endorsement/interest.h"
 #include "endorsement/lifecycle.h"
+#include "endorsement/private_wait.h"
 #include "endorsement/proposal_log.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
@@ -39,6 +40,12 @@ bool IsQuery(const Proposal& proposal) {
   if (proposal.chaincode != validation::kLifecycleNamespace) return IsSystemChaincode(proposal.chaincode);
   const auto& arguments = proposal.input.args();
   return arguments.empty() || arguments[0].starts_with("Query") || arguments[0].starts_with("Check");
+}
+
+// Returns whether a proposal to _lifecycle reads the private data of the peer's organisation.
+bool ReadsApprovals(const Proposal& proposal) {
+  const auto& arguments = proposal.input.args();
+  return !arguments.empty() && (arguments[0].starts_with("QueryApproved") || arguments[0].starts_with("Approve"));
 }
 
 }  // namespace
@@ -338,6 +345,16 @@ void ProposalRun::InvokeSystemChaincode(SystemChaincode& chaincode) {
 }
 
 void ProposalRun::InvokeLifecycle() {
+  if (scope_ == nullptr || !ReadsApprovals(*proposal_)) return RunLifecycle();
+  const NeededSets approvals =
+      SetsOfQuery(*scope_, std::string(validation::kLifecycleNamespace),
+                  std::string(validation::kImplicitCollectionPrefix) + context_.parts.msp->id());
+  ReadWhenStored(context_, *scope_, approvals, pending_, [this](const Result<void>& stored) {
+    stored ? RunLifecycle() : Refuse(StatusCode::kUnavailable, stored.error().message);
+  });
+}
+
+void ProposalRun::RunLifecycle() {
   outcome_.version = kSystemVersion;
   // A response, or nothing: it is about packages.
   auto invoke = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, config = config_, proposal = proposal_,

@@ -85,6 +85,7 @@ class ProposalRun {
   void Invoke();
   void InvokeSystemChaincode(SystemChaincode& chaincode);
   void InvokeLifecycle();
+  void RunLifecycle();
   void Execute();
 
   void Ended(base::Result<chaincode::Message> message);
