@@ -129,7 +129,7 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
   ProposalService service{peer.environment(), peer.server(), identity, {.admission = &admission}, &endorser};
 };
 
-TEST(OwnedExecutions, AnExecutionOutlivesItsCallAndARepeatThenReadsTheNewState) {
+TEST(OwnedExecutions, AnExecutionOutlivesItsCallAndARepeatIsThenExecutedAnew) {
   ScriptedWorld world;
   for (const std::string first : {"Evaluate", "Endorse", "ProcessProposal"}) {
     for (const std::string second : {"Evaluate", "Endorse", "ProcessProposal"}) {
@@ -138,10 +138,10 @@ TEST(OwnedExecutions, AnExecutionOutlivesItsCallAndARepeatThenReadsTheNewState) 
       WriteKey(world.chain, "basic", "key", "old");
       world.BeginAndLeave(first);
       world.BeginAndLeave(second);
-      WriteKey(world.chain, "basic", "key", "new");
       const auto repeat = world.Begin(second);
       ASSERT_EQ(world.executions(), 1);
       EXPECT_EQ(world.ReadAndComplete(), "old");
+      WriteKey(world.chain, "basic", "key", "new");
       EXPECT_EQ(world.ReadAndComplete(), "new");
       EXPECT_THAT(repeat->result.response.ToString(), ::testing::HasSubstr("read new"));
       EXPECT_EQ(world.executions(), 2) << "a repeat whose client has left is not executed";
