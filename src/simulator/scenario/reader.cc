@@ -49,6 +49,7 @@ class ScenarioReader {
     const std::vector<YamlValue::Field> order = {
         {"question", [this](const auto& value) { scenario_.question = value.Text(); }},
         {"answer", [this](const auto& value) { ReadAnswer(value); }},
+        {"strict", [this](const auto& value) { scenario_.is_strict = value.YesOrNo(); }},
         {"organizations", [this](const auto& value) { ReadOrganizations(value); }},
         {"orderers", [this](const auto& value) { scenario_.orderers = value.Count(1, limits_.machines); }},
         {"consensus", [this](const auto& value) { ReadConsensus(value); }},

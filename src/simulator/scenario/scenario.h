@@ -111,6 +111,7 @@ struct Applications {
   std::vector<std::string> collection{};  // the organisations that get private data
   std::uint64_t block_to_live = 0;
   std::uint64_t pushes = 1;                  // the collection's maxPeerCount
+  std::uint64_t acknowledgements = 0;        // its requiredPeerCount
   std::uint64_t bytes = 0;                   // the transient data of each transaction's proposal
   std::uint32_t slow_per_million = 100'000;  // the operations in which the chaincode is slow
   std::uint32_t hasty_per_million = 50'000;  // the calls that get a very short deadline, and are repeated
@@ -140,7 +141,9 @@ enum class Action {
   kLeave,
   kLag,
   kDamage,
-  kLosePrivate
+  kLosePrivate,
+  kCrashChaincode,
+  kUpgrade
 };
 
 // A fault or an operator's action, which happens to the machines `who` at the time `at`.
@@ -154,6 +157,7 @@ struct Event {
   Group from{};                           // kCut: the machines to cut them off from; if empty, all others
   Link link{};                            // kLink
   std::string channel{};                  // kLeave
+  std::vector<std::string> collection{};  // kUpgrade: the collection's members from now on; if empty, they stay
 };
 
 // Requires that a measured figure (figures.h) is at most `most`.
@@ -183,6 +187,8 @@ struct Scenario {
   base::Duration patience = 2min;  // All peers must have all data this long after the last block and event.
   Applications applications{};
   std::vector<std::string> warnings{};  // A peer would log these about the core.yaml files that the scenario names.
+  // Selects the swarm's checks, clients and model of Fabric (docs/internals/simulation.md#strict-runs).
+  bool is_strict = false;
 
   bool has_applications() const { return !applications.calls.empty(); }
   // Adds the expectation unless its figure has one.

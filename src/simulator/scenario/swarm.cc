@@ -63,7 +63,8 @@ class Swarm {
   std::string Draw() {
     std::string text =
         "question: Is everything well again after any faults?\n"
-        "answer: All was well {recovery} after the last one.\n";
+        "answer: All was well {recovery} after the last one.\n"
+        "strict: true\n";
     // Leaders do not push the blocks of a BFT ordering service, so applications need peers that pull for themselves.
     all_pull_ = has_applications_ && random_.Chance(1, 4);
     text += DrawOrganizations();
