@@ -14,6 +14,7 @@ namespace grapevine::scenario {
 
 inline constexpr char kBank[] = "bank";
 inline constexpr char kBankPackage[] = "bank:1";
+inline constexpr char kOtherBankPackage[] = "bank:2";  // Upgrades alternate between the two packages.
 inline constexpr char kBankCollection[] = "vaults";
 
 // The keys that begin with "p" are in the collection.

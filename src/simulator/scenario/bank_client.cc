@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "scenario/ledger_model.h"
 #include "scenario/machines.h"
 #include "scenario/nested_field.h"
+#include "testnet/chaincode_definition.h"
 #include "validation/policy_resolver.h"
 #include "validation/transaction.h"
 #include "wire/field_writer.h"
@@ -21,6 +23,8 @@ namespace {
 
 // This outlasts a failover past two faulty machines, so that the checker sees how long such a call takes.
 constexpr base::Duration kCallTimeout = 100s;
+// A strict run has the deadlines of Fabric's samples, in the order of ClientCall::Method.
+constexpr std::array kSampleTimeouts = {5s, 15s, 5s, 60s, 5s};
 constexpr std::uint64_t kAccounts = 6;  // There are so many public ones, and as many private ones.
 constexpr std::uint64_t kWholeShare = 1'000'000;
 
@@ -83,11 +87,11 @@ Operation BankClient::Draw(const CallKind& kind) {
   operation.first += std::to_string(account);
   operation.amount = 1 + random_.Below(kWholeShare);  // Balances rarely recur, so they tell heights apart.
   if (operation.function != kProtect) return operation;
-  // The key's policy asks for the same endorsers as before.
-  operation.second =
-      operation.is_private()
-          ? validation::MembersPolicy(1, history_.members)
-          : validation::MembersPolicy(history_.endorsements, stage_.chains().at(channel_).description->organizations);
+  // The key's policy asks for the same endorsers as before, also after the collection has grown.
+  const std::vector<std::string>& all = stage_.chains().at(channel_).description->organizations;
+  const bool may_grow = std::ranges::count(stage_.scenario().events, Action::kUpgrade, &Event::action) > 0;
+  operation.second = operation.is_private() ? validation::MembersPolicy(1, may_grow ? all : history_.members)
+                                            : validation::MembersPolicy(history_.endorsements, all);
   return operation;
 }
 
@@ -101,17 +105,17 @@ void BankClient::Invoke(const Operation& operation) {
            .transaction = proposal.id,
            .operation = operation},
           base::Bytes(FieldWriter().Bytes(1, proposal.id).Bytes(2, channel_).Bytes(3, proposal.bytes).Take()),
-          is_hasty ? random_.Between(1ms, 5ms + operation.busy()) : kCallTimeout);
+          is_hasty ? std::optional(random_.Between(1ms, 5ms + operation.busy())) : std::nullopt);
 }
 
-void BankClient::Propose(const ClientCall& call, const base::Bytes& request, base::Duration timeout) {
-  Send(call, request, timeout, [this, request, timeout](const ClientCall& ended, const base::Bytes& response) {
-    if (ended.status.code == base::StatusCode::kDeadlineExceeded && timeout < kCallTimeout) {
+void BankClient::Propose(const ClientCall& call, const base::Bytes& request, std::optional<base::Duration> haste) {
+  Send(call, request, haste, [this, request](const ClientCall& ended, const base::Bytes& response) {
+    if (ended.status.code == base::StatusCode::kDeadlineExceeded && ended.is_hasty) {
       ClientCall again = ended;
       again.is_repeated = true;
-      if (reconnected_ < ended.started) return Propose(again, request, kCallTimeout);
+      if (reconnected_ < ended.started) return Propose(again, request, std::nullopt);
       // A call on another connection could overtake the cancellation, and no peer runs two calls with one id at once.
-      const auto repeat = [this, again, request] { Propose(again, request, kCallTimeout); };
+      const auto repeat = [this, again, request] { Propose(again, request, std::nullopt); };
       host_.executor().After(1s, lifetime_.Guard(repeat)).Detach();
     } else if (ended.status.ok() && ended.method == ClientCall::Method::kEndorse) {
       Submit(ended, NestedField(response, {1, 1}));
@@ -128,10 +132,10 @@ void BankClient::Submit(const ClientCall& endorsed, base::ByteView payload) {
   const ClientCall call{
       .method = ClientCall::Method::kSubmit, .transaction = endorsed.transaction, .operation = endorsed.operation};
   if (random_.Chance(settings_.hasty_per_million, kWholeShare)) Send(call, submission, 2ms, {});
-  Send(call, submission, kCallTimeout, [this, question](ClientCall next, const base::Bytes&) {
+  Send(call, submission, std::nullopt, [this, question](ClientCall next, const base::Bytes&) {
     if (!next.status.ok()) return;
     next.method = ClientCall::Method::kCommitStatus;
-    Send(next, question, kCallTimeout, [this](const ClientCall& ended, const base::Bytes&) {
+    Send(next, question, std::nullopt, [this](const ClientCall& ended, const base::Bytes&) {
       if (ended.status.ok()) ReadBack(ended.operation.first);
     });
   });
@@ -139,7 +143,7 @@ void BankClient::Submit(const ClientCall& endorsed, base::ByteView payload) {
 
 void BankClient::AskHeight() {
   auto proposal = transactions_.Propose(user_, host_.executor().WallNow(), "qscc", {"GetChainInfo", channel_}, 0);
-  Send({.method = ClientCall::Method::kHeight}, std::move(proposal.bytes), kCallTimeout,
+  Send({.method = ClientCall::Method::kHeight}, std::move(proposal.bytes), std::nullopt,
        [this](const ClientCall& ended, const base::Bytes&) {
          if (ended.status.ok()) Invoke({.function = Operation::Function::kList, .first = "a"});
        });
@@ -174,14 +178,18 @@ void BankClient::TakeEvents(const std::string& peer, const base::Bytes& response
   }
 }
 
-void BankClient::Send(const ClientCall& call, base::Bytes request, base::Duration timeout, Done done) {
+void BankClient::Send(const ClientCall& call, base::Bytes request, std::optional<base::Duration> haste, Done done) {
   constexpr std::array kPaths = {"/gateway.Gateway/Evaluate", "/gateway.Gateway/Endorse", "/gateway.Gateway/Submit",
                                  "/gateway.Gateway/CommitStatus", "/protos.Endorser/ProcessProposal"};
+  const base::Duration timeout =
+      haste.value_or(history_.is_strict ? kSampleTimeouts[std::to_underlying(call.method)] : kCallTimeout);
   const auto open = std::make_shared<std::pair<ClientCall, base::Bytes>>(call, base::Bytes());
+  open->first.is_hasty = haste.has_value();
   ClientLink::Request sent{kPaths[std::to_underlying(call.method)], std::move(request), timeout};
   sent.on_start = [this, open, timeout](const std::string& peer) {
     open->first.organization = organization_;
     open->first.peer = peer;
+    open->first.dialled = link_.last_dial() - begun_;
     open->first.started = Now();
     open->first.timeout = timeout;
   };
@@ -235,6 +243,9 @@ void BankClient::ReadTransaction(base::ByteView envelope, ClientCall& call) cons
   };
   std::vector<BankWrite> writes;
   for (const state::NamespaceSet& set : transaction.results->namespaces) {
+    for (const state::KeyRead& read : set.reads) {
+      if (read.version && read.key == testnet::SequenceKey(kBank)) call.definition = read.version->block;
+    }
     if (set.name != kBank) continue;
     AddAccesses(set, name, call, writes);
     for (const state::CollectionSet& collection : set.collections) AddAccesses(collection, name, call, writes);

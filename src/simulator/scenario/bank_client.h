@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "scenario/client_link.h"
@@ -29,15 +30,15 @@ class BankClient {
   void ScheduleNext();
   Operation Draw(const CallKind& kind);
   void Invoke(const Operation& operation);
-  void Propose(const ClientCall& call, const base::Bytes& request, base::Duration timeout);
+  void Propose(const ClientCall& call, const base::Bytes& request, std::optional<base::Duration> haste);
   void Submit(const ClientCall& endorsed, base::ByteView payload);
   void AskHeight();
   // Reads an account at once, which must show what the peer has just reported.
   void ReadBack(const std::string& key);
   void Listen();
   void TakeEvents(const std::string& peer, const base::Bytes& response);
-  // Makes a call and records it.
-  void Send(const ClientCall& call, base::Bytes request, base::Duration timeout, Done done);
+  // Makes a call and records it. `haste` replaces the usual deadline.
+  void Send(const ClientCall& call, base::Bytes request, std::optional<base::Duration> haste, Done done);
   void ReadResponse(base::ByteView response, ClientCall& call) const;
   void ReadTransaction(base::ByteView envelope, ClientCall& call) const;
   // Returns a message with `content` and its signature as fields 1 and 2.

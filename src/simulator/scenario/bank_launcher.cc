@@ -1,6 +1,7 @@
 #include "scenario/bank_launcher.h"
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
 #include <list>
 #include <utility>
@@ -14,6 +15,9 @@ namespace grapevine::scenario {
 namespace {
 
 using ShimMessage = protos::ChaincodeMessage;
+
+// The chaincode's supervisor starts it again this long after a panic.
+constexpr base::Duration kPanicPause = std::chrono::seconds(2);
 
 // One execution of an operation. Each request follows the peer's answer to the one before.
 struct BankExecution {
@@ -77,7 +81,8 @@ struct BankExecution {
 // another one has the same transaction id.
 class RunningBank final : public base::Stream {
  public:
-  RunningBank(simulation::Host& host, const std::string& package_id) : host_(host) {
+  RunningBank(simulation::Host& host, std::shared_ptr<BankService> service, const std::string& package_id)
+      : host_(host), service_(std::move(service)), crashes_(service_->streams.Add([this] { End(); })) {
     ShimMessage registration;
     registration.set_type(ShimMessage::REGISTER);
     registration.set_payload(wire::FieldWriter().Bytes(2, package_id).Take());
@@ -87,6 +92,7 @@ class RunningBank final : public base::Stream {
   void SetHandler(base::StreamHandler& handler) override { handler_ = &handler; }
   void Send(base::Bytes message) override {
     host_.executor().Post(lifetime_.Guard([this, message = std::move(message)] {
+      if (has_ended_) return;
       Receive(message);
       handler_->OnSent(1);
     }));
@@ -103,6 +109,13 @@ class RunningBank final : public base::Stream {
   const base::Metadata& metadata() const override { return metadata_; }
 
  private:
+  void End() {
+    if (std::exchange(has_ended_, true)) return;
+    executions_.clear();
+    waiting_.clear();
+    host_.executor().Post(lifetime_.Guard(
+        [this] { handler_->OnEnd({base::StatusCode::kUnavailable, "the chaincode has crashed", ""}); }));
+  }
   void Receive(const base::Bytes& bytes) {
     ShimMessage message;
     message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
@@ -115,6 +128,10 @@ class RunningBank final : public base::Stream {
       return execution.awaits_answer && execution.transaction == message.txid();
     });
     if (asker == executions_.end()) return;  // The message concerns the stream itself.
+    if (message.type() == ShimMessage::ERROR && service_->panics_at_failed_read && !asker->operation.is_private()) {
+      host_.environment().log.Warn("the chaincode panics: {}", message.payload());
+      return service_->CrashUntil(host_.executor().Now() + kPanicPause);
+    }
     asker->TakeAnswer(message);
     Continue(asker);
   }
@@ -140,6 +157,9 @@ class RunningBank final : public base::Stream {
   }
 
   simulation::Host& host_;
+  std::shared_ptr<BankService> service_;
+  base::Handle crashes_;
+  bool has_ended_ = false;
   base::StreamHandler* handler_ = nullptr;
   std::size_t credit_ = 0;
   std::deque<base::Bytes> waiting_;
@@ -151,22 +171,33 @@ class RunningBank final : public base::Stream {
 
 class BankLauncher final : public chaincode::Launcher {
  public:
-  explicit BankLauncher(simulation::Host& host) : host_(host) {}
+  BankLauncher(simulation::Host& host, std::shared_ptr<BankService> service)
+      : host_(host), service_(std::move(service)) {}
 
   base::Handle Launch(const std::string& package_id, Launched launched) override {
-    return host_.executor().After({}, [&host = host_, package_id, launched = std::move(launched)]() mutable {
-      launched(std::make_unique<RunningBank>(host, package_id));
-    });
+    return host_.executor().After(
+        {}, [&host = host_, service = service_, package_id, launched = std::move(launched)]() mutable {
+          if (host.executor().Now() < service->down_until) {
+            return launched(base::Fail(base::ErrorCode::kUnavailable, "the chaincode has crashed"));
+          }
+          launched(std::make_unique<RunningBank>(host, service, package_id));
+        });
   }
 
  private:
   simulation::Host& host_;
+  std::shared_ptr<BankService> service_;
 };
 
 }  // namespace
 
-std::unique_ptr<chaincode::Launcher> MakeBankLauncher(simulation::Host& host) {
-  return std::make_unique<BankLauncher>(host);
+void BankService::CrashUntil(base::SteadyTime time) {
+  down_until = std::max(down_until, time);
+  streams.Tell();
+}
+
+std::unique_ptr<chaincode::Launcher> MakeBankLauncher(simulation::Host& host, std::shared_ptr<BankService> service) {
+  return std::make_unique<BankLauncher>(host, std::move(service));
 }
 
 }  // namespace grapevine::scenario

@@ -1,13 +1,16 @@
 #include "scenario/call_meter.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "scenario/call_needs.h"
+#include "scenario/disturbances.h"
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
+#include "scenario/settings.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -40,6 +43,9 @@ void CallMeter::AddChannel(const std::string& channel, const Stage::ChainState& 
   const Scenario& scenario = stage_.scenario();
   const std::vector<std::string>& organizations = state.description->organizations;
   ClientHistory& history = histories_[channel];
+  history.is_strict = scenario.is_strict;
+  history.rejoin_time = RejoinTime(scenario);
+  history.acknowledgements = scenario.applications.acknowledgements;
   history.members = state.private_members;
   history.block_to_live = scenario.applications.block_to_live;
   history.endorsements = organizations.size() / 2 + 1;
@@ -50,21 +56,58 @@ void CallMeter::AddChannel(const std::string& channel, const Stage::ChainState& 
     if (machine.peer && !Has(organizations, machine.organization)) continue;
     history.organizations[machine.name] = machine.organization;
   }
+  for (const Organization& organization : scenario.organizations) {
+    if (Has(organizations, organization.name)) AddPeers(organization, history);
+  }
   for (const std::string& organization : organizations) {
     clients_.push_back(std::make_unique<BankClient>(network_, organization, channel, history));
   }
 }
 
+void CallMeter::AddPeers(const Organization& organization, ClientHistory& history) const {
+  for (std::size_t i = 0; i < organization.peers; ++i) {
+    const std::string name = PeerName(organization, i);
+    const config::Configuration core = ConfigurationOf(organization, i);
+    const std::string& relay = std::ranges::find(stage_.machines(), name, &Stage::Machine::name)->relay;
+    const std::string& puller = relay.empty() ? name : relay;
+    history.peers[name] = {.sources = Named(stage_.scenario(), {core.election.org_leader ? puller : organization.name}),
+                           .relay = relay,
+                           .pull_retry_threshold = core.private_data.pull_retry_threshold};
+  }
+}
+
+// The event's block has not been ordered yet.
+void CallMeter::HappenedInChannel(const Event& event, const std::string& channel) {
+  ClientHistory& history = histories_.at(channel);
+  if (event.action == Action::kLosePrivate) history.lost_values.push_back(event.at);
+  if (event.action != Action::kUpgrade) return;
+  history.upgrades.push_back(history.blocks.size());
+  calls_until_ =
+      std::max(calls_until_, event.at + history.rejoin_time + (event.collection.empty() ? 0s : kReconciliationTime));
+  for (const std::string& name : event.collection) {
+    if (Has(history.members, name) || !Stage::HasMember(stage_.chains().at(channel), name)) continue;
+    history.members.push_back(name);
+    history.admissions[name] = history.blocks.size();
+  }
+}
+
 void CallMeter::Happened(const Event& event) {
-  if (histories_.empty() || KindOf(event.action).targets == Targets::kChannels) return;
+  if (histories_.empty()) return;
+  if (KindOf(event.action).targets == Targets::kChannels) {
+    for (const std::string& channel : event.who) HappenedInChannel(event, channel);
+    return;
+  }
+  const base::Duration recovery =
+      stage_.scenario().is_strict ? histories_.begin()->second.rejoin_time + kSpreadTime : kRecoveryTime;
   ClientHistory::Fault fault{.machine = ClientHistory::kHostilePeers,
                              .from = event.action == Action::kJoin ? 0s : event.at,
-                             .until = event.at + event.lasts.value_or(0s) + kRecoveryTime,
+                             .until = event.at + event.lasts.value_or(0s) + recovery,
                              .is_lag = event.action == Action::kLag};
   calls_until_ = std::max(calls_until_, fault.until + kFaultlessTime);
   if (IsPermanent(event)) fault.until = base::Duration::max();
   const std::vector<std::string> affected = AffectedMachines(stage_.scenario(), event);
   for (auto& [channel, history] : histories_) {
+    std::ranges::move(DisturbancesOf(stage_.scenario(), event, channel), std::back_inserter(history.disturbances));
     if (event.action == Action::kLeave && event.channel != channel) continue;
     if (event.action == Action::kHostile) history.faults.push_back(fault);
     for (const Stage::Machine& machine : stage_.machines()) {
@@ -102,6 +145,19 @@ void CallMeter::Look() {
   }
 }
 
+// A peer with several channels is ready if any of them serves, which says nothing about the others.
+void CallMeter::LookClosely() {
+  if (!stage_.scenario().is_strict) return;
+  for (const Stage::Machine& machine : stage_.machines()) {
+    const auto has_peer = [&](const auto& entry) { return entry.second.peers.contains(machine.name); };
+    if (!machine.running || machine.is_fabric || std::ranges::count_if(histories_, has_peer) != 1) continue;
+    auto& [channel, history] = *std::ranges::find_if(histories_, has_peer);
+    node::ChannelPeer* const joined = machine.peer->Find(channel);
+    if (joined == nullptr || machine.obstacles > machine.partial_cuts) continue;
+    history.probes[machine.name].push_back({Now(), machine.peer->is_ready(), joined->follower()->height()});
+  }
+}
+
 bool CallMeter::is_over() const { return clients_.empty() || Now() - last_busy_ >= kSpreadTime; }
 
 const std::vector<BrokenGuarantee>& CallMeter::Check() {
@@ -120,6 +176,7 @@ void CallMeter::AddTo(Figures& figures) const {
   figures["calls"].value = calls_;
   figures["failedCalls"].value = failed_;
   for (const char* name : kGuaranteeFigures) figures[name] = {};
+  if (stage_.scenario().is_strict) figures[kReadinessFigure] = {};
   for (const BrokenGuarantee& broken : broken_) {
     Figure& figure = figures[std::string(broken.figure)];
     if (figure.value++ == 0) figure.where = broken.peer;

@@ -30,12 +30,15 @@ class CallMeter final : public Meter {
 
   void Begin() override;
   void Look() override;
+  void LookClosely() override;
   void Ordered(const std::string& channel, std::uint64_t number, std::size_t bytes) override;
   void AddTo(Figures& figures) const override;
 
  private:
   base::Duration Now() const { return stage_.Now() - begun_; }
   void AddChannel(const std::string& channel, const Stage::ChainState& state);
+  void AddPeers(const Organization& organization, ClientHistory& history) const;
+  void HappenedInChannel(const Event& event, const std::string& channel);
 
   Stage& network_;
   OnFailure on_failure_;

@@ -32,12 +32,7 @@ bool CallNeeds::MustHold(const std::string& peer, const std::string& key, const 
   const base::Duration ordered = history_.blocks[change.origin_block].time;
   if (Has(endorsers, peer) || can_fetch({ordered, ordered + kSpreadTime})) return true;
   // A value can be fetched later, too, until its holders remove it.
-  const std::uint64_t height = model_.HeightAt(call.until);
-  if (history_.block_to_live > 0 && change.origin_block + history_.block_to_live + 1 < height) return false;
-  for (const LedgerModel::Change& later : model_.ChangesOf(key)) {
-    if (later.value.empty() && later.version.block > change.origin_block && later.version.block < height) return false;
-  }
-  return can_fetch(call);
+  return !model_.IsRemoved(key, change, model_.HeightAt(call.until)) && can_fetch(call);
 }
 
 bool CallNeeds::HasPrivateValues(const ClientCall& call, std::uint64_t shown) const {
@@ -68,13 +63,7 @@ bool CallNeeds::IsContended(const ClientCall& call) const {
   }
   const std::uint64_t lowest =
       HasEndorsers(call, &CallNeeds::IsCurrent) ? model_.HeightAt(call.started - kSpreadTime) : 0;
-  const std::uint64_t highest = model_.HeightAt(call.ended);
-  for (const std::string& key : KeysRead(call.operation)) {
-    for (const LedgerModel::Change& change : model_.ChangesOf(key)) {
-      if (change.version.block >= lowest && change.version.block < highest) return true;
-    }
-  }
-  return false;
+  return model_.HasChanged(call.operation, lowest, model_.HeightAt(call.ended));
 }
 
 // The empty organisation stands for the orderers.

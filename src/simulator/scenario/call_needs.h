@@ -1,5 +1,5 @@
-// Decides from the injected faults which calls must succeed, and how soon. docs/internals/simulation.md#applications
-// states these rules.
+// Decides from the injected faults which calls must succeed, and how soon, in a run that is not strict. Users'
+// scenarios rely on these rules (docs/internals/simulation.md#what-is-checked), so stricter ones belong in excuses.h.
 #pragma once
 
 #include <chrono>
@@ -16,16 +16,9 @@ namespace grapevine::scenario {
 inline constexpr base::Duration kRecoveryTime = std::chrono::seconds(60);
 // Each faulty machine that a peer may try first can cost a call this much: Fabric's endorsementTimeout, and a dial.
 inline constexpr base::Duration kFailoverTime = std::chrono::seconds(35);
-// A block and its private data reach every current peer within this time.
-inline constexpr base::Duration kSpreadTime = std::chrono::seconds(5);
 
 class CallNeeds {
  public:
-  struct Period {
-    base::Duration from;
-    base::Duration until;
-  };
-
   // Both must outlive it.
   CallNeeds(const ClientHistory& history, const LedgerModel& model) : history_(history), model_(model) {}
 

@@ -62,18 +62,19 @@ void ClientLink::Start(const std::shared_ptr<Exchange>& exchange) {
 
 void ClientLink::Dial() {
   constexpr base::Duration kDialTimeout = 5s;
-  std::vector<simulation::NodePeer*> ready;
+  last_dial_ = stage_.Now();
+  std::vector<simulation::NodePeer*> choices;
   for (const Stage::Machine& machine : stage_.machines()) {
     if (machine.organization != organization_ || machine.peer->Find(channel_) == nullptr) continue;
-    if (machine.peer->is_ready()) ready.push_back(machine.peer.get());
+    if (stage_.scenario().is_strict ? machine.running : machine.peer->is_ready()) choices.push_back(machine.peer.get());
   }
-  if (ready.empty()) {
+  if (choices.empty()) {
     peer_.clear();
     dial_ =
         host_.executor().After({}, [this] { Dialled(base::Fail(base::ErrorCode::kUnavailable, "no peer is ready")); });
     return;
   }
-  const simulation::NodePeer& chosen = *ready[host_.random().Below(ready.size())];
+  const simulation::NodePeer& chosen = *choices[host_.random().Below(choices.size())];
   peer_ = chosen.name();
   dial_ = host_.transport().Dial(chosen.endpoint(), kDialTimeout, [this](auto made) { Dialled(std::move(made)); });
 }

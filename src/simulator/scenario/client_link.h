@@ -1,5 +1,6 @@
 // A simulated client's connection to one of its organisation's peers, which it reaches as through a load balancer: a
-// new connection goes to any ready peer that has joined the channel.
+// new connection goes to any ready peer that has joined the channel. In a strict run it goes to unready ones too, as
+// from a client that knows the peers' addresses.
 #pragma once
 
 #include <functional>
@@ -18,7 +19,7 @@ class ClientLink {
     std::string method;
     base::Bytes message;
     base::Duration timeout{};
-    // Runs when the request leaves, with the peer's name, which is empty if no peer is ready. It runs again if the peer
+    // Runs when the request leaves, with the peer's name, which is empty if there is none. It runs again if the peer
     // has sent its clients elsewhere without seeing the request.
     std::function<void(const std::string& peer)> on_start{};
     std::function<void(const base::Bytes& response)> on_message{};
@@ -35,6 +36,7 @@ class ClientLink {
   base::Handle Send(Request request);
   // Makes later requests use a new connection.
   void Reconnect() { connection_.reset(); }
+  base::SteadyTime last_dial() const { return last_dial_; }
 
  private:
   struct Exchange;
@@ -49,6 +51,7 @@ class ClientLink {
   const std::string organization_;
   const std::string channel_;
   std::string peer_;
+  base::SteadyTime last_dial_{};
   std::shared_ptr<base::Connection> connection_;
   std::vector<std::shared_ptr<Exchange>> exchanges_;
   std::vector<std::weak_ptr<Exchange>> waiting_;  // These wait for the dial.

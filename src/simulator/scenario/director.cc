@@ -71,13 +71,17 @@ void Director::Perform(Event event) {
 }
 
 void Director::PerformOn(const Event& event, const std::vector<MachineIndex>& machines) {
+  const auto names_of = [this](const std::vector<MachineIndex>& chosen) {
+    Group names;
+    for (const MachineIndex machine : chosen) names.push_back(stage_.machines()[machine].name);
+    return names;
+  };
   Event happening = event;
-  if (!machines.empty()) {
-    happening.who.clear();
-    for (const MachineIndex machine : machines) happening.who.push_back(stage_.machines()[machine].name);
-  }
+  if (!machines.empty()) happening.who = names_of(machines);
+  const auto is_named = [this](const std::string& word) { return !Named(stage_.scenario(), {word}).empty(); };
+  if (!std::ranges::all_of(event.from, is_named)) happening.from = names_of(stage_.Find(event.from, random_));
   on_event_(happening);
-  base::Task end = Strike(event, machines);
+  base::Task end = Strike(happening, machines);
   if (event.lasts && end) After(*event.lasts, std::move(end));
 }
 
@@ -104,6 +108,9 @@ base::Task Director::Strike(const Event& event, const std::vector<MachineIndex>&
       return {};
     case Action::kLosePrivate:
       for (const std::string& channel : event.who) stage_.LosePrivateValue(channel);
+      return {};
+    case Action::kUpgrade:
+      for (const std::string& channel : event.who) stage_.Upgrade(channel, event.collection);
       return {};
     default:
       break;
@@ -151,7 +158,7 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
       return [this, index] { stage_.Freeze(index, false); };
     case Action::kSlowDisk:
       SetCost(host, &simulation::WorkCosts::disk, event.by);
-      return [&host] { SetCost(host, &simulation::WorkCosts::disk, simulation::WorkCosts().disk); };
+      return [&host, cost = stage_.machines()[index].disk_cost] { SetCost(host, &simulation::WorkCosts::disk, cost); };
     case Action::kSlowProcessor:
       SetProcessorCost(host, event.by);
       return [&host] { SetProcessorCost(host, std::nullopt); };
@@ -184,6 +191,9 @@ base::Task Director::HamperServing(const Event& event, MachineIndex index) {
     case Action::kLag:
       SetCost(host, &simulation::WorkCosts::validation_delay, event.by);
       return [&host] { SetCost(host, &simulation::WorkCosts::validation_delay, {}); };
+    case Action::kCrashChaincode:
+      stage_.machines()[index].chaincode->CrashUntil(stage_.Now() + event.lasts.value_or(0s));
+      return {};
     case Action::kDamage:
       stage_.SetDamaged(index, true);
       return [this, index] { stage_.SetDamaged(index, false); };

@@ -38,6 +38,8 @@ constexpr std::array kEventKinds = {
     EventKind{"lag", Action::kLag, Targets::kPeers, kMay, kMust},
     EventKind{"damage", Action::kDamage, Targets::kPeers, kMay},
     EventKind{"losePrivate", Action::kLosePrivate, Targets::kChannels, kNo},
+    EventKind{"crashChaincode", Action::kCrashChaincode, Targets::kPeers, kMust},
+    EventKind{"upgrade", Action::kUpgrade, Targets::kChannels, kNo},
 };
 
 std::string ListText(const Group& words) {
@@ -77,6 +79,7 @@ std::string ToYaml(const Event& event) {
   std::string text = fmt::format("{{at: {}, {}: ", config::FormatDuration(event.at), kind.name);
   text += event.action == Action::kLink ? fmt::format("{{{}}}", ToYaml(event.link)) : ListText(event.who);
   if (!event.channel.empty()) text += ", channel: " + event.channel;
+  if (!event.collection.empty()) text += ", admit: " + ListText(event.collection);
   if (event.by != base::Duration::zero()) text += ", by: " + config::FormatDuration(event.by);
   if (!event.from.empty()) text += ", from: " + ListText(event.from);
   if (event.every != base::Duration::zero()) text += ", every: " + config::FormatDuration(event.every);

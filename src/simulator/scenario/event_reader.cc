@@ -111,6 +111,9 @@ Event ReadEvent(const YamlValue& value, const Scenario& scenario, const Limits& 
                         CheckChannel(field, scenario, event.channel);
                       }});
   }
+  if (kind.action == Action::kUpgrade) {
+    fields.push_back({"admit", [&](const auto& field) { event.collection = ReadMembers(field, scenario); }});
+  }
   if (NeedsApplications(kind.action) && !scenario.has_applications()) {
     value.Fail(fmt::format("{} needs applications; add applications: {{every: 1s}}", kind.name));
   }
@@ -138,6 +141,21 @@ void CheckGroup(const YamlValue& value, const Scenario& scenario, const Group& w
       value.Fail(fmt::format("'{}' is not an orderer; write orderers or {}", word, OrdererName(0)));
     }
   }
+}
+
+std::vector<std::string> ReadMembers(const YamlValue& value, const Scenario& scenario) {
+  std::vector<std::string> members;
+  for (const std::string& name : value.Words()) {
+    if (std::ranges::find(scenario.organizations, name, &Organization::name) == scenario.organizations.end()) {
+      value.Fail(
+          fmt::format("'{}' is not an organisation; the first one is {}", name, scenario.organizations.front().name));
+    }
+    if (Has(members, name)) {
+      value.Fail(fmt::format("{} appears twice; remove one of them", name));
+    }
+    members.push_back(name);
+  }
+  return members;
 }
 
 Link ReadLink(const YamlValue& value, const Scenario& scenario, const Limits& limits) {

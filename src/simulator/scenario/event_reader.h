@@ -1,6 +1,7 @@
 // The events, groups and links of a scenario file. Throws base::YamlError.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "scenario/event_kinds.h"
@@ -14,5 +15,7 @@ void CheckGroup(const YamlValue& value, const Scenario& scenario, const Group& w
 Link ReadLink(const YamlValue& value, const Scenario& scenario, const Limits& limits);
 // `scenario` has everything that events name.
 std::vector<Event> ReadEvents(const YamlValue& value, const Scenario& scenario, const Limits& limits);
+// Reads a list of the scenario's organisations.
+std::vector<std::string> ReadMembers(const YamlValue& value, const Scenario& scenario);
 
 }  // namespace grapevine::scenario

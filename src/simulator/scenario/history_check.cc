@@ -3,15 +3,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "scenario/call_needs.h"
+#include "scenario/excuses.h"
 #include "scenario/figures.h"
 #include "scenario/ledger_model.h"
 #include "scenario/machines.h"
 
 namespace grapevine::scenario {
 namespace {
+
+// A ready peer has all but so many of the blocks that existed when it joined, or that a ready sibling showed a while
+// ago.
+constexpr std::uint64_t kReadyBlocks = 25;
+constexpr base::Duration kReadyLag = 45s;
 
 class HistoryCheck {
  public:
@@ -25,6 +32,7 @@ class HistoryCheck {
     }
     for (const ClientCall& call : history_.calls) CheckCall(call);
     for (const auto& [organization, listener] : history_.listeners) CheckListener(organization, listener);
+    for (const auto& [peer, probes] : history_.probes) CheckReadiness(peer, probes);
     return std::move(broken_);
   }
 
@@ -58,10 +66,14 @@ class HistoryCheck {
     CheckSuccess(call, shown);
     if (!call.status.ok() || call.method == Method::kSubmit) return;
     if (call.method == Method::kCommitStatus) return CheckStatus(call);
+    const bool is_passed_on = excuses_.ForAnotherPeersAnswer(call).has_value();
+    // A peer outside the collection answers a private range without any row.
+    if (is_passed_on && call.method == Method::kEvaluate && call.operation.is_private()) return;
     CheckExecutors(call);
     for (std::uint64_t height = model_.HeightAt(call.ended); height > 0; --height) {
       if (!Matches(call, height)) continue;
-      if (height < shown) Report("staleReads", call, fmt::format("height {}, after {} was shown", height, shown));
+      if (height < shown && !is_passed_on)
+        Report("staleReads", call, fmt::format("height {}, after {} was shown", height, shown));
       return;
     }
     Report("wrongAnswers", call,
@@ -72,21 +84,34 @@ class HistoryCheck {
   bool Matches(const ClientCall& call, std::uint64_t height) const {
     if (call.method == Method::kHeight) return call.height == height;
     const auto sees = [&](const std::string& key, const LedgerModel::Change& change) {
-      return !call.operation.is_range() || !IsPrivateKey(key) || call.result.contains(key + "=") ||
-             needs_.MustHold(call.executors.front(), key, change, {call.started, call.ended});
+      if (!call.operation.is_range() || !IsPrivateKey(key) || call.result.contains(key + "=")) return true;
+      const std::string& peer = call.executors.front();
+      return !excuses_.ForMissingValue(peer, key, change, call.period()) &&
+             (history_.is_strict || needs_.MustHold(peer, key, change, call.period()));
     };
     return call.result == model_.Execute(call.operation, height, sees);
+  }
+
+  // The first endorser executes before the others, and a repeated proposal after the abandoned one.
+  std::optional<base::Duration> StrictTimeLimit(const ClientCall& call) const {
+    if (excuses_.ByNetwork(call)) return std::nullopt;
+    const bool executes = call.method == Method::kEvaluate || call.method == Method::kEndorse;
+    const base::Duration executions = executes ? (call.is_repeated ? 3 : 2) * call.operation.busy() : 0s;
+    return call.is_hasty ? history_.within + executions : std::min(history_.within + executions, call.timeout);
   }
 
   void CheckSuccess(const ClientCall& call, std::uint64_t shown) {
     const base::Duration took = call.ended - call.started;
     if (call.status.ok() && took <= history_.within) return;
-    const auto limit = needs_.TimeLimit(call, shown);
+    const auto limit = history_.is_strict ? StrictTimeLimit(call) : needs_.TimeLimit(call, shown);
     if (!limit) return;
     // Applications cause these failures themselves, at Fabric's peer too.
     const bool is_own_doing =
-        took >= call.timeout || (call.status.message.contains("do not match") && needs_.IsContended(call));
+        history_.is_strict
+            ? call.is_hasty && took >= call.timeout
+            : took >= call.timeout || (call.status.message.contains("do not match") && needs_.IsContended(call));
     if (took <= *limit && (call.status.ok() || is_own_doing)) return;
+    if (excuses_.ByChaincode(call, shown)) return;
     Report("unprovokedFailures", call, "it must succeed within " + FigureText(Unit::kTime, limit->count()));
   }
 
@@ -102,12 +127,47 @@ class HistoryCheck {
   void CheckExecutors(const ClientCall& call) {
     for (const std::string& peer : call.executors) {
       const std::string& organization = history_.organizations.at(peer);
-      if (call.operation.is_private() && !Has(history_.members, organization)) {
+      if (call.operation.is_private() && !history_.IsMember(organization, call.ended)) {
         Report("leakedCalls", call, "executed by the non-member " + peer);
       } else if (call.method == Method::kEvaluate && organization != call.organization &&
-                 needs_.Serves(call.peer, {call.started, call.ended})) {
+                 !excuses_.ForAnotherPeersAnswer(call) &&
+                 (history_.is_strict ? !excuses_.MayBeDown(call.peer, call.period())
+                                     : needs_.Serves(call.peer, call.period()))) {
         Report("leakedCalls", call, "executed outside the organisation, by " + peer);
       }
+    }
+  }
+
+  bool IsCurrent(const std::string& peer, Period period) const {
+    if (history_.is_strict) return !excuses_.MayBeBehind(peer, period);
+    return needs_.IsCurrent(peer, period) && !excuses_.MayAwaitPrivateData(peer, period);
+  }
+
+  // Returns the height that a ready peer must be near at `time`. It cannot know that without the orderers.
+  std::uint64_t HeightForReadiness(const std::string& peer, base::Duration joined, base::Duration time) const {
+    if (excuses_.MayBeMisinformed(peer, {joined, time})) return 0;
+    std::uint64_t height = model_.HeightAt(joined);
+    const Period period{time - kReadyLag, time};
+    for (const auto& [sibling, probes] : history_.probes) {
+      if (sibling == peer || history_.organizations.at(sibling) != history_.organizations.at(peer)) continue;
+      const auto first = std::ranges::lower_bound(probes, period.from, {}, &ClientHistory::Probe::time);
+      const auto end = std::ranges::upper_bound(probes, period.until, {}, &ClientHistory::Probe::time);
+      if (first == end || first->height <= height || !excuses_.Reaches(peer, sibling, period)) continue;
+      if (std::ranges::all_of(first, end, &ClientHistory::Probe::is_ready)) height = first->height;
+    }
+    return height;
+  }
+
+  void CheckReadiness(const std::string& peer, const std::vector<ClientHistory::Probe>& probes) {
+    for (const auto& [time, is_ready, height] : probes) {
+      if (!is_ready && !excuses_.MayBeBehind(peer, {time - kSpreadTime, time})) {
+        return broken_.push_back({kReadinessFigure, time, peer, "the peer is unready without a fault"});
+      }
+      if (!is_ready || height + kReadyBlocks >= model_.HeightAt(time)) continue;
+      const std::uint64_t wanted = HeightForReadiness(peer, probes.front().time, time);
+      if (height + kReadyBlocks >= wanted) continue;
+      return broken_.push_back(
+          {kReadinessFigure, time, peer, fmt::format("the peer is ready at height {} of {}", height, wanted)});
     }
   }
 
@@ -122,7 +182,7 @@ class HistoryCheck {
       if (!is_valid) continue;
       if (event == listener.events.end()) {
         const base::Duration due = history_.end - kSpreadTime;
-        if (history_.blocks[block].time <= due && needs_.IsCurrent(listener.peer, {due, history_.end})) {
+        if (history_.blocks[block].time <= due && IsCurrent(listener.peer, {due, history_.end})) {
           report(history_.end, listener.peer, "still lacks an event", block);
         }
         return;
@@ -138,6 +198,7 @@ class HistoryCheck {
   const ClientHistory& history_;
   const LedgerModel model_{history_};
   const CallNeeds needs_{history_, model_};
+  const Excuses excuses_{history_, model_};
   std::vector<BrokenGuarantee> broken_;
 };
 
@@ -146,7 +207,7 @@ class HistoryCheck {
 std::vector<BrokenGuarantee> CheckHistory(const ClientHistory& history) { return HistoryCheck(history).Run(); }
 
 bool IsForbidden(const ClientHistory& history, const ClientCall& call) {
-  return call.operation.is_private() && !Has(history.members, call.organization);
+  return call.operation.is_private() && !history.IsMember(call.organization, call.ended);
 }
 
 std::string DescribeCall(const ClientCall& call) {

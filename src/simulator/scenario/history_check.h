@@ -13,9 +13,11 @@ namespace grapevine::scenario {
 // Each of these figures counts the violations of one guarantee.
 inline constexpr std::array kGuaranteeFigures = {"wrongTransactions", "wrongAnswers", "staleReads",
                                                  "wrongEvents",       "leakedCalls",  "unprovokedFailures"};
+// Only a strict run has this further one.
+inline constexpr char kReadinessFigure[] = "wrongReadiness";
 
 struct BrokenGuarantee {
-  std::string_view figure;  // one of kGuaranteeFigures
+  std::string_view figure;  // one of the above
   base::Duration time;
   std::string peer;
   std::string text;

@@ -25,8 +25,7 @@ std::optional<std::size_t> LeaderMeter::CountLeaders(const Electorate& electorat
   std::optional<std::size_t> leaders;
   for (const MachineIndex peer : electorate.peers) {
     if (!stage_.IsReachable(peer)) continue;
-    auto* member = stage_.machines()[peer].peer->Find(electorate.channel);
-    leaders = leaders.value_or(0) + (member != nullptr && member->status().leader ? 1 : 0);
+    leaders = leaders.value_or(0) + (stage_.machines()[peer].peer->Leads(electorate.channel) ? 1 : 0);
   }
   return leaders == 1U || Stage::HasMember(electorate.chain, electorate.organization) ? leaders : std::nullopt;
 }

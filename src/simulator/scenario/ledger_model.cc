@@ -42,7 +42,8 @@ void LedgerModel::Commit(const ClientCall& endorsement, state::Version version, 
   const std::uint64_t height = version.block + 1;
   const Operation& operation = endorsement.operation;
   const std::vector<BankWrite> writes = WritesAfter(operation, Read(operation, height, {}));
-  bool is_valid = true;
+  bool is_valid = std::ranges::none_of(
+      history_.upgrades, [&](std::uint64_t block) { return block > endorsement.definition && block < version.block; });
   for (const BankWrite& write : writes) {
     if (new_policies.contains(write.key)) is_valid = false;
     if (write.is_policy) new_policies.insert(write.key);
@@ -68,6 +69,21 @@ const std::vector<LedgerModel::Change>& LedgerModel::ChangesOf(const std::string
   static const std::vector<Change> none;
   const auto found = changes_.find(key);
   return found == changes_.end() ? none : found->second;
+}
+
+bool LedgerModel::HasChanged(const Operation& operation, std::uint64_t lowest, std::uint64_t highest) const {
+  const auto is_between = [&](const Change& change) {
+    return change.version.block >= lowest && change.version.block < highest;
+  };
+  return std::ranges::any_of(KeysRead(operation),
+                             [&](const std::string& key) { return std::ranges::any_of(ChangesOf(key), is_between); });
+}
+
+bool LedgerModel::IsRemoved(const std::string& key, const Change& change, std::uint64_t height) const {
+  if (history_.block_to_live > 0 && change.origin_block + history_.block_to_live + 1 < height) return true;
+  return std::ranges::any_of(ChangesOf(key), [&](const Change& later) {
+    return later.value.empty() && later.version.block > change.origin_block && later.version.block < height;
+  });
 }
 
 const LedgerModel::Change* LedgerModel::Find(const std::string& key, std::uint64_t height) const {

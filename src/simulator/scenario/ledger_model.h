@@ -41,6 +41,10 @@ class LedgerModel {
   const std::vector<Transaction>& transactions() const { return transactions_; }
   // Returns the changes of a key, oldest first.
   const std::vector<Change>& ChangesOf(const std::string& key) const;
+  // Returns whether a key that the operation reads differs between two heights.
+  bool HasChanged(const Operation& operation, std::uint64_t lowest, std::uint64_t highest) const;
+  // Returns whether the holders of a private value have purged it, or let it expire, at `height`.
+  bool IsRemoved(const std::string& key, const Change& change, std::uint64_t height) const;
   // Returns the ClientCall::result of an operation after `height` blocks.
   std::string Execute(const Operation& operation, std::uint64_t height, const Filter& sees = {}) const;
   // Returns the number of blocks that existed at `time`.

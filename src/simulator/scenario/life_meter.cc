@@ -44,7 +44,8 @@ bool LifeMeter::AreModels(MachineIndex one, MachineIndex other) const {
 
 void LifeMeter::Happened(const Event& event) {
   using enum Action;
-  if (Has(std::array{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure, kHostile, kLag}, event.action))
+  if (Has(std::array{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure, kHostile, kLag, kCrashChaincode},
+          event.action))
     return;
   const base::SteadyTime until =
       IsPermanent(event) ? base::SteadyTime::max() : stage_.Now() + event.lasts.value_or(0s) + kLongEnough;

@@ -57,10 +57,13 @@ void ReadMix(const std::optional<YamlValue>& fabric, const std::optional<YamlVal
 // `supply: orderers` has the settings of Fabric 3's sample file.
 std::string DrawMix(base::Random& random, std::size_t peers, const std::string& supply,
                     std::vector<std::string>& settings) {
-  if (random.Chance(1, supply == "orderers" ? 2 : 8)) settings.emplace_back("grapevine.gossip.rescue: true");
-  if (peers < 2 || supply == "relays" || random.Chance(2, 3)) return {};
+  const bool rescues = random.Chance(1, supply == "orderers" ? 2 : 8);
+  if (rescues) settings.emplace_back("grapevine.gossip.rescue: true");
+  if (peers < 2 || supply == "relays" || random.Chance(1, 2)) return {};
   std::string fields = fmt::format("fabric: {}, ", 1 + random.Below(peers - 1));
   if (supply == "leader") fields += random.Chance(1, 2) ? "leader: fabric, " : "leader: grapevine, ";
+  // A rescue strands a static leader of Fabric 3, which the operator is told.
+  if (rescues && supply == "orderers") fields += "fabricVersion: 2, ";
   return fields;
 }
 

@@ -32,6 +32,7 @@ std::vector<Expectation> UsualExpectations(const Scenario& scenario) {
       {"missing", 0},        {"wrongChains", 0},   {"lost", 0},
       {"falseClaims", 0},    {"unjudged", 0},      {"otherStates", 0},
       {"missingPrivate", 0}, {"leakedPrivate", 0}, {"settled", base::Duration(2min).count()}};
+  if (scenario.is_strict) expectations.insert(expectations.end(), {{"stranded", 0}, {kReadinessFigure, 0}});
   if (!scenario.has_applications()) return expectations;
   for (const char* figure : kGuaranteeFigures) expectations.push_back({figure, 0});
   return expectations;
@@ -54,7 +55,7 @@ class ScenarioReader {
         {"orderers", [this](const auto& value) { scenario_.orderers = value.Count(1, limits_.machines); }},
         {"consensus", [this](const auto& value) { ReadConsensus(value); }},
         {"channels", [this](const auto& value) { ReadChannels(value); }},
-        {"privateData", [this](const auto& value) { scenario_.private_data = ReadMembers(value); }},
+        {"privateData", [this](const auto& value) { scenario_.private_data = ReadMembers(value, scenario_); }},
         {"applications", [this](const auto& value) { ReadApplications(value); }},
         {"regions", [this](const auto& value) { ReadRegions(value); }},
         {"links", [this](const auto& value) { ReadLinks(value); }},
@@ -155,6 +156,7 @@ class ScenarioReader {
                      names_relays = true;
                    }},
                   {"fabric", [&](const auto& field) { fabric = field; }},
+                  {"fabricVersion", [&](const auto& field) { organization.fabric_version = field.Count(2, 3); }},
                   {"leader", [&](const auto& field) { leader = field; }},
                   {"gossip", [&](const auto& field) { organization.models_fabric = ReadModelsFabric(field); }},
                   {"anchors", [&](const auto& field) { settings.anchors = field; }},
@@ -214,35 +216,23 @@ class ScenarioReader {
     }
   }
 
-  std::vector<std::string> ReadMembers(const YamlValue& value) const {
-    std::vector<std::string> members;
-    for (const std::string& name : value.Words()) {
-      if (std::ranges::find(scenario_.organizations, name, &Organization::name) == scenario_.organizations.end()) {
-        value.Fail(fmt::format("'{}' is not an organisation; the first one is {}", name,
-                               scenario_.organizations.front().name));
-      }
-      if (Has(members, name)) {
-        value.Fail(fmt::format("{} appears twice; remove one of them", name));
-      }
-      members.push_back(name);
-    }
-    return members;
-  }
-
   void ReadApplications(const YamlValue& value) {
     if (!scenario_.private_data.empty()) value.Fail("applications have their own collection; remove privateData");
     Applications& clients = scenario_.applications;
     clients.calls.assign(kCallKinds.begin(), kCallKinds.end());
-    value.Fields({{"calls", [&](const auto& field) { clients.calls = ReadCalls(field); }},
-                  {"every", [&](const auto& field) { clients.every = field.Time(1ms, limits_.time); }},
-                  {"for", [&](const auto& field) { clients.lasts = field.Time(1s, limits_.time); }},
-                  {"collection", [&](const auto& field) { clients.collection = ReadMembers(field); }},
-                  {"blockToLive", [&](const auto& field) { clients.block_to_live = field.Count(0, limits_.blocks); }},
-                  {"maxPeerCount", [&](const auto& field) { clients.pushes = field.Count(0, limits_.machines); }},
-                  {"size", [&](const auto& field) { clients.bytes = field.Bytes(0, limits_.block_bytes); }},
-                  {"slow", [&](const auto& field) { clients.slow_per_million = field.Share(); }},
-                  {"hasty", [&](const auto& field) { clients.hasty_per_million = field.Share(); }},
-                  {"within", [&](const auto& field) { clients.within = field.Time(1ms, limits_.time); }}});
+    value.Fields(
+        {{"calls", [&](const auto& field) { clients.calls = ReadCalls(field); }},
+         {"every", [&](const auto& field) { clients.every = field.Time(1ms, limits_.time); }},
+         {"for", [&](const auto& field) { clients.lasts = field.Time(1s, limits_.time); }},
+         {"collection", [&](const auto& field) { clients.collection = ReadMembers(field, scenario_); }},
+         {"blockToLive", [&](const auto& field) { clients.block_to_live = field.Count(0, limits_.blocks); }},
+         {"maxPeerCount", [&](const auto& field) { clients.pushes = field.Count(0, limits_.machines); }},
+         {"requiredPeerCount", [&](const auto& field) { clients.acknowledgements = field.Count(0, limits_.machines); }},
+         {"size", [&](const auto& field) { clients.bytes = field.Bytes(0, limits_.block_bytes); }},
+         {"slow", [&](const auto& field) { clients.slow_per_million = field.Share(); }},
+         {"hasty", [&](const auto& field) { clients.hasty_per_million = field.Share(); }},
+         {"within", [&](const auto& field) { clients.within = field.Time(1ms, limits_.time); }}});
+    if (clients.acknowledgements > clients.pushes) value.Fail("requiredPeerCount is above maxPeerCount; raise that");
     for (const Organization& organization : scenario_.organizations) {
       if (organization.name == "OrdererMSP")
         value.Fail("the orderers have the MSP id OrdererMSP; rename that organisation");

@@ -65,7 +65,8 @@ void Recorder::LookAtChannel(MachineIndex peer, const std::string& channel, Stre
   const auto* member = stage_.machines()[peer].peer->Find(channel);
   if (member == nullptr) return;
   const node::ChannelStatus status = member->status();
-  record_.SetProgress(Time(), peer, channel, {.height = status.height, .leader = status.leader});
+  record_.SetProgress(Time(), peer, channel,
+                      {.height = status.height, .leader = stage_.machines()[peer].peer->Leads(channel)});
   if (const auto orderer = OrdererOf(status)) streams.emplace(std::minmax(peer, *orderer));
 }
 

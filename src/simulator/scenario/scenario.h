@@ -44,6 +44,7 @@ struct Organization {
   bool models_fabric = false;               // Its peers follow Fabric's rules for membership and state infos.
   std::vector<std::size_t> fabric_peers{};  // These peers also push, pull, elect and transfer state as Fabric's do.
   std::optional<Program> first_leader{};    // If this is empty, any peer may win the first election.
+  std::uint64_t fabric_version = 3;         // In a strict run, `fabric_peers` pull blocks as this major version does.
 };
 
 struct Channel {
@@ -157,7 +158,7 @@ struct Event {
   Group from{};                           // kCut: the machines to cut them off from; if empty, all others
   Link link{};                            // kLink
   std::string channel{};                  // kLeave
-  std::vector<std::string> collection{};  // kUpgrade: the collection's members from now on; if empty, they stay
+  std::vector<std::string> collection{};  // kUpgrade: the field `admit`, whose organisations join the collection
 };
 
 // Requires that a measured figure (figures.h) is at most `most`.

@@ -14,6 +14,8 @@ namespace grapevine::scenario {
 namespace {
 
 constexpr char kOrdererOrganization[] = "OrdererOrg";
+// Fabric's peer commits blocks much more slowly than it receives them.
+constexpr base::Duration kFabricDiskCost = 2ms;
 
 std::string EndpointOf(const std::string& machine) { return machine + ":7051"; }  // simulation::Host's rule
 
@@ -168,10 +170,12 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
   for (std::size_t i = 0; i < organization.peers; ++i) {
     Machine machine{
         .name = PeerName(organization, i), .organization = organization.name, .log = MakeLog(machines_.size())};
-    machine.peer =
-        std::make_unique<simulation::NodePeer>(world_, authority_, PeerOptions(organization, i, *machine.log));
+    machine.is_fabric = ProgramOf(organization, i) == Program::kFabric;
+    machine.chaincode = std::make_shared<BankService>(/*panics=*/scenario_.is_strict && scenario_.has_applications());
+    machine.peer = std::make_unique<simulation::NodePeer>(world_, authority_, PeerOptions(organization, i, machine));
     machine.host = &machine.peer->host();
-    machine.models_fabric = organization.models_fabric || ProgramOf(organization, i) == Program::kFabric;
+    machine.models_fabric = organization.models_fabric || machine.is_fabric;
+    machine.disk_cost = machine.host->options().costs.disk;
     machine.relay = RelayOf(organization, i);
     machine.joins_later = late.contains(machine.name);
     machine.elects = ConfigurationOf(organization, i).election.use_leader_election;
@@ -184,7 +188,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
 }
 
 simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization, std::size_t index,
-                                               base::LogSink& log) const {
+                                               const Machine& machine) const {
   constexpr std::size_t kBootstrapPeers = 2;
   const config::Configuration core = ConfigurationOf(organization, index);
   simulation::NodePeerOptions options{
@@ -193,14 +197,18 @@ simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization,
       .gossip = node::ToGossipConfig(core),
       .channel = node::ToChannelPeerConfig(core),
       .is_relay = organization.supply == Supply::kRelays && index < organization.relays};
-  options.host.log = &log;
+  options.host.log = machine.log.get();
   options.gossip.models_fabric = organization.models_fabric;
-  options.is_fabric = ProgramOf(organization, index) == Program::kFabric;
+  options.is_fabric = machine.is_fabric;
+  if (machine.is_fabric && scenario_.is_strict) {
+    options.fabric_version = organization.fabric_version;
+    options.host.costs.disk = kFabricDiskCost;
+  }
   options.lets_others_lead = organization.first_leader && organization.first_leader != ProgramOf(organization, index);
   for (std::size_t i = 0; i < std::min(kBootstrapPeers, organization.peers); ++i) {
     options.bootstrap.push_back(EndpointOf(PeerName(organization, i)));
   }
-  if (credentials_ || Has(scenario_.private_data, organization.name)) AddServices(core, index, options);
+  if (credentials_ || Has(scenario_.private_data, organization.name)) AddServices(core, index, machine, options);
   if (const std::string relay = RelayOf(organization, index); !relay.empty()) {
     for (std::size_t i = 0; i < scenario_.orderers; ++i) {
       options.channel.orderer_overrides.push_back(
@@ -214,6 +222,7 @@ void Stage::StartAll() {
   for (MachineIndex i = 0; i < machines_.size(); ++i) {
     if (!machines_[i].joins_later) Start(i);
   }
+  for (const auto& [name, state] : chains_) GiveApprovals(state);
 }
 
 void Stage::Start(MachineIndex index) {
@@ -379,8 +388,7 @@ std::vector<MachineIndex> Stage::Leaders(const std::string& organization, const 
   for (MachineIndex i = 0; i < machines_.size(); ++i) {
     const Machine& machine = machines_[i];
     if (!machine.running || machine.organization.empty() || machine.organization != organization) continue;
-    auto* member = machine.peer->Find(channel);
-    if (member != nullptr && member->status().leader) leaders.push_back(i);
+    if (machine.peer->Leads(channel)) leaders.push_back(i);
   }
   return leaders;
 }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "scenario/application.h"
+#include "scenario/bank_launcher.h"
 #include "scenario/orderer.h"
 #include "scenario/scenario.h"
 #include "simulation/model_orderer.h"
@@ -88,8 +89,11 @@ class Stage {
     bool elects = false;       // It takes part in its organisation's leader elections.
     bool is_draining = false;  // It no longer counts as running.
     bool is_damaged = false;
-    std::set<std::string> left{};  // the channels that it has left for now
-    std::string relay{};           // the peer that stands in for the orderers; empty if there is none
+    std::set<std::string> left{};              // the channels that it has left for now
+    std::string relay{};                       // the peer that stands in for the orderers; empty if there is none
+    bool is_fabric = false;                    // It is one of its organisation's `fabric_peers`.
+    base::Duration disk_cost{};                // the time of an access while the disk has no fault
+    std::shared_ptr<BankService> chaincode{};  // null: an orderer
   };
   struct ChainState {
     const Channel* description = nullptr;
@@ -151,6 +155,8 @@ class Stage {
   // Restarts a peer with wrong commit hashes, or repairs it by a restart without its world states.
   void SetDamaged(MachineIndex index, bool damaged);
   void LosePrivateValue(const std::string& channel);
+  // Orders a block with the chaincode's next definition. It has the other package, and adds `admit` to the collection.
+  void Upgrade(const std::string& channel, const std::vector<std::string>& admit);
 
   // Changes links until it is taken back with what this returns. Of several changes the last one counts.
   std::uint64_t SetLink(const Link& link);
@@ -175,10 +181,12 @@ class Stage {
   void AddChain(ChainState& state);
   std::vector<simulation::Host*> EndorsersOf(const ChainState& state);
   simulation::NodePeerOptions PeerOptions(const Organization& organization, std::size_t index,
-                                          base::LogSink& log) const;
+                                          const Machine& machine) const;
   static std::unique_ptr<const testnet::Network> IssueCredentials(const Scenario& scenario);
-  void AddServices(const config::Configuration& core, std::size_t index, simulation::NodePeerOptions& options) const;
+  void AddServices(const config::Configuration& core, std::size_t index, const Machine& machine,
+                   simulation::NodePeerOptions& options) const;
   void Broadcast(const std::string& channel, std::string envelope);
+  void GiveApprovals(const ChainState& state);
   static void EndDrain(Machine& machine);
   void JoinChannel(Machine& machine, const ChainState& state);
   void Announce(const std::string& channel);

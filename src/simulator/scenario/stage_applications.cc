@@ -5,10 +5,35 @@
 #include "msp/msp_folder.h"
 #include "msp/pem.h"
 #include "scenario/bank_launcher.h"
+#include "scenario/machines.h"
 #include "scenario/stage.h"
 #include "state/state_keys.h"
 
 namespace grapevine::scenario {
+namespace {
+
+// Offers a peer the private data of an approval until it has stored it, as if it had endorsed that transaction.
+struct ApprovalOffer {
+  void operator()() const {
+    constexpr base::Duration kBetweenOffers = 500ms;
+    if (*is_stored) return;
+    world.After(kBetweenOffers, *this);
+    node::ChannelPeer* const joined = peer.Find(channel);
+    if (joined == nullptr) return;
+    const auto done = [stored = is_stored](const base::Result<void>& result) {
+      *stored = *stored || result.has_value();
+    };
+    joined->private_data()->Distribute(approval.transaction, peer.height(channel), {approval.set}, done).Detach();
+  }
+
+  simulation::World& world;
+  simulation::NodePeer& peer;
+  std::string channel;
+  TransactionMaker::Approval approval;
+  std::shared_ptr<bool> is_stored = std::make_shared<bool>(false);
+};
+
+}  // namespace
 
 std::unique_ptr<const testnet::Network> Stage::IssueCredentials(const Scenario& scenario) {
   if (!scenario.has_applications()) return nullptr;
@@ -25,7 +50,7 @@ const testnet::Organization& Stage::CredentialsOf(const std::string& organizatio
   return *std::ranges::find(credentials_->organizations(), organization, &testnet::Organization::msp_id);
 }
 
-void Stage::AddServices(const config::Configuration& core, std::size_t index,
+void Stage::AddServices(const config::Configuration& core, std::size_t index, const Machine& machine,
                         simulation::NodePeerOptions& options) const {
   const testnet::Organization& organization = CredentialsOf(options.organization);
   const testnet::Member& member = organization.nodes[credentials_ ? index : 0];
@@ -37,8 +62,11 @@ void Stage::AddServices(const config::Configuration& core, std::size_t index,
   applications.identity = member.SerializedIdentity();
   // These signatures are deterministic, so that every run has the same bytes.
   applications.sign = [key = member.key](base::ByteView message) { return base::Bytes(key.Sign(message)); };
-  applications.make_launcher = MakeBankLauncher;
-  applications.packages = {{kBankPackage, kBank}};
+  applications.make_launcher = [service = machine.chaincode](simulation::Host& host) {
+    return MakeBankLauncher(host, service);
+  };
+  applications.packages = {{kBankPackage, kBank}, {kOtherBankPackage, kBank}};
+  if (options.fabric_version > 0) applications.configuration.always_listed = true;  // Fabric's peer never withdraws.
   if (credentials_ == nullptr) {
     applications.configuration.always_listed = true;  // No application could be misled.
     return;
@@ -61,6 +89,26 @@ void Stage::Broadcast(const std::string& channel, std::string envelope) {
 
 void Stage::LosePrivateValue(const std::string& channel) {
   Broadcast(channel, chains_.at(channel).transactions->WithLostValue());
+}
+
+void Stage::Upgrade(const std::string& channel, const std::vector<std::string>& admit) {
+  ChainState& state = chains_.at(channel);
+  for (const std::string& name : admit) {
+    if (HasMember(state, name) && !Has(state.private_members, name)) state.private_members.push_back(name);
+  }
+  state.transactions->Upgrade(state.private_members, scenario_.applications);
+  state.chain->Order(state.transactions->Definition());
+  GiveApprovals(state);
+  Announce(channel);
+}
+
+void Stage::GiveApprovals(const ChainState& state) {
+  if (!state.transactions) return;
+  const auto& approvals = state.transactions->approvals();
+  for (const Machine& machine : machines_) {
+    const auto own = approvals.find(machine.organization);
+    if (own != approvals.end()) ApprovalOffer{world_, *machine.peer, state.description->name, own->second}();
+  }
 }
 
 void Stage::Drain(MachineIndex index) {

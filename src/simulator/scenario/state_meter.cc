@@ -22,7 +22,8 @@ StateMeter::Standing StateMeter::StandingOf(const Stage::ChainState& state, node
   Standing standing{.unjudged = state.chain->height() - peer.follower()->height()};
   if (!is_member || !state.application) return standing;
   std::uint64_t held = 0;
-  for (const auto& [collection, use] : peer.private_data()->collections()) held += use.held;
+  for (const auto& [collection, use] : peer.private_data()->collections())
+    held += collection.first == kBank ? use.held : 0;
   standing.missing = state.application->private_sets() - std::min(held, state.application->private_sets());
   return standing;
 }
@@ -41,8 +42,9 @@ bool StateMeter::AllIsJudged() const {
 void StateMeter::LookClosely() {
   ForEach([&](const std::string& name, const Stage::ChainState& state, MachineIndex index, node::ChannelPeer& peer) {
     if (!Has(state.private_members, stage_.machines()[index].organization) &&
-        std::ranges::any_of(peer.private_data()->collections(),
-                            [](const auto& entry) { return entry.second.held + entry.second.expired > 0; })) {
+        std::ranges::any_of(peer.private_data()->collections(), [](const auto& entry) {
+          return entry.first.first == kBank && entry.second.held + entry.second.expired > 0;
+        })) {
       strangers_.insert(index);
     }
     if (stage_.machines()[index].is_damaged) return;

@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "config/value.h"
 #include "scenario/event_kinds.h"
+#include "scenario/machines.h"
 #include "scenario/mix.h"
 
 namespace grapevine::scenario {
@@ -118,8 +119,8 @@ class Swarm {
         if (random_.Chance(1, std::size(kSettings))) settings.emplace_back(setting);
       }
       const bool models_fabric = is_mixed && i > 1 && random_.Chance(1, 2);
-      // Applications expect answers sooner than Fabric's election and pull bring blocks.
-      const std::string mix = has_applications_ || is_consortium_ ? "" : DrawMix(mixes_, peers, supply, settings);
+      const std::string mix = is_consortium_ ? "" : DrawMix(mixes_, peers, supply, settings);
+      if (has_applications_) AdaptToApplications(!mix.empty(), settings);
       // This setting shortens the expiration timeout to 10 s. A Fabric peer neither says so nor asks before it expires.
       if (models_fabric || !mix.empty()) std::erase(settings, "peer.gossip.aliveTimeInterval: 2s");
       DrawAliveTimes(models_fabric || !mix.empty(), settings);
@@ -132,6 +133,16 @@ class Swarm {
       text += fmt::format("  {}: 1\n", gone_.back());
     }
     return text;
+  }
+
+  void AdaptToApplications(bool is_mixed, Words& settings) {
+    // Few faults outlast the sample's threshold.
+    if (settings_random_.Chance(1, 3)) settings.emplace_back("peer.gossip.pvtData.pullRetryThreshold: 10s");
+    // With these settings, Fabric's peers miss pushed blocks without any fault.
+    std::erase_if(settings, [&](const std::string& key) {
+      return is_mixed && (key.contains("propagatePeerNum") || key.contains("maxBlockCountToStore") ||
+                          key.contains("blockBufferSize"));
+    });
   }
 
   // Organisations do not agree on their times. Fabric's peers lose each other with short ones, so they get only long
@@ -201,9 +212,13 @@ class Swarm {
     }
     std::string text =
         fmt::format("applications:\n  calls: [{}]\n  every: {}s\n", fmt::join(calls, ", "), organizations_.size());
-    text += fmt::format("  collection: [{}]\n", fmt::join(DrawSomeOrganizations(3), ", "));
+    const Words members = DrawSomeOrganizations(3);
+    text += fmt::format("  collection: [{}]\n", fmt::join(members, ", "));
     text += fmt::format("  blockToLive: {}\n", OneOf({0, 3, 10}));
-    text += fmt::format("  maxPeerCount: {}\n", OneOf({0, 1, 3}));
+    const int pushes = OneOf({0, 1, 3});
+    text += fmt::format("  maxPeerCount: {}\n", pushes);
+    const bool has_receiver = pushes > 0 && (members.size() > 1 || Has(peers_, "peer1." + members.front()));
+    if (has_receiver && settings_random_.Chance(1, 2)) text += "  requiredPeerCount: 1\n";
     text += fmt::format("  slow: {}%\n", OneOf({0, 10, 50}));
     text += fmt::format("  hasty: {}%\n", OneOf({0, 5, 30}));
     if (random_.Chance(1, 3)) text += fmt::format("links: [{{latency: {}ms}}]\n", OneOf({5, 30}));
@@ -314,6 +329,7 @@ class Swarm {
     std::string text = fmt::format("  - {{at: {}, ", Time(0s, kTrouble - 2s));
     text += fmt::format("{}: {}", kind.name, DrawTargets(kind));
     if (kind.action == Action::kLeave) text += ", channel: " + OneOf(channels_);
+    if (kind.action == Action::kUpgrade && random_.Chance(2, 3)) text += ", admit: " + OneOf(organizations_);
     if (kind.by != Need::kNo) text += ", by: " + DrawMeasure(kind.action);
     if (kind.from != Need::kNo && random_.Chance(1, 2)) text += ", from: " + DrawMachines();
     if (kind.every != Need::kNo && random_.Chance(1, 5)) text += ", every: " + Time(100ms, is_consortium_ ? 500ms : 4s);
@@ -326,7 +342,8 @@ class Swarm {
     for (const EventKind& kind : EventKinds()) {
       if (kind.action == Action::kSlowProcessor && !is_consortium_) continue;  // A few peers keep no processor busy.
       if (NeedsApplications(kind.action) && !has_applications_) continue;
-      if (random_.Chance(NeedsApplications(kind.action) ? 2 : 1, 3)) kinds.push_back(&kind);
+      const bool is_preferred = has_applications_ && (NeedsApplications(kind.action) || kind.action == Action::kCut);
+      if (random_.Chance(is_preferred ? 2 : 1, 3)) kinds.push_back(&kind);
     }
     std::string text;
     if (!gone_.empty()) text += fmt::format("  - {{at: 0s, powerLoss: [{}]}}\n", fmt::join(gone_, ", "));

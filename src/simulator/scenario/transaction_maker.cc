@@ -10,8 +10,10 @@
 #include "ledger/block.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
 #include "ledger/rwset/rwset.pb.h"
+#include "ledger/transaction_id.h"
 #include "peer/collection.pb.h"
 #include "peer/endorser.pb.h"
+#include "peer/lifecycle/lifecycle.pb.h"
 #include "peer/proposal.pb.h"
 #include "peer/transaction.pb.h"
 #include "scenario/machines.h"
@@ -40,12 +42,14 @@ testnet::ChannelOptions OptionsOf(const Channel& channel) {
   return options;
 }
 
-std::string CollectionOf(const std::vector<std::string>& members, const Applications& settings) {
+std::string CollectionOf(const std::vector<std::string>& members, const Applications& settings,
+                         const std::string& name = kBankCollection) {
   protos::CollectionConfigPackage package;
   auto& collection = *package.add_config()->mutable_static_collection_config();
   const std::string any_member = validation::MembersPolicy(1, members);
-  collection.set_name(kBankCollection);
+  collection.set_name(name);
   collection.set_maximum_peer_count(static_cast<std::int32_t>(settings.pushes));
+  collection.set_required_peer_count(static_cast<std::int32_t>(settings.acknowledgements));
   collection.set_block_to_live(settings.block_to_live);
   collection.mutable_member_orgs_policy()->mutable_signature_policy()->ParseFromString(any_member);
   if (!settings.calls.empty()) {  // Only then do the members have real identities.
@@ -55,7 +59,17 @@ std::string CollectionOf(const std::vector<std::string>& members, const Applicat
   return package.SerializeAsString();
 }
 
-// Returns the results of a transaction that writes private values which no peer has.
+std::string PrivateWrites(const std::map<std::string, std::string>& values) {
+  kvrwset::KVRWSet set;
+  for (const auto& [key, value] : values) {
+    kvrwset::KVWrite& write = *set.add_writes();
+    write.set_key(key);
+    write.set_value(value);
+  }
+  return set.SerializeAsString();
+}
+
+// Returns the results of a transaction that writes private values.
 std::string HashedResults(const std::string& chaincode, const std::string& collection,
                           const std::map<std::string, std::string>& values) {
   kvrwset::HashedRWSet hashes;
@@ -70,7 +84,7 @@ std::string HashedResults(const std::string& chaincode, const std::string& colle
   rwset::CollectionHashedReadWriteSet& hashed = *set.add_collection_hashed_rwset();
   hashed.set_collection_name(collection);
   hashed.set_hashed_rwset(hashes.SerializeAsString());
-  hashed.set_pvt_rwset_hash(crypto::Sha256(hashed.hashed_rwset()).ToString());
+  hashed.set_pvt_rwset_hash(crypto::Sha256(PrivateWrites(values)).ToString());
   return results.SerializeAsString();
 }
 
@@ -87,8 +101,21 @@ std::map<std::string, std::string> WritesOf(const testnet::Invocation& invocatio
   return written;
 }
 
-// An organisation approves the definition. Its peers need only the hashes of that.
-testnet::Invocation Approve(const testnet::Invocation& definition, const std::string& organization) {
+// A later definition reads nothing, so that it is valid at any height.
+testnet::Invocation DefineBank(std::int64_t sequence, const std::string& collections) {
+  testnet::Invocation definition = testnet::CommitDefinition(kBank, {}, collections);
+  if (sequence == 1) return definition;
+  ::lifecycle::StateData number;
+  number.set_int64(sequence);
+  testnet::Results results;
+  auto& writes = results[definition.chaincode].writes = WritesOf(definition);
+  writes[testnet::SequenceKey(kBank)] = Encode(number);
+  definition.results = Encode(results);
+  return definition;
+}
+
+// Returns what an organisation writes to approve the definition.
+std::map<std::string, std::string> ApprovalOf(const testnet::Invocation& definition) {
   const auto defined = WritesOf(definition);
   const auto terms = chaincode::ReadDefinition(
       [&](const std::string& key) -> base::Result<std::optional<std::string>> {
@@ -103,12 +130,8 @@ testnet::Invocation Approve(const testnet::Invocation& definition, const std::st
         approval[key] = value;
         return base::Result<void>();
       },
-      kBank, (*terms)->sequence, (*terms)->parameters, kBankPackage);
-  const std::string collection = std::string(validation::kImplicitCollectionPrefix) + organization;
-  return {.chaincode = definition.chaincode,
-          .version = definition.version,
-          .arguments = {"ApproveChaincodeDefinitionForMyOrg"},
-          .results = HashedResults(definition.chaincode, collection, approval)};
+      kBank, (*terms)->sequence, (*terms)->parameters, (*terms)->sequence % 2 == 1 ? kBankPackage : kOtherBankPackage);
+  return approval;
 }
 
 }  // namespace
@@ -142,10 +165,25 @@ std::string TransactionMaker::Configuration() {
 }
 
 std::vector<std::string> TransactionMaker::Definition() {
-  const testnet::Invocation definition = testnet::CommitDefinition(kBank, {}, collections_);
+  const testnet::Invocation definition = DefineBank(sequence_, collections_);
   std::vector<std::string> transactions{Make(definition)};
-  for (const testnet::Member* peer : endorsers_) transactions.push_back(Make(Approve(definition, peer->msp_id)));
+  const auto approval = ApprovalOf(definition);
+  for (const testnet::Member* peer : endorsers_) {
+    const std::string collection = std::string(validation::kImplicitCollectionPrefix) + peer->msp_id;
+    transactions.push_back(Make({.chaincode = definition.chaincode,
+                                 .version = definition.version,
+                                 .arguments = {"ApproveChaincodeDefinitionForMyOrg"},
+                                 .results = HashedResults(definition.chaincode, collection, approval)}));
+    approvals_[peer->msp_id] = {ledger::TransactionId(transactions.back()),
+                                {definition.chaincode, collection, base::Bytes(PrivateWrites(approval)),
+                                 base::Bytes(CollectionOf({peer->msp_id}, {.pushes = 0}, collection))}};
+  }
   return transactions;
+}
+
+void TransactionMaker::Upgrade(const std::vector<std::string>& members, const Applications& settings) {
+  ++sequence_;
+  collections_ = CollectionOf(members, settings);
 }
 
 std::string TransactionMaker::Public(std::size_t bytes) {

@@ -3,12 +3,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/transport.h"
 #include "common/common.pb.h"
+#include "privatedata/set_distributor.h"
 #include "scenario/scenario.h"
 #include "testnet/block_maker.h"
 #include "testnet/transactions.h"
@@ -21,6 +23,12 @@ class TransactionMaker {
   struct Proposal {
     std::string id;
     base::Bytes bytes;  // a serialised protos.SignedProposal
+  };
+
+  // The private data of an organisation's approval, without which its peers would hold that block back.
+  struct Approval {
+    std::string transaction;  // its id
+    privatedata::EndorsedSet set;
   };
 
   // Returns the one organisation that signs all transactions of a scenario without applications.
@@ -36,6 +44,10 @@ class TransactionMaker {
   std::string Genesis() const;
   std::vector<std::string> Definition();
   std::string Configuration();  // each follows the one before
+  // Returns the approvals of the last Definition, by organisation.
+  const std::map<std::string, Approval>& approvals() const { return approvals_; }
+  // Makes Definition return the chaincode's next sequence, whose collection has these members.
+  void Upgrade(const std::vector<std::string>& members, const Applications& settings);
 
   std::string Public(std::size_t bytes);  // endorsed elsewhere
   // Returns a transaction that writes a new private key, whose value no peer has.
@@ -57,6 +69,8 @@ class TransactionMaker {
   std::string channel_;
   std::string collections_;  // serialised protos.CollectionConfigPackage
   testnet::BlockMaker configurations_;
+  std::map<std::string, Approval> approvals_;
+  std::int64_t sequence_ = 1;
   std::uint64_t made_ = 0;
 };
 

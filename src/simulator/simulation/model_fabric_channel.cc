@@ -7,7 +7,7 @@
 
 namespace grapevine::simulation {
 
-void ConfigureAsFabric(node::NodeConfig& config) {
+void ConfigureAsFabric(node::NodeConfig& config, bool is_strict) {
   config.gossip.models_fabric = true;
   config.gossip.emitter.batches_blocks = true;
   config.gossip.channel.pull.waits_full_time = true;
@@ -17,15 +17,20 @@ void ConfigureAsFabric(node::NodeConfig& config) {
   node::ChannelPeerConfig& channel = config.channel;
   channel.committer.window = std::max(channel.state.buffer_blocks, channel.state.batch_blocks + 1);
   channel.election.use_leader_election = channel.state.enabled = channel.state.rescue = false;
+  if (!is_strict) return;
+  channel.committer.max_commits = 1;
+  channel.election.org_leader = false;
 }
 
 ModelFabricChannel::ModelFabricChannel(base::Environment environment, node::Node& node, std::string channel,
-                                       const node::ChannelPeerConfig& config, base::Duration election_delay)
+                                       const node::ChannelPeerConfig& config, base::Duration election_delay,
+                                       std::optional<ModelFabricDelivery::Setup> delivery)
     : environment_(std::move(environment)),
       node_(node),
       channel_(std::move(channel)),
       election_config_(config.election),
-      state_config_(config.state) {
+      state_config_(config.state),
+      delivery_setup_(std::move(delivery)) {
   gossip::Dispatcher& dispatcher = node_.gossip().dispatcher();
   if (election_config_.use_leader_election) {
     election_delay_ = environment_.executor.After(election_delay, [this] { JoinElection(); });
@@ -42,9 +47,16 @@ ModelFabricChannel::ModelFabricChannel(base::Environment environment, node::Node
 
 void ModelFabricChannel::JoinElection() {
   if (election_) return;
-  election_.emplace(environment_, node_.gossip(), channel_, election_config_, [this](bool leads) {
-    if (node::ChannelPeer* peer = node_.FindChannel(channel_)) peer->SetStaticLeader(leads);
-  });
+  election_.emplace(environment_, node_.gossip(), channel_, election_config_, [this](bool leads) { SetLeader(leads); });
+}
+
+void ModelFabricChannel::SetLeader(bool leads) {
+  delivery_.reset();
+  if (delivery_setup_) {
+    if (leads) delivery_.emplace(node_, *delivery_setup_);
+  } else if (node::ChannelPeer* peer = node_.FindChannel(channel_)) {
+    peer->SetStaticLeader(leads);
+  }
 }
 
 void ModelFabricChannel::AwaitCheck() {

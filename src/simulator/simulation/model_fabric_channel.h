@@ -6,22 +6,30 @@
 #include <string>
 
 #include "node/node.h"
+#include "simulation/model_fabric_delivery.h"
 #include "simulation/model_fabric_election.h"
 
 namespace grapevine::simulation {
 
 // Selects Fabric's push and pull, and switches off what ModelFabricChannel replaces.
-void ConfigureAsFabric(node::NodeConfig& config);
+// A strict model commits one block at a time, so that a burst overflows its buffer.
+void ConfigureAsFabric(node::NodeConfig& config, bool is_strict);
 
 // Runs Fabric's election and state transfer for one channel of such a node, on its executor. The node must outlive it.
 class ModelFabricChannel {
  public:
   // `config` has the operator's settings. The peer joins the election after `election_delay`, or when it hears a
-  // leader.
+  // leader. Without `delivery`, it pulls blocks with Grapevine's client.
   ModelFabricChannel(base::Environment environment, node::Node& node, std::string channel,
-                     const node::ChannelPeerConfig& config, base::Duration election_delay);
+                     const node::ChannelPeerConfig& config, base::Duration election_delay,
+                     std::optional<ModelFabricDelivery::Setup> delivery);
   ModelFabricChannel(const ModelFabricChannel&) = delete;
   ModelFabricChannel& operator=(const ModelFabricChannel&) = delete;
+
+  // Stops the delivery of blocks, or starts it anew.
+  void SetLeader(bool leads);
+  bool is_delivering() const { return delivery_.has_value(); }
+  std::optional<std::uint64_t> skipped_block() const { return delivery_ ? delivery_->skipped_block() : std::nullopt; }
 
  private:
   void JoinElection();
@@ -34,6 +42,8 @@ class ModelFabricChannel {
   std::string channel_;
   election::ElectionConfig election_config_;
   statetransfer::StateTransferConfig state_config_;
+  std::optional<ModelFabricDelivery::Setup> delivery_setup_;
+  std::optional<ModelFabricDelivery> delivery_;
   std::optional<ModelFabricElection> election_;
   base::Handle election_delay_;
   base::Handle declarations_;

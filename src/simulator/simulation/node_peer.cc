@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "delivery/orderer_endpoints.h"
 #include "node/peer_assembly.h"
 #include "node/peer_readiness.h"
 #include "simulation/model_fabric_channel.h"
@@ -64,7 +65,7 @@ base::Result<void> NodePeer::Start() {
   if (!private_data) return std::unexpected(private_data.error());
   private_data_ = std::move(*private_data);
   node::NodeConfig config{.gossip = options_.gossip, .channel = options_.channel};
-  if (options_.is_fabric) ConfigureAsFabric(config);
+  if (options_.is_fabric) ConfigureAsFabric(config, /*is_strict=*/options_.fabric_version > 0);
   election_delay_ = {};
   if (std::exchange(options_.lets_others_lead, false)) {
     election::ElectionConfig& election = config.channel.election;
@@ -217,9 +218,35 @@ void NodePeer::TakePart(const std::string& name) {
        .private_data = private_data_.get(),
        .state = channel.judges ? &states_.try_emplace(name, disk_, "state/" + name).first->second : nullptr,
        .judged = std::move(judged)});
-  if (!options_.is_fabric) return;
-  fabric_channels_[name] =
-      std::make_unique<ModelFabricChannel>(host_.environment(), node(), name, options_.channel, election_delay_);
+  if (options_.is_fabric) AddModel(channel);
+}
+
+// Fabric's client for a BFT ordering service asks for the block that it expects, as Grapevine's does.
+void NodePeer::AddModel(const JoinedChannel& channel) {
+  const node::ChannelPeerConfig& config = options_.channel;
+  const delivery::OrdererSources& sources = channel.configuration.orderers;
+  std::optional<ModelFabricDelivery::Setup> delivery;
+  if (options_.fabric_version > 0 && !delivery::IsByzantine(config.deliver, sources)) {
+    delivery.emplace(ModelFabricDelivery::Setup{
+        .context = {host_.environment(), *dialer_, *crypto_, channel.name, identity_, config.deliver.conn_timeout},
+        .orderers = delivery::OrdererAddresses(sources, config.orderer_overrides),
+        .config = config.deliver,
+        .counts_blocks = options_.fabric_version >= 3});
+  }
+  const auto& model = fabric_channels_[channel.name] = std::make_unique<ModelFabricChannel>(
+      host_.environment(), node(), channel.name, config, election_delay_, std::move(delivery));
+  if (options_.fabric_version > 0 && config.election.org_leader) model->SetLeader(true);
+}
+
+ModelFabricChannel* NodePeer::FindModel(const std::string& channel) {
+  const auto found = fabric_channels_.find(channel);
+  return found == fabric_channels_.end() ? nullptr : found->second.get();
+}
+
+bool NodePeer::Leads(const std::string& channel) {
+  const ModelFabricChannel* const model = FindModel(channel);
+  const node::ChannelPeer* const joined = Find(channel);
+  return joined != nullptr && ((model != nullptr && model->is_delivering()) || joined->status().leader);
 }
 
 base::Result<node::AppliedConfiguration> NodePeer::Apply(JoinedChannel& channel, const base::Bytes& block) {

@@ -62,6 +62,8 @@ struct NodePeerOptions {
   std::optional<ApplicationOptions> applications{};
   bool is_fabric = false;         // The peer pushes, pulls, elects and transfers state as Fabric's does.
   bool lets_others_lead = false;  // After its first start, the peer waits up to a minute for another one to be elected.
+  // If this is 2 or 3, a peer with `is_fabric` also pulls and commits blocks as that major version of Fabric does.
+  std::uint64_t fabric_version = 0;
 };
 
 // Owns the host's process and disk: Stop, Crash and Restart are the ways of a process to end and begin. Calls come from
@@ -109,6 +111,10 @@ class NodePeer {
   channel::GossipService& gossip() { return node().gossip(); }
   // Null if it is not joined, or its genesis block not durable yet.
   node::ChannelPeer* Find(const std::string& channel) { return running() ? node().FindChannel(channel) : nullptr; }
+  // Returns null unless the peer is a model of Fabric's, and takes part in the channel.
+  ModelFabricChannel* FindModel(const std::string& channel);
+  // Returns whether the peer is a static or elected leader in the channel.
+  bool Leads(const std::string& channel);
   // Durable blocks as the ledger says; 0 while it is down.
   std::uint64_t height(const std::string& channel) const;
   const ledger::Ledger& ledger(const std::string& channel) const { return *ledgers_.at(channel); }
@@ -127,6 +133,7 @@ class NodePeer {
   void AddApplications(const ApplicationOptions& applications, node::NodeSetup& setup);
   base::Result<void> Open(const std::string& name);
   void TakePart(const std::string& name);
+  void AddModel(const JoinedChannel& channel);
   base::Result<node::AppliedConfiguration> Apply(JoinedChannel& channel, const base::Bytes& block);
   void Destroy();
 

@@ -4,8 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "crypto/hash.h"
+#include "scenario/disturbances.h"
 #include "scenario/ledger_model.h"
-#include "scenario/scenario.h"
+#include "scenario/reader.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -18,6 +19,8 @@ class HistoryCheckTest : public ::testing::Test {
 
   HistoryCheckTest() {
     history_.organizations = {{"a", "A"}, {"b", "B"}, {"c", "C"}, {"orderer", ""}};
+    for (const char* peer : {"a", "b", "c"}) history_.peers[peer] = {{peer}, "", 60s};
+    history_.rejoin_time = 35s;
     history_.members = {"A", "B"};
     history_.endorsements = 2;
     history_.within = 1s;
@@ -36,6 +39,7 @@ class HistoryCheckTest : public ::testing::Test {
                                                   .peer = "a",
                                                   .transaction = operation.first,
                                                   .operation = operation,
+                                                  .dialled = time,
                                                   .started = time,
                                                   .ended = time + 10ms,
                                                   .result = result,
@@ -172,6 +176,99 @@ TEST_F(HistoryCheckTest, EndorsersMayDifferOnlyAboutAKeyThatHasJustChanged) {
   Refuse(Add(Method::kEndorse, 10s, {Function::kTransfer, "a2", "a3"}), "do not match");
   Refuse(Add(Method::kEndorse, 30s, {Function::kTransfer, "a1", "a2"}), "do not match");
   EXPECT_EQ(Broken(), "unprovokedFailures;unprovokedFailures;");
+}
+
+TEST_F(HistoryCheckTest, OnlyAMembersCommitStatusMayWaitForALostValue) {
+  history_.lost_values = {15s};
+  ClientCall& status = Add(Method::kCommitStatus, 20s, {.first = "p0"});
+  status.height = 3;
+  status.is_valid = true;
+  status.ended = 76s;
+  EXPECT_EQ(Broken(), "");
+  status.peer = "c";
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
+class StrictHistoryTest : public HistoryCheckTest {
+ protected:
+  using Effect = Disturbance::Effect;
+
+  StrictHistoryTest() { history_.is_strict = true; }
+
+  void Disturb(Effect effect, const std::string& machine, const std::string& other = "") {
+    history_.disturbances.push_back({effect, {18s, 100s}, machine, other});
+  }
+  static void TimeOut(ClientCall& call) {
+    call.timeout = 5s;
+    call.ended = call.started + call.timeout;
+    call.status = {base::StatusCode::kDeadlineExceeded, "", ""};
+  }
+};
+
+TEST_F(StrictHistoryTest, AnEvaluationAtARunningPeerMustSucceed) {
+  TimeOut(Read(30s, ""));
+  for (const char* other : {"b", "c", "orderer"}) Disturb(Effect::kApart, "a", other);
+  Disturb(Effect::kLate, "a");
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+  Disturb(Effect::kGone, "a");
+  EXPECT_EQ(Broken(), "");
+  Refuse(Read(111s, ""));
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
+TEST_F(StrictHistoryTest, APrivateRowMayBeAbsentOnlyFromTheThresholdUntilItsHolderIsBack) {
+  Disturb(Effect::kApart, "b", "a");
+  ClientCall& list = ListPrivate("p0=-7;", "p0=-7;");
+  for (const base::Duration time : {79s, 81s, 141s}) {
+    list.started = list.ended = time;
+    EXPECT_EQ(Broken(), time == 81s ? "" : "wrongAnswers;");
+  }
+}
+
+TEST_F(StrictHistoryTest, OnlyASilentPeerMakesAnEndorsementTimeOut) {
+  TimeOut(Add(Method::kEndorse, 30s, {Function::kOpen, "n1"}));
+  Disturb(Effect::kGone, "c");
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+  Disturb(Effect::kSlow, "c");
+  EXPECT_EQ(Broken(), "");
+  Refuse(Add(Method::kEndorse, 30s, {Function::kOpen, "n2"}));
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
+TEST_F(StrictHistoryTest, AMemberWithoutOrderersMustAcknowledge) {
+  history_.acknowledgements = 1;
+  Refuse(Add(Method::kEndorse, 30s, {Function::kTransfer, "p2", "p3"}));
+  Disturb(Effect::kApart, "b", "orderer");
+  Disturb(Effect::kGone, "c");
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+  Disturb(Effect::kGone, "b");
+  EXPECT_EQ(Broken(), "");
+}
+
+TEST_F(StrictHistoryTest, AnUpgradeInvalidatesEarlierEndorsements) {
+  history_.upgrades = {1};
+  EXPECT_EQ(Broken(), "wrongEvents;");
+  history_.calls[1].definition = 1;
+  EXPECT_EQ(Broken(), "");
+}
+
+TEST_F(StrictHistoryTest, FindsWrongReadiness) {
+  history_.blocks.resize(50, {21s, {}});
+  history_.probes["a"] = {{30s, true, 50}};
+  history_.probes["b"] = {{30s, true, 10}};
+  history_.probes["c"] = {{30s, false, 50}};
+  EXPECT_EQ(Broken(), "wrongReadiness;wrongReadiness;");
+}
+
+TEST(Disturbances, SmallFaultsExcuseNothing) {
+  const auto count = [](const std::string& event) {
+    const Scenario scenario = ReadScenario("organizations: {org1: 2}\nevents: [{at: 1s, " + event + "}]", "").value();
+    return DisturbancesOf(scenario, scenario.events.front(), "mychannel").size();
+  };
+  EXPECT_EQ(count("clock: peer0.org1, by: 3s"), 0U);
+  EXPECT_EQ(count("clock: peer0.org1, by: -1h"), 1U);
+  EXPECT_EQ(count("link: {latency: 50ms}"), 0U);
+  EXPECT_EQ(count("cut: peer0.org1, from: orderers"), 3U);
 }
 
 }  // namespace

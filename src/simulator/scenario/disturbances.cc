@@ -1,0 +1,162 @@
+#include "scenario/disturbances.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "config/configuration.h"
+#include "scenario/event_kinds.h"
+#include "scenario/machines.h"
+#include "scenario/settings.h"
+
+namespace grapevine::scenario {
+namespace {
+
+using Effect = Disturbance::Effect;
+
+// A call has room for faults up to these sizes.
+constexpr base::Duration kHarmlessStep = 5ms;
+constexpr base::Duration kHarmlessLatency = 60ms;
+constexpr std::uint32_t kHarmlessLossPerMillion = 1000;
+constexpr std::uint64_t kHarmlessBytesPerSecond = 1'000'000;
+constexpr base::Duration kHarmlessClockError = 14min;  // Fabric's time window is 15 minutes.
+
+// Fabric's peers act on a change of their view within this time, by a state info or by state transfer.
+constexpr base::Duration kGossipRound = 10s;
+// TCP notices a connection that a firewall has forgotten after this time.
+constexpr base::Duration kForgottenFor = 30s;
+
+base::Duration LongestSetting(const Scenario& scenario, base::Duration config::GossipKeys::* setting) {
+  base::Duration longest = config::GossipKeys().*setting;
+  for (const Organization& organization : scenario.organizations) {
+    for (std::size_t i = 0; i < (organization.peer_core.empty() ? 1 : organization.peers); ++i) {
+      longest = std::max(longest, ConfigurationOf(organization, i).gossip.*setting);
+    }
+  }
+  return longest;
+}
+
+bool IsHarmless(const Link& link) {
+  return link.connects.value_or(true) && link.latency.value_or(0s) + link.jitter.value_or(0s) <= kHarmlessLatency &&
+         link.loss_per_million.value_or(0) <= kHarmlessLossPerMillion &&
+         link.bytes_per_second.value_or(kHarmlessBytesPerSecond) >= kHarmlessBytesPerSecond;
+}
+
+class EventEffects {
+ public:
+  EventEffects(const Scenario& scenario, const Event& event)
+      : scenario_(scenario),
+        event_(event),
+        whole_{event.at, IsPermanent(event) ? Period::kNever : event.at + event.lasts.value_or(0s)} {}
+
+  std::vector<Disturbance> Find(const std::string& channel) const {
+    using enum Action;
+    switch (event_.action) {
+      case kJoin:
+        return Hit(Effect::kEmpty, {0s, event_.at});
+      case kDamage:
+        return Hit(Effect::kEmpty, whole_);
+      case kStop:
+      case kRestart:
+      case kCrash:
+      case kDrain:
+      case kFullDisk:  // Fabric's peer ends if it cannot store a block.
+        return Hit(Effect::kGone, whole_);
+      case kLeave:  // Executions in the channel fail, which ends the chaincode that all channels share.
+        return event_.channel == channel ? Hit(Effect::kGone, whole_)
+                                         : Hit(Effect::kNoChaincode, {event_.at, event_.at + kStartTime});
+      case kClock:
+        return HitIf(std::chrono::abs(event_.by) > kHarmlessClockError, Effect::kGone);
+      case kPowerLoss:
+      case kFreeze:
+        return FallSilent();
+      case kForget:
+        return Hit(Effect::kSlow, {event_.at, event_.at + kForgottenFor});
+      case kSlowDisk:
+      case kSlowReader:
+      case kSlowProcessor:
+        return HitIf(event_.by > kHarmlessStep, Effect::kSlow);
+      case kLag:
+      case kWithhold:
+        return Hit(Effect::kLate, whole_);
+      case kCrashChaincode:
+        return Hit(Effect::kNoChaincode, whole_);
+      case kCut:
+      case kReset:
+        return Separate({event_.who, event_.from.empty() ? Others() : event_.from});
+      case kLink:
+        return ChangeLink(event_.link);
+      case kHostile:
+        return {{Effect::kSlow, whole_, ClientHistory::kHostilePeers}};
+      case kConfigure:
+      case kLosePrivate:
+      case kUpgrade:
+        break;
+    }
+    return {};
+  }
+
+ private:
+  std::vector<Disturbance> Hit(Effect effect, Period period) const {
+    std::vector<Disturbance> found;
+    for (const std::string& machine : AffectedMachines(scenario_, event_)) found.push_back({effect, period, machine});
+    return found;
+  }
+  std::vector<Disturbance> HitIf(bool is_harmful, Effect effect) const {
+    return is_harmful ? Hit(effect, whole_) : std::vector<Disturbance>();
+  }
+
+  // Fabric's gateway waits for a silent peer until it is presumed dead. It never learns that of an orderer.
+  std::vector<Disturbance> FallSilent() const {
+    const base::Duration dead =
+        event_.at + LongestSetting(scenario_, &config::GossipKeys::alive_expiration) + kGossipRound;
+    std::vector<Disturbance> found = Hit(Effect::kGone, whole_);
+    for (const std::string& machine : event_.who) {
+      const bool is_orderer = Has(Named(scenario_, {"orderers"}), machine);
+      found.push_back({Effect::kSlow, {event_.at, is_orderer ? whole_.until : std::min(whole_.until, dead)}, machine});
+    }
+    return found;
+  }
+
+  Group Others() const {
+    Group others = Named(scenario_, {"all", "orderers"});
+    if (event_.action == Action::kCut) std::erase_if(others, [&](const auto& name) { return Has(event_.who, name); });
+    return others;
+  }
+
+  std::vector<Disturbance> ChangeLink(const Link& link) const {
+    if (IsHarmless(link)) return {};
+    if (!link.from.empty()) return Separate({link.from, link.to});
+    return link.between.empty() ? Hit(Effect::kSlow, whole_) : Separate(link.between);
+  }
+
+  std::vector<Disturbance> Separate(std::vector<Group> groups) const {
+    std::vector<Disturbance> found;
+    for (std::size_t i = 0; i < groups.size(); ++i) {
+      groups[i] = Named(scenario_, groups[i]);
+      for (std::size_t k = 0; k < i; ++k) {
+        for (const std::string& one : groups[k]) {
+          for (const std::string& other : groups[i]) {
+            if (one != other) found.push_back({Effect::kApart, whole_, one, other});
+          }
+        }
+      }
+    }
+    return found;
+  }
+
+  const Scenario& scenario_;
+  const Event& event_;
+  const Period whole_;
+};
+
+}  // namespace
+
+std::vector<Disturbance> DisturbancesOf(const Scenario& scenario, const Event& event, const std::string& channel) {
+  return EventEffects(scenario, event).Find(channel);
+}
+
+base::Duration RejoinTime(const Scenario& scenario) {
+  return LongestSetting(scenario, &config::GossipKeys::reconnect_interval) + kGossipRound;
+}
+
+}  // namespace grapevine::scenario

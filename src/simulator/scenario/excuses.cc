@@ -1,0 +1,336 @@
+#include "scenario/excuses.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include "scenario/machines.h"
+
+namespace grapevine::scenario {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Each excuse says what Fabric does, and its value is the fault of the comparison that shows that.
+constexpr Excuse kOwnPeerIsDown = "kill";
+constexpr Excuse kOwnPeerIsSlow = "slow-link";
+constexpr Excuse kGatewayWaitsForSilentPeer = "freeze";
+constexpr Excuse kGatewayWaitsForSilentOrderer = "freeze-orderer";
+constexpr Excuse kGatewayTriesDeadMachineFirst = "kill";
+constexpr Excuse kTooFewEndorsers = "partition";
+constexpr Excuse kTooFewOrderers = "long-orderer-loss";
+constexpr Excuse kAcknowledgementIsMissing = "partition";
+constexpr Excuse kBlockIsLate = "long-orderer-loss";
+constexpr Excuse kBlockAwaitsPrivateData = "partition";
+constexpr Excuse kEndorsersDiffer = "long-orderer-loss";
+constexpr Excuse kChaincodeIsDown = "kill-chaincode";
+constexpr Excuse kDefinitionsDiffer = "upgrade";
+// These follow from Fabric's source. The named faults come nearest, but have no long partition, expiry or new member.
+constexpr Excuse kValueIsGivenUp = "partition";
+constexpr Excuse kValueWasRemoved = "lost-volume";
+constexpr Excuse kValueIsOlderThanMember = "collections";
+
+// Fabric's peer announces its chaincodes with its next state info.
+constexpr base::Duration kAnnouncementTime = 15s;
+
+bool Overlaps(const std::vector<Period>& periods, Period period) {
+  return std::ranges::any_of(periods, [&](Period other) { return other.Overlaps(period); });
+}
+
+void AddPeriods(std::vector<Period>& periods, const std::vector<Period>& more) {
+  periods.insert(periods.end(), more.begin(), more.end());
+}
+
+// Returns the first moment from `time` on that is followed by `length` outside all periods.
+base::Duration FirstGap(std::vector<Period> periods, base::Duration time, base::Duration length = kSpreadTime) {
+  std::ranges::sort(periods, {}, &Period::from);
+  for (const Period& period : periods) {
+    if (period.Overlaps({time, time + length})) time = period.until;
+  }
+  return time;
+}
+
+// Returns the time up to which a peer has all blocks at `time`, if it gets none in these periods.
+base::Duration CurrentUpTo(std::vector<Period> periods, base::Duration time) {
+  std::ranges::sort(periods, std::ranges::greater(), &Period::until);
+  for (const Period& period : periods) {
+    if (period.Overlaps({time - kSpreadTime, time})) time = period.from;
+  }
+  return time - kSpreadTime;
+}
+
+bool IsMerelyLate(const ClientCall& call) { return call.status.ok() || call.ended - call.started >= call.timeout; }
+
+}  // namespace
+
+Excuses::Excuses(const ClientHistory& history, const LedgerModel& model) : history_(history), model_(model) {
+  for (const auto& [machine, organization] : history.organizations) {
+    if (organization.empty()) orderers_.push_back(machine);
+  }
+  for (const auto find : {&Excuses::FindReach, &Excuses::FindSupply, &Excuses::FindWaits, &Excuses::FindOutages}) {
+    for (const auto& [peer, settings] : history.peers) (this->*find)(peer);
+  }
+}
+
+Excuses::Periods Excuses::Find(const std::string& machine, std::initializer_list<Effect> effects,
+                               base::Duration recovery, const std::string& other) const {
+  Periods found;
+  for (const Disturbance& disturbance : history_.disturbances) {
+    if (!Has(effects, disturbance.effect)) continue;
+    const bool is_hit = disturbance.effect == Effect::kApart
+                            ? std::minmax(machine, other) == std::minmax(disturbance.machine, disturbance.other)
+                            : machine == disturbance.machine;
+    if (is_hit) found.push_back({disturbance.period.from, disturbance.period.until + recovery});
+  }
+  return found;
+}
+
+const Excuses::Troubles& Excuses::Of(const std::string& peer) const { return troubles_.at(peer); }
+
+void Excuses::FindReach(const std::string& peer) {
+  using enum Disturbance::Effect;
+  Troubles& troubles = troubles_[peer];
+  for (const auto& [other, organization] : history_.organizations) {
+    Periods& periods = troubles.unreachable[other] = Find(peer, {kGone, kEmpty, kSlow}, history_.rejoin_time);
+    AddPeriods(periods, Find(other, {kGone, kEmpty, kSlow, kApart}, history_.rejoin_time, peer));
+    if (!organization.empty()) continue;
+    AddPeriods(troubles.without_orderers, periods);
+    AddPeriods(troubles.without_orderers, Find(other, {kLate}, history_.rejoin_time));
+  }
+}
+
+void Excuses::FindSupply(const std::string& peer) {
+  Troubles& troubles = troubles_[peer];
+  troubles.unsupplied = Find(peer, {Effect::kLate}, history_.rejoin_time);
+  // Hostile peers may be elected.
+  AddPeriods(troubles.unsupplied, Find(ClientHistory::kHostilePeers, {Effect::kSlow}, history_.rejoin_time));
+  for (const std::string& source : history_.peers.at(peer).sources) {
+    AddPeriods(troubles.unsupplied, troubles.unreachable.at(source));
+    AddPeriods(troubles.unsupplied, Of(source).without_orderers);
+  }
+}
+
+// The waits of several blocks overlap, although Fabric's add up.
+void Excuses::FindWaits(const std::string& peer) {
+  Troubles& troubles = troubles_[peer];
+  const base::Duration threshold = history_.peers.at(peer).pull_retry_threshold;
+  const auto add_wait = [&](base::Duration ordered, base::Duration fetched) {
+    const base::Duration given_up = FirstGap(troubles.unsupplied, ordered, threshold) + threshold;
+    if (fetched > ordered) troubles.waiting.push_back({ordered, std::min(fetched, given_up) + kSpreadTime});
+  };
+  if (Has(history_.members, history_.organizations.at(peer))) {
+    for (const base::Duration lost : history_.lost_values) add_wait(lost, Period::kNever);
+    for (const auto& [endorsement, block, is_valid, writes] : model_.transactions()) {
+      if (!is_valid || !endorsement->operation.is_private() || block < AdmissionOf(peer)) continue;
+      add_wait(history_.blocks[block].time, FetchTime(peer, *endorsement, history_.blocks[block].time));
+    }
+  }
+  troubles.behind = troubles.unsupplied;
+  AddPeriods(troubles.behind, troubles.waiting);
+}
+
+// A slow peer starts slowly, and one with an empty ledger needs the block that defines the chaincode.
+void Excuses::FindOutages(const std::string& peer) {
+  Troubles& troubles = troubles_[peer];
+  for (const Period& gone : Find(peer, {Effect::kGone}, {})) {
+    const base::Duration start = FirstGap(Find(peer, {Effect::kSlow, Effect::kLate}, kStartTime), gone.until, 0s);
+    troubles.down.push_back({gone.from, start + kStartTime});
+  }
+  for (const Period& empty : Find(peer, {Effect::kEmpty}, {})) {
+    troubles.down.push_back({empty.from, FirstGap(troubles.unsupplied, empty.until)});
+  }
+  troubles.without_chaincode = Find(peer, {Effect::kNoChaincode}, kStartTime);
+}
+
+base::Duration Excuses::FetchTime(const std::string& peer, const ClientCall& endorsement,
+                                  base::Duration earliest) const {
+  if (Has(endorsement.executors, peer)) return earliest;
+  base::Duration time = Period::kNever;
+  for (const std::string& endorser : endorsement.executors) {
+    Periods obstacles = Of(peer).unsupplied;
+    AddPeriods(obstacles, Of(peer).unreachable.at(endorser));
+    time = std::min(time, FirstGap(std::move(obstacles), earliest));
+  }
+  return time;
+}
+
+base::Duration Excuses::SpreadTime(std::uint64_t block) const {
+  Periods behind;
+  for (const auto& [peer, troubles] : troubles_) AddPeriods(behind, troubles.behind);
+  return FirstGap(std::move(behind), history_.blocks[block].time) + kAnnouncementTime;
+}
+
+std::uint64_t Excuses::AdmissionOf(const std::string& peer) const {
+  return history_.AdmissionOf(history_.organizations.at(peer));
+}
+
+Excuse Excuses::ForAnotherPeersAnswer(const ClientCall& call) const {
+  if (call.executors.empty() || Has(call.executors, call.peer)) return {};
+  return Overlaps(Of(call.peer).without_chaincode, call.period()) ? kChaincodeIsDown : Excuse();
+}
+
+bool Excuses::MayBeDown(const std::string& peer, Period period) const { return Overlaps(Of(peer).down, period); }
+
+bool Excuses::MayBeBehind(const std::string& peer, Period period) const { return Overlaps(Of(peer).behind, period); }
+
+bool Excuses::MayAwaitPrivateData(const std::string& peer, Period period) const {
+  return Overlaps(Of(peer).waiting, period);
+}
+
+bool Excuses::Reaches(const std::string& peer, const std::string& other, Period period) const {
+  return !Overlaps(Of(peer).unreachable.at(other), period);
+}
+
+bool Excuses::MayBeMisinformed(const std::string& peer, Period period) const {
+  using enum Disturbance::Effect;
+  return !history_.peers.at(peer).relay.empty() || std::ranges::any_of(orderers_, [&](const std::string& orderer) {
+    return Overlaps(Find(orderer, {kGone, kSlow, kApart, kLate}, history_.rejoin_time, peer), period);
+  });
+}
+
+// TCP repeats lost data ever more rarely, so a connection may hang for a while after the fault.
+bool Excuses::MayHang(const std::string& peer, const std::string& other, Period period) const {
+  return Overlaps(Find(other, {Effect::kSlow, Effect::kApart}, kStartTime, peer), period);
+}
+
+std::vector<std::string> Excuses::FirstChoices(const ClientCall& call) const {
+  std::vector<std::string> choices;
+  for (const auto& [peer, organization] : history_.organizations) {
+    if (organization != call.organization) continue;
+    if (peer == call.peer || call.peer.empty() || MayBeBehind(call.peer, call.period())) choices.push_back(peer);
+  }
+  return choices;
+}
+
+Excuse Excuses::ByNetwork(const ClientCall& call) const {
+  using enum ClientCall::Method;
+  // A client notices the end of an earlier process only when it uses the connection.
+  const bool is_unavailable = call.status.code == base::StatusCode::kUnavailable;
+  const Period period{is_unavailable ? call.dialled : call.started, call.ended};
+  const auto is_down = [&](const std::string& peer) { return MayBeDown(peer, period); };
+  if (call.peer.empty()) return std::ranges::all_of(FirstChoices(call), is_down) ? kOwnPeerIsDown : Excuse();
+  if (is_down(call.peer)) return kOwnPeerIsDown;
+  if ((IsMerelyLate(call) || is_unavailable) && MayHang(call.peer, call.peer, period)) return kOwnPeerIsSlow;
+  if (call.method == kHeight) return {};
+  if (call.method == kSubmit) return ForSubmission(call);
+  if (call.method != kCommitStatus) return ForProposal(call);
+  return IsMerelyLate(call) && Overlaps(Of(call.peer).unsupplied, call.period()) ? kBlockIsLate : Excuse();
+}
+
+Excuse Excuses::ForSubmission(const ClientCall& call) const {
+  const std::string& relay = history_.peers.at(call.peer).relay;
+  if (!relay.empty() && !Reaches(call.peer, relay, call.period())) return kTooFewOrderers;
+  const std::string& sender = relay.empty() ? call.peer : relay;
+  std::size_t reached = 0;
+  for (const std::string& orderer : orderers_) {
+    if (IsMerelyLate(call) && MayHang(sender, orderer, call.period())) return kGatewayWaitsForSilentOrderer;
+    const auto effects = {Effect::kGone, Effect::kSlow, Effect::kApart};
+    if (!Overlaps(Find(orderer, effects, history_.rejoin_time, sender), call.period())) ++reached;
+  }
+  if (reached < history_.orderer_quorum) return kTooFewOrderers;
+  return call.status.ok() && reached < orderers_.size() ? kGatewayTriesDeadMachineFirst : Excuse();
+}
+
+Excuse Excuses::ForProposal(const ClientCall& call) const {
+  const bool needs_others =
+      call.method == ClientCall::Method::kEndorse && !call.operation.is_private() && history_.endorsements > 1;
+  if (needs_others && !HasMajority(call)) return kTooFewEndorsers;
+  if (MayDiffer(call)) return kEndorsersDiffer;
+  if (!IsMerelyLate(call)) return {};
+  // A push of private data waits for pushAckTimeout even if no acknowledgement is required.
+  const bool has_pushed = call.method == ClientCall::Method::kEndorse && call.status.ok();
+  if (MayHang(call.peer, ClientHistory::kHostilePeers, call.period())) return kGatewayWaitsForSilentPeer;
+  const std::vector<std::string> choices = FirstChoices(call);
+  for (const auto& [other, troubles] : troubles_) {
+    const bool is_receiver =
+        has_pushed && call.operation.is_private() && Has(history_.members, history_.organizations.at(other));
+    if (other == call.peer || (!needs_others && !is_receiver && !Has(choices, other))) continue;
+    if (MayHang(call.peer, other, call.period())) return kGatewayWaitsForSilentPeer;
+    if (call.status.ok() && !Reaches(call.peer, other, call.period())) return kGatewayTriesDeadMachineFirst;
+  }
+  return {};
+}
+
+bool Excuses::HasMajority(const ClientCall& call) const {
+  std::set<std::string> organizations = {call.organization};
+  for (const auto& [other, troubles] : troubles_) {
+    const bool executes =
+        !Overlaps(troubles.down, call.period()) && !Overlaps(troubles.without_chaincode, call.period());
+    if (executes && Reaches(call.peer, other, call.period())) organizations.insert(history_.organizations.at(other));
+  }
+  return organizations.size() >= history_.endorsements;
+}
+
+// Returns whether endorsers may be at heights between which a key of the call has changed.
+bool Excuses::MayDiffer(const ClientCall& call) const {
+  if (call.method != ClientCall::Method::kEndorse || call.operation.is_private() || history_.endorsements == 1) {
+    return false;
+  }
+  if (!IsMerelyLate(call) && !call.status.message.contains("do not match")) return false;
+  base::Duration oldest = call.started;
+  for (const auto& [peer, troubles] : troubles_) oldest = std::min(oldest, CurrentUpTo(troubles.behind, call.started));
+  return model_.HasChanged(call.operation, model_.HeightAt(oldest), model_.HeightAt(call.ended));
+}
+
+Excuse Excuses::ByChaincode(const ClientCall& call, std::uint64_t shown) const {
+  using enum ClientCall::Method;
+  if (call.peer.empty() || call.method == kHeight || call.method == kSubmit) return {};
+  if (call.method == kCommitStatus) {
+    return IsMerelyLate(call) && MayAwaitPrivateData(call.peer, call.period()) ? kBlockAwaitsPrivateData : Excuse();
+  }
+  if (Overlaps(Of(call.peer).without_chaincode, call.period())) return kChaincodeIsDown;
+  for (const std::uint64_t block : history_.upgrades) {
+    const bool is_affected = call.operation.is_private() && block == AdmissionOf(call.peer);
+    if (!is_affected && call.method != kEndorse) continue;
+    if (call.period().Overlaps({history_.blocks[block].time, SpreadTime(block)})) return kDefinitionsDiffer;
+  }
+  if (call.operation.is_private()) return ForPrivateCall(call, shown);
+  if (call.method != kEndorse) return {};
+  for (const auto& [peer, troubles] : troubles_) {
+    if (Overlaps(troubles.without_chaincode, call.period()) && !HasMajority(call)) return kChaincodeIsDown;
+    if (Overlaps(troubles.waiting, call.period()) && MayDiffer(call)) return kBlockAwaitsPrivateData;
+  }
+  return {};
+}
+
+Excuse Excuses::ForPrivateCall(const ClientCall& call, std::uint64_t shown) const {
+  Excuse excuse;
+  for (const std::string& executor : FirstChoices(call)) {
+    // Fabric's peer chooses whose acknowledgements it needs, so any member can make it fail.
+    if (call.method == ClientCall::Method::kEndorse && history_.acknowledgements > 0) {
+      std::size_t receivers = 0;
+      for (const auto& [other, organization] : history_.organizations) {
+        if (other == executor || !history_.IsMember(organization, call.started)) continue;
+        if (!Reaches(executor, other, call.period())) return kAcknowledgementIsMissing;
+        ++receivers;
+      }
+      if (receivers < history_.acknowledgements) return kAcknowledgementIsMissing;
+    }
+    if (call.operation.is_range()) continue;
+    for (std::uint64_t height = shown; !excuse && height <= model_.HeightAt(call.ended); ++height) {
+      model_.Execute(call.operation, height, [&](const std::string& key, const LedgerModel::Change& change) {
+        if (!excuse) excuse = ForMissingValue(executor, key, change, call.period());
+        return true;
+      });
+    }
+  }
+  return excuse;
+}
+
+Excuse Excuses::ForMissingValue(const std::string& peer, const std::string& key, const LedgerModel::Change& change,
+                                Period call) const {
+  if (Has(change.origin->executors, peer)) return {};
+  const bool is_removed = model_.IsRemoved(key, change, model_.HeightAt(call.until));
+  if (const std::uint64_t admission = AdmissionOf(peer); change.origin_block < admission) {
+    const base::Duration fetched = FetchTime(peer, *change.origin, SpreadTime(admission)) + kReconciliationTime;
+    return is_removed || call.from <= fetched ? kValueIsOlderThanMember : Excuse();
+  }
+  const base::Duration ordered = history_.blocks[change.origin_block].time;
+  const base::Duration fetched = FetchTime(peer, *change.origin, ordered);
+  if (is_removed && (fetched > ordered || MayAwaitPrivateData(peer, {ordered, ordered}))) return kValueWasRemoved;
+  const Period given_up{ordered + history_.peers.at(peer).pull_retry_threshold, fetched + kSpreadTime};
+  return fetched > ordered && given_up.from <= given_up.until && call.Overlaps(given_up) ? kValueIsGivenUp : Excuse();
+}
+
+}  // namespace grapevine::scenario

@@ -1,0 +1,87 @@
+// Decides from the injected faults what a client of Fabric's peer would suffer too. Nothing else is excused in a strict
+// run (docs/internals/simulation.md#strict-runs).
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "scenario/history.h"
+#include "scenario/ledger_model.h"
+
+namespace grapevine::scenario {
+
+// An excuse is the name of the fault in the comparison with real peers at which Fabric's peer does the same.
+using Excuse = std::optional<std::string_view>;
+
+class Excuses {
+ public:
+  // Both must outlive it.
+  Excuses(const ClientHistory& history, const LedgerModel& model);
+
+  // These explain a call that has failed or was late. The first one looks at machines and links. The second one looks
+  // at the chaincode and its private data; `shown` is the height that the call's peer has shown before.
+  Excuse ByNetwork(const ClientCall& call) const;
+  Excuse ByChaincode(const ClientCall& call, std::uint64_t shown) const;
+  // Explains why a peer shows a private key without its value during a call.
+  Excuse ForMissingValue(const std::string& peer, const std::string& key, const LedgerModel::Change& change,
+                         Period call) const;
+  // Explains any answer from another peer: a gateway whose own chaincode fails asks whichever peer is next.
+  Excuse ForAnotherPeersAnswer(const ClientCall& call) const;
+
+  bool MayBeDown(const std::string& peer, Period period) const;
+  // Returns whether a peer may lack blocks, or may hold them back for their private data.
+  bool MayBeBehind(const std::string& peer, Period period) const;
+  bool MayAwaitPrivateData(const std::string& peer, Period period) const;
+  // Returns whether a peer has no trouble with reaching another machine.
+  bool Reaches(const std::string& peer, const std::string& other, Period period) const;
+  // Returns whether a peer may be unable to learn the chain's height from every orderer.
+  bool MayBeMisinformed(const std::string& peer, Period period) const;
+
+ private:
+  using Effect = Disturbance::Effect;
+  using Periods = std::vector<Period>;
+  // The periods in which a peer may have each kind of trouble.
+  struct Troubles {
+    std::map<std::string, Periods> unreachable;  // by the other machine
+    Periods without_orderers;
+    Periods unsupplied;  // Blocks come or are validated late.
+    Periods waiting;     // A block waits for its private data.
+    Periods behind;      // This joins the previous two.
+    Periods down;        // It answers no call.
+    Periods without_chaincode;
+  };
+
+  // Returns the periods of a machine's disturbances, each prolonged by `recovery`. kApart counts only towards `other`.
+  Periods Find(const std::string& machine, std::initializer_list<Effect> effects, base::Duration recovery,
+               const std::string& other = {}) const;
+  const Troubles& Of(const std::string& peer) const;
+  void FindReach(const std::string& peer);
+  void FindSupply(const std::string& peer);
+  void FindWaits(const std::string& peer);
+  void FindOutages(const std::string& peer);
+  // Returns when a peer can get a transaction's private data from one of its endorsers, at `earliest` or later.
+  base::Duration FetchTime(const std::string& peer, const ClientCall& endorsement, base::Duration earliest) const;
+  // Returns when every peer has, and has announced, the definition of the chaincode that a block brings.
+  base::Duration SpreadTime(std::uint64_t block) const;
+  std::uint64_t AdmissionOf(const std::string& peer) const;
+  // Returns the call's peer, and its siblings if the gateway may prefer them because they are ahead.
+  std::vector<std::string> FirstChoices(const ClientCall& call) const;
+  bool MayHang(const std::string& peer, const std::string& other, Period period) const;
+  bool MayDiffer(const ClientCall& call) const;
+  Excuse ForSubmission(const ClientCall& call) const;
+  Excuse ForProposal(const ClientCall& call) const;
+  Excuse ForPrivateCall(const ClientCall& call, std::uint64_t shown) const;
+  bool HasMajority(const ClientCall& call) const;
+
+  const ClientHistory& history_;
+  const LedgerModel& model_;
+  std::vector<std::string> orderers_;
+  std::map<std::string, Troubles> troubles_;  // by peer
+};
+
+}  // namespace grapevine::scenario
