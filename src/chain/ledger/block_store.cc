@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
 #include "ledger/block_maintenance.h"
 #include "ledger/sealed_files.h"
 #include "ledger/store_sharing.h"
@@ -126,6 +127,7 @@ AppendOutcome BlockStore::Append(std::span<const msp::Block> blocks) {
   const auto lock = reader_.sharing().appending.Hold();
   AppendOutcome outcome;
   if (needs_recovery_) {
+    base::MarkRecovery("block-store-reopened");
     if (auto recovered = Recover(); !recovered) {
       outcome.error = recovered.error();
       return outcome;
@@ -217,6 +219,7 @@ Result<void> BlockStore::WriteGroup(Group& group) {
   BlockFilesInfo info = files_state_.info;
   info.latest_file_size += written_group.written;
   info.last_block = height() + written_group.blocks - 1;
+  GRAPEVINE_INVARIANT(file_->Size().value_or(info.latest_file_size) == info.latest_file_size);
   info.no_blocks = false;
   block_index_.SetInfo(written_group.batch, info);
   if (auto indexed = block_index_.Write(written_group.batch, true); !indexed) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/inspection.h"
 #include "ledger/store_sharing.h"
 
 namespace grapevine::ledger {
@@ -20,6 +21,7 @@ void LogRecovery(const base::Logger& log, const BlockStore& store) {
   const RecoveryReport& report = store.recovery();
   const std::string& channel = store.channel();
   if (!report.cut_reason.empty()) {
+    base::MarkRecovery("block-file-cut");
     log.Warn("channel {}: cut {} bytes off the block files{}: {}", channel, report.cut_bytes,
              report.dropped_last ? ", the last block among them" : "", report.cut_reason);
   }
@@ -154,6 +156,7 @@ void Ledger::Stored(base::SteadyTime since) {
     if (!health_) environment_.log.Info("blocks of channel {} are stored again, the height is {}", channel_, height_);
     SetHealth({});
   }
+  GRAPEVINE_INVARIANT(storing_ > 0);
   --storing_;
   Watch();
   for (base::Histogram* histogram : durations_) histogram->Observe(environment_.executor.Now() - since);
@@ -166,6 +169,7 @@ void Ledger::Pause(const base::Error& error) {
   watch_.Reset();
   retry_ =
       environment_.executor.After(base::DoublingPause(failures_++, config_.first_retry, config_.last_retry), [this] {
+        base::MarkRecovery("block-write-retried");
         is_paused_ = false;
         Watch();
         WriteNext();
@@ -257,6 +261,8 @@ Ledger::CommitResult Ledger::Append(BlockStore& store, const std::vector<msp::Bl
 }
 
 void Ledger::Written(CommitResult result) {
+  GRAPEVINE_INVARIANT(result.outcome.error || result.outcome.appended == writing_.size());
+  GRAPEVINE_INVARIANT(result.height >= height_);
   height_ = result.height;
   current_hash_ = std::move(result.current_hash);
   if (result.config_block) config_block_ = std::move(result.config_block);

@@ -89,7 +89,8 @@ Result<void> SettleBlockFile(base::FileSystem& files, const std::string& path) {
   if (auto synced = (*kept)->Sync(); !synced) return synced;
   const std::string other = choice->is_sealed ? path : path + kSealedEnd;
   if (choice->contains_other) return RemoveOtherForm(files, other);
-  const auto moved = SetFileAside(files, other);
+  auto moved = files.SyncFolder(FolderOfBlockFile(path));
+  if (moved) moved = SetFileAside(files, other);
   return moved ? files.SyncFolder(FolderOfBlockFile(path)) : moved;
 }
 
@@ -231,6 +232,8 @@ Result<std::uint64_t> UnpackBlockFiles(base::FileSystem& files, const std::strin
     if (!unpacked) return std::unexpected(unpacked.error());
     if (*unpacked) ++count;
   }
+  // The mark must outlast each sealed file, also one that an interrupted call has removed without a sync.
+  if (auto synced = files.SyncFolder(folder); !synced) return std::unexpected(synced.error());
   // An interrupted sealing may have left drafts, and Fabric fails on the name of the mark's draft.
   const std::string mark = folder + "/" + kSealedMark;
   for (const std::string& path : {folder + kConversionDraft, mark + ".new", mark}) {

@@ -2,6 +2,7 @@
 // and no input can end it through one.
 #pragma once
 
+#include <cstddef>
 #include <utility>
 
 namespace grapevine::base {
@@ -20,6 +21,7 @@ class Inspector {
 
   virtual void OnViolation(const char* condition, const char* file, int line) = 0;
   virtual void OnRecovery(const char* /*name*/) {}
+  virtual void OnHeld(const void* /*owner*/, const char* /*what*/, std::size_t /*amount*/) {}
 
  private:
   static inline thread_local Inspector* current_ = nullptr;
@@ -29,6 +31,12 @@ class Inspector {
 // Reports that a recovery path has been taken. `name` is a string literal.
 inline void MarkRecovery(const char* name) {
   if (Inspector* inspector = Inspector::Current()) inspector->OnRecovery(name);
+}
+
+// Reports how much of a bound `owner` holds, which must become 0 when the peer is idle. Call it after each change, and
+// with 0 from the destructor. `what` is a string literal.
+inline void ReportHeld(const void* owner, const char* what, std::size_t amount) {
+  if (Inspector* inspector = Inspector::Current()) inspector->OnHeld(owner, what, amount);
 }
 
 }  // namespace grapevine::base

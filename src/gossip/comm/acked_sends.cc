@@ -1,7 +1,9 @@
 #include "comm/acked_sends.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/inspection.h"
 #include "base/progress.h"
 
 namespace grapevine::comm {
@@ -55,6 +57,7 @@ void AckedSends::Repeat(const wire::PkiId& peer, base::Duration extra) {
     const RemotePeer* const awaited = operation.FindAwaited(peer);
     if (awaited == nullptr) continue;
     const base::Duration timeout = operation.timeout + extra;
+    base::MarkRecovery("acknowledged-send-repeated");
     operation.resend(*awaited, timeout);
     if (std::exchange(operation.is_repeated, true)) continue;
     operation.timer = base::ProgressDeadline(executor_, timeout, operation.moved, [this, id = nonce] { Expire(id); });
@@ -112,6 +115,9 @@ void AckedSends::CompleteIfEnough(std::uint64_t nonce) {
   Operation& operation = operations_.at(nonce);
   const bool enough = operation.min_ack > 0 && operation.successes >= operation.min_ack;
   if (operation.complete || (!enough && operation.results.size() < operation.peers.size())) return;
+  GRAPEVINE_INVARIANT(operation.results.size() <= operation.peers.size());
+  GRAPEVINE_INVARIANT(std::cmp_equal(
+      operation.successes, std::ranges::count_if(operation.outcomes, [](const auto& one) { return one && *one; })));
   operation.complete = true;
   operation.timer.Reset();
   executor_.Post(lifetime_.Guard([this, nonce] {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::comm {
 namespace {
 
@@ -65,6 +67,7 @@ void PeerLink::Enqueue(OutgoingMessage message) {
   Expire();
   auto displaced = queue_.Push(std::move(message));
   if (!displaced.has_value()) return;
+  base::MarkRecovery("send-queue-overflow");
   if (displaced->options == nullptr) context_.metrics.overflow.Add();
   Drop(std::move(*displaced), "queue_full", {base::ErrorCode::kExhausted, "the peer's send queue is full"});
 }
@@ -153,6 +156,7 @@ void PeerLink::StartDial() {
     });
     return;
   }
+  GRAPEVINE_INVARIANT(!open());
   dial_ = host_.DialFor(pki_id_, endpoint_);
 }
 
@@ -178,6 +182,8 @@ void PeerLink::DialFailed(const base::Error& error) {
 void PeerLink::Unreachable(const char* reason, const base::Error& error) {
   quick_redials_ = 0;
   context_.log().Debug("{} at '{}' is presumed dead: {}", pki_id_.Short(), endpoint_, error.message);
+  GRAPEVINE_INVARIANT(!open());
+  base::MarkRecovery("peer-unreachable");
   failure_ = error.message;
   DropQueue(reason, error);
   host_.PresumeDead(pki_id_);
@@ -224,6 +230,7 @@ void PeerLink::Accept(std::unique_ptr<OwnedStream> stream, std::shared_ptr<const
         ins_.begin(), ins_.end(), [](const auto& a, const auto& b) { return a->last_heard() < b->last_heard(); });
     EndStream(**silent, "too_many", "");
   }
+  GRAPEVINE_INVARIANT(ins_.size() <= context_.config.max_incoming_per_peer);
   if (!ins_.empty() && ins_.back()->half_closed()) OnStreamHalfClose(*ins_.back());
   WatchSilence();
   Pump();
@@ -310,6 +317,7 @@ void PeerLink::PutBack(PeerStream& stream) {
       // Closing the stream is the only way in which a peer can cancel a large answer.
       Drop(std::move(message), "no_stream", {base::ErrorCode::kUnavailable, "the stream of the request has ended"});
     } else {
+      base::MarkRecovery("message-requeued");
       again.push_back(std::move(message));
     }
   }
@@ -345,6 +353,7 @@ void PeerLink::AfterOutgoingEnded(bool cut_short, const base::Status& status) {
 bool PeerLink::RedialSoon() {
   const auto& config = context_.config;
   if (quick_redials_ >= config.quick_redials) return false;
+  base::MarkRecovery("quick-redial");
   ++quick_redials_;
   context_.metrics.quick_redials.Add();
   dialling_ = true;
@@ -381,6 +390,8 @@ void PeerLink::TrimIfBeaten() {
   if (out_->age() < wait) return;
   if (out_->arrival() || out_->SendingUntil() > context_.executor().Now() + config.conn_timeout)
     return;  // a transfer would be cut
+  GRAPEVINE_INVARIANT(!ins_.empty());
+  base::MarkRecovery("crossed-stream-trimmed");
   context_.metrics.trims.Add();
   context_.metrics.StreamEnd(true, "trimmed");
   Leave(std::move(out_), config.trim_linger, {});
@@ -407,6 +418,7 @@ void PeerLink::CloseSilent() {
     const bool replaced = std::any_of(ins_.begin() + static_cast<std::ptrdiff_t>(i) + 1, ins_.end(),
                                       [](const auto& s) { return s->settled(); });
     if (silent && replaced && !ins_[i]->IsArriving()) {
+      base::MarkRecovery("silent-stream-closed");
       EndStream(*ins_[i], "silent", "");
     } else {
       ++i;

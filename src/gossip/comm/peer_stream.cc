@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::comm {
 
 PeerStream::PeerStream(const Context& context, PeerStreamOwner& owner, std::uint64_t id,
@@ -58,6 +60,7 @@ base::SteadyTime PeerStream::SendingUntil() const {
 }
 
 void PeerStream::Write(OutgoingMessage&& message) {
+  GRAPEVINE_INVARIANT(HasRoom() && (!unsent_.empty() || unsent_bytes_ == 0));
   if (unsent_.empty()) BeginSending();
   unsent_bytes_ += message.bytes.size();
   (*stream_)->Send(message.bytes);
@@ -187,6 +190,7 @@ void PeerStream::PublishWaiting(Lane lane) {
 // Moves on after the lane's first message was accepted by the subscribers or has timed out.
 void PeerStream::Next(Lane lane) {
   LaneState& state = StateOf(lane);
+  GRAPEVINE_INVARIANT(state.waiting && !state.messages.empty());
   state.waiting = false;
   state.publication.Reset();
   state.timeout.Reset();

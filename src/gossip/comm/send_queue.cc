@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::comm {
 
 bool SendQueue::Fits(const OutgoingMessage& message) const {
@@ -12,6 +14,7 @@ bool SendQueue::Fits(const OutgoingMessage& message) const {
 }
 
 std::optional<OutgoingMessage> SendQueue::Push(OutgoingMessage message) {
+  GRAPEVINE_INVARIANT(!empty() || bytes_ == 0);
   std::optional<OutgoingMessage> displaced;
   // Control messages are repeated anyway, so they make room first.
   for (const Priority priority : {kControl, kTransfers}) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::gossip {
 
 Emitter::Emitter(base::Environment environment, EmitterConfig config, Route route)
@@ -48,6 +50,8 @@ void Emitter::EmitWithin(base::Duration latency) {
 }
 
 void Emitter::Emit() {
+  GRAPEVINE_INVARIANT(std::cmp_equal(
+      patient_, std::ranges::count_if(pending_, [](const Emission& one) { return one.patience.has_value(); })));
   timer_.Reset();
   deadline_ = base::SteadyTime::max();
   patient_ = 0;

@@ -4,16 +4,20 @@
 #include <utility>
 #include <vector>
 
+#include "base/inspection.h"
 #include "wire/pki_id.h"
 
 namespace grapevine::gossip {
 
 struct Intake::State final : std::enable_shared_from_this<Intake::State>, comm::Recipient<comm::ReceivedMessagePtr> {
+  static constexpr char kHeld[] = "gossip messages in progress";
+
   State(base::Metrics& counting, comm::AcceptedMessages from, IntakeConfig bounds, Handler to)
       : metrics(counting), messages(std::move(from)), config(bounds), handler(std::move(to)) {
     config.max_in_work = std::max<std::size_t>(config.max_in_work, 1);
     config.max_in_work_per_peer = std::max<std::size_t>(config.max_in_work_per_peer, 1);
   }
+  ~State() { base::ReportHeld(this, kHeld, 0); }
 
   bool HasRoom() const override { return in_work < config.max_in_work; }
 
@@ -28,6 +32,8 @@ struct Intake::State final : std::enable_shared_from_this<Intake::State>, comm::
       return Refuse(*message);
     }
     ++in_work;
+    GRAPEVINE_INVARIANT(in_work <= config.max_in_work);
+    base::ReportHeld(this, kHeld, in_work);
     const auto self = shared_from_this();  // the handler may destroy the intake
     const Ticket ticket(this, [weak = weak_from_this(), peer](const void*) {
       if (const auto state = weak.lock()) state->Done(peer);
@@ -42,6 +48,8 @@ struct Intake::State final : std::enable_shared_from_this<Intake::State>, comm::
       senders.pop_back();
     }
     --in_work;
+    GRAPEVINE_INVARIANT(senders.size() <= in_work && senders.empty() == (in_work == 0));
+    base::ReportHeld(this, kHeld, in_work);
     messages.Resume();
   }
 

@@ -9,6 +9,8 @@
 #include <unordered_set>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::gossip {
 namespace {
 
@@ -57,6 +59,7 @@ class PullEngine::SessionTable {
     Erase(key);
     sessions_.emplace(key, session);
     deadlines_.emplace(session.deadline, key);
+    GRAPEVINE_INVARIANT(sessions_.size() == deadlines_.size());
   }
   void Erase(const SessionKey& key) {
     const auto found = sessions_.find(key);
@@ -166,6 +169,7 @@ void PullEngine::Handle(const comm::ReceivedMessagePtr& received, const Ticket& 
 // ---- Initiator
 
 void PullEngine::BeginRound(base::Random& random, bool quiet) {
+  GRAPEVINE_INVARIANT(expiry_at_ == sessions_->NextDeadline());
   if (round_ != nullptr) EndDigestWait();  // The pull interval is shorter than the digest wait.
   const bool may_lack = items_.MayLack();
   const std::size_t count = quiet && !may_lack ? std::min<std::size_t>(1, config_.peers) : config_.peers;
@@ -193,6 +197,7 @@ void PullEngine::HandleDigest(const comm::ReceivedMessage& message, const wire::
   if (session == nullptr) return Refuse(message, "unknown_nonce");
   if (session->with_hello) return;
   if (session->phase != Phase::kDigest) return Refuse(message, "repeated");
+  GRAPEVINE_INVARIANT(round_ != nullptr && round_->unanswered > 0);
   session->phase = Phase::kCollected;
   const std::size_t partner = session->partner;
   const std::size_t count = Limit(message, digest.digests);
@@ -225,6 +230,7 @@ void PullEngine::EndDigestWait() {
     SessionKey key = partner.session;
     const bool is_late = environment_.executor.Now() - round.begun > config_.digest_wait;
     if (is_late) {
+      base::MarkRecovery("pull-session-renewed");
       sessions_->Erase(key);
       key.nonce = environment_.random.Next();
       SendHello(partner.remote, key.nonce);
@@ -243,6 +249,7 @@ void PullEngine::HandleUpdate(const comm::ReceivedMessagePtr& message, const wir
   const SessionKey key{Role::kInitiator, message->connection().pki_id, update.nonce};
   if (const auto asked = sessions_->TakeOverdue(key)) {
     if (update.data.size() > *asked) return Refuse(*message, "more_than_asked");
+    base::MarkRecovery("late-pull-update");
     return items_.Receive(message, update.data, ticket);
   }
   const Session* session = sessions_->Find(key);

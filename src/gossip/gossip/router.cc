@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/inspection.h"
 #include "gossip/select_peers.h"
 
 namespace grapevine::gossip {
@@ -249,6 +250,8 @@ std::vector<const Peer*> Router::Select(const Emission& emission, std::size_t co
 }
 
 void Router::Push(EmissionKind kind, const wire::Envelope& envelope, const std::vector<const Peer*>& targets) {
+  GRAPEVINE_INVARIANT(
+      std::ranges::all_of(targets, [&](const Peer* peer) { return std::ranges::count(targets, peer) == 1; }));
   pushes_[static_cast<std::size_t>(kind)]->Add(targets.size());
   for (const Peer* peer : targets) comm_.Send(envelope, peer->pki_id, peer->endpoint);
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/inspection.h"
+
 namespace grapevine::gossip {
 namespace {
 
@@ -195,6 +197,7 @@ void TransferWatch::EndTrial(bool challenger_wins) {
   waiting_since_ = executor_.Now();
   lost_trials_ = challenger_wins ? 0 : std::min(lost_trials_ + 1, kMaxLostTrials);
   if (challenger_wins) {
+    base::MarkRecovery("slow-source-replaced");
     for (const wire::PkiId& peer : trial_->senders) slow_[peer] = executor_.Now() + kTrialMemory;
   }
   trial_.reset();

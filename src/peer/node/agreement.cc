@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/inspection.h"
 #include "node/agreement_votes.h"
 #include "node/peer_comparison.h"
 #include "statetransfer/nonces.h"
@@ -158,6 +159,7 @@ void AgreementCheck::Rounds::Schedule(base::Duration delay) {
 // ---- A round
 
 void AgreementCheck::Rounds::BeginRound(std::uint64_t block) {
+  GRAPEVINE_INVARIANT(!comparison_ && environment_.executor.Now() >= not_before_);
   due_.reset();
   if (block != block_) first_new_ = confirmed_block_ + 1;
   block_ = block;
@@ -207,6 +209,7 @@ void AgreementCheck::Rounds::AskNext() {
   environment_.random.Shuffle(due);
   ComparedPeer& peer = **std::ranges::min_element(
       due, {}, [&](const ComparedPeer* other) { return std::tuple(!other->IsUnasked(differing), other->asked_at); });
+  GRAPEVINE_INVARIANT(!comparison_ && peer.height > 0);
   ++asked_in_round_;
   peer.asked_at = environment_.executor.Now();
   peer.last_question = {.first_new = first_new_, .block = std::min(block_, peer.height - 1), .disputed = differing};
@@ -240,6 +243,7 @@ void AgreementCheck::Rounds::Compared(ComparedPeer& peer, ComparisonOutcome outc
         channel_, name, peer.results.other_hashes);
   }
   if (peer.results.difference && !before.difference) {
+    base::MarkRecovery("state-difference-found");
     environment_.log.Warn("channel {}: {}", channel_, DescribeStateDifference(peer.address, *peer.results.difference));
   }
   AskNext();
@@ -269,11 +273,18 @@ void AgreementCheck::Rounds::ApplyVote() {
   disputed_.Set(vote_.state == AgreementState::kDisputed ? 1 : 0);
   differing_peers_.Set(
       std::ranges::count_if(peers_, [](const auto& peer) { return peer.second.results.difference.has_value(); }));
+  GRAPEVINE_INVARIANT((vote_.state == AgreementState::kAgreed) == (differing_peers_.value() == 0));
   if (vote_.state == AgreementState::kDisputed) {
+    // No single organisation can stop this peer.
+    GRAPEVINE_INVARIANT(std::ranges::any_of(peers_, [&](const auto& peer) {
+      return peer.second.results.difference && peer.second.address.organization != vote_.dissenter.organization;
+    }));
+    base::MarkRecovery("peer-outvoted");
     const std::string dispute = explain("this peer is outvoted, and refuses applications");
     follower_.SetDispute(dispute, vote_.difference.block);
     if (before != AgreementState::kDisputed) environment_.log.Error("channel {}: {}", channel_, dispute);
   } else if (before == AgreementState::kDisputed) {
+    base::MarkRecovery("dispute-ended");
     follower_.SetDispute({});
     environment_.log.Info("channel {}: the dispute is over, and this peer serves again", channel_);
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::node {
 
 using base::ErrorCode;
@@ -104,6 +106,9 @@ BlockCommitter::Candidate* BlockCommitter::Place(std::uint64_t number, msp::Bloc
 }
 
 void BlockCommitter::Advance() {
+  GRAPEVINE_INVARIANT(pending_.empty() ? pending_bytes_ == 0
+                                       : pending_.begin()->first >= next_ && pending_.rbegin()->first < limit());
+  GRAPEVINE_INVARIANT(storing_.empty() == (storing_bytes_ == 0));
   TakeVerified();
   StartVerifications();
 }
@@ -155,6 +160,7 @@ void BlockCommitter::Verified(std::uint64_t number, std::uint64_t epoch, const b
   } else if (number == next_ && epoch == epoch_) {
     Refuse(result.error());
   } else {
+    base::MarkRecovery("block-verified-again");
     candidate.verify_at_its_turn = true;
   }
   Advance();
@@ -170,6 +176,8 @@ base::Result<void> BlockCommitter::CheckLink(const Candidate& candidate) const {
 }
 
 void BlockCommitter::Take(const Candidate& candidate) {
+  GRAPEVINE_INVARIANT(candidate.verified_under == epoch_ && !configuration_);
+  GRAPEVINE_INVARIANT(candidate.block.view()->header.number == next_);
   const std::uint64_t number = next_++;
   const msp::Block block = candidate.block;
   const auto origin = candidate.origin;
@@ -195,6 +203,7 @@ void BlockCommitter::Refuse(const base::Error& error) {
   if (lowest->second.empty()) pending_.erase(lowest);
   pending_bytes_ -= refused.block.size();
   buffered_.Set(static_cast<std::int64_t>(pending_.size()));
+  base::MarkRecovery("block-refused");
   invalid_.Add();
   last_refusal_ = base::Wrap(error, "block {} of channel {} refused", next_, config_.channel).error();
   environment_.log.Warn("{}", last_refusal_->message);
@@ -212,6 +221,7 @@ void BlockCommitter::Resolve(Candidate& candidate, const base::Result<void>& res
 }
 
 void BlockCommitter::Written(std::uint64_t number, const base::Bytes& block) {
+  GRAPEVINE_INVARIANT(number < ledger_.height() && number + storing_.size() == next_);
   storing_.pop_front();
   storing_bytes_ -= block.size();
   const auto alive = lifetime_.Watch();

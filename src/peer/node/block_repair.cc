@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/inspection.h"
 #include "follower/trusted_blocks.h"
 #include "ledger/store_sharing.h"
 
@@ -89,6 +90,7 @@ void BlockRepair::Inspected(base::Result<ledger::FileDamage> damage) {
 void BlockRepair::FetchNext() {
   if (file_.missing.empty()) return Replace();
   if (next_ > *file_.missing.rbegin()) {
+    base::MarkRecovery("repair-next-source");
     sources_.pop_front();
     next_ = 0;
   }
@@ -102,6 +104,7 @@ void BlockRepair::FetchNext() {
                     "block file {} from a backup",
                     *file_.missing.begin(), file_.file));
   }
+  GRAPEVINE_INVARIANT(is_busy_ && !fetch_ && fetched_.empty());
   const std::uint64_t first = *file_.missing.lower_bound(next_);
   std::uint64_t end = first;
   while (file_.missing.contains(end)) ++end;
@@ -145,6 +148,12 @@ void BlockRepair::Checked(std::uint64_t number, const base::Result<ledger::Check
 
 void BlockRepair::Accept(std::uint64_t number, const base::Result<base::Bytes>& block) {
   if (block) {
+    GRAPEVINE_INVARIANT(file_.missing.contains(number));
+    if (std::holds_alternative<delivery::OrdererAddress>(sources_.front())) {
+      base::MarkRecovery("block-copy-from-orderer");
+    } else {
+      base::MarkRecovery("block-copy-from-peer");
+    }
     file_.missing.erase(number);
     file_.copies.emplace(number, *block);
   } else {
@@ -156,6 +165,7 @@ void BlockRepair::Accept(std::uint64_t number, const base::Result<base::Bytes>& 
 }
 
 void BlockRepair::Replace() {
+  GRAPEVINE_INVARIANT(file_.missing.empty() && !file_.copies.empty());
   const std::size_t count = file_.copies.size();
   const std::uint64_t first = file_.copies.begin()->first;
   step_ = parts_.ledger.Maintain<void>(
@@ -168,6 +178,7 @@ void BlockRepair::Replace() {
         environment_.log.Warn(
             "channel {}: replaced {} damaged block(s) from block {} on, in block file {}; check the disk",
             parts_.context.channel, count, first, file_.file);
+        base::MarkRecovery("block-repaired");
         repaired_.Add(count);
         parts_.repaired();
         Begin();
@@ -175,6 +186,7 @@ void BlockRepair::Replace() {
 }
 
 void BlockRepair::Failed(std::string reason) {
+  base::MarkRecovery("repair-retried");
   file_.copies.clear();
   const bool is_new = reason != failure_;
   failure_ = std::move(reason);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/forwarding_stream.h"
+#include "base/inspection.h"
 
 namespace grapevine::node {
 
@@ -12,6 +13,7 @@ namespace {
 // Calls that have waited are passed on in portions: all at once they would exceed the limits of the services.
 constexpr std::size_t kCallsPerPortion = 50;
 constexpr base::Duration kBetweenPortions = std::chrono::milliseconds(10);
+constexpr char kHeldByGate[] = "calls in progress";
 
 base::Status NotServedNow() {
   return {.code = base::StatusCode::kUnavailable,
@@ -77,7 +79,7 @@ class CallGate::GatedStream final : public Call, public base::ForwardingStream, 
 CallGate::CallGate(base::Executor& executor, base::Server& server, std::set<std::string> gated)
     : executor_(executor), server_(server), gated_(std::move(gated)) {}
 
-CallGate::~CallGate() = default;
+CallGate::~CallGate() { base::ReportHeld(this, kHeldByGate, 0); }
 
 base::Handle CallGate::ServeStream(std::string method, std::function<void(std::unique_ptr<base::Stream>)> handler) {
   if (!gated_.contains(method)) return server_.ServeStream(std::move(method), std::move(handler));
@@ -121,16 +123,20 @@ base::Handle CallGate::SetRoute(const std::string& method, std::function<void(st
 void CallGate::Arrive(const std::string& method, std::unique_ptr<Call> call) {
   if (!is_closed_) return Pass(method, std::move(call));
   if (waiting_.size() >= kMaxWaiting) return call->Refuse();
+  base::MarkRecovery("call-held-at-gate");
   waiting_.push_back({.method = method, .call = std::move(call)});
 }
 
 void CallGate::Pass(const std::string& method, std::unique_ptr<Call> call) {
+  GRAPEVINE_INVARIANT(!is_closed_);
   if (call->is_over()) return;
   const auto route = routes_.find(method);
   if (route == routes_.end()) return call->Refuse();
   ++in_work_;
+  base::ReportHeld(this, kHeldByGate, in_work_);
   call->in_work = base::Handle(lifetime_.Guard([this] {
     if (--in_work_ == 0 && idle_) TellIdleAfter({});
+    base::ReportHeld(this, kHeldByGate, in_work_);
   }));
   const auto handler = route->second.handler;  // it may end its own route
   handler(std::move(call));

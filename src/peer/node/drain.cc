@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::node {
 
 namespace {
@@ -58,6 +60,8 @@ void Drain::AwaitCalls() {
     log_.Warn("calls that still run after {} ms fail with UNAVAILABLE; grapevine.drain.timeout sets that time",
               options_.timeout / std::chrono::milliseconds(1));
   }
+  GRAPEVINE_INVARIANT(done_ != nullptr && retired_ - began_ >= options_.delay);
+  base::MarkRecovery("peer-drained");
   // A Fabric peer that stops closes its connections, so this is the code on which applications listen again.
   server_.FinishStreams([](std::string_view method) { return !method.starts_with("/gossip."); },
                         {.code = base::StatusCode::kUnavailable, .message = "the peer stops", .details = {}});

@@ -26,10 +26,10 @@ void CutMeter::Look() {
 void CutMeter::AddTo(Figures& figures) const {
   if (!has_cuts_) return;
   Longest longest = longest_;
+  Figure& missing = figures["cutMissing"] = {};
   for (const auto& [key, wait] : waiting_) {
     const std::string& name = stage_.machines()[key.first].name;
     longest.Take(stage_.Now() - wait.since, name, /*is_open=*/true);
-    Figure& missing = figures["missing"];
     missing.value += static_cast<std::int64_t>(stage_.HeightOf(key.second) - wait.height);
     missing.where = name;
   }

@@ -18,7 +18,6 @@ class CutMeter final : public Meter {
   bool AllHaveAll() const { return waiting_.empty(); }
 
   void Look() override;
-  // Adds `cutOff`, and raises BlockMeter's `missing`, which must have been added before.
   void AddTo(Figures& figures) const override;
 
  private:

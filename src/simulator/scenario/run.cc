@@ -6,6 +6,7 @@
 
 #include "scenario/block_meter.h"
 #include "scenario/call_meter.h"
+#include "scenario/checkup.h"
 #include "scenario/claim_meter.h"
 #include "scenario/cut_meter.h"
 #include "scenario/director.h"
@@ -26,9 +27,9 @@ constexpr base::Duration kSettlesWithin = 2min;
 class OneRun {
  public:
   OneRun(const Scenario& scenario, std::uint64_t seed, const RunOptions& options)
-      : scenario_(scenario),
+      : scenario_(WithStrictExpectations(scenario)),
         options_(options),
-        stage_(scenario, seed),
+        stage_(scenario_, seed),
         director_(
             stage_, seed,
             [this](const Event& event) {
@@ -47,6 +48,12 @@ class OneRun {
       meters_.push_back(recorder_.get());
     }
     for (Meter* meter : meters_) stage_.Observe(*meter);
+    const auto is_inspected = [](const Expectation& one) {
+      return std::ranges::count(kInspectedFigures, one.figure) > 0;
+    };
+    if (std::ranges::any_of(scenario_.expectations, is_inspected)) {
+      stage_.Observe(wire_.emplace(stage_, inspection_.emplace(stage_)));
+    }
   }
 
   Outcome Execute() {
@@ -76,7 +83,8 @@ class OneRun {
       outcome_.figures["privateCatchUp"] = {.value = (complete_since_.value_or(stage_.Now()) - last_change_).count(),
                                             .is_open = !complete_since_};
     }
-    if (recorder_) recorder_->AddTo(outcome_.figures);  // It shows the last two figures too.
+    if (inspection_) Inspect();
+    if (recorder_) recorder_->AddTo(outcome_.figures);  // It shows the later figures too.
     outcome_.simulated = stage_.Now() - started;
     if (!outcome_.interrupted) Judge();
     return std::move(outcome_);
@@ -91,6 +99,18 @@ class OneRun {
   void Advance() {
     stage_.world().scheduler().RunFor(Meter::kLook);
     if (options_.stop && options_.stop()) outcome_.interrupted = true;
+  }
+
+  // The checkup follows all other figures, so that its blocks and faults do not change them.
+  void Inspect() {
+    if (well_since_ && !outcome_.interrupted && FindViolations(scenario_.expectations, outcome_.figures).empty()) {
+      RunCheckup(stage_, *wire_, *inspection_, [this] {
+        Advance();
+        if (recorder_) recorder_->Look();
+        return !outcome_.interrupted;
+      });
+    }
+    inspection_->AddTo(outcome_, begun_);
   }
 
   void Settle() {
@@ -109,12 +129,11 @@ class OneRun {
     if (!complete_since_ && blocks_.AllHaveAll() && states_.AllIsJudged()) complete_since_ = stage_.Now();
     if (!well_since_ && AllIsWell()) well_since_ = stage_.Now();
     if (stage_.Now() - begun_ < scenario_.at_least || !calls_.is_over()) return false;
-    return well_since_ || stage_.Now() - last_change_ >= scenario_.patience;
+    return (well_since_ && cuts_.AllHaveAll()) || stage_.Now() - last_change_ >= scenario_.patience;
   }
 
   bool AllIsWell() const {
-    return blocks_.AllHaveAll() && cuts_.AllHaveAll() && leaders_.OneEach() && states_.AllIsJudged() &&
-           life_.AllKnowAll();
+    return blocks_.AllHaveAll() && leaders_.OneEach() && states_.AllIsJudged() && life_.AllKnowAll();
   }
 
   void Judge() {
@@ -144,7 +163,7 @@ class OneRun {
     SortByTime(outcome_.remarks, &Remark::time);
   }
 
-  const Scenario& scenario_;
+  const Scenario scenario_;
   const RunOptions& options_;
   Outcome outcome_;
   base::SteadyTime begun_{};
@@ -152,6 +171,8 @@ class OneRun {
   std::optional<base::SteadyTime> well_since_;      // behind the last change
   std::optional<base::SteadyTime> complete_since_;  // all peers have all blocks and private data
   Stage stage_;
+  std::optional<InspectionMeter> inspection_;
+  std::optional<WireCheck> wire_;
   BlockMeter blocks_{stage_};
   CutMeter cuts_{stage_};
   LeaderMeter leaders_{stage_};
@@ -169,6 +190,13 @@ class OneRun {
 };
 
 }  // namespace
+
+Scenario WithStrictExpectations(Scenario scenario) {
+  if (!scenario.is_strict) return scenario;
+  for (const char* figure : kInspectedFigures) scenario.ExpectByDefault({figure, 0});
+  scenario.ExpectByDefault({"cutMissing", 0});
+  return scenario;
+}
 
 std::vector<Violation> FindViolations(const std::vector<Expectation>& expectations, const Figures& figures) {
   std::vector<Violation> violations;

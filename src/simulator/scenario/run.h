@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -39,12 +40,18 @@ struct Outcome {
   std::vector<Remark> failed_calls;
   std::vector<Remark> broken_guarantees;
   std::vector<std::string> isolated;  // These peers run at the end, but are cut off from all others.
+  // Only a strict run fills these.
+  std::vector<Remark> findings{};
+  std::map<std::string, std::uint64_t> recoveries{};  // how often each marked recovery path was taken
 };
 
 struct RunOptions {
   std::function<bool()> stop{};    // asked every virtual tenth of a second; true interrupts the run
   view::Record* record = nullptr;  // an empty record that the run fills, for the page
 };
+
+// Returns the scenario with the expectations that `strict` implies.
+Scenario WithStrictExpectations(Scenario scenario);
 
 // Returns the expectations that the figures do not meet. A figure that was not measured meets its expectation.
 std::vector<Violation> FindViolations(const std::vector<Expectation>& expectations, const Figures& figures);

@@ -4,6 +4,21 @@
 #include <utility>
 
 namespace grapevine::scenario {
+namespace {
+
+// These are names given to base::MarkRecovery. List one if at least one seed in twenty reaches it: chance then fails
+// fewer than one sweep in 25,000 for it.
+constexpr const char* kSwarmRecoveries[] = {"block-repaired"};
+
+}  // namespace
+
+std::vector<std::string> Summary::FindUnreached() const {
+  std::vector<std::string> unreached;
+  for (const char* name : kSwarmRecoveries) {
+    if (runs >= kSeedsForAllRecoveries && !recoveries.contains(name)) unreached.emplace_back(name);
+  }
+  return unreached;
+}
 
 Figures Summary::Medians() const {
   Figures medians;
@@ -23,6 +38,10 @@ Summary Summarize(const std::vector<Outcome>& outcomes) {
     ++summary.runs;
     if (!outcome.violations.empty()) summary.failed.push_back(outcome.seed);
     for (const auto& [name, figure] : outcome.figures) all[name].push_back({figure, outcome.seed});
+    for (const auto& [name, times] : outcome.recoveries) {
+      ++summary.recoveries[name].runs;
+      summary.recoveries[name].times += times;
+    }
   }
   for (auto& [name, found] : all) {
     std::ranges::sort(found, {}, [](const Found& one) { return std::pair(one.figure.value, one.seed); });

@@ -25,7 +25,8 @@ std::string SymptomText(const Violation& violation) {
   const std::string& figure = violation.expectation.figure;
   const std::string value = FigureText(FindFigure(figure)->unit, violation.found);
   const std::string& peer = violation.found.where;
-  if (figure == "missing") return fmt::format("{} never caught up; blocks missing on all peers: {}.", peer, value);
+  if (figure == "missing" || figure == "cutMissing")
+    return fmt::format("{} never caught up; blocks missing on all peers: {}.", peer, value);
   if (figure == "standStill") return fmt::format("{} got no block for {}.", peer, value);
   if (figure == "cutOff")
     return fmt::format("{} got no block for {} while it was cut off from some machines.", peer, value);
@@ -64,6 +65,7 @@ void AddPass(const Scenario& scenario, const std::vector<Outcome>& outcomes, con
   // These figures are worth a warning unless the scenario has its own bounds for them.
   Scenario strict = scenario;
   strict.ExpectByDefault({"unprovokedDeaths", 0});
+  strict.ExpectByDefault({"cutMissing", 0});
   strict.ExpectByDefault({"cutOff", kLongStandStill.count()});
   const auto warned = std::ranges::find_if(
       outcomes, [&](const Outcome& run) { return !FindViolations(strict.expectations, run.figures).empty(); });
@@ -109,14 +111,17 @@ Verdict ReachVerdict(const Scenario& scenario, const std::vector<Outcome>& outco
     verdict.sentences.emplace_back("NO VERDICT: no run was finished.");
     return verdict;
   }
-  if (failed == outcomes.end()) {
+  if (failed == outcomes.end() && !options.unreached.empty()) {
+    verdict.sentences.push_back(
+        fmt::format("FAILED: no seed took these recovery paths: {}.", fmt::join(options.unreached, ", ")));
+  } else if (failed == outcomes.end()) {
     AddPass(scenario, outcomes, options, verdict);
   } else {
     verdict.sentences.push_back(outcomes.size() == 1 ? "FAILED."
                                                      : fmt::format("FAILED in {} of {} runs, first with seed {}.",
                                                                    std::ranges::count_if(outcomes, has_failed),
                                                                    outcomes.size(), failed->seed));
-    AddCause(scenario, *failed, options, verdict);
+    AddCause(WithStrictExpectations(scenario), *failed, options, verdict);
   }
   if (const Outcome& run = outcomes.front(); outcomes.size() == 1 && !run.failed_calls.empty()) {
     verdict.sentences.push_back(

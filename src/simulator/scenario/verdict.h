@@ -19,7 +19,8 @@ struct Verdict {
 struct VerdictOptions {
   // Allows further runs of the scenario, which must then be the one of all outcomes.
   bool finds_keys = true;
-  std::function<bool()> stop{};  // If this returns true, those runs end, and no key is named.
+  std::function<bool()> stop{};          // If this returns true, those runs end, and no key is named.
+  std::vector<std::string> unreached{};  // See Summary::FindUnreached.
 };
 
 // Describes the first run that failed, or else the first one with a warning. No outcome may be an interrupted one.

@@ -28,6 +28,8 @@ struct SimulatedDisk::Content {
 
   std::string now;
   std::vector<Change> unsynced;
+  // A failed sync has given up the bytes in these ranges. They can be read, but no later sync writes them.
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> dropped;
 
   void Append(base::ByteView data) {
     unsynced.push_back({now.size(), std::string(data), true});
@@ -37,6 +39,12 @@ struct SimulatedDisk::Content {
     if (size >= now.size()) return;
     unsynced.push_back({size, now.substr(size), false});
     now.resize(size);
+    for (auto& [begin, end] : dropped) end = std::min(end, size);
+  }
+  void FailSync() {
+    std::uint64_t begin = now.size();
+    for (const Change& change : unsynced) begin = std::min(begin, change.offset);
+    dropped.emplace_back(begin, now.size());
   }
 
   void Survive(Unsynced fate, base::Random& random) {
@@ -48,6 +56,9 @@ struct SimulatedDisk::Content {
       for (const Change& change : unsynced) Scramble(change, random);
     }
     unsynced.clear();
+    for (const auto& [begin, end] : std::exchange(dropped, {})) {
+      for (std::uint64_t at = begin; at < end && at < now.size(); ++at) now[at] = '\0';
+    }
   }
 
   void Scramble(const Change& change, base::Random& random) {
@@ -56,10 +67,11 @@ struct SimulatedDisk::Content {
       if (change.offset < now.size()) now.resize(change.offset);
       return;
     }
-    // The size may reach the disk before the bytes do; what is missing reads as zeros.
+    // The size may reach the disk before the bytes do; what is missing reads as zeros, or as other data.
     const std::uint64_t length =
         random.Chance(1, 2) ? change.bytes.size() : random.Below(change.bytes.size() + std::uint64_t{1});
-    if (now.size() < change.offset + length) now.resize(change.offset + length, '\0');
+    const char filler = random.Chance(1, 2) ? '\0' : static_cast<char>(random.Next());
+    if (now.size() < change.offset + length) now.resize(change.offset + length, filler);
     for (std::uint64_t start = 0; start < length; start += kSectorBytes) {
       if (random.Chance(1, 4)) continue;
       const std::uint64_t count = std::min<std::uint64_t>(kSectorBytes, length - start);
@@ -156,7 +168,10 @@ class SimulatedDisk::OpenFile final : public base::File {
   Result<void> Sync() override {
     const auto course = Begin("sync");
     if (!course) return std::unexpected(course.error());
-    if (*course == Course::kHalf) return Fail(ErrorCode::kIo, "cannot sync '{}': input/output error", path_);
+    if (*course == Course::kHalf) {
+      if (!disk_.crashed_) content_->FailSync();
+      return Fail(ErrorCode::kIo, "cannot sync '{}': input/output error", path_);
+    }
     content_->unsynced.clear();
     return {};
   }
@@ -410,15 +425,18 @@ void SimulatedDisk::LoseUnsynced(Unsynced fate, base::Random& random) {
   }
   for (auto& content : in_order) content->Survive(fate, random);
   for (auto& [folder, changes] : unsynced_names_) {
-    std::size_t kept = 0;
-    if (fate == Unsynced::kScrambled) kept = random.Below(changes.size() + std::uint64_t{1});
-    for (; changes.size() > kept; changes.pop_back()) {
-      auto& entries = changes.back().entries;
-      for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
-        if (entry->before == nullptr) {
-          files_.erase(entry->path);
+    // Only the changes of one name reach the disk in order. A name keeps what it had before its first lost change.
+    std::set<std::string> lost;
+    const auto is_lost = [&](const NameChange::Entry& entry) { return lost.contains(entry.path); };
+    for (const NameChange& change : changes) {
+      if (fate == Unsynced::kScrambled && std::ranges::none_of(change.entries, is_lost) && random.Chance(2, 3))
+        continue;
+      for (const auto& entry : change.entries) {
+        if (!lost.insert(entry.path).second) continue;
+        if (entry.before == nullptr) {
+          files_.erase(entry.path);
         } else {
-          files_[entry->path] = entry->before;
+          files_[entry.path] = entry.before;
         }
       }
     }

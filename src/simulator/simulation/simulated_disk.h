@@ -57,7 +57,7 @@ class SimulatedDisk final : public base::FileSystem {
   // Power on again: keeps what was synced and of the rest what `fate` says. Objects handed out before stay dead.
   void Restart(Unsynced fate, base::Random& random);
   // Operation number `operation` fails once, without a crash: an append is half done; a write of an index has taken
-  // effect if `index_applied`.
+  // effect if `index_applied`; the bytes of a failed sync are lost at the next power failure, in spite of later syncs.
   void FailAt(std::uint64_t operation, bool index_applied = false);
   // Total size of all files; appending beyond it writes what fits and fails. The index is not counted.
   void SetCapacity(std::uint64_t bytes) { capacity_bytes_ = bytes; }

@@ -151,14 +151,16 @@ class Simulation {
       report.scenario = scenario_of(failed->seed);
       Explain(*failed, report);
     }
-    report.verdict = scenario::ReachVerdict(report.scenario, report.outcomes,
-                                            {.finds_keys = !is_swarm, .stop = [this] { return IsInterrupted(); }});
+    if (is_swarm) report.unreached = scenario::Summarize(report.outcomes).FindUnreached();
+    report.verdict = scenario::ReachVerdict(
+        report.scenario, report.outcomes,
+        {.finds_keys = !is_swarm, .stop = [this] { return IsInterrupted(); }, .unreached = report.unreached});
     if (options_.json) {
       fmt::print(context_.out, "{}\n", PrintableJson(ToJson(report)));
     } else {
       PrintReport(report, context_.out);
     }
-    if (interrupted_) context_.status = 1;
+    if (interrupted_ || !report.unreached.empty()) context_.status = 1;
     if (options_.report.empty()) return {};
     if (failed != report.outcomes.end() && failed->seed != seeds->first) {
       record = NewRecord(failed->seed);

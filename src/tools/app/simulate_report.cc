@@ -53,6 +53,17 @@ void PrintFigures(const scenario::Summary& summary, std::ostream& out) {
   PrintRows(table, out);
 }
 
+void PrintRecoveries(const scenario::Summary& summary, const std::vector<std::string>& unreached, std::ostream& out) {
+  TextTable table = {{"Recovery paths:", "seeds", "times"}};
+  for (const std::string& name : unreached) table.push_back({"  " + name, "0", "0"});
+  for (const auto& [name, count] : summary.recoveries) {
+    table.push_back({"  " + name, std::to_string(count.runs), std::to_string(count.times)});
+  }
+  if (table.size() == 1) return;
+  fmt::print(out, "\n");
+  PrintRows(table, out);
+}
+
 void PrintRemarks(const char* title, const std::vector<scenario::Remark>& remarks, std::ostream& out) {
   if (remarks.empty()) return;
   fmt::print(out, "\n{}:\n", title);
@@ -68,6 +79,7 @@ void PrintFailure(const SimulateReport& report, const scenario::Outcome& failed,
   fmt::print(out, "\nFAILED with seed {}:\n", failed.seed);
   for (const auto& violation : failed.violations) fmt::print(out, "  {}\n", ViolationText(violation));
   PrintRemarks("Calls that broke a guarantee", failed.broken_guarantees, out);
+  PrintRemarks("Findings of the strict checks", failed.findings, out);
   PrintRemarks("Last log lines of the affected peers", failed.remarks, out);
   if (report.shortest.empty()) {
     fmt::print(out, "\nIt fails without any event.\n");
@@ -120,6 +132,7 @@ json FailureJson(const scenario::Outcome& failed) {
   }
   return {{"seed", failed.seed},
           {"violations", violations},
+          {"findings", RemarksJson(failed.findings)},
           {"log", RemarksJson(failed.remarks)},
           {"calls", RemarksJson(failed.broken_guarantees)}};
 }
@@ -163,6 +176,7 @@ void PrintReport(const SimulateReport& report, std::ostream& out) {
   }
   fmt::print(out, "\n");
   PrintFigures(summary, out);
+  PrintRecoveries(summary, report.unreached, out);
   for (const std::string& note : report.verdict.notes) fmt::print(out, "\n{}\n", Printable(note));
   if (summary.runs == 1) PrintRemarks("Failed calls", first.failed_calls, out);
   if (const scenario::Outcome* failed = FirstFailed(report)) {
@@ -193,6 +207,10 @@ json ToJson(const SimulateReport& report) {
                       {"interrupted", report.interrupted},
                       {"figures", figures},
                       {"failedSeeds", summary.failed}};
+  for (const auto& [name, count] : summary.recoveries) {
+    description["recoveries"][name] = {{"seeds", count.runs}, {"times", count.times}};
+  }
+  if (!report.unreached.empty()) description["unreachedRecoveries"] = report.unreached;
   if (summary.runs == 1) description["events"] = EventsJson(report.outcomes.front().events);
   if (summary.runs == 1 && summary.figures.contains("calls")) {
     description["failedCalls"] = RemarksJson(report.outcomes.front().failed_calls);

@@ -20,6 +20,7 @@ struct SimulateReport {
   std::vector<scenario::Event> shortest{};  // events that make the first failed run fail
   std::string replay{};                     // the command that repeats it with them; empty: nothing failed
   scenario::Verdict verdict{};
+  std::vector<std::string> unreached{};  // See Summary::FindUnreached.
 };
 
 void PrintReport(const SimulateReport& report, std::ostream& out);

@@ -202,6 +202,26 @@ TEST(SealedFiles, InterruptedSealingAndUnpackingLoseNothing) {
                        [](MaintainedStore& on_disk) { return UnpackBlockFiles(on_disk.disk(), kFolder).has_value(); });
 }
 
+// Either the restored file has no durable name yet, or the removal of the sealed one is not durable.
+TEST(SealedFiles, APowerCutKeepsOneFormAndItsMark) {
+  const std::string path = BlockFilePath(kFolder, 0);
+  base::Random random(1);
+  for (std::uint64_t round = 0; round < 96; ++round) {
+    MaintainedStore on_disk;
+    simulation::SimulatedDisk& disk = on_disk.disk();
+    const std::string content = disk.OpenForRead(path).value()->ReadAt(0, SIZE_MAX).value();
+    ASSERT_EQ(on_disk.maintenance().SealNext(), true);
+    on_disk.Flip(path + kSealedEnd, 0);
+    ASSERT_TRUE(disk.OpenForAppend(path).value()->Append(content));
+    ASSERT_TRUE(round % 2 == 0 || (disk.SyncFolder(kFolder) && disk.Remove(path + kSealedEnd)));
+    disk.CrashAt(disk.operations() + 2 + round % 3);
+    static_cast<void>(UnpackBlockFiles(disk, kFolder));
+    disk.Restart(Unsynced::kScrambled, random);
+    const bool is_sealed = disk.OpenForRead(path + kSealedEnd).has_value();
+    ASSERT_EQ(Message(disk.OpenForRead(is_sealed ? fmt::format("{}/{}", kFolder, kSealedMark) : path)), "ok") << round;
+  }
+}
+
 TEST(SealedFiles, AFullDiskLeavesNoDraft) {
   MaintainedStore on_disk;
   ASSERT_EQ(on_disk.maintenance().SealNext(), true);
