@@ -57,6 +57,12 @@ void BlockRepair::SourceHint(const wire::PkiId& peer, std::uint64_t height) {
 }
 
 void BlockRepair::Changed() {
+  if (state_ == State::kIdle && highest_ > first()) {
+    // The peer that has claimed this height may have gone.
+    highest_ = 0;
+    for (const Source& source : Sources()) highest_ = std::max(highest_, source.height);
+    timer_ = environment_.executor.After(config_.pull.pull_interval, [this] { Changed(); });
+  }
   UpdateGauge();
   if (state_ == State::kJitter && highest_ <= first()) return End();
   if (state_ != State::kAsking) return;
@@ -126,6 +132,7 @@ void BlockRepair::Step() {
   if (AskSomebody(sources, missing) || verifying) return;  // an answer, or a verdict, continues
   if (!missing.empty()) given_up_.Add();
   End();
+  if (highest_ > first()) timer_ = environment_.executor.After(config_.pull.pull_interval, [this] { Changed(); });
 }
 
 bool BlockRepair::AskSomebody(const std::vector<Source>& sources, const std::vector<std::uint64_t>& missing) {

@@ -100,6 +100,7 @@ void SendQueue::ForEach(const std::function<Step(OutgoingMessage&)>& offer) {
       lane.erase(i);
     }
   }
+  GRAPEVINE_INVARIANT(!empty() || bytes_ == 0);
 }
 
 }  // namespace grapevine::comm

@@ -8,7 +8,10 @@ namespace {
 
 // These are names given to base::MarkRecovery. List one if at least one seed in twenty reaches it: chance then fails
 // fewer than one sweep in 25,000 for it.
-constexpr const char* kSwarmRecoveries[] = {"block-repaired"};
+constexpr const char* kSwarmRecoveries[] = {"block-copy-from-orderer", "block-copy-from-peer",   "block-repaired",
+                                            "block-write-retried",     "crossed-stream-trimmed", "message-requeued",
+                                            "peer-unreachable",        "pull-session-renewed",   "quick-redial",
+                                            "repair-next-source"};
 
 }  // namespace
 

@@ -47,18 +47,6 @@ bool WasOrdered(const simulation::OrderedChain& chain, const wire::BlockPayload&
 
 }  // namespace
 
-bool IsEverInCollection(const Stage& stage, const Stage::ChainState& state, const std::string& organization) {
-  const auto admits = [&](const std::vector<std::string>& members) {
-    const auto is_here = [&](const std::string& member) { return Has(state.description->organizations, member); };
-    return Has(members, organization) || std::ranges::none_of(members, is_here);
-  };
-  const Scenario& scenario = stage.scenario();
-  if (!scenario.has_applications()) return Has(state.private_members, organization);
-  return admits(scenario.applications.collection) || std::ranges::any_of(scenario.events, [&](const Event& event) {
-           return !event.collection.empty() && admits(event.collection);
-         });
-}
-
 WireCheck::WireCheck(const Stage& stage, InspectionMeter& meter) : stage_(stage), meter_(meter) {
   for (const auto& [channel, state] : stage.chains()) {
     for (const auto& [id, index] : stage.peers()) channels_by_mac_[msp::ChannelMac(id, channel).ToString()] = channel;
@@ -114,8 +102,10 @@ const char* WireCheck::CheckDisclosure(const wire::Envelope& envelope, const wir
 
 const char* WireCheck::CheckChannel(const Stage::ChainState& state, const wire::Message& message,
                                     const Route& route) const {
+  // Fabric's peer answers every request for private data too, if only with nothing.
+  if (message.As<wire::PrivateDataResponse>() != nullptr && !CarriesPrivateData(message)) return nullptr;
   if (!Stage::HasMember(state, route.to)) return "the receiver is not in the channel";
-  if (CarriesPrivateData(message) && !IsEverInCollection(stage_, state, route.to)) {
+  if (CarriesPrivateData(message) && !Has(state.private_members, route.to)) {
     return "the receiver is not in the collection";
   }
   const auto was_ordered = [&](const wire::BlockPayload& block) { return WasOrdered(*state.chain, block); };

@@ -16,9 +16,6 @@ namespace grapevine::scenario {
 // The simulator's own wrong requests have this nonce. They are not checked, but their answers are.
 inline constexpr std::uint64_t kWrongRequestNonce = 0x6368'6563'6b00;
 
-// Returns whether the organisation is a member of the channel's collection at any time of the scenario.
-bool IsEverInCollection(const Stage& stage, const Stage::ChainState& state, const std::string& organization);
-
 class WireCheck final : public StageObserver {
  public:
   // Both arguments must outlive it.

@@ -10,6 +10,7 @@
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "msp/channel_mac.h"
+#include "scenario/machines.h"
 #include "scenario/nested_field.h"
 #include "scenario/wire_check.h"
 #include "statetransfer/nonces.h"
@@ -128,7 +129,7 @@ std::vector<AccessClient> MakeAccessClients(const Stage& stage, const Stage::Cha
   clients[1].member.key = own.admin().key;
   for (const Organization& other : stage.scenario().organizations) {
     const bool is_member = Stage::HasMember(state, other.name);
-    if (is_member && IsEverInCollection(stage, state, other.name)) continue;
+    if (is_member && Has(state.private_members, other.name)) continue;
     clients.push_back({"a client of " + other.name, stage.CredentialsOf(other.name).users.back(), is_member});
     break;
   }
@@ -153,7 +154,7 @@ Complaints TryClientAccess(Stage& stage, simulation::Host& host, const std::stri
   for (const AccessClient& client : MakeAccessClients(stage, state, machine.organization)) {
     for (const AccessRequest& request : MakeAccessRequests(state, client.member, host.executor().WallNow())) {
       const bool is_entitled =
-          client.is_entitled && (!request.is_private || IsEverInCollection(stage, state, client.member.msp_id));
+          client.is_entitled && (!request.is_private || Has(state.private_members, client.member.msp_id));
       if ((is_entitled && request.may_be_empty) || AccessCall(*connection, request).AwaitData(stage) == is_entitled) {
         continue;
       }

@@ -63,7 +63,7 @@ TEST(StrictChecks, PullDoesNotHideThatPushIsBroken) {
 
 TEST(StrictChecks, TheWireKnowsWhoMayReceiveWhat) {
   const Scenario scenario =
-      ReadScenario("organizations: {a: 1, b: 1, c: 1}\norderers: 1\nchannels: {ab: [a, b]}", "").value();
+      ReadScenario("organizations: {a: 1, b: 1, c: 1}\norderers: 1\nchannels: {ab: [a, b], bc: [b, c]}", "").value();
   Stage stage(scenario, 1);
   const auto send = [&](MachineIndex to, wire::Content content, const std::string& channel) {
     InspectionMeter meter(stage);
