@@ -167,7 +167,9 @@ void StateInfoExchange::Add(const wire::StateInfo& info, const wire::Envelope& e
                        .timestamp = info.timestamp,
                        .state_info = envelope};
   // Grapevine 0.4 sets left_channel when it withdraws.
-  if (record.properties.left_channel && IsWithdrawn(record.properties)) record.properties.left_channel = false;
+  const bool models_fabric = config_.handles_blocks_once;
+  if (!models_fabric && record.properties.left_channel && IsWithdrawn(record.properties))
+    record.properties.left_channel = false;
   const ChannelMember* before = cache_.Find(info.pki_id);
   const bool was_member = before != nullptr && !before->properties.left_channel;
   const bool is_member = !record.properties.left_channel;

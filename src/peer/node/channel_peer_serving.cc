@@ -94,7 +94,10 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
                      .stored = setup_.ledger.height(),
                      // A program that offers the blocks itself has no orderer to ask.
                      .is_new_ledger = is_new_ledger_.value_or(true) && !FindBlockSources().empty(),
+                     .awaits_private_data = is_held_for_private_data(),
+                     .fetches_private_data = is_new_ledger_.value_or(false) && has_unasked_private_data(),
                      .knows_chaincodes = support == nullptr || support->Find(setup_.name) != nullptr};
+  if (facts.awaits_private_data) facts.progress.judged = follower_->shown().height;
   // A peer without an external endpoint never meets other organisations.
   if (!serving_rule_->has_served() && !config_.listing.endpoint.empty()) {
     facts.unknown_organizations = FindUnknownOrganizations(parts_.gossip, setup_);

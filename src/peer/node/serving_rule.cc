@@ -66,7 +66,7 @@ ServingStatus ServingRule::FindStartingState(base::SteadyTime now, const Serving
   if (!facts.unknown_organizations.empty() && now - current_since_ < kOrganizationsWait) {
     return {ServingState::kConnecting, fmt::format("no peer of {} is known yet", facts.unknown_organizations)};
   }
-  if (facts.is_new_ledger && facts.fetches_private_data) {
+  if (facts.fetches_private_data) {
     return {ServingState::kConnecting, "missing private data is being fetched"};
   }
   return {ServingState::kServing, {}};
@@ -77,8 +77,9 @@ bool ServingRule::IsSettled(base::SteadyTime now, const ServingFacts& facts) con
 }
 
 std::string ServingRule::DescribeHeights(const ServingFacts& facts) const {
-  return fmt::format("{} of {} blocks are validated", facts.progress.judged,
-                     std::max({facts.stored, heights_.end(), heights_.sibling()}));
+  return fmt::format("{} of {} blocks are validated{}", facts.progress.judged,
+                     std::max({facts.stored, heights_.end(), heights_.sibling()}),
+                     facts.awaits_private_data ? " with their private data" : "");
 }
 
 }  // namespace grapevine::node

@@ -26,7 +26,7 @@ struct ServingFacts {
   std::uint64_t stored = 0;
   bool is_new_ledger = false;         // The ledger has never served, not even in an earlier process.
   bool awaits_private_data = false;   // The next block waits for its private data.
-  bool fetches_private_data = false;  // Reachable peers have not been asked yet for all that is missing.
+  bool fetches_private_data = false;  // A new ledger has not asked the reachable peers for all that is missing.
   bool knows_chaincodes = true;
   std::string unknown_organizations{};  // those of which no peer is known
 };

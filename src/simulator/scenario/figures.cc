@@ -17,6 +17,8 @@ constexpr std::array kFigureKinds = {
     FigureKind{"staleReads", Unit::kCount, "answers older than what their peer had shown"},
     FigureKind{"wrongEvents", Unit::kCount, "listeners with missing or surplus events"},
     FigureKind{"leakedCalls", Unit::kCount, "calls that reached the wrong organisation"},
+    FigureKind{"wrongReadiness", Unit::kCount, "peers that were ready far behind, or unready without a fault"},
+    FigureKind{"stranded", Unit::kCount, "Fabric peers that got no blocks without Grapevine's"},
     FigureKind{"block", Unit::kTime, "until all peers have a block, median"},
     FigureKind{"block99", Unit::kTime, "99 of 100 blocks"},
     FigureKind{"blockSlowest", Unit::kTime, "the slowest block"},

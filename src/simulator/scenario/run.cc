@@ -13,6 +13,7 @@
 #include "scenario/leader_meter.h"
 #include "scenario/life_meter.h"
 #include "scenario/machines.h"
+#include "scenario/neighbour_meter.h"
 #include "scenario/recorder.h"
 #include "scenario/sort_by_time.h"
 #include "scenario/stage.h"
@@ -36,6 +37,7 @@ class OneRun {
               outcome_.events.push_back(event);
               life_.Happened(event);
               calls_.Happened(event);
+              neighbours_.Happened(event);
               if (recorder_) recorder_->Happened(event);
             },
             [this] {
@@ -84,6 +86,7 @@ class OneRun {
                                             .is_open = !complete_since_};
     }
     if (inspection_) Inspect();
+    if (!outcome_.interrupted) neighbours_.RemoveGrapevine(outcome_.figures);
     if (recorder_) recorder_->AddTo(outcome_.figures);  // It shows the later figures too.
     outcome_.simulated = stage_.Now() - started;
     if (!outcome_.interrupted) Judge();
@@ -106,6 +109,7 @@ class OneRun {
     if (well_since_ && !outcome_.interrupted && FindViolations(scenario_.expectations, outcome_.figures).empty()) {
       RunCheckup(stage_, *wire_, *inspection_, [this] {
         Advance();
+        neighbours_.Look();
         if (recorder_) recorder_->Look();
         return !outcome_.interrupted;
       });
@@ -180,12 +184,13 @@ class OneRun {
   ClaimMeter claims_{stage_};
   StateMeter states_{stage_};
   TrafficMeter traffic_{stage_};
+  NeighbourMeter neighbours_{stage_};
   CallMeter calls_{stage_, [this](const ClientCall& call) {
                      List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)}, view::Severity::kWarning);
                    }};
   std::unique_ptr<Recorder> recorder_;  // null: nobody wants a record
-  std::vector<Meter*> meters_ = {&blocks_, &cuts_,   &leaders_, &life_,
-                                 &claims_, &states_, &traffic_, &calls_};  // the recorder behind them
+  std::vector<Meter*> meters_ = {&blocks_, &cuts_,    &leaders_, &life_,      &claims_,
+                                 &states_, &traffic_, &calls_,   &neighbours_};  // the recorder behind them
   Director director_;
 };
 

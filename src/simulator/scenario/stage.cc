@@ -238,7 +238,8 @@ void Stage::Start(MachineIndex index) {
     return SetRunning(index, true);
   }
   EndDrain(machine);
-  const auto started = was_started ? machine.peer->Restart() : machine.peer->Start();
+  const auto fate = scenario_.is_strict ? simulation::Unsynced::kScrambled : simulation::Unsynced::kLost;
+  const auto started = was_started ? machine.peer->Restart(fate) : machine.peer->Start();
   if (!started) {
     machine.log->Write(base::LogLevel::kError, "", "does not start: " + started.error().message);
     return;

@@ -105,7 +105,8 @@ const char* WireCheck::CheckChannel(const Stage::ChainState& state, const wire::
   // Fabric's peer answers every request for private data too, if only with nothing.
   if (message.As<wire::PrivateDataResponse>() != nullptr && !CarriesPrivateData(message)) return nullptr;
   if (!Stage::HasMember(state, route.to)) return "the receiver is not in the channel";
-  if (CarriesPrivateData(message) && !Has(state.private_members, route.to)) {
+  // Siblings also share their organisation's approvals.
+  if (route.from != route.to && CarriesPrivateData(message) && !Has(state.private_members, route.to)) {
     return "the receiver is not in the collection";
   }
   const auto was_ordered = [&](const wire::BlockPayload& block) { return WasOrdered(*state.chain, block); };

@@ -117,9 +117,11 @@ expect: {standStill: 18s})");
               HasSubstr("Change peer.gossip.election.leaderAliveThreshold from 2m to 10s in org1:"));
 }
 
-TEST_F(VerdictTest, APeerThatLosesTheOrderersForGoodFails) {
+TEST_F(VerdictTest, APeerThatLosesTheOrderersForGoodFailsOnlyAStrictRun) {
+  const std::string text = "organizations: {org1: 1}\nblocks: 9\nevents: [{at: 1500ms, cut: org1, from: orderers}]\n";
+  EXPECT_EQ(VerdictOn(text + "expect: {recovery: 1m}").sentences.front(), "PASSED, with a warning.");
   EXPECT_THAT(
-      VerdictOn("organizations: {org1: 1}\nblocks: 9\nevents: [{at: 1500ms, cut: org1, from: orderers}]").sentences,
+      VerdictOn(text + "strict: true").sentences,
       ElementsAre("FAILED.", "peer0.org1 never caught up; blocks missing on all peers: 7.", HasSubstr("No key")));
 }
 
