@@ -122,7 +122,7 @@ class Checkup {
     AwaitEnd("wrongAccess", kAccessPause, [&] { return TryClientAccess(stage_, host, channel_, members_.front()); });
   }
 
-  // The same two blocks are damaged at several peers, so that the first source often has no sound copy.
+  // Damages the same two blocks at several peers, so that the first source often has no sound copy.
   void DamageBlocks() {
     const std::uint64_t first = random_.Below(stage_.HeightOf(channel_));
     const std::uint64_t second = random_.Below(stage_.HeightOf(channel_));

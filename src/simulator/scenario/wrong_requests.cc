@@ -169,11 +169,11 @@ void SendWrongGossip(Stage& stage, const std::string& channel, MachineIndex from
                      MachineIndex victim) {
   simulation::NodePeer& sender = *stage.machines()[from].peer;
   const simulation::NodePeer& receiver = *stage.machines()[to].peer;
-  const auto send = [&](const wire::Envelope& envelope) {
+  const auto post = [&](const wire::Envelope& envelope) {
     sender.gossip().comm().Send(envelope, receiver.pki_id(), receiver.endpoint());
   };
   const auto ask = [&](wire::Content content, const std::string& in, std::uint64_t nonce = kWrongRequestNonce) {
-    send(wire::UnsignedEnvelope(wire::NewMessage(std::move(content), in, nonce)));
+    post(wire::UnsignedEnvelope(wire::NewMessage(std::move(content), in, nonce)));
   };
   const auto mac = [&](const wire::PkiId& id) { return base::Bytes::Copy(msp::ChannelMac(id, channel).view()); };
   const std::uint64_t height = stage.HeightOf(channel);
@@ -199,7 +199,7 @@ void SendWrongGossip(Stage& stage, const std::string& channel, MachineIndex from
 
   const auto forge = [&](wire::Content content) {
     const base::Bytes payload = wire::EncodeMessage(wire::NewMessage(std::move(content), "", kWrongRequestNonce));
-    send(wire::Envelope::Make(payload, stage.authority().Sign(sender.identity(), payload)));
+    post(wire::Envelope::Make(payload, stage.authority().Sign(sender.identity(), payload)));
   };
   const wire::PkiId id = stage.machines()[victim].peer->pki_id();
   const wire::PeerTime last{.incarnation = UINT64_MAX, .sequence = 1};  // The victim could not supersede it.
