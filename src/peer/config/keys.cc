@@ -333,8 +333,7 @@ constexpr ConfigKey kKeys[] = {
      "file"},
     // Private data.
     {"peer.gossip.pvtData.pullRetryThreshold", kRaw, "private data", &At<&C::private_data, &P::pull_retry_threshold>,
-     "so long listeners, commit statuses and reads wait for private data that a new block lacks; 0: only listeners "
-     "and reads, for 5 s"},
+     "applications see a block without its private data after this time; 0: after one round of asking"},
     {"peer.gossip.pvtData.transientstoreMaxBlockRetention", kUnlessPositive, "private data",
      &At<&C::private_data, &P::transient_store_blocks>,
      "blocks after which transient data is purged; 1000 in Fabric 2.4 and 2.5"},

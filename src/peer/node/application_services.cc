@@ -70,9 +70,8 @@ void ApplicationServices::Add(const std::string& channel, Offered& offered) {
     chaincodes_->AddChannel(channel, offered.follower, *offered.more.endorsed);
   }
   if (gateway_) {
-    gateway_->AddChannel(
-        channel, *offered.judged, offered.members,
-        {.state = offered.judged.get(), .orderers = offered.more.orderers, .private_blocks = offered.private_blocks});
+    gateway_->AddChannel(channel, *offered.judged, offered.members,
+                         {.state = offered.judged.get(), .orderers = offered.more.orderers});
   }
   if (discovery_ && offered.members != nullptr) {
     discovery_->AddChannel(channel, *offered.judged, *offered.members);

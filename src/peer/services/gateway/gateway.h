@@ -73,7 +73,7 @@ struct GatewaySources {
   // Endorse is passed on.
   StateSource state = nullptr;
   std::function<OrderingService()> orderers = {};  // in force now; empty: Submit is passed on
-  // The channel's private data, borrowed as long as the channel. Null: no commit status waits for private data.
+  // Released programs set this. It is ignored, because the channel's height waits for private data.
   PrivateBlocks* private_blocks = nullptr;
 };
 

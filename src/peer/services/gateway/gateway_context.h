@@ -33,7 +33,6 @@ struct GatewayChannel {
         adapter(AdaptChannel(environment, channel, sources.state)),
         state(sources.state && adapter ? adapter.get() : static_cast<JudgedChannel*>(sources.state)),
         find_orderers(std::move(sources.orderers)),
-        private_blocks(sources.private_blocks),
         outcomes(environment, channel),
         commits(channel, outcomes),
         settled(environment.executor, channel) {}
@@ -47,7 +46,6 @@ struct GatewayChannel {
   std::unique_ptr<JudgedChannel> adapter;          // null unless the program implements the channel or its state
   JudgedChannel* state;                            // null: Endorse is passed on
   std::function<OrderingService()> find_orderers;  // empty: Submit is passed on
-  PrivateBlocks* private_blocks;                   // may be null
   OutcomeReader outcomes;
   CommitWatch commits;
   PeerProgress progress{};
