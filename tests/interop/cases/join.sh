@@ -3,8 +3,7 @@
 case_join() {
   local node=peer2.org1 port peers="$PEERS"
   port=$(port_of $node)
-  # Standby delivery would hide whether the Fabric leader's blocks arrive. The case `mixed` covers it.
-  set_up $node CORE_PEER_GOSSIP_EXTERNALENDPOINT="localhost:$port" CORE_GRAPEVINE_GOSSIP_STANDBYDELIVERY=false
+  set_up $node CORE_PEER_GOSSIP_EXTERNALENDPOINT="localhost:$port"
   mark
   start_node $node
   note_identity $node

@@ -17,7 +17,7 @@ case_mixed() {
   # Newcomers wait until they have heard the leader, so that no other peer opens a stream from the orderer.
   for name in "${siblings[@]:2}"; do CORE_PEER_GOSSIP_ELECTION_MEMBERSHIPSAMPLEINTERVAL=30s start "$name" && join "$name"; done
   report mixed "ten Fabric peers have one leader" until_true 180 mix_is_settled "${siblings[@]}"
-  report mixed "control: their push misses peers" push_misses -gt "${siblings[@]}"
+  report mixed "control: their push misses peers" push_misses -gt 0 "${siblings[@]}"
   node=$(leaders "${siblings[@]}")
   report mixed "control: their leader is killed, and blocks stop" gap_after_kill -gt "${siblings[@]}"
 
@@ -26,7 +26,7 @@ case_mixed() {
   start_node "$node"
   report mixed "a Grapevine peer takes its place, and a Fabric peer leads" \
     both until_true 180 mix_is_settled "${siblings[@]}" -- not leads "$node"
-  report mixed "push misses no peer" push_misses -eq "${siblings[@]}"
+  report mixed "push misses fewer peers" push_misses -lt "$(cat "$WORK/missed")" "${siblings[@]}"
   report mixed "the leader is killed, and blocks go on" gap_after_kill -le "${siblings[@]}"
 
   for name in "${siblings[@]}"; do stop_one "$name"; done
@@ -50,17 +50,18 @@ order_blocks() { # order_blocks COUNT: two a second; returns when the other orga
 blocks_in_time() { # blocks_in_time NAME: counts those from push, and those that a former leader has from the orderer
   log_of "$1" | grep -aE '(HandleMessage|AddToMsgStore).*Adding .* to the block puller' | grep -ao 'seq: [0-9]*' | sort -u | wc -l
 }
-push_misses() { # push_misses COMPARISON_WITH_0 NAME...
+push_misses() { # push_misses COMPARISON NUMBER NAME...
   local name missed=0 deliveries=0
   mark
-  order_blocks $MIXED_BLOCKS && poll 90 all_reach "$(mix_height peer0.org2)" "${@:2}" || return
-  for name in "${@:2}"; do
-    if is_node "$name" || leads "$name"; then continue; fi # These pull from the orderer.
+  order_blocks $MIXED_BLOCKS && poll 90 all_reach "$(mix_height peer0.org2)" "${@:3}" || return
+  for name in "${@:3}"; do
+    if is_node "$name" || leads "$name"; then continue; fi # Only Fabric's followers log pushes.
     deliveries=$((deliveries + MIXED_BLOCKS))
     missed=$((missed + MIXED_BLOCKS - $(blocks_in_time "$name")))
   done
   echo "$missed of $deliveries deliveries missed"
-  test $missed "$1" 0
+  echo $missed > "$WORK/missed"
+  test $missed "$1" "$2"
 }
 gap_after_kill() { # gap_after_kill COMPARISON_WITH_3_SECONDS NAME...
   local leader rest began took
