@@ -51,7 +51,7 @@ bool PrintRow(std::size_t peers, std::size_t ours, bool fabric_leads, std::size_
   Settle(network);
   const MixedFigures push = network.Measure(blocks);
   if (fabric_leads) {
-    network.peer(0).Crash(simulation::CrashKind::kMachine);
+    network.peer(0).Crash(simulation::CrashKind::kProcess);
   } else {
     network.peer(0).Drain([] {});
   }
@@ -60,7 +60,10 @@ bool PrintRow(std::size_t peers, std::size_t ours, bool fabric_leads, std::size_
   fmt::print("| {} | {} | {} | {} | {} | {:.2f} | {} | {} |\n", peers, ours, fabric_leads ? "Fabric" : "Grapevine",
              push.missed, push.p99 / 1ms, push.copies, gap / 1ms, ours > 0 ? std::to_string(stall / 1ms) : "");
   (void)std::fflush(stdout);
-  return ours == 0 || (push.missed == 0 && push.p99 <= 50ms && push.copies <= 4 && gap <= 1s && stall <= 15s);
+  // A Fabric leader's push may reach no sponsor, and the only Grapevine peer leaves its followers to Fabric's election.
+  const bool is_pushed = fabric_leads || (push.missed == 0 && push.p99 <= 50ms);
+  const base::Duration allowed_gap = fabric_leads || ours > 1 ? 1s : 25s;
+  return ours == 0 || (is_pushed && push.copies <= 4 && gap <= allowed_gap && stall <= 15s);
 }
 
 }  // namespace

@@ -16,6 +16,8 @@ namespace {
 constexpr base::Duration kFirstHeightRetry = std::chrono::seconds(1);
 // A claimed block normally arrives within this time, so that the orderers need not be asked.
 constexpr base::Duration kClaimPatience = std::chrono::seconds(2);
+// So many queries must fail before most peers count against one that claims more. That takes about half a minute.
+constexpr std::uint64_t kFailuresBeforeMajority = 6;
 // Older sightings are merged. Siblings announce their heights every few seconds, so these cover several minutes.
 constexpr std::size_t kMaxSightings = 128;
 
@@ -72,9 +74,12 @@ void ChainHeights::Update(std::uint64_t stored, std::uint64_t validated, const P
 // Catching up can take hours, so the orderers are asked again when their last answer has been reached.
 void ChainHeights::UpdateEnd(std::uint64_t stored, const PeerHeights& peers) {
   const bool relies_on_peers = !failure_.empty() && peers.most_established > 0;
-  end_ = std::max(orderers_, relies_on_peers ? peers.most_established : 0);
-  const bool is_recent = relies_on_peers || (orderers_ > 0 && executor_.Now() - answered_ <= kAnswerLifetime);
-  has_stored_end_ = is_recent && stored >= end_;
+  // An orderer may be behind itself, which two peers can show.
+  end_ = std::max(orderers_, std::min(peers.most_established, relies_on_peers ? UINT64_MAX : peers.second_greatest));
+  const bool is_level = peers.serving_sibling > 0 && stored >= peers.serving_sibling;
+  const bool is_told_by_orderers = orderers_ > 0 && (is_level || executor_.Now() - answered_ <= kAnswerLifetime);
+  const bool is_told_by_peers = relies_on_peers && (stored >= peers.greatest || failures_ >= kFailuresBeforeMajority);
+  has_stored_end_ = (is_told_by_orderers || is_told_by_peers) && stored >= end_;
   if (!has_stored_end_ && stored >= orderers_) AskIfDue();
 }
 

@@ -84,7 +84,9 @@ void ChannelPeer::CheckAdmission() {
 void ChannelPeer::UpdateServing(const std::string& peer_fault) {
   if (follower_) {
     CheckAdmission();
-    heights_->Update(setup_.ledger.height(), follower_->shown_height(), FindPeerHeights(parts_.gossip, setup_.name));
+    // A wait for private data is no lag: a sibling that is ahead without giving the data has an incomplete state.
+    const std::uint64_t validated = std::max(follower_->shown_height(), follower_->height());
+    heights_->Update(setup_.ledger.height(), validated, FindPeerHeights(parts_.gossip, setup_.name));
   }
   const ChaincodeSupport* const support = parts_.services != nullptr ? parts_.services->chaincodes() : nullptr;
   ServingFacts facts{.refusal = follower_ ? FindRefusingState(*follower_) : ServingState::kStopped,
@@ -97,7 +99,7 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
                      .awaits_private_data = is_held_for_private_data(),
                      .fetches_private_data = is_new_ledger_.value_or(false) && has_unasked_private_data(),
                      .knows_chaincodes = support == nullptr || support->Find(setup_.name) != nullptr};
-  if (facts.awaits_private_data) facts.progress.judged = follower_->shown().height;
+  if (facts.awaits_private_data && facts.is_new_ledger) facts.progress.judged = follower_->shown().height;
   // A peer without an external endpoint never meets other organisations.
   if (!serving_rule_->has_served() && !config_.listing.endpoint.empty()) {
     facts.unknown_organizations = FindUnknownOrganizations(parts_.gossip, setup_);
@@ -164,7 +166,8 @@ ChannelProgress ChannelPeer::progress() const {
   }
   const PeerHeights peers = FindPeerHeights(parts_.gossip, setup_.name);
   progress.known = std::max({progress.known, peers.sibling, heights_->orderers()});
-  progress.is_compared = peers.has_all_siblings || heights_->orderers() > 0;
+  progress.is_compared =
+      peers.has_all_siblings || (heights_->orderers() > 0 && setup_.ledger.height() >= heights_->orderers());
   const follower::FollowerStatus status = follower_->status();
   progress.judged = status.height;
   if (status.state == follower::FollowerState::kNotJudged || status.is_trouble()) progress.trouble = status.reason;

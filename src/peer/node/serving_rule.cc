@@ -21,8 +21,8 @@ ServingStatus ServingRule::Update(base::SteadyTime now, const ServingFacts& fact
   status.is_stuck = !has_served_ && IsStuck(now);
   // A peer stays hidden while it is far behind a serving sibling, because that sibling's clients may wait for its
   // events.
-  status.needs_endpoint = IsListed(state_) || (state_ != ServingState::kStopped && IsSettled(now, facts) &&
-                                               heights_.sibling() <= near_height);
+  status.needs_endpoint = IsListed(state_) || (state_ != ServingState::kStopped && facts.exclusion.empty() &&
+                                               IsSettled(now, facts) && heights_.sibling() <= near_height);
   return status;
 }
 
@@ -59,7 +59,7 @@ ServingStatus ServingRule::FindStartingState(base::SteadyTime now, const Serving
     return {ServingState::kCatchingUp, "it is not known yet whether others have more blocks"};
   }
   if (validated < end) return {ServingState::kConnecting, DescribeHeights(facts)};
-  if (needs_end && !heights_.has_stored_end()) {
+  if (needs_end && !heights_.has_stored_end() && (facts.is_new_ledger || end == 0)) {
     return {ServingState::kConnecting, fmt::format("no orderer or serving peer has told the chain's height{}{}",
                                                    heights_.failure().empty() ? "" : "; ", heights_.failure())};
   }
@@ -79,7 +79,7 @@ bool ServingRule::IsSettled(base::SteadyTime now, const ServingFacts& facts) con
 std::string ServingRule::DescribeHeights(const ServingFacts& facts) const {
   return fmt::format("{} of {} blocks are validated{}", facts.progress.judged,
                      std::max({facts.stored, heights_.end(), heights_.sibling()}),
-                     facts.awaits_private_data ? " with their private data" : "");
+                     facts.awaits_private_data && facts.is_new_ledger ? " with their private data" : "");
 }
 
 }  // namespace grapevine::node

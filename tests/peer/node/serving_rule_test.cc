@@ -70,6 +70,15 @@ TEST_F(ServingRuleTest, WithoutOrderersANewLedgerNeedsAnEstablishedPeer) {
   EXPECT_EQ(After(1s), "serving");
 }
 
+TEST_F(ServingRuleTest, OneLowHeightIsNotTheChainsEnd) {
+  LoseOrderers();
+  peers_ = {.greatest = 5000, .second_greatest = 100, .most_established = 100};
+  EXPECT_EQ(After(15s), "connecting");
+  chain_ = 100;
+  peers_.second_greatest = peers_.most_established = 5000;
+  EXPECT_EQ(After(1min), "catchingUp");
+}
+
 TEST_F(ServingRuleTest, OrderersAndOrganisationsThatAreDownOnlyDelayARestart) {
   LoseOrderers();
   facts_.is_new_ledger = false;
