@@ -70,6 +70,7 @@ void HeightQuery::Continue() {
 }
 
 void HeightQuery::Finish() {
+  next_step_.Reset();
   requests_.clear();
   const Done done = std::move(done_);
   if (heights_.size() <= faulty_) return done(base::Fail(base::ErrorCode::kUnavailable, "{}", failure_));

@@ -16,6 +16,7 @@ base::Result<std::uint64_t> QueryHeight(DeliverClientWorld& world, bool is_byzan
       {world.host.environment(), world.dialer, world.crypto, kChannel, world.crypto.own_identity(), 3s},
       BlockSources(world.Sources(), {}), is_byzantine, [&](const auto& height) { answer = height; });
   EXPECT_TRUE(world.RunUntil([&] { return answer.has_value(); }, 10s));
+  world.RunFor(1s);  // A finished query may live on.
   return answer.value_or(0);
 }
 
