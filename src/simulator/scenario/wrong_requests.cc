@@ -59,9 +59,8 @@ std::vector<AccessRequest> MakeAccessRequests(const Stage::ChainState& state, co
   const auto has_payload = [](base::ByteView response) { return !NestedField(response, {4, 3}).empty(); };
   const auto has_no_status = [](base::ByteView response) { return IntegerField(response, 1) == 0; };
   const auto has_members = [](base::ByteView response) { return !NestedField(response, {1, 4}).empty(); };
-  const auto has_private_data = [](base::ByteView response) {
-    return NestedField(response, {4, 2}).contains(kBankCollection);
-  };
+  // This reads the namespace of a private write set, because an approval also contains the collection's name.
+  const auto has_private_data = [](base::ByteView response) { return NestedField(response, {4, 2, 2, 2, 1}) == kBank; };
   return {
       {"/gateway.Gateway/Evaluate", pair(balance.id, channel) + field(3, balance.bytes)},
       {"/gateway.Gateway/CommitStatus", sign(pair(committed, channel) + field(3, identity))},
