@@ -33,6 +33,9 @@ void CutMeter::AddTo(Figures& figures) const {
     missing.value += static_cast<std::int64_t>(stage_.HeightOf(key.second) - wait.height);
     missing.where = name;
   }
+  Figure& all_missing = figures["missing"];
+  if (all_missing.value == 0) all_missing.where = missing.where;
+  all_missing.value += missing.value;
   figures["cutOff"] = longest.figure();
 }
 

@@ -208,7 +208,9 @@ std::vector<Violation> FindViolations(const std::vector<Expectation>& expectatio
   for (const Expectation& expectation : expectations) {
     const auto figure = figures.find(expectation.figure);
     if (figure == figures.end()) continue;
-    const Figure& found = figure->second;
+    Figure found = figure->second;
+    // The blocks that a cut peer lacks have a bound of their own.
+    if (figure->first == "missing" && figures.contains("cutMissing")) found.value -= figures.at("cutMissing").value;
     const bool reaches_it = found.is_open && found.value >= expectation.most;
     if (found.value > expectation.most || reaches_it) violations.push_back({expectation, found});
   }
