@@ -11,23 +11,12 @@
 #include "delivery/height_query.h"
 #include "node/chain_heights.h"
 #include "node/channel_peer.h"
+#include "node/new_ledger_note.h"
 #include "node/serving_rule.h"
 
 namespace grapevine::node {
 
 namespace {
-
-// This note has "1" from a join until the channel first serves, and then "0". A ledger with blocks but without the note
-// comes from Fabric or an earlier release, and has served there.
-constexpr const char* kNewLedgerNote = "grapevine_new";
-
-bool ReadOrWriteNewLedgerNote(const ledger::BlockReader& blocks, bool has_just_joined) {
-  const std::string note = blocks.ReadNote(kNewLedgerNote).value_or("");
-  if (!note.empty()) return note == "1";
-  // A disk that fails here fails for the blocks too, and is reported there.
-  if (has_just_joined) static_cast<void>(blocks.WriteNote(kNewLedgerNote, "1"));
-  return has_just_joined;
-}
 
 std::string FindUnknownOrganizations(channel::GossipService& gossip, const ChannelSetup& setup) {
   const auto& all = setup.configuration.join.organizations;
@@ -97,8 +86,8 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
                      // A program that offers the blocks itself has no orderer to ask.
                      .is_new_ledger = is_new_ledger_.value_or(true) && !FindBlockSources().empty(),
                      .awaits_private_data = is_held_for_private_data(),
-                     .fetches_private_data = is_new_ledger_.value_or(false) && has_unasked_private_data(),
                      .knows_chaincodes = support == nullptr || support->Find(setup_.name) != nullptr};
+  facts.fetches_private_data = facts.is_new_ledger && has_unasked_private_data();
   if (facts.awaits_private_data && facts.is_new_ledger) facts.progress.judged = follower_->shown().height;
   // A peer without an external endpoint never meets other organisations.
   if (!serving_rule_->has_served() && !config_.listing.endpoint.empty()) {
@@ -110,9 +99,9 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
   }
   if (serving_rule_->has_served() && is_new_ledger_.value_or(false)) {
     is_new_ledger_ = false;
-    ledger_note_ = setup_.ledger.Maintain<void>(
-        [](ledger::BlockStore& store) { return store.reader().WriteNote(kNewLedgerNote, "0"); },
-        [this](const base::Result<void>& written) { is_new_ledger_ = !written; });
+    ledger_note_ =
+        setup_.ledger.Maintain<void>([](ledger::BlockStore& store) { return ClearNewLedgerNote(store.reader()); },
+                                     [this](const base::Result<void>& written) { is_new_ledger_ = !written; });
   }
   const bool is_first = before.state != ServingState::kServing && before.reason.empty();
   if (follower_ == nullptr || (before.state == serving_.state && !is_first)) return;

@@ -19,6 +19,8 @@ namespace {
 // ago.
 constexpr std::uint64_t kReadyBlocks = 25;
 constexpr base::Duration kReadyLag = 45s;
+// A peer may be unready while it lacks a block that a ready sibling showed this long ago.
+constexpr base::Duration kUnreadyLag = 10s;
 
 class HistoryCheck {
  public:
@@ -158,9 +160,18 @@ class HistoryCheck {
     return height;
   }
 
+  bool LagsBehindSibling(const std::string& peer, std::uint64_t height, base::Duration time) const {
+    return std::ranges::any_of(history_.probes, [&](const auto& entry) {
+      const auto then = std::ranges::lower_bound(entry.second, time - kUnreadyLag, {}, &ClientHistory::Probe::time);
+      return entry.first != peer && history_.organizations.at(entry.first) == history_.organizations.at(peer) &&
+             then != entry.second.end() && then->time <= time && then->is_ready && then->height > height;
+    });
+  }
+
   void CheckReadiness(const std::string& peer, const std::vector<ClientHistory::Probe>& probes) {
     for (const auto& [time, is_ready, height] : probes) {
-      if (!is_ready && !excuses_.MayBeBehind(peer, {time - kSpreadTime, time})) {
+      if (!is_ready && !excuses_.MayBeBehind(peer, {time - kSpreadTime, time}) &&
+          !LagsBehindSibling(peer, height, time)) {
         return broken_.push_back({kReadinessFigure, time, peer, "the peer is unready without a fault"});
       }
       if (!is_ready || height + kReadyBlocks >= model_.HeightAt(time)) continue;
