@@ -138,7 +138,7 @@ class Swarm {
   void AdaptToApplications(bool is_mixed, Words& settings) {
     // Few faults outlast the sample's threshold.
     if (settings_random_.Chance(1, 3)) settings.emplace_back("peer.gossip.pvtData.pullRetryThreshold: 10s");
-    // With these settings, Fabric's peers miss pushed blocks without any fault.
+    // These settings make Fabric's peers miss pushed blocks without any fault.
     std::erase_if(settings, [&](const std::string& key) {
       return is_mixed && (key.contains("propagatePeerNum") || key.contains("maxBlockCountToStore") ||
                           key.contains("blockBufferSize"));
