@@ -60,9 +60,9 @@ bool PrintRow(std::size_t peers, std::size_t ours, bool fabric_leads, std::size_
   fmt::print("| {} | {} | {} | {} | {} | {:.2f} | {} | {} |\n", peers, ours, fabric_leads ? "Fabric" : "Grapevine",
              push.missed, push.p99 / 1ms, push.copies, gap / 1ms, ours > 0 ? std::to_string(stall / 1ms) : "");
   (void)std::fflush(stdout);
-  // A Fabric leader's push may reach no sponsor, and the only Grapevine peer leaves its followers to Fabric's election.
+  // A Fabric leader's push may reach no sponsor, and only a Grapevine leader is always replaced at once.
   const bool is_pushed = fabric_leads || (push.missed == 0 && push.p99 <= 50ms);
-  const base::Duration allowed_gap = fabric_leads || ours > 1 ? 1s : 25s;
+  const base::Duration allowed_gap = !fabric_leads && ours > 1 ? 1s : 25s;
   return ours == 0 || (is_pushed && push.copies <= 4 && gap <= allowed_gap && stall <= 15s);
 }
 

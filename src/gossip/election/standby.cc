@@ -49,6 +49,11 @@ void Standby::Watch() {
   }
   if (leader == wire::PkiId()) return;
   if (election_.is_leader_offering()) return election_.TakeOver();
+  // A Fabric leader that was only cut off steps down for a smaller PKI-ID alone. Otherwise it would lead on, and this
+  // peer's blocks could strand it.
+  channel::Channel* const joined = gossip_.FindChannel(channel_);
+  const bool is_fabric = joined == nullptr || !channel::FollowsTrees(joined->state_infos().Find(leader));
+  if (is_fabric && leader < gossip_.Self().pki_id) return;
   const auto link = gossip_.comm().Peer(leader);
   const bool is_connected = link && (link->outgoing || link->incoming > 0);
   const bool has_broken = std::exchange(was_connected_, is_connected) && !is_connected;

@@ -34,7 +34,7 @@ TEST(MixedModel, MissesAboutAsManyBlocksAsRealPeers) {
 }
 
 TEST(MixedPush, ReachesEveryPeerInEveryMix) {
-  for (const char* programs : {"gfffffffff", "fgffffffff", "fgfgfgfgfg", "fggggggggg", "3gg3322ff", "2gg2222"}) {
+  for (const char* programs : {"gfffffffff", "fgfgfgfgfg", "fggggggggg", "3gg3322ff", "2gg2222"}) {
     SCOPED_TRACE(programs);
     MixedNetwork network(1, {.programs = programs});
     ASSERT_TRUE(network.Settle());
@@ -43,6 +43,16 @@ TEST(MixedPush, ReachesEveryPeerInEveryMix) {
     EXPECT_LE(figures.p99, 50ms);
     EXPECT_LE(figures.copies, 4);
   }
+}
+
+// A sponsor cannot push a block that Fabric's push has not brought it.
+TEST(MixedPush, ASingleFollowerPreventsMostOfFabricsMisses) {
+  const auto count_misses = [](const char* programs) {
+    MixedNetwork network(1, {.programs = programs});
+    EXPECT_TRUE(network.Settle());
+    return network.Measure(100, 200, 100ms).missed;
+  };
+  EXPECT_LT(2 * count_misses("fgffffffff"), count_misses("ffffffffff"));
 }
 
 TEST(MixedPush, ABlockOfAStaticFabricLeaderEntersTheTrees) {
@@ -86,10 +96,18 @@ TEST(MixedPush, UsesAFarLinkThatIsWide) {
   EXPECT_EQ(network.PushedBy(0), 3U * 8);
 }
 
+// Returns a seed with which the second peer's PKI-ID is smaller than the leader's, or greater.
+std::uint64_t SeedWithStandby(const std::string& programs, bool is_smaller) {
+  for (std::uint64_t seed = 1;; ++seed) {
+    MixedNetwork network(seed, {.programs = programs});
+    if ((network.peer(1).pki_id() < network.peer(0).pki_id()) == is_smaller) return seed;
+  }
+}
+
 TEST(MixedStandby, TakesOverFromALeaderThatHasEndedAndPullsNothingBefore) {
-  for (const char* programs : {"fgff", "fgg", "fg", "gfg"}) {
+  for (const char* programs : {"fgff", "fgg", "fg", "ggf"}) {
     SCOPED_TRACE(programs);
-    MixedNetwork network(1, {.programs = programs});
+    MixedNetwork network(SeedWithStandby(programs, /*is_smaller=*/programs[0] == 'f'), {.programs = programs});
     ASSERT_TRUE(network.Settle());
     EXPECT_EQ(network.orderer(0).streams(), 1U);
     network.peer(0).Crash(CrashKind::kProcess);
@@ -99,9 +117,17 @@ TEST(MixedStandby, TakesOverFromALeaderThatHasEndedAndPullsNothingBefore) {
   }
 }
 
+TEST(MixedStandby, LeavesAFabricLeaderThatWouldNotStepDownToTheElection) {
+  MixedNetwork network(SeedWithStandby("fgf", /*is_smaller=*/false), {.programs = "fgf"});
+  ASSERT_TRUE(network.Settle());
+  network.peer(0).Crash(CrashKind::kProcess);
+  EXPECT_FALSE(network.RunUntil([&] { return network.Pulls(1); }, 3s));
+  EXPECT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 22s));
+}
+
 TEST(MixedStandby, CanBeSwitchedOff) {
   const auto off = [](std::size_t, NodePeerOptions& peer) { peer.channel.election.standby_delivery = false; };
-  MixedNetwork network(1, {.programs = "fgf", .adjust = off});
+  MixedNetwork network(SeedWithStandby("fgf", /*is_smaller=*/true), {.programs = "fgf", .adjust = off});
   ASSERT_TRUE(network.Settle());
   EXPECT_FALSE(network.Pulls(1));
   network.peer(0).Crash(CrashKind::kProcess);
@@ -111,7 +137,7 @@ TEST(MixedStandby, CanBeSwitchedOff) {
 TEST(MixedStandby, ABrokenConnectionAloneDeposesNoLeader) {
   for (const bool is_dialable : {true, false}) {
     SCOPED_TRACE(is_dialable);
-    MixedNetwork network(1, {.programs = "fgf"});
+    MixedNetwork network(SeedWithStandby("ggf", /*is_smaller=*/false), {.programs = "ggf"});
     simulation::Host& leader = network.peer(0).host();
     simulation::Host& standby = network.peer(1).host();
     ASSERT_TRUE(network.Settle());
