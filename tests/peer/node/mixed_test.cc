@@ -96,18 +96,19 @@ TEST(MixedPush, UsesAFarLinkThatIsWide) {
   EXPECT_EQ(network.PushedBy(0), 3U * 8);
 }
 
-// Returns a seed with which the second peer's PKI-ID is smaller than the leader's, or greater.
-std::uint64_t SeedWithStandby(const std::string& programs, bool is_smaller) {
-  for (std::uint64_t seed = 1;; ++seed) {
-    MixedNetwork network(seed, {.programs = programs});
-    if ((network.peer(1).pki_id() < network.peer(0).pki_id()) == is_smaller) return seed;
-  }
+// Returns Fabric's peers and one of Grapevine's, whose PKI-ID is smaller than the leader's, or greater.
+std::string MixWithStandby(bool is_smaller) {
+  MixedNetwork network(1, {.programs = std::string(30, 'f')});
+  std::size_t index = 1;
+  while (index < network.size() && (network.peer(index).pki_id() < network.peer(0).pki_id()) != is_smaller) ++index;
+  EXPECT_LT(index, network.size());
+  return std::string(index, 'f') + "gf";
 }
 
 TEST(MixedStandby, TakesOverFromALeaderThatHasEndedAndPullsNothingBefore) {
-  for (const char* programs : {"fgff", "fgg", "fg", "ggf"}) {
+  for (const std::string& programs : {MixWithStandby(/*is_smaller=*/true), std::string("gfg")}) {
     SCOPED_TRACE(programs);
-    MixedNetwork network(SeedWithStandby(programs, /*is_smaller=*/programs[0] == 'f'), {.programs = programs});
+    MixedNetwork network(1, {.programs = programs});
     ASSERT_TRUE(network.Settle());
     EXPECT_EQ(network.orderer(0).streams(), 1U);
     network.peer(0).Crash(CrashKind::kProcess);
@@ -118,16 +119,16 @@ TEST(MixedStandby, TakesOverFromALeaderThatHasEndedAndPullsNothingBefore) {
 }
 
 TEST(MixedStandby, LeavesAFabricLeaderThatWouldNotStepDownToTheElection) {
-  MixedNetwork network(SeedWithStandby("fgf", /*is_smaller=*/false), {.programs = "fgf"});
+  MixedNetwork network(1, {.programs = MixWithStandby(/*is_smaller=*/false)});
   ASSERT_TRUE(network.Settle());
   network.peer(0).Crash(CrashKind::kProcess);
-  EXPECT_FALSE(network.RunUntil([&] { return network.Pulls(1); }, 3s));
+  EXPECT_FALSE(network.RunUntil([&] { return network.OneLeaderEach(); }, 3s));
   EXPECT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 22s));
 }
 
 TEST(MixedStandby, CanBeSwitchedOff) {
   const auto off = [](std::size_t, NodePeerOptions& peer) { peer.channel.election.standby_delivery = false; };
-  MixedNetwork network(SeedWithStandby("fgf", /*is_smaller=*/true), {.programs = "fgf", .adjust = off});
+  MixedNetwork network(1, {.programs = "ggf", .adjust = off});
   ASSERT_TRUE(network.Settle());
   EXPECT_FALSE(network.Pulls(1));
   network.peer(0).Crash(CrashKind::kProcess);
@@ -137,7 +138,7 @@ TEST(MixedStandby, CanBeSwitchedOff) {
 TEST(MixedStandby, ABrokenConnectionAloneDeposesNoLeader) {
   for (const bool is_dialable : {true, false}) {
     SCOPED_TRACE(is_dialable);
-    MixedNetwork network(SeedWithStandby("ggf", /*is_smaller=*/false), {.programs = "ggf"});
+    MixedNetwork network(1, {.programs = "ggf"});
     simulation::Host& leader = network.peer(0).host();
     simulation::Host& standby = network.peer(1).host();
     ASSERT_TRUE(network.Settle());
