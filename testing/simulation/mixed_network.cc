@@ -44,7 +44,13 @@ MixedNetwork::MixedNetwork(std::uint64_t seed, const MixedOptions& options)
   }
 }
 
-MixedNetwork::~MixedNetwork() { network().Observe({}); }
+MixedNetwork::~MixedNetwork() {
+  network().Observe({});
+  // A write that is still under way must not outlive its peer's disk.
+  for (std::size_t i = 0; i < size(); ++i) {
+    if (peer(i).running()) peer(i).Crash(CrashKind::kProcess);
+  }
+}
 
 bool MixedNetwork::Settle() {
   constexpr int kMaxSeconds = 120;
