@@ -27,7 +27,7 @@
 #include <vector>
 
 #include "catchup_bench_node.h"
-#include "node/block_committer.h"
+#include "node/blocks/block_committer.h"
 #include "testnet/block_maker.h"
 
 namespace grapevine::bench {

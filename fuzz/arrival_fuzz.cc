@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "node/arrival_messages.h"
+#include "node/arrivals/arrival_messages.h"
 #include "target.h"
 
 namespace grapevine::fuzz {

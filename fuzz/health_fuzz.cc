@@ -1,6 +1,6 @@
 // Sends an unauthenticated health request. Check and Watch agree on it, and a watcher gets each change once.
 #include "connected_client.h"
-#include "node/health_service.h"
+#include "node/serving/health_service.h"
 
 namespace grapevine::fuzz {
 

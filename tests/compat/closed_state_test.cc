@@ -3,7 +3,7 @@
 
 #include "follower/follower_world.h"
 #include "follower/snapshot_writer.h"
-#include "node/followed_channel.h"
+#include "node/applications/followed_channel.h"
 
 namespace grapevine::node::compat_test {
 namespace {

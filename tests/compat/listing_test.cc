@@ -1,5 +1,5 @@
 // When discovery may list a peer.
-#include "node/listing.h"
+#include "node/serving/listing.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

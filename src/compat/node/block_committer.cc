@@ -1,5 +1,5 @@
 // The members of BlockCommitter that only programs of the first release call.
-#include "node/block_committer.h"
+#include "node/blocks/block_committer.h"
 
 #include <utility>
 

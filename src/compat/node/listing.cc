@@ -1,4 +1,4 @@
-#include "node/listing.h"
+#include "node/serving/listing.h"
 
 #include <fmt/format.h>
 

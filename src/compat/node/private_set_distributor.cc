@@ -1,5 +1,5 @@
 // Only released programs call these functions.
-#include "node/private_set_distributor.h"
+#include "node/applications/private_set_distributor.h"
 
 #include <utility>
 

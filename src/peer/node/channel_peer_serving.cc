@@ -9,10 +9,10 @@
 #include "channel/marks.h"
 #include "channel/withdrawal.h"
 #include "delivery/height_query.h"
-#include "node/chain_heights.h"
 #include "node/channel_peer.h"
-#include "node/new_ledger_note.h"
-#include "node/serving_rule.h"
+#include "node/serving/chain_heights.h"
+#include "node/serving/new_ledger_note.h"
+#include "node/serving/serving_rule.h"
 
 namespace grapevine::node {
 

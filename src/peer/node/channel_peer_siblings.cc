@@ -4,7 +4,7 @@
 #include "delivery/orderer_endpoints.h"
 #include "election/standby.h"
 #include "node/channel_peer.h"
-#include "node/leader_watch.h"
+#include "node/leading/leader_watch.h"
 #include "statetransfer/leader_push.h"
 #include "statetransfer/rescue.h"
 

@@ -12,12 +12,12 @@
 #include "base/environment.h"
 #include "base/transport.h"
 #include "channel/gossip_service.h"
-#include "node/arrival_log.h"
-#include "node/arrival_service.h"
-#include "node/arrival_survey.h"
+#include "node/applications/gossip_members.h"
+#include "node/arrivals/arrival_log.h"
+#include "node/arrivals/arrival_service.h"
+#include "node/arrivals/arrival_survey.h"
 #include "node/channel_peer.h"
-#include "node/gossip_members.h"
-#include "node/listing.h"
+#include "node/serving/listing.h"
 
 namespace grapevine::node {
 

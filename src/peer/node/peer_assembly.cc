@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "endorsement/admission.h"
-#include "node/config_channel.h"
-#include "node/drain.h"
-#include "node/memory_budget.h"
-#include "node/peer_readiness.h"
-#include "node/processor_limits.h"
+#include "node/serving/drain.h"
+#include "node/serving/peer_readiness.h"
+#include "node/settings/config_channel.h"
+#include "node/settings/memory_budget.h"
+#include "node/settings/processor_limits.h"
 
 namespace grapevine::node {
 

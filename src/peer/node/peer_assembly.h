@@ -14,11 +14,11 @@
 #include "base/environment.h"
 #include "base/server_control.h"
 #include "config/configuration.h"
-#include "node/application_services.h"
-#include "node/call_gate.h"
-#include "node/failed_check.h"
+#include "node/applications/application_services.h"
+#include "node/applications/call_gate.h"
 #include "node/node.h"
-#include "node/orderer_services.h"
+#include "node/relay/orderer_services.h"
+#include "node/serving/failed_check.h"
 
 namespace grapevine::node {
 

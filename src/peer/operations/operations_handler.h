@@ -13,7 +13,7 @@
 #include "base/handle.h"
 #include "base/http.h"
 #include "base/metrics.h"
-#include "node/failed_check.h"
+#include "node/serving/failed_check.h"
 #include "operations/log_output.h"
 #include "operations/process_metrics.h"
 

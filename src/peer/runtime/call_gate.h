@@ -1,7 +1,7 @@
 // Keeps the name under which node::CallGate was released.
 #pragma once
 
-#include "node/call_gate.h"
+#include "node/applications/call_gate.h"
 
 namespace grapevine::runtime {
 

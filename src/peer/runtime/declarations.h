@@ -14,7 +14,7 @@
 #include "base/files.h"
 #include "config/configuration.h"
 #include "delivery/orderer_sources.h"
-#include "node/failed_check.h"
+#include "node/serving/failed_check.h"
 
 namespace grapevine::runtime {
 

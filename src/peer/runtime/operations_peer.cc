@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "node/peer_readiness.h"
+#include "node/serving/peer_readiness.h"
 #include "runtime/declarations.h"
 #include "runtime/network_watch.h"
 

@@ -16,7 +16,7 @@
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
 #include "msp/msp_message_crypto.h"
-#include "node/application_services.h"
+#include "node/applications/application_services.h"
 #include "node/node.h"
 #include "runtime/peer.h"
 #include "runtime/peer_tls.h"

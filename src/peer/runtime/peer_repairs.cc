@@ -56,7 +56,7 @@ void Peer::SuperviseStores() {
            },
        .troubles = [this] { return ChannelTroublesOf(*this, StoreKind::kPrivateData, private_upkeep_->troubles()); },
        .check_reads = [this] { private_upkeep_->Check(); }});
-  // Each channel retries its own writes, and fetches its damaged blocks (node/block_repair.h).
+  // Each channel retries its own writes, and fetches its damaged blocks (node/blocks/block_repair.h).
   stores_->SetTreatment(StoreKind::kBlockFiles,
                         {.troubles = [this] { return ChannelTroublesOf(*this, StoreKind::kBlockFiles); }});
   if (hooks_.fabric_stores) {

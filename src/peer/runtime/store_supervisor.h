@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "node/failed_check.h"
+#include "node/serving/failed_check.h"
 #include "storage/data_folder.h"
 
 namespace grapevine::runtime {

@@ -7,7 +7,7 @@
 
 #include "follower/snapshot_writer.h"
 #include "node/channel_peer.h"
-#include "node/config_channel.h"
+#include "node/settings/config_channel.h"
 #include "os/folder_draft.h"
 #include "os/posix_files.h"
 #include "storage/block_numbers_file.h"

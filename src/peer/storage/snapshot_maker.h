@@ -11,7 +11,7 @@
 #include "config/configuration.h"
 #include "follower/judged_blocks.h"
 #include "follower/snapshot_info.h"
-#include "node/snapshot_folder.h"
+#include "node/blocks/snapshot_folder.h"
 #include "state/block_step.h"
 
 namespace grapevine::runtime {

@@ -12,7 +12,7 @@
 #include "delivery/orderer_endpoints.h"
 #include "ledger/block_files.h"
 #include "ledger/store_sharing.h"
-#include "node/config_channel.h"
+#include "node/settings/config_channel.h"
 #include "scenario/event_kinds.h"
 #include "scenario/leftovers.h"
 #include "scenario/machines.h"

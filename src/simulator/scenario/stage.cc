@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "node/config_channel.h"
-#include "node/config_gossip.h"
+#include "node/settings/config_channel.h"
+#include "node/settings/config_gossip.h"
 #include "scenario/machines.h"
 #include "scenario/mix.h"
 #include "scenario/settings.h"

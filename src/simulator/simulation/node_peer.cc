@@ -4,7 +4,7 @@
 
 #include "delivery/orderer_endpoints.h"
 #include "node/peer_assembly.h"
-#include "node/peer_readiness.h"
+#include "node/serving/peer_readiness.h"
 #include "simulation/model_fabric_channel.h"
 #include "simulation/server_control.h"
 

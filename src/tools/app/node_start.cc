@@ -25,7 +25,7 @@
 #include "database/storage_trimmer.h"
 #include "host/admin_report.h"
 #include "host/hosted_peer.h"
-#include "node/memory_budget.h"
+#include "node/settings/memory_budget.h"
 #include "operations/log_output.h"
 #include "operations/process_metrics.h"
 #include "operations/statsd_sender.h"

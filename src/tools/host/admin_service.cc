@@ -20,7 +20,7 @@
 #include "host/state_report.h"
 #include "host/transaction_report.h"
 #include "msp/block.h"
-#include "node/config_channel.h"
+#include "node/settings/config_channel.h"
 #include "rpc/server.h"
 #include "services/queries/direct_query.h"
 #include "storage/snapshot_maker.h"

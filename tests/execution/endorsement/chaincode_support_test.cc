@@ -1,5 +1,5 @@
 // Which chaincodes a node says that it executes.
-#include "node/chaincode_support.h"
+#include "node/applications/chaincode_support.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Which state a proposal is simulated on.
-#include "node/endorsed_channel.h"
+#include "node/applications/endorsed_channel.h"
 
 #include <gtest/gtest.h>
 

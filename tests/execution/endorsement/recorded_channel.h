@@ -12,7 +12,7 @@
 #include "follower/follower.h"
 #include "follower/simulated_state_folder.h"
 #include "ledger/ledger.h"
-#include "node/followed_channel.h"
+#include "node/applications/followed_channel.h"
 #include "simulation/scheduler.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/workers.h"

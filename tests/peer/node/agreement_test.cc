@@ -1,5 +1,5 @@
 // A node whose follower judges a recorded chain, and peers that say what became of it, on virtual time.
-#include "node/agreement.h"
+#include "node/agreement/agreement.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 
 #include "follower/follower_world.h"
 #include "ledger/block.h"
-#include "node/agreement_votes.h"
+#include "node/agreement/agreement_votes.h"
 #include "statetransfer/transfer_world.h"
 #include "support/kept_log.h"
 

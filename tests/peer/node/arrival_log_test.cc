@@ -1,5 +1,5 @@
 // Who reads when blocks came, and how much is kept for him.
-#include "node/arrival_log.h"
+#include "node/arrivals/arrival_log.h"
 
 #include <gtest/gtest.h>
 

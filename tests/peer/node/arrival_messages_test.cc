@@ -1,5 +1,5 @@
 // What nodes tell one another about the ways of blocks.
-#include "node/arrival_messages.h"
+#include "node/arrivals/arrival_messages.h"
 
 #include <gtest/gtest.h>
 

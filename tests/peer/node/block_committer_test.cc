@@ -1,5 +1,5 @@
 // Blocks on their way to the ledger: whose turn it is, what whoever brought them hears, and what is given back.
-#include "node/block_committer.h"
+#include "node/blocks/block_committer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,7 +4,7 @@
 
 #include "follower/trusted_blocks.h"
 #include "ledger/sealed_files.h"
-#include "node/block_upkeep.h"
+#include "node/blocks/block_upkeep.h"
 #include "simulation/node_network.h"
 #include "simulation/simulated_block.h"
 

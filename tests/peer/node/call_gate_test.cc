@@ -1,4 +1,4 @@
-#include "node/call_gate.h"
+#include "node/applications/call_gate.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

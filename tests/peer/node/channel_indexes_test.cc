@@ -1,5 +1,5 @@
 // The indexes that a channel keeps are those of the packages that are executed there.
-#include "node/channel_indexes.h"
+#include "node/applications/channel_indexes.h"
 
 #include <gtest/gtest.h>
 

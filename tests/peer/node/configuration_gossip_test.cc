@@ -5,7 +5,7 @@
 
 #include "channel/gossip_service.h"
 #include "config/check.h"
-#include "node/config_gossip.h"
+#include "node/settings/config_gossip.h"
 
 namespace grapevine::node {
 namespace {

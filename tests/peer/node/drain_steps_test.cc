@@ -1,7 +1,7 @@
 // When a drain retires the server, and which calls it waits for.
 #include <gtest/gtest.h>
 
-#include "node/drain.h"
+#include "node/serving/drain.h"
 #include "simulation/scheduler.h"
 #include "support/kept_log.h"
 

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/application_services.h"
-#include "node/block_committer.h"
+#include "node/applications/application_services.h"
+#include "node/blocks/block_committer.h"
 #include "node/given_channel.h"
 #include "simulation/authority.h"
 #include "simulation/model_orderer.h"

@@ -1,5 +1,5 @@
 // Which clients get private data with the events of a block, and how long these wait for data that this peer lacks.
-#include "node/held_private_blocks.h"
+#include "node/applications/held_private_blocks.h"
 
 #include <gtest/gtest.h>
 

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "follower/follower_world.h"
+#include "node/applications/gossip_members.h"
 #include "node/given_channel.h"
-#include "node/gossip_members.h"
 #include "node/node.h"
 #include "simulation/orderer_dialer.h"
 #include "simulation/simulated_crypto.h"

@@ -1,4 +1,4 @@
-#include "node/ordered_ledger.h"
+#include "node/relay/ordered_ledger.h"
 
 #include <gtest/gtest.h>
 

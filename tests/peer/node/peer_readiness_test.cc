@@ -1,5 +1,5 @@
 // When a peer with several channels is ready, and when it sends its clients elsewhere.
-#include "node/peer_readiness.h"
+#include "node/serving/peer_readiness.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

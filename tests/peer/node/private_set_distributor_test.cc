@@ -1,5 +1,5 @@
 // Private data of endorsed transactions finds the channel to which it belongs.
-#include "node/private_set_distributor.h"
+#include "node/applications/private_set_distributor.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 
 #include "endorsement/collections.h"
 #include "endorsement/endorser.h"
-#include "node/chaincode_support.h"
-#include "node/config_channel.h"
+#include "node/applications/chaincode_support.h"
+#include "node/settings/config_channel.h"
 #include "simulation/node_network.h"
 #include "support/private_sets.h"
 

@@ -8,7 +8,7 @@
 #include "follower/snapshot_reader.h"
 #include "follower/snapshot_writer.h"
 #include "gateway/gateway.pb.h"
-#include "node/application_services.h"
+#include "node/applications/application_services.h"
 #include "services/discovery_world.h"
 #include "services/gateway_world.h"
 #include "services/query_world.h"

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "node/node.h"
-#include "node/orderer_services.h"
+#include "node/relay/orderer_services.h"
 #include "services/relay_world.h"
 #include "simulation/orderer_dialer.h"
 #include "simulation/simulated_crypto.h"

@@ -18,7 +18,7 @@
 #include "node/given_channel.h"
 #include "node/join_message.h"
 #include "node/node.h"
-#include "node/orderer_services.h"
+#include "node/relay/orderer_services.h"
 #include "services/gateway_world.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/simulated_state_folder.h"

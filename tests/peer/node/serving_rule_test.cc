@@ -1,5 +1,5 @@
 // The serving state of one channel, as its own height and those of orderers and other peers change.
-#include "node/serving_rule.h"
+#include "node/serving/serving_rule.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

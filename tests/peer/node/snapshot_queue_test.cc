@@ -1,5 +1,5 @@
 // Snapshots that are asked for, of blocks that are there and of blocks to come.
-#include "node/snapshot_queue.h"
+#include "node/blocks/snapshot_queue.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -9,7 +9,7 @@
 #include "chaincode/connection.h"
 #include "config/source.h"
 #include "launching/service_package.h"
-#include "node/serving_rule.h"
+#include "node/serving/serving_rule.h"
 #include "operations/operations_text.h"
 #include "runtime/operations_peer.h"
 #include "runtime/ordering/orderer.h"

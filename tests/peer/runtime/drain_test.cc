@@ -1,5 +1,5 @@
 // What becomes of clients and other peers when a peer stops.
-#include "node/drain.h"
+#include "node/serving/drain.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Where a peer's memory budget comes from, and what follows from it.
-#include "node/memory_budget.h"
+#include "node/settings/memory_budget.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

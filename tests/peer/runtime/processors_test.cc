@@ -8,7 +8,7 @@
 #include <fstream>
 #include <thread>
 
-#include "node/processor_limits.h"
+#include "node/settings/processor_limits.h"
 #include "runtime/processor_use.h"
 #include "support/scratch_folder.h"
 

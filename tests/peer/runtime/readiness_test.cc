@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/serving_rule.h"
+#include "node/serving/serving_rule.h"
 #include "rpc/stream_probe.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"

@@ -1,5 +1,5 @@
 // Listeners of a chain that Fabric peers have judged too, given by a follower.
-#include "node/followed_channel.h"
+#include "node/applications/followed_channel.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

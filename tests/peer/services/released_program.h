@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "node/followed_channel.h"
+#include "node/applications/followed_channel.h"
+#include "node/blocks/ledger_writer.h"
 #include "node/judged_chain.h"
-#include "node/ledger_writer.h"
 #include "services/judged_state.h"
 
 namespace grapevine::released {

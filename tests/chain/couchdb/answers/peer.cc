@@ -12,7 +12,7 @@
 #include "follower/snapshot_writer.h"
 #include "ledger/rwset/rwset.pb.h"
 #include "msp/msp_folder.h"
-#include "node/channel_indexes.h"
+#include "node/applications/channel_indexes.h"
 #include "peer/collection.pb.h"
 #include "peer/endorser.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"

@@ -1,0 +1,96 @@
+// Keeps a judged channel at the height that its follower shows.
+#pragma once
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "follower/follower.h"
+#include "follower/judged_channel.h"
+#include "node/serving/serving_state.h"
+#include "privatedata/committed_values.h"
+#include "services/judged_state.h"
+
+namespace grapevine::node {
+
+// One executor.
+class FollowedChannel : public follower::JudgedChannel, public services::ChannelState {
+ public:
+  // Borrows the follower. Without `private_data` no private values are held.
+  explicit FollowedChannel(follower::Follower& follower,
+                           std::optional<privatedata::CommittedReader> private_data = std::nullopt)
+      : JudgedChannel(
+            follower.environment(),
+            [&follower, sets = private_data] {
+              return std::make_unique<privatedata::HeldState>(
+                  follower.shown_blocks(),
+                  sets ? std::optional(sets->PinnedAt(follower.shown().height)) : std::nullopt);
+            },
+            [this] { return CurrentHeight(); }),
+        ChannelState(static_cast<const JudgedChannel&>(*this)),
+        follower_(follower),
+        private_data_(std::move(private_data)),
+        growth_(follower.OnGrowth([this] { Refresh(); })) {
+    Refresh();
+  }
+
+  // A copy follows the same follower.
+  FollowedChannel(const FollowedChannel& other) : FollowedChannel(other.follower_, other.private_data_) {}
+  FollowedChannel& operator=(const FollowedChannel&) = delete;
+
+  using JudgedChannel::ReadState;
+  // Returns the newest stored configuration, so that a client that it revokes is refused while validation is behind.
+  msp::ChannelConfigPtr config() const override {
+    msp::ChannelConfigPtr validated = JudgedChannel::config();
+    const msp::ChannelConfigPtr& stored = follower_.stored_config();
+    return validated != nullptr && stored != nullptr && stored->sequence() >= validated->sequence() ? stored
+                                                                                                    : validated;
+  }
+  bool is_config_validated() const override {
+    const msp::ChannelConfigPtr& validated = follower_.shown().config;
+    const msp::ChannelConfigPtr& stored = follower_.stored_config();
+    return validated != nullptr && (stored == nullptr || validated->sequence() >= stored->sequence());
+  }
+  bool is_rebuilding() const override { return follower_.is_rebuilding(); }
+  bool answers_while_behind() const override {
+    return !FindRefusingState(follower_) && !is_rebuilt() && follower_.shown().height >= follower_.ordered_height();
+  }
+  std::uint64_t collections_height(const std::string& chaincode) const override {
+    return follower_.collections_height(chaincode);
+  }
+  std::uint64_t first_disputed() const override { return follower_.first_disputed(); }
+  // The block stays known while the state is not open.
+  std::optional<follower::SnapshotBlock> snapshot_block() const override {
+    return snapshot_block_ ? snapshot_block_ : JudgedChannel::snapshot_block();
+  }
+
+  // Moves on to the follower's height. Returns false, and stays, while the follower builds its state anew.
+  bool Refresh() {
+    if (is_rebuilt()) return false;
+    if (!snapshot_block_ && follower_.first_block() > 0) snapshot_block_ = JudgedChannel::snapshot_block();
+    Advance(
+        {follower_.shown().height, follower_.first_block(), follower_.shown().config, follower_.shown().config_number});
+    return true;
+  }
+
+ private:
+  bool is_rebuilt() const { return follower_.shown().height < JudgedChannel::height(); }
+  std::optional<std::uint64_t> CurrentHeight() const {
+    const std::optional<ServingState> refusal = FindRefusingState(follower_);
+    // Calls wait for a recovery that has only a few blocks left, as after a restart.
+    const bool ends_soon =
+        refusal == ServingState::kRecovering && follower_.work_state() == follower::FollowerState::kCurrent;
+    if ((refusal && !ends_soon) || is_rebuilt()) return std::nullopt;
+    if (follower_.fell_behind_within(kCommitWait)) return follower_.known_height();
+    return std::max(follower_.shown_height(), follower_.ordered_height());
+  }
+
+  follower::Follower& follower_;
+  std::optional<privatedata::CommittedReader> private_data_;
+  std::optional<follower::SnapshotBlock> snapshot_block_;
+  base::Handle growth_;
+};
+
+}  // namespace grapevine::node
