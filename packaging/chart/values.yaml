@@ -29,7 +29,8 @@ orderers:
 # ConfigMaps and Secrets with blocks and packages. For example: [{configMap: blocks}, {secret: packages}]
 files: []
 
-# The organisation's peers outside of this release. If they depend on it for blocks, see docs/protocol/mixed.md#settings.
+# The organisation's peers outside of this release. Beside them, set config.peer.deliveryclient.blockGossipEnabled: to false,
+# unless they depend on this release for blocks (docs/protocol/mixed.md#settings).
 bootstrap: []
 
 # Keys of core.yaml, which replace the chart's. For example: {ledger: {state: {stateDatabase: CouchDB}}}

@@ -50,7 +50,9 @@ has 'chaincodes[0].name=a,chaincodes[0].image=a,chaincodes[0].package=a.tgz,chan
 has 'extraVolumes[0].name=v,extraVolumeMounts[0].mountPath=/v,extraContainers[0].name=c,commonLabels.team=t,serviceAccount.name=s' \
   'name: v' 'mountPath: /v' 'name: c' 'team: t' 'serviceAccountName: s'
 has 'securityContext.readOnlyRootFilesystem=false,secretKeys.msp/admincerts/a=admin' 'readOnlyRootFilesystem: false' org1-1/msp/admincerts/a
-has 'bootstrap[0]=fabric:7051' 'blockGossipEnabled: false'
+has image.tag=latest 'blockGossipEnabled: false'
+objects=$(render 'bootstrap[0]=fabric:7051')
+[[ $objects != *blockGossipEnabled* ]] || fail "rendered without a cluster, the chart stops pushing to peers outside of it"
 has config.peer.gossip.useLeaderElection=true,config.peer.gossip.orgLeader=false 'blockGossipEnabled: true'
 election='env[0].name=CORE_PEER_GOSSIP_USELEADERELECTION,env[0]'
 has "$election.value=T" 'blockGossipEnabled: true'

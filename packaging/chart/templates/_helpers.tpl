@@ -80,6 +80,7 @@ chaincodes:
 {{/*
 Gives the chart's value of blockGossipEnabled (docs/protocol/mixed.md#settings), which is true only with elections. It gives
 nothing if `config` has the key, or if the running release lacks it: that release pushes, and other peers may depend on it.
+`helm template` cannot see what runs, so it assumes such a release if the values name peers outside of it.
 */}}
 {{- define "grapevine.pushes" -}}
 {{- $config := toJson .Values.config | lower }}
@@ -89,6 +90,10 @@ nothing if `config` has the key, or if the running release lacks it: that releas
 {{- end }}
 {{- $running := dict }}
 {{- if .Release.IsUpgrade }}{{ $running = lookup "v1" "ConfigMap" .Release.Namespace (include "grapevine.name" .) }}{{ end }}
+{{- if and .Values.bootstrap (not $running) }}
+  {{- /* Every namespace has this ConfigMap, so it is missing only if the chart is rendered without a cluster. */}}
+  {{- if not (lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt") }}{{ $running = dict "data" dict }}{{ end }}
+{{- end }}
 {{- if not (contains "blockgossipenabled" $config) }}
   {{- if has (toString $elects | trim | lower) (list "true" "t" "1") }}true
   {{- else if or (not $running) (toJson $running.data | lower | contains "blockgossipenabled") }}false
