@@ -296,7 +296,8 @@ constexpr ConfigKey kKeys[] = {
      "a member silent for this many aliveExpirationTimeouts is forgotten"},
     // Election and leadership.
     {"grapevine.gossip.standbyDelivery", kWhenAbsent, "node", &At<&C::election, &E::standby_delivery>,
-     "where leaders are elected beside Fabric's peers, one Grapevine peer replaces an ended leader at once"},
+     "where leaders are elected beside Fabric's peers, one Grapevine peer replaces an ended leader at once, unless "
+     "that is a Fabric peer with a smaller PKI-ID"},
     {"grapevine.gossip.rescue", kRaw, "node", &At<&C::state, &S::rescue>,
      "a stalled peer gets blocks from its organisation, even without block gossip and state transfer: this peer "
      "fetches them, or pushes them to that peer"},

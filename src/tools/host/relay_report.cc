@@ -160,9 +160,8 @@ class RelayReport {
       Add("error",
           fmt::format("channel {}: no orderer is reached: {}", name,
                       delivery->last_failure.empty() ? "not yet" : delivery->last_failure),
-          delivery->last_failure.contains("peer.tls.clientAuthRequired")
-              ? "restart the relay with that setting; it then asks its own clients for certificates, too"
-              : "see peer.deliveryclient and the network between them");
+          "see peer.deliveryclient and the network between them; with peer.tls.clientAuthRequired, the relay shows "
+          "its certificate, and asks its own clients for theirs");
     } else if (!channel->is_supplied()) {
       Add("error", fmt::format("channel {}: no new blocks come, so peers are sent away", name),
           "grapevine node status says more");
