@@ -10,6 +10,7 @@ enum class ErrorCause {
   kBlockDamage,      // A stored block is not what was written.
   kFullDisk,         // A volume or a quota has no room; use LacksDiskSpace.
   kNoAdministrator,  // An MSP's configuration makes no identity an administrator.
+  kSilentServer,     // A dial was neither answered nor refused.
 };
 
 inline std::unexpected<Error> WithCause(ErrorCause cause, std::unexpected<Error> failure) {

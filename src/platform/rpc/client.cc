@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/error_cause.h"
 #include "rpc/client_connection.h"
 #include "rpc/http_connection.h"
 #include "rpc/late_timeout.h"
@@ -83,7 +84,9 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
         return;
       }
       const std::string last = last_error_ ? last_error_->message : "no answer";
-      Finish(base::Fail(ErrorCode::kTimeout, "dial {}: time is over; last failure: {}", endpoint_, last));
+      Finish(
+          base::WithCause(last_error_ ? base::ErrorCause::kNone : base::ErrorCause::kSilentServer,
+                          base::Fail(ErrorCode::kTimeout, "dial {}: time is over; last failure: {}", endpoint_, last)));
     });
   }
 

@@ -130,7 +130,7 @@ void Network::ForgetConnections(const Host& host) {
 
 const char* Network::WhyNotConnect(const Host& from, const Host* to) const {
   if (to == nullptr) return "no such host";
-  if (!to->machine_up() || !PathOpen(from, *to) || !PathOpen(*to, from)) return "no route";
+  if (!to->machine_up() || !PathOpen(from, *to) || !PathOpen(*to, from)) return kNoRoute;
   if (undialable_.contains({from.id(), to->id()})) return "not reachable";
   if (!to->process_up() || !to->listening()) return kRefused;
   if (from.options().tls.enabled != to->options().tls.enabled) return "TLS on one side only";

@@ -125,6 +125,7 @@ class Network {
   // Time that `bytes` handed over now need from one end to the other, without waiting for bandwidth.
   base::Duration Latency(const Host& from, const Host& to);
   static constexpr const char* kRefused = "connection refused";
+  static constexpr const char* kNoRoute = "no route";
   // Null if a connection attempt succeeds now. Only kRefused is an answer of the other machine.
   const char* WhyNotConnect(const Host& from, const Host* to) const;
   void HostCrashed(Host& host, CrashKind kind);

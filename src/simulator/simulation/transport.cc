@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/error_cause.h"
+
 namespace grapevine::simulation {
 
 using base::StatusCode;
@@ -175,7 +177,9 @@ void SimulatedTransport::GiveUp(std::uint64_t id) {
   auto dial = dials_.extract(id);
   const auto code = dial.mapped().last_failure.empty() ? base::ErrorCode::kTimeout : base::ErrorCode::kUnavailable;
   const std::string reason = dial.mapped().last_failure.empty() ? "no answer in time" : dial.mapped().last_failure;
-  dial.mapped().done(base::Fail(code, "dialling {}: {}", dial.mapped().endpoint, reason));
+  const bool is_silent = code == base::ErrorCode::kTimeout || reason == Network::kNoRoute;
+  const auto cause = is_silent ? base::ErrorCause::kSilentServer : base::ErrorCause::kNone;
+  dial.mapped().done(base::WithCause(cause, base::Fail(code, "dialling {}: {}", dial.mapped().endpoint, reason)));
 }
 
 }  // namespace grapevine::simulation

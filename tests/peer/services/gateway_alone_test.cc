@@ -96,6 +96,23 @@ TEST(GatewayAlone, TransactionsThatAnotherPeerSubmits) {
   EXPECT_EQ(fabric.asked.size(), 3U) << "it is reached again";
 }
 
+TEST(GatewayAlone, TheDetourThroughASiblingEndsWhenAnOrdererIsBack) {
+  EndorseWorld world;
+  GivenOrderer& orderer = world.AddOrderer();
+  const FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
+  const auto submit = [&] {
+    const auto call = world.Call("Submit", AnySubmission());
+    world.world.scheduler().RunFor(std::chrono::seconds(15));
+    EXPECT_EQ(call->code(), StatusCode::kOk);
+  };
+  orderer.host().SetListening(false);
+  for (int i = 0; i < 3; ++i) submit();
+  orderer.host().SetListening(true);
+  for (int i = 0; i < 3; ++i) submit();
+  EXPECT_EQ(fabric.asked.size(), 4U);
+  EXPECT_EQ(orderer.envelopes.size(), 2U);
+}
+
 // Returns how often the Fabric peer is asked while 300 kB go to the orderer at this rate.
 std::size_t DetoursOfAnUpload(std::uint64_t rate) {
   EndorseWorld world;

@@ -349,9 +349,38 @@ TEST(GatewayEndorse, PassedOnWhereTheChaincodeDoesNotRun) {
   EXPECT_THAT(fabric.asked, ElementsAre("Endorse", "Endorse"));
 }
 
+TEST(GatewayEndorse, APeerThatHasJustStartedWaitsToSeeOtherOrganisations) {
+  EndorseWorld world({.warm_up = 1min});
+  const auto call = world.Call("Endorse", world.EndorseRequest());
+  world.world.scheduler().RunFor(3s);
+  world.AddEndorser(1, 0);
+  world.world.scheduler().RunFor(1s);
+  EXPECT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("own", "peer0.org2"));
+}
+
+TEST(GatewayEndorse, TheLastEndorserIsAwaitedUnlessItRefusesTheConnection) {
+  EndorseWorld world({.long_dial_timeout = 2min});
+  simulation::Host& other = world.AddEndorser(1, 0).host;
+  const auto call_for = [&](base::Duration time) {
+    auto call = world.Call("Endorse", world.EndorseRequest());
+    world.world.scheduler().RunFor(time);
+    return call;
+  };
+  other.SetListening(false);
+  EXPECT_EQ(call_for(4s)->code(), StatusCode::kAborted);
+  other.SetListening(true);
+  world.world.network().Partition({&other}, false);
+  EXPECT_EQ(call_for(34s)->code(), StatusCode::kAborted);
+  const auto call = call_for(8s);
+  world.world.network().Partition({&other}, true);
+  world.world.scheduler().RunFor(4s);
+  EXPECT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("own", "peer0.org2"));
+}
+
 TEST(GatewayEndorse, APeerThatSeesNoOtherOrganisationSaysSo) {
   EndorseWorld world({.warm_up = 1min});
-  const auto early = world.Ask("Endorse", world.EndorseRequest());
+  const auto early = world.Call("Endorse", world.EndorseRequest());
+  world.world.scheduler().RunFor(9s);
   EXPECT_EQ(early->code(), StatusCode::kUnavailable);
   EXPECT_THAT(early->end()->message, HasSubstr("has just started"));
   world.world.scheduler().RunFor(1min);

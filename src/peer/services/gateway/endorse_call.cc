@@ -23,6 +23,10 @@ using endorsement::LoggedProposal;
 
 namespace {
 
+// A call to a peer that has just started waits so long for gossip to show the other organisations.
+constexpr base::Duration kMaxWaitForMembers = std::chrono::seconds(8);
+constexpr base::Duration kMembersInterval = std::chrono::milliseconds(250);
+
 std::vector<Standing> StandingsOf(const std::vector<RankedPeer>& peers,
                                   const std::map<PeerAddress, Standing>& outcomes) {
   std::vector<Standing> standings;
@@ -189,31 +193,49 @@ void EndorseCall::FindOthers(bool is_guess) {
         endorsers_ = std::move(search->endorsers);
         if (search->learned != nullptr) channel_.identities = search->learned;
         if (!*search->plan && is_guess) return Fail(refusal_->code, refusal_->message);
-        if (!*search->plan) {
-          GuessWithoutPlan(search->plan->error().message);
-          return FindOthers(/*is_guess=*/true);
-        }
+        if (!*search->plan) return GoOnWithoutPlan(search->plan->error().message);
         plan_ = std::move(**search->plan);
         Continue();
       });
 }
 
 // The policy may only seem impossible, because gossip has not shown this peer the other organisations.
-void EndorseCall::GuessWithoutPlan(const std::string& reason) {
+void EndorseCall::GoOnWithoutPlan(const std::string& reason) {
   const std::string& own = context_.identity.msp->id();
   const bool is_alone =
       config_->application_organizations().size() > 1 &&
       std::ranges::all_of(endorsers_, [&](const RankedPeer& peer) { return peer.member->organization == own; });
-  if (!is_alone) return Guess(StatusCode::kFailedPrecondition, reason);
-  if (context_.environment.executor.Now() - context_.started < context_.config.warm_up) {
-    return Guess(StatusCode::kUnavailable,
-                 reason + "; this peer has just started and sees no other organisation yet: try again");
-  }
-  Guess(StatusCode::kFailedPrecondition,
+  base::Executor& executor = context_.environment.executor;
+  if (!is_alone) {
+    Guess(StatusCode::kFailedPrecondition, reason);
+  } else if (began_ - context_.started >= context_.config.warm_up) {
+    Guess(
+        StatusCode::kFailedPrecondition,
         reason + "; this peer sees no other organisation: `grapevine node status` says whether it is hidden from them");
+  } else if (elapsed() < kMaxWaitForMembers &&
+             call_.deadline().value_or(base::SteadyTime::max()) > executor.Now() + 2 * kMembersInterval) {
+    search_ = executor.After(kMembersInterval, [this] { FindOthersWhenCurrent(); });
+    return;
+  } else {
+    Guess(StatusCode::kUnavailable,
+          reason + "; this peer has just started and sees no other organisation yet: try again");
+  }
+  FindOthers(/*is_guess=*/true);
+}
+
+// The short dial timeout only serves to try other endorsers first. Fabric's gateway waits for the connection.
+void EndorseCall::RetryConnectingEndorsers() {
+  if (was_rejected_here_) return;  // The client should hear the chaincode's error before its deadline.
+  if (elapsed() >= std::min(context_.config.long_dial_timeout, context_.config.endorsement_timeout)) return;
+  EndorsementPlan::Endorsers again;
+  for (std::size_t i = 0; i < endorsers_.size(); ++i) {
+    if (connecting_.erase(AddressOf(*endorsers_[i].member)) > 0) again.push_back(i);
+  }
+  plan_->Retry(again);
 }
 
 void EndorseCall::Continue() {
+  if (plan_->team().empty()) RetryConnectingEndorsers();
   if (plan_->team().empty()) {
     if (refusal_) return Fail(refusal_->code, refusal_->message);
     return Fail(StatusCode::kAborted, is_first() ? "failed to endorse transaction, see attached details for more info"
@@ -288,8 +310,9 @@ void EndorseCall::Record(std::size_t endorser) {
       Log().Warn("{} of {} has not endorsed {}: {}", peer.endpoint, peer.organization,
                  LoggedProposal{request_.signed_proposal}, endorsement::ShortenForLog(failure.message));
     }
-    failures_.push_back(FailureOf(peer, std::move(failure)));
-    failed_.insert(AddressOf(peer));
+    const bool is_new = failed_.insert(AddressOf(peer)).second;
+    if (is_new || !answer.is_connecting) failures_.push_back(FailureOf(peer, std::move(failure)));
+    if (answer.is_connecting) connecting_.insert(AddressOf(peer));
     plan_->Failed(endorser);
   }
 }

@@ -51,7 +51,8 @@ class EndorseCall final : public GatewayTask {
   // Waits for the world state, which says who must endorse and who may see transient data.
   void FindOthersWhenCurrent();
   void FindOthers(bool is_guess = false);
-  void GuessWithoutPlan(const std::string& reason);
+  void GoOnWithoutPlan(const std::string& reason);
+  void RetryConnectingEndorsers();
   // Asks the endorsers that are still missing, or ends the call.
   void Continue();
   void Ask(std::size_t endorser, bool may_lag);
@@ -68,12 +69,14 @@ class EndorseCall final : public GatewayTask {
   // Returns the standings of the peers that have endorsed or failed.
   std::map<PeerAddress, Standing> Outcomes() const;
   base::Logger Log() const;
+  base::Duration elapsed() const { return context_.environment.executor.Now() - began_; }
   bool is_first() const { return request_.organizations.empty() && config_ == nullptr; }
 
   GatewayContext& context_;
   GatewayCall& call_;
   GatewayChannel& channel_;
   ProposalRequest request_;
+  base::SteadyTime began_ = context_.environment.executor.Now();
   bool can_pass_on_ = false;
   bool was_rejected_here_ = false;               // This peer or its chaincode has rejected the proposal.
   std::optional<std::uint64_t> current_height_;  // the channel's when the call began
@@ -87,6 +90,7 @@ class EndorseCall final : public GatewayTask {
   base::Endpoint first_endorser_;
   std::map<PeerAddress, protos::Endorsement> endorsements_;
   std::set<PeerAddress> failed_;
+  std::set<PeerAddress> connecting_;  // These have failed only because they have not answered a dial yet.
   std::vector<PeerFailure> failures_;
   std::optional<base::Status> refusal_;  // see Guess
   base::Handle search_;

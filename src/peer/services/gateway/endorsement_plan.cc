@@ -37,6 +37,11 @@ void EndorsementPlan::Failed(Endorser endorser) {
   if (std::ranges::find(team_, endorser) != team_.end()) ChooseTeam();
 }
 
+void EndorsementPlan::Retry(const Endorsers& endorsers) {
+  for (const Endorser endorser : endorsers) standings_[endorser] = Standing::kDoubtful;
+  ChooseTeam();
+}
+
 void EndorsementPlan::ChooseTeam() {
   Endorsers order(standings_.size());
   std::iota(order.begin(), order.end(), Endorser{0});

@@ -37,6 +37,8 @@ class EndorsementPlan {
   Endorsers Ask();
   void Endorsed(Endorser endorser) { standings_[endorser] = Standing::kEndorsed; }
   void Failed(Endorser endorser);
+  // Lets endorsers that have failed be chosen again.
+  void Retry(const Endorsers& endorsers);
 
  private:
   void ChooseTeam();

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/error_cause.h"
 #include "gateway/gateway.pb.h"
 
 namespace grapevine::services {
@@ -27,7 +28,11 @@ bool IsBusy(StatusCode code) { return code == StatusCode::kUnavailable || code =
 }  // namespace
 
 EndorserAnswer Understand(const base::Result<base::UnaryResult>& answer, bool is_own) {
-  if (!answer) return Failure(StatusCode::kUnavailable, answer.error().message);
+  if (!answer) {
+    EndorserAnswer failure = Failure(StatusCode::kUnavailable, answer.error().message);
+    failure.is_connecting = answer.error().cause == base::ErrorCause::kSilentServer;
+    return failure;
+  }
   if (const base::Status& status = answer->status; !status.ok()) {
     if (!is_own || IsBusy(status.code)) return Failure(StatusCode::kUnavailable, status.message);
     if (status.code == StatusCode::kUnimplemented) return Failure(status.code, status.message);

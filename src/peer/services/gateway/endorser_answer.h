@@ -14,6 +14,7 @@ struct EndorserAnswer {
   base::Status status;
   bool is_final = false;  // a failure that other endorsers would repeat
   protos::ProposalResponse response{};
+  bool is_connecting = false;  // The endorser has not answered the dial yet, so it has not seen the proposal.
 };
 
 // `answer`: what /protos.Endorser/ProcessProposal gave, or why there is nothing. `is_own`: this peer gave it, whose

@@ -21,7 +21,7 @@ using base::StatusCode;
 
 namespace {
 
-// An ordering service that did not answer is no longer the first choice for so long.
+// An ordering service that did not answer is not the first choice for so long, or until it can be dialled again.
 constexpr base::Duration kOrderersAvoided = std::chrono::minutes(5);
 
 bool IsAnsweredHereOnly(const std::string& chaincode) {
@@ -113,6 +113,7 @@ void RelayedCall::ChoosePeers() {
     may_answer_ = context_.queries != nullptr && (has_it || is_guess_);
   } else {
     may_answer_ = !method_.has_proposal && context_.orderers != nullptr && channel_->find_orderers;
+    if (may_answer_ && !IsBestHere()) ProbeOrderers();
   }
 }
 
@@ -158,6 +159,24 @@ void RelayedCall::AskOrderers() {
   if (!peers_.empty()) WatchUpload();
 }
 
+void RelayedCall::AvoidOrderers(base::Duration at_least) {
+  const base::SteadyTime now = context_.environment.executor.Now();
+  channel_->orderers_avoided_until = now + kOrderersAvoided;
+  channel_->next_orderer_probe = std::max(channel_->next_orderer_probe, now + at_least);
+}
+
+// Submissions through a sibling fail when that peer does, so the detour ends when an orderer is back.
+void RelayedCall::ProbeOrderers() {
+  const base::SteadyTime now = context_.environment.executor.Now();
+  if (now < channel_->next_orderer_probe) return;
+  channel_->next_orderer_probe = now + context_.config.dial_timeout;
+  auto orderers = channel_->find_orderers().orderers;
+  if (orderers.empty()) return;
+  context_.environment.random.Shuffle(orderers);
+  channel_->orderer_probe =
+      context_.orderers->Probe(orderers.front(), [channel = channel_] { channel->orderers_avoided_until = {}; });
+}
+
 void RelayedCall::WatchUpload() {
   pending_ = base::ProgressDeadline(
       context_.environment.executor, context_.config.dial_timeout, [this] { return submission_->sent(); },
@@ -168,9 +187,10 @@ void RelayedCall::WatchUpload() {
 // still be cancelled, or it could be ordered twice.
 void RelayedCall::UploadIsLate() {
   if (submission_->is_connecting()) return WatchUpload();  // the dial has a timeout of its own
-  channel_->orderers_avoided_until = context_.environment.executor.Now() + kOrderersAvoided;
+  AvoidOrderers(context_.config.avoid_time);
   if (submission_->sent() >= envelope_.size()) return WatchUpload();
-  may_answer_ = true;  // after the other peers, without a time limit
+  AvoidOrderers(kOrderersAvoided);  // A dial would not show that uploads advance again.
+  may_answer_ = true;               // after the other peers, without a time limit
   TakeOrderersAnswer(base::Fail(base::ErrorCode::kTimeout, "the upload does not advance"));
 }
 
@@ -178,6 +198,7 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
   pending_.Reset();
   if (answer && answer->status == common::SUCCESS) {
     channel_->orderers_avoided_until = {};
+    channel_->next_orderer_probe = {};
     channel_->submitter.reset();
     return call_.Finish({});
   }
@@ -189,7 +210,7 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
     return call_.Finish(
         {.status = WithDetails(StatusCode::kAborted, std::move(reason), {std::move(failure)}), .response = {}});
   }
-  channel_->orderers_avoided_until = context_.environment.executor.Now() + kOrderersAvoided;
+  AvoidOrderers(context_.config.avoid_time);
   failure.status = Unreachable(answer.error());
   failures_.push_back(std::move(failure));
   submission_.reset();

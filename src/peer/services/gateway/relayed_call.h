@@ -81,6 +81,8 @@ class RelayedCall final : public GatewayTask {
 
   void AskHere();
   void AskOrderers();
+  void AvoidOrderers(base::Duration at_least);
+  void ProbeOrderers();
   void WatchUpload();
   void UploadIsLate();
   void TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer);

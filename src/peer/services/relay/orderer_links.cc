@@ -195,6 +195,14 @@ OrdererLinks::Upload OrdererLinks::StartUpload(const delivery::OrdererAddress& a
   return link->Send(std::move(envelope), std::move(done));
 }
 
+base::Handle OrdererLinks::Probe(const delivery::OrdererAddress& address, base::Task reached) {
+  return dialer_.Dial(
+      address, config_.dial_timeout,
+      [reached = std::move(reached)](const Result<std::unique_ptr<base::Connection>>& connection) mutable {
+        if (connection) reached();
+      });
+}
+
 bool OrdererLinks::IsDistrusted(const delivery::OrdererAddress& address) const {
   const auto found = links_.find({address.endpoint, address.tls_authorities});
   return found != links_.end() && found->second->IsDistrusted();

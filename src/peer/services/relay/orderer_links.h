@@ -54,6 +54,8 @@ class OrdererLinks {
   };
   // Sends like Send, and lets the caller watch the progress.
   Upload StartUpload(const delivery::OrdererAddress& address, base::Bytes envelope, Done<BroadcastAnswer> done);
+  // Calls `reached` if a new connection to the orderer can be made. Destroying the handle suppresses it.
+  base::Handle Probe(const delivery::OrdererAddress& address, base::Task reached);
   // Whether the last attempt has failed a short time ago.
   bool IsDistrusted(const delivery::OrdererAddress& address) const;
 
