@@ -73,7 +73,13 @@ void Elector::DeclarationIsLate() {
 }
 
 void Elector::DeclarationIsOverdue() {
-  if (!IsDeclarationHeldUp()) return LeaderIsGone();
+  // A Fabric leader with a smaller PKI-ID leads on if it returns, and a successor's blocks can strand it. So it gets
+  // as much time as Fabric's own followers give it on average.
+  const auto is_fabric_leader = [this](const Candidate& peer) { return peer.pki_id == leader_ && peer.is_fabric; };
+  const bool may_return = leader_ < self_ && !proposals_.contains(leader_) &&
+                          environment_.executor.Now() - silent_since_ < 2 * config_.leader_alive_threshold &&
+                          std::ranges::any_of(host_.View(), is_fabric_leader);
+  if (!may_return && !IsDeclarationHeldUp()) return LeaderIsGone();
   timer_ = environment_.executor.After(kHoldUpInterval, [this] { DeclarationIsOverdue(); });
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "channel/marks.h"
 
 namespace grapevine::election {
@@ -88,9 +89,14 @@ bool LeaderElection::OrganizationIsAlive() const {
 base::Handle LeaderElection::Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) {
   const gossip::Peer* found = gossip_.membership().Find(peer);
   if (found == nullptr || found->endpoint.empty()) return {};  // There is no endpoint to probe.
-  return gossip_.comm().Probe(found->endpoint, [done = std::move(done)](const base::Result<void>& answer) mutable {
-    done(answer.has_value());
-  });
+  // Silence is no reason to replace a Fabric leader early that would lead on (Elector::DeclarationIsOverdue).
+  channel::Channel* const joined = gossip_.FindChannel(channel_);
+  const bool needs_refusal =
+      joined != nullptr && peer < gossip_.Self().pki_id && !channel::FollowsTrees(joined->state_infos().Find(peer));
+  return gossip_.comm().Probe(
+      found->endpoint, [needs_refusal, done = std::move(done)](const base::Result<void>& answer) mutable {
+        done(answer.has_value() || (needs_refusal && answer.error().cause == base::ErrorCause::kSilentServer));
+      });
 }
 
 // --- messages --------------------------------------------------------------------------------------------------------

@@ -126,6 +126,15 @@ TEST(MixedStandby, LeavesAFabricLeaderThatWouldNotStepDownToTheElection) {
   EXPECT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 22s));
 }
 
+TEST(MixedElection, ASilentFabricLeaderThatWouldLeadOnGetsFabricsTime) {
+  const std::string programs = MixWithStandby(/*is_smaller=*/false);
+  MixedNetwork network(1, {.programs = programs});
+  ASSERT_TRUE(network.Settle());
+  network.peer(0).Crash(CrashKind::kMachine);
+  EXPECT_FALSE(network.RunUntil([&] { return network.Pulls(programs.find('g')); }, 15s));
+  EXPECT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 12s));
+}
+
 TEST(MixedStandby, CanBeSwitchedOff) {
   const auto off = [](std::size_t, NodePeerOptions& peer) { peer.channel.election.standby_delivery = false; };
   MixedNetwork network(1, {.programs = "ggf", .adjust = off});
