@@ -1,9 +1,49 @@
 #include "follower/collection_changes.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <cstring>
+#include <set>
+#include <utility>
+
+#include "ledger/varint.h"
+#include "peer/collection.pb.h"
+#include "validation/chaincode_definitions.h"
 
 namespace grapevine::follower {
+
+namespace {
+
+// Lists what each collection of a stored definition grants. A member policy admits any one of its principals.
+std::set<std::pair<std::string, std::string>> GrantsOfCollections(base::ByteView state_data) {
+  constexpr std::uint32_t kPackageField = 2;
+  std::set<std::pair<std::string, std::string>> grants;
+  protos::CollectionConfigPackage package;
+  if (!package.ParseFromString(std::string(ledger::BytesField(state_data, kPackageField)))) return grants;
+  for (const protos::CollectionConfig& config : package.config()) {
+    const protos::StaticCollectionConfig& collection = config.static_collection_config();
+    if (!collection.member_only_read()) grants.emplace(collection.name(), "all read");
+    if (!collection.member_only_write()) grants.emplace(collection.name(), "all write");
+    for (const auto& principal : collection.member_orgs_policy().signature_policy().identities()) {
+      grants.emplace(collection.name(), "member " + principal.SerializeAsString());
+    }
+  }
+  return grants;
+}
+
+}  // namespace
+
+bool RevokesCollectionAccess(const state::UpdateBatch& updates, const state::StateReader& earlier) {
+  const auto definitions = updates.find(validation::kLifecycleNamespace);
+  if (definitions == updates.end()) return false;
+  return std::ranges::any_of(definitions->second.keys, [&](const auto& write) {
+    if (!write.first.ends_with("/Collections")) return false;
+    const auto old = earlier.Get(validation::kLifecycleNamespace, write.first);
+    if (!old) return true;
+    return *old && !std::ranges::includes(GrantsOfCollections(write.second.value), GrantsOfCollections((*old)->value));
+  });
+}
 
 std::vector<std::string> FindCollectionChanges(base::ByteView block) {
   // The key is namespaces/fields/NAME/Collections. In a write, the tag of the field `value` follows it.

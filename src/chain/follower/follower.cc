@@ -9,6 +9,7 @@
 #include "base/inspection.h"
 #include "follower/collection_changes.h"
 #include "follower/index_writer.h"
+#include "follower/judged_channel.h"
 #include "follower/rebuild_check.h"
 
 namespace grapevine::follower {
@@ -102,7 +103,8 @@ std::uint64_t Follower::collections_height(const std::string& chaincode) const {
   for (const auto& [name, after] : collections_heights_) {
     if (name == chaincode || name.empty() || chaincode.empty()) needed = std::max(needed, after);
   }
-  return needed;
+  // A validated change that is not shown revokes nothing, so calls wait for it no longer than for any other block.
+  return needed > (fell_behind_within(JudgedChannel::kCommitWait) ? shown_.height : chain_.height) ? needed : 0;
 }
 
 void Follower::HoldAt(std::uint64_t height) {
@@ -144,6 +146,7 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
       if (unshown_.size() == kMaxUnshownSteps) unshown_.pop_back();
       unshown_.emplace_back(std::move(step), now + max_wait_);
     }
+    first_height_ = std::max(first_height_, outcome.revoking_height);  // A revocation waits for no private data.
     Show();
   }
   if (outcome.error) {
@@ -169,10 +172,6 @@ void Follower::AwaitedChanged() {
 
 // Returns whether applications see more blocks than before.
 bool Follower::Show() {
-  // A change of collections is shown at once, because it may revoke a member.
-  for (const auto& [name, after] : collections_heights_) {
-    if (after <= chain_.height) first_height_ = std::max(first_height_, after);
-  }
   const std::uint64_t before = shown_.height;
   for (show_timer_.Reset(); !unshown_.empty(); unshown_.pop_front()) {
     auto& [step, deadline] = unshown_.front();
@@ -364,7 +363,7 @@ bool Follower::fell_behind_within(base::Duration time) const {
 
 // Switches between kCurrent and kBuilding according to the distance from the ledger's height.
 void Follower::Measure() {
-  std::erase_if(collections_heights_, [this](const auto& entry) { return entry.second <= chain_.height; });
+  std::erase_if(collections_heights_, [this](const auto& entry) { return entry.second <= shown_.height; });
   if (!waiting_since_) waiting_since_ = environment_.executor.Now();
   if (shown_.height >= ledger_.height()) waiting_since_.reset();
   if (state_of_work_ == FollowerState::kCurrent && !is_near()) {

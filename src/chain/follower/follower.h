@@ -141,7 +141,7 @@ class Follower {
   // Returns the height of an ordering service in the same process, or 0.
   std::uint64_t ordered_height() const { return config_.ordered_height ? config_.ordered_height(channel_) : 0; }
   // Returns the height after the last stored block that may change the collections of `chaincode`, or of any chaincode
-  // if that is empty. It returns 0 if all such blocks are validated.
+  // if that is empty. It returns 0 if all such blocks are shown, or are validated and wait for private data.
   std::uint64_t collections_height(const std::string& chaincode) const;
   // Returns whether stored blocks wait to be shown, and none did less than `time` ago.
   bool fell_behind_within(base::Duration time) const;

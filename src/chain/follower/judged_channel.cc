@@ -1,5 +1,7 @@
 #include "follower/judged_channel.h"
 
+#include <vector>
+
 namespace grapevine::follower {
 
 JudgedChannel& JudgedChannel::operator=(const JudgedChannel& other) {
@@ -116,11 +118,13 @@ std::optional<base::Handle> JudgedChannel::WaitFor(std::optional<std::uint64_t> 
     Reached done;
     base::Handle growth{};
     base::Handle timeout{};
+    std::vector<base::Handle> checks{};
 
     // The callback may destroy this object.
     void End(base::Result<void> outcome) {
       growth.Reset();
       timeout.Reset();
+      checks.clear();
       std::exchange(done, nullptr)(std::move(outcome));
     }
   };
@@ -138,6 +142,13 @@ std::optional<base::Handle> JudgedChannel::WaitFor(std::optional<std::uint64_t> 
       if (is_disputed()) return wait->End(std::unexpected(NotCurrent()));
       if (tip_.height >= *wanted) wait->End({});
     });
+  }
+  // A change of collections may turn out to revoke nothing, and then wait for private data without any growth.
+  const bool is_for_collections = is_required && wanted && *wanted <= collections_height({});
+  for (base::Duration delay = kCommitWait; is_for_collections && delay < timeout; delay += kCommitWait) {
+    wait->checks.push_back(executor_->After(delay, lifetime_.Guard([this, wait, needed = *wanted] {
+      if (collections_height({}) < needed && answers_while_behind()) wait->End({});
+    })));
   }
   return base::Handle([owned = std::move(owned)]() mutable { owned.reset(); });
 }

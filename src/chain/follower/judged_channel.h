@@ -116,6 +116,7 @@ class JudgedChannel : public ChannelBlocks {
   // Waits until the blocks below `wanted` are validated. Returns nothing if they are already, and `done` does not run
   // then. Otherwise it runs once, in a later event, with kUnavailable if they are not validated within kMaxWait.
   // Destroying the handle suppresses it; the handle may outlive this object.
+  // A wait for collections_height also ends when that no longer applies, although height() may stay lower.
   using Reached = std::move_only_function<void(base::Result<void>)>;
   std::optional<base::Handle> RequireHeight(std::uint64_t wanted, Reached done);
   // Waits likewise for a result of current_height, but succeeds after kCommitWait if answers_while_behind().

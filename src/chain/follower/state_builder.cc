@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/common.pb.h"
+#include "follower/collection_changes.h"
 #include "follower/earlier_history.h"
 #include "follower/index_writer.h"
 #include "follower/rebuild_check.h"
@@ -244,6 +245,7 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
       outcome.error = judged.error();
       break;
     }
+    if (RevokesCollectionAccess(judged->updates, pending_)) outcome.revoking_height = block.number + 1;
     if (&block != &blocks.back()) pending_.Apply(*judged);  // Only the later blocks of the group read it.
     if (ids_.is_complete()) AddIds(block, ids_);
     if (!IsPublic(block)) state_->public_from = block.number + 1;

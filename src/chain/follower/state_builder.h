@@ -69,6 +69,7 @@ class StateBuilder {
     std::optional<base::Error> error;
     std::vector<CommittedBlock> blocks{};  // that have become durable
     std::vector<FrozenChain> steps{};      // The last one is at `chain`.
+    std::uint64_t revoking_height = 0;     // The block before it is the last that revokes access to a collection.
   };
   // The next blocks of the chain. They are durable together; `judged` runs before they are written.
   // From block `steps_from` on, the outcome has a step before each block that touches a collection.

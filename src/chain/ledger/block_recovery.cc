@@ -288,6 +288,14 @@ class Recovery {
     return {end_.file, end_.offset, none ? 0 : expected_ - 1, none};
   }
 
+  // After a failed sync the system takes the pages for written, so the next recovery's sync would pass over them. The
+  // records from `offset` on were never acknowledged, and are fetched again if they cannot be written.
+  void RewriteTail(base::File& file, std::uint64_t offset) const {
+    if (offset >= end_.offset) return;
+    const auto tail = file.ReadAt(offset, end_.offset - offset);
+    if (tail && file.Truncate(offset)) static_cast<void>(file.Append(*tail));
+  }
+
   // What was accepted may be in memory only: a process that died leaves its writes to the operating system.
   Result<void> Finish() {
     out_.info = Info();
@@ -304,7 +312,10 @@ class Recovery {
       if (!*is_plain) continue;  // A sealed file was durable before it got its name.
       const auto file = files_.OpenForAppend(Path(number));
       if (!file) return std::unexpected(file.error());
-      if (auto synced = (*file)->Sync(); !synced) return synced;
+      if (auto synced = (*file)->Sync(); !synced) {
+        if (recorded_ && recorded_->latest_file == end_.file) RewriteTail(**file, recorded_->latest_file_size);
+        return synced;
+      }
     }
     if (auto synced = files_.SyncFolder(folder_); !synced) return synced;
     index_.SetInfo(batch_, out_.info);

@@ -28,15 +28,12 @@ BlockFetches::BlockFetches(base::Environment environment, const std::string& cha
           {{"channel", channel}})) {}
 
 void BlockFetches::Update(const StoreOutcome& outcome) {
-  const base::SteadyTime now = environment_.executor.Now();
   for (std::size_t i = 0; const MissingSet& set : outcome.gathered.missing) {
-    Add(set.place, set.tx_id, i++ < outcome.gathered.new_missing, set.is_valid, now);
+    Add(set.place, set.tx_id, i++ < outcome.gathered.new_missing, set.is_valid);
   }
   for (const auto& [place, record] : outcome.listed_missing) {
-    // The disk has the time in whole seconds, and the clock may have been set back since.
-    const auto age =
-        std::max<base::Duration>(environment_.executor.WallNow() - record.since - std::chrono::seconds(1), {});
-    if (record.is_awaited && age < patience_) Add(place, record.tx_id, /*is_new=*/true, /*is_valid=*/true, now - age);
+    // The wait begins anew, because a peer that is down or cannot store fetches nothing.
+    if (record.is_awaited) Add(place, record.tx_id, /*is_new=*/true, /*is_valid=*/true);
   }
   for (const SetPlace& place : outcome.found) {
     if (Has(place) || !outcome.received.empty()) Found(place);
@@ -45,10 +42,10 @@ void BlockFetches::Update(const StoreOutcome& outcome) {
   SetTimer();
 }
 
-void BlockFetches::Add(SetPlace place, const std::string& tx_id, bool is_new, bool is_valid, base::SteadyTime since) {
+void BlockFetches::Add(SetPlace place, const std::string& tx_id, bool is_new, bool is_valid) {
   if (Has(place) || (!is_new && sets_.size() >= max_sets_)) return;
   if (pending_.size() >= max_sets_) place = {place.block, 0, {}, {}};
-  Fetch& fetch = fetches_.try_emplace(place.block, Fetch{.since = since}).first->second;
+  Fetch& fetch = fetches_.try_emplace(place.block, Fetch{.since = environment_.executor.Now()}).first->second;
   oldest_first_.emplace(fetch.since, place.block);
   if (sets_.emplace(place, tx_id).second) ++fetch.missing;
   if (is_new) pending_.insert(place);
@@ -107,7 +104,7 @@ void BlockFetches::End(std::uint64_t block) {
   std::string sets;
   for (std::size_t i = 0; i < fetch.missing; ++i) {
     const auto set = sets_.extract(sets_.lower_bound({block, 0, {}, {}}));
-    pending_.erase(set.key());
+    if (pending_.erase(set.key()) > 0) overdue_.push_back(set.key());
     awaited_.erase(set.key());
     if (i >= kMaxNamed) continue;
     sets += fmt::format("{}txID: {}, seq: {}, namespace: {}, collection: {}", sets.empty() ? "" : "; ", set.mapped(),

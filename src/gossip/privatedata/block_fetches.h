@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/environment.h"
 #include "privatedata/store_job.h"
@@ -36,6 +37,8 @@ class BlockFetches {
   bool EndRound(const MissingSet& set, bool waits_one_round);
   // Reports that nothing is being asked for now.
   void Settled();
+  // Returns the pending sets whose time has ended since the last call.
+  std::vector<SetPlace> TakeOverdue() { return std::exchange(overdue_, {}); }
 
   bool Has(const SetPlace& place) const { return sets_.contains(place); }
   bool empty() const { return sets_.empty(); }
@@ -51,7 +54,7 @@ class BlockFetches {
     std::size_t found = 0;
   };
 
-  void Add(SetPlace place, const std::string& tx_id, bool is_new, bool is_valid, base::SteadyTime since);
+  void Add(SetPlace place, const std::string& tx_id, bool is_new, bool is_valid);
   void End(std::uint64_t block);
   void SetTimer();
 
@@ -66,6 +69,7 @@ class BlockFetches {
   std::map<SetPlace, std::string> sets_;  // with the ids of their transactions
   std::set<SetPlace> pending_;
   std::set<SetPlace> awaited_;
+  std::vector<SetPlace> overdue_;
   std::size_t reconciled_ = 0;  // sets since it was told last, and their blocks
   std::optional<BlockRange> reconciled_blocks_;
   base::Handle timer_;

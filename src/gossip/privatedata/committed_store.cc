@@ -377,6 +377,17 @@ void CommittedStore::Note(const SetPlace& place, const MissingRecord& record) {
   batch_.Put(Key(kMissingKind, NewestFirstKey(place)), EncodeMissing(record));
 }
 
+Result<void> CommittedStore::EndWaits(const std::vector<SetPlace>& places) {
+  for (const SetPlace& place : places) {
+    auto record = FindMissing(place);
+    if (!record) return std::unexpected(record.error());
+    if (!*record) continue;
+    (*record)->is_awaited = false;
+    batch_.Put(Key(kMissingKind, NewestFirstKey(place)), EncodeMissing(**record));
+  }
+  return places.empty() ? Result<void>() : Write();
+}
+
 Result<bool> CommittedStore::IsAllPurged(const SetPlace& place, const SetFacts& facts) const {
   Result<void> looked_up;
   const KeyTest is_purged = PurgedKeysOf(place, looked_up);

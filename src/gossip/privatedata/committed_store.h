@@ -95,7 +95,7 @@ struct MissingRecord {
   std::vector<wire::PkiId> endorsers;
   SetFacts facts;
   base::WallTime since{};   // in seconds
-  bool is_awaited = false;  // The transaction is valid, and its block was new at that time.
+  bool is_awaited = false;  // The transaction is valid, its block was new, and the threshold has not passed.
 };
 
 // The keys of an index whose values are the sets of these blocks.
@@ -196,6 +196,8 @@ class CommittedStore : public CommittedReader {
   }
   // The set is missing already; more is known of it now.
   void Note(const SetPlace& place, const MissingRecord& record);
+  // Clears MissingRecord::is_awaited of the sets that are still missing, and writes.
+  base::Result<void> EndWaits(const std::vector<SetPlace>& places);
   base::Result<void> Write() { return Write(false); }
   // A crash loses nothing any more that was written until now, the progress included.
   base::Result<void> Sync();

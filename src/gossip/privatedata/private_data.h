@@ -110,6 +110,8 @@ class PrivateData {
                           SetDistributor::Done done) {
     return distributor_.Distribute(std::move(tx_id), height, std::move(sets), std::move(done));
   }
+  // See SetDistributor::is_slow.
+  bool has_slow_pushes() const { return distributor_.is_slow(); }
 
   // Returns whether applications should not see these validated blocks yet: the store is about to process one, or a
   // valid transaction's set is being fetched. `end` is excluded. A block waits for block_wait() at most.

@@ -29,7 +29,11 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
       config_(config),
       limits_(limits),
       reader_(parts_.index, channel),
-      fetches_(environment_, channel, parts_.patience, parts_.changed),
+      fetches_(environment_, channel, parts_.patience,
+               [this, changed = parts_.changed] {
+                 parts_.writer.EndWaits(fetches_.TakeOverdue());
+                 changed();
+               }),
       list_durations_(environment_.metrics.GetTimeHistogram("gossip_privdata_list_missing_duration",
                                                             "Seconds to list the missing private data of a block",
                                                             {{"channel", channel}})),

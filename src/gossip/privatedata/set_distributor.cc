@@ -16,6 +16,9 @@ namespace {
 // A node that has just joined a channel may need this long to meet its members.
 constexpr base::Duration kMeetingOthers = std::chrono::seconds(15);
 constexpr base::Duration kNextLook = std::chrono::milliseconds(200);
+// A push is slow once it has used one of so many parts of its timeout. That is remembered for a while.
+constexpr int kPartsOfPushTimeout = 10;
+constexpr base::Duration kSlowPushMemory = std::chrono::seconds(15);
 
 // `count` of them by lot: first one of each organisation, then any.
 std::vector<const channel::ChannelMember*> ChooseReceivers(base::Random& random,
@@ -180,6 +183,10 @@ void SetDistributor::Push(std::uint64_t id, std::size_t index) {
         send_durations_.Observe(environment_.executor.Now() - since);
         Pushed(id, index, results);
       }));
+  if (share.required() == 0) return;
+  distribution.steps.push_back(environment_.executor.After(config_.push_ack_timeout / kPartsOfPushTimeout, [this] {
+    slow_until_ = environment_.executor.Now() + kSlowPushMemory;
+  }));
 }
 
 void SetDistributor::Pushed(std::uint64_t id, std::size_t index, const std::vector<comm::AckResult>& results) {

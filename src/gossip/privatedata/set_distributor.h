@@ -55,6 +55,8 @@ class SetDistributor {
   // after the construction it waits until enough are known. Other errors: the sets cannot be kept here. What some have
   // got by then stays there until it is too old. Destroying the handle gives up.
   base::Handle Distribute(std::string tx_id, std::uint64_t height, std::vector<EndorsedSet> sets, Done done);
+  // Returns whether required acknowledgements have recently been slow, so that further traffic may fail endorsements.
+  bool is_slow() const { return environment_.executor.Now() < slow_until_; }
 
  private:
   struct Share {
@@ -101,6 +103,7 @@ class SetDistributor {
   base::Histogram& send_durations_;
   base::LogLimit log_limit_;
   const base::SteadyTime since_;
+  base::SteadyTime slow_until_{};
   std::map<std::uint64_t, Distribution> distributions_;
   std::uint64_t next_ = 1;
   base::Lifetime lifetime_;

@@ -86,6 +86,12 @@ void SetWriter::Complete(std::vector<ReceivedSet> sets, Compared done) {
   WorkIfNeeded();
 }
 
+void SetWriter::EndWaits(const std::vector<SetPlace>& places) {
+  overdue_.insert(overdue_.end(), places.begin(), places.end());
+  more_to_gather_ = more_to_gather_ || !overdue_.empty();
+  WorkIfNeeded();
+}
+
 void SetWriter::SetHeight(std::uint64_t height) {
   height_ = height;
   more_to_gather_ = static_cast<bool>(parts_.chain);
@@ -135,6 +141,7 @@ void SetWriter::Work() {
   }
   if (parts_.chain) work->chain = parts_.chain();
   if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
+  if (work->chain != nullptr) work->overdue.swap(overdue_);
   work->removed = parts_.readers->removed();
   work->indexes = indexes_;
   more_to_gather_ = false;

@@ -59,6 +59,8 @@ class SetWriter {
   // Sets that were missing. `done` gets which of them are what was committed; those are kept. Nothing: they could not
   // be compared.
   void Complete(std::vector<ReceivedSet> sets, Compared done);
+  // Records that these sets were awaited in vain, so that they are not awaited again after a restart.
+  void EndWaits(const std::vector<SetPlace>& places);
   // The ledger has grown, or more of its blocks are judged.
   void SetHeight(std::uint64_t height);
   // Builds these indexes of rich queries, and removes all others.
@@ -128,6 +130,7 @@ class SetWriter {
 
   std::deque<Push> pushes_;
   std::vector<Comparison> comparisons_;
+  std::vector<SetPlace> overdue_;
   std::optional<Job> job_;
   std::size_t waiting_bytes_ = 0;                // with those that are being written
   std::map<wire::PkiId, std::size_t> bytes_of_;  // their size by sender; no entry is 0

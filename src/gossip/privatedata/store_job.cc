@@ -95,6 +95,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   if (!is_ready) return std::unexpected(is_ready.error());
   if (!*is_ready) return {};
   if (work.garbage_is_gone) store.GarbageIsGone();
+  if (auto ended = store.EndWaits(work.overdue); !ended) return ended;
   Gathered late;  // what the blocks of late pushes say
   for (const PushedSet& set : work.pushed) {
     auto looked = gatherer_.LookAgain(*work.chain, set.name.tx_id, work.now);

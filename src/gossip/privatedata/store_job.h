@@ -37,6 +37,7 @@ struct StoreWork {
   std::shared_ptr<const std::vector<IndexedCollection>> indexes{};  // null: the indexes of fields are not known
   std::uint64_t oldest_reader = 0;                                  // No query reads a world state below this height.
   std::shared_ptr<RemovedSets> removed{};                           // It is null if there are no queries.
+  std::vector<SetPlace> overdue{};                                  // These sets are no longer awaited.
 };
 
 // Private data that was here and is being looked for.

@@ -125,6 +125,7 @@ void ChannelPeer::OpenPrivateData() {
   follower_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
                        private_data_->block_wait());
   private_data_->Observe([this] { follower_->AwaitedChanged(); }).Detach();
+  agreement_->YieldWhile([this] { return private_data_->has_slow_pushes(); });
 }
 
 void ChannelPeer::MaintainBlocks() {

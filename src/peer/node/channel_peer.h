@@ -52,6 +52,7 @@ class HandOver;
 class LagWatch;
 class LeaderWatch;
 class ServingRule;
+struct PeerHeights;
 
 // The parts of a channel configuration that gossip and block delivery need.
 struct AppliedConfiguration {
@@ -188,10 +189,6 @@ class ChannelPeer {
   }
   // Returns whether validated blocks are not shown, because their private data is being fetched or stored.
   bool is_held_for_private_data() const { return follower_ && follower_->shown().height < follower_->height(); }
-  // Returns whether the shown blocks may lack private data for which a reachable peer has not been asked yet.
-  bool has_unasked_private_data() const {
-    return follower_ && private_data_ && private_data_->HasUnasked(follower_->shown().height);
-  }
   // Returns the progress of validation.
   ChannelProgress progress() const;
   // Returns what the channel does for applications, as of the last UpdateServing.
@@ -238,6 +235,7 @@ class ChannelPeer {
   void UpdateStandby(std::uint64_t confirmed_height);
   void PrepareServing();
   void CheckAdmission();
+  ChannelProgress FindProgress(const PeerHeights& peers) const;
   delivery::OrdererStreamContext MakeOrdererContext(const char* logger) const;
   std::vector<delivery::OrdererAddress> FindBlockSources() const;
   void UpdateFollowerDelivery();

@@ -71,23 +71,26 @@ void ChannelPeer::CheckAdmission() {
 }
 
 void ChannelPeer::UpdateServing(const std::string& peer_fault) {
+  const PeerHeights peers = follower_ ? FindPeerHeights(parts_.gossip, setup_.name) : PeerHeights();
   if (follower_) {
     CheckAdmission();
     // A wait for private data is no lag: a sibling that is ahead without giving the data has an incomplete state.
     const std::uint64_t validated = std::max(follower_->shown_height(), follower_->height());
-    heights_->Update(setup_.ledger.height(), validated, FindPeerHeights(parts_.gossip, setup_.name));
+    heights_->Update(setup_.ledger.height(), validated, peers);
   }
   const ChaincodeSupport* const support = parts_.services != nullptr ? parts_.services->chaincodes() : nullptr;
   ServingFacts facts{.refusal = follower_ ? FindRefusingState(*follower_) : ServingState::kStopped,
                      .peer_fault = peer_fault,
                      .exclusion = exclusion_,
-                     .progress = progress(),
+                     .progress = FindProgress(peers),
                      .stored = setup_.ledger.height(),
                      // A program that offers the blocks itself has no orderer to ask.
                      .is_new_ledger = is_new_ledger_.value_or(true) && !FindBlockSources().empty(),
                      .awaits_private_data = is_held_for_private_data(),
                      .knows_chaincodes = support == nullptr || support->Find(setup_.name) != nullptr};
-  facts.fetches_private_data = facts.is_new_ledger && has_unasked_private_data();
+  // Blocks after the chain's end do not count, because under load some set is always being fetched.
+  facts.fetches_private_data = facts.is_new_ledger && follower_ && private_data_ &&
+                               private_data_->HasUnasked(std::min(follower_->shown().height, heights_->end()));
   if (facts.awaits_private_data && facts.is_new_ledger) facts.progress.judged = follower_->shown().height;
   // A peer without an external endpoint never meets other organisations.
   if (!serving_rule_->has_served() && !config_.listing.endpoint.empty()) {
@@ -147,13 +150,14 @@ void ChannelPeer::AdvertiseJudged(bool judged) {
   if (std::exchange(advertises_judged_, judged) != judged) Advertise();
 }
 
-ChannelProgress ChannelPeer::progress() const {
+ChannelProgress ChannelPeer::progress() const { return FindProgress(FindPeerHeights(parts_.gossip, setup_.name)); }
+
+ChannelProgress ChannelPeer::FindProgress(const PeerHeights& peers) const {
   ChannelProgress progress{.known = setup_.ledger.height()};
   if (follower_ == nullptr) {
     progress.trouble = "this peer only passes blocks on";
     return progress;
   }
-  const PeerHeights peers = FindPeerHeights(parts_.gossip, setup_.name);
   progress.known = std::max({progress.known, peers.sibling, heights_->orderers()});
   progress.is_compared =
       peers.has_all_siblings || (heights_->orderers() > 0 && setup_.ledger.height() >= heights_->orderers());

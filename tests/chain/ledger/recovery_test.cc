@@ -93,6 +93,29 @@ TEST(Recovery, CompleteRecordsBeyondTheIndexCount) {
   }
 }
 
+TEST(Recovery, RecordsBeyondTheIndexBecomeDurableAlthoughASyncHasFailed) {
+  const auto chain = MakeChain(3, 1500);
+  for (std::uint64_t failing = 1;; ++failing) {
+    SCOPED_TRACE(failing);
+    StoreOnDisk on_disk;
+    simulation::SimulatedDisk& disk = on_disk.disk();
+    ASSERT_EQ(Message(on_disk.Open()), "ok");
+    ASSERT_FALSE(on_disk.store().Append(std::span(chain).first(1)).error);
+    ASSERT_TRUE(disk.OpenForAppend(BlockFilePath(kFolder, 0)).value()->Append(StoredRecord(chain[1])));
+    disk.FailAt(disk.operations() + failing);
+    if (on_disk.Open()) {
+      EXPECT_GT(failing, 3U) << "the file, the folder and the index are synced";
+      break;
+    }
+    ASSERT_EQ(Message(on_disk.Open()), "ok");
+    on_disk.Close();
+    base::Random random(1);
+    disk.Restart(simulation::Unsynced::kLost, random);
+    ASSERT_EQ(Message(on_disk.Open()), "ok");
+    ExpectWorks(on_disk, chain, 2);
+  }
+}
+
 // Row "index behind files" as Go leaves it: blkMgrInfo is ahead of the last indexed block.
 TEST(Recovery, BlocksThatTheIndexLacksAreIndexed) {
   const auto chain = MakeChain(6, 150);

@@ -155,6 +155,19 @@ TEST_F(SetDistributorTest, WhatIsEndorsedIsCommittedWithoutAskingAnybody) {
   for (std::size_t i = 0; i < network_->size(); ++i) EXPECT_EQ(Count(i, "gossip_privdata_answers"), 0U);
 }
 
+TEST_F(SetDistributorTest, SlowAcknowledgementsAreRememberedIfTheyAreRequired) {
+  Build({2});
+  EXPECT_EQ(Distribute("fast", {.members = {kOrg1}, .required = 1}), kNone);
+  network_->network().SetLink(network_->peer(0).host(), network_->peer(1).host(), {.bytes_per_second = 8000});
+  for (const int required : {0, 1}) {
+    const EndorsedSet set = SetFor({.members = {kOrg1}, .required = required}, std::string(5000, 'x'));
+    EXPECT_EQ(Distribute(std::to_string(required), {set}), kNone);
+    EXPECT_EQ(data(0).has_slow_pushes(), required > 0);
+  }
+  network_->RunFor(15s);
+  EXPECT_FALSE(data(0).has_slow_pushes());
+}
+
 TEST_F(SetDistributorTest, EachOrganisationGetsItBeforeAnyHasItTwice) {
   Build({3, 2, 2});
   for (int i = 0; i < 10; ++i) {

@@ -172,6 +172,18 @@ TEST_F(AgreementTest, ASlowLineIsMostlyLeftAlone) {
   EXPECT_TRUE(RunUntil([&] { return agreement_->last() && agreement_->last()->block == 40; }, 5min));
 }
 
+TEST_F(AgreementTest, ABusyLineGetsOneComparisonAMinute) {
+  Start({SayTheTruth});
+  agreement_->YieldWhile([] { return true; });
+  GrowFirst(3);
+  ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 5s));
+  Grow(9);
+  RunFor(40s);
+  EXPECT_THAT(asked_, ::testing::ElementsAre(2));
+  RunFor(25s);
+  EXPECT_THAT(asked_, ::testing::ElementsAre(2, 8));
+}
+
 TEST_F(AgreementTest, WaitsForAnAnswerWithMuchPrivateDataAndAsksNobodyElse) {
   const Server::Play with_private_data = [](const Server::Request& request) {
     wire::BlockPayload payload = Server::Payload(request.range.first, PeersBlock(request.range.first));

@@ -57,13 +57,13 @@ TEST(LatePrivateData, EventsAndCommitStatusesOfTheBlockAndLaterOnesWait) {
   EXPECT_EQ(node.Range(), "1 rows");
 }
 
-TEST(LatePrivateData, TheThresholdEndsTheWaitForGoodAlsoAcrossARestart) {
+TEST(LatePrivateData, ARestartBeginsTheWaitAnewUnlessTheThresholdHasEndedIt) {
   LateDataNode node(20s);
   node.RunFor(10s);
   node.Rejoin();
   const auto listener = node.Listen(node.block);
   const auto status = node.CommitStatus(node.ids[0], node.user);
-  node.RunFor(9s);
+  node.RunFor(19s);
   EXPECT_FALSE(node.HasAnswer(listener));
   node.RunFor(3s);
   EXPECT_TRUE(node.HasAnswer(listener));
@@ -85,6 +85,21 @@ TEST(LatePrivateData, WithoutAThresholdOnlyListenersWaitForFiveSeconds) {
   EXPECT_FALSE(node.HasAnswer(listener));
   node.RunFor(2s);
   EXPECT_TRUE(node.HasAnswer(listener));
+}
+
+TEST(LatePrivateData, ANewLedgerBecomesReadyAlthoughEachNewBlockLacksData) {
+  LateDataNode node(0s);
+  node.channel().SetDeclaredOrderers({{.endpoint = "absent:7050", .tls_authorities = {}}});
+  channel::GossipService& silent = node.AddPeer(node.own, node.own.nodes[1]).gossip.value();
+  silent.JoinChannel(kChannel, {.organizations = {"Org1MSP"}, .anchor_peers = {{node.host.endpoint(), "Org1MSP"}}});
+  silent.UpdateLedgerHeight(kChannel, node.height());
+  for (int i = 0; i < 20; ++i) {
+    node.RunFor(2s);
+    node.Store(node.blocks.Invoke({ServingNode::PrivateWrite("lost")}));
+    silent.UpdateLedgerHeight(kChannel, node.height());
+  }
+  EXPECT_TRUE(node.channel().private_data()->HasUnasked(node.channel().follower()->shown().height));
+  EXPECT_EQ(node.channel().serving().state, ServingState::kServing) << node.channel().serving().reason;
 }
 
 TEST(LatePrivateData, AListenerThatIsRevokedWhileItWaitsGetsNothing) {

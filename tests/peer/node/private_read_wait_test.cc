@@ -60,15 +60,52 @@ TEST(WholeStates, NoBlockWaitsForPurgedInvalidOrForeignData) {
   EXPECT_EQ(outsider.channel().follower()->shown_height(), outsider.height());
 }
 
-TEST(WholeStates, NoListIsShortAfterARebuildOrAChangeOfCollections) {
-  for (const bool rebuilds : {true, false}) {
+// Stores a definition of the chaincode "other" with these collections.
+void DefineOtherCollections(PrivateDataNode& node, const std::string& collections) {
+  testnet::Invocation invocation = testnet::CommitDefinition("other", {}, collections);
+  testnet::Results results;
+  results["_lifecycle"].writes["namespaces/fields/other/Collections"] =
+      wire::FieldWriter().Bytes(2, collections).Take();
+  invocation.results = testnet::Encode(results);
+  node.Store(node.blocks.Invoke({invocation}));
+  node.RunFor(100ms);
+}
+
+TEST(WholeStates, AChangeOfCollectionsThatRevokesNothingWaitsLikeAnyBlock) {
+  PrivateDataNode node(testing::kCollection);
+  node.Write({{"key", "old"}});
+  const auto late = node.Order({{"key", "new"}});
+  DefineOtherCollections(node, testing::ConfigsFor({"Org2MSP"}, "a", 0, /*member_only_read=*/true));
+  DefineOtherCollections(node,
+                         testing::ConfigsFor({"Org1MSP", "Org2MSP"}, "a") + testing::ConfigsFor({"Org1MSP"}, "b"));
+  node.HoldValidation();
+  node.Store(node.blocks.Invoke({testnet::CommitDefinition(testing::kChaincode, {}, "")}));  // It has a read conflict.
+  const auto early = node.Begin({"read:key", "range"});
+  node.RunFor(1500ms);
+  EXPECT_EQ(node.ResultOf(early), "waits");
+  node.ReleaseValidation();
+  node.RunFor(1s);
+  EXPECT_EQ(node.ResultOf(early), "old, 1 rows");
+  EXPECT_EQ(node.Ask({"read:key", "range"}), "old, 1 rows");
+  node.Push(late);
+  EXPECT_EQ(node.Ask({"read:key"}), "new");
+}
+
+TEST(WholeStates, NoListIsShortAfterARebuildALateRestartOrARevocation) {
+  for (const std::string cause : {"rebuild", "restart", "fewer members", "only members read"}) {
+    SCOPED_TRACE(cause);
     PrivateDataNode node(testing::kCollection);
+    DefineOtherCollections(node, testing::ConfigsFor({"Org1MSP", "Org2MSP"}, "a"));
     const auto late = node.Order({{"key", "1"}});
-    if (rebuilds) {
+    if (cause == "rebuild") {
       node.channel().follower()->Rebuild("a test");
+    } else if (cause == "restart") {
+      node.RunFor(59s);
+      node.Rejoin();
+    } else if (cause == "fewer members") {
+      DefineOtherCollections(node, testing::ConfigsFor({"Org1MSP"}, "a"));
     } else {
-      node.Store(node.blocks.Invoke({testnet::CommitDefinition("other", {"Org1MSP", "Org2MSP", "Org3MSP", "Org4MSP"},
-                                                               testing::ConfigsFor({"Org1MSP"}, "new"))}));
+      DefineOtherCollections(node, testing::ConfigsFor({"Org1MSP", "Org2MSP"}, "a", 0, /*member_only_read=*/true));
     }
     node.RunFor(2s);
     EXPECT_EQ(node.channel().follower()->shown().height, node.height());

@@ -44,6 +44,7 @@ class AgreementCheck::Rounds {
   const std::optional<Agreement>& last() const { return last_; }
   const std::string& trouble() const { return trouble_; }
   bool DismissDispute();
+  void YieldWhile(std::function<bool()> is_busy) { is_busy_ = std::move(is_busy); }
 
  private:
   std::uint64_t NewestBlock() const;
@@ -66,6 +67,7 @@ class AgreementCheck::Rounds {
   base::Gauge& agreed_block_;
   base::Gauge& disputed_;
   base::Gauge& differing_peers_;
+  std::function<bool()> is_busy_;
 
   ComparedPeers peers_;
   AgreementVote vote_;                 // the vote that is in force
@@ -161,6 +163,12 @@ void AgreementCheck::Rounds::Schedule(base::Duration delay) {
 void AgreementCheck::Rounds::BeginRound(std::uint64_t block) {
   GRAPEVINE_INVARIANT(!comparison_ && environment_.executor.Now() >= not_before_);
   due_.reset();
+  const base::Duration left = confirmed_at_ + config_.recheck_interval - environment_.executor.Now();
+  const bool is_routine = confirmed_block_ > 0 && vote_.state == AgreementState::kAgreed;
+  if (is_routine && left > base::Duration::zero() && is_busy_ && is_busy_()) {
+    not_before_ = environment_.executor.Now() + left;
+    return Schedule(config_.delay);
+  }
   if (block != block_) first_new_ = confirmed_block_ + 1;
   block_ = block;
   asked_in_round_ = 0;
@@ -308,6 +316,8 @@ AgreementCheck::~AgreementCheck() = default;
 
 const std::optional<Agreement>& AgreementCheck::last() const { return rounds_->last(); }
 const std::string& AgreementCheck::trouble() const { return rounds_->trouble(); }
+void AgreementCheck::YieldWhile(std::function<bool()> is_busy) { rounds_->YieldWhile(std::move(is_busy)); }
+
 bool AgreementCheck::DismissDispute() { return rounds_->DismissDispute(); }
 
 }  // namespace grapevine::node

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -60,6 +61,9 @@ class AgreementCheck {
   // Turns the dispute into an alarm; its block cannot be disputed again while this object lives. Returns false, and
   // changes nothing, if there is no dispute.
   bool DismissDispute();
+  // While `is_busy` returns true and no peer differs, a confirmation suffices for `recheck_interval`. The block of a
+  // comparison would delay the other messages on a full link.
+  void YieldWhile(std::function<bool()> is_busy);
 
  private:
   class Rounds;
