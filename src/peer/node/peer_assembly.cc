@@ -36,32 +36,75 @@ std::set<std::string> GatedMethods() {
 
 }  // namespace
 
-PeerAssembly::PeerAssembly(base::Environment environment, AssemblyHost host)
-    : environment_(std::move(environment)),
-      host_(std::move(host)),
-      admission_(std::make_unique<endorsement::Admission>(
-          environment_.executor, environment_.metrics,
-          endorsement::AdmissionConfig{.memory_bytes = MemoryBudget(host_.configuration).calls(),
-                                       .processors = host_.processors})),
-      endorse_gate_(environment_.executor, host_.server, {"/gateway.Gateway/Endorse"}),
-      gate_(environment_.executor, endorse_gate_, GatedMethods()) {
-  if (host_.wrap_server) application_server_ = host_.wrap_server(gate_);
-  if (host_.condition) readiness_ = std::make_unique<PeerReadiness>(environment_, *this, host_.server, host_.control);
-  host_.control.ExpectMethods([this] {
-    return node_ == nullptr || !host_condition().opening.empty() || (services_ && services_->is_starting());
-  });
+PeerAssembly::PeerAssembly(base::Environment environment, const config::Configuration& configuration)
+    : environment_(std::move(environment)), configuration_(configuration) {}
+
+PeerAssembly::~PeerAssembly() = default;
+
+void PeerAssembly::SuperviseStores(StoreHost host) {
+  stores_ = std::make_unique<StoreSupervisor>(environment_, *this, std::move(host));
 }
 
-PeerAssembly::~PeerAssembly() {
+base::Result<void> PeerAssembly::OpenChannels(std::shared_ptr<ChannelHost> host, bool in_background,
+                                              ledger::LedgerConfig ledgers) {
+  channels_ = std::make_unique<ChannelSet>(environment_, std::move(host), ledgers);
+  return channels_->Open(in_background);
+}
+
+void PeerAssembly::CloseStores() {
+  stores_.reset();
+  channels_.reset();
+}
+
+base::Handle PeerAssembly::Listen(AssemblyHost host) {
+  host_.emplace(std::move(host));
+  admission_ = std::make_unique<endorsement::Admission>(
+      environment_.executor, environment_.metrics,
+      endorsement::AdmissionConfig{.memory_bytes = MemoryBudget(configuration_).calls(),
+                                   .processors = host_->processors});
+  endorse_gate_.emplace(environment_.executor, host_->server, std::set<std::string>{"/gateway.Gateway/Endorse"});
+  gate_.emplace(environment_.executor, *endorse_gate_, GatedMethods());
+  if (host_->wrap_server) application_server_ = host_->wrap_server(*gate_);
+  if (host_->tracks_readiness)
+    readiness_ = std::make_unique<PeerReadiness>(environment_, *this, host_->server, host_->control);
+  host_->control.ExpectMethods(
+      [this] { return node_ == nullptr || opens_ledgers() || (services_ && services_->is_starting()); });
+  return base::Handle([this] { StopListening(); });
+}
+
+void PeerAssembly::StopListening() {
   DestroyNode();
-  host_.control.ExpectMethods([] { return true; });
+  host_->control.ExpectMethods([] { return true; });
+  leaving_.Reset();
+  drain_.reset();
+  readiness_.reset();
+  application_server_.reset();
+  gate_.reset();
+  endorse_gate_.reset();
+  admission_.reset();
+  declarations_.reset();
+  host_.reset();
+}
+
+HostCondition PeerAssembly::host_condition() const {
+  HostCondition condition;
+  if (declarations_) condition.awaited = declarations_->Awaited();
+  if (stores_) condition.faults = stores_->faults();
+  if (channels_) {
+    condition.opening = channels_->Opening();
+    for (const auto& [name, reason] : channels_->stopped()) condition.stopped[name] = "stopped: " + reason.message;
+    for (const std::string& name : channels_->paused()) condition.stopped[name] = "paused";
+  }
+  if (host_->add_condition) host_->add_condition(condition);
+  return condition;
 }
 
 Node& PeerAssembly::CreateNode(NodeSetup setup) {
   if (setup.services) services_ = MakeServices(setup, *setup.services);
-  if (setup.relay) relay_ = std::make_unique<OrdererServices>(environment_, host_.server, setup.orderers, *setup.relay);
+  if (setup.relay)
+    relay_ = std::make_unique<OrdererServices>(environment_, host_->server, setup.orderers, *setup.relay);
   const NodeParts parts{.transport = setup.transport,
-                        .server = host_.server,
+                        .server = host_->server,
                         .crypto = setup.crypto,
                         .orderers = setup.orderers,
                         .services = services_.get(),
@@ -73,7 +116,7 @@ Node& PeerAssembly::CreateNode(NodeSetup setup) {
 }
 
 std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup& setup, const ServiceSetup& given) {
-  const config::Configuration& configuration = host_.configuration;
+  const config::Configuration& configuration = configuration_;
   const base::Duration window = configuration.authentication_time_window;
   const bool mutual_tls = configuration.tls.enabled && configuration.tls.client_auth_required;
   MoreServices more{.transport = config::ServesGateway(configuration) ? &setup.transport : nullptr,
@@ -95,8 +138,8 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
                     .chaincode_support = ToChaincodeSupportConfig(configuration),
                     .control = given.control,
                     .snapshots = given.snapshots,
-                    .opens_ledgers = [this] { return !host_condition().opening.empty(); }};
-  more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_.processors);
+                    .opens_ledgers = [this] { return opens_ledgers(); }};
+  more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_->processors);
   base::Duration& patience = more.chaincode_support.endorsing.evaluation_patience;
   if (configuration.compatibility != "0.2") patience = endorsement::EndorserConfig::kNoPatience;
   if (configuration.compatibility == "0.3") patience = kPatienceOfRelease03;
@@ -107,12 +150,22 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
   memory.Fit(events);
   if (given.adjust) given.adjust(more);
   return std::make_unique<ApplicationServices>(
-      environment_, application_server_ ? *application_server_ : gate_, given.identity, events,
+      environment_, application_server_ ? *application_server_ : *gate_, given.identity, events,
       services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration),
                                .max_calls = CallLimit(configuration.limits.endorser),
                                .mutual_tls = mutual_tls,
                                .admission = admission_.get()},
       std::move(more));
+}
+
+void PeerAssembly::StartNode(msp::MspMessageCrypto* crypto) {
+  node_->Start();
+  channels_->SetNode(node_.get(), crypto, services_.get());
+}
+
+void PeerAssembly::Declare(DeclarationHost host) {
+  if (declarations_) return;
+  declarations_ = std::make_unique<Declarations>(environment_, configuration_, *channels_, std::move(host));
 }
 
 void PeerAssembly::StopServices() {
@@ -121,12 +174,13 @@ void PeerAssembly::StopServices() {
 }
 
 void PeerAssembly::DestroyNode() {
+  if (channels_) channels_->SetNode(nullptr, nullptr, nullptr);
   node_.reset();
   services_.reset();
   relay_.reset();
 }
 
-bool PeerAssembly::is_in_use() const { return admission_->is_in_use(); }
+bool PeerAssembly::is_in_use() const { return admission_ && admission_->is_in_use(); }
 
 void PeerAssembly::BeginDrain(base::Task done) {
   const auto resign = [this] {
@@ -136,21 +190,23 @@ void PeerAssembly::BeginDrain(base::Task done) {
     }
   };
   drain_ = std::make_unique<Drain>(
-      environment_.executor, host_.control, environment_.log,
+      environment_.executor, host_->control, environment_.log,
       Drain::Options{.delay = configuration().drain_delay, .timeout = configuration().drain_timeout, .resign = resign},
       std::move(done));
   if (readiness_) readiness_->Check();
 }
 
 void PeerAssembly::Stop(base::Task done) {
+  EndDeclarations();
   StopServices();
+  if (channels_) channels_->SetNode(nullptr, nullptr, nullptr);
   if (AnnounceLeaving()) {
     leaving_ =
         environment_.executor.After(kLeavingTime, [this, done = std::move(done)]() mutable { Stop(std::move(done)); });
     return;
   }
   node_.reset();  // The services stay, so that they can tell event listeners while the server shuts down.
-  host_.control.Shutdown(kClosingTime, std::move(done));
+  host_->control.Shutdown(kClosingTime, std::move(done));
 }
 
 // Gossip has no message for a peer that stops, but a state info can say that it has left a channel. Other peers then

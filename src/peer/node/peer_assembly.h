@@ -1,6 +1,7 @@
-// The whole peer: the node, the services for applications, admission, readiness and draining. It reaches the outside
-// only through the interfaces of `base`, so `grapevine node start` and the simulator run this same class. Its host,
-// runtime::Peer or simulation::NodePeer, provides the network, the identity, the ledgers and the chaincodes.
+// The whole peer: its channels, declarations and stores, the node, the services for applications, admission, readiness
+// and draining. It reaches the outside only through interfaces, so `grapevine node start` and the simulator run this
+// same class. Its host, runtime::Peer or simulation::NodePeer, provides the network, the identity, the disk and the
+// chaincodes.
 #pragma once
 
 #include <cstddef>
@@ -16,16 +17,19 @@
 #include "config/configuration.h"
 #include "node/applications/application_services.h"
 #include "node/applications/call_gate.h"
+#include "node/channels/channel_set.h"
+#include "node/channels/declarations.h"
 #include "node/node.h"
 #include "node/relay/orderer_services.h"
 #include "node/serving/failed_check.h"
+#include "node/stores/store_supervisor.h"
 
 namespace grapevine::node {
 
 class Drain;
 class PeerReadiness;
 
-// The facts about a peer's readiness that only its host knows.
+// The facts about a peer's readiness that its node does not know.
 struct HostCondition {
   std::vector<FailedCheck> faults{};             // These keep the peer from serving any channel.
   std::map<std::string, std::string> stopped{};  // the joined channels that do not run, each with the reason
@@ -33,14 +37,14 @@ struct HostCondition {
   std::vector<FailedCheck> awaited{};            // the declared channels and packages that are still to come
 };
 
-// What a host provides for as long as it listens. It is borrowed and must outlive the assembly.
+// What a host provides for as long as it listens. It is borrowed.
 struct AssemblyHost {
-  const config::Configuration& configuration;
   base::Server& server;
   base::ServerControl& control;
   std::size_t processors = 2;
-  // If this is empty, the peer does not track its readiness, as in simulations of gossip alone.
-  std::function<HostCondition()> condition{};
+  bool tracks_readiness = true;  // Simulations of gossip alone do not.
+  // This optional hook adds what only the host knows, such as an expired certificate.
+  std::function<void(HostCondition&)> add_condition{};
   // This optional hook wraps the server on which the services for applications register.
   std::function<std::unique_ptr<base::Server>(base::Server&)> wrap_server{};
 };
@@ -66,18 +70,36 @@ struct NodeSetup {
   std::function<NodeParts(NodeParts)> wrap_network{};  // This optional hook wraps the node's view of the network.
 };
 
-// Construct it, call CreateNode, start that node, and join channels there. The node can be replaced while clients stay
-// connected, as for a renewed identity. To shut down, call BeginDrain and then Stop. Destroying it is like a crash.
-// Use it only on the executor of `environment`.
+// Call SuperviseStores, OpenChannels, Listen, CreateNode, StartNode and Declare. The node can be replaced while clients
+// stay connected, as for a renewed identity. To shut down, call BeginDrain and then Stop. Destroying it is like a
+// crash. Use it only on the executor of `environment`.
 class PeerAssembly {
  public:
-  PeerAssembly(base::Environment environment, AssemblyHost host);
+  // `configuration` must outlive it.
+  PeerAssembly(base::Environment environment, const config::Configuration& configuration);
   ~PeerAssembly();
   PeerAssembly(const PeerAssembly&) = delete;
   PeerAssembly& operator=(const PeerAssembly&) = delete;
 
+  void SuperviseStores(StoreHost host);
+  // Opens the channels that were joined earlier, as ChannelSet::Open does.
+  base::Result<void> OpenChannels(std::shared_ptr<ChannelHost> host, bool in_background,
+                                  ledger::LedgerConfig ledgers = {});
+  // Undoes the previous two calls. There must be neither a node nor declarations.
+  void CloseStores();
+
+  // Answers on the host's server until the handle is destroyed, which must happen before the assembly is. That also
+  // destroys the node and the declarations, while the ledgers stay open.
+  base::Handle Listen(AssemblyHost host);
+  bool is_listening() const { return host_.has_value(); }
+
   // Makes the node and its services. There must be no node yet.
   Node& CreateNode(NodeSetup setup);
+  // Starts the node and its channels. `crypto` is told of new configurations, and may be null.
+  void StartNode(msp::MspMessageCrypto* crypto);
+  // Begins to join and install what the configuration declares, unless that has begun already.
+  void Declare(DeclarationHost host);
+  void EndDeclarations() { declarations_.reset(); }
   // Stops answering applications, and tells event listeners to connect again.
   void StopServices();
   void DestroyNode();
@@ -89,30 +111,40 @@ class PeerAssembly {
   // Stops the node, closes the connections gracefully, and then calls `done`, which may destroy the assembly.
   void Stop(base::Task done);
 
+  // The channels exist from OpenChannels until CloseStores.
+  ChannelSet& channels() const { return *channels_; }
   // These return null while there is no such part.
+  StoreSupervisor* stores() const { return stores_.get(); }
+  const Declarations* declarations() const { return declarations_.get(); }
   Node* node() const { return node_.get(); }
   ApplicationServices* services() const { return services_.get(); }
   const ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
   PeerReadiness* readiness() const { return readiness_.get(); }
 
   // These gates can hold back proposals and gateway calls. The gateway's Endorse passes both.
-  CallGate& gate() { return gate_; }
-  CallGate& endorse_gate() { return endorse_gate_; }
+  CallGate& gate() { return *gate_; }
+  CallGate& endorse_gate() { return *endorse_gate_; }
   // Returns whether applications are calling.
   bool is_in_use() const;
-  const config::Configuration& configuration() const { return host_.configuration; }
-  HostCondition host_condition() const { return host_.condition ? host_.condition() : HostCondition(); }
+  const config::Configuration& configuration() const { return configuration_; }
+  HostCondition host_condition() const;
 
  private:
+  void StopListening();
+  bool opens_ledgers() const { return channels_ && !channels_->Opening().empty(); }
   std::unique_ptr<ApplicationServices> MakeServices(const NodeSetup& setup, const ServiceSetup& given);
   // Returns whether it has given other peers a message that needs time to leave.
   bool AnnounceLeaving();
 
   const base::Environment environment_;
-  const AssemblyHost host_;
+  const config::Configuration& configuration_;
+  std::unique_ptr<StoreSupervisor> stores_;
+  std::unique_ptr<ChannelSet> channels_;
+  std::optional<AssemblyHost> host_;  // It and all later members are empty while the peer does not listen.
+  std::unique_ptr<Declarations> declarations_;
   std::unique_ptr<endorsement::Admission> admission_;
-  CallGate endorse_gate_;
-  CallGate gate_;
+  std::optional<CallGate> endorse_gate_;
+  std::optional<CallGate> gate_;
   std::unique_ptr<base::Server> application_server_;  // null without its hook
   std::unique_ptr<OrdererServices> relay_;
   std::unique_ptr<ApplicationServices> services_;

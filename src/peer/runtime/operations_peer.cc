@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "node/channels/declarations.h"
 #include "node/serving/peer_readiness.h"
-#include "runtime/declarations.h"
 #include "runtime/network_watch.h"
 
 namespace grapevine::runtime {
@@ -141,7 +141,7 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
           .check_readiness = [&peer] { return CheckReadiness(peer); },
           .ledger_buckets = buckets,
           .has_channel =
-              [&peer](const std::string& name) { return HasChannel(peer, name) || LacksDeclaredChannel(peer, name); }};
+              [&peer](const std::string& name) { return peer.HasChannel(name) || LacksDeclaredChannel(peer, name); }};
 }
 
 OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls) {

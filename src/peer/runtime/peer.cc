@@ -4,11 +4,15 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <random>
 #include <ranges>
+#include <system_error>
 #include <utility>
 
+#include "base/text.h"
 #include "database/storage_memory.h"
+#include "launching/service_package.h"
 #include "msp/pem.h"
 #include "node/peer_assembly.h"
 #include "node/settings/config_channel.h"
@@ -17,11 +21,10 @@
 #include "node/settings/processor_limits.h"
 #include "operations/log_spec.h"
 #include "operations/logged_calls.h"
-#include "runtime/declarations.h"
+#include "os/read_file.h"
 #include "runtime/peer_channels.h"
 #include "runtime/private_store_upkeep.h"
 #include "runtime/processor_use.h"
-#include "runtime/store_supervisor.h"
 #include "runtime/token/token_work.h"
 
 namespace grapevine::runtime {
@@ -119,6 +122,27 @@ std::vector<PeerCertificate> CertificatesOf(const msp::LocalMsp& local, const Pe
   return certificates;
 }
 
+// Reading a pipe or a device might never end.
+Result<std::string> ReadDeclaredFile(const std::string& path, const std::string& purpose) {
+  std::error_code error;
+  if (!std::filesystem::is_other(path, error)) return ReadFile(path, purpose);
+  return Fail(ErrorCode::kInvalid, "{} '{}' is not a regular file", purpose, path);
+}
+
+Result<std::string> ReadDeclaredPackage(const config::DeclaredChaincode& declared) {
+  return declared.package.empty() ? MakeServicePackage(declared.label, declared.address)
+                                  : ReadDeclaredFile(declared.package, "the package");
+}
+
+Result<std::string> ReadDeclaredAuthorities(const std::string& path) {
+  auto content = ReadDeclaredFile(path, "caCertsFile");
+  if (!content) return content;
+  const std::vector<std::string> texts = {base::DecodeText(std::move(*content))};
+  if (const auto trust = rpc::TlsTrust::FromPem(texts); !trust)
+    return base::Wrap(trust.error(), "caCertsFile '{}'", path);
+  return texts.front();
+}
+
 }  // namespace
 
 Peer::Peer(PeerHost host, PeerOptions options)
@@ -130,9 +154,10 @@ Peer::Peer(PeerHost host, PeerOptions options)
       log_(base::Logger(&host.log, std::move(options.log_name)).Renamed("peer")),
       opens_in_background_(options.opens_in_background),
       workers_(host.workers),
-      token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_.Renamed("bccsp_p11")) : nullptr) {
+      token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_.Renamed("bccsp_p11")) : nullptr),
+      assembly_(std::make_unique<node::PeerAssembly>(MakeEnvironment(), configuration_)) {
   // Proposals and commit statuses wait for the newest block, so its validation must not wait for them.
-  workers_.HurryValidation([this] { return assembly_ && assembly_->is_in_use(); });
+  workers_.HurryValidation([this] { return assembly_->is_in_use(); });
 }
 
 Peer::~Peer() {
@@ -184,18 +209,17 @@ Result<void> Peer::OpenDataFolder() {
 }
 
 Result<void> Peer::OpenChannels() {
-  channels_ = std::make_unique<PeerChannels>(
-      PeerChannelsParts{.environment = MakeEnvironment(),
-                        .data = *data_,
-                        .tls = tls_,
-                        .configuration = configuration_,
-                        .hooks = hooks_,
-                        .identity = *local_,
-                        .files = files_,
-                        .disk = host_.files,
-                        .stop = stop_.get_token(),
-                        .taking_part = [this](const std::string& channel) { client_joins_.Follow(channel); }});
-  if (auto opened = channels_->Open(opens_in_background_); !opened) return opened;
+  auto host = MakeChannelHost({.environment = MakeEnvironment(),
+                               .data = *data_,
+                               .tls = tls_,
+                               .configuration = configuration_,
+                               .hooks = hooks_,
+                               .identity = *local_,
+                               .files = files_,
+                               .disk = host_.files,
+                               .stop = stop_.get_token(),
+                               .taking_part = [this](const std::string& channel) { client_joins_.Follow(channel); }});
+  if (auto opened = assembly_->OpenChannels(std::move(host), opens_in_background_); !opened) return opened;
   client_joins_.WatchResets(*data_, workers_);
   return {};
 }
@@ -263,13 +287,11 @@ Result<void> Peer::Listen() {
   server_ = std::move(*server);
   logged_server_ = LogCalls(host_.loop, *server_, log_.Renamed(kCallLogger),
                             {services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end()});
-  assembly_ = std::make_unique<node::PeerAssembly>(
-      MakeEnvironment(), node::AssemblyHost{.configuration = configuration_,
-                                            .server = *logged_server_,
-                                            .control = *server_,
-                                            .processors = ProcessorsToUse(configuration_),
-                                            .condition = [this] { return FindCondition(); },
-                                            .wrap_server = Borrow(hooks_.application_server)});
+  serving_ = assembly_->Listen({.server = *logged_server_,
+                                .control = *server_,
+                                .processors = ProcessorsToUse(configuration_),
+                                .add_condition = [this](node::HostCondition& condition) { AddFaults(condition); },
+                                .wrap_server = Borrow(hooks_.application_server)});
   listening_ = server_->address();
   external_endpoint_ = WithPort(configuration_.gossip.external_endpoint, listening_);
   endpoint_ =
@@ -359,12 +381,7 @@ node::NodeSetup Peer::MakeNodeSetup() {
   return setup;
 }
 
-node::HostCondition Peer::FindCondition() const {
-  node::HostCondition condition{.opening = OpeningChannels()};
-  if (declarations_) condition.awaited = declarations_->Awaited();
-  if (stores_) condition.faults = stores_->faults();
-  for (const auto& [name, reason] : StoppedChannels()) condition.stopped[name] = "stopped: " + reason.message;
-  for (const std::string& name : PausedChannels()) condition.stopped[name] = "paused";
+void Peer::AddFaults(node::HostCondition& condition) const {
   for (const PeerCertificate& certificate : certificates_.certificates()) {
     if (certificate.use == PeerCertificate::Use::kOperations || !certificates_.HasExpired(certificate)) continue;
     condition.faults.push_back({.component = "certificate", .reason = certificates_.Describe(certificate)});
@@ -377,12 +394,11 @@ node::HostCondition Peer::FindCondition() const {
       condition.faults.push_back({.component = "endorser", .reason = fmt::format("channel {}: {}", name, rollback)});
     }
   }
-  return condition;
 }
 
 Result<void> Peer::StartNode() {
   crypto_ = std::make_unique<msp::MspMessageCrypto>(MakeEnvironment(), *local_);
-  for (const auto& config : channels_->Configs()) crypto_->SetChannel(config->channel_id(), config);
+  for (const auto& config : assembly_->channels().Configs()) crypto_->SetChannel(config->channel_id(), config);
   assembly_->CreateNode(MakeNodeSetup());
   pki_id_ = node()->pki_id();
   // The incarnation orders this run's gossip messages after those of earlier runs. It is stored before any peer hears
@@ -395,10 +411,17 @@ Result<void> Peer::StartNode() {
   }
   durable_incarnation_ = incarnation;
   membership_changes_ = node()->gossip().membership().OnChange([this] { PersistIncarnation(); });
-  node()->Start();
-  channels_->SetNode(node(), crypto_.get(), assembly_->services());
-  if (!declarations_)
-    declarations_ = std::make_unique<Declarations>(MakeEnvironment(), *this, *channels_, host_.files, *orderers_);
+  assembly_->StartNode(crypto_.get());
+  const auto make_signer = [this]() -> node::FetchSigner {
+    return {std::make_unique<msp::MspMessageCrypto>(MakeEnvironment(), *local_), local_->serialized_identity};
+  };
+  assembly_->Declare({.files = host_.files,
+                      .orderers = *orderers_,
+                      .make_signer = make_signer,
+                      .packages = &chaincode_host_->packages(),
+                      .read_file = ReadDeclaredFile,
+                      .read_package = ReadDeclaredPackage,
+                      .read_authorities = ReadDeclaredAuthorities});
   return {};
 }
 
@@ -442,48 +465,47 @@ void Peer::UseStoredChannels(channel::GossipConfig& config) {
 
 void Peer::StopNode() {
   membership_changes_.Reset();
-  channels_->SetNode(nullptr, nullptr, nullptr);
-  if (assembly_) assembly_->DestroyNode();
+  assembly_->DestroyNode();
   crypto_.reset();
 }
 
 void Peer::Kill() {
-  declarations_.reset();
+  assembly_->EndDeclarations();
   StopNode();
   EndRenewal();
   chaincodes_.reset();
   chaincode_host_->Stop();
   orderers_.reset();
   transport_.reset();
-  assembly_.reset();
+  serving_.Reset();
   logged_server_.reset();
   server_.reset();
 }
 
 void Peer::BeginDrain(base::Task done) {
-  if (assembly_ == nullptr) return host_.loop.Post(std::move(done));
+  if (!assembly_->is_listening()) return host_.loop.Post(std::move(done));
   EndRenewal();
   assembly_->BeginDrain(std::move(done));
 }
 
 void Peer::Stop(base::Task done) {
-  if (assembly_ == nullptr) return host_.loop.Post(std::move(done));
-  declarations_.reset();
+  if (!assembly_->is_listening()) return host_.loop.Post(std::move(done));
+  assembly_->EndDeclarations();
   assembly_->StopServices();
   EndRenewal();
   membership_changes_.Reset();
-  channels_->SetNode(nullptr, nullptr, nullptr);
   assembly_->Stop(lifetime_.Guard([this, done = std::move(done)]() mutable {
     Kill();
     chaincode_host_->AwaitContainers(std::move(done));
   }));
 }
 
-bool Peer::is_draining() const { return assembly_ && assembly_->is_draining(); }
-bool Peer::running() const { return assembly_ && assembly_->node() != nullptr; }
-node::Node* Peer::node() { return assembly_ ? assembly_->node() : nullptr; }
-const node::ChaincodeSupport* Peer::chaincodes() const { return assembly_ ? assembly_->chaincodes() : nullptr; }
-PeerReadiness* Peer::readiness() { return assembly_ ? assembly_->readiness() : nullptr; }
+bool Peer::is_draining() const { return assembly_->is_draining(); }
+bool Peer::running() const { return assembly_->node() != nullptr; }
+node::Node* Peer::node() { return assembly_->node(); }
+const node::ChaincodeSupport* Peer::chaincodes() const { return assembly_->chaincodes(); }
+PeerReadiness* Peer::readiness() { return assembly_->readiness(); }
+const Declarations* Peer::declarations() const { return assembly_->declarations(); }
 
 base::Endpoint Peer::external_endpoint() const {
   return running() ? assembly_->node()->gossip().Self().external_endpoint : base::Endpoint();
@@ -491,25 +513,31 @@ base::Endpoint Peer::external_endpoint() const {
 
 std::string Peer::token_trouble() const { return token_work_ ? token_work_->trouble() : ""; }
 
-// PeerChannels implements the operations on channels.
-void Peer::JoinChannel(base::Bytes block, Joined done) { channels_->Join(std::move(block), std::move(done)); }
+bool Peer::HasChannel(const std::string& channel) const { return assembly_->channels().Has(channel); }
+void Peer::JoinChannel(base::Bytes block, Joined done) {
+  assembly_->channels().Join(std::move(block), std::move(done));
+}
 void Peer::JoinBySnapshot(std::string folder, Joined done) {
-  channels_->JoinBySnapshot(std::move(folder), std::move(done));
+  assembly_->channels().JoinBySnapshot(std::move(folder), std::move(done));
 }
 
-Result<void> Peer::LeaveChannel(const std::string& channel) { return channels_->Leave(channel); }
-void Peer::LeaveChannel(const std::string& channel, Done done) { channels_->Leave(channel, std::move(done)); }
-std::vector<std::string> Peer::Channels() const { return channels_->Running(); }
-const std::map<std::string, base::Error>& Peer::StoppedChannels() const { return channels_->stopped(); }
-std::vector<std::string> Peer::OpeningChannels() const { return channels_->Opening(); }
-const std::map<std::string, std::string>& Peer::LeftOutChannels() const { return channels_->left_out(); }
-const std::vector<std::string>& Peer::PausedChannels() const { return channels_->paused(); }
+Result<void> Peer::LeaveChannel(const std::string& channel) { return assembly_->channels().Leave(channel); }
+void Peer::LeaveChannel(const std::string& channel, Done done) {
+  assembly_->channels().Leave(channel, std::move(done));
+}
+std::vector<std::string> Peer::Channels() const { return assembly_->channels().Running(); }
+const std::map<std::string, base::Error>& Peer::StoppedChannels() const { return assembly_->channels().stopped(); }
+std::vector<std::string> Peer::OpeningChannels() const { return assembly_->channels().Opening(); }
+const std::map<std::string, std::string>& Peer::LeftOutChannels() const { return assembly_->channels().left_out(); }
+const std::vector<std::string>& Peer::PausedChannels() const { return assembly_->channels().paused(); }
 std::vector<std::string> Peer::CertificateWarnings(const std::string& channel) const {
-  return channels_->CertificateWarnings(channel);
+  return assembly_->channels().CertificateWarnings(channel);
 }
 
-void Peer::WhenOpen(base::Task done) { channels_->WhenOpen(std::move(done)); }
-ledger::Ledger* Peer::FindLedger(const std::string& channel) { return channels_->FindLedger(channel); }
-msp::ChannelConfigPtr Peer::FindConfig(const std::string& channel) const { return channels_->FindConfig(channel); }
+void Peer::WhenOpen(base::Task done) { assembly_->channels().WhenOpen(std::move(done)); }
+ledger::Ledger* Peer::FindLedger(const std::string& channel) { return assembly_->channels().FindLedger(channel); }
+msp::ChannelConfigPtr Peer::FindConfig(const std::string& channel) const {
+  return assembly_->channels().FindConfig(channel);
+}
 
 }  // namespace grapevine::runtime

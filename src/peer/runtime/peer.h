@@ -40,6 +40,7 @@
 #include "storage/stored_channel.h"
 
 namespace grapevine::node {
+class Declarations;
 class PeerAssembly;
 class PeerReadiness;
 struct HostCondition;
@@ -48,11 +49,10 @@ struct NodeSetup;
 
 namespace grapevine::runtime {
 
-class Declarations;
 class PeerChannels;
 class PrivateStoreUpkeep;
-class StoreSupervisor;
 class TokenWork;
+using Declarations = node::Declarations;
 using PeerReadiness = node::PeerReadiness;
 
 // What the peers of one process share. It is borrowed and must outlive them.
@@ -154,6 +154,8 @@ class Peer {
   base::Result<void> LeaveChannel(const std::string& channel);
   // Leaves a channel without blocking on the disk. `done` runs once, in a later event.
   void LeaveChannel(const std::string& channel, Done done);
+  // Returns whether the peer has the channel in any state: running, opening, stopped, paused or left out.
+  bool HasChannel(const std::string& channel) const;
   // Lists the channels that are joined and running, in order of name.
   std::vector<std::string> Channels() const;
   // Lists the joined channels that an error has stopped, each with the reason and the remedy. The peer takes no part in
@@ -238,7 +240,7 @@ class Peer {
   // Returns null while the peer does not listen. CheckReadiness in operations_peer.h uses it.
   PeerReadiness* readiness();
   // Returns null unless the peer is running. CheckHealth in operations_peer.h uses it.
-  const Declarations* declarations() const { return declarations_.get(); }
+  const Declarations* declarations() const;
 
  private:
   // The state of a Renew, from closing the two call gates until both are open again.
@@ -268,15 +270,11 @@ class Peer {
   void AwaitSuccessor(base::SteadyTime since);
   void EndRenewal();
   void SuperviseStores();
-  void RebuildIndex(const base::Error& damage);
-  void DiscardIndex();
-  void RebuildState(const StoreError& report);
-  void RecoverPrivateData();
   void OpenPrivateData();
   base::Result<void> Listen();
   base::Result<void> StartNode();
   node::NodeSetup MakeNodeSetup();
-  node::HostCondition FindCondition() const;
+  void AddFaults(node::HostCondition& condition) const;
   void StopNode();
   void PersistIncarnation();
   void UseStoredMembers(membership::MembershipConfig& config);
@@ -302,12 +300,12 @@ class Peer {
   base::Endpoint external_endpoint_;  // published while the peer is listed
   std::unique_ptr<DataFolder> data_;
   SnapshotStore snapshots_{host_.files, configuration_};
-  TrackedWorkers workers_;                   // its jobs use the data folder and the snapshots
-  std::unique_ptr<StoreSupervisor> stores_;  // null while the data folder is closed
+  TrackedWorkers workers_;  // its jobs use the data folder and the snapshots
   std::unique_ptr<PrivateStoreUpkeep> private_upkeep_;
   CertificateWatch certificates_{MakeEnvironment()};
   std::unique_ptr<TokenWork> token_work_;  // null unless keys are in a token
-  std::unique_ptr<PeerChannels> channels_;
+  std::unique_ptr<node::PeerAssembly> assembly_;
+  base::Handle store_reports_;
   std::unique_ptr<ChaincodeHost> chaincode_host_;
   ClientJoins client_joins_{host_.loop, *this, log_};
 
@@ -319,11 +317,9 @@ class Peer {
   base::Handle held_chaincodes_;  // keeps them running while calls are held
   std::unique_ptr<rpc::GrpcTransport> transport_;
   std::unique_ptr<OrdererDialer> orderers_;
-  std::unique_ptr<Declarations> declarations_;
   std::unique_ptr<msp::MspMessageCrypto> crypto_;
-  std::unique_ptr<node::PeerAssembly> assembly_;  // null while the peer does not listen
+  base::Handle serving_;  // holds the parts of the assembly that use the server
   base::Handle membership_changes_;
-  base::Handle index_rebuild_;
   std::uint64_t durable_incarnation_ = 0;
   std::uint64_t reserved_incarnation_ = 0;  // stored in advance for the next node; 0 if there is none
   std::stop_source stop_;                   // cancels long jobs

@@ -6,7 +6,6 @@
 
 #include "node/peer_assembly.h"
 #include "runtime/peer.h"
-#include "runtime/peer_channels.h"
 #include "runtime/token/token.h"
 #include "runtime/token/token_work.h"
 
@@ -87,7 +86,7 @@ Result<void> Peer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity
   }
   if (auto taken = TakeFiles(std::move(files), std::move(identity)); !taken) return taken;
   log_.Info("certificates and keys are read again{}", is_other_node ? ": the identity is taken up by a new start" : "");
-  channels_->CheckOwnCertificates();
+  assembly_->channels().CheckOwnCertificates();
   if (!is_other_node || !running()) return {};
   assembly_->StopServices();
   StopNode();

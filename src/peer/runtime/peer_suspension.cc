@@ -3,11 +3,8 @@
 #include <utility>
 
 #include "node/peer_assembly.h"
-#include "runtime/declarations.h"
 #include "runtime/peer.h"
-#include "runtime/peer_channels.h"
 #include "runtime/private_store_upkeep.h"
-#include "runtime/store_supervisor.h"
 
 namespace grapevine::runtime {
 
@@ -30,17 +27,16 @@ void Peer::ReleaseCalls() {
 }
 
 void Peer::Suspend() {
-  declarations_.reset();
+  assembly_->EndDeclarations();
   assembly_->StopServices();
   StopNode();
 }
 
 void Peer::CloseDataFolder() {
-  stores_.reset();
+  store_reports_.Reset();
   private_upkeep_.reset();
-  index_rebuild_.Reset();
   std::exchange(stop_, {}).request_stop();
-  channels_.reset();
+  assembly_->CloseStores();
   workers_.Wait();
   data_.reset();
 }

@@ -18,6 +18,7 @@
 #include "database/on_demand_index.h"
 #include "follower/snapshot_source.h"
 #include "ledger/ledger.h"
+#include "node/stores/store_error.h"
 #include "os/folder_draft.h"
 #include "storage/leveldb_state_folder.h"
 
@@ -37,14 +38,8 @@ inline std::string ChainsFolder(const std::string& data_folder) { return data_fo
 // A take-over collects a channel's blocks in a folder whose name has this end. Unlike a draft, it survives the process.
 inline constexpr std::string_view kImportFolderEnd = "_importing";
 
-enum class StoreKind : std::uint8_t { kBlockIndex, kWorldState, kPrivateData, kFabricPeer, kBlockFiles };
-
-// A failed operation of a database. The code is kCorrupt if the database is damaged.
-struct StoreError {
-  StoreKind store;
-  std::string channel;  // It is empty unless the store is a world state.
-  base::Error error;
-};
+using StoreKind = node::StoreKind;
+using StoreError = node::StoreError;
 // It is called on the thread that meets the error, and must not use the store.
 using ReportStoreError = std::function<void(const StoreError&)>;
 

@@ -8,14 +8,13 @@ namespace grapevine::runtime {
 
 using base::Result;
 
-Result<msp::ChannelConfigPtr> StoredChannel::ReadConfig(msp::ChannelConfig::Relatives relatives) const {
-  if (ledger.config_block) return msp::ChannelConfig::FromBlock(ledger.config_block->block, relatives);
-  if (snapshot_config) return *snapshot_config;
-  return base::Fail(base::ErrorCode::kCorrupt, "its ledger has no configuration block");
-}
-
 Result<StoredChannel> OpenStoredChannel(DataFolder& data, const std::string& name, ledger::ChainStart start,
                                         const std::stop_token& stop) {
+  return OpenStoredChannelUntil(data, name, std::move(start), [&stop] { return stop.stop_requested(); });
+}
+
+Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string& name, ledger::ChainStart start,
+                                             const ledger::StopAsked& stop_asked) {
   if (data.IsPaused(name)) {
     return base::Fail(base::ErrorCode::kInvalid,
                       "ledger [{0}] already exists with state [INACTIVE]: stop the peer, and resume the channel by "
@@ -23,7 +22,7 @@ Result<StoredChannel> OpenStoredChannel(DataFolder& data, const std::string& nam
                       name);
   }
   const bool joins_by_block = start.first_block > 0;
-  auto ledger = data.OpenLedger(name, std::move(start), [&stop] { return stop.stop_requested(); });
+  auto ledger = data.OpenLedger(name, std::move(start), stop_asked);
   if (!ledger) return std::unexpected(ledger.error());
   StoredChannel stored{.ledger = std::move(*ledger), .snapshot_config = {}};
   if (stored.ledger.config_block) return stored;

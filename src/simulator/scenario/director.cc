@@ -162,12 +162,13 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
     case Action::kSlowProcessor:
       SetProcessorCost(host, event.by);
       return [&host] { SetProcessorCost(host, std::nullopt); };
-    case Action::kFullDisk: {
-      if (IsJoining(index)) return {};  // nobody joins a channel with a full disk
-      simulation::SimulatedDisk& disk = stage_.machines()[index].peer->disk();
-      disk.SetCapacity(0);
-      return [&disk] { disk.SetCapacity(std::numeric_limits<std::uint64_t>::max()); };
-    }
+    case Action::kFullDisk:
+    case Action::kReadOnlyStart:
+    case Action::kFailingStores:
+      return HamperDisk(event.action, index);
+    case Action::kLostVolume:
+      stage_.LoseVolume(index);
+      return starts;
     case Action::kSlowReader:
       host.SetReadInterval(event.by);
       return [&host] { host.SetReadInterval({}); };
@@ -180,6 +181,23 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
     default:
       return HamperServing(event, index);
   }
+}
+
+base::Task Director::HamperDisk(Action action, MachineIndex index) {
+  if (IsJoining(index)) return {};  // An operator joins no channel with a faulty disk.
+  simulation::SimulatedDisk& disk = stage_.machines()[index].peer->disk();
+  if (action == Action::kFullDisk) {
+    disk.SetCapacity(0);
+    return [&disk] { disk.SetCapacity(std::numeric_limits<std::uint64_t>::max()); };
+  }
+  if (action == Action::kFailingStores) {
+    disk.SetIndexesFailing(true);
+    return [&disk] { disk.SetIndexesFailing(false); };
+  }
+  stage_.Stop(index, CrashKind::kProcess);
+  disk.SetReadOnly(true);
+  stage_.Start(index);
+  return [&disk] { disk.SetReadOnly(false); };
 }
 
 base::Task Director::HamperServing(const Event& event, MachineIndex index) {

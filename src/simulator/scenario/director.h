@@ -38,6 +38,7 @@ class Director {
   bool IsJoining(MachineIndex index) const;
   base::Task Hamper(const Event& event, MachineIndex machine);
   base::Task HamperServing(const Event& event, MachineIndex machine);
+  base::Task HamperDisk(Action action, MachineIndex index);
   void Reset(const std::vector<MachineIndex>& machines);
   base::Task AddHostilePeers(const Event& event);
 

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "config/configuration.h"
+#include "node/channels/channel_set.h"
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
 #include "scenario/settings.h"
@@ -53,12 +54,16 @@ class EventEffects {
     switch (event_.action) {
       case kJoin:
         return Hit(Effect::kEmpty, {0s, event_.at});
+      case kReadOnlyStart:
+        return Hit(Effect::kGone, {whole_.from, whole_.until + node::ChannelSet::kOpeningRetry});
       case kDamage:
+      case kLostVolume:
         return Hit(Effect::kEmpty, whole_);
       case kStop:
       case kRestart:
       case kCrash:
       case kDrain:
+      case kFailingStores:
       case kFullDisk:  // Fabric's peer ends if it cannot store a block.
         return Hit(Effect::kGone, whole_);
       case kLeave:  // Executions in the channel fail, which ends the chaincode that all channels share.

@@ -117,6 +117,9 @@ Event ReadEvent(const YamlValue& value, const Scenario& scenario, const Limits& 
   if (NeedsApplications(kind.action) && !scenario.has_applications()) {
     value.Fail(fmt::format("{} needs applications; add applications: {{every: 1s}}", kind.name));
   }
+  if (kind.action == Action::kLostVolume && scenario.has_applications()) {
+    value.Fail("lostVolume cannot be checked with applications; remove one of the two");
+  }
   value.Fields(fields);
   if (!has_time) value.Fail(fmt::format("{} needs a time, as at: 10s", kind.name));
   CheckNeed(value, kind, "for", kind.lasts, event.lasts.has_value());

@@ -240,7 +240,7 @@ void Stage::Start(MachineIndex index) {
   EndDrain(machine);
   const auto fate = scenario_.is_strict ? simulation::Unsynced::kScrambled : simulation::Unsynced::kLost;
   const auto started = was_started ? machine.peer->Restart(fate) : machine.peer->Start();
-  if (!started) {
+  if (!started && !machine.peer->running()) {
     machine.log->Write(base::LogLevel::kError, "", "does not start: " + started.error().message);
     return;
   }
@@ -321,6 +321,13 @@ void Stage::Stop(MachineIndex index, std::optional<simulation::CrashKind> crash)
     machine.host->Crash(crash.value_or(simulation::CrashKind::kProcess));
   }
   SetRunning(index, false);
+}
+
+void Stage::LoseVolume(MachineIndex index) {
+  if (!machines_[index].was_started) return;
+  Stop(index, simulation::CrashKind::kProcess);
+  machines_[index].peer->LoseVolume();
+  for (StageObserver* observer : observers_) observer->LostVolume(index);
 }
 
 void Stage::SetRunning(MachineIndex index, bool running) {

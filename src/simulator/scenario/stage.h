@@ -63,6 +63,7 @@ class StageObserver {
   virtual void Reachable(MachineIndex /*machine*/, bool /*reachable*/) {}
   // A peer has left a channel, or joined it again.
   virtual void ChangedChannels(MachineIndex /*peer*/, const std::string& /*channel*/) {}
+  virtual void LostVolume(MachineIndex /*peer*/) {}
   // A message of a stream leaves its sender.
   virtual void Sent(MachineIndex /*from*/, MachineIndex /*to*/, const base::Bytes& /*message*/) {}
   // A line of a machine's log.
@@ -141,6 +142,8 @@ class Stage {
   // Ends the process of a machine: by a crash of this kind, or else in good order.
   void Stop(MachineIndex index, std::optional<simulation::CrashKind> crash = std::nullopt);
   void Start(MachineIndex index);  // unless it runs
+  // Kills a peer and empties its disk.
+  void LoseVolume(MachineIndex index);
   void Freeze(MachineIndex index, bool frozen);
   // Nothing passes between the two sides, until it is taken back as often.
   void Cut(const std::vector<MachineIndex>& side, const std::vector<MachineIndex>& from, bool cut);

@@ -8,10 +8,11 @@ namespace {
 
 // These are names given to base::MarkRecovery. List one if at least one seed in twenty reaches it: chance then fails
 // fewer than one sweep in 25,000 for it.
-constexpr const char* kSwarmRecoveries[] = {"block-copy-from-orderer", "block-copy-from-peer",   "block-repaired",
-                                            "block-write-retried",     "crossed-stream-trimmed", "message-requeued",
-                                            "peer-unreachable",        "pull-session-renewed",   "quick-redial",
-                                            "repair-next-source"};
+constexpr const char* kSwarmRecoveries[] = {"block-copy-from-orderer", "block-copy-from-peer",    "block-repaired",
+                                            "block-write-retried",     "crossed-stream-trimmed",  "message-requeued",
+                                            "peer-unreachable",        "pull-session-renewed",    "quick-redial",
+                                            "repair-next-source",      "declared-channel-joined", "ledger-opened-again",
+                                            "store-written-again"};
 
 }  // namespace
 

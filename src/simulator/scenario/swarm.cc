@@ -4,6 +4,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <span>
+#include <utility>
 #include <vector>
 
 #include "base/random.h"
@@ -20,6 +22,8 @@ using Words = std::vector<std::string>;
 constexpr base::Duration kTrouble = 40s;  // faults begin and, if they befall one machine after the other, nearly end
 
 constexpr char kSwarmExpectations[] = "expect: {recovery: 2m, unprovokedDeaths: 0}\n";
+
+constexpr Action kHostFaults[] = {Action::kReadOnlyStart, Action::kFailingStores, Action::kLostVolume};
 
 // Keys of core.yaml that any organisation may have.
 constexpr std::string_view kSettings[] = {"peer.gossip.pullInterval: 8s",
@@ -58,6 +62,7 @@ class Swarm {
       : random_(seed),
         settings_random_(~seed),
         mixes_(base::Random(seed).Split()),
+        host_random_(base::Random(~seed).Split()),
         is_consortium_(IsConsortiumSeed(seed)),
         has_applications_(IsApplicationSeed(seed)) {}
 
@@ -201,6 +206,7 @@ class Swarm {
   }
 
   std::string DrawPrivateData() {
+    has_private_data_ = true;
     return fmt::format("privateData: [{}]\n", fmt::join(DrawSomeOrganizations(3), ", "));
   }
 
@@ -336,11 +342,23 @@ class Swarm {
     if (kind.lasts != Need::kNo) text += ", for: " + DrawLength(kind.action);
     return text + "}\n";
   }
+  // These have a generator of their own, so that they change no other draw.
+  std::string DrawHostFaults() {
+    std::string text;
+    std::swap(random_, host_random_);
+    for (const Action action : kHostFaults) {
+      if (action == Action::kLostVolume && has_private_data_) continue;  // It may hold the only copy of a value.
+      if (random_.Chance(1, 4)) text += DrawEvent(KindOf(action));
+    }
+    std::swap(random_, host_random_);
+    return text;
+  }
   std::string DrawEvents() {
     const std::size_t most_events = has_applications_ ? 4 : 10;
     std::vector<const EventKind*> kinds;
     for (const EventKind& kind : EventKinds()) {
       if (kind.action == Action::kSlowProcessor && !is_consortium_) continue;  // A few peers keep no processor busy.
+      if (Has(std::span(kHostFaults), kind.action)) continue;
       if (NeedsApplications(kind.action) && !has_applications_) continue;
       const bool is_preferred = has_applications_ && (NeedsApplications(kind.action) || kind.action == Action::kCut);
       if (random_.Chance(is_preferred ? 2 : 1, 3)) kinds.push_back(&kind);
@@ -350,15 +368,18 @@ class Swarm {
     for (std::size_t left = kinds.empty() ? 0 : 1 + random_.Below(most_events); left > 0; --left) {
       text += DrawEvent(*kinds[random_.Below(kinds.size())]);
     }
+    text += DrawHostFaults();
     return text.empty() ? text : "events:\n" + text;
   }
 
   base::Random random_;
   base::Random settings_random_;
   base::Random mixes_;
+  base::Random host_random_;
   const bool is_consortium_;
   const bool has_applications_;
   bool all_pull_ = false;
+  bool has_private_data_ = has_applications_;
   Words organizations_;
   Words gone_;  // further organisations, whose machines fall silent at the beginning
   Words peers_;

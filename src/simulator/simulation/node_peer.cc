@@ -1,8 +1,10 @@
 #include "simulation/node_peer.h"
 
+#include <stdexcept>
 #include <utility>
 
 #include "delivery/orderer_endpoints.h"
+#include "msp/block.h"
 #include "node/peer_assembly.h"
 #include "node/serving/peer_readiness.h"
 #include "simulation/model_fabric_channel.h"
@@ -35,6 +37,83 @@ class ServiceCrypto final : public SimulatedCrypto {
 
 }  // namespace
 
+// Simulated configuration blocks need not be real ones, so each JoinedChannel says what they mean.
+class NodePeer::Storage final : public node::ChannelHost {
+ public:
+  explicit Storage(NodePeer& peer) : peer_(peer), index_(*peer.index_) {}
+  static std::string FolderOf(const std::string& name) { return "chains/" + name; }
+
+  base::Result<Inventory> ListChannels() override {
+    Inventory found;
+    for (const auto& [name, channel] : peer_.channels_) {
+      if (peer_.disk_.List(FolderOf(name))) found.joined.push_back(name);
+    }
+    return found;
+  }
+
+  std::string LedgerFolder(const std::string& name) const override { return FolderOf(name); }
+
+  base::Result<node::StoredChannel> OpenLedger(const std::string& name, ledger::ChainStart start,
+                                               const ledger::StopAsked& stop_asked) override {
+    auto opened = ledger::OpenLedger(
+        peer_.disk_, index_, {FolderOf(name), name, {}, std::move(start), /*keeps_damaged_blocks=*/true}, stop_asked);
+    if (!opened) return std::unexpected(opened.error());
+    return node::StoredChannel{.ledger = std::move(*opened), .snapshot_config = {}};
+  }
+
+  // Only declarations call this, with a block that they have checked.
+  base::Result<std::string> ReadName(const base::Bytes& block, Relatives) override {
+    return msp::InspectTransaction(msp::ParseBlock(block).value().transactions.at(0)).value().channel_id;
+  }
+
+  base::Result<msp::ChannelConfigPtr> Trust(const std::string& name, const node::StoredChannel&, Relatives,
+                                            msp::MspMessageCrypto*) override {
+    if (!peer_.channels_.contains(name)) return base::Fail(base::ErrorCode::kCancelled, "it was left meanwhile");
+    return nullptr;
+  }
+
+  base::Result<msp::ChannelConfigPtr> Trust(const std::string& name, const base::Bytes& block, Relatives,
+                                            msp::MspMessageCrypto*) override {
+    JoinedChannel& channel = peer_.channels_.at(name);
+    if (!channel.apply) {
+      ++channel.configuration.join.sequence;
+      return nullptr;
+    }
+    auto applied = channel.apply(block);
+    if (!applied) return std::unexpected(applied.error());
+    channel.configuration = std::move(*applied);
+    return nullptr;
+  }
+
+  // The declared orderers are those of the configuration.
+  node::AppliedConfiguration Describe(const std::string& name, const msp::ChannelConfigPtr&,
+                                      const std::vector<delivery::OrdererAddress>&) override {
+    return peer_.channels_.at(name).configuration;
+  }
+
+  base::Result<void> Attach(node::Node& node, node::ChannelSetup setup) override {
+    const JoinedChannel& channel = peer_.channels_.at(setup.name);
+    const std::string& name = channel.name;
+    setup.committed = [&peer = peer_, name](std::uint64_t number) {
+      if (peer.committed_) peer.committed_(peer, name, number);
+    };
+    setup.private_data = peer_.private_data_.get();
+    if (channel.judges) setup.state = &peer_.states_.try_emplace(name, peer_.disk_, "state/" + name).first->second;
+    if (const auto& judge = peer_.options_.judge) setup.judged = [&judge, &of = setup.ledger] { return judge(of); };
+    auto joined = node.JoinChannel(std::move(setup));
+    if (peer_.options_.is_fabric) peer_.AddModel(channel);
+    return joined;
+  }
+
+  void Detach(const std::string& name, const ledger::Ledger& closed) override {
+    peer_.stopped_heights_[name] = closed.height();
+  }
+
+ private:
+  NodePeer& peer_;
+  base::KeyValueIndex& index_;
+};
+
 NodePeer::NodePeer(World& world, Authority& authority, NodePeerOptions options)
     : world_(world),
       authority_(authority),
@@ -51,19 +130,36 @@ NodePeer::NodePeer(World& world, Authority& authority, NodePeerOptions options)
   if (!options_.applications) return;
   options_.applications->configuration.organization = options_.organization;
   options_.applications->configuration.gossip.external_endpoint = options_.gossip.membership.external_endpoint;
+  configuration_ = options_.applications->configuration;
 }
 
 NodePeer::~NodePeer() { Destroy(); }
 
-base::Result<void> NodePeer::Start() {
-  crypto_ = std::make_unique<SimulatedCrypto>(host_.environment(), authority_, identity_);
-  dialer_ = std::make_unique<OrdererDialer>(host_);
+base::Result<void> NodePeer::OpenStores() {
   auto index = disk_.OpenIndex("index");
   if (!index) return std::unexpected(index.error());
   index_ = std::move(*index);
   auto private_data = disk_.OpenIndex("private_data");
   if (!private_data) return std::unexpected(private_data.error());
   private_data_ = std::move(*private_data);
+  assembly_ = std::make_unique<node::PeerAssembly>(host_.environment(), configuration_);
+  assembly_->SuperviseStores({.probe_index = [store = index_.get()] { return store->Write({}, true); },
+                              .probe_private_data = [store = private_data_.get()] { return store->Write({}, true); }});
+  const auto report = process_.emplace().Guard([this](const std::string& path, const base::Error& error) {
+    using enum node::StoreKind;
+    const node::StoreKind shared = path == "index" ? kBlockIndex : kPrivateData;
+    assembly_->stores()->Handle({path.starts_with("state/") ? kWorldState : shared, {}, error});
+  });
+  disk_.OnIndexError([this, report](const std::string& path, const base::Error& error) {
+    host_.executor().Post(std::bind_front(report, path, error));
+  });
+  return assembly_->OpenChannels(std::make_shared<Storage>(*this), /*in_background=*/false, options_.ledger);
+}
+
+base::Result<void> NodePeer::Start() {
+  crypto_ = std::make_unique<SimulatedCrypto>(host_.environment(), authority_, identity_);
+  dialer_ = std::make_unique<OrdererDialer>(host_);
+  if (auto opened = OpenStores(); !opened) return opened;
   node::NodeConfig config{.gossip = options_.gossip, .channel = options_.channel};
   if (options_.is_fabric) ConfigureAsFabric(config, /*is_strict=*/options_.fabric_version > 0);
   election_delay_ = {};
@@ -83,25 +179,36 @@ base::Result<void> NodePeer::Start() {
                         .config = std::move(config)};
   if (options_.is_relay)
     setup.relay = node::OrdererServicesConfig{.blocks = {}, .envelopes = {}, .check_reader = AdmitReader};
-  static const config::Configuration kDefaults;
   control_ = std::make_unique<SimulatedServerControl>(world_.network(), host_);
-  node::AssemblyHost host{.configuration = options_.applications ? options_.applications->configuration : kDefaults,
-                          .server = host_.server(),
-                          .control = *control_,
-                          .processors = options_.host.workers};
-  if (options_.applications) {
-    AddApplications(*options_.applications, setup);
-    host.condition = [] { return node::HostCondition(); };
-  }
-  assembly_ = std::make_unique<node::PeerAssembly>(host_.environment(), std::move(host));
+  if (options_.applications) AddApplications(*options_.applications, setup);
+  serving_ = assembly_->Listen({.server = host_.server(),
+                                .control = *control_,
+                                .processors = options_.host.workers,
+                                .tracks_readiness = options_.applications.has_value()});
   assembly_->CreateNode(std::move(setup));
   last_incarnation_ = node().gossip().membership().incarnation();
-  node().Start();
-  if (channels_.empty() && options_.applications) assembly_->services()->OfferQueries();
+  assembly_->StartNode(nullptr);
+  if (declares_channels_) DeclareChannels();
   for (const auto& [name, channel] : channels_) {
-    if (auto opened = Open(name); !opened) return opened;
+    if (!declares_channels_) JoinIfMissing(name);
   }
-  return {};
+  const auto& stopped = assembly_->channels().stopped();
+  return stopped.empty() ? base::Result<void>() : std::unexpected(stopped.begin()->second);
+}
+
+// The entries of a user's configuration are replaced, because they name real files and hosts.
+void NodePeer::DeclareChannels() {
+  configuration_.declared_chaincodes.clear();
+  configuration_.declared_channels.clear();
+  for (const auto& [name, channel] : channels_) {
+    configuration_.declared_channels.push_back({.name = name});
+    const auto sources = delivery::OrdererAddresses(channel.configuration.orderers, options_.channel.orderer_overrides);
+    for (const auto& source : sources) configuration_.declared_channels.back().orderers.push_back(source.endpoint);
+  }
+  const auto make_signer = [this]() -> node::FetchSigner {
+    return {std::make_unique<SimulatedCrypto>(host_.environment(), authority_, identity_), identity_};
+  };
+  assembly_->Declare({.files = disk_, .orderers = *dialer_, .make_signer = make_signer});
 }
 
 void NodePeer::AddApplications(const ApplicationOptions& applications, node::NodeSetup& setup) {
@@ -125,7 +232,6 @@ bool NodePeer::is_ready() { return running() && options_.applications && assembl
 
 void NodePeer::Drain(base::Task done) {
   assembly_->BeginDrain([this, done = std::move(done)]() mutable {
-    genesis_commits_.clear();
     fabric_channels_.clear();
     assembly_->Stop([this, stopped = std::move(done)]() mutable {
       Crash(CrashKind::kProcess);
@@ -143,13 +249,15 @@ void NodePeer::Stop() {
 }
 
 void NodePeer::Destroy() {
-  genesis_commits_.clear();
+  process_.reset();
+  join_retries_.clear();
   fabric_channels_.clear();
-  assembly_.reset();
+  serving_.Reset();
   control_.reset();
   packages_.reset();
   launcher_.reset();
-  ledgers_.clear();
+  assembly_.reset();
+  stopped_heights_.clear();
   index_.reset();
   private_data_.reset();
   dialer_.reset();
@@ -172,53 +280,41 @@ base::Result<void> NodePeer::Restart(Unsynced fate) {
   return Start();
 }
 
+void NodePeer::LoseVolume() {
+  if (host_.process_up()) Crash(CrashKind::kProcess);
+  disk_.Wipe();
+  last_incarnation_ = 0;
+  stored_members_.clear();
+  stored_channels_.clear();
+  declares_channels_ = true;
+}
+
 base::Result<void> NodePeer::Join(JoinedChannel channel) {
   const std::string name = channel.name;
   channels_[name] = std::move(channel);
-  return running() ? Open(name) : base::Result<void>();
+  if (!running()) return {};
+  if (disk_.List(Storage::FolderOf(name))) assembly_->channels().OpenNow(name);
+  JoinIfMissing(name);
+  const auto& stopped = assembly_->channels().stopped();
+  return stopped.contains(name) ? std::unexpected(stopped.at(name)) : base::Result<void>();
+}
+
+// Acts as an administrator, who repeats a join that has failed.
+void NodePeer::JoinIfMissing(const std::string& name) {
+  if (!channels_.contains(name) || assembly_->channels().Has(name)) return;
+  assembly_->channels().JoinAs(name, channels_.at(name).genesis, [this, name](const base::Result<std::string>& joined) {
+    if (joined) return;
+    host_.environment().log.Warn("{}", joined.error().message);
+    join_retries_[name] =
+        host_.executor().After(node::ChannelSet::kOpeningRetry, [this, name] { JoinIfMissing(name); });
+  });
 }
 
 void NodePeer::Leave(const std::string& channel) {
   fabric_channels_.erase(channel);
-  if (running()) node().LeaveChannel(channel);
-  ledgers_.erase(channel);
+  if (assembly_) (void)assembly_->channels().Leave(channel);  // It fails only if the channel is not joined.
+  stopped_heights_.erase(channel);
   channels_.erase(channel);
-}
-
-base::Result<void> NodePeer::Open(const std::string& name) {
-  auto opened = ledger::Ledger::Open(
-      host_.environment(), disk_, *index_,
-      {.folder = "chains/" + name, .channel = name, .limits = {}, .start = {}, .keeps_damaged_blocks = true},
-      options_.ledger);
-  if (!opened) return std::unexpected(opened.error());
-  ledger::Ledger& ledger = *(ledgers_[name] = std::move(*opened));
-  if (ledger.height() > 0) {
-    TakePart(name);
-    return {};
-  }
-  genesis_commits_[name] = ledger.Commit(channels_.at(name).genesis, [this, name](const base::Result<void>& stored) {
-    if (stored) TakePart(name);  // else the height says it
-  });
-  return {};
-}
-
-void NodePeer::TakePart(const std::string& name) {
-  JoinedChannel& channel = channels_.at(name);
-  privatedata::GetCommittedChain judged;
-  if (options_.judge) judged = [this, ledger = ledgers_.at(name).get()] { return options_.judge(*ledger); };
-  (void)node().JoinChannel(
-      {.name = name,  // joined once per start, so that it cannot fail
-       .ledger = *ledgers_.at(name),
-       .configuration = channel.configuration,
-       .apply = [this, &channel](const base::Bytes& block) { return Apply(channel, block); },
-       .committed =
-           [this, name](std::uint64_t number) {
-             if (committed_) committed_(*this, std::string(name), number);
-           },
-       .private_data = private_data_.get(),
-       .state = channel.judges ? &states_.try_emplace(name, disk_, "state/" + name).first->second : nullptr,
-       .judged = std::move(judged)});
-  if (options_.is_fabric) AddModel(channel);
 }
 
 // Fabric's client for a BFT ordering service asks for the block that it expects, as Grapevine's does.
@@ -249,21 +345,14 @@ bool NodePeer::Leads(const std::string& channel) {
   return joined != nullptr && ((model != nullptr && model->is_delivering()) || joined->status().leader);
 }
 
-base::Result<node::AppliedConfiguration> NodePeer::Apply(JoinedChannel& channel, const base::Bytes& block) {
-  auto next = channel.configuration;
-  ++next.join.sequence;
-  if (channel.apply) {
-    auto applied = channel.apply(block);
-    if (!applied) return applied;
-    next = std::move(*applied);
-  }
-  channel.configuration = next;
-  return next;
+std::uint64_t NodePeer::height(const std::string& channel) const {
+  if (const auto* found = assembly_ ? assembly_->channels().FindLedger(channel) : nullptr) return found->height();
+  return stopped_heights_.contains(channel) ? stopped_heights_.at(channel) : 0;
 }
 
-std::uint64_t NodePeer::height(const std::string& channel) const {
-  const auto found = ledgers_.find(channel);
-  return found == ledgers_.end() ? 0 : found->second->height();
+const ledger::Ledger& NodePeer::ledger(const std::string& channel) const {
+  if (const auto* found = assembly_ ? assembly_->channels().FindLedger(channel) : nullptr) return *found;
+  throw std::out_of_range(name() + " has no open ledger of " + channel);
 }
 
 }  // namespace grapevine::simulation

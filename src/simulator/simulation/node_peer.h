@@ -86,7 +86,8 @@ class NodePeer {
   NodePeer(const NodePeer&) = delete;
   NodePeer& operator=(const NodePeer&) = delete;
 
-  // Starts the process: opens the ledger of every channel joined so far and takes part in it.
+  // Starts the process: opens the ledger of every channel joined so far and takes part in it. After an error from
+  // a ledger the peer runs without that channel, and tries again if it was a disk error.
   base::Result<void> Start();
   // Stops the node as a user would: everything is destroyed in order, and streams are closed.
   void Stop();
@@ -98,11 +99,15 @@ class NodePeer {
   // A new process after Stop or Crash. `fate`: of what was not synced when the machine died. Errors: a ledger that
   // cannot be opened.
   base::Result<void> Restart(Unsynced fate = Unsynced::kLost);
+  // Kills the process and empties the disk. From then on the peer declares its channels, and so gets their genesis
+  // blocks from their orderers.
+  void LoseVolume();
   bool running() const;
   // Returns what /readyz would say.
   bool is_ready();
 
-  // Joins now if it runs, and again at each start. The genesis block is committed first if the ledger is empty.
+  // Joins now if it runs, and again at each start. The genesis block is committed first if the ledger is empty;
+  // if that fails, it is logged and repeated.
   base::Result<void> Join(JoinedChannel channel);
   void Leave(const std::string& channel);
   void OnBlock(OnCommitted observer) { committed_ = std::move(observer); }
@@ -117,7 +122,8 @@ class NodePeer {
   bool Leads(const std::string& channel);
   // Durable blocks as the ledger says; 0 while it is down.
   std::uint64_t height(const std::string& channel) const;
-  const ledger::Ledger& ledger(const std::string& channel) const { return *ledgers_.at(channel); }
+  // Call this only while Find returns the channel.
+  const ledger::Ledger& ledger(const std::string& channel) const;
 
   Host& host() { return host_; }
   SimulatedDisk& disk() { return disk_; }
@@ -130,11 +136,13 @@ class NodePeer {
   wire::PkiId pki_id() const { return *Authority::PkiIdOf(identity_); }
 
  private:
+  class Storage;
+
+  base::Result<void> OpenStores();
+  void DeclareChannels();
   void AddApplications(const ApplicationOptions& applications, node::NodeSetup& setup);
-  base::Result<void> Open(const std::string& name);
-  void TakePart(const std::string& name);
+  void JoinIfMissing(const std::string& name);
   void AddModel(const JoinedChannel& channel);
-  base::Result<node::AppliedConfiguration> Apply(JoinedChannel& channel, const base::Bytes& block);
   void Destroy();
 
   World& world_;
@@ -144,6 +152,8 @@ class NodePeer {
   SimulatedDisk disk_;
   base::Bytes identity_;
   std::map<std::string, JoinedChannel> channels_;
+  config::Configuration configuration_;
+  bool declares_channels_ = false;
   std::uint64_t last_incarnation_ = 0;
   std::string stored_members_;
   std::string stored_channels_;
@@ -155,13 +165,15 @@ class NodePeer {
   std::unique_ptr<base::KeyValueIndex> index_;
   std::unique_ptr<base::KeyValueIndex> private_data_;
   std::vector<std::unique_ptr<base::KeyValueIndex>> left_;  // what a stopped node used, until its process has ended
-  std::map<std::string, std::unique_ptr<ledger::Ledger>> ledgers_;
+  std::map<std::string, std::uint64_t> stopped_heights_;
   std::map<std::string, SimulatedStateFolder> states_;
-  std::map<std::string, base::Handle> genesis_commits_;
+  std::map<std::string, base::Handle> join_retries_;
   std::unique_ptr<chaincode::Launcher> launcher_;
   std::unique_ptr<chaincode::InstalledPackages> packages_;
   std::unique_ptr<base::ServerControl> control_;
   std::unique_ptr<node::PeerAssembly> assembly_;
+  base::Handle serving_;
+  std::optional<base::Lifetime> process_;
   base::Duration election_delay_{};
   std::map<std::string, std::unique_ptr<ModelFabricChannel>> fabric_channels_;
 };

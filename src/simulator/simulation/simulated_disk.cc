@@ -225,9 +225,16 @@ class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex {
   }
   Result<void> Write(const base::IndexBatch& batch, bool sync) override {
     if (is_snapshot_) return Fail(ErrorCode::kInternal, "a snapshot of the index '{}' cannot be written to", path_);
+    auto written = TryWrite(batch, sync);
+    if (!written && disk_.index_observer_) disk_.index_observer_(path_, written.error());
+    return written;
+  }
+
+ private:
+  Result<void> TryWrite(const base::IndexBatch& batch, bool sync) {
     const auto course = disk_.Begin("write to", path_, generation_);
     if (!course) return std::unexpected(course.error());
-    if (*course == Course::kHalf) {
+    if (*course == Course::kHalf || disk_.indexes_fail_) {
       if (disk_.crashed_ || disk_.fail_applies_index_) content_->Apply(batch);
       return Fail(ErrorCode::kIo, "cannot write to the index '{}': input/output error", path_);
     }
@@ -236,7 +243,6 @@ class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex {
     return {};
   }
 
- private:
   SimulatedDisk& disk_;
   std::string path_;
   std::shared_ptr<IndexContent> content_;
@@ -399,6 +405,13 @@ Result<std::unique_ptr<base::KeyValueIndex>> SimulatedDisk::OpenIndex(const std:
 }
 
 void SimulatedDisk::RemoveIndex(const std::string& path) { indexes_.erase(path); }
+
+void SimulatedDisk::Wipe() {
+  files_.clear();
+  unsynced_names_.clear();
+  indexes_.clear();
+  folders_ = {".", "/"};
+}
 
 void SimulatedDisk::Restart(Unsynced fate, base::Random& random) {
   if (fate != Unsynced::kKept) LoseUnsynced(fate, random);

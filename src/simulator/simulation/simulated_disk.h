@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/files.h"
@@ -62,6 +64,13 @@ class SimulatedDisk final : public base::FileSystem {
   // Total size of all files; appending beyond it writes what fits and fails. The index is not counted.
   void SetCapacity(std::uint64_t bytes) { capacity_bytes_ = bytes; }
   void SetReadOnly(bool read_only) { read_only_ = read_only; }
+  // Makes all writes to indexes fail, while files can still be written.
+  void SetIndexesFailing(bool failing) { indexes_fail_ = failing; }
+  // Tells `observer`, which may be empty, of each failed write to an index.
+  using IndexObserver = std::function<void(const std::string& path, const base::Error& error)>;
+  void OnIndexError(IndexObserver observer) { index_observer_ = std::move(observer); }
+  // Removes all content of a disk that has crashed.
+  void Wipe();
 
  private:
   class OpenFile;
@@ -92,6 +101,8 @@ class SimulatedDisk final : public base::FileSystem {
   std::optional<std::uint64_t> capacity_bytes_;
   bool read_only_ = false;
   bool crashed_ = false;
+  bool indexes_fail_ = false;
+  IndexObserver index_observer_;
 };
 
 }  // namespace grapevine::simulation

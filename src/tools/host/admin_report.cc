@@ -11,7 +11,7 @@
 #include "base/base64.h"
 #include "base/utc_time.h"
 #include "host/sibling_warnings.h"
-#include "runtime/declarations.h"
+#include "node/channels/declarations.h"
 #include "runtime/operations_peer.h"
 #include "validation/validation_code.h"
 

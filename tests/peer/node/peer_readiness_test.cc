@@ -94,11 +94,11 @@ class ReadyPeerTest : public ::testing::Test {
   std::map<std::string, StoredChannel> channels_;
   const config::Configuration configuration_{};
   HostCondition condition_;
-  PeerAssembly peer_{
-      host_.environment(),
-      {.configuration = configuration_, .server = host_.server(), .control = control_, .condition = [this] {
-         return condition_;
-       }}};
+  PeerAssembly peer_{host_.environment(), configuration_};
+  base::Handle listening_ =
+      peer_.Listen({.server = host_.server(), .control = control_, .add_condition = [this](HostCondition& all) {
+                      all = condition_;
+                    }});
 };
 
 TEST_F(ReadyPeerTest, AStartWaitsForAllChannelsWithoutAFaultAndThenOneSuffices) {

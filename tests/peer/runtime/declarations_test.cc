@@ -1,5 +1,5 @@
 // What a peer does with the channels and chaincodes that its configuration declares.
-#include "runtime/declarations.h"
+#include "node/channels/declarations.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -175,7 +175,7 @@ TEST_F(DeclarationsTest, AChannelThatWasLeftHasNoGauges) {
   ASSERT_TRUE(Validates("mychannel"));
   const auto has_gauge = [&] {
     return PrometheusText(peer_->metrics(), base::TimeBuckets::kBoth,
-                          [&](const std::string& name) { return HasChannel(*peer_, name); })
+                          [&](const std::string& name) { return peer_->HasChannel(name); })
         .contains("grapevine_judged_height{");
   };
   EXPECT_TRUE(has_gauge());

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <memory>
 #include <optional>
@@ -12,18 +13,26 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "chaincode/installed_packages.h"
 #include "config/configuration.h"
-#include "delivery/orderer_sources.h"
+#include "node/channels/genesis_fetch.h"
 #include "node/serving/failed_check.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
-class GenesisFetch;
-class Peer;
-class PeerChannels;
+class ChannelSet;
 
-// Returns whether the peer has the channel in any state: running, opening, stopped, paused or left out by a take-over.
-bool HasChannel(const Peer& peer, const std::string& name);
+// What declarations need from the peer's host. The references must outlive them.
+struct DeclarationHost {
+  base::FileSystem& files;
+  delivery::Dialer& orderers;
+  std::function<FetchSigner()> make_signer;
+  // The rest may be null if no entry names a file or a chaincode. The functions run on workers.
+  chaincode::InstalledPackages* packages = nullptr;
+  base::Result<std::string> (*read_file)(const std::string& path, const std::string& purpose) = nullptr;
+  base::Result<std::string> (*read_package)(const config::DeclaredChaincode& declared) = nullptr;
+  base::Result<std::string> (*read_authorities)(const std::string& path) = nullptr;
+};
 
 // Each entry is tried until it has succeeded once, independently of the others. Use it only on the peer's executor.
 // Destroying it ends the attempts, but a join or an installation that has begun goes on.
@@ -37,18 +46,18 @@ class Declarations {
   static constexpr base::Duration kLongestCostlyRetry = std::chrono::minutes(5);  // for snapshots and builds
 
   // The references must outlive it.
-  Declarations(base::Environment environment, Peer& peer, PeerChannels& channels, base::FileSystem& files,
-               delivery::Dialer& orderers);
+  Declarations(base::Environment environment, const config::Configuration& configuration, ChannelSet& channels,
+               DeclarationHost host);
   ~Declarations();
   Declarations(const Declarations&) = delete;
   Declarations& operator=(const Declarations&) = delete;
 
   // Lists the missing entries for which a starting peer waits.
-  std::vector<node::FailedCheck> Awaited() const;
+  std::vector<FailedCheck> Awaited() const;
   // Lists the entries whose last attempt has failed.
   std::vector<std::string> Errors() const;
   // Lists the same, except joined channels whose source is only unavailable for the comparison.
-  std::vector<node::FailedCheck> Troubles() const;
+  std::vector<FailedCheck> Troubles() const;
   // Returns whether a channel is declared and still to be joined.
   bool IsMissing(const std::string& channel) const;
 
@@ -72,7 +81,7 @@ class Declarations {
   };
 
   static base::Result<Origin> ParseOrigin(const base::Bytes& block);
-  static node::FailedCheck Describe(const Entry& entry);
+  static FailedCheck Describe(const Entry& entry);
   bool IsMissing(const Entry& entry) const;
   // Runs `job` on a worker. An error ends the attempt, and a value goes to `then`.
   template <typename Job, typename Then>
@@ -86,12 +95,10 @@ class Declarations {
   void RetryLater(Entry& entry, const base::Error& error);
 
   const base::Environment environment_;
-  Peer& peer_;
-  PeerChannels& channels_;
-  base::FileSystem& files_;
-  delivery::Dialer& orderers_;
+  ChannelSet& channels_;
+  const DeclarationHost host_;
   std::list<Entry> entries_;  // An entry is removed when it has succeeded.
   base::Lifetime lifetime_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

@@ -1,24 +1,18 @@
-#include "runtime/declarations.h"
+#include "node/channels/declarations.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "base/backoff.h"
-#include "base/text.h"
+#include "base/inspection.h"
 #include "config/declared.h"
 #include "follower/snapshot_reader.h"
-#include "launching/service_package.h"
 #include "msp/block.h"
-#include "os/read_file.h"
-#include "runtime/genesis_fetch.h"
-#include "runtime/peer.h"
-#include "runtime/peer_channels.h"
+#include "node/channels/channel_set.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 using base::ErrorCode;
 using base::Fail;
@@ -31,30 +25,20 @@ struct DeclaredPackage {
   base::Bytes bytes;
 };
 
-// Reading a pipe or a device might never end.
-Result<std::string> ReadDeclaredFile(const std::string& path, const std::string& purpose) {
-  std::error_code error;
-  if (!std::filesystem::is_other(path, error)) return ReadFile(path, purpose);
-  return Fail(ErrorCode::kInvalid, "{} '{}' is not a regular file", purpose, path);
-}
-
-Result<DeclaredPackage> LoadDeclaredPackage(const config::DeclaredChaincode& declared) {
-  auto bytes = declared.package.empty() ? MakeServicePackage(declared.label, declared.address)
-                                        : ReadDeclaredFile(declared.package, "the package");
+Result<DeclaredPackage> ParseDeclaredPackage(Result<std::string> bytes) {
   if (!bytes) return std::unexpected(bytes.error());
   const auto package = chaincode::ParsePackage(*bytes);
   if (!package) return base::Wrap(package.error(), "not a chaincode package");
   return DeclaredPackage{.id = package->id, .bytes = base::Bytes(std::move(*bytes))};
 }
 
-Result<std::vector<delivery::OrdererAddress>> LoadDeclaredOrderers(const config::DeclaredChannel& declared) {
+Result<std::vector<delivery::OrdererAddress>> LoadDeclaredOrderers(
+    const config::DeclaredChannel& declared, decltype(DeclarationHost::read_authorities) read_authorities) {
   std::vector<std::string> authorities;
   if (!declared.ca_certs_file.empty()) {
-    auto text = ReadDeclaredFile(declared.ca_certs_file, "caCertsFile");
+    auto text = read_authorities(declared.ca_certs_file);
     if (!text) return std::unexpected(text.error());
-    authorities.push_back(base::DecodeText(std::move(*text)));
-    const auto trust = rpc::TlsTrust::FromPem(authorities);
-    if (!trust) return base::Wrap(trust.error(), "caCertsFile '{}'", declared.ca_certs_file);
+    authorities.push_back(std::move(*text));
   }
   std::vector<delivery::OrdererAddress> orderers;
   for (const base::Endpoint& endpoint : declared.orderers) orderers.push_back({endpoint, authorities});
@@ -69,23 +53,17 @@ std::string DescribeDeclaredSource(const config::DeclaredChannel& declared) {
 
 }  // namespace
 
-bool HasChannel(const Peer& peer, const std::string& name) {
-  return peer.FindConfig(name) != nullptr || peer.StoppedChannels().contains(name) ||
-         peer.LeftOutChannels().contains(name) || std::ranges::count(peer.PausedChannels(), name) > 0 ||
-         std::ranges::count(peer.OpeningChannels(), name) > 0;
-}
-
-Declarations::Declarations(base::Environment environment, Peer& peer, PeerChannels& channels, base::FileSystem& files,
-                           delivery::Dialer& orderers)
-    : environment_(std::move(environment)), peer_(peer), channels_(channels), files_(files), orderers_(orderers) {
-  for (const auto& declared : peer.configuration().declared_chaincodes) entries_.emplace_back().chaincode = &declared;
-  for (const auto& declared : peer.configuration().declared_channels) entries_.emplace_back().channel = &declared;
+Declarations::Declarations(base::Environment environment, const config::Configuration& configuration,
+                           ChannelSet& channels, DeclarationHost host)
+    : environment_(std::move(environment)), channels_(channels), host_(std::move(host)) {
+  for (const auto& declared : configuration.declared_chaincodes) entries_.emplace_back().chaincode = &declared;
+  for (const auto& declared : configuration.declared_channels) entries_.emplace_back().channel = &declared;
   for (Entry& entry : entries_) entry.step = environment_.executor.After({}, [this, &entry] { Attempt(entry); });
 }
 
 Declarations::~Declarations() = default;
 
-node::FailedCheck Declarations::Describe(const Entry& entry) {
+FailedCheck Declarations::Describe(const Entry& entry) {
   const bool is_channel = entry.channel != nullptr;
   const char* const kind = is_channel ? "channel" : "chaincode";
   const char* const progress = is_channel ? "it is being joined" : "it is being installed";
@@ -95,7 +73,7 @@ node::FailedCheck Declarations::Describe(const Entry& entry) {
 }
 
 bool Declarations::IsMissing(const Entry& entry) const {
-  return entry.channel == nullptr || (!entry.was_joined && peer_.FindLedger(entry.channel->name) == nullptr);
+  return entry.channel == nullptr || (!entry.was_joined && channels_.FindLedger(entry.channel->name) == nullptr);
 }
 
 bool Declarations::IsMissing(const std::string& channel) const {
@@ -104,8 +82,8 @@ bool Declarations::IsMissing(const std::string& channel) const {
   });
 }
 
-std::vector<node::FailedCheck> Declarations::Awaited() const {
-  std::vector<node::FailedCheck> awaited;
+std::vector<FailedCheck> Declarations::Awaited() const {
+  std::vector<FailedCheck> awaited;
   for (const Entry& entry : entries_) {
     const bool is_faulty = entry.error && (entry.error->code == ErrorCode::kInvalid ||
                                            environment_.executor.Now() - entry.first_failure >= kReadinessWait);
@@ -122,8 +100,8 @@ std::vector<std::string> Declarations::Errors() const {
   return errors;
 }
 
-std::vector<node::FailedCheck> Declarations::Troubles() const {
-  std::vector<node::FailedCheck> troubles;
+std::vector<FailedCheck> Declarations::Troubles() const {
+  std::vector<FailedCheck> troubles;
   for (const Entry& entry : entries_) {
     if (!entry.error) continue;
     if (IsMissing(entry) || entry.error->code == ErrorCode::kInvalid) troubles.push_back(Describe(entry));
@@ -146,12 +124,12 @@ void Declarations::Attempt(Entry& entry) {
   if (!valid) return RetryLater(entry, valid.error());
   if (entry.channel == nullptr) return Install(entry);
   const std::string& name = entry.channel->name;
-  if (std::ranges::count(peer_.OpeningChannels(), name) > 0) {
-    return peer_.WhenOpen(lifetime_.Guard([this, &entry] { Attempt(entry); }));
+  if (std::ranges::count(channels_.Opening(), name) > 0) {
+    return channels_.WhenOpen(lifetime_.Guard([this, &entry] { Attempt(entry); }));
   }
-  if (peer_.FindLedger(name) != nullptr) {
+  if (channels_.FindLedger(name) != nullptr) {
     entry.was_joined = true;
-  } else if (entry.was_joined || HasChannel(peer_, name)) {
+  } else if (entry.was_joined || channels_.Has(name)) {
     return Succeed(entry);  // An operator has paused or left the channel, or it reports a fault of its own.
   }
   entry.channel->orderers.empty() ? ReadOrigin(entry) : FetchOrigin(entry);
@@ -159,9 +137,9 @@ void Declarations::Attempt(Entry& entry) {
 
 void Declarations::Install(Entry& entry) {
   Run(
-      entry, [declared = *entry.chaincode] { return LoadDeclaredPackage(declared); },
+      entry, [declared = *entry.chaincode, load = host_.read_package] { return ParseDeclaredPackage(load(declared)); },
       [this, &entry](const DeclaredPackage& package) {
-        chaincode::InstalledPackages& packages = peer_.chaincode_host().packages();
+        chaincode::InstalledPackages& packages = *host_.packages;
         if (packages.list()->labels().contains(package.id)) return Succeed(entry);
         entry.step = packages.Install(package.bytes, [this, &entry](const Result<std::string>& installed) {
           installed ? Succeed(entry) : RetryLater(entry, installed.error());
@@ -185,13 +163,13 @@ Result<Declarations::Origin> Declarations::ParseOrigin(const base::Bytes& block)
 void Declarations::ReadOrigin(Entry& entry) {
   Run(
       entry,
-      [declared = *entry.channel, files = &files_]() -> Result<Origin> {
+      [declared = *entry.channel, files = &host_.files, read_file = host_.read_file]() -> Result<Origin> {
         if (declared.block.empty()) {
           const auto info = follower::ReadSnapshotInfo({.files = files, .folder = declared.snapshot});
           if (!info) return std::unexpected(info.error());
           return Origin{.channel = info->channel, .number = info->last_block, .hash = info->last_block_hash};
         }
-        auto block = ReadDeclaredFile(declared.block, "the block");
+        auto block = read_file(declared.block, "the block");
         if (!block) return std::unexpected(block.error());
         auto origin = ParseOrigin(base::Bytes(std::move(*block)));
         if (!origin) return base::Wrap(origin.error(), "'{}'", declared.block);
@@ -207,11 +185,12 @@ void Declarations::FetchOrigin(Entry& entry) {
     origin ? UseOrigin(entry, *origin) : RetryLater(entry, origin.error());
   };
   Run(
-      entry, [declared = *entry.channel] { return LoadDeclaredOrderers(declared); },
+      entry,
+      [declared = *entry.channel, load = host_.read_authorities] { return LoadDeclaredOrderers(declared, load); },
       [this, &entry, fetched](const std::vector<delivery::OrdererAddress>& addresses) {
         channels_.SetDeclaredOrderers(entry.channel->name, addresses);
-        entry.fetch = std::make_unique<GenesisFetch>(environment_, orderers_, peer_.identity(), entry.channel->name,
-                                                     addresses, fetched);
+        entry.fetch = std::make_unique<GenesisFetch>(environment_, host_.orderers, host_.make_signer(),
+                                                     entry.channel->name, addresses, fetched);
       });
 }
 
@@ -221,7 +200,7 @@ void Declarations::UseOrigin(Entry& entry, const Origin& origin) {
   if (origin.channel != declared.name) {
     return RetryLater(entry, {ErrorCode::kInvalid, fmt::format("{} belongs to channel '{}'", source, origin.channel)});
   }
-  if (const ledger::Ledger* const stored = peer_.FindLedger(declared.name)) {
+  if (const ledger::Ledger* const stored = channels_.FindLedger(declared.name)) {
     // A ledger that began with a snapshot may lack the block, and then nothing can be compared.
     const auto compare = [reader = stored->reader(), origin, source]() -> Result<bool> {
       const auto own = reader.Read(origin.number);
@@ -234,11 +213,12 @@ void Declarations::UseOrigin(Entry& entry, const Origin& origin) {
     return Run(entry, compare, [this, &entry](bool /*matches*/) { Succeed(entry); });
   }
   if (entry.was_joined) return Succeed(entry);
-  Peer::Joined joined = lifetime_.Guard([this, &entry](const Result<std::string>& outcome) {
+  ChannelSet::Joined joined = lifetime_.Guard([this, &entry](const Result<std::string>& outcome) {
+    if (outcome) base::MarkRecovery("declared-channel-joined");
     outcome ? Succeed(entry) : RetryLater(entry, outcome.error());
   });
-  if (declared.snapshot.empty()) return peer_.JoinChannel(origin.block, std::move(joined));
-  peer_.JoinBySnapshot(declared.snapshot, std::move(joined));
+  if (declared.snapshot.empty()) return channels_.Join(origin.block, std::move(joined));
+  channels_.JoinBySnapshot(declared.snapshot, std::move(joined));
 }
 
 void Declarations::Succeed(const Entry& entry) {
@@ -257,4 +237,4 @@ void Declarations::RetryLater(Entry& entry, const base::Error& error) {
   entry.step = environment_.executor.After(pause, [this, &entry] { Attempt(entry); });
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

@@ -1,12 +1,13 @@
-#include "runtime/store_supervisor.h"
+#include "node/stores/store_supervisor.h"
 
 #include <fmt/format.h>
 
 #include <array>
-#include <mutex>
 #include <utility>
 
-namespace grapevine::runtime {
+#include "base/inspection.h"
+
+namespace grapevine::node {
 
 namespace {
 
@@ -29,32 +30,12 @@ StoreNames NamesOfStore(StoreKind store) {
 
 }  // namespace
 
-// Only the executor changes `supervisor`, so it reads it without the mutex.
-struct StoreSupervisor::Inbox {
-  std::mutex mutex;
-  StoreSupervisor* supervisor = nullptr;
-};
-
-StoreSupervisor::StoreSupervisor(base::Environment environment)
+StoreSupervisor::StoreSupervisor(base::Environment environment, PeerAssembly& peer, StoreHost host)
     : environment_(std::move(environment)),
-      log_limit_(environment_.executor, 1, kStoreErrorLinePeriod),
-      inbox_(std::make_shared<Inbox>()) {
-  inbox_->supervisor = this;
-}
-
-StoreSupervisor::~StoreSupervisor() {
-  const std::scoped_lock lock(inbox_->mutex);
-  inbox_->supervisor = nullptr;
-}
-
-ReportStoreError StoreSupervisor::reporter() const {
-  return [inbox = inbox_](const StoreError& report) {
-    const std::scoped_lock lock(inbox->mutex);
-    if (inbox->supervisor == nullptr) return;
-    inbox->supervisor->environment_.executor.Post([inbox, report] {
-      if (inbox->supervisor != nullptr) inbox->supervisor->Handle(report);
-    });
-  };
+      peer_(peer),
+      host_(std::move(host)),
+      log_limit_(environment_.executor, 1, kStoreErrorLinePeriod) {
+  SetTreatments();
 }
 
 void StoreSupervisor::Handle(const StoreError& report) {
@@ -86,8 +67,9 @@ void StoreSupervisor::Probe(StoreKind kind) {
         const bool has_failed_before = !std::exchange(store.failure, {}).empty();
         store.is_probed = !written;
         if (written) {
-          if (has_failed_before) environment_.log.Info("{} can be written again", name);
-          return;
+          if (!has_failed_before) return;
+          base::MarkRecovery("store-written-again");
+          return environment_.log.Info("{} can be written again", name);
         }
         store.failure = fmt::format("{} cannot be written: {}; free or repair the disk, and the peer goes on by itself",
                                     name, written.error().message);
@@ -96,8 +78,8 @@ void StoreSupervisor::Probe(StoreKind kind) {
       });
 }
 
-std::vector<node::FailedCheck> StoreSupervisor::faults() const {
-  std::vector<node::FailedCheck> failed;
+std::vector<FailedCheck> StoreSupervisor::faults() const {
+  std::vector<FailedCheck> failed;
   for (const auto& [kind, store] : stores_) {
     const StoreNames names = NamesOfStore(kind);
     if (!store.failure.empty()) failed.push_back({names.component, store.failure, names.text});
@@ -105,8 +87,8 @@ std::vector<node::FailedCheck> StoreSupervisor::faults() const {
   return failed;
 }
 
-std::vector<node::FailedCheck> StoreSupervisor::troubles() const {
-  std::vector<node::FailedCheck> failed = faults();
+std::vector<FailedCheck> StoreSupervisor::troubles() const {
+  std::vector<FailedCheck> failed = faults();
   for (const auto& [kind, store] : stores_) {
     if (!store.damage.empty()) failed.push_back({NamesOfStore(kind).component, store.damage});
     if (!store.treatment.troubles) continue;
@@ -116,4 +98,4 @@ std::vector<node::FailedCheck> StoreSupervisor::troubles() const {
   return failed;
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

@@ -1,21 +1,20 @@
-#include "runtime/genesis_fetch.h"
+#include "node/channels/genesis_fetch.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <utility>
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
-GenesisFetch::GenesisFetch(const base::Environment& environment, delivery::Dialer& dialer,
-                           const msp::LocalMsp& identity, const std::string& channel,
-                           std::vector<delivery::OrdererAddress> orderers, Done done)
-    : crypto_(environment, identity),
+GenesisFetch::GenesisFetch(const base::Environment& environment, delivery::Dialer& dialer, FetchSigner signer,
+                           const std::string& channel, std::vector<delivery::OrdererAddress> orderers, Done done)
+    : signer_(std::move(signer)),
       context_{.environment = environment,
                .dialer = dialer,
-               .crypto = crypto_,
+               .crypto = *signer_.crypto,
                .channel = channel,
-               .identity = identity.serialized_identity,
+               .identity = signer_.identity,
                .conn_timeout = kDialTimeout},
       orderers_(std::move(orderers)),
       done_(std::move(done)) {
@@ -45,4 +44,4 @@ void GenesisFetch::OnStreamFailed(delivery::DeliverFailure failure) {
   std::exchange(done_, nullptr)(base::Fail(base::ErrorCode::kUnavailable, "{}", fmt::join(failures_, "; ")));
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

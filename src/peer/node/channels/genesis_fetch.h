@@ -11,9 +11,15 @@
 
 #include "delivery/orderer_stream.h"
 #include "msp/block.h"
-#include "msp/msp_message_crypto.h"
+#include "msp/message_crypto.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
+
+// A fetch owns its signer, because the peer's identity may be renewed meanwhile.
+struct FetchSigner {
+  std::unique_ptr<msp::MessageCrypto> crypto;
+  base::Bytes identity;
+};
 
 // It asks the orderers in turn until one answers. A genesis block has no signature, so only TLS authenticates it. Use
 // it on one executor. Destroying it cancels it, and is allowed inside `done`.
@@ -25,7 +31,7 @@ class GenesisFetch final : private delivery::OrdererStreamUser {
 
   // `dialer` must outlive it, and `orderers` must not be empty. `done` runs once, in a later event. Its error is
   // kUnavailable, and names each orderer's failure.
-  GenesisFetch(const base::Environment& environment, delivery::Dialer& dialer, const msp::LocalMsp& identity,
+  GenesisFetch(const base::Environment& environment, delivery::Dialer& dialer, FetchSigner signer,
                const std::string& channel, std::vector<delivery::OrdererAddress> orderers, Done done);
 
  private:
@@ -35,7 +41,7 @@ class GenesisFetch final : private delivery::OrdererStreamUser {
   void OnBlock(std::uint64_t number, msp::Block block) override;
   void OnStreamFailed(delivery::DeliverFailure failure) override;
 
-  msp::MspMessageCrypto crypto_;
+  const FetchSigner signer_;
   const delivery::OrdererStreamContext context_;
   const std::vector<delivery::OrdererAddress> orderers_;
   Done done_;
@@ -44,4 +50,4 @@ class GenesisFetch final : private delivery::OrdererStreamUser {
   base::Handle timeout_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

@@ -1,0 +1,87 @@
+// How a peer probes and repairs each of its stores.
+#include <chrono>
+#include <utility>
+
+#include "node/peer_assembly.h"
+#include "node/stores/store_supervisor.h"
+
+namespace grapevine::node {
+
+namespace {
+
+// A rebuild checks this often whether the damaged index is still in use.
+constexpr base::Duration kIndexUsersInterval = std::chrono::milliseconds(10);
+
+// Adds what the channels say about their parts of a store.
+std::vector<std::string> ChannelTroublesOf(PeerAssembly& peer, StoreKind store,
+                                           std::vector<std::string> troubles = {}) {
+  if (peer.node() == nullptr) return troubles;
+  for (const std::string& name : peer.node()->Channels()) {
+    const ChannelStatus status = peer.node()->FindChannel(name)->status();
+    const auto add = [&](const std::string& text) {
+      if (!text.empty()) troubles.push_back("channel " + name + ": " + text);
+    };
+    if (store == StoreKind::kBlockFiles && status.trouble) add(status.trouble->message);
+    add(store == StoreKind::kBlockFiles ? status.block_damage : status.private_data_trouble);
+  }
+  return troubles;
+}
+
+}  // namespace
+
+void StoreSupervisor::SetTreatments() {
+  using enum StoreKind;
+  stores_[kBlockIndex].treatment = {.probe = host_.probe_index,
+                                    .repair = [this](const StoreError& report) { RebuildIndex(report.error); }};
+  stores_[kWorldState].treatment = {.repair = [this](const StoreError& report) { RebuildState(report); }};
+  stores_[kPrivateData].treatment = {
+      .probe = host_.probe_private_data,
+      .repair =
+          [this](const StoreError&) {
+            host_.check_private_data();
+            RecoverPrivateData();
+          },
+      .troubles = [this] { return ChannelTroublesOf(peer_, kPrivateData, host_.private_data_troubles()); },
+      .check_reads = host_.check_private_data};
+  // Each channel retries its own writes, and fetches its damaged blocks (node/blocks/block_repair.h).
+  stores_[kBlockFiles].treatment = {.troubles = [this] { return ChannelTroublesOf(peer_, kBlockFiles); }};
+  stores_[kFabricPeer].treatment = {.probe = host_.probe_fabric_stores};
+}
+
+// A report about a closed state is outdated, or the follower gets the same error while it opens the state.
+void StoreSupervisor::RebuildState(const StoreError& report) {
+  ChannelPeer* const channel = peer_.node() != nullptr ? peer_.node()->FindChannel(report.channel) : nullptr;
+  follower::Follower* const follower = channel != nullptr ? channel->follower() : nullptr;
+  if (follower != nullptr && follower->blocks().is_open()) follower->Rebuild(report.error.message);
+}
+
+// The next call repairs the store. All channels share it, so each must find out what it has lost.
+void StoreSupervisor::RecoverPrivateData() {
+  if (peer_.node() == nullptr) return;
+  for (const std::string& name : peer_.node()->Channels()) peer_.node()->FindChannel(name)->PrivateDataWasRepaired();
+}
+
+// All channels share the index, so all are opened again as at a start. No job may see the empty index, because
+// validation would miss a duplicate transaction id. A peer that does not run discards the index when it closes it.
+void StoreSupervisor::RebuildIndex(const base::Error& damage) {
+  if (peer_.node() == nullptr || peer_.is_draining() || peer_.channels().is_closed() || !host_.is_index_damaged())
+    return;
+  environment_.log.Warn("the index of blocks is rebuilt: {}", damage.message);
+  peer_.channels().Close();
+  host_.mark_jobs();
+  DiscardIndex();
+}
+
+// The index reports a failure to the supervisor, which shows it.
+void StoreSupervisor::DiscardIndex() {
+  const auto retry = [this](base::Duration pause) {
+    index_rebuild_ = environment_.executor.After(pause, [this] { DiscardIndex(); });
+  };
+  if (host_.has_marked_jobs() || peer_.channels().UsesLedgers()) return retry(kIndexUsersInterval);
+  index_rebuild_ = environment_.workers.Run(base::WorkKind::kDisk, host_.discard_index,
+                                            [this, retry](const base::Result<void>& discarded) {
+                                              discarded ? peer_.channels().Reopen() : retry(kProbeInterval);
+                                            });
+}
+
+}  // namespace grapevine::node

@@ -1,0 +1,71 @@
+// Connects the databases of the data folder to the supervisor of the assembled peer.
+#include <mutex>
+#include <utility>
+
+#include "node/peer_assembly.h"
+#include "runtime/peer.h"
+#include "runtime/private_store_upkeep.h"
+
+namespace grapevine::runtime {
+
+namespace {
+
+// Any thread may report an error, also after the peer is gone. Only the executor changes `is_open`, so it reads it
+// without the mutex.
+struct StoreInbox {
+  std::mutex mutex;
+  bool is_open = true;
+};
+
+std::vector<std::string> RelayedChannelsOf(Peer& peer) {
+  std::vector<std::string> names = peer.running() ? peer.node()->Channels() : std::vector<std::string>();
+  std::erase_if(names, [&](const std::string& name) {
+    const follower::Follower* const follower = peer.node()->FindChannel(name)->follower();
+    return follower != nullptr && follower->work_state() != follower::FollowerState::kNotJudged;
+  });
+  return names;
+}
+
+}  // namespace
+
+void Peer::SuperviseStores() {
+  const auto inbox = std::make_shared<StoreInbox>();
+  store_reports_ = base::Handle([inbox] {
+    const std::scoped_lock lock(inbox->mutex);
+    inbox->is_open = false;
+  });
+  const ReportStoreError report = [this, inbox](const StoreError& error) {
+    const std::scoped_lock lock(inbox->mutex);
+    if (!inbox->is_open) return;
+    host_.loop.Post([this, inbox, error] {
+      if (inbox->is_open) assembly_->stores()->Handle(error);
+    });
+  };
+  DataFolder* const data = data_.get();
+  data->ReportErrorsTo(report);
+  assembly_->SuperviseStores({.probe_index = [data] { return data->block_index({}).Write({}, true); },
+                              .probe_private_data = [data] { return data->private_data().Write({}, true); },
+                              .probe_fabric_stores = hooks_.fabric_stores ? hooks_.fabric_stores(report) : nullptr,
+                              .check_private_data = [this] { private_upkeep_->Check(); },
+                              .private_data_troubles = [this] { return private_upkeep_->troubles(); },
+                              .is_index_damaged = [data] { return data->is_index_damaged(); },
+                              .mark_jobs = [this] { workers_.MarkJobs(); },
+                              .has_marked_jobs = [this] { return workers_.has_marked_jobs(); },
+                              .discard_index = [data] { return data->DiscardIndex(); }});
+}
+
+std::vector<node::FailedCheck> Peer::StoreTroubles() const {
+  return assembly_->stores() != nullptr ? assembly_->stores()->troubles() : std::vector<node::FailedCheck>();
+}
+
+void Peer::OpenPrivateData() {
+  PrivateStoreUpkeep::Parts parts{.data = *data_,
+                                  .stop = stop_.get_token(),
+                                  .scrub_interval = configuration_.blocks.scrub_interval,
+                                  .on_recovered = [this] { assembly_->stores()->RecoverPrivateData(); },
+                                  .relayed_channels = [this] { return RelayedChannelsOf(*this); }};
+  private_upkeep_ = std::make_unique<PrivateStoreUpkeep>(MakeEnvironment(), std::move(parts));
+  private_upkeep_->Start(opens_in_background_);
+}
+
+}  // namespace grapevine::runtime
