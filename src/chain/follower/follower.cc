@@ -144,7 +144,7 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     for (const auto& [kind, count] : outcome.transactions) codes_.transactions[kind.code] += count;
     for (FrozenChain& step : outcome.steps) {
       if (unshown_.size() == kMaxUnshownSteps) unshown_.pop_back();
-      unshown_.emplace_back(std::move(step), now + max_wait_);
+      unshown_.emplace_back(std::move(step), now);
     }
     first_height_ = std::max(first_height_, outcome.revoking_height);  // A revocation waits for no private data.
     Show();
@@ -161,9 +161,9 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
   if (validated > 0) observers_.Tell();
 }
 
-void Follower::ShowAfter(IsAwaited is_awaited, base::Duration max_wait) {
+void Follower::ShowAfter(IsAwaited is_awaited, WaitEnd wait_end) {
   is_awaited_ = std::move(is_awaited);
-  max_wait_ = max_wait;
+  wait_end_ = std::move(wait_end);
 }
 
 void Follower::AwaitedChanged() {
@@ -174,8 +174,9 @@ void Follower::AwaitedChanged() {
 bool Follower::Show() {
   const std::uint64_t before = shown_.height;
   for (show_timer_.Reset(); !unshown_.empty(); unshown_.pop_front()) {
-    auto& [step, deadline] = unshown_.front();
-    const base::Duration left = deadline - environment_.executor.Now();
+    auto& [step, validated] = unshown_.front();
+    const base::Duration left =
+        wait_end_ ? wait_end_(step.height, validated) - environment_.executor.Now() : base::Duration();
     const bool may_wait = left > base::Duration::zero() && shown_.state != nullptr && shown_.height >= first_height_;
     if (may_wait && shown_.height < step.public_from && is_awaited_(shown_.height, step.public_from)) {
       show_timer_ = environment_.executor.After(left, [this] { AwaitedChanged(); });
@@ -229,7 +230,7 @@ void Follower::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<co
     });
     // The database is reopened after a failed write, which ends its snapshots.
     shown_.state = nullptr;
-    for (auto& [step, deadline] : unshown_) step.state = nullptr;
+    for (auto& [step, validated] : unshown_) step.state = nullptr;
   }
   JudgeNext();
   IndexNext();

@@ -110,10 +110,11 @@ class Follower {
   // Returns whether validation is on its way to shown_height().
   bool is_rebuilding() const { return chain_.height < first_height_ && state_of_work_ != FollowerState::kStopped; }
 
-  // Lets applications see validated blocks only once `is_awaited` is false for them, or after `max_wait`. Validation
+  // Lets applications see validated blocks only once `is_awaited` is false for them, or at `wait_end`. Validation
   // goes on meanwhile. Call it in the event that constructs the follower; `end` is excluded.
   using IsAwaited = std::function<bool(std::uint64_t first, std::uint64_t end)>;
-  void ShowAfter(IsAwaited is_awaited, base::Duration max_wait);
+  using WaitEnd = std::function<base::SteadyTime(std::uint64_t end, base::SteadyTime validated)>;
+  void ShowAfter(IsAwaited is_awaited, WaitEnd wait_end);
   // Reports that fewer blocks may be awaited. The observers of growth may run within this call.
   void AwaitedChanged();
   // These return what applications see. Without ShowAfter, that is all that is validated.
@@ -232,9 +233,9 @@ class Follower {
   bool has_index_work_ = false;
   base::Handle index_retry_;
   IsAwaited is_awaited_;
-  base::Duration max_wait_{};
+  WaitEnd wait_end_;
   FrozenChain shown_;
-  std::deque<std::pair<FrozenChain, base::SteadyTime>> unshown_;  // Each step is shown at its time at the latest.
+  std::deque<std::pair<FrozenChain, base::SteadyTime>> unshown_;  // Each step has the time of its validation.
   base::Handle show_timer_;
   base::Lifetime lifetime_;
 };

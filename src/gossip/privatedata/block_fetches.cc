@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/inspection.h"
@@ -46,7 +47,7 @@ void BlockFetches::Add(SetPlace place, const std::string& tx_id, bool is_new, bo
   if (Has(place) || (!is_new && sets_.size() >= max_sets_)) return;
   if (pending_.size() >= max_sets_) place = {place.block, 0, {}, {}};
   Fetch& fetch = fetches_.try_emplace(place.block, Fetch{.since = environment_.executor.Now()}).first->second;
-  oldest_first_.emplace(fetch.since, place.block);
+  oldest_first_.emplace(fetch.renewed, place.block);
   if (sets_.emplace(place, tx_id).second) ++fetch.missing;
   if (is_new) pending_.insert(place);
   if (is_new && is_valid) awaited_.insert(place);
@@ -79,17 +80,38 @@ void BlockFetches::Found(const SetPlace& place) {
     return;
   }
   pending_.erase(place);
-  awaited_.erase(place);
+  if (awaited_.erase(place) > 0) NoteArrival(place.block);
   Fetch& fetch = fetches_.at(place.block);
   ++fetch.found;
   if (--fetch.missing == 0) End(place.block);
+}
+
+void BlockFetches::NoteArrival(std::uint64_t block) {
+  const base::SteadyTime now = environment_.executor.Now();
+  arrivals_.erase(arrivals_.lower_bound(block), arrivals_.end());
+  arrivals_.emplace(block, now);
+  while (now - arrivals_.begin()->second > patience_) arrivals_.erase(arrivals_.begin());
+}
+
+base::SteadyTime BlockFetches::LastArrival(std::uint64_t end) const {
+  const auto later = arrivals_.lower_bound(end);
+  return later == arrivals_.begin() ? base::SteadyTime::min() : std::prev(later)->second;
+}
+
+// A set that has waited behind those of earlier blocks is not lost.
+void BlockFetches::RenewOrEnd(std::uint64_t block) {
+  Fetch& fetch = fetches_.at(block);
+  const base::SteadyTime arrival = LastArrival(block + 1);
+  if (arrival <= fetch.renewed) return End(block);
+  oldest_first_.erase({std::exchange(fetch.renewed, arrival), block});
+  oldest_first_.emplace(arrival, block);
 }
 
 void BlockFetches::SetTimer() {
   if (oldest_first_.empty()) return timer_.Reset();
   const auto left = [this] { return oldest_first_.begin()->first + patience_ - environment_.executor.Now(); };
   timer_ = environment_.executor.After(std::max(left(), base::Duration::zero()), [this, left] {
-    while (!oldest_first_.empty() && left() <= base::Duration::zero()) End(oldest_first_.begin()->second);
+    while (!oldest_first_.empty() && left() <= base::Duration::zero()) RenewOrEnd(oldest_first_.begin()->second);
     const auto timed_out = timed_out_;  // The callback may destroy this object.
     SetTimer();
     timed_out();
@@ -98,7 +120,7 @@ void BlockFetches::SetTimer() {
 
 void BlockFetches::End(std::uint64_t block) {
   const Fetch fetch = fetches_.extract(block).mapped();
-  oldest_first_.erase({fetch.since, block});
+  oldest_first_.erase({fetch.renewed, block});
   durations_.Observe(environment_.executor.Now() - fetch.since);
   if (fetch.missing == 0) return;
   std::string sets;

@@ -19,7 +19,8 @@ namespace grapevine::privatedata {
 
 // A block's sets belong to its fetch until they are here, or `patience` is over. What comes later is reconciled. The
 // sets of new blocks are pending: listeners of private data wait for them. Those of valid transactions are also
-// awaited: their block is not shown. One executor.
+// awaited: their block is not shown. The time begins anew when an awaited set of the block, or of an earlier one,
+// arrives. One executor.
 class BlockFetches {
  public:
   // One entry without a chaincode stands for all further sets of a block, until its time is over.
@@ -43,6 +44,8 @@ class BlockFetches {
   bool Has(const SetPlace& place) const { return sets_.contains(place); }
   bool empty() const { return sets_.empty(); }
   bool IsPending(std::uint64_t block) const;
+  // Returns when an awaited set of a block below `end` has last arrived. Times older than `patience` may be forgotten.
+  base::SteadyTime LastArrival(std::uint64_t end) const;
   // Returns the first awaited set of these transactions, both included, or null. Without `collection` any one counts.
   const SetPlace* FindAwaited(const state::Version& first, const state::Version& last,
                               const CollectionName* collection = nullptr) const;
@@ -50,13 +53,16 @@ class BlockFetches {
  private:
   struct Fetch {
     base::SteadyTime since;
+    base::SteadyTime renewed = since;  // This is its time in oldest_first_.
     std::size_t missing = 0;
     std::size_t found = 0;
   };
 
   void Add(SetPlace place, const std::string& tx_id, bool is_new, bool is_valid);
   void End(std::uint64_t block);
+  void NoteArrival(std::uint64_t block);
   void SetTimer();
+  void RenewOrEnd(std::uint64_t block);
 
   base::Environment environment_;
   std::string channel_;
@@ -66,7 +72,8 @@ class BlockFetches {
   base::Histogram& durations_;
   std::map<std::uint64_t, Fetch> fetches_;  // by block
   std::set<std::pair<base::SteadyTime, std::uint64_t>> oldest_first_;
-  std::map<SetPlace, std::string> sets_;  // with the ids of their transactions
+  std::map<SetPlace, std::string> sets_;                // with the ids of their transactions
+  std::map<std::uint64_t, base::SteadyTime> arrivals_;  // Later blocks have later times.
   std::set<SetPlace> pending_;
   std::set<SetPlace> awaited_;
   std::vector<SetPlace> overdue_;

@@ -20,6 +20,11 @@ bool PrivateData::IsAwaited(std::uint64_t first, std::uint64_t end) const {
                         collector_->fetches().FindAwaited({first, 0}, {end - 1, UINT64_MAX}) != nullptr);
 }
 
+base::SteadyTime PrivateData::WaitEnd(std::uint64_t end, base::SteadyTime since) const {
+  if (collector_ && !config_.waits_one_round) since = std::max(since, collector_->fetches().LastArrival(end));
+  return since + block_wait();
+}
+
 bool PrivateData::IsPending(std::uint64_t block) const {
   return collector_ && (gathered_to() <= block || collector_->fetches().IsPending(block));
 }

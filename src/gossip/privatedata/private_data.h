@@ -114,11 +114,13 @@ class PrivateData {
   bool has_slow_pushes() const { return distributor_.is_slow(); }
 
   // Returns whether applications should not see these validated blocks yet: the store is about to process one, or a
-  // valid transaction's set is being fetched. `end` is excluded. A block waits for block_wait() at most.
+  // valid transaction's set is being fetched. `end` is excluded. WaitEnd limits the wait.
   bool IsAwaited(std::uint64_t first, std::uint64_t end) const;
   base::Duration block_wait() const {
     return config_.waits_one_round ? std::min(kMaxWait, listener_wait()) : config_.pull_time;
   }
+  // Returns until when the blocks below `end` wait, if the last was validated at `since`. Arriving data prolongs that.
+  base::SteadyTime WaitEnd(std::uint64_t end, base::SteadyTime since) const;
   // Returns the oldest set that is awaited, or null. It is valid until the end of the event.
   const SetPlace* FindAwaited() const {
     return collector_ ? collector_->fetches().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;

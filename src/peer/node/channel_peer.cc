@@ -123,7 +123,7 @@ void ChannelPeer::OpenPrivateData() {
       setup_.name, config_.private_data, config_.private_data_limits);
   if (!follower_) return;
   follower_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
-                       private_data_->block_wait());
+                       std::bind_front(&privatedata::PrivateData::WaitEnd, private_data_.get()));
   private_data_->Observe([this] { follower_->AwaitedChanged(); }).Detach();
   agreement_->YieldWhile([this] { return private_data_->has_slow_pushes(); });
 }

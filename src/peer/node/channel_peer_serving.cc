@@ -91,7 +91,11 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
   // Blocks after the chain's end do not count, because under load some set is always being fetched.
   facts.fetches_private_data = facts.is_new_ledger && follower_ && private_data_ &&
                                private_data_->HasUnasked(std::min(follower_->shown().height, heights_->end()));
-  if (facts.awaits_private_data && facts.is_new_ledger) facts.progress.judged = follower_->shown().height;
+  if (facts.awaits_private_data && !serving_rule_->has_served()) {
+    // After a restart, data that no sibling has either must not keep the organisation's peers unready.
+    const std::uint64_t shown = follower_->shown().height;
+    if (facts.is_new_ledger || peers.serving_sibling > shown) facts.progress.judged = shown;
+  }
   // A peer without an external endpoint never meets other organisations.
   if (!serving_rule_->has_served() && !config_.listing.endpoint.empty()) {
     facts.unknown_organizations = FindUnknownOrganizations(parts_.gossip, setup_);

@@ -76,6 +76,21 @@ TEST(LatePrivateData, ARestartBeginsTheWaitAnewUnlessTheThresholdHasEndedIt) {
   EXPECT_TRUE(node.HasAnswer(late_listener));
 }
 
+TEST(LatePrivateData, OnlyDataOfEarlierBlocksProlongsAWait) {
+  LateDataNode node(20s);
+  const std::string lost = node.Store(node.blocks.Invoke({ServingNode::PrivateWrite("lost")}))[0];
+  const std::string later = node.Store(node.blocks.Invoke({ServingNode::PrivateWrite("43")}))[0];
+  const auto status = node.CommitStatus(lost, node.user);
+  node.RunFor(15s);
+  auto& holder = node.AddPeer(node.own, node.own.nodes[1]);
+  node.Send(holder, testing::PushOf(node.ids[0], "42"));
+  node.RunFor(15s);
+  node.Send(holder, testing::PushOf(later, "43"));
+  EXPECT_FALSE(node.HasAnswer(status));
+  node.RunFor(7s);
+  EXPECT_TRUE(node.HasAnswer(status));
+}
+
 TEST(LatePrivateData, WithoutAThresholdOnlyListenersWaitForFiveSeconds) {
   LateDataNode node(0s);
   const auto listener = node.Listen(node.block);

@@ -95,6 +95,24 @@ TEST_F(ServingRuleTest, ARestartWaitsForTheChainsEndWhileBlocksArrive) {
   EXPECT_EQ(After(30s), "serving");
 }
 
+TEST_F(ServingRuleTest, ARestartAsksAgainAtTheEndThatItWasTold) {
+  facts_.is_new_ledger = false;
+  chain_ = 130;
+  After(29s, [&] { Reach(facts_.stored + 1); });
+  chain_ = 230;
+  Reach(130);
+  EXPECT_EQ(After(2s), "catchingUp");
+  Reach(230);
+  EXPECT_EQ(After(1s), "serving");
+}
+
+TEST_F(ServingRuleTest, TwoPeersThatLoseTheOrderersDoNotKeepEachOtherReady) {
+  ASSERT_EQ(After(2s), "serving");
+  LoseOrderers();
+  peers_ = {.greatest = 160, .second_greatest = 100, .serving_sibling = 160};
+  EXPECT_EQ(After(45s), "stalled");
+}
+
 TEST_F(ServingRuleTest, OnlyAServingSiblingThatIsFarAheadKeepsTheEndpointHidden) {
   chain_ = peers_.serving_sibling = 1000;
   After(1min);

@@ -83,13 +83,17 @@ void ChainHeights::UpdateEnd(std::uint64_t stored, const PeerHeights& peers) {
   if (!has_stored_end_ && stored >= orderers_) AskIfDue();
 }
 
-// A sibling's claim needs a second witness. It counts alone only if there is no other peer, and no orderer answers.
+// A sibling's claim needs a second witness. While no orderer answers, it counts alone if there is no other peer.
+// It also does if this peer has lost the orderers, because the peers at its own height may have lost them too.
 void ChainHeights::UpdateSibling(std::uint64_t stored, std::uint64_t validated, const PeerHeights& peers) {
   const base::SteadyTime now = executor_.Now();
   const std::uint64_t confirmed = std::max({stored, orderers_, peers.second_greatest});
-  if (std::min(doubted_.height, peers.serving_sibling) <= confirmed) doubted_ = {peers.serving_sibling, now};
+  if (std::min(doubted_.height, peers.serving_sibling) <= confirmed) {
+    doubted_ = {peers.serving_sibling, now};
+    is_refuted_ = false;
+  }
   if (now - doubted_.since >= kClaimPatience) AskIfDue();
-  const bool is_only_witness = peers.second_greatest == 0 && !failure_.empty();
+  const bool is_only_witness = !failure_.empty() && (peers.second_greatest == 0 || (orderers_ > 0 && !is_refuted_));
   sibling_ = is_only_witness ? peers.serving_sibling : std::min(peers.serving_sibling, confirmed);
 
   // The sibling that was ahead may have gone, or been refuted.
@@ -113,6 +117,7 @@ void ChainHeights::AskIfDue() {
       return;
     }
     orderers_ = *height;
+    is_refuted_ = orderers_ < doubted_.height;
     answered_ = now;
     next_query_ = now + kAnswerLifetime;
     failure_.clear();

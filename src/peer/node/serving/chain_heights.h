@@ -86,6 +86,7 @@ class ChainHeights {
   base::SteadyTime next_query_{};
   std::uint64_t sibling_ = 0;
   Sighting doubted_;             // a sibling's claim that nothing else confirms
+  bool is_refuted_ = false;      // The orderers have answered with less than that claim.
   std::deque<Sighting> lacked_;  // the siblings' heights above this peer's, in rising order
   base::Handle query_;
 };

@@ -59,7 +59,7 @@ ServingStatus ServingRule::FindStartingState(base::SteadyTime now, const Serving
     return {ServingState::kCatchingUp, "it is not known yet whether others have more blocks"};
   }
   if (validated < end) return {ServingState::kConnecting, DescribeHeights(facts)};
-  if (needs_end && !heights_.has_stored_end() && (facts.is_new_ledger || end == 0)) {
+  if (needs_end && !heights_.has_stored_end()) {
     return {ServingState::kConnecting, fmt::format("no orderer or serving peer has told the chain's height{}{}",
                                                    heights_.failure().empty() ? "" : "; ", heights_.failure())};
   }
@@ -79,7 +79,7 @@ bool ServingRule::IsSettled(base::SteadyTime now, const ServingFacts& facts) con
 std::string ServingRule::DescribeHeights(const ServingFacts& facts) const {
   return fmt::format("{} of {} blocks are validated{}", facts.progress.judged,
                      std::max({facts.stored, heights_.end(), heights_.sibling()}),
-                     facts.awaits_private_data && facts.is_new_ledger ? " with their private data" : "");
+                     facts.awaits_private_data && !has_served_ ? " with their private data" : "");
 }
 
 }  // namespace grapevine::node
