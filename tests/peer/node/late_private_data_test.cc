@@ -105,13 +105,22 @@ TEST(LatePrivateData, WithoutAThresholdOnlyListenersWaitForFiveSeconds) {
 TEST(LatePrivateData, ANewLedgerBecomesReadyAlthoughEachNewBlockLacksData) {
   LateDataNode node(0s);
   node.channel().SetDeclaredOrderers({{.endpoint = "absent:7050", .tls_authorities = {}}});
-  channel::GossipService& silent = node.AddPeer(node.own, node.own.nodes[1]).gossip.value();
-  silent.JoinChannel(kChannel, {.organizations = {"Org1MSP"}, .anchor_peers = {{node.host.endpoint(), "Org1MSP"}}});
-  silent.UpdateLedgerHeight(kChannel, node.height());
-  for (int i = 0; i < 20; ++i) {
-    node.RunFor(2s);
-    node.Store(node.blocks.Invoke({ServingNode::PrivateWrite("lost")}));
-    silent.UpdateLedgerHeight(kChannel, node.height());
+  channel::GossipService& sibling = node.AddPeer(node.own, node.own.nodes[1]).gossip.value();
+  sibling.JoinChannel(kChannel, {.organizations = {"Org1MSP"}, .anchor_peers = {{node.host.endpoint(), "Org1MSP"}}});
+  sibling.UpdateLedgerHeight(kChannel, node.height());
+  const auto refuse_slowly = [&](const comm::ReceivedMessagePtr& request) {
+    const auto refusal = wire::NewMessage(wire::PrivateDataResponse(), kChannel, request->message().nonce);
+    node.host.executor()
+        .After(800ms, [request, refusal] { request->Respond(wire::UnsignedEnvelope(refusal)); })
+        .Detach();
+  };
+  const base::Handle requests = sibling.dispatcher().Register<wire::PrivateDataRequest>(kChannel, refuse_slowly);
+  for (int i = 0; i < 60; ++i) {
+    node.RunFor(500ms);
+    testnet::Invocation invalid = ServingNode::PrivateWrite("lost");
+    invalid.chaincode = "undefined";
+    node.Store(node.blocks.Invoke({invalid}));
+    sibling.UpdateLedgerHeight(kChannel, node.height());
   }
   EXPECT_TRUE(node.channel().private_data()->HasUnasked(node.channel().follower()->shown().height));
   EXPECT_EQ(node.channel().serving().state, ServingState::kServing) << node.channel().serving().reason;

@@ -147,6 +147,33 @@ TEST_F(ReadyPeerTest, APeerIsReadyOnlyWhileTheConfigurationAdmitsIt) {
   EXPECT_TRUE(IsReadyAfter(3s));
 }
 
+TEST(RevokedPeer, StopsServingAtTheConfigurationBlockThatRevokesItsOwnCertificate) {
+  ServingNode node;
+  const ServingStatus& serving = node.channel().serving();
+  ASSERT_TRUE(node.RunUntil([&] { return serving.state == ServingState::kServing; })) << serving.reason;
+  const auto revoke = [&](const testnet::Member& member) {
+    const std::string list =
+        testnet::IssueRevocationList(node.own.ca.issuer, {member.serial}, node.network.config().not_before);
+    node.Store(node.blocks.NextConfig(
+        {{.group = {"Application", "Org1MSP"}, .key = "MSP", .value = testnet::MspValue(node.own, {list})}}));
+    node.RunFor(3s);
+  };
+  revoke(node.own.users[1]);
+  EXPECT_EQ(serving.state, ServingState::kServing);
+  revoke(node.own.nodes[0]);
+  EXPECT_EQ(serving.state, ServingState::kStalled);
+  EXPECT_THAT(serving.reason, ::testing::HasSubstr("configuration 2 does not admit this peer"));
+}
+
+TEST_F(ReadyPeerTest, AChannelThatIsJoinedAgainRepeatsTheWaitsOfAStart) {
+  ASSERT_TRUE(IsReadyAfter(1min));
+  peer_.node()->LeaveChannel("a");
+  ASSERT_FALSE(IsReadyAfter(2s));
+  Join("a");
+  EXPECT_FALSE(IsReadyAfter(3s));
+  EXPECT_TRUE(IsReadyAfter(1min));
+}
+
 TEST_F(ReadyPeerTest, LoadMakesNoPeerUnready) {
   ASSERT_TRUE(IsReadyAfter(1min));
   FollowerOf("a").HoldAt(1);
