@@ -442,6 +442,14 @@ TEST_F(ElectorTest, AFewThatLieKeepNobodyFromLeading) {
   EXPECT_EQ(TakeLog(), (Log{"6000 proposal", "6500 gained", "6500 declaration", "11500 declaration"}));
 }
 
+TEST_F(ElectorTest, APeerFarBehindExactlyHalfOfItsViewDoesNotPropose) {
+  Add(7, 1000);
+  Add(8, 1);
+  StartFollowing(6);
+  RunTo(12s);
+  EXPECT_EQ(TakeLog(), Log{});
+}
+
 // What the leader that is gone had does not count.
 TEST_F(ElectorTest, TheLedgerOfALeaderThatIsGoneDoesNotCount) {
   Add(7, 1000);

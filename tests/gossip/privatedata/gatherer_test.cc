@@ -415,6 +415,18 @@ TEST_F(GathererTest, WhoIsAdmittedLaterGetsWhatIsOlder) {
   EXPECT_EQ(gathered.missing.front().organizations, (std::vector<std::string>{kOrg2, kOrg1}));
 }
 
+TEST_F(GathererTest, AnAdmissionCountsWhenAnotherTransactionFollowsInItsBlock) {
+  Define(ConfigsFor({kOrg2}, kCollection));
+  chain_.AddUnsigned({testing::TransactionWith("tx", "price")});
+  ASSERT_TRUE(Gather().missing.empty());
+  const std::string package = ConfigsFor({kOrg1, kOrg2}, kCollection);
+  const std::string key = "namespaces/fields/" + std::string(kChaincode) + "/Collections";
+  chain_.Define(kChaincode, chain_.height(), package);
+  chain_.AddUnsigned({PrivateTransaction("upgrade", {}, {}, {{"_lifecycle", key, package}}),
+                      PrivateTransaction("later", {}, {}, {{"other", "key", "value"}})});
+  EXPECT_EQ(Gather().missing.size(), 1U);
+}
+
 TEST_F(GathererTest, WhatHasExpiredIsGoneForGood) {
   Define(ConfigsFor({kOrg1}, kCollection, 2));
   Push("tx1", PrivateSet("secret"));

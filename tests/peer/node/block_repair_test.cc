@@ -79,6 +79,25 @@ TEST_F(DamagedLedger, AloneThePeerNamesTheBlockUntilAnOrdererSendsTheRightOne) {
   ExpectRepaired(1);
 }
 
+TEST_F(DamagedLedger, APeerAtTheSameHeightSuppliesTheLastBlock) {
+  Start(2, {}, 3);
+  network_->orderer(0).Behave({.withholds_from = 0});
+  ZeroBlocks(network_->chain_height() - 1, network_->chain_height());
+  ExpectRepaired(1);
+}
+
+TEST_F(DamagedLedger, AFileThatCannotBeRepairedDoesNotHoldUpALaterOne) {
+  Start(1, {.file_kilobytes = 4, .scrub_interval = {}});
+  network_->orderer(0).Behave({.lies = {{5, network_->chain().ForgedBlock(5)}}});
+  for (const std::uint64_t number : {5U, 25U}) {
+    ZeroBlocks(number, number + 1);
+    ASSERT_FALSE(reader().Read(number));
+  }
+  network_->RunFor(20s);
+  EXPECT_FALSE(reader().Read(5));
+  EXPECT_TRUE(reader().Read(25));
+}
+
 TEST_F(DamagedLedger, APeersCopyWithAWrongSignatureIsRefused) {
   Start(2);
   network_->orderer(0).Behave({.withholds_from = 0});

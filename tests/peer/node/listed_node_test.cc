@@ -6,6 +6,7 @@
 #include "node/applications/gossip_members.h"
 #include "node/given_channel.h"
 #include "node/node.h"
+#include "node/serving/chain_heights.h"
 #include "simulation/orderer_dialer.h"
 #include "simulation/simulated_crypto.h"
 #include "simulation/world.h"
@@ -159,6 +160,28 @@ TEST_F(ListedNodeTest, AWithdrawnPeerKeepsItsMembersAndReturns) {
   EXPECT_FALSE(world_.scheduler().RunUntil([&] { return own_.node->gossip().PeersOfChannel(kChannel).empty(); }, 2min));
   follower.SetDispute({});
   EXPECT_TRUE(world_.scheduler().RunUntil([&] { return HeightSeen() == 10; }, 2s));
+}
+
+TEST_F(ListedNodeTest, APeerThatIsAlwaysListedIsNotWithdrawn) {
+  Start(own_, {.endpoint = own_.host.endpoint(), .always = true}, &own_.state);
+  Start(foreign_, {.endpoint = foreign_.host.endpoint(), .always = true}, nullptr);
+  ASSERT_TRUE(Sees(10));
+  ChannelPeer& joined = *own_.node->FindChannel(kChannel);
+  joined.follower()->SetDispute("others differ", 5);
+  EXPECT_FALSE(world_.scheduler().RunUntil([&] { return HeightSeen() == 0; }, 10s));
+  EXPECT_EQ(joined.serving().state, ServingState::kDisputed);
+}
+
+TEST_F(ListedNodeTest, ASiblingCountsAsServingOnlyIfItHasChaincodes) {
+  Machine sibling(*this, "Org1MSP", "sibling");
+  Store(sibling, 10);
+  Start(own_, {}, nullptr);
+  Start(sibling, {}, nullptr);
+  const auto heights = [&] { return FindPeerHeights(own_.node->gossip(), kChannel); };
+  ASSERT_TRUE(world_.scheduler().RunUntil([&] { return heights().sibling == 10; }, 1min));
+  EXPECT_EQ(heights().serving_sibling, 0U);
+  sibling.node->gossip().UpdateChaincodes(kChannel, {{.name = "_lifecycle", .version = "1", .metadata = {}}});
+  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return heights().serving_sibling == 10; }, 1min));
 }
 
 TEST_F(ListedNodeTest, ApplicationsHearOfItTogetherWithTheSignedMessageThatSaysWhereItIs) {

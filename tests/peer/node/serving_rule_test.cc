@@ -155,6 +155,15 @@ TEST_F(ServingRuleTest, APeerMustKeepUpWithItsSiblingInTimeAndNotInBlocks) {
   EXPECT_EQ(queries_, 1);
 }
 
+TEST_F(ServingRuleTest, OrderersThatReturnRefuteASiblingsClaim) {
+  ASSERT_EQ(After(2s), "serving");
+  LoseOrderers();
+  peers_.serving_sibling = 5000;
+  ASSERT_EQ(After(1min), "stalled");
+  chain_ = 100;
+  EXPECT_EQ(After(15s), "serving");
+}
+
 TEST_F(ServingRuleTest, OneClaimCountsOnlyIfNothingContradictsIt) {
   peers_.serving_sibling = peers_.most_established = UINT64_MAX;
   EXPECT_EQ(After(2min), "serving");
