@@ -15,6 +15,11 @@ namespace grapevine::follower {
 
 namespace {
 
+void AddSignersOfRule(const common::SignaturePolicy& rule, std::set<int>& signers) {
+  if (!rule.has_n_out_of()) signers.insert(rule.signed_by());
+  for (const common::SignaturePolicy& part : rule.n_out_of().rules()) AddSignersOfRule(part, signers);
+}
+
 // Lists what each collection of a stored definition grants. A member policy admits any one of its principals.
 std::set<std::pair<std::string, std::string>> GrantsOfCollections(base::ByteView state_data) {
   constexpr std::uint32_t kPackageField = 2;
@@ -25,7 +30,11 @@ std::set<std::pair<std::string, std::string>> GrantsOfCollections(base::ByteView
     const protos::StaticCollectionConfig& collection = config.static_collection_config();
     if (!collection.member_only_read()) grants.emplace(collection.name(), "all read");
     if (!collection.member_only_write()) grants.emplace(collection.name(), "all write");
-    for (const auto& principal : collection.member_orgs_policy().signature_policy().identities()) {
+    const auto& policy = collection.member_orgs_policy().signature_policy();
+    std::set<int> signers;
+    AddSignersOfRule(policy.rule(), signers);
+    for (int index = 0; const auto& principal : policy.identities()) {
+      if (signers.contains(index++)) grants.emplace(collection.name(), "signer " + principal.SerializeAsString());
       grants.emplace(collection.name(), "member " + principal.SerializeAsString());
     }
   }
@@ -41,7 +50,12 @@ bool RevokesCollectionAccess(const state::UpdateBatch& updates, const state::Sta
     if (!write.first.ends_with("/Collections")) return false;
     const auto old = earlier.Get(validation::kLifecycleNamespace, write.first);
     if (!old) return true;
-    return *old && !std::ranges::includes(GrantsOfCollections(write.second.value), GrantsOfCollections((*old)->value));
+    if (*old)
+      return !std::ranges::includes(GrantsOfCollections(write.second.value), GrantsOfCollections((*old)->value));
+    // A first definition may replace collections of the legacy lifecycle.
+    const std::string path(write.first.substr(0, write.first.rfind('/')));
+    const auto legacy = earlier.Get("lscc", path.substr(path.rfind('/') + 1) + "~collection");
+    return !legacy || legacy->has_value();
   });
 }
 

@@ -58,7 +58,8 @@ class PrivateData::ReadWait {
   }
   void Check() {
     if (!alive_.expired()) {
-      const bool is_overdue = data_.environment_.executor.Now() >= deadline_;
+      const bool is_overdue =
+          data_.environment_.executor.Now() >= std::max(deadline_, data_.WaitEnd(block_ + 1, base::SteadyTime::min()));
       if (data_.gathered_to() > block_) return is_overdue ? End({}) : CheckLater();
       if (!is_overdue && data_.reader_.IsOpen() && !data_.health().is_failing()) return CheckLater();
     }

@@ -94,7 +94,7 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
   if (facts.awaits_private_data && !serving_rule_->has_served()) {
     // After a restart, data that no sibling has either must not keep the organisation's peers unready.
     const std::uint64_t shown = follower_->shown().height;
-    if (facts.is_new_ledger || peers.serving_sibling > shown) facts.progress.judged = shown;
+    if (facts.is_new_ledger || shown < std::min(peers.serving_sibling, heights_->end())) facts.progress.judged = shown;
   }
   // A peer without an external endpoint never meets other organisations.
   if (!serving_rule_->has_served() && !config_.listing.endpoint.empty()) {

@@ -84,8 +84,9 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
         return;
       }
       const std::string last = last_error_ ? last_error_->message : "no answer";
+      const bool is_silent = !last_error_ || last_error_->code == ErrorCode::kTimeout;
       Finish(
-          base::WithCause(last_error_ ? base::ErrorCause::kNone : base::ErrorCause::kSilentServer,
+          base::WithCause(is_silent ? base::ErrorCause::kSilentServer : base::ErrorCause::kNone,
                           base::Fail(ErrorCode::kTimeout, "dial {}: time is over; last failure: {}", endpoint_, last)));
     });
   }

@@ -106,11 +106,23 @@ TEST_F(ServingRuleTest, ARestartAsksAgainAtTheEndThatItWasTold) {
   EXPECT_EQ(After(1s), "serving");
 }
 
+TEST_F(ServingRuleTest, ASteadyLagOnlyDelaysARestart) {
+  facts_.is_new_ledger = false;
+  const auto grow = [&] {
+    Reach(facts_.stored + 1);
+    chain_ = facts_.stored + 30;
+  };
+  EXPECT_NE(After(50s, grow), "serving");
+  EXPECT_EQ(After(1min, grow), "serving");
+}
+
 TEST_F(ServingRuleTest, TwoPeersThatLoseTheOrderersDoNotKeepEachOtherReady) {
   ASSERT_EQ(After(2s), "serving");
   LoseOrderers();
   peers_ = {.greatest = 160, .second_greatest = 100, .serving_sibling = 160};
   EXPECT_EQ(After(45s), "stalled");
+  peers_.half_of_others = 100;
+  EXPECT_EQ(After(1s), "serving") << "another organisation contradicts the sibling";
 }
 
 TEST_F(ServingRuleTest, OnlyAServingSiblingThatIsFarAheadKeepsTheEndpointHidden) {

@@ -62,7 +62,15 @@ void HeldPrivateBlocks::Look(std::uint64_t id) {
   Reading& reading = readings_.at(id);
   // The wait for the peer's own store has no time limit: the block would lack data that is here.
   if (reading.busy || data_.gathered_to() <= reading.block) return;
-  if (data_.IsPending(reading.block) && !reading.late) return;
+  if (data_.IsPending(reading.block)) {
+    if (!reading.late) return;
+    // Data that is still arriving prolongs the wait.
+    const base::SteadyTime now = environment_.executor.Now();
+    if (const base::SteadyTime end = data_.WaitEnd(reading.block + 1, base::SteadyTime::min()); now < end) {
+      reading.timer = environment_.executor.After(end - now, [this, id] { Look(id); });
+      return;
+    }
+  }
   reading.busy = true;
   reading.job = environment_.workers.Run(
       base::WorkKind::kQuery,

@@ -84,7 +84,8 @@ void ChainHeights::UpdateEnd(std::uint64_t stored, const PeerHeights& peers) {
 }
 
 // A sibling's claim needs a second witness. While no orderer answers, it counts alone if there is no other peer.
-// It also does if this peer has lost the orderers, because the peers at its own height may have lost them too.
+// It also does if this peer has lost the orderers and sees only siblings, because those at its own height may have lost
+// them too.
 void ChainHeights::UpdateSibling(std::uint64_t stored, std::uint64_t validated, const PeerHeights& peers) {
   const base::SteadyTime now = executor_.Now();
   const std::uint64_t confirmed = std::max({stored, orderers_, peers.second_greatest});
@@ -93,7 +94,8 @@ void ChainHeights::UpdateSibling(std::uint64_t stored, std::uint64_t validated, 
     is_refuted_ = false;
   }
   if (now - doubted_.since >= kClaimPatience) AskIfDue();
-  const bool is_only_witness = !failure_.empty() && (peers.second_greatest == 0 || (orderers_ > 0 && !is_refuted_));
+  const bool has_lost_source = orderers_ > 0 && !is_refuted_ && peers.half_of_others == 0;
+  const bool is_only_witness = !failure_.empty() && (peers.second_greatest == 0 || has_lost_source);
   sibling_ = is_only_witness ? peers.serving_sibling : std::min(peers.serving_sibling, confirmed);
 
   // The sibling that was ahead may have gone, or been refuted.
@@ -116,6 +118,8 @@ void ChainHeights::AskIfDue() {
       next_query_ = now + base::DoublingPause(failures_++, kFirstHeightRetry, kAnswerLifetime);
       return;
     }
+    const std::uint64_t growth = *height - std::min(*height, orderers_);
+    is_gaining_ = orderers_ == 0 || growth < std::exchange(growth_, growth);
     orderers_ = *height;
     is_refuted_ = orderers_ < doubted_.height;
     answered_ = now;

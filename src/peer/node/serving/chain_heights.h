@@ -54,6 +54,8 @@ class ChainHeights {
   std::uint64_t end() const { return end_; }
   // Returns whether this peer has stored a recent end(), which then no longer changes.
   bool has_stored_end() const { return has_stored_end_; }
+  // Returns false if the chain has grown no less during the last round of catching up than during the one before.
+  bool is_gaining() const { return is_gaining_; }
   // Returns the orderers' last answer, or 0.
   std::uint64_t orderers() const { return orderers_; }
   // Returns why the last query has failed. It is empty if it has not.
@@ -81,6 +83,8 @@ class ChainHeights {
   bool has_stored_end_ = false;
   std::uint64_t orderers_ = 0;
   base::SteadyTime answered_{};
+  std::uint64_t growth_ = UINT64_MAX;
+  bool is_gaining_ = true;
   std::string failure_;
   std::uint64_t failures_ = 0;
   base::SteadyTime next_query_{};

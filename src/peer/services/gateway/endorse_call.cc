@@ -201,10 +201,11 @@ void EndorseCall::FindOthers(bool is_guess) {
 
 // The policy may only seem impossible, because gossip has not shown this peer the other organisations.
 void EndorseCall::GoOnWithoutPlan(const std::string& reason) {
-  const std::string& own = context_.identity.msp->id();
+  std::set<std::string> seen = {context_.identity.msp->id()};
+  for (const RankedPeer& peer : endorsers_) seen.insert(peer.member->organization);
+  // Organisations appear one by one, so a call that has begun to wait goes on after the first.
   const bool is_alone =
-      config_->application_organizations().size() > 1 &&
-      std::ranges::all_of(endorsers_, [&](const RankedPeer& peer) { return peer.member->organization == own; });
+      seen.size() < config_->application_organizations().size() && (seen.size() == 1 || has_awaited_members_);
   base::Executor& executor = context_.environment.executor;
   if (!is_alone) {
     Guess(StatusCode::kFailedPrecondition, reason);
@@ -214,11 +215,12 @@ void EndorseCall::GoOnWithoutPlan(const std::string& reason) {
         reason + "; this peer sees no other organisation: `grapevine node status` says whether it is hidden from them");
   } else if (elapsed() < kMaxWaitForMembers &&
              call_.deadline().value_or(base::SteadyTime::max()) > executor.Now() + 2 * kMembersInterval) {
+    has_awaited_members_ = true;
     search_ = executor.After(kMembersInterval, [this] { FindOthersWhenCurrent(); });
     return;
   } else {
     Guess(StatusCode::kUnavailable,
-          reason + "; this peer has just started and sees no other organisation yet: try again");
+          reason + "; this peer has just started and does not see the other organisations yet: try again");
   }
   FindOthers(/*is_guess=*/true);
 }

@@ -78,6 +78,7 @@ class EndorseCall final : public GatewayTask {
   ProposalRequest request_;
   base::SteadyTime began_ = context_.environment.executor.Now();
   bool can_pass_on_ = false;
+  bool has_awaited_members_ = false;
   bool was_rejected_here_ = false;               // This peer or its chaincode has rejected the proposal.
   std::optional<std::uint64_t> current_height_;  // the channel's when the call began
   std::shared_ptr<const ChannelPeers> members_;

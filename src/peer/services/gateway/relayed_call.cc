@@ -161,6 +161,7 @@ void RelayedCall::AskOrderers() {
 
 void RelayedCall::AvoidOrderers(base::Duration at_least) {
   const base::SteadyTime now = context_.environment.executor.Now();
+  channel_->orderer_probe.Reset();
   channel_->orderers_avoided_until = now + kOrderersAvoided;
   channel_->next_orderer_probe = std::max(channel_->next_orderer_probe, now + at_least);
 }
