@@ -33,10 +33,11 @@ void BlockMeter::Mark() {
 void BlockMeter::Come(const std::string& channel, MachineIndex peer, Follower& follower) {
   const base::SteadyTime now = stage_.Now();
   follower.reachable = true;
-  const std::uint64_t had =
-      std::exchange(follower.height,
-                    std::max<std::uint64_t>(1, stage_.machines()[peer].peer->height(channel)));  // it is given block 0
-  if (follower.height < had) {
+  const std::uint64_t had = std::max({follower.height, follower.unopened, std::uint64_t{1}});  // It is given block 0.
+  const std::uint64_t height = stage_.machines()[peer].peer->height(channel);
+  follower.height = std::max<std::uint64_t>(1, height);
+  follower.unopened = height == 0 ? had : 0;
+  if (height > 0 && height < had) {
     lost_.value += static_cast<std::int64_t>(had - follower.height);
     lost_.where = stage_.machines()[peer].name;
   }
@@ -45,6 +46,23 @@ void BlockMeter::Come(const std::string& channel, MachineIndex peer, Follower& f
   follower.wanted = stage_.HeightOf(channel);
   follower.current_since.reset();
   if (follower.height >= follower.wanted) follower.current_since = now;
+}
+
+void BlockMeter::Look() {
+  for (auto& [key, follower] : followers_) {
+    if (follower.unopened == 0 || !follower.reachable) continue;
+    const std::uint64_t height = stage_.machines()[key.second].peer->height(key.first);
+    if (height == 0) continue;
+    if (height != follower.height || height < follower.unopened) Come(key.first, key.second, follower);
+    follower.unopened = 0;
+    LookWhetherComplete();
+  }
+}
+
+void BlockMeter::LostVolume(MachineIndex peer) {
+  for (auto& [key, follower] : followers_) {
+    if (key.second == peer) follower.height = follower.unopened = 0;
+  }
 }
 
 void BlockMeter::CheckChain(const std::string& channel, MachineIndex peer) {

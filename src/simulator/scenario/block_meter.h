@@ -23,6 +23,8 @@ class BlockMeter final : public Meter {
   void Mark();
 
   void Begin() override;
+  void Look() override;
+  void LostVolume(MachineIndex peer) override;
   void AddTo(Figures& figures) const override;
   void Ordered(const std::string& channel, std::uint64_t number, std::size_t bytes) override;
   void Committed(MachineIndex peer, const std::string& channel, std::uint64_t number) override;
@@ -38,6 +40,7 @@ class BlockMeter final : public Meter {
   struct Follower {
     bool reachable = false;
     std::uint64_t height = 0;
+    std::uint64_t unopened = 0;                       // the height that its ledger must have once it is open
     base::SteadyTime came{};                          // since then it is reachable
     base::SteadyTime moved{};                         // when it last got a block, or came
     std::uint64_t wanted = 0;                         // the blocks that there were when it came

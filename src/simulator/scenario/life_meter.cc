@@ -44,7 +44,8 @@ bool LifeMeter::AreModels(MachineIndex one, MachineIndex other) const {
 
 void LifeMeter::Happened(const Event& event) {
   using enum Action;
-  if (Has(std::array{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure, kHostile, kLag, kCrashChaincode},
+  if (Has(std::array{kSlowDisk, kFullDisk, kFailingStores, kSlowProcessor, kWithhold, kConfigure, kHostile, kLag,
+                     kCrashChaincode},
           event.action))
     return;
   const base::SteadyTime until =
