@@ -194,7 +194,7 @@ class FolderHost final : public node::ChannelHost {
     return joined;
   }
 
-  void Detach(const std::string& name, const ledger::Ledger&) override {
+  void Detach(const std::string& name, const std::shared_ptr<ledger::Ledger>&) override {
     if (auto trusted = parts_.tls.SetChannel(name, {}); !trusted) {
       parts_.environment.log.With("channel", name).Error("channel {}: {}", name, trusted.error().message);
     }

@@ -1,6 +1,5 @@
 #include "simulation/node_peer.h"
 
-#include <stdexcept>
 #include <utility>
 
 #include "delivery/orderer_endpoints.h"
@@ -105,8 +104,8 @@ class NodePeer::Storage final : public node::ChannelHost {
     return joined;
   }
 
-  void Detach(const std::string& name, const ledger::Ledger& closed) override {
-    peer_.stopped_heights_[name] = closed.height();
+  void Detach(const std::string& name, const std::shared_ptr<ledger::Ledger>& closed) override {
+    peer_.closed_ledgers_[name] = closed;
   }
 
  private:
@@ -257,7 +256,7 @@ void NodePeer::Destroy() {
   packages_.reset();
   launcher_.reset();
   assembly_.reset();
-  stopped_heights_.clear();
+  closed_ledgers_.clear();
   index_.reset();
   private_data_.reset();
   dialer_.reset();
@@ -313,7 +312,7 @@ void NodePeer::JoinIfMissing(const std::string& name) {
 void NodePeer::Leave(const std::string& channel) {
   fabric_channels_.erase(channel);
   if (assembly_) (void)assembly_->channels().Leave(channel);  // It fails only if the channel is not joined.
-  stopped_heights_.erase(channel);
+  closed_ledgers_.erase(channel);
   channels_.erase(channel);
 }
 
@@ -347,12 +346,12 @@ bool NodePeer::Leads(const std::string& channel) {
 
 std::uint64_t NodePeer::height(const std::string& channel) const {
   if (const auto* found = assembly_ ? assembly_->channels().FindLedger(channel) : nullptr) return found->height();
-  return stopped_heights_.contains(channel) ? stopped_heights_.at(channel) : 0;
+  return closed_ledgers_.contains(channel) ? closed_ledgers_.at(channel)->height() : 0;
 }
 
 const ledger::Ledger& NodePeer::ledger(const std::string& channel) const {
   if (const auto* found = assembly_ ? assembly_->channels().FindLedger(channel) : nullptr) return *found;
-  throw std::out_of_range(name() + " has no open ledger of " + channel);
+  return *closed_ledgers_.at(channel);
 }
 
 }  // namespace grapevine::simulation

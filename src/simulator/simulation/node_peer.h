@@ -122,7 +122,7 @@ class NodePeer {
   bool Leads(const std::string& channel);
   // Durable blocks as the ledger says; 0 while it is down.
   std::uint64_t height(const std::string& channel) const;
-  // Call this only while Find returns the channel.
+  // Call this only while the height is above 0.
   const ledger::Ledger& ledger(const std::string& channel) const;
 
   Host& host() { return host_; }
@@ -165,7 +165,7 @@ class NodePeer {
   std::unique_ptr<base::KeyValueIndex> index_;
   std::unique_ptr<base::KeyValueIndex> private_data_;
   std::vector<std::unique_ptr<base::KeyValueIndex>> left_;  // what a stopped node used, until its process has ended
-  std::map<std::string, std::uint64_t> stopped_heights_;
+  std::map<std::string, std::shared_ptr<ledger::Ledger>> closed_ledgers_;  // A stopped channel stays readable.
   std::map<std::string, SimulatedStateFolder> states_;
   std::map<std::string, base::Handle> join_retries_;
   std::unique_ptr<chaincode::Launcher> launcher_;

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -63,8 +64,8 @@ class ChannelHost {
 
   // Adds the stores and the observer of blocks to `setup`, and calls Node::JoinChannel.
   virtual base::Result<void> Attach(Node& node, ChannelSetup setup) = 0;
-  // Ends the trust of TLS in a channel whose ledger is about to be closed.
-  virtual void Detach(const std::string& name, const ledger::Ledger& ledger) = 0;
+  // Ends the trust of TLS in a channel whose ledger is about to be closed. The host may keep that for reading.
+  virtual void Detach(const std::string& name, const std::shared_ptr<ledger::Ledger>& ledger) = 0;
 };
 
 }  // namespace grapevine::node

@@ -324,7 +324,7 @@ Result<void> ChannelSet::Take(const std::string& name, Result<StoredChannel> sto
   Channel& channel = channels_.at(name);
   GRAPEVINE_INVARIANT(channel.ledger == nullptr);
   channel.is_open = true;
-  channel.ledger = std::make_unique<ledger::Ledger>(base::WithLogger(environment_, "blkstorage", name),
+  channel.ledger = std::make_shared<ledger::Ledger>(base::WithLogger(environment_, "blkstorage", name),
                                                     std::move(stored->ledger), ledger_config_);
   ++channel.users;
   return {};
@@ -458,7 +458,7 @@ void ChannelSet::CloseLedger(const std::string& name, State next) {
   channel.config = nullptr;
   if (!std::exchange(channel.is_open, false)) return Settle(name);
   if (crypto_ != nullptr) crypto_->RemoveChannel(name);
-  host_->Detach(name, *channel.ledger);
+  host_->Detach(name, channel.ledger);
   // The ledger may be what is calling, and be writing.
   channel.ledger->Close(lifetime_.Guard([this, name] {
     channels_.at(name).ledger.reset();

@@ -93,7 +93,7 @@ class ChannelSet {
     bool is_leaving = false;                    // set once the disk has the mark
     bool is_open = false;                       // It has a ledger that is not being closed.
     msp::ChannelConfigPtr config;               // by which others are trusted; null when the ledger is closed
-    std::unique_ptr<ledger::Ledger> ledger;     // until nothing is written any more
+    std::shared_ptr<ledger::Ledger> ledger;     // until nothing is written any more
     std::size_t users = 0;                      // users of its folder: jobs, and the ledger
     std::vector<base::Task> waiting;            // until there are none
     mutable std::vector<std::string> warnings;  // about the own certificates, by `config`
