@@ -54,6 +54,7 @@ class NodePeer::Storage final : public node::ChannelHost {
 
   base::Result<node::StoredChannel> OpenLedger(const std::string& name, ledger::ChainStart start,
                                                const ledger::StopAsked& stop_asked) override {
+    peer_.closed_ledgers_.erase(name);  // It holds the lock of the folder.
     auto opened = ledger::OpenLedger(
         peer_.disk_, index_, {FolderOf(name), name, {}, std::move(start), /*keeps_damaged_blocks=*/true}, stop_asked);
     if (!opened) return std::unexpected(opened.error());
