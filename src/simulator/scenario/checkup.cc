@@ -64,6 +64,7 @@ class Checkup {
       SendWrongRequests();
       DamageBlocks();
       PushBlocks();
+      if (!is_over_) DamageBlocks();  // The first repair must have left nothing behind.
     }
     AwaitRest();
   }
@@ -118,14 +119,15 @@ class Checkup {
       if (from != to && stage_.CanDial(from, to)) SendWrongGossip(stage_, channel_, from, to, AnyOf(members_));
     }
     if (!stage_.scenario().has_applications()) return;
-    simulation::Host& host = stage_.world().AddHost("client.checkup");
-    AwaitEnd("wrongAccess", kAccessPause, [&] { return TryClientAccess(stage_, host, channel_, members_.front()); });
+    const MachineIndex peer = members_.front();
+    CheckClientAccess(stage_, channel_, peer, stage_.CanDial(peer, members_.back()) ? members_.back() : peer,
+                      [this](const auto& find) { AwaitEnd("wrongAccess", kAccessPause, find); });
   }
 
-  // Damages the same two blocks at several peers, so that the first source often has no sound copy.
+  // Damages the newest block, and perhaps another, at several peers, so that a source often has no sound copy.
   void DamageBlocks() {
-    const std::uint64_t first = random_.Below(stage_.HeightOf(channel_));
-    const std::uint64_t second = random_.Below(stage_.HeightOf(channel_));
+    const std::uint64_t first = stage_.HeightOf(channel_) - 1;
+    const std::uint64_t second = random_.Chance(1, 2) ? first : random_.Below(stage_.HeightOf(channel_));
     const std::size_t count = 1 + random_.Below(std::min(members_.size(), kMaxDamagedPeers));
     std::map<const simulation::NodePeer*, std::map<std::uint64_t, base::Bytes>> sound;
     for (const MachineIndex member : std::span(members_).first(count)) {
@@ -135,12 +137,18 @@ class Checkup {
         if (block && FlipStoredByte(peer, channel_, number, random_)) sound[&peer][number] = *block;
       }
     }
+    // The orderers must not hide that peers give no copies.
+    const bool needs_no_orderer =
+        count == 1 && members_.size() > 1 && std::ranges::none_of(stage_.machines(), &Stage::Machine::models_fabric);
+    const std::vector<MachineIndex> orderers = stage_.Find({"orderers"}, random_);
+    if (needs_no_orderer) stage_.Cut({members_.front()}, orderers, true);
     // The first read makes the peer notice the damage.
     AwaitMembers("does not repair a damaged block of " + channel_, [&](simulation::NodePeer& peer) {
       const ledger::BlockReader& reader = peer.ledger(channel_).reader();
       const auto is_sound = [&](const auto& block) { return reader.Read(block.first) == block.second; };
       return std::ranges::all_of(sound[&peer], is_sound) && reader.sharing().damaged.count() == 0;
     });
+    if (needs_no_orderer) stage_.Cut({members_.front()}, orderers, false);
   }
 
   // Returns the followers of Grapevine leaders that push. Fabric's peers push at random, and promise nothing.

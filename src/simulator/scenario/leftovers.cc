@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "channel/withdrawal.h"
+
 namespace grapevine::scenario {
 namespace {
 
@@ -85,6 +87,7 @@ void FindWrongViews(const Stage& stage, const Stage::Machine& machine, const std
     require(member->properties.ledger_height == other.peer->height(channel), "height");
     const bool has_bank = std::ranges::count(member->properties.chaincodes, kBank, &wire::Chaincode::name) == 1;
     require(has_bank || !stage.scenario().has_applications(), "chaincodes");
+    require(!channel::IsWithdrawn(member->properties), "withdrawal");
     if (machine.elects && other.elects && other.organization == machine.organization) {
       require(joined->status().leader == (leader == id), "leadership");
     }

@@ -65,7 +65,7 @@ config::Configuration ConfigurationOf(const Organization& organization, std::siz
   const auto own = organization.peer_core.find(peer);
   config::Configuration configuration =
       config::ReadConfiguration(own == organization.peer_core.end() ? organization.core : own->second).configuration;
-  configuration.tls.client_auth_required = false;  // Simulated clients have no TLS certificates.
+  configuration.tls.client_auth_required = false;  // Only strict runs ask clients for TLS certificates.
   return configuration;
 }
 

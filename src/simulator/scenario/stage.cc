@@ -293,11 +293,11 @@ void Stage::Order(const std::string& channel, std::size_t bytes) {
   Announce(channel);
 }
 
-void Stage::Configure(const std::string& channel) {
+void Stage::Configure(const std::string& channel, std::vector<testnet::ConfigChange> changes) {
   ChainState& state = chains_.at(channel);
   const std::uint64_t sequence = ++state.configuration.join.sequence;
   state.chain->Order(std::vector{state.transactions
-                                     ? state.transactions->Configuration()
+                                     ? state.transactions->Configuration(std::move(changes))
                                      : simulation::ConfigTransaction(channel, "update " + std::to_string(sequence))});
   Announce(channel);
 }

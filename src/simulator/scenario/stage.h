@@ -135,7 +135,8 @@ class Stage {
   std::vector<MachineIndex> Find(const Group& group, base::Random& random) const;
 
   void Order(const std::string& channel, std::size_t bytes);
-  void Configure(const std::string& channel);  // a configuration block that changes nothing else
+  // Orders a configuration block. Only a scenario with applications applies `changes`.
+  void Configure(const std::string& channel, std::vector<testnet::ConfigChange> changes = {});
   // Starts a peer that joins later. The first one of an organisation brings it into its channels.
   void Join(MachineIndex index);
 

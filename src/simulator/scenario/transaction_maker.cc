@@ -158,9 +158,9 @@ std::string TransactionMaker::Genesis() const {
   return std::string(ledger::ParseBlock(configurations_.genesis())->transactions.front());
 }
 
-std::string TransactionMaker::Configuration() {
-  const std::string block = configurations_.NextConfig(
-      {{.group = {"Orderer"}, .key = "BatchSize", .value = testnet::BatchSizeValue(kMaxBatch)}});
+std::string TransactionMaker::Configuration(std::vector<testnet::ConfigChange> changes) {
+  changes.push_back({.group = {"Orderer"}, .key = "BatchSize", .value = testnet::BatchSizeValue(kMaxBatch)});
+  const std::string block = configurations_.NextConfig(changes);
   return std::string(ledger::ParseBlock(block)->transactions.front());
 }
 

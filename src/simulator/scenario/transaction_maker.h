@@ -43,7 +43,7 @@ class TransactionMaker {
   // collection, and let endorsers run it, come before all others.
   std::string Genesis() const;
   std::vector<std::string> Definition();
-  std::string Configuration();  // each follows the one before
+  std::string Configuration(std::vector<testnet::ConfigChange> changes = {});  // each follows the one before
   // Returns the approvals of the last Definition, by organisation.
   const std::map<std::string, Approval>& approvals() const { return approvals_; }
   // Makes Definition return the chaincode's next sequence, whose collection has these members.

@@ -31,11 +31,14 @@ std::span<const wire::BlockPayload> CarriedBlocks(const wire::Message& message) 
   return {};
 }
 
-bool CarriesPrivateData(const wire::Message& message) {
+// Ignores the sets of the collection `except`.
+bool CarriesPrivateData(const wire::Message& message, std::string_view except = {}) {
   if (const auto* response = message.As<wire::PrivateDataResponse>()) {
-    return std::ranges::any_of(response->elements, [](const auto& element) { return !element.rwsets.empty(); });
+    return std::ranges::any_of(response->elements,
+                               [&](const auto& set) { return !set.rwsets.empty() && set.digest.collection != except; });
   }
-  return message.As<wire::PrivateDataMessage>() != nullptr ||
+  if (const auto* push = message.As<wire::PrivateDataMessage>()) return push->collection != except;
+  return except.empty() &&
          std::ranges::any_of(CarriedBlocks(message), [](const auto& block) { return !block.private_data.empty(); });
 }
 
@@ -106,7 +109,8 @@ const char* WireCheck::CheckChannel(const Stage::ChainState& state, const wire::
   if (message.As<wire::PrivateDataResponse>() != nullptr && !CarriesPrivateData(message)) return nullptr;
   if (!Stage::HasMember(state, route.to)) return "the receiver is not in the channel";
   // Siblings also share their organisation's approvals.
-  if (route.from != route.to && CarriesPrivateData(message) && !Has(state.private_members, route.to)) {
+  if (route.from != route.to &&
+      CarriesPrivateData(message, Has(state.private_members, route.to) ? kBankCollection : "")) {
     return "the receiver is not in the collection";
   }
   const auto was_ordered = [&](const wire::BlockPayload& block) { return WasOrdered(*state.chain, block); };
