@@ -215,7 +215,7 @@ class AccessCheck {
     };
   }
 
-  // With `follows`, the streams start at the chain's end and stay open.
+  // The streams start at the chain's end and stay open if `follows` is set.
   std::vector<AccessRequest> MakeRequests(const AccessClient& client, bool follows = false) {
     base::WallTime now = host_.executor().WallNow();
     if (client.flaw == kWrongTime) now += (core_.authentication_time_window + 1min) * (number_ % 2 == 0 ? 1 : -1);
