@@ -61,6 +61,17 @@ class NodePeer::Storage final : public node::ChannelHost {
     return node::StoredChannel{.ledger = std::move(*opened), .snapshot_config = {}};
   }
 
+  // Joins within the call, because users of NodePeer expect the ledger, or the error, when Join or Start returns.
+  base::Result<void> JoinNow(const JoinedChannel& channel) {
+    if (!peer_.disk_.List(FolderOf(channel.name))) {
+      auto stored = OpenLedger(channel.name, {}, {});
+      if (!stored) return std::unexpected(stored.error());
+      static_cast<void>(stored->ledger.store->Append({&channel.genesis, 1}));  // JoinIfMissing repeats a failed write.
+    }
+    peer_.assembly_->channels().OpenNow(channel.name);
+    return {};
+  }
+
   // Only declarations call this, with a block that they have checked.
   base::Result<std::string> ReadName(const base::Bytes& block, Relatives) override {
     return msp::InspectTransaction(msp::ParseBlock(block).value().transactions.at(0)).value().channel_id;
@@ -189,11 +200,14 @@ base::Result<void> NodePeer::Start() {
   last_incarnation_ = node().gossip().membership().incarnation();
   assembly_->StartNode(nullptr);
   if (declares_channels_) DeclareChannels();
+  base::Result<void> outcome;
   for (const auto& [name, channel] : channels_) {
-    if (!declares_channels_) JoinIfMissing(name);
+    if (declares_channels_ || assembly_->channels().Has(name)) continue;
+    if (auto joined = Storage(*this).JoinNow(channel); !joined) outcome = std::move(joined);
+    JoinIfMissing(name);
   }
   const auto& stopped = assembly_->channels().stopped();
-  return stopped.empty() ? base::Result<void>() : std::unexpected(stopped.begin()->second);
+  return stopped.empty() ? outcome : std::unexpected(stopped.begin()->second);
 }
 
 // The entries of a user's configuration are replaced, because they name real files and hosts.
@@ -293,10 +307,10 @@ base::Result<void> NodePeer::Join(JoinedChannel channel) {
   const std::string name = channel.name;
   channels_[name] = std::move(channel);
   if (!running()) return {};
-  if (disk_.List(Storage::FolderOf(name))) assembly_->channels().OpenNow(name);
+  const auto joined = Storage(*this).JoinNow(channels_.at(name));
   JoinIfMissing(name);
   const auto& stopped = assembly_->channels().stopped();
-  return stopped.contains(name) ? std::unexpected(stopped.at(name)) : base::Result<void>();
+  return stopped.contains(name) ? std::unexpected(stopped.at(name)) : joined;
 }
 
 // Acts as an administrator, who repeats a join that has failed.
