@@ -102,14 +102,16 @@ func (c chain) checkCall(call *Call) (kind, evidence string) {
 		}
 		return "", ""
 	}
-	for number, state := range slices.Backward(c.states) {
-		if call.Answer != c.answer(call, state) {
-			continue
-		}
-		if uint64(number) < call.Shown {
+	// Nearly every answer is of the shown block or the next, so the search begins there.
+	shown := min(call.Shown, uint64(len(c.states)))
+	isAnswer := func(state map[account]int) bool { return call.Answer == c.answer(call, state) }
+	if slices.ContainsFunc(c.states[shown:], isAnswer) {
+		return "", ""
+	}
+	for number, state := range slices.Backward(c.states[:shown]) {
+		if isAnswer(state) {
 			return "stale " + call.Name(), fmt.Sprintf("block %d, after block %d was reported", number, call.Shown)
 		}
-		return "", ""
 	}
 	if rows := len(strings.Fields(call.Answer)); call.Action == List && rows < len(c.accounts) {
 		return "short " + call.Name(), fmt.Sprintf("%d of %d rows", rows, len(c.accounts))
