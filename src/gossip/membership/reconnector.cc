@@ -10,6 +10,8 @@ constexpr std::size_t kProbesAtATime = 64;
 // A round comes up to this part of the interval earlier or later, so that peers that lost each other together do not
 // all dial together.
 constexpr int kJitterDivisor = 8;
+// Most outages are short, so the pause begins at this part of the interval, and is then this part of the silence.
+constexpr int kEarlyRoundDivisor = 5;
 
 base::Counter& Probes(const base::Environment& environment, const char* result) {
   return environment.metrics.GetCounter("gossip_membership_probes", "Probes of dead members.", {{"result", result}});
@@ -45,9 +47,13 @@ void Reconnector::Update() {
 
 void Reconnector::ArmRound() {
   if (std::exchange(armed_, true)) return;
-  const base::Duration jitter = config_.reconnect_interval / kJitterDivisor;
-  const base::Duration pause =
-      environment_.random.Between(config_.reconnect_interval - jitter, config_.reconnect_interval + jitter);
+  base::Duration silence = config_.reconnect_interval;
+  for (const auto& [pki_id, record] : roster_.table().members()) {
+    if (!record.alive) silence = std::max(silence, environment_.executor.Now() - record.last_seen);
+  }
+  const base::Duration interval = std::min(silence / kEarlyRoundDivisor, config_.reconnect_interval);
+  const base::Duration jitter = interval / kJitterDivisor;
+  const base::Duration pause = environment_.random.Between(interval - jitter, interval + jitter);
   timer_ = environment_.executor.After(pause, [this] { Round(); });
 }
 

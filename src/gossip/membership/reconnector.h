@@ -11,9 +11,9 @@
 
 namespace grapevine::membership {
 
-// Probes every dead member once per reconnection interval, with jitter, a few at a time; one that answers is asked for
-// its members, whereupon it says that it lives. Without dead members there is no timer. One executor; references are
-// borrowed.
+// Probes every dead member at least once per reconnection interval, with jitter, a few at a time; one that answers is
+// asked for its members, whereupon it says that it lives. Without dead members there is no timer. One executor;
+// references are borrowed.
 class Reconnector {
  public:
   Reconnector(const base::Environment& environment, comm::Comm& comm, const MembershipConfig& config,

@@ -28,7 +28,7 @@ TEST_F(SecondReturnTest, WhoReturnsIsFoundEachTime) {
     ASSERT_TRUE(AllSee(1, 60s)) << time;
     host.Restart();
     MakeNode(host, identity);
-    ASSERT_TRUE(AllSee(2, 40s)) << time;
+    ASSERT_TRUE(AllSee(2, 12s)) << "Fabric needs half of its interval on average; return " << time;
     Run(1min);
   }
 }
