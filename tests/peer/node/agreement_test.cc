@@ -10,6 +10,7 @@
 #include "follower/follower_world.h"
 #include "ledger/block.h"
 #include "node/agreement/agreement_votes.h"
+#include "node/given_channel.h"
 #include "statetransfer/transfer_world.h"
 #include "support/kept_log.h"
 
@@ -18,7 +19,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using follower::testing::Golden;
-using statetransfer::kChannel;
 using statetransfer::Server;
 using ::testing::HasSubstr;
 
