@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "base/backoff.h"
-#include "base/inspection.h"
 #include "follower/collection_changes.h"
 #include "follower/index_writer.h"
 #include "follower/judged_channel.h"
 #include "follower/rebuild_check.h"
+#include "follower/shown_limit.h"
 
 namespace grapevine::follower {
 
@@ -46,26 +46,44 @@ Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, 
 
 Follower::~Follower() { Close(); }
 
+struct Follower::OpenedState {
+  std::shared_ptr<StateBuilder> builder;
+  std::shared_ptr<const OpenState> frozen;
+  UndoLog* log = nullptr;
+  std::uint64_t limit = kNoShownLimit;
+};
+
 void Follower::Open() {
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [folder = &folder_, blocks = ledger_.reader(), height = ledger_.height(), channel = channel_,
-       database = config_.database, stop = stop_.get_token(), relative = relative_] {
-        auto builder = StateBuilder::Open(*folder, blocks, height, channel, database, stop, relative);
-        auto frozen = builder ? (*builder)->Freeze() : nullptr;
-        return std::pair(std::move(builder), std::move(frozen));
+       database = config_.database, stop = stop_.get_token(), relative = relative_]() -> Result<OpenedState> {
+        RestoringFolder restoring(*folder, blocks);
+        auto builder = StateBuilder::Open(restoring, blocks, height, channel, database, stop, relative);
+        if (!builder) return std::unexpected(builder.error());
+        const bool is_passed = restoring.limit() < std::max((*builder)->chain().height, (*builder)->trusted_height());
+        if (auto cleared = is_passed ? WriteShownLimit(blocks, kNoShownLimit) : Result<void>(); !cleared) {
+          return std::unexpected(cleared.error());
+        }
+        auto frozen = (*builder)->Freeze();
+        return OpenedState{std::move(*builder), std::move(frozen), restoring.log(),
+                           is_passed ? kNoShownLimit : restoring.limit()};
       },
-      [this](auto opened) { Opened(std::move(opened.first), std::move(opened.second)); });
+      [this](Result<OpenedState> opened) { Opened(std::move(opened)); });
 }
 
-void Follower::Opened(Result<std::shared_ptr<StateBuilder>> builder, std::shared_ptr<const OpenState> frozen) {
-  if (!builder) return Failed(builder.error());
-  builder_ = std::move(*builder);
+void Follower::Opened(Result<OpenedState> opened) {
+  if (!opened) return Failed(opened.error());
+  builder_ = std::move(opened->builder);
   state_ = builder_->state();
+  undo_log_ = {state_, opened->log};
+  wanted_limit_ = limit_ = opened->limit;
+  least_shown_ = std::min(least_shown_, limit_);
+  first_height_ = std::max(first_height_, chain_.height);
   const bool grown = builder_->chain().height > shown_.height;
   if (chain_.height != builder_->chain().height) codes_ = {.first_block = builder_->chain().height, .transactions = {}};
   chain_ = builder_->chain();
-  shown_ = {chain_, is_awaited_ ? std::move(frozen) : nullptr};  // The disk has no older state.
+  shown_ = {chain_, is_awaited_ ? std::move(opened->frozen) : nullptr};
   metrics_.SetHeight(chain_.height);
   state_of_work_ = FollowerState::kCurrent;
   Measure();
@@ -99,11 +117,14 @@ void Follower::BlockStored(std::uint64_t number, base::ByteView block) {
 }
 
 std::uint64_t Follower::collections_height(const std::string& chaincode) const {
-  std::uint64_t needed = 0;
+  // Any of the blocks that have waited before a restart may be such a change.
+  std::uint64_t needed = is_rebuilding() && least_shown_ < first_height_ ? first_height_ : 0;
   for (const auto& [name, after] : collections_heights_) {
     if (name == chaincode || name.empty() || chaincode.empty()) needed = std::max(needed, after);
   }
-  // A validated change that is not shown revokes nothing, so calls wait for it no longer than for any other block.
+  if (const std::uint64_t due = std::min(needed, least_shown_); due > shown_.height && needed <= chain_.height)
+    return due;
+  // Any other validated change revokes nothing, so calls wait for it no longer than for any other block.
   return needed > (fell_behind_within(JudgedChannel::kCommitWait) ? shown_.height : chain_.height) ? needed : 0;
 }
 
@@ -121,8 +142,9 @@ void Follower::JudgeNext() {
   job_ = environment_.workers.Run(
       is_near() ? base::WorkKind::kJudge : base::WorkKind::kCatchUp,
       [builder = builder_, blocks = std::move(blocks), &executor = environment_.executor,
-       steps_from = is_awaited_ ? first_height_ : UINT64_MAX,
+       steps_from = is_awaited_ ? least_shown_ : UINT64_MAX, keep = KeepUndo(),
        validated = base::Task(lifetime_.Guard([this] { writes_since_ = environment_.executor.Now(); }))]() mutable {
+        keep();
         return builder->Judge(blocks, [&] { executor.Post(std::move(validated)); }, steps_from);
       },
       [this, since = environment_.executor.Now()](StateBuilder::Outcome outcome) {
@@ -146,9 +168,14 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
       if (unshown_.size() == kMaxUnshownSteps) unshown_.pop_back();
       unshown_.emplace_back(std::move(step), now);
     }
-    first_height_ = std::max(first_height_, outcome.revoking_height);  // A revocation waits for no private data.
+    if (outcome.revoking_height > least_shown_) {  // A revocation waits for no private data.
+      least_shown_ = outcome.revoking_height;
+      std::uint64_t& for_all = collections_heights_[std::string()];
+      for_all = std::max(for_all, least_shown_);
+    }
     Show();
   }
+  WriteLimit();
   if (outcome.error) {
     Failed(*outcome.error);
   } else {
@@ -159,34 +186,6 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     JudgeNext();
   }
   if (validated > 0) observers_.Tell();
-}
-
-void Follower::ShowAfter(IsAwaited is_awaited, WaitEnd wait_end) {
-  is_awaited_ = std::move(is_awaited);
-  wait_end_ = std::move(wait_end);
-}
-
-void Follower::AwaitedChanged() {
-  if (Show()) observers_.Tell();
-}
-
-// Returns whether applications see more blocks than before.
-bool Follower::Show() {
-  const std::uint64_t before = shown_.height;
-  for (show_timer_.Reset(); !unshown_.empty(); unshown_.pop_front()) {
-    auto& [step, validated] = unshown_.front();
-    const base::Duration left =
-        wait_end_ ? wait_end_(step.height, validated) - environment_.executor.Now() : base::Duration();
-    const bool may_wait = left > base::Duration::zero() && shown_.state != nullptr && shown_.height >= first_height_;
-    if (may_wait && shown_.height < step.public_from && is_awaited_(shown_.height, step.public_from)) {
-      show_timer_ = environment_.executor.After(left, [this] { AwaitedChanged(); });
-      break;
-    }
-    GRAPEVINE_INVARIANT(shown_.height < step.height && step.height <= chain_.height);
-    shown_ = std::move(step);
-  }
-  if (shown_.height >= ledger_.height()) waiting_since_.reset();
-  return shown_.height > before;
 }
 
 void Follower::KeepIndexes(std::vector<IndexedFields> indexes) {
@@ -202,7 +201,8 @@ void Follower::IndexNext() {
   // kJudge has a low priority, so the indexing would yield to the very queries that must scan until it is complete.
   job_ = environment_.workers.Run(
       base::WorkKind::kCatchUp,
-      [state = state_, builder = builder_, wanted = wanted_indexes_] {
+      [state = state_, builder = builder_, wanted = wanted_indexes_, keep = KeepUndo()] {
+        keep();
         auto progress = UpdateIndexes(*state, *wanted);
         const bool may_be_closed = !progress && progress.error().code != ErrorCode::kCorrupt;
         if (may_be_closed && !state->store.ReadSavepoint()) progress.error().code = ErrorCode::kUnavailable;
@@ -220,7 +220,7 @@ void Follower::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<co
     has_index_work_ = has_index_work_ || progress->has_more;
   } else if (progress.error().code == ErrorCode::kCorrupt) {
     return BuildAnew(progress.error().message);
-  } else if (progress.error().code == ErrorCode::kUnavailable) {
+  } else if (progress.error().code == ErrorCode::kUnavailable || limit_ != kNoShownLimit) {
     return Retry(progress.error());
   } else {
     environment_.log.Warn("channel {}: indexes are not built or removed: {}", channel_, progress.error().message);
@@ -232,6 +232,7 @@ void Follower::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<co
     shown_.state = nullptr;
     for (auto& [step, validated] : unshown_) step.state = nullptr;
   }
+  WriteLimit();
   JudgeNext();
   IndexNext();
   AwaitedChanged();
@@ -295,7 +296,9 @@ void Follower::Rebuild(const std::string& reason) {
 }
 
 void Follower::BuildAnew(const std::string& reason) {
-  first_height_ = std::max(first_height_, reach());  // A read may have seen the blocks that are being written.
+  first_height_ = std::max(first_height_, reach());
+  // Without a snapshot, a read may have seen the blocks that are being written.
+  least_shown_ = std::max(least_shown_, shown_.state != nullptr ? shown_.height : reach());
   Close();
   state_of_work_ = FollowerState::kBuilding;
   reason_ = kRebuildReason + reason;
@@ -347,6 +350,7 @@ void Follower::Close() {
   judging_ = false;
   unshown_.clear();
   shown_.state = nullptr;
+  undo_log_ = nullptr;
   if (builder_ == nullptr) return;
   environment_.workers
       .Submit(

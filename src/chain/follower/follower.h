@@ -30,6 +30,7 @@
 namespace grapevine::follower {
 
 struct IndexProgress;
+class UndoLog;
 
 enum class FollowerState : std::uint8_t {
   kBuilding,   // Validation is far behind the ledger, and is catching up.
@@ -85,7 +86,7 @@ class Follower {
   void BlockStored(std::uint64_t number, base::ByteView block);
 
   // Returns the number of blocks that are validated, with durable results. It is 0 until the state is open, and
-  // decreases only when the state is rebuilt.
+  // decreases only when the state is rebuilt, or is reopened while blocks wait to be shown.
   std::uint64_t height() const { return chain_.height; }
   // Returns the number of the ledger's first block.
   std::uint64_t first_block() const { return ledger_.first_block(); }
@@ -105,9 +106,9 @@ class Follower {
   FollowerStatus status() const;
   FollowerState work_state() const { return state_of_work_; }
   // Returns the greatest height that applications may have seen. Any block that was stored before the start counts,
-  // because an earlier process or a Fabric peer may have validated it.
-  std::uint64_t shown_height() const { return std::max(shown_.height, first_height_); }
-  // Returns whether validation is on its way to shown_height().
+  // because an earlier process or a Fabric peer may have validated it, unless it is recorded as waiting.
+  std::uint64_t shown_height() const { return std::max(shown_.height, least_shown_); }
+  // Returns whether validation is on its way to the height that it may have had before a restart or rebuild.
   bool is_rebuilding() const { return chain_.height < first_height_ && state_of_work_ != FollowerState::kStopped; }
 
   // Lets applications see validated blocks only once `is_awaited` is false for them, or at `wait_end`. Validation
@@ -176,9 +177,13 @@ class Follower {
   void KeepIndexes(std::vector<IndexedFields> indexes);
 
  private:
+  struct OpenedState;
+
   void Open();
-  void Opened(base::Result<std::shared_ptr<StateBuilder>> builder, std::shared_ptr<const OpenState> frozen);
+  void Opened(base::Result<OpenedState> opened);
   bool Show();
+  void WriteLimit();
+  std::function<void()> KeepUndo() const;
   void JudgeNext();
   void Judged(StateBuilder::Outcome outcome, base::SteadyTime since);
   void IndexNext();
@@ -212,7 +217,7 @@ class Follower {
   std::unique_ptr<ReadAhead> read_ahead_;
   base::Handle job_;         // opens, validates, indexes or removes
   std::stop_source stop_;    // cancels opening
-  bool judging_ = false;     // job_ is writing to the state, for blocks or for indexes
+  bool judging_ = false;     // job_ is writing to the state, for blocks, indexes or the limit
   std::uint64_t reach_ = 0;  // the height after the blocks that are being validated
   std::uint64_t hold_ = std::numeric_limits<std::uint64_t>::max();
   base::SteadyTime writes_since_;  // when the last job finished validating and began to write
@@ -226,7 +231,8 @@ class Follower {
   base::Observers<> observers_;
   const msp::ChannelConfigPtr relative_;
   msp::ChannelConfigPtr stored_config_;
-  std::uint64_t first_height_ = ledger_.height();                     // Applications must not see a lower height.
+  std::uint64_t first_height_ = ledger_.height();                     // Validation may have been this far before.
+  std::uint64_t least_shown_ = first_height_;                         // Applications must not see a lower height.
   std::optional<base::SteadyTime> waiting_since_;                     // empty while all stored blocks are shown
   std::map<std::string, std::uint64_t> collections_heights_;          // by chaincode
   std::shared_ptr<const std::vector<IndexedFields>> wanted_indexes_;  // null until KeepIndexes is called
@@ -237,6 +243,11 @@ class Follower {
   FrozenChain shown_;
   std::deque<std::pair<FrozenChain, base::SteadyTime>> unshown_;  // Each step has the time of its validation.
   base::Handle show_timer_;
+  std::shared_ptr<UndoLog> undo_log_;  // Only job_ uses it. It keeps the state open.
+  std::uint64_t limit_ = UINT64_MAX;   // The disk may say that no greater height was shown.
+  std::uint64_t wanted_limit_ = UINT64_MAX;
+  base::SteadyTime next_limit_{};  // No limit is written before this time.
+  base::Handle limit_retry_;
   base::Lifetime lifetime_;
 };
 

@@ -144,8 +144,10 @@ std::optional<base::Handle> JudgedChannel::WaitFor(std::optional<std::uint64_t> 
     });
   }
   // A change of collections may turn out to revoke nothing, and then wait for private data without any growth.
-  const bool is_for_collections = is_required && wanted && *wanted <= collections_height({});
-  for (base::Duration delay = kCommitWait; is_for_collections && delay < timeout; delay += kCommitWait) {
+  // Blocks that are validated again after a restart may wait in the same way.
+  const bool may_end_early =
+      is_required && wanted && (*wanted <= collections_height({}) || (is_rebuilding() && wanted <= current_height()));
+  for (base::Duration delay = kCommitWait; may_end_early && delay < timeout; delay += kCommitWait) {
     wait->checks.push_back(executor_->After(delay, lifetime_.Guard([this, wait, needed = *wanted] {
       if (collections_height({}) < needed && answers_while_behind()) wait->End({});
     })));

@@ -575,7 +575,24 @@ Result<void> CommittedStore::Purge(const CollectionName& collection, ByteView ke
 }
 
 void CommittedStore::KeepForReaders(const SetPlace& place, ByteView rwset, std::uint64_t height) {
-  if (removed_ != nullptr) removed_->Keep(place, rwset, height);
+  if (removed_ == nullptr) return;
+  removed_->Keep(place, rwset, height);
+  std::string key = Key(kRemovedKind, CollectionKey(CollectionOf(place)));
+  std::string value = VersionKey(height, 0);
+  if (index_->Get(key).value_or(std::nullopt) < value) batch_.Put(std::move(key), std::move(value));
+}
+
+Result<void> CommittedStore::ContinueRemovedSets(const std::shared_ptr<RemovedSets>& removed) {
+  if (removed == nullptr || removed == removed_) return {};
+  const std::string prefix = Key(kRemovedKind, {});
+  auto scanned = index_->Scan(prefix, [&](ByteView key, ByteView value) {
+    const auto name = TakeCollection(key.substr(prefix.size()));
+    const auto height = TakeVersion(value);
+    if (name && height) removed->SetLost(*name, height->first);
+    return true;
+  });
+  if (scanned) removed_ = removed;
+  return scanned;
 }
 
 Result<void> CommittedStore::NotePurged(const SetPlace& place, ByteView key_hash, std::uint64_t block) {

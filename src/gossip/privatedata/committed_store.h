@@ -222,6 +222,8 @@ class CommittedStore : public CommittedReader {
 
   // Sets where removed values are kept for readers of older world states. By default they are not kept.
   void SetRemovedSets(std::shared_ptr<RemovedSets> removed) { removed_ = std::move(removed); }
+  // Does the same, and reports there what was removed before. Later calls with the same object do nothing.
+  base::Result<void> ContinueRemovedSets(const std::shared_ptr<RemovedSets>& removed);
   // Keeps values that are about to be removed, for the readers of world states below `height`.
   void KeepForReaders(const SetPlace& place, base::ByteView rwset, std::uint64_t height);
 

@@ -31,6 +31,13 @@ void RemovedSets::Keep(const SetPlace& place, base::ByteView rwset, std::uint64_
   });
 }
 
+void RemovedSets::SetLost(const CollectionName& collection, std::uint64_t height) {
+  queue_.Change([&](Queue& queue) {
+    queue.needed_below = std::max(queue.needed_below, height);
+    queue.lost_below[collection] = height;
+  });
+}
+
 void RemovedSets::Queue::DropFirst() {
   bytes -= kBytesOfValueRecord + sets.front().rwset->size();
   sets.pop_front();
@@ -52,7 +59,7 @@ base::Result<void> RemovedValues::Update() {
   });
   if (!is_complete) {
     return base::Fail(base::ErrorCode::kUnavailable,
-                      "too much private data of collection '{}' was removed during the invocation: try again",
+                      "later blocks have removed private data of collection '{}': try again, or ask another peer",
                       collection_.second);
   }
   for (; next < rwsets_.size(); ++next) std::ranges::copy(WrittenValuesOf(*rwsets_[next]), std::back_inserter(values_));

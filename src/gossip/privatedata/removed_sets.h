@@ -27,6 +27,8 @@ class RemovedSets {
   void SetOldestReader(std::uint64_t height);
   // Keeps values that world states below `height` may have. Call it before their removal is written.
   void Keep(const SetPlace& place, base::ByteView rwset, std::uint64_t height);
+  // Reports that values are gone which world states below `height` may have. Their readers get an error.
+  void SetLost(const CollectionName& collection, std::uint64_t height);
 
  private:
   friend class RemovedValues;
@@ -58,7 +60,7 @@ class RemovedValues {
   RemovedValues(const RemovedSets* sets, CollectionName collection, std::uint64_t height)
       : sets_(sets), collection_(std::move(collection)), height_(height) {}
 
-  // Appends the newly removed values to values(). Fails with kUnavailable if some were dropped for lack of memory.
+  // Appends the newly removed values to values(). Fails with kUnavailable if some are lost.
   base::Result<void> Update();
   // The caller must compare these values with its world state.
   const std::vector<WrittenValue>& values() const { return values_; }

@@ -88,7 +88,7 @@ Result<void> PrivateStore::NoticeDamage() {
 
 Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outcome) {
   CommittedStore& store = gatherer_.store();
-  store.SetRemovedSets(work.removed);
+  if (auto continued = store.ContinueRemovedSets(work.removed); !continued) return continued;
   if (work.removed != nullptr) work.removed->SetOldestReader(work.oldest_reader);
   if (!noted_) ReadNote();
   const auto is_ready = gatherer_.NoticeLoss(*work.chain, *noted_, work.now);

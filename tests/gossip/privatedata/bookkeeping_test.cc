@@ -155,7 +155,7 @@ TEST_F(PrivateBookkeepingTest, RemovedValuesStayForOlderReadersWithinABound) {
   removed.Keep(At(1), testing::PrivateSet("old"), 5);
   EXPECT_EQ(find(4), "");
   removed.Keep({1, 0, "cc", "large"}, std::string(RemovedSets::kMaxBytes, '\0'), 7);
-  EXPECT_THAT(find(5), HasSubstr("too much private data"));
+  EXPECT_THAT(find(5), HasSubstr("later blocks have removed private data"));
   EXPECT_EQ(find(6) + find(5, "large"), "");
 }
 

@@ -91,18 +91,53 @@ TEST(WholeStates, AChangeOfCollectionsThatRevokesNothingWaitsLikeAnyBlock) {
   EXPECT_EQ(node.Ask({"read:key"}), "new");
 }
 
-TEST(WholeStates, NoListIsShortAfterARebuildALateRestartOrARevocation) {
-  for (const std::string cause : {"rebuild", "restart", "fewer members", "only members read"}) {
+TEST(WholeStates, ReadsGetTheOlderStateAfterRestartsAndRebuilds) {
+  PrivateDataNode node(testing::kCollection);
+  node.Write({{"a", "1"}, {"b", "1"}});
+  const auto first = node.Order({{"a", "2"}});
+  node.RunFor(2s);
+  const auto second = node.Order({{"b", "2"}, {"c", "2"}});
+  node.Write({{"a", "3"}});
+  const auto expect_always = [&](const std::string& answer) {
+    for (const std::string cause : {"restart", "rebuild", "restart", "both"}) {
+      if (cause != "restart") node.channel().follower()->Rebuild("a test");
+      if (cause != "rebuild") node.Rejoin();
+      if (cause == "rebuild") node.RunFor(1s);
+      const auto call = node.Begin({"read:a", "read:b", "range"});
+      node.RunFor(2s);
+      EXPECT_EQ(node.ResultOf(call), answer) << cause;
+      EXPECT_EQ(node.channel().follower()->height(), node.height());
+    }
+  };
+  expect_always("1, 1, 2 rows");
+  node.Push(first);
+  expect_always("2, 1, 2 rows");
+  node.Push(second);
+  expect_always("3, 2, 3 rows");
+}
+
+TEST(WholeStates, AfterARestartNoListLacksAValueThatAWaitingBlockPurges) {
+  PrivateDataNode node(testing::kCollection);
+  node.Write({{"a", "1"}, {"b", "secret"}});
+  const auto late = node.Order({{"a", "2"}});
+  node.Purge("b");
+  node.RunFor(2s);
+  node.Rejoin();
+  node.RunFor(2s);
+  EXPECT_EQ(node.Ask({"read:a", "in:brief", "range"}), "1, 0 rows");
+  EXPECT_EQ(node.Ask({"range"}), "UNAVAILABLE");
+  node.Push(late);
+  EXPECT_EQ(node.Ask({"read:a", "range"}), "2, 1 rows");
+}
+
+TEST(WholeStates, NoListIsShortAfterARevocation) {
+  for (const std::string cause : {"fewer members", "only members read"}) {
     SCOPED_TRACE(cause);
     PrivateDataNode node(testing::kCollection);
     DefineOtherCollections(node, testing::ConfigsFor({"Org1MSP", "Org2MSP"}, "a"));
     const auto late = node.Order({{"key", "1"}});
-    if (cause == "rebuild") {
-      node.channel().follower()->Rebuild("a test");
-    } else if (cause == "restart") {
-      node.RunFor(59s);
-      node.Rejoin();
-    } else if (cause == "fewer members") {
+    node.RunFor(2s);
+    if (cause == "fewer members") {
       DefineOtherCollections(node, testing::ConfigsFor({"Org1MSP"}, "a"));
     } else {
       DefineOtherCollections(node, testing::ConfigsFor({"Org1MSP", "Org2MSP"}, "a", 0, /*member_only_read=*/true));
@@ -116,7 +151,7 @@ TEST(WholeStates, NoListIsShortAfterARebuildALateRestartOrARevocation) {
   }
 }
 
-TEST(PrivateReadWait, AfterARestartOnlyReadsThatMayNeedTheLateValueWaitForIt) {
+TEST(PrivateReadWait, AfterAnEarlyRestartOnlyReadsThatMayNeedTheLateValueWaitForIt) {
   PrivateDataNode node(testing::kCollection);
   node.Write({{"old", "1"}});
   const auto other = node.Order({{"other", "2"}});
@@ -155,7 +190,7 @@ TEST(PrivateReadWait, WithoutAThresholdALostValueDelaysReadsOnceAndBriefly) {
   EXPECT_EQ(node.Ask({"range", "read:lost"}), "1 rows, error");
 }
 
-TEST(PrivateReadWait, ReadsWaitAfterARestartUntilTheThreshold) {
+TEST(PrivateReadWait, ReadsWaitAfterAnEarlyRestartUntilTheThreshold) {
   PrivateDataNode node(testing::kCollection, 5s);
   node.Order({{"lost", "1"}});
   node.Rejoin();

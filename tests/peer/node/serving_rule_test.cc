@@ -106,6 +106,15 @@ TEST_F(ServingRuleTest, ARestartAsksAgainAtTheEndThatItWasTold) {
   EXPECT_EQ(After(1s), "serving");
 }
 
+TEST_F(ServingRuleTest, QueriesAboutASiblingAreNoRoundsOfCatchingUp) {
+  facts_.is_new_ledger = false;
+  chain_ = 1000;
+  peers_.serving_sibling = 5000;
+  After(1min, [&] { Reach(facts_.stored + 1); });
+  EXPECT_GT(queries_, 3);
+  EXPECT_TRUE(heights_.is_gaining());
+}
+
 TEST_F(ServingRuleTest, ASteadyLagOnlyDelaysARestart) {
   facts_.is_new_ledger = false;
   const auto grow = [&] {

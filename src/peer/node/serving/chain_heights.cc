@@ -80,7 +80,7 @@ void ChainHeights::UpdateEnd(std::uint64_t stored, const PeerHeights& peers) {
   const bool is_told_by_orderers = orderers_ > 0 && (is_level || executor_.Now() - answered_ <= kAnswerLifetime);
   const bool is_told_by_peers = relies_on_peers && (stored >= peers.greatest || failures_ >= kFailuresBeforeMajority);
   has_stored_end_ = (is_told_by_orderers || is_told_by_peers) && stored >= end_;
-  if (!has_stored_end_ && stored >= orderers_) AskIfDue();
+  if (!has_stored_end_ && stored >= orderers_) AskIfDue(stored);
 }
 
 // A sibling's claim needs a second witness. While no orderer answers, it counts alone if there is no other peer.
@@ -93,7 +93,7 @@ void ChainHeights::UpdateSibling(std::uint64_t stored, std::uint64_t validated, 
     doubted_ = {peers.serving_sibling, now};
     is_refuted_ = false;
   }
-  if (now - doubted_.since >= kClaimPatience) AskIfDue();
+  if (now - doubted_.since >= kClaimPatience) AskIfDue(stored);
   const bool has_lost_source = orderers_ > 0 && !is_refuted_ && peers.half_of_others == 0;
   const bool is_only_witness = !failure_.empty() && (peers.second_greatest == 0 || has_lost_source);
   sibling_ = is_only_witness ? peers.serving_sibling : std::min(peers.serving_sibling, confirmed);
@@ -108,18 +108,21 @@ void ChainHeights::UpdateSibling(std::uint64_t stored, std::uint64_t validated, 
   }
 }
 
-void ChainHeights::AskIfDue() {
+void ChainHeights::AskIfDue(std::uint64_t stored) {
   if (executor_.Now() < next_query_) return;
   next_query_ = base::SteadyTime::max();
-  query_ = ask_([this](const base::Result<std::uint64_t>& height) {
+  query_ = ask_([this, stored](const base::Result<std::uint64_t>& height) {
     const base::SteadyTime now = executor_.Now();
     if (!height) {
       failure_ = height.error().message;
       next_query_ = now + base::DoublingPause(failures_++, kFirstHeightRetry, kAnswerLifetime);
       return;
     }
-    const std::uint64_t growth = *height - std::min(*height, orderers_);
-    is_gaining_ = orderers_ == 0 || growth < std::exchange(growth_, growth);
+    if (stored >= round_end_) {
+      const std::uint64_t growth = *height - std::min(*height, round_end_);
+      is_gaining_ = round_end_ == 0 || growth < std::exchange(growth_, growth);
+      round_end_ = *height;
+    }
     orderers_ = *height;
     is_refuted_ = orderers_ < doubted_.height;
     answered_ = now;

@@ -75,7 +75,7 @@ class ChainHeights {
 
   void UpdateEnd(std::uint64_t stored, const PeerHeights& peers);
   void UpdateSibling(std::uint64_t stored, std::uint64_t validated, const PeerHeights& peers);
-  void AskIfDue();
+  void AskIfDue(std::uint64_t stored);
 
   base::Executor& executor_;
   AskOrderers ask_;
@@ -83,6 +83,7 @@ class ChainHeights {
   bool has_stored_end_ = false;
   std::uint64_t orderers_ = 0;
   base::SteadyTime answered_{};
+  std::uint64_t round_end_ = 0;  // The current round of catching up ends at this height.
   std::uint64_t growth_ = UINT64_MAX;
   bool is_gaining_ = true;
   std::string failure_;

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "follower/shown_limit.h"
 #include "follower/snapshot_reader.h"
 #include "follower/trusted_blocks.h"
 #include "ledger/chain_verifier.h"
@@ -49,7 +50,8 @@ Result<std::vector<std::string>> ListChannelsToBackUp(base::FileSystem& files, c
 bool IsLedgerNote(std::string_view name) {
   if (name == "bootstrappingSnapshot.info" || name == "__preResetHeight") return true;
   return name.starts_with("grapevine_") && !name.starts_with(ledger::kAsidePrefix) && !name.contains('.') &&
-         name != "grapevine_converting" && name != "grapevine_repairing" && name != follower::kTrustedBlocksNote;
+         name != "grapevine_converting" && name != "grapevine_repairing" && name != follower::kTrustedBlocksNote &&
+         name != follower::kShownLimitNote;
 }
 
 bool IsPeerNote(std::string_view name) { return name == "incarnation" || name == "members" || name == "announced"; }

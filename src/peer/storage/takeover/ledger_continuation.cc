@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "follower/shown_limit.h"
 #include "ledger/block_files.h"
 #include "ledger/block_maintenance.h"
 #include "storage/block_numbers_file.h"
@@ -167,6 +168,9 @@ Result<void> ContinueLedger(base::FileSystem& files, const std::string& from, co
   const std::string folder = to.LedgerFolder(theirs.channel);
   const std::set<std::uint64_t> heights = {theirs.height, theirs.private_height};
   if (const auto before = ReadBlockNumbers(files, folder, kFabricHeightsFile); before && *before == heights) return {};
+  // The Fabric peer may have shown the blocks that waited here.
+  const auto removed = files.Remove(folder + "/" + follower::kShownLimitNote);
+  if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
   const auto is_settled = ReachFabricHeight(files, from, theirs, to, control);
   if (!is_settled) return std::unexpected(is_settled.error());
   return *is_settled ? WriteBlockNumbers(files, folder, kFabricHeightsFile, heights) : Result<void>();
