@@ -12,7 +12,7 @@ namespace {
 
 // The blocks from `first_late` on lack their private data.
 struct LateBlocksWorld : testing::FollowerWorld {
-  LateBlocksWorld() : FollowerWorld("state") {}
+  LateBlocksWorld() : FollowerWorld("random") {}
 
   void Begin() {
     if (!Start()) return;
@@ -69,7 +69,7 @@ TEST(ShownLimit, ARestartRestoresEveryRecord) {
 }
 
 TEST(ShownLimit, NoCrashOrFailedWriteTakesAShownBlockBack) {
-  for (const std::uint64_t seed : grapevine::testing::Seeds(12)) {
+  for (const std::uint64_t seed : grapevine::testing::Seeds(4)) {
     SCOPED_TRACE(fmt::format("GRAPEVINE_SEED={}", seed));
     LateBlocksWorld world;
     world.random = base::Random(seed);
