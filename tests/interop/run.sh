@@ -20,6 +20,7 @@
 #               and departed, alone, which stops all Fabric peers
 #               and gossip_alone, alone, which needs the target gossip_member
 #               and migration, alone, which needs Go and Fabric 2.5 or later
+#               and couchdb, alone, which needs Fabric 2.5 or later, and the folder of a CouchDB release in COUCHDB
 #   --soak      instead: load and faults for that many minutes; soak.sh adds slow lines and keeps the plots
 #   --keep      keep logs and ledgers of a run that passed, too
 #   BLOCKS      environment: blocks of 1 kB that a latecomer finds (300; time limits grow with it)
@@ -90,7 +91,7 @@ echo
 echo "| item | what | result | evidence |"
 echo "|---|---|---|---|"
 case $CASES in
-  soak | upgrade | migration | consortium | mixed) ;; # These start a network of their own.
+  soak | upgrade | migration | consortium | mixed | couchdb) ;; # These start a network of their own.
   *) fresh_network || exit 1 ;;
 esac
 for name in $CASES; do

@@ -70,6 +70,17 @@ if "$grapevine" node prepare > "$work/log" 2>&1; then fail "a preparation succee
 grep -q 'a start would leave channel mychannel out' "$work/log" || fail "the preparation does not name the channel"
 rm "$snapshot_info"
 
+# --- It also fails if the declared package is not the approved one. The check warns, but lets the peer start.
+
+mv "$data/lifecycle/chaincodes" "$work/packages"
+export CORE_GRAPEVINE_CHAINCODES='[{label: labcc, address: "localhost:9999"}]'
+"$grapevine" node check > "$work/log" 2>&1 || fail "the check fails for a package"
+grep -q '^warning .*approved another package' "$work/log" || fail "the check does not name the package"
+if "$grapevine" node prepare > "$work/log" 2>&1; then fail "a preparation succeeds with the wrong package"; fi
+grep -q '^mychannel: .*approved another package' "$work/log" || fail "the preparation does not name the package"
+unset CORE_GRAPEVINE_CHAINCODES
+mv -T "$work/packages" "$data/lifecycle/chaincodes"
+
 # --- A sidecar prepares it, and does not keep the node from starting.
 
 mkfifo "$work/prepared"

@@ -154,6 +154,25 @@ Result<void> KeepConnection(const std::string& folder, const std::string& packag
   return KeepBuild(scratch, builder, folder, package_id);
 }
 
+Result<void> KeepIndexFiles(const std::string& folder, const chaincode::Package& package) {
+  const fs::path build = fs::path(folder) / "builds" / FileNameOf(package.id);
+  const fs::path target = build / "release/statedb";
+  std::error_code error;
+  // An external builder leaves its output in bld, and decides itself what it releases.
+  if (!fs::is_empty(build / "bld", error) || fs::exists(target, error)) return {};
+  const BuildScratch scratch{folder + "/unfinished/indexes-" + FileNameOf(package.id)};
+  const fs::path indexes = fs::path(scratch.source()) / "META-INF/statedb";
+  auto done = FillScratch(scratch, package);
+  if (done) done = MakeFolder(indexes);  // An empty folder records that the package has no index.
+  if (done) {
+    SyncDisk(scratch.folder);
+    fs::rename(indexes, target, error);
+    if (error) done = Fail(ErrorCode::kIo, "cannot rename '{}': {}", indexes.string(), error.message());
+  }
+  static_cast<void>(RemoveFolder(scratch.folder));
+  return done;
+}
+
 Result<void> RenameServiceBuilder(const std::string& folder, const std::string& builder) {
   const fs::path builds = fs::path(folder) / "builds";
   Result<void> outcome;

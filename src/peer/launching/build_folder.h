@@ -47,6 +47,9 @@ base::Result<void> KeepConnection(const std::string& folder, const std::string& 
 // Keeps it as the build of the builder with this name.
 base::Result<void> KeepConnection(const std::string& folder, const std::string& package_id,
                                   const std::string& connection, const std::string& builder);
+// Adds the package's META-INF/statedb to a build of KeepConnection that lacks it, completely or not at all. If a
+// package has a build, a Fabric peer takes CouchDB's indexes only from there.
+base::Result<void> KeepIndexFiles(const std::string& folder, const chaincode::Package& package);
 // Gives the builds of kServiceBuilder to the builder with this name, each completely or not at all.
 base::Result<void> RenameServiceBuilder(const std::string& folder, const std::string& builder);
 // Lets only the own user read and write the file.

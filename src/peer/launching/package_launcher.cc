@@ -33,6 +33,8 @@ Result<Connection> FindConnection(const Package& package, const std::string& val
 Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values, const std::string& folder) {
   auto package = chaincode::ParsePackage(bytes);
   if (!package) return std::unexpected(package.error());
+  // The builds of earlier releases lack the indexes. Only a Fabric peer needs them, so an error stops no launch.
+  if (chaincode::IsService(*package)) static_cast<void>(KeepIndexFiles(folder, *package));
   auto connection = FindConnection(*package, values);
   if (!connection && chaincode::IsService(*package)) {
     const auto kept = FindBuild(folder, package->id);
@@ -60,7 +62,8 @@ chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values
           const auto connection = FindConnection(*package, values);
           if (!connection) return std::unexpected(connection.error());
           if (chaincode::ConnectionOf(*package, {})) return {};  // it has no places
-          return KeepConnection(folder, package->id, chaincode::FormatConnection(*connection), builder);
+          const auto kept = KeepConnection(folder, package->id, chaincode::FormatConnection(*connection), builder);
+          return kept ? KeepIndexFiles(folder, *package) : kept;
         },
         std::move(built));
   };

@@ -7,6 +7,7 @@
 
 #include "node/channels/declarations.h"
 #include "node/serving/peer_readiness.h"
+#include "runtime/needs_check.h"
 #include "runtime/network_watch.h"
 
 namespace grapevine::runtime {
@@ -89,6 +90,10 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (const std::string rollback = peer.DescribeRollback(name); !rollback.empty()) {
       failed.push_back({.component = "endorser", .reason = "channel " + name + ": " + rollback});
     }
+  }
+  for (const node::UnmetNeed& need : ListUnmetNeeds(peer)) {
+    if (!need.is_certain) continue;
+    failed.push_back({.component = "chaincode", .reason = "channel " + need.channel + ": " + need.ToString()});
   }
   for (const auto& [name, reason] : peer.StoppedChannels()) {
     failed.push_back({.component = "channel", .reason = "channel " + name + " is stopped: " + reason.message});

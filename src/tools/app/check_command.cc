@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "client/printable.h"
 #include "config/check.h"
 #include "config/value.h"
 #include "os/event_loop.h"
@@ -19,6 +20,7 @@
 #include "rpc/socket.h"
 #include "runtime/configuration_file.h"
 #include "runtime/key_exchange_check.h"
+#include "runtime/needs_check.h"
 #include "runtime/peer_check.h"
 #include "storage/disk_space.h"
 #include "storage/takeover/take_over_check.h"
@@ -131,6 +133,9 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   std::ranges::move(CheckBootstrapNames(configuration, loop), std::back_inserter(findings));
   runtime::PosixFileSystem files;
   std::ranges::move(runtime::CheckTakeOver(files, configuration), std::back_inserter(findings));
+  for (const ConfigFinding& need : runtime::CheckChannelNeeds(files, configuration)) {
+    findings.emplace_back(need).rule = Printable(need.rule);  // It has names that other organisations chose.
+  }
   std::ranges::move(runtime::CheckCompression(files, configuration), std::back_inserter(findings));
   runtime::SortBySeverity(findings);
   (options.json ? PrintJson : PrintText)(loaded->path, findings, out);

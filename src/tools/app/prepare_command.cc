@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "app/subcommands.h"
+#include "client/printable.h"
 #include "database/storage_memory.h"
 #include "operations/log_output.h"
 #include "os/event_loop.h"
@@ -19,7 +20,9 @@
 #include "os/signal_watch.h"
 #include "os/worker_pool.h"
 #include "runtime/configuration_file.h"
+#include "runtime/needs_check.h"
 #include "storage/data_folder_check.h"
+#include "storage/takeover/fabric_needs.h"
 #include "storage/takeover/preparation.h"
 #include "storage/takeover/preparation_lock.h"
 
@@ -37,11 +40,7 @@ class PrepareProcess {
  public:
   PrepareProcess(runtime::PreparationOptions options, const config::Configuration& configuration, bool follows,
                  std::ostream& out)
-      : options_(std::move(options)),
-        snapshots_folder_(configuration.snapshots_folder),
-        compress_(configuration.blocks.compress),
-        follows_(follows),
-        out_(out) {}
+      : options_(std::move(options)), configuration_(configuration), follows_(follows), out_(out) {}
 
   base::Result<void> Run() {
     StartRound();
@@ -50,7 +49,11 @@ class PrepareProcess {
   }
 
  private:
-  using Outcome = base::Result<std::vector<runtime::PreparedChannel>>;
+  struct Round {
+    std::vector<runtime::PreparedChannel> channels;
+    std::vector<node::UnmetNeed> unmet;
+  };
+  using Outcome = base::Result<Round>;
 
   static constexpr base::Duration kRoundPause = std::chrono::seconds(10);
   // A round that has failed may have copied much in vain.
@@ -60,7 +63,20 @@ class PrepareProcess {
   Outcome Prepare(const runtime::ImportControl& control) {
     const auto lock = runtime::LockForPreparation(files_, options_.to);
     if (runtime::IsDataFolderClaimed(options_.to)) return GiveWay();
-    return lock ? runtime::PrepareTakeOver(files_, options_, control) : std::unexpected(lock.error());
+    auto channels = lock ? runtime::PrepareTakeOver(files_, options_, control) : std::unexpected(lock.error());
+    if (!channels) return std::unexpected(channels.error());
+    node::NeedsByChannel needs;
+    for (const runtime::PreparedChannel& one : *channels) {
+      if (one.needs) {
+        needs.emplace(one.channel, *one.needs);
+      } else if (one.error || !follows_) {  // A sidecar must not search the block files every few seconds.
+        auto read =
+            runtime::ReadFabricNeeds(files_, configuration_, options_.from, one.channel, /*with_chaincodes=*/false);
+        if (read) needs.emplace(one.channel, std::move(*read));
+      }
+    }
+    return Round{std::move(*channels),
+                 node::FindUnmetNeeds(needs, runtime::ReadPeerAbilities(files_, configuration_, options_.from))};
   }
 
   Outcome GiveWay() const {
@@ -72,8 +88,8 @@ class PrepareProcess {
     runtime::ImportControl control{.log = {&log_, "import"}};
     control.stop = stop_.get_token();
     control.stop_asked = [stop = control.stop] { return stop.stop_requested(); };
-    control.snapshots_folder = snapshots_folder_;
-    control.compress = compress_;
+    control.snapshots_folder = configuration_.snapshots_folder;
+    control.compress = configuration_.blocks.compress;
     if (!shown_.empty()) control.first_progress = control.progress_interval;
     is_working_ = true;
     job_ = workers_.Run(
@@ -96,7 +112,8 @@ class PrepareProcess {
     const base::Result<void> result = outcome ? Show(*outcome) : std::unexpected(outcome.error());
     if (!follows_) result_ = result;
     if (!follows_ && result) {
-      out_ << fmt::format("stop the Fabric peer, and run {}`grapevine node start`\n",
+      out_ << fmt::format("{}stop the Fabric peer, and run {}`grapevine node start`\n",
+                          outcome->unmet.empty() ? "" : "only if no warning above applies to this peer: ",
                           options_.to.starts_with(options_.from + "/") ? "" : "`grapevine node import` and ");
     }
     if (!follows_ || is_signalled_) return loop_.Stop();
@@ -104,15 +121,22 @@ class PrepareProcess {
     timer_ = loop_.After(result || !outcome ? kRoundPause : kPauseAfterFailure, [this] { StartRound(); });
   }
 
-  base::Result<void> Show(const std::vector<runtime::PreparedChannel>& channels) {
+  base::Result<void> Show(const Round& round) {
     base::Result<void> result;
-    for (const runtime::PreparedChannel& one : channels) {
+    for (const runtime::PreparedChannel& one : round.channels) {
       const std::string& reason = one.error ? one.error->message : one.skipped;
       ShowIfNew(one.channel, reason.empty() ? fmt::format("{}: prepared to height {}", one.channel, one.height)
                                             : fmt::format("{}: not prepared: {}", one.channel, reason));
       if (one.error) result = base::Fail(one.error->code, "channel {} is not prepared", one.channel);
       if (one.is_left_out && !follows_) {
         result = base::Fail(base::ErrorCode::kNotFound, "a start would leave channel {} out", one.channel);
+      }
+    }
+    for (const node::UnmetNeed& need : round.unmet) {
+      const std::string line = fmt::format("{}: {}", need.channel, Printable(need.ToString()));
+      ShowIfNew(line, line);
+      if (need.is_certain && !follows_) {
+        result = base::Fail(base::ErrorCode::kInvalid, "this peer lacks what channel {} needs", need.channel);
       }
     }
     return result;
@@ -129,8 +153,7 @@ class PrepareProcess {
   }
 
   const runtime::PreparationOptions options_;
-  const std::string snapshots_folder_;
-  const bool compress_;
+  const config::Configuration& configuration_;
   const bool follows_;
   std::ostream& out_;
   runtime::PosixFileSystem files_;
@@ -143,7 +166,7 @@ class PrepareProcess {
   std::stop_source stop_;
   bool is_working_ = false;
   bool is_signalled_ = false;
-  std::map<std::string, std::string> shown_;  // the last line about each channel
+  std::map<std::string, std::string> shown_;  // the last line about each channel or need
   base::Result<void> result_;
   base::Handle job_;
   base::Handle timer_;

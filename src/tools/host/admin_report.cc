@@ -12,6 +12,7 @@
 #include "base/utc_time.h"
 #include "host/sibling_warnings.h"
 #include "node/channels/declarations.h"
+#include "runtime/needs_check.h"
 #include "runtime/operations_peer.h"
 #include "validation/validation_code.h"
 
@@ -233,7 +234,13 @@ json DescribePeer(runtime::Peer& peer) {
     status["leftOutChannels"].push_back({{"channel", name}, {"reason", reason}});
   }
   status["channels"] = json::array();
-  for (const std::string& name : peer.Channels()) status["channels"].push_back(DescribeChannel(peer, name));
+  const std::vector<node::UnmetNeed> unmet = runtime::ListUnmetNeeds(peer);
+  for (const std::string& name : peer.Channels()) {
+    json& channel = status["channels"].emplace_back(DescribeChannel(peer, name));
+    for (const node::UnmetNeed& need : unmet) {
+      if (need.channel == name) channel["warnings"].push_back(need.ToString());
+    }
+  }
   for (const auto& [name, reason] : peer.StoppedChannels()) {
     status["channels"].push_back({{"channel", name}, {"stopped", reason.message}});
   }

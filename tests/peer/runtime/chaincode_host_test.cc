@@ -106,6 +106,24 @@ TEST_F(ChaincodeHostTest, WhatWasFilledInAtTheInstallationServesWhenTheVariableI
   EXPECT_THAT(Launch(id), HasSubstr("no port"));
 }
 
+TEST_F(ChaincodeHostTest, WhatWasFilledInIsKeptWithTheIndexesForAFabricPeer) {
+  using chaincode::testing::MakeArchive;
+  const auto service = rpc::GrpcServer::Listen(loop_, {}, nullptr).value();
+  configuration_.chaincode.service_values = R"({"at": ")" + service->address() + "\"}";
+  Start();
+  const std::string index = "statedb/couchdb/collections/own/indexes/size.json";
+  const std::string code = MakeArchive({{.name = "connection.json", .content = R"({"address": "{{.at}}"})"},
+                                        {.name = "META-INF/" + index, .content = "{}"}});
+  const std::string id =
+      Install(MakeArchive({{.name = "metadata.json", .content = R"({"label": "a", "type": "ccaas"})"},
+                           {.name = "code.tar.gz", .content = code}}));
+  const std::filesystem::path release = FindBuild(folder_ / "externalbuilder", id).value().folder + "/release";
+  EXPECT_TRUE(std::filesystem::exists(release / index));
+  std::filesystem::remove_all(release / "statedb");  // Earlier releases left the build like this.
+  EXPECT_EQ(Launch(id), "dialled");
+  EXPECT_TRUE(std::filesystem::exists(release / index));
+}
+
 // Fabric's peer refuses a kept build whose builder is not in its configuration.
 TEST_F(ChaincodeHostTest, WhatWasFilledInIsKeptUnderTheConfiguredNameOfFabricsBuilder) {
   const auto service = rpc::GrpcServer::Listen(loop_, {}, nullptr).value();

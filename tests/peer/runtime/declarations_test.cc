@@ -7,14 +7,20 @@
 #include <fstream>
 
 #include "chaincode/connection.h"
+#include "chaincode/definition.h"
+#include "common/policies.pb.h"
 #include "config/source.h"
+#include "crypto/hash.h"
 #include "launching/service_package.h"
 #include "node/serving/serving_rule.h"
 #include "operations/operations_text.h"
+#include "runtime/needs_check.h"
 #include "runtime/operations_peer.h"
 #include "runtime/ordering/orderer.h"
 #include "runtime/peer_world.h"
 #include "support/paths.h"
+#include "testnet/chaincode_definition.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -65,6 +71,36 @@ class DeclarationsTest : public ::testing::Test {
     world_.manual_time.Advance(node::ServingRule::kOrganizationsWait);
     return CheckReadiness(*peer_);
   }
+  void Commit(const testnet::Invocation& invocation) {
+    const std::uint64_t number = world_.blocks.height();
+    world_.Offer(*peer_, number, world_.blocks.Invoke({invocation}));
+  }
+  // Approves the definition that testnet::CommitDefinition makes. The block has only the hashes of the approval.
+  void Approve(const std::string& name, const std::string& package_id) {
+    using wire::FieldWriter;
+    ::common::ApplicationPolicy policy;
+    policy.set_channel_config_policy_reference("/Channel/Application/Endorsement");
+    chaincode::Parameters parameters;
+    parameters.endorsement.set_version("1");
+    parameters.endorsement.set_endorsement_plugin("escc");
+    parameters.validation.set_validation_plugin("vscc");
+    parameters.validation.set_validation_parameter(policy.SerializeAsString());
+    FieldWriter hashed_writes;
+    const auto put = [&](const std::string& key, const std::string& value) {
+      hashed_writes.Bytes(
+          2, FieldWriter().Bytes(1, crypto::Sha256(key).view()).Bytes(3, crypto::Sha256(value).view()).Take());
+      return base::Result<void>();
+    };
+    const auto get = [](const std::string&) { return std::optional<std::string>(); };
+    ASSERT_TRUE(chaincode::WriteApproval(get, put, name, 1, parameters, package_id));
+    const std::string collection =
+        FieldWriter().Bytes(1, "_implicit_org_Org1MSP").Bytes(2, hashed_writes.Take()).Take();
+    const std::string name_space = FieldWriter().Bytes(1, "_lifecycle").Bytes(3, collection).Take();
+    Commit({.chaincode = "_lifecycle",
+            .version = "syscc",
+            .arguments = {"Approve"},
+            .results = FieldWriter().Bytes(2, name_space).Take()});
+  }
   std::size_t packages() { return peer_->chaincode_host().packages().list()->labels().size(); }
 
   test::PeerWorld world_;
@@ -81,6 +117,22 @@ TEST_F(DeclarationsTest, JoinsAndInstallsAndKeepsWhatIsNoLongerDeclared) {
   ASSERT_TRUE(Validates("mychannel") && Until([&] { return peer_->declarations()->Awaited().empty(); }));
   EXPECT_THAT(peer_->declarations()->Errors(), IsEmpty());
   EXPECT_EQ(packages(), 2U);
+}
+
+TEST_F(DeclarationsTest, APackageIsATroubleOnlyWhileAnotherOneIsApproved) {
+  Restart("[{name: mychannel, block: my.block}]",
+          "[{label: basic, address: '127.0.0.1:" + std::to_string(test::FreePort()) + "'}]");
+  ASSERT_TRUE(Validates("mychannel") && Until([&] { return packages() == 1; }));
+  ASSERT_THAT(SettledReadiness(), IsEmpty());
+  Commit(testnet::CommitDefinition("basic", {}));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return !ListUnmetNeeds(*peer_).empty(); }));
+  EXPECT_THAT(CheckHealth(*peer_), IsEmpty());
+  Approve("basic", "basic:00");
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return !CheckHealth(*peer_).empty(); }));
+  EXPECT_THAT(CheckHealth(*peer_).at(0).reason, HasSubstr("approved another package"));
+  EXPECT_THAT(CheckReadiness(*peer_), IsEmpty());
+  Approve("basic", peer_->declarations()->packages().labels().begin()->first);
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return ListUnmetNeeds(*peer_).empty(); }));
 }
 
 TEST_F(DeclarationsTest, AMissingChannelDelaysReadinessForALimitedTime) {

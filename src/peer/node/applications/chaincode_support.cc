@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/applications/channel_indexes.h"
+#include "node/applications/channel_needs.h"
 #include "services/members.h"
 
 namespace grapevine::node {
@@ -111,6 +112,11 @@ const ChaincodeSupport::Invocable* ChaincodeSupport::Find(const std::string& cha
   return found == channels_.end() || !found->second.invocable ? nullptr : &*found->second.invocable;
 }
 
+const ChannelNeeds* ChaincodeSupport::FindNeeds(const std::string& channel) const {
+  const auto found = channels_.find(channel);
+  return found == channels_.end() ? nullptr : found->second.needs.get();
+}
+
 std::shared_ptr<const endorsement::PackageIndexes> ChaincodeSupport::FindIndexes(const std::string& channel,
                                                                                  const std::string& chaincode) const {
   const auto found = channels_.find(channel);
@@ -122,7 +128,11 @@ void ChaincodeSupport::Look(const std::string& channel) {
   served.changed = true;
   if (std::exchange(served.looking, true)) return;
   served.changed = false;
-  using Listed = std::pair<Invocable, ChannelPackages>;
+  struct Listed {
+    Invocable invocable;
+    ChannelPackages indexed;
+    Result<ChannelNeeds> needs;
+  };
   served.pending = environment_.workers.Run(
       base::WorkKind::kDisk,
       [blocks = served.follower.shown_blocks(), config = served.follower.shown().config, organization = organization_,
@@ -135,12 +145,14 @@ void ChaincodeSupport::Look(const std::string& channel) {
         auto indexed =
             has_indexes ? ListChannelPackages(blocks, organization, *packages, *invocable) : ChannelPackages();
         if (!indexed) return std::unexpected(indexed.error());
-        return Listed(std::move(*invocable), std::move(*indexed));
+        return Listed{std::move(*invocable), std::move(*indexed),
+                      ReadChannelNeeds(*blocks.state(), config, organization)};
       },
       [this, channel, &served](Result<Listed> listed) {
         if (!listed) return Found(channel, std::unexpected(listed.error()));
-        if (served.indexes != nullptr) served.indexes->SetPackages(std::move(listed->second));
-        Found(channel, std::move(listed->first));
+        if (served.indexes != nullptr) served.indexes->SetPackages(std::move(listed->indexed));
+        served.needs = listed->needs ? std::make_shared<ChannelNeeds>(std::move(*listed->needs)) : nullptr;
+        Found(channel, std::move(listed->invocable));
       });
 }
 

@@ -26,6 +26,7 @@
 namespace grapevine::node {
 
 class ChannelIndexes;
+struct ChannelNeeds;
 
 // The parts that come from outside the node. They are borrowed, and must outlive it.
 struct ChaincodeParts {
@@ -69,6 +70,8 @@ class ChaincodeSupport {
   using Invocable = std::map<std::string, endorsement::InvocableChaincode>;  // by name
   // What can be executed in a channel; null if that is not known yet.
   const Invocable* Find(const std::string& channel) const;
+  // Returns what a channel's configuration and definitions need, or null if that is not known.
+  const ChannelNeeds* FindNeeds(const std::string& channel) const;
   // Works like Endorser::FindIndexes.
   std::shared_ptr<const endorsement::PackageIndexes> FindIndexes(const std::string& channel,
                                                                  const std::string& chaincode) const;
@@ -89,6 +92,7 @@ class ChaincodeSupport {
     base::Handle growth{};
     base::Handle pending{};
     std::shared_ptr<ChannelIndexes> indexes{};  // null: there are no rich queries
+    std::shared_ptr<const ChannelNeeds> needs{};
   };
 
   void Look(const std::string& channel);

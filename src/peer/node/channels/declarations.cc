@@ -22,6 +22,7 @@ namespace {
 
 struct DeclaredPackage {
   std::string id;
+  std::string label;
   base::Bytes bytes;
 };
 
@@ -29,7 +30,7 @@ Result<DeclaredPackage> ParseDeclaredPackage(Result<std::string> bytes) {
   if (!bytes) return std::unexpected(bytes.error());
   const auto package = chaincode::ParsePackage(*bytes);
   if (!package) return base::Wrap(package.error(), "not a chaincode package");
-  return DeclaredPackage{.id = package->id, .bytes = base::Bytes(std::move(*bytes))};
+  return DeclaredPackage{.id = package->id, .label = package->metadata.label, .bytes = base::Bytes(std::move(*bytes))};
 }
 
 Result<std::vector<delivery::OrdererAddress>> LoadDeclaredOrderers(
@@ -139,6 +140,7 @@ void Declarations::Install(Entry& entry) {
   Run(
       entry, [declared = *entry.chaincode, load = host_.read_package] { return ParseDeclaredPackage(load(declared)); },
       [this, &entry](const DeclaredPackage& package) {
+        packages_ = packages_.With(package.id, package.label);
         chaincode::InstalledPackages& packages = *host_.packages;
         if (packages.list()->labels().contains(package.id)) return Succeed(entry);
         entry.step = packages.Install(package.bytes, [this, &entry](const Result<std::string>& installed) {

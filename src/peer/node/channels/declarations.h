@@ -60,6 +60,8 @@ class Declarations {
   std::vector<FailedCheck> Troubles() const;
   // Returns whether a channel is declared and still to be joined.
   bool IsMissing(const std::string& channel) const;
+  // Returns the declared packages that have been read so far.
+  const chaincode::PackageList& packages() const { return packages_; }
 
  private:
   // The block with which a declared channel begins.
@@ -98,6 +100,7 @@ class Declarations {
   ChannelSet& channels_;
   const DeclarationHost host_;
   std::list<Entry> entries_;  // An entry is removed when it has succeeded.
+  chaincode::PackageList packages_;
   base::Lifetime lifetime_;
 };
 

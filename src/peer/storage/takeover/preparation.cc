@@ -80,8 +80,13 @@ class PreparedGarbage {
 class ChannelPreparer {
  public:
   ChannelPreparer(base::FileSystem& files, DataFolder& data, const PreparationOptions& options,
-                  const std::string& channel, const ImportControl& control)
-      : files_(files), data_(data), options_(options), channel_(channel), control_(control) {}
+                  PreparedChannel& prepared, const ImportControl& control)
+      : files_(files),
+        data_(data),
+        options_(options),
+        channel_(prepared.channel),
+        needs_(prepared.needs),
+        control_(control) {}
 
   Result<void> Run(std::uint64_t copied_height) {
     if (auto indexed = IndexBlocks(copied_height); !indexed) return indexed;
@@ -112,6 +117,11 @@ class ChannelPreparer {
     const auto note = ReadOrWriteNote();
     if (!note) return std::unexpected(note.error());
     if (auto built = BuildState(); !built) return built;
+    if (const msp::ChannelConfigPtr& config = builder_->chain().config) {
+      auto needs = node::ReadChannelNeeds(builder_->state()->store, config, options_.organization);
+      if (!needs) return std::unexpected(needs.error());
+      needs_ = std::move(*needs);
+    }
     const std::string height = std::to_string(blocks_->height());
     if (*note == kForeignPrivateData || *note == height) return {};
     // The genesis block has no private data. A note above 0 tells the final import that the position is from here.
@@ -252,13 +262,15 @@ class ChannelPreparer {
   DataFolder& data_;
   const PreparationOptions& options_;
   const std::string& channel_;
+  std::optional<node::ChannelNeeds>& needs_;
   const ImportControl& control_;
   std::unique_ptr<ledger::BlockStore> blocks_;
   std::unique_ptr<follower::StateBuilder> builder_;
 };
 
 Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& data, const PreparationOptions& options,
-                                         const std::string& channel, const ImportControl& control) {
+                                         PreparedChannel& prepared, const ImportControl& control) {
+  const std::string& channel = prepared.channel;
   const auto estimate = [&] {
     return EstimateDiskNeed(files, options.from, options.to, {channel}, control.snapshots_folder, control.compress);
   };
@@ -276,14 +288,14 @@ Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& da
     return is_full || (control.stop_asked && control.stop_asked());
   };
   if (has_ledger) {
-    auto continued = ChannelPreparer(files, data, options, channel, watching).Continue();
+    auto continued = ChannelPreparer(files, data, options, prepared, watching).Continue();
     if (continued || !is_full) return continued;
     return Fail(ErrorCode::kExhausted, "less than {} MB are left for the Fabric peer: enlarge the volume",
                 reserve_megabytes);
   }
   auto copied = UpdateChannelCopy(files, options.from, data, channel, watching);
   if (copied && copied->left_out.empty()) {
-    auto built = ChannelPreparer(files, data, options, channel, watching).Run(copied->height);
+    auto built = ChannelPreparer(files, data, options, prepared, watching).Run(copied->height);
     if (!built) copied = std::unexpected(std::move(built.error()));
   }
   if (copied || !(is_full || IsFullDisk(copied.error()))) return copied;
@@ -335,7 +347,7 @@ Result<std::vector<PreparedChannel>> PrepareTakeOver(base::FileSystem& files, co
       one.skipped = "it was left or rolled back here, so the peer takes its blocks only from the network";
       continue;
     }
-    auto prepared = PrepareWithinSpace(files, **data, options, one.channel, control);
+    auto prepared = PrepareWithinSpace(files, **data, options, one, control);
     if (prepared) {
       one.height = prepared->height;
       one.is_left_out = !prepared->left_out.empty();

@@ -9,6 +9,7 @@
 
 #include "base/files.h"
 #include "base/result.h"
+#include "node/applications/channel_needs.h"
 #include "storage/takeover/fabric_import.h"
 
 namespace grapevine::runtime {
@@ -28,6 +29,8 @@ struct PreparedChannel {
   std::string skipped{};               // It says why the channel is not prepared, if that is no error.
   std::optional<base::Error> error{};  // The other channels are prepared all the same.
   bool is_left_out = false;            // A start would leave the channel out, for the reason in `skipped`.
+  // This is set if the world state was built.
+  std::optional<node::ChannelNeeds> needs{};
 };
 
 // Prepares the blocks that the Fabric peer has now. After any error or a crash, the next call continues. Fails with

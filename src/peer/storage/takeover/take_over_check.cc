@@ -30,18 +30,6 @@ namespace {
 // A Fabric peer with CouchDB has its world state elsewhere.
 constexpr double kLeastLedgerPerBlockByte = 1.25;
 
-// Files may vanish meanwhile.
-std::uint64_t BytesBelow(const std::string& folder) {
-  std::uint64_t bytes = 0;
-  std::error_code error;
-  for (fs::recursive_directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
-    std::error_code no_size;
-    const std::uintmax_t size = entry->file_size(no_size);
-    if (!no_size) bytes += size;
-  }
-  return bytes;
-}
-
 bool FindFileSystem(fs::path folder, struct statfs& found) {
   while (statfs(folder.empty() ? "." : folder.c_str(), &found) != 0) {
     if (errno != ENOENT || !folder.has_relative_path()) return false;
@@ -72,6 +60,17 @@ std::string DiskNeed::ToString() const {
   constexpr std::uint64_t kMegabyte = 1'000'000;
   return fmt::format("about {} MB of disk space, and {} MB are free", (bytes + kMegabyte - 1) / kMegabyte,
                      free_bytes / kMegabyte);
+}
+
+std::uint64_t BytesBelow(const std::string& folder) {
+  std::uint64_t bytes = 0;
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
+    std::error_code no_size;
+    const std::uintmax_t size = entry->file_size(no_size);
+    if (!no_size) bytes += size;
+  }
+  return bytes;
 }
 
 std::uint64_t FreeBytesFor(const std::string& folder) {

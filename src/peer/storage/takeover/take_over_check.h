@@ -28,6 +28,8 @@ struct DiskNeed {
 DiskNeed EstimateDiskNeed(base::FileSystem& files, const std::string& from, const std::string& to,
                           const std::vector<std::string>& channels, const std::string& snapshots_folder,
                           bool compress = false);
+// Returns the size of all files below a folder. Files may vanish meanwhile.
+std::uint64_t BytesBelow(const std::string& folder);
 // Returns the free space for a folder that need not exist yet, or the greatest number if the system does not tell.
 std::uint64_t FreeBytesFor(const std::string& folder);
 // Returns whether the error is that of a full disk or quota.

@@ -23,6 +23,10 @@ var more = map[string]struct {
 	"call":    {2, call},    // call CHAINCODE ARGUMENT...: what another chaincode answers
 	"pause":   {1, pause},   // pause DURATION: answers after as long, as 5s
 	"batch":   {2, batch},   // batch PREFIX COUNT: writes and reads keys in batches, if peer and shim can (3.1)
+	"find":    {1, find},    // find QUERY: the number of rows of a rich query, and a digest
+	"pages":   {2, pages},   // pages QUERY SIZE: that number and a digest for each page
+	"findpvt": {2, findpvt}, // findpvt COLLECTION QUERY
+	"rowspvt": {3, rowspvt}, // rowspvt COLLECTION FROM TO
 }
 
 func further(s shim.ChaincodeStubInterface, name string, a []string) ([]byte, error) {

@@ -1,0 +1,158 @@
+#include "node/applications/channel_needs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "chaincode/definition.h"
+#include "crypto/hash.h"
+#include "endorsement/invocable.h"
+#include "validation/chaincode_definitions.h"
+#include "validation/prepared_block.h"
+
+namespace grapevine::node {
+namespace {
+
+bool HasCurrentLifecycle(const msp::ChannelConfig& config) {
+  return validation::RulesOf(config) >= validation::Rules::kV2_0;
+}
+
+// Only convention ties a package to a chaincode: its label is the name, perhaps with a version, as in "basic_1.0".
+bool IsLabelOfChaincode(std::string_view label, std::string_view name) {
+  if (!label.starts_with(name)) return false;
+  label.remove_prefix(name.size());
+  const std::size_t version = label.find_first_not_of("_-.v");
+  return label.empty() || (version > 0 && version < label.size() && label[version] >= '0' && label[version] <= '9');
+}
+
+// Compares the needs of one channel with the peer. It borrows everything.
+struct NeedsComparison {
+  void Add(std::string problem, std::string remedy, bool is_certain = false) const {
+    unmet.push_back({channel, std::move(problem), std::move(remedy), is_certain});
+  }
+
+  void CheckConfig(const msp::ChannelConfig& config) const {
+    std::set<std::string> organizations;
+    for (const auto& [id, organization] : config.application_organizations()) organizations.insert(id);
+    for (const auto& [group, organization] : config.orderer_organizations()) organizations.insert(organization.msp_id);
+    for (const std::string& id : organizations) {
+      if (config.msp_manager().Find(id) != nullptr) continue;
+      Add(fmt::format("organisation '{}' uses Idemix, so validation stops at its members' next transaction", id),
+          "keep a Fabric peer for this channel, unless they submit nothing");
+    }
+    if (HasCurrentLifecycle(config)) return;
+    Add("without the application capability V2_0 there is only Fabric 1.4's lifecycle, so no chaincode is executed",
+        "enable that capability, or let Fabric peers endorse");
+  }
+
+  void CheckChaincode(const std::string& name, const ChaincodeNeeds& needs) const {
+    if (!needs.validation_plugin.empty() && needs.validation_plugin != validation::kBuiltInPlugin) {
+      Add(fmt::format("chaincode '{}' has the validation plugin '{}', so validation stops at its next transaction",
+                      name, needs.validation_plugin),
+          "if it is still used, commit a definition with vscc, or keep a Fabric peer for this channel");
+    }
+    if (needs.is_legacy) {
+      Add(fmt::format("chaincode '{}' has Fabric 1.4's lifecycle, so it is validated but not executed", name),
+          "if this peer must endorse it, define it with `peer lifecycle chaincode`");
+    } else if (!peer.installed.Find(needs.package_hash, name, "") &&
+               !peer.declared.Find(needs.package_hash, name, "")) {
+      CheckLackedPackage(name, needs.package_hash.has_value());
+    } else if (!needs.endorsement_plugin.empty() && needs.endorsement_plugin != "escc") {
+      Add(fmt::format("chaincode '{}' has the endorsement plugin '{}', so it is not endorsed", name,
+                      needs.endorsement_plugin),
+          "if this peer must endorse it, commit a definition with escc");
+    }
+  }
+
+  // A peer need not have every chaincode. Only a declared package that nothing uses suggests that it should.
+  void CheckLackedPackage(const std::string& name, bool is_approved) const {
+    const auto named =
+        std::ranges::find_if(unused, [&](const auto& package) { return IsLabelOfChaincode(package.second, name); });
+    if (named != unused.end() && is_approved) {
+      Add(fmt::format("chaincode '{}' is not executed: the organisation has approved another package than the "
+                      "declared {}",
+                      name, named->first),
+          fmt::format("declare the file of the package that `peer lifecycle chaincode queryapproved -C {} -n {}` names",
+                      channel, name),
+          /*is_certain=*/true);
+    } else if (named != unused.end()) {
+      Add(fmt::format("chaincode '{}' is not executed: the organisation has approved no package for it", name),
+          fmt::format("approve its definition with the declared package {}", named->first));
+    } else if (is_approved && !unused.empty()) {
+      Add(fmt::format("chaincode '{}' lacks its approved package, and nothing uses the declared package {}", name,
+                      unused.begin()->first),
+          "if that one is meant for it, declare the approved package's file instead");
+    }
+  }
+
+  const std::string& channel;
+  const PeerAbilities& peer;
+  const std::map<std::string, std::string>& unused;  // These are the labels of declared packages, by id.
+  std::vector<UnmetNeed>& unmet;
+};
+
+}  // namespace
+
+base::Result<ChannelNeeds> ReadChannelNeeds(const state::StateReader& state, msp::ChannelConfigPtr config,
+                                            const std::string& organization) {
+  ChannelNeeds needs{.config = std::move(config)};
+  const auto scanned =
+      state.Scan(validation::kLegacyNamespace, "", "", [&](base::ByteView key, const state::StoredValue& entry) {
+        const auto legacy = validation::ParseLegacyChaincode(entry.value);
+        if (!legacy || key.ends_with("~collection")) return true;
+        needs.chaincodes[std::string(key)] = {.is_legacy = true, .validation_plugin = std::string(legacy->plugin)};
+        return true;
+      });
+  if (!scanned) return std::unexpected(scanned.error());
+  if (!HasCurrentLifecycle(**needs.config)) return needs;
+  const auto definitions = endorsement::ListDefinitions(state);
+  if (!definitions) return std::unexpected(definitions.error());
+  const std::string approvals = state::HashedNamespace(
+      validation::kLifecycleNamespace, std::string(validation::kImplicitCollectionPrefix) + organization);
+  const chaincode::ReadKey hashes = [&](const std::string& key) -> base::Result<std::optional<std::string>> {
+    const auto stored = state.Get(approvals, crypto::Sha256(key).view());
+    if (!stored) return std::unexpected(stored.error());
+    return *stored ? std::optional((*stored)->value) : std::nullopt;
+  };
+  for (const auto& [name, definition] : *definitions) {
+    const auto mismatches = chaincode::FindMismatches(hashes, name, definition.sequence, definition.parameters);
+    if (!mismatches) return std::unexpected(mismatches.error());
+    auto package = chaincode::ReadPackageHash(hashes, name, definition.sequence);
+    if (!package) return std::unexpected(package.error());
+    if (!mismatches->empty() || *package == chaincode::HashOfPackageValue("")) package->reset();
+    needs.chaincodes[name] = {.validation_plugin = definition.parameters.validation.validation_plugin(),
+                              .endorsement_plugin = definition.parameters.endorsement.endorsement_plugin(),
+                              .package_hash = std::move(*package)};
+  }
+  return needs;
+}
+
+std::string UnmetNeed::ToString() const {
+  return fmt::format("{}{}; {}", is_certain ? "" : "warning: ", problem, remedy);
+}
+
+std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const PeerAbilities& peer) {
+  std::map<std::string, std::string> unused = peer.declared.labels();
+  for (const auto& [channel, needs] : channels) {
+    for (const auto& [name, one] : needs.chaincodes) {
+      if (const auto id = peer.declared.Find(one.package_hash, name, "")) unused.erase(*id);
+    }
+  }
+  std::vector<UnmetNeed> unmet;
+  for (const auto& [channel, needs] : channels) {
+    const NeedsComparison comparison{channel, peer, unused, unmet};
+    if (!needs.config) {
+      comparison.Add("its configuration cannot be applied: " + needs.config.error().message,
+                     "upgrade Grapevine, or keep a Fabric peer for this channel", /*is_certain=*/true);
+    } else if (peer.validates) {
+      comparison.CheckConfig(**needs.config);
+      for (const auto& [name, one] : needs.chaincodes) comparison.CheckChaincode(name, one);
+    }
+  }
+  return unmet;
+}
+
+}  // namespace grapevine::node

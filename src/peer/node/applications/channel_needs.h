@@ -1,0 +1,55 @@
+// Finds what channels need and this peer lacks (docs/operate/migration.md#what-a-channel-needs). `node check`,
+// `node prepare`, the status and /troubles all show this one list. Any thread may call these functions.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "chaincode/installed_packages.h"
+#include "msp/channel_config.h"
+#include "state/state_reader.h"
+
+namespace grapevine::node {
+
+struct ChaincodeNeeds {
+  bool is_legacy = false;  // Only the lifecycle of Fabric 1.4 defines it.
+  std::string validation_plugin{};
+  std::string endorsement_plugin{};
+  // This is the hash of the package id with which the peer's organisation has approved the definition, if it has.
+  std::optional<std::string> package_hash{};
+};
+
+struct ChannelNeeds {
+  base::Result<msp::ChannelConfigPtr> config;          // It is never null. An error says why it cannot be applied.
+  std::map<std::string, ChaincodeNeeds> chaincodes{};  // The keys are names.
+};
+using NeedsByChannel = std::map<std::string, ChannelNeeds>;
+
+// Reads the definitions, and the approvals of `organization`. It blocks on the disk, and has the errors of `state`.
+base::Result<ChannelNeeds> ReadChannelNeeds(const state::StateReader& state, msp::ChannelConfigPtr config,
+                                            const std::string& organization);
+
+struct PeerAbilities {
+  bool validates = true;
+  chaincode::PackageList installed{};
+  chaincode::PackageList declared{};
+};
+
+struct UnmetNeed {
+  std::string channel;
+  std::string problem;
+  std::string remedy;
+  // A need that is not certain does harm only if a feature is used, or may be what the operator wants.
+  bool is_certain = false;
+
+  // Returns the problem and the remedy as one line, which begins with "warning" unless the need is certain.
+  std::string ToString() const;
+};
+
+// Takes all channels together, because a declared package may be meant for any of them.
+std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const PeerAbilities& peer);
+
+}  // namespace grapevine::node

@@ -1,0 +1,88 @@
+#include "runtime/needs_check.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "launching/service_package.h"
+#include "node/channels/declarations.h"
+#include "os/read_file.h"
+#include "runtime/peer.h"
+#include "storage/takeover/fabric_needs.h"
+#include "storage/takeover/fabric_snapshots.h"
+#include "storage/takeover/take_over_check.h"
+
+namespace grapevine::runtime {
+
+node::PeerAbilities ReadPeerAbilities(base::FileSystem& files, const config::Configuration& configuration,
+                                      const std::string& from) {
+  node::PeerAbilities abilities{.validates = configuration.validation.enabled};
+  if (auto installed = chaincode::InstalledPackages::List(files, from + "/lifecycle/chaincodes")) {
+    abilities.installed = std::move(*installed);
+  }
+  for (const config::DeclaredChaincode& declared : configuration.declared_chaincodes) {
+    std::error_code error;
+    if (std::filesystem::is_other(declared.package, error)) continue;  // Reading a pipe might never end.
+    const auto bytes = declared.package.empty() ? MakeServicePackage(declared.label, declared.address)
+                                                : ReadFile(declared.package, "the package");
+    const auto package = bytes ? chaincode::ParsePackage(*bytes) : std::unexpected(bytes.error());
+    if (package) abilities.declared = abilities.declared.With(package->id, package->metadata.label);
+  }
+  return abilities;
+}
+
+config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::Configuration& configuration,
+                                         std::uint64_t max_searched_bytes) {
+  const std::string& from = configuration.shared_folder;
+  config::ConfigFindings findings;
+  if (from.empty()) return findings;
+  const auto add = [&](config::Severity severity, const std::string& channel, const std::string& problem,
+                       const std::string& remedy) {
+    findings.push_back(
+        {severity, "peer.fileSystemPath", from, fmt::format("channel {}: {}", channel, problem), remedy});
+  };
+  node::NeedsByChannel channels;
+  for (const std::string& channel : files.List(ChainsFolder(from)).value_or(std::vector<std::string>())) {
+    // After a take-over, the Fabric peer's blocks are outdated until it runs again.
+    const bool is_taken_over = files.List(ChainsFolder(configuration.data_folder) + "/" + channel).has_value();
+    if (!IsChannelName(channel) || (is_taken_over && !IsFabricPeerRunning(from))) continue;
+    const std::uint64_t bytes = BytesBelow(ChainsFolder(from) + "/" + channel);
+    const bool is_searched = bytes <= max_searched_bytes && !BeginsWithSnapshot(files, from, channel);
+    if (is_searched) max_searched_bytes -= bytes;
+    auto needs = ReadFabricNeeds(files, configuration, from, channel, is_searched);
+    if (!needs || !is_searched) {
+      add(config::Severity::kNote, channel,
+          needs ? "only its configuration was checked, not its chaincodes"
+                : "its needs were not checked: " + needs.error().message,
+          "`grapevine node prepare` checks them");
+    }
+    if (needs) channels.emplace(channel, std::move(*needs));
+  }
+  if (channels.empty()) return findings;
+  for (const node::UnmetNeed& need : node::FindUnmetNeeds(channels, ReadPeerAbilities(files, configuration, from))) {
+    add(config::Severity::kWarning, need.channel, need.problem, need.remedy);
+  }
+  return findings;
+}
+
+std::vector<node::UnmetNeed> ListUnmetNeeds(Peer& peer) {
+  if (peer.chaincodes() == nullptr || peer.node() == nullptr) return {};
+  node::NeedsByChannel channels;
+  bool is_current = peer.OpeningChannels().empty();
+  for (const std::string& name : peer.Channels()) {
+    const node::ChannelNeeds* const needs = peer.chaincodes()->FindNeeds(name);
+    const node::ChannelPeer* const channel = peer.node()->FindChannel(name);
+    if (needs != nullptr) channels.emplace(name, *needs);
+    is_current = is_current && channel != nullptr && channel->serving().state == node::ServingState::kServing;
+  }
+  node::PeerAbilities abilities{.installed = *peer.chaincode_host().packages().list()};
+  if (peer.declarations() != nullptr) abilities.declared = peer.declarations()->packages();
+  std::vector<node::UnmetNeed> unmet = node::FindUnmetNeeds(channels, abilities);
+  // The approval of a declared package may be among the blocks that some channel still lacks.
+  for (node::UnmetNeed& need : unmet) need.is_certain = need.is_certain && is_current;
+  return unmet;
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,155 @@
+// An operator learns what a channel needs and the peer lacks, before a switch and afterwards.
+#include "node/applications/channel_needs.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "chaincode/definition.h"
+#include "runtime/fabric_import_world.h"
+#include "runtime/needs_check.h"
+#include "state/memory_state.h"
+#include "storage/takeover/preparation.h"
+#include "storage/takeover/shared_folder.h"
+#include "support/whole_file.h"
+
+namespace grapevine::runtime {
+namespace {
+
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::StartsWith;
+
+class ChannelNeedsTest : public FabricImportWorld {
+ protected:
+  ChannelNeedsTest() {
+    configuration_.shared_folder = from_;
+    configuration_.data_folder = OwnPartOf(from_);
+    configuration_.organization = "Org1MSP";
+  }
+
+  void PutBlock(std::uint64_t file, const std::string& block) const {
+    std::string record;
+    ledger::AppendRecord(record, ledger::ParseBlock(block).value());
+    std::ofstream(BlockFile(from_, file)) << record;
+  }
+  // Gives the Fabric peer a recorded chain, with one block in each file.
+  void UseChain(const std::string& name, std::uint64_t max_height = UINT64_MAX) const {
+    for (std::uint64_t i = 0; i < max_height; ++i) {
+      const auto path =
+          grapevine::testing::TestData() / "validation" / name / "blocks" / (std::to_string(i) + ".block");
+      if (!std::filesystem::exists(path)) return;
+      PutBlock(i, grapevine::testing::WholeFile(path));
+    }
+  }
+  std::vector<std::string> Check(std::uint64_t max_bytes = kMaxSearchedBlockBytes) {
+    std::vector<std::string> rules;
+    for (const auto& finding : CheckChannelNeeds(files_, configuration_, max_bytes)) {
+      EXPECT_NE(finding.severity, config::Severity::kError);
+      rules.push_back(finding.rule);
+    }
+    return rules;
+  }
+  std::vector<std::string> Unmet(const std::vector<std::string>& declared_labels) const {
+    node::PeerAbilities peer;
+    for (const std::string& label : declared_labels) peer.declared = peer.declared.With(label + ":0", label);
+    std::vector<std::string> lines;
+    for (const node::UnmetNeed& need : node::FindUnmetNeeds(channels_, peer)) lines.push_back(need.ToString());
+    return lines;
+  }
+  void Approve(const std::string& channel, const std::string& name, const std::string& package_id) {
+    channels_[channel].config = config_;
+    channels_[channel].chaincodes[name].package_hash = chaincode::HashOfPackageValue(package_id);
+  }
+
+  config::Configuration configuration_;
+  const msp::ChannelConfigPtr config_ = msp::ChannelConfig::FromBlock(world_.blocks.genesis()).value();
+  node::NeedsByChannel channels_;
+};
+
+TEST_F(ChannelNeedsTest, IdemixIsNamedInAChainOfAnySizeUntilItIsTakenOver) {
+  UseChain("agreement/idemix-member-signs");
+  EXPECT_THAT(Check(), ElementsAre(HasSubstr("uses Idemix")));
+  files_.read.clear();
+  EXPECT_THAT(Check(0), ElementsAre(HasSubstr("not its chaincodes"), HasSubstr("uses Idemix")));
+  EXPECT_FALSE(files_.read.contains("blockfile_000000"));
+  configuration_.validation.enabled = false;
+  EXPECT_THAT(Check(), IsEmpty());
+  configuration_.validation.enabled = true;
+  std::filesystem::create_directories(ChainsFolder(configuration_.data_folder) + "/mychannel");
+  EXPECT_THAT(Check(), IsEmpty());
+}
+
+TEST_F(ChannelNeedsTest, TheOldLifecycleIsNamedAlsoAfterTheCapabilityIsRaised) {
+  UseChain("legacy", 1);
+  EXPECT_THAT(Check(), ElementsAre(HasSubstr("without the application capability V2_0")));
+  UseChain("legacy");
+  EXPECT_THAT(Check(), Contains(HasSubstr("has Fabric 1.4's lifecycle")));
+  EXPECT_THAT(Check(), Not(Contains(::testing::ContainsRegex("V2_0|collection"))));
+}
+
+TEST_F(ChannelNeedsTest, AnUnknownCapabilityIsNamed) {
+  testnet::ChannelOptions options = world_.UnreachableChannel();
+  options.application_capability = "V9_9";
+  PutBlock(0, testnet::BlockMaker(world_.network, options).genesis());
+  EXPECT_THAT(Check(), ElementsAre(HasSubstr("capability 'V9_9' is not known")));
+}
+
+TEST_F(ChannelNeedsTest, TheCheckAndThePreparationFindADeclaredPackageThatIsNotApproved) {
+  const std::string torn = Records().back().substr(0, 100);
+  std::ofstream(BlockFile(from_, 0), std::ios::app) << torn;
+  configuration_.declared_chaincodes.emplace_back().label = "labcc";
+  configuration_.declared_chaincodes.back().address = "localhost:9999";
+  EXPECT_THAT(Check(), IsEmpty());  // The approved package is installed too.
+  std::filesystem::remove_all(from_ / "lifecycle");
+  EXPECT_THAT(Check(), ElementsAre(HasSubstr("approved another package than the declared labcc:")));
+  const auto prepared = PrepareTakeOver(
+      files_, {.from = from_, .to = to_, .organization = "Org1MSP", .state_database = "goleveldb", .min_free_bytes = 0},
+      {});
+  channels_.emplace("mychannel", prepared.value().at(0).needs.value());
+  EXPECT_THAT(Unmet({"labcc"}), ElementsAre(StartsWith("chaincode 'labcc' is not executed")));
+  configuration_.organization = "Org3MSP";
+  EXPECT_THAT(Check(), ElementsAre(HasSubstr("has approved no package")));
+}
+
+TEST_F(ChannelNeedsTest, OnlyAnUnusedPackageWithTheChaincodesNameIsAnAlarm) {
+  Approve("first", "basic", "approved:0");
+  EXPECT_THAT(Unmet({}), IsEmpty());
+  EXPECT_THAT(Unmet({"approved", "basic_2"}), IsEmpty());
+  for (const char* label : {"basic", "basic_1.0", "basic-v2"}) {
+    EXPECT_THAT(Unmet({label}), ElementsAre(StartsWith("chaincode 'basic' is not executed"))) << label;
+  }
+  for (const char* label : {"other", "basic2", "basic_audit", "basic_"}) {
+    EXPECT_THAT(Unmet({label}), ElementsAre(StartsWith("warning: "))) << label;
+  }
+  Approve("second", "basic", "basic:0");
+  EXPECT_THAT(Unmet({"basic"}), IsEmpty());
+}
+
+TEST_F(ChannelNeedsTest, PluginsOfTheCurrentDefinitionAreWarnings) {
+  chaincode::Definition definition{.sequence = 1, .parameters = {}};
+  definition.parameters.validation.set_validation_plugin("own-vscc");
+  definition.parameters.endorsement.set_endorsement_plugin("own-escc");
+  state::BlockChanges changes;
+  changes.updates["lscc"].keys["basic"].value = "\n\5basic";
+  const auto put = [&](const std::string& key, const std::string& value) {
+    changes.updates["_lifecycle"].keys[key].value = value;
+    return base::Result<void>();
+  };
+  ASSERT_TRUE(
+      chaincode::WriteDefinition([](const auto&) { return std::optional<std::string>(); }, put, "basic", definition));
+  state::MemoryState defined;
+  defined.Apply(changes);
+  channels_.emplace("first", node::ReadChannelNeeds(defined, config_, "Org1MSP").value());
+  const auto validation = StartsWith("warning: chaincode 'basic' has the validation plugin 'own-vscc'");
+  EXPECT_THAT(Unmet({}), ElementsAre(validation));
+  Approve("first", "basic", "basic:0");
+  EXPECT_THAT(Unmet({"basic"}), ElementsAre(validation, HasSubstr("endorsement plugin 'own-escc'")));
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
