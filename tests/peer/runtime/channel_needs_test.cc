@@ -85,7 +85,7 @@ TEST_F(ChannelNeedsTest, IdemixIsNamedInAChainOfAnySizeUntilItIsTakenOver) {
 }
 
 TEST_F(ChannelNeedsTest, TheOldLifecycleIsNamedAlsoAfterTheCapabilityIsRaised) {
-  UseChain("legacy", 1);
+  UseChain("legacy", 2);  // Block 1 removes the capability.
   EXPECT_THAT(Check(), ElementsAre(HasSubstr("without the application capability V2_0")));
   UseChain("legacy");
   EXPECT_THAT(Check(), Contains(HasSubstr("has Fabric 1.4's lifecycle")));
