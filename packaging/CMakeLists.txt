@@ -24,7 +24,7 @@ install_in_package(program FILES grapevine.service grapevine@.service DESTINATIO
 install_in_package(program FILES debian/copyright DESTINATION /usr/share/doc/grapevine)
 install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/copy_manual.sh\"
                                  \"\$ENV{DESTDIR}/usr/share/doc/grapevine\" COMMAND_ERROR_IS_FATAL ANY)")
-install_in_package(program DIRECTORY chart go monitoring DESTINATION /usr/share/grapevine)
+install_in_package(program DIRECTORY chart go chart/monitoring DESTINATION /usr/share/grapevine)
 install_in_package(development FILES debian/copyright DESTINATION /usr/share/doc/libgrapevine-dev)
 install_in_package(development DIRECTORY ${PROJECT_SOURCE_DIR}/examples/print_blocks
                    ${PROJECT_SOURCE_DIR}/examples/hash_file ${PROJECT_SOURCE_DIR}/examples/gossip_member
@@ -55,9 +55,9 @@ set(CPACK_DEBIAN_PROGRAM_DESCRIPTION "peer of Hyperledger Fabric networks
 It takes the place of a peer in an existing network: it validates and stores
 blocks, executes chaincode and endorses with it, holds private data, and serves
 applications through Fabric's gateway.")
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS adduser)
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/preinst
     "${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst;${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm;${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm;${CMAKE_CURRENT_BINARY_DIR}/conffiles")
 
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libgrapevine-dev)

@@ -1,14 +1,16 @@
-# Runs .ci/run for each pull request. It has no secrets, and may only read the repository.
+# Runs .ci/run for each pull request and each push to main. It has no secrets, and may only read the repository.
 name: CI
 
 on:
   pull_request:
+  push:
+    branches: [main]
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event.pull_request.number || github.sha }}
   cancel-in-progress: true
 
 jobs:

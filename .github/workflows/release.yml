@@ -1,4 +1,5 @@
 # For a tag such as v0.1.0, builds and tests the packages, and attaches them to a draft release, which a maintainer publishes.
+# It pushes the images and the chart to the registry of the repository's owner.
 name: Release
 
 on:
@@ -14,7 +15,7 @@ jobs:
     container:
       image: debian:12  # Archives can be made on Debian 12 only.
       options: --privileged --init  # The tests need these, as in ci.yml.
-    timeout-minutes: 240
+    timeout-minutes: 330
     defaults:
       run:
         shell: bash
@@ -28,22 +29,18 @@ jobs:
       - name: Check that the tag is the project's version
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          if ! grep -qF "project(Grapevine VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt; then
-            echo "::error::CMakeLists.txt does not have the version ${GITHUB_REF_NAME#v}"
-            exit 1
-          fi
-      - name: Build the packages
-        run: scripts/package.sh --arm64
-      - name: Add the sources of the LGPL libraries, and checksums
-        working-directory: build/packages
+          scripts/release.sh check "$GITHUB_REF_NAME"
+      - name: Build the packages and the files of the image
         run: |
-          ../../packaging/archive/fetch_lgpl_sources.sh "grapevine-${GITHUB_REF_NAME#v}-lgpl-sources.tar" grapevine-*-linux-*.tar.gz
-          sha256sum -- * > ../SHA256SUMS
-          mv ../SHA256SUMS .
+          scripts/package.sh --arm64
+          scripts/image.sh
+          scripts/release.sh collect
       - uses: actions/upload-artifact@v7
         with:
           name: packages
-          path: build/packages/
+          path: |
+            build/packages/
+            build/image-root.tar
           if-no-files-found: error
       # The tests run other projects' code, so they come after the upload. A failure still prevents the release.
       - uses: actions/setup-go@v6
@@ -59,24 +56,31 @@ jobs:
       - name: Test the archive
         run: tests/processes/archive_test.sh build/packages/grapevine-*-linux-x86_64.tar.gz
 
-  attach:
+  publish:
     needs: build
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-24.04  # It has buildah, helm and gh, and shows that the archive runs on another system than Debian 12.
     permissions:
       contents: write
-    env:
-      GH_TOKEN: ${{ github.token }}
-      GH_REPO: ${{ github.repository }}
+      packages: write
     steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
       - uses: actions/download-artifact@v8
         with:
           name: packages
-          path: packages
-      - name: Check that the archive runs on another system than Debian 12
+          path: build
+      - name: Make and try the images
         run: |
-          tar -xzf packages/grapevine-*-linux-x86_64.tar.gz --strip-components=1
-          env -u GH_TOKEN bin/grapevine dev --port 0 --run 'grapevine version'
+          sudo buildah pull debian:12-slim
+          sudo scripts/release.sh images
+      - name: Push the images and the chart
+        env:
+          REGISTRY_USER: ${{ github.actor }}
+          REGISTRY_PASSWORD: ${{ github.token }}
+        run: sudo --preserve-env=REGISTRY_USER,REGISTRY_PASSWORD scripts/release.sh push "ghcr.io/$GITHUB_REPOSITORY_OWNER"
       - name: Attach the packages
-        run: |
-          gh release view "$GITHUB_REF_NAME" > /dev/null || gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes
-          gh release upload "$GITHUB_REF_NAME" --clobber packages/*
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: scripts/release.sh attach

@@ -17,7 +17,7 @@ install -D "$pages/grapevine.1.gz" "$top/share/man/man1/grapevine.1.gz"
 install -D "$pages/completion" "$top/share/bash-completion/completions/grapevine"
 "$here/../copy_manual.sh" "$top/share/doc/grapevine"
 mkdir "$top/share/grapevine"
-cp -rL "$source"/packaging/{chart,go,monitoring} "$top/share/grapevine"
+cp -rL "$source"/packaging/{chart,go,chart/monitoring} "$top/share/grapevine"
 
 cp "$here/licenses.txt" "$top/licenses/README.txt"
 cp "$source/LICENSE" "$top/licenses/grapevine.txt"

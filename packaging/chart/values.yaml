@@ -10,7 +10,7 @@ peers: []
 #    tlsSecret: peer0-tls                           # replaces the last three by cert-manager's tls.crt, tls.key and ca.crt
 #    externalEndpoint: peer0.org1.example.com:7051  # where other organisations reach the Service org1-0
 #    address: org1-0:7051                           # where the organisation's own peers do; this is the default
-#    annotations: {}                                # of that Service
+#    annotations: {}                                # of that Service, which also takes nodePort and loadBalancerSourceRanges
 
 # The Secrets also have intermediate.pem, the certificate of the CA that has issued cert.pem.
 intermediateCa: false
@@ -37,6 +37,8 @@ bootstrap: []
 config: {}
 # Further variables of the peers, as in a container's `env`.
 env: []
+# The chart cannot read these variables, so set elections, draining and the TLS of operations in the other values.
+envFrom: []
 
 # The config.yaml of the organisation's MSP folders.
 mspConfig:
@@ -49,12 +51,12 @@ mspConfig:
 
 # The image of packaging/Containerfile. The pull policy applies to chaincodes, too.
 image:
-  repository: grapevine
-  tag: latest
+  repository: ""  # empty: the released image, or `grapevine` in a chart from the sources or a package
+  tag: ""         # empty: the chart's version, except as in docs/operate/kubernetes.md#the-image
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The Service org1-gateway leads applications to the ready peers.
+# The Service org1-gateway leads applications to the ready peers. It also takes nodePort and loadBalancerSourceRanges.
 gateway:
   type: ClusterIP
   annotations: {}
@@ -68,12 +70,18 @@ drain:
 # An update waits so long after a peer is ready, so that other organisations know it before the next one stops.
 minReadySeconds: 10
 maxUnavailable: 1  # of the disruption budget
-podManagementPolicy: Parallel  # or OrderedReady; see docs/operate/kubernetes.md#updates
+podManagementPolicy: Parallel  # or OrderedReady; see docs/operate/kubernetes.md#gitops
 updateStrategy: RollingUpdate  # With OnDelete, only the pods that you delete are updated.
+readPods: true  # With false, no upgrade needs the right to read pods, and one may stop the last ready peer.
+# These replace the times and thresholds of the peers' probes. For example: {failureThreshold: 30}
+readinessProbe: {}
+livenessProbe: {}
+startupProbe: {}  # empty: none
 
 storage:
   size: 100Gi
   className: ""  # empty: the cluster's default
+  existingClaim: ""  # for a release with one peer; several peers take existing claims called ledgers-org1-N
 resources:
   requests: {cpu: 500m, memory: 512Mi}
 podAnnotations: {}
@@ -100,18 +108,21 @@ assignedUser: false  # true: the cluster assigns all users and groups, as OpenSh
 # A service runs one package, so an upgrade without a gap needs a second entry until its definition is committed.
 chaincodes: []
 #  - name: basic
-#    image: basic:1.0
-#    package: basic.tgz              # optional: your own package from `files`, for indexes or TLS
+#    image: basic:1.0                # Omit it if the service of your own package runs elsewhere.
+#    inPeerPod: false                # true: each peer's pod runs it, as Java needs; it has other pods only with `replicas`
+#    port: 9999                      # part of the package; each chaincode in the peer's pod needs its own
+#    package: basic.tgz              # optional: your own package from `files`, if it is approved already, or for indexes or TLS
 #    packageId: basic_1.0:9ff02d...  # only if your own package has another label, or you install it by hand
 #    podSecurityContext: {}          # With a packageId, the image's user is kept unless this has a key.
 #    replicas: 1                     # with one, draining its node interrupts the chaincode for all peers
 #    env: []
 #    resources: {requests: {cpu: 100m}}  # the default, unless there is a packageId
-# An entry also takes command, args, securityContext, volumes, volumeMounts, podLabels, podAnnotations,
+# An entry also takes command, args, envFrom, securityContext, volumes, volumeMounts, podLabels, podAnnotations,
 # serviceAccountName, nodeSelector, tolerations and affinity.
 
 monitoring:
   serviceMonitor: false  # These two need the Prometheus operator.
   alerts: false
+  alertScope: release    # With `all`, or without serviceMonitor, the alerts cover all peers that Prometheus scrapes.
   dashboard: false       # a ConfigMap with the label that Grafana's sidecar looks for
   labels: {}             # of all three, for the selectors of your Prometheus

@@ -17,6 +17,8 @@ install -D -m 644 "$here/../debian/copyright" "$root/usr/share/doc/grapevine/cop
 printf 'root:x:0:0:root:/root:/bin/bash\n' > "$root/etc/passwd"
 printf 'root:x:0:\n' > "$root/etc/group"
 printf 'hosts: files dns\n' > "$root/etc/nsswitch.conf"
+# The bundle of this system could contain its owner's private CAs.
+awk 1 /usr/share/ca-certificates/mozilla/*.crt | install -D -m 644 /dev/stdin "$root/etc/ssl/certs/ca-certificates.crt"
 
 # People expect a shell, and external builders are scripts. Modules of tokens are linked against the small parts of glibc.
 libc=$(ldd "$program" | awk '$1 == "libc.so.6" {print $3}')
@@ -37,7 +39,7 @@ install -m 644 /usr/lib/os-release "$root/usr/lib"
 ln -s ../usr/lib/os-release "$root/etc/os-release"
 install -m 644 /etc/debian_version "$root/etc"
 # They find the packages as in other images without dpkg. RocksDB and ICU are linked into the program.
-for package in $(cat "$work/packages") base-files librocksdb-dev libicu-dev libxxhash-dev; do
+for package in $(cat "$work/packages") base-files ca-certificates librocksdb-dev libicu-dev libxxhash-dev; do
   dpkg-query -s "$package" > "$root/var/lib/dpkg/status.d/$package"
   [ ! -e "/usr/share/doc/$package/copyright" ] || install -D -m 644 {,"$root"}"/usr/share/doc/$package/copyright"
 done

@@ -2,8 +2,11 @@
 # chart.sh FOLDER: checks what the Helm chart makes of its values, without a cluster. It writes into FOLDER.
 set -euo pipefail
 fail() { echo "FAIL: $*" >&2; exit 1; }
-# The package must have the monitoring files, to which the chart's folder only links.
-helm package "$(dirname "$0")/../../packaging/chart" --destination "$1" >/dev/null 2>&1 || fail "the chart cannot be packaged"
+source=$(dirname "$0")/../..
+[ -z "$(find "$source/packaging/chart" -type l)" ] || fail "the chart has a symbolic link, which Flux drops"
+version=$(sed -n 's/^appVersion: //p' "$source/packaging/chart/Chart.yaml")
+"$source/scripts/release.sh" check "v$version"
+helm package "$source/packaging/chart" --destination "$1" >/dev/null 2>&1 || fail "the chart cannot be packaged"
 chart=$(ls "$1"/grapevine-*.tgz)
 render() { helm template org1 "$chart" --set 'mspId=Org1MSP,peers[0].secret=a,peers[1].secret=b' --set "$1" 2>&1; }
 
@@ -62,6 +65,30 @@ objects=$(render config.peer.deliveryClient.blockGossipEnabled=true)
 [[ $objects != *'blockGossipEnabled: false'* ]] || fail "the chart repeats a key that the values spell differently"
 objects=$(render 'assignedUser=true,chaincodes[0].name=a,chaincodes[0].image=a')
 [[ $objects != *runAsUser* ]] || fail "a user is set although the cluster assigns it"
+
+lacks() { # lacks VALUES TEXT
+  local objects
+  objects=$(render "$1") || fail "$1 gets: $objects"
+  [[ $objects != *"$2"* ]] || fail "with $1, the objects have: $2"
+}
+has image.pullPolicy=Never "image: grapevine:$version"
+has image.repository=own 'image: own:latest'
+lacks monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.alertScope=all 'job="org1-peers"'
+has 'peerServiceType=NodePort,peers[1].nodePort=30051,gateway.type=LoadBalancer,gateway.loadBalancerSourceRanges[0]=192.0.2.0/24' \
+  'nodePort: 30051' 192.0.2.0/24
+has 'envFrom[0].secretRef.name=variables,readinessProbe.periodSeconds=71,livenessProbe.failureThreshold=72,startupProbe.periodSeconds=73' \
+  'name: variables' 'periodSeconds: 71' 'failureThreshold: 72' 'periodSeconds: 73'
+refuses gateway.nodePort=30051 'nodePort needs'
+refuses storage.existingClaim=old 'a release with one peer'
+lacks 'chaincodes[0].name=a,chaincodes[0].package=a.tgz' 'kind: Deployment'
+refuses 'chaincodes[0].name=a,chaincodes[0].package=a.tgz,chaincodes[0].inPeerPod=true' "missing property 'image'"
+inside='chaincodes[0].name=a,chaincodes[0].image=a,chaincodes[0].inPeerPod=true'
+two="$inside,${inside//'[0]'/[1]},chaincodes[1].name=b"
+has "$two,chaincodes[1].port=9998,chaincodes[1].volumes[0].name=scratch,initContainers[0].name=own" \
+  'address: org1-a:9999' 'address: org1-b:9998' 0.0.0.0:9998 '- org1-b' 'name: scratch' 'name: own' 'restartPolicy: Always'
+has "$inside,chaincodes[0].replicas=1" 'kind: Deployment' 'name: chaincode-a'
+refuses "$two" "'b' needs another port"
+refuses "$inside,chaincodes[0].nodeSelector.a=b" 'remove its nodeSelector'
 
 mkdir -p "$1/parent/charts"
 cp "$chart" "$1/parent/charts"

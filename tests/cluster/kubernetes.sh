@@ -14,21 +14,26 @@ await_line() {
   exec {lines}<&-
 }
 
-# add_program ROOT PROGRAM NAME: copies a program and its libraries into an image's folder.
-add_program() {
+# add_libraries ROOT PROGRAM...: copies the libraries of these programs into an image's folder.
+add_libraries() {
   local library
-  install -D "$2" "$1/usr/local/bin/$3"
-  for library in $(ldd "$2" | grep -oP '(?<=\s)/\S+'); do install -D "$library" "$1$library"; done
+  for library in $(ldd "${@:2}" | grep -oP '(?<=\s)/\S+'); do install -D "$library" "$1$library"; done
 }
 
-# import_image ROOT NAME CONFIG: makes an image of one layer from a folder, which it removes.
+# add_program ROOT PROGRAM NAME
+add_program() {
+  install -D "$2" "$1/usr/local/bin/$3"
+  add_libraries "$1" "$2"
+}
+
+# import_image ROOT NAME:TAG CONFIG: makes an image of one layer from a folder, which it removes.
 import_image() {
   local parts=$work/image
   mkdir "$parts"
   tar -C "$1" -cf "$parts/layer.tar" .
   printf '{"os": "linux", "architecture": "%s", "config": %s, "rootfs": {"type": "layers", "diff_ids": ["sha256:%s"]}}' \
     "$(dpkg --print-architecture)" "$3" "$(openssl sha256 -r "$parts/layer.tar" | cut -c-64)" >"$parts/config.json"
-  printf '[{"Config": "config.json", "RepoTags": ["%s:latest"], "Layers": ["layer.tar"]}]' "$2" >"$parts/manifest.json"
+  printf '[{"Config": "config.json", "RepoTags": ["%s"], "Layers": ["layer.tar"]}]' "$2" >"$parts/manifest.json"
   tar -C "$parts" -c manifest.json config.json layer.tar | ctr -n k8s.io images import - >/dev/null
   rm -r "$parts" "$1"
 }
@@ -56,7 +61,7 @@ END
   daemon containerd containerd --config "$work/containerd.toml"
   await_line containerd 'containerd successfully booted'
   add_program "$work/root" "$(command -v busybox)" tail
-  import_image "$work/root" sandbox '{"Entrypoint": ["/usr/local/bin/tail", "-f", "/dev/null"]}'
+  import_image "$work/root" sandbox:latest '{"Entrypoint": ["/usr/local/bin/tail", "-f", "/dev/null"]}'
 }
 
 write_kubernetes_files() {
@@ -123,7 +128,7 @@ metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-clas
 provisioner: kubernetes.io/no-provisioner
 allowVolumeExpansion: true
 END
-  for volume in {1..7}; do
+  for volume in {1..8}; do
     mkdir "$work/volume$volume"
     cat <<END
 ---

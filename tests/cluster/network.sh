@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by trial.sh: the images, the orderer and the identities of its network, and ways to drive it.
-: "${work:?}" "${grapevine:?}" "${source:?}"
+: "${work:?}" "${grapevine:?}" "${source:?}" "${version:?}"
 crypto=$work/net/crypto
 orderer=$crypto/ordererOrganizations/example.com/orderers/orderer.example.com
 
@@ -9,23 +9,35 @@ describe_failure() {
   [ -e "$KUBECONFIG" ] || { tail -n 15 "$work/logs/containerd.log"; return; }
   kubectl get pods -o wide
   kubectl get events --field-selector type=Warning | tail -n 15
-  for pod in $(kubectl get pods -o name); do echo "--- $pod" && kubectl logs "$pod" | tee "$work/logs/${pod#*/}.log" | tail -n 15; done
+  for pod in $(kubectl get pods -o name); do echo "--- $pod" && kubectl logs --all-containers --ignore-errors "$pod" | tee "$work/logs/${pod#*/}.log" | tail -n 15; done
   tail -n 8 "$work"/logs/{kubelet,orderer,load}.log
 }
 
-# The peer's image has the files, user and command of packaging/Containerfile, without the rest of Debian.
-make_images() {
+# make_peer_image PROGRAM NAME:TAG: the image has the files, user and command of packaging/Containerfile, without the rest of Debian.
+make_peer_image() {
   local name
-  add_program "$work/root" "$grapevine" grapevine
+  add_program "$work/root" "$1" grapevine
   add_program "$work/root" "$(command -v busybox)" sleep
   for name in sh mkdir mv cp; do add_program "$work/root" "$(command -v "$name")" "$name"; done
   mkdir -p "$work/root"/{etc/grapevine,var/lib/grapevine}
   sed /externalEndpoint/d packaging/core.yaml >"$work/root/etc/grapevine/core.yaml"
-  import_image "$work/root" grapevine '{"User": "705:705", "WorkingDir": "/var/lib/grapevine", "Cmd": ["grapevine", "node", "start"],
+  import_image "$work/root" "$2" '{"User": "705:705", "WorkingDir": "/var/lib/grapevine", "Cmd": ["grapevine", "node", "start"],
     "Env": ["PATH=/usr/local/bin", "FABRIC_CFG_PATH=/etc/grapevine", "CORE_OPERATIONS_LISTENADDRESS=0.0.0.0:9443"]}'
+}
+
+make_images() {
+  make_peer_image "$grapevine" "grapevine:$version"
+  make_peer_image "$GRAPEVINE_0_3" grapevine:latest
+  make_peer_image "$GRAPEVINE_0_4" earlier:latest
+  jlink -J-XX:TieredStopAtLevel=1 --add-modules java.logging,java.management,java.naming,jdk.unsupported --output "$work/root/java"
+  add_libraries "$work/root" "$work"/root/java/{bin/java,lib/server/libjvm.so}
+  install -d -m 1777 "$work/root/tmp"
+  cp "$work/java/target/chaincode.jar" "$work/root"
+  import_image "$work/root" basic-java:latest '{"Env": ["CORE_CHAINCODE_LOGGING_LEVEL=ERROR"],
+    "Cmd": ["/java/bin/java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", "/chaincode.jar", "Service"]}'
   add_program "$work/root" "$(node -p process.execPath)" node
   cp -al "$work/app" "$work/root/app"
-  import_image "$work/root" basic '{"Cmd": ["/usr/local/bin/node", "/app/chaincode.js"], "Env": ["CORE_CHAINCODE_LOGGING_LEVEL=error"]}'
+  import_image "$work/root" basic:latest '{"Cmd": ["/usr/local/bin/node", "/app/chaincode.js"], "Env": ["CORE_CHAINCODE_LOGGING_LEVEL=error"]}'
 }
 
 start_orderer() {
@@ -95,7 +107,7 @@ await_ready() {
   quietly kubectl wait --timeout 5m --for create "pod/$1"
   quietly kubectl wait --timeout 10m --for condition=Ready "pod/$1"
 }
-height() { kubectl exec "$1" -- grapevine channel getinfo -c "$2" | grep -oP '"height":\K\d+'; }
+height() { kubectl exec -q "$1" -- grapevine channel getinfo -c "$2" | grep -oP '"height":\K\d+'; }
 
 # replaces_pods COMMAND...: runs a command that must replace both pods of Org1, and waits for the end of that.
 replaces_pods() {

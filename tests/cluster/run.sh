@@ -3,7 +3,10 @@
 # upgrades peers under load. It needs root and cgroups v1. It unpacks Kubernetes into build/cluster and installs nothing;
 # the cluster has namespaces of its own, without a route to the outside.
 #   GRAPEVINE_KEEP   a folder that gets the logs
+#   GRAPEVINE_0_3, GRAPEVINE_0_4   the programs of these releases, which their charts install; the default is GRAPEVINE
 program=$(realpath "${1:?the program}")
+GRAPEVINE_0_3=$(realpath -e "${GRAPEVINE_0_3:-$program}") && GRAPEVINE_0_4=$(realpath -e "${GRAPEVINE_0_4:-$program}") || exit
+export GRAPEVINE_0_3 GRAPEVINE_0_4
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/../../scripts/common.sh"
 tools=$root/build/cluster
@@ -36,9 +39,14 @@ export LD_LIBRARY_PATH=$libraries XTABLES_LIBDIR=$libraries/xtables CNI_PLUGINS=
 
 work=$(mktemp -d)
 trap '[ -z "${GRAPEVINE_KEEP:-}" ] || cp -r "$work/logs" "$GRAPEVINE_KEEP"; rm -rf "$work"' EXIT
-mkdir "$work"/{logs,app,0.3}
-git archive d0b4bae1 packaging/{chart,monitoring} | tar -x -C "$work/0.3" || fail "the chart of 0.3 comes from git's history"
+mkdir "$work"/{logs,app,0.3,0.4}
+for release in 0.3=d0b4bae1 0.4=8e553a18; do
+  git archive "${release#*=}" packaging/{chart,monitoring} | tar -x -C "$work/${release%=*}" || fail "earlier charts come from git's history"
+done
 tests/cluster/chart.sh "$work"
 cp examples/assets/package{,-lock}.json tests/cluster/*.js "$work/app"
 (cd "$work/app" && npm ci --prefer-offline --no-audit --no-fund --loglevel=error)
+install -D -t "$work/java/src/main/java" tests/cluster/Service.java
+cp examples/assets-java/pom.xml "$work/java"
+(cd "$work/java" && MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn --batch-mode --quiet package)
 tests/cluster/isolated.sh "$work" timeout 2700 tests/cluster/trial.sh "$program" "$work"

@@ -3,6 +3,7 @@
 # begins with the chart of 0.3, and every transaction needs both. The orderer and the clients run on the node.
 set -euo pipefail
 grapevine=$1 work=$2 source=$PWD
+version=$(sed -n 's/^appVersion: //p' packaging/chart/Chart.yaml)
 fail() { echo "FAIL: $*" >&2; exit 1; }
 # shellcheck source=tests/cluster/kubernetes.sh
 . tests/cluster/kubernetes.sh
@@ -10,19 +11,84 @@ fail() { echo "FAIL: $*" >&2; exit 1; }
 . tests/cluster/network.sh
 trap '[ $? = 0 ] || describe_failure >&2 || true' EXIT
 
-# Only the pull policy is changed, so that a missing image is an error.
+# The user `deployer` may manage the chart's objects, but not read pods.
+try_lookups() {
+  local option objects
+  quietly kubectl create role deployer --verb '*' --resource secrets,configmaps,services,serviceaccounts,statefulsets,deployments,poddisruptionbudgets
+  quietly kubectl create rolebinding deployer --role deployer --user deployer
+  quietly kubectl wait --timeout 5m --for create configmap/kube-root-ca.crt
+  for option in --kube-as-user=deployer --namespace=missing; do
+    objects=$(helm install new packaging/chart --dry-run=server --create-namespace "$option" \
+      --set 'mspId=M,peers[0].secret=a,bootstrap[0]=fabric:7051,image.repository=own')
+    [[ $objects == *'blockGossipEnabled: false'*"image: own:$version"* ]] || fail "with $option, a new release is taken for an earlier one"
+  done
+  echo "pass: the chart recognises a new release, also before its namespace exists"
+}
+
+# The pull policy is changed, so that a missing image is an error.
 try_manifest() {
   make_secret grapevine org1 peer3 grapevine-0.grapevine grapevine0.org1.example.com
-  sed 's/imagePullPolicy: IfNotPresent/imagePullPolicy: Never/' packaging/kubernetes.yaml | quietly kubectl apply -f -
+  sed "s/imagePullPolicy: IfNotPresent/imagePullPolicy: Never/; s/image: grapevine/image: grapevine:$version/" packaging/kubernetes.yaml |
+    quietly kubectl apply -f -
   join grapevine-0
   await_ready grapevine-0
   quietly kubectl delete statefulset/grapevine --cascade=foreground
   echo "pass: the peer of kubernetes.yaml becomes ready when it has joined"
 }
 
+# await_program RELEASE PROGRAM
+await_program() {
+  quietly kubectl rollout status --timeout 10m "statefulset/$1"
+  await_ready "$1-0"
+  [ "$(kubectl exec "$1-0" -- grapevine version 2>/dev/null)" = "$("$2" version 2>/dev/null)" ] || fail "$1-0 does not run $2"
+}
+
+# upgrade_release RELEASE PROGRAM OPTION: upgrades first the chart of a release that has PROGRAM as `latest`, then the program.
+# The release declares no channel, so its peer is ready only with its old volume.
+upgrade_release() {
+  local packages notes upgrade=(helm upgrade "$1" packaging/chart --kube-as-user deployer "$3")
+  await_program "$1" "$2"
+  packages=$(grapevine peer lifecycle chaincode queryinstalled | grep -o 'basic:[0-9a-f]*')
+  notes=$("${upgrade[@]}")
+  [[ $notes == *WARNING*:latest* ]] || fail "$1 keeps its program silently: $notes"
+  await_program "$1" "$2"
+  notes=$("${upgrade[@]}" --set "image.repository=grapevine,image.tag=$version")
+  [[ $notes != *WARNING* ]] || fail "$1 gets: $notes"
+  await_program "$1" "$grapevine"
+  [ "$(grapevine peer lifecycle chaincode queryinstalled | grep -o 'basic:[0-9a-f]*')" = "$packages" ] || fail "$1 has other package ids"
+  [[ $(kubectl get configmap "$1" -o jsonpath='{.data}') != *blockGossipEnabled* ]] || fail "the upgrade has ended block gossip"
+}
+
+upgrade_from_0_4() {
+  make_secret earlier org2 peer1 earlier-0
+  cat >earlier.yaml <<END
+mspId: Org2MSP
+peers: [{secret: earlier}]
+image: {repository: earlier, pullPolicy: Never}
+chaincodes: [{name: basic, image: basic}]
+drain: {delaySeconds: 0}
+END
+  quietly helm install earlier "$work/0.4/packaging/chart" --values earlier.yaml
+  join earlier-0
+  act_as_administrator org2
+  CORE_PEER_ADDRESS=earlier-0:7051 upgrade_release earlier "$GRAPEVINE_0_4" --values=earlier.yaml
+  echo "pass: a release of 0.4's chart upgrades with its values, volume and package id, without the right to read pods"
+}
+
+adopt_claim() {
+  quietly helm uninstall earlier
+  quietly kubectl wait --timeout 5m --for delete pod/earlier-0
+  quietly helm install adopted packaging/chart --values earlier.yaml --set image.repository=,chaincodes=null \
+    --set 'storage.existingClaim=ledgers-earlier-0,peerServiceType=NodePort,peers[0].nodePort=30051,startupProbe.failureThreshold=30'
+  await_ready adopted-0
+  quietly helm upgrade adopted packaging/chart --reuse-values
+  quietly helm uninstall adopted
+  echo "pass: a new release serves the channel of an existing claim"
+}
+
 # Org2 declares nothing, so it can endorse later only if its volume has survived.
-upgrade_earlier_chart() {
-  local id pod
+upgrade_from_0_3() {
+  local id
   echo '{"address": "org2-basic:9999", "dial_timeout": "30s"}' >connection.json
   echo '{"type": "ccaas", "label": "basic"}' >metadata.json
   tar czf code.tar.gz connection.json
@@ -35,6 +101,7 @@ peers: [{secret: org2-peer0, externalEndpoint: "peer0.org2.example.com:7051"}]
 image: {pullPolicy: Never}
 resources: {requests: {cpu: 100m}}
 storage: {size: 10240Mi}
+drain: {delaySeconds: 0}
 chaincodes: [{name: basic, image: basic, packageId: "$id", resources: {requests: {cpu: 100m}}}]
 monitoring: {dashboard: true}
 END
@@ -43,11 +110,8 @@ END
   quietly grapevine peer lifecycle chaincode install org2.tgz
   quietly grapevine peer lifecycle chaincode approveformyorg -C mychannel -n basic -v 1 --sequence 1 --package-id "$id" \
     -o orderer.example.com:7050 --tls --cafile "$PWD/orderer-ca.pem"
-  pod=$(uid pod/org2-0)
-  quietly helm upgrade org2 packaging/chart --reuse-values --wait
-  [ "$(uid pod/org2-0)" != "$pod" ] || fail "the upgrade has left the pod of 0.3 running"
-  [[ $(kubectl get configmap org2 -o jsonpath='{.data}') != *blockGossipEnabled* ]] || fail "the upgrade has ended block gossip"
-  echo "pass: a release of 0.3's chart upgrades with its values and its volume"
+  upgrade_release org2 "$GRAPEVINE_0_3" --reuse-values
+  echo "pass: a release of 0.3's chart upgrades with its values, volume and package id, without the right to read pods"
 }
 
 # The user and groups are such as OpenShift assigns.
@@ -76,6 +140,16 @@ END
   echo "pass: the page's $(grep -c '^[^ ]' "$work/page.sh") commands lead to a transaction, under Pod Security \"restricted\""
 }
 
+# From here on Org1 endorses in Java. The entry has another name, so only the fetched package has the approved id.
+move_chaincode_into_pods() {
+  run_page 'An approved package'
+  sed -i '/^chaincodes:/,+1d' org1.yaml
+  page_block "A chaincode in each peer's pod" yaml |
+    sed "s/basic.example.com/org1-basic/; s/ID/basic:$(sha256sum basic.tgz | cut -c-64)/" >>org1.yaml
+  replaces_pods upgrade --kube-as-user deployer
+  [ "$(kubectl get deployments -o name)" = deployment.apps/org2-basic ] || fail "Org1 still has a shared chaincode"
+}
+
 start_load() {
   local pod
   for pod in org1-0 org1-1 org2-0; do
@@ -101,12 +175,12 @@ ended() {
 
 rolling_restart() {
   replaces_pods kubectl rollout restart statefulset/org1
-  ended 'a rolling restart, with an elected leader'
+  ended 'a rolling restart, with an elected leader and a Java chaincode'
 }
 
 add_channel() {
   quietly kubectl create configmap blocks --from-file second.block
-  sed -i -e '/name: mychannel/a\  - {name: second, block: second.block}' -e '/^config:/c\files: [{configMap: blocks}]' org1.yaml
+  sed -i -e '/name: mychannel/a\  - {name: second, block: second.block}' -e '/^config:/d; s/^files: ./&{configMap: blocks}, /' org1.yaml
   replaces_pods upgrade
   [ "$(height org1-0 second)" -gt 300 ] || fail "org1-0 is ready without the second channel's history"
   ended 'a second channel with history is added, and leaders become static'
@@ -118,6 +192,7 @@ upgrade_beside_unready_peer() {
   quietly kubectl delete secret/peer0 pod/org1-0
   if answer=$(upgrade --set podLabels.changed=yes 2>&1); then fail "an upgrade stops the last ready peer"; fi
   [[ $answer == *'would stop org1-1'* ]] || fail "the upgrade says: $answer"
+  quietly upgrade --set readPods=false --kube-as-user deployer --dry-run=server
   quietly upgrade --set podLabels.changed=yes,updateStrategy=OnDelete
   ended 'an upgrade begins while one of two peers is unready'
   [ "$(uid pod/org1-1)" = "$pod" ] || fail "the last ready peer was replaced"
@@ -181,6 +256,24 @@ maintain_volumes() {
   echo "pass: the page's procedures for a larger volume and for offline commands"
 }
 
+# sync_as_gitops OPTION...
+sync_as_gitops() {
+  run_page GitOps
+  helm template org1 packaging/chart -f org1.yaml "$@" | quietly kubectl apply -f -
+}
+
+revert_update() {
+  local pod
+  pod=$(uid pod/org1-1)
+  sync_as_gitops --set image.tag=typo
+  daemon failures kubectl get events --watch --field-selector involvedObject.name=org1-2
+  await_line failures ErrImageNeverPull
+  sync_as_gitops
+  quietly kubectl rollout status --timeout 10m statefulset/org1
+  [ "$(uid pod/org1-1)" = "$pod" ] || fail "a bad update or its revert has restarted another peer"
+  echo "pass: with the page's procedure for GitOps, a revert replaces the broken pod"
+}
+
 mkdir -p "$work/operator/bin"
 cd "$work/operator"
 ln -s "$source/packaging" .
@@ -190,9 +283,13 @@ start_containerd
 make_images
 start_kubernetes
 start_orderer
+try_lookups
 try_manifest
-upgrade_earlier_chart
+upgrade_from_0_4
+adopt_claim
+upgrade_from_0_3
 first_transaction
+move_chaincode_into_pods
 start_load
 rolling_restart
 add_channel
@@ -202,4 +299,5 @@ lose_volume
 stop_load
 back_up_and_restore
 maintain_volumes
+revert_update
 [ -z "$(kubectl get events --field-selector reason=Pulling -o name)" ] || fail "an image was pulled"

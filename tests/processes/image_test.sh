@@ -14,6 +14,7 @@ for variable in $(compgen -e); do [[ $variable != @(CORE|FABRIC)_* ]] || unset "
 for file in etc/os-release etc/debian_version var/lib/dpkg/status.d/{base-files,libc6}; do
   [ -s "$work/root/$file" ] || { echo "scanners need /$file" >&2; exit 1; }
 done
+openssl x509 -noout -in "$work/root/etc/ssl/certs/ca-certificates.crt"
 sed -i /bootstrap:/d "$work/root/etc/hyperledger/fabric/core.yaml" # The node must not dial a peer of this machine.
 make_network "$grapevine" 1
 mkfifo "$work/out"

@@ -1,5 +1,5 @@
 # Cases for `promtool test rules`. Each alert has a peer `bad` for which it fires, and a peer `good` that looks similar.
-rule_files: [../../packaging/monitoring/alerts.yaml]
+rule_files: [../../packaging/chart/monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
   - name: A peer that is down, and a target that never was a peer

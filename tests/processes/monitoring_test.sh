@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Tests the alerting rules and the dashboard of packaging/monitoring with promtool, and checks that their metrics exist.
+# Tests the alerting rules and the dashboard of packaging/chart/monitoring with promtool, and checks that their metrics exist.
 #   monitoring_test.sh SOURCE_FOLDER
 set -euo pipefail
 source=$1
-alerts=$source/packaging/monitoring/alerts.yaml cases=$source/tests/processes/monitoring_alerts.yaml
+alerts=$source/packaging/chart/monitoring/alerts.yaml cases=$source/tests/processes/monitoring_alerts.yaml
 if ! command -v promtool > /dev/null; then
   echo "skipped: promtool is not installed (apt-get install prometheus)"
   exit 77
@@ -18,12 +18,12 @@ node -e '
   const queries = dashboard.panels.flatMap((panel) => panel.targets ?? []).map((target) => target.expr);
   const rules = queries.map((query, i) => ({ record: "query" + i, expr: query.replaceAll("$" + "__rate_interval", "1m") }));
   console.log(JSON.stringify({ groups: [{ name: "dashboard", rules }] }));
-' "$source/packaging/monitoring/dashboard.json" > "$work/dashboard.yaml"
+' "$source/packaging/chart/monitoring/dashboard.json" > "$work/dashboard.yaml"
 promtool check rules "$alerts" "$work/dashboard.yaml"
 promtool test rules "$cases"
 
 # The quantile of a chaincode that nobody calls is NaN, which the panel must leave out.
-query=$(grep -o 'histogram_quantile(0.99, .*endorser_proposal_duration_bucket.*", "legend' "$source/packaging/monitoring/dashboard.json" |
+query=$(grep -o 'histogram_quantile(0.99, .*endorser_proposal_duration_bucket.*", "legend' "$source/packaging/chart/monitoring/dashboard.json" |
   sed -e 's/{job[^}]*}//' -e 's/[$]__rate_interval/5m/' -e 's/", "legend$//')
 cat > "$work/idle.yaml" <<YAML
 tests:
@@ -42,7 +42,7 @@ while read -r alert; do
 done < <(sed -n 's/^ *- alert: //p' "$alerts")
 
 # MetricsTableTest compares the table of docs/reference/metrics.md with the program's source.
-mapfile -t metrics < <({ grep ' expr: ' "$alerts"; grep -E '"(expr|query)"' "$source/packaging/monitoring/dashboard.json"; } |
+mapfile -t metrics < <({ grep ' expr: ' "$alerts"; grep -E '"(expr|query)"' "$source/packaging/chart/monitoring/dashboard.json"; } |
   grep -oE '\b[a-z]+(_[a-z]+)+\b\(?' | grep -v -e '($' -e '^validation_code$' | sort -u)
 [ ${#metrics[@]} -gt 20 ] || fail "only ${#metrics[@]} metrics were found"
 for metric in "${metrics[@]}"; do

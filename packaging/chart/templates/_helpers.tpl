@@ -30,6 +30,38 @@ app.kubernetes.io/instance: {{ include "grapevine.name" . }}
 {{- include "grapevine.override" (list $context (last .)) }}
 {{- end }}
 
+{{/*
+Gives "true" unless the chart is rendered without a cluster, as by `helm template`. Every namespace has this ConfigMap.
+With --create-namespace there is no namespace yet, but a cluster still answers with a list, which has no items.
+*/}}
+{{- define "grapevine.seesCluster" -}}
+{{- if lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt" }}true
+{{- else if lookup "v1" "ConfigMap" .Release.Namespace "" }}true
+{{- end }}
+{{- end }}
+
+{{/*
+Gives the peers' image. The default tag is the chart's version, but a release that runs `latest` keeps it, because its
+repository may have no other tag. Without a cluster, the chart assumes such a release if the values name a repository.
+*/}}
+{{- define "grapevine.image" -}}
+{{- $repository := .Values.image.repository | default .Chart.Annotations.repository }}
+{{- $tag := .Chart.AppVersion }}
+{{- if not .Values.image.tag }}
+  {{- $name := include "grapevine.name" . }}
+  {{- $pod := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" dict }}
+  {{- /* Some procedures delete the StatefulSet, so the ConfigMap remembers the image. Earlier charts had `latest`. */}}
+  {{- $running := "" }}
+  {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
+    {{- $running = dig "metadata" "annotations" "grapevine/image" (print ($.Values.image.repository | default "grapevine") ":latest") . }}
+  {{- end }}
+  {{- with $pod }}{{ $running = (first .spec.containers).image }}{{ end }}
+  {{- if eq $running (print $repository ":latest") }}{{ $tag = "latest" }}{{ end }}
+  {{- if and .Values.image.repository (not (include "grapevine.seesCluster" .)) }}{{ $tag = "latest" }}{{ end }}
+{{- end }}
+{{- printf "%s:%s" $repository (.Values.image.tag | default $tag) }}
+{{- end }}
+
 {{- define "grapevine.path" -}}
 {{ if not (isAbs .) }}/etc/grapevine/files/{{ end }}{{ . }}
 {{- end }}
@@ -56,7 +88,7 @@ chaincodes:
   {{- if .package }}
   - package: {{ include "grapevine.path" .package | quote }}
   {{- else if not .packageId }}
-  - {label: {{ quote .name }}, address: "{{ include "grapevine.name" $ }}-{{ .name }}:9999"}
+  - {label: {{ quote .name }}, address: "{{ include "grapevine.name" $ }}-{{ .name }}:{{ .port | default 9999 }}"}
   {{- end }}
 {{- end }}
 {{- end }}
@@ -90,10 +122,7 @@ nothing if `config` has the key, or if the running release lacks it: that releas
 {{- end }}
 {{- $running := dict }}
 {{- if .Release.IsUpgrade }}{{ $running = lookup "v1" "ConfigMap" .Release.Namespace (include "grapevine.name" .) }}{{ end }}
-{{- if and .Values.bootstrap (not $running) }}
-  {{- /* Every namespace has this ConfigMap, so it is missing only if the chart is rendered without a cluster. */}}
-  {{- if not (lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt") }}{{ $running = dict "data" dict }}{{ end }}
-{{- end }}
+{{- if and .Values.bootstrap (not (include "grapevine.seesCluster" .)) }}{{ $running = dict "data" dict }}{{ end }}
 {{- if not (contains "blockgossipenabled" $config) }}
   {{- if has (toString $elects | trim | lower) (list "true" "t" "1") }}true
   {{- else if or (not $running) (toJson $running.data | lower | contains "blockgossipenabled") }}false
@@ -178,4 +207,21 @@ grapevine:
 
 {{- define "grapevine.pullSecrets" -}}
 imagePullSecrets: [{{ range .Values.image.pullSecrets }}{name: {{ quote . }}}, {{ end }}]
+{{- end }}
+
+{{/* Takes a Service's type, and `gateway` or an entry of `peers`. Gives the keys that expose the peer's port. */}}
+{{- define "grapevine.exposure" -}}
+{{- $type := first . | default "ClusterIP" -}}
+type: {{ $type }}
+{{- with (last .).loadBalancerSourceRanges }}
+{{- if ne $type "LoadBalancer" }}{{ fail "loadBalancerSourceRanges needs LoadBalancer in gateway.type or peerServiceType" }}{{ end }}
+loadBalancerSourceRanges: {{ toJson . }}
+{{- end }}
+ports:
+  - name: peer
+    port: 7051
+    {{- with (last .).nodePort }}
+    {{- if eq $type "ClusterIP" }}{{ fail "nodePort needs NodePort or LoadBalancer in gateway.type or peerServiceType" }}{{ end }}
+    nodePort: {{ . }}
+    {{- end }}
 {{- end }}

@@ -1,6 +1,7 @@
 {{/* The template of the peers' pods. */}}
 {{- define "grapevine.pod" -}}
 {{- $name := include "grapevine.name" . -}}
+{{- $lists := include "grapevine.podLists" . | fromJson -}}
 metadata:
   labels: {{ merge (include "grapevine.labels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
   annotations:
@@ -28,7 +29,7 @@ spec:
   {{- with (.Values.serviceAccount).name | default (and (.Values.serviceAccount).create $name) }}
   serviceAccountName: {{ quote . }}
   {{- end }}
-  {{- range $key, $value := pick .Values "priorityClassName" "topologySpreadConstraints" "hostAliases" "initContainers" }}
+  {{- range $key, $value := merge (pick .Values "priorityClassName" "topologySpreadConstraints") (pick $lists "hostAliases" "initContainers") }}
   {{- if $value }}
   {{ $key }}: {{ toJson $value }}
   {{- end }}
@@ -36,7 +37,7 @@ spec:
   securityContext: {{ include "grapevine.podSecurity" (list . .Values.podSecurityContext) }}
   containers:
     - name: grapevine
-      image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
+      image: {{ include "grapevine.image" . | quote }}
       imagePullPolicy: {{ .Values.image.pullPolicy }}
       env:
         - name: POD_NAME
@@ -44,20 +45,22 @@ spec:
         - name: FABRIC_CFG_PATH
           value: /etc/grapevine/peers/$(POD_NAME)
         {{- with .Values.env }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- with .Values.envFrom }}
+      envFrom: {{ toJson . }}
+      {{- end }}
       ports:
         - {name: peer, containerPort: 7051}
         - {name: operations, containerPort: 9443}
       resources: {{ toJson .Values.resources }}
       {{- $security := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
       securityContext: {{ include "grapevine.override" (list $security .Values.securityContext) }}
-      readinessProbe:
-        httpGet: {path: /readyz, port: operations, scheme: {{ include "grapevine.scheme" . }}}
-        periodSeconds: 2
-        timeoutSeconds: 5
-      livenessProbe:
-        httpGet: {path: /healthz, port: operations, scheme: {{ include "grapevine.scheme" . }}}
-        timeoutSeconds: 5
-        failureThreshold: 6
+      {{- $ready := dict "path" "/readyz" "port" "operations" "scheme" (include "grapevine.scheme" .) }}
+      {{- $alive := merge (dict "path" "/healthz") $ready }}
+      readinessProbe: {{ include "grapevine.override" (list (dict "httpGet" $ready "timeoutSeconds" 5 "periodSeconds" 2) .Values.readinessProbe) }}
+      livenessProbe: {{ include "grapevine.override" (list (dict "httpGet" $alive "timeoutSeconds" 5 "failureThreshold" 6) .Values.livenessProbe) }}
+      {{- with .Values.startupProbe }}
+      startupProbe: {{ include "grapevine.override" (list (dict "httpGet" $alive "timeoutSeconds" 5) .) }}
+      {{- end }}
       volumeMounts:
         - {name: peers, mountPath: /etc/grapevine/peers, readOnly: true}
         - {name: ledgers, mountPath: /var/lib/grapevine}
@@ -67,7 +70,13 @@ spec:
         {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 8 }}{{ end }}
     {{- with .Values.extraContainers }}{{ toYaml . | nindent 4 }}{{ end }}
   volumes:
-    {{- with .Values.extraVolumes }}{{ toYaml . | nindent 4 }}{{ end }}
+    {{- with .Values.storage.existingClaim }}
+    {{- if gt (len $.Values.peers) 1 }}
+      {{- fail (printf "storage.existingClaim is for a release with one peer; several peers take existing claims called ledgers-%s-N" $name) }}
+    {{- end }}
+    - {name: ledgers, persistentVolumeClaim: {claimName: {{ quote . }}}}
+    {{- end }}
+    {{- with $lists.extraVolumes }}{{ toYaml . | nindent 4 }}{{ end }}
     {{- with .Values.files }}
     - name: files
       projected:

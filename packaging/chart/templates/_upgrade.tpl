@@ -15,9 +15,14 @@
 {{- $name := include "grapevine.name" . }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- $step := printf "run `kubectl -n %s delete statefulset %s --cascade=orphan`, which stops no pod, and upgrade again" $.Release.Namespace $name }}
-  {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
-  {{- if ne (include "grapevine.bytes" $size) (include "grapevine.bytes" $.Values.storage.size) }}
-    {{- fail (printf "storage.size is %s in the StatefulSet, where it is immutable: raise spec.resources.requests.storage of each claim ledgers-%s-N, %s" $size $name $step) }}
+  {{- if eq (empty .spec.volumeClaimTemplates) (empty $.Values.storage.existingClaim) }}
+    {{- fail (printf "adding or removing storage.existingClaim gives the peer another volume. If you want that, %s" $step) }}
+  {{- end }}
+  {{- range .spec.volumeClaimTemplates }}
+    {{- $size := .spec.resources.requests.storage }}
+    {{- if ne (include "grapevine.bytes" $size) (include "grapevine.bytes" $.Values.storage.size) }}
+      {{- fail (printf "storage.size is %s in the StatefulSet, where it is immutable: raise spec.resources.requests.storage of each claim ledgers-%s-N, %s" $size $name $step) }}
+    {{- end }}
   {{- end }}
   {{- if ne .spec.podManagementPolicy ($.Values.podManagementPolicy | default "Parallel") }}
     {{- fail (printf "podManagementPolicy is %s in the StatefulSet, where it is immutable: %s" .spec.podManagementPolicy $step) }}
@@ -28,16 +33,21 @@
 {{/*
 Refuses an upgrade that would stop the last ready peer. With the policy Parallel, Kubernetes removes surplus pods and
 replaces the highest one at once. Every other pod waits until all higher ones are ready, so only the start needs a check.
+The first peer never stops at once. So pods are read only if the StatefulSet does not report all of them as ready.
 */}}
 {{- define "grapevine.checkReadyPeers" -}}
 {{- $name := include "grapevine.name" . }}
 {{- $count := len .Values.peers }}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 }}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $running := dig "spec" "replicas" 0 $set }}
+{{- $allReady := and $running (eq $running (dig "status" "replicas" 0 $set)) (eq $running (dig "status" "readyReplicas" 0 $set)) }}
+{{- $pods := max $count $running | int }}
+{{- if or $allReady (eq $pods 1) (eq (toString .Values.readPods) "false") }}{{ $pods = 0 }}{{ end }}
 {{- $rolls := and (gt $count 1) (ne (toString .Values.updateStrategy) "OnDelete") }}
 {{- $checksum := include "grapevine.pod" . | sha256sum }}
 {{- $stopped := list }}
 {{- $staying := list }}
-{{- range $index := max $count $running | int | until }}
+{{- range $index := until $pods }}
   {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $index) }}
   {{- range dig "status" "conditions" list $pod }}
     {{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) }}
@@ -67,9 +77,11 @@ replace. That StatefulSet has the annotation too, so that later upgrades keep it
   {{- $own := pick (dig "metadata" "annotations" dict .) $key }}
   {{- if eq (get $own $key) (dig "metadata" "annotations" $key "" .spec.template) }}{{ $kept = $own }}{{ end }}
 {{- else }}
-  {{- range $index, $_ := .Values.peers }}
-    {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $index) }}
-    {{- $kept = pick (dig "metadata" "annotations" dict $pod) $key | default $kept }}
+  {{- if and .Release.IsUpgrade (ne (toString .Values.readPods) "false") }}
+    {{- range $index, $_ := .Values.peers }}
+      {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $index) }}
+      {{- $kept = pick (dig "metadata" "annotations" dict $pod) $key | default $kept }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- toJson $kept }}

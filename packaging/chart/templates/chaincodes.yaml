@@ -7,6 +7,7 @@
 {{- if has .name (list "gateway" "peers") }}
   {{- fail (printf "chaincodes: the name '%s' is that of another Service; it need not be the chaincode's own" .name) }}
 {{- end }}
+{{- if and .image (or .replicas (not .inPeerPod)) }}
 {{- $name := printf "%s-%s" (include "grapevine.name" $) .name }}
 {{- $selector := dict "app.kubernetes.io/name" "grapevine-chaincode" "app.kubernetes.io/instance" $name }}
 {{- $labels := merge dict $selector ($.Values.commonLabels | default dict) }}
@@ -19,7 +20,7 @@ metadata:
 spec:
   selector: {{ toJson $selector }}
   ports:
-    - {name: chaincode, port: 9999}
+    - {name: chaincode, port: {{ .port | default 9999 }}}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -49,22 +50,9 @@ spec:
       {{- end }}
       containers:
         - name: chaincode
-          image: {{ .image | quote }}
-          imagePullPolicy: {{ $.Values.image.pullPolicy }}
-          env:
-            - {name: CHAINCODE_SERVER_ADDRESS, value: "0.0.0.0:9999"}
-            - {name: CHAINCODE_ID, value: {{ .packageId | default .name | quote }}}
-            - {name: CORE_CHAINCODE_ID_NAME, value: {{ .packageId | default .name | quote }}}
-            {{- with .env }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- include "grapevine.chaincodeContainer" (list $ .) | nindent 10 }}
           ports:
-            - {name: chaincode, containerPort: 9999}
-          {{- /* A pod without a request gets hardly any processor time beside a peer that catches up. */}}
-          resources: {{ .resources | default (ternary (dict "requests" (dict "cpu" "100m")) dict (empty .packageId)) | toJson }}
-          {{- range $key, $value := pick . "command" "args" "volumeMounts" }}
-          {{ $key }}: {{ toJson $value }}
-          {{- end }}
-          {{- $security := dict "allowPrivilegeEscalation" false "capabilities" (dict "drop" (list "ALL")) "seccompProfile" (dict "type" "RuntimeDefault") }}
-          securityContext: {{ include "grapevine.override" (list $security .securityContext) }}
+            - {name: chaincode, containerPort: {{ .port | default 9999 }}}
           readinessProbe:
             tcpSocket: {port: chaincode}
             periodSeconds: 2
@@ -80,5 +68,6 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{ toJson $selector }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -29,7 +29,7 @@ metadata:
   labels: {{ toJson $labels }}
 {{- $rules := .Files.Get "monitoring/alerts.yaml" | required "the chart lacks monitoring/alerts.yaml" | fromYaml }}
 {{- /* The ServiceMonitor's labels are known, so the rules can cover exactly this release's peers. */}}
-{{- if .Values.monitoring.serviceMonitor }}
+{{- if and .Values.monitoring.serviceMonitor (ne (toString .Values.monitoring.alertScope) "all") }}
   {{- $own := printf `namespace="%s",job="%s-peers"` .Release.Namespace $name }}
   {{- range (first $rules.groups).rules }}
     {{- if eq .alert "GrapevinePeersMissing" }}

@@ -18,6 +18,7 @@ kind: ConfigMap
 metadata:
   name: {{ $name }}
   labels: {{- include "grapevine.labels" . | nindent 4 }}
+  annotations: {grapevine/image: {{ include "grapevine.image" . | quote }}}
 data: {{- include "grapevine.files" . | nindent 2 }}
 ---
 apiVersion: apps/v1
@@ -43,6 +44,7 @@ spec:
   {{- $pod := fromYaml $text }}
   {{- $_ := merge $pod.metadata.annotations $restart (dict "checksum/pod" (sha256sum $text)) }}
   template: {{- toYaml $pod | nindent 4 }}
+  {{- if not .Values.storage.existingClaim }}
   volumeClaimTemplates:
     - metadata:
         name: ledgers
@@ -54,6 +56,7 @@ spec:
         resources:
           requests:
             storage: {{ .Values.storage.size }}
+  {{- end }}
 {{- if gt (len .Values.peers) 1 }}
 ---
 apiVersion: policy/v1

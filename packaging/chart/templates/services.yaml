@@ -7,10 +7,8 @@ metadata:
   labels: {{- include "grapevine.labels" . | nindent 4 }}
   annotations: {{ toJson .Values.gateway.annotations }}
 spec:
-  type: {{ .Values.gateway.type }}
+  {{- include "grapevine.exposure" (list .Values.gateway.type .Values.gateway) | nindent 2 }}
   selector: {{- include "grapevine.selector" . | nindent 4 }}
-  ports:
-    - {name: peer, port: 7051}
 ---
 # The StatefulSet and Prometheus use this one.
 apiVersion: v1
@@ -34,10 +32,8 @@ metadata:
   labels: {{- include "grapevine.labels" $ | nindent 4 }}
   annotations: {{ $peer.annotations | default dict | toJson }}
 spec:
-  type: {{ $.Values.peerServiceType }}
+  {{- include "grapevine.exposure" (list $.Values.peerServiceType $peer) | nindent 2 }}
   publishNotReadyAddresses: true
   selector:
     statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $index }}
-  ports:
-    - {name: peer, port: 7051}
 {{- end }}
