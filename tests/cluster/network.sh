@@ -20,6 +20,7 @@ make_peer_image() {
   add_program "$work/root" "$(command -v busybox)" sleep
   for name in sh mkdir mv cp; do add_program "$work/root" "$(command -v "$name")" "$name"; done
   mkdir -p "$work/root"/{etc/grapevine,var/lib/grapevine}
+  echo 'hosts: files dns' >"$work/root/etc/nsswitch.conf"
   sed /externalEndpoint/d packaging/core.yaml >"$work/root/etc/grapevine/core.yaml"
   import_image "$work/root" "$2" '{"User": "705:705", "WorkingDir": "/var/lib/grapevine", "Cmd": ["grapevine", "node", "start"],
     "Env": ["PATH=/usr/local/bin", "FABRIC_CFG_PATH=/etc/grapevine", "CORE_OPERATIONS_LISTENADDRESS=0.0.0.0:9443"]}'

@@ -78,7 +78,7 @@ END
 adopt_claim() {
   quietly helm uninstall earlier
   quietly kubectl wait --timeout 5m --for delete pod/earlier-0
-  quietly helm install adopted packaging/chart --values earlier.yaml --set image.repository=,chaincodes=null \
+  quietly helm install adopted packaging/chart --values earlier.yaml --set image.repository= --set-json 'chaincodes=[]' \
     --set 'storage.existingClaim=ledgers-earlier-0,peerServiceType=NodePort,peers[0].nodePort=30051,startupProbe.failureThreshold=30'
   await_ready adopted-0
   quietly helm upgrade adopted packaging/chart --reuse-values
