@@ -26,7 +26,7 @@ The name of the chaincode's Service leads to the pod itself, so the package id d
 */}}
 {{- define "grapevine.podLists" -}}
 {{- $containers := .Values.initContainers | default list }}
-{{- $aliases := .Values.hostAliases | default list }}
+{{- $hosts := list }}
 {{- $volumes := .Values.extraVolumes | default list }}
 {{- $ports := list 7051 7052 9443 }}
 {{- range .Values.chaincodes }}
@@ -44,9 +44,15 @@ The name of the chaincode's Service leads to the pod itself, so the package id d
     {{- $container := include "grapevine.chaincodeContainer" (list $ .) | fromYaml }}
     {{- $probe := dict "tcpSocket" (dict "port" $port) "periodSeconds" 1 "failureThreshold" 300 }}
     {{- $containers = append $containers (merge $container (dict "name" (print "chaincode-" .name) "restartPolicy" "Always" "startupProbe" $probe)) }}
-    {{- $aliases = append $aliases (dict "ip" "127.0.0.1" "hostnames" (list (printf "%s-%s" (include "grapevine.name" $) .name))) }}
+    {{- $hosts = append $hosts (printf "%s-%s" (include "grapevine.name" $) .name) }}
     {{- $volumes = concat $volumes (.volumes | default list) | uniq }}
   {{- end }}
 {{- end }}
+{{- /* Kubernetes takes one entry for each address. */}}
+{{- $aliases := list }}
+{{- range .Values.hostAliases }}
+  {{- if eq .ip "127.0.0.1" }}{{ $hosts = concat $hosts .hostnames }}{{ else }}{{ $aliases = append $aliases . }}{{ end }}
+{{- end }}
+{{- with $hosts }}{{ $aliases = append $aliases (dict "ip" "127.0.0.1" "hostnames" .) }}{{ end }}
 {{- toJson (dict "initContainers" $containers "hostAliases" $aliases "extraVolumes" $volumes) }}
 {{- end }}

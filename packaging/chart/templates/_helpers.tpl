@@ -45,21 +45,18 @@ Gives the peers' image. The default tag is the chart's version, but a release th
 repository may have no other tag. Without a cluster, the chart assumes such a release if the values name a repository.
 */}}
 {{- define "grapevine.image" -}}
-{{- $repository := .Values.image.repository | default .Chart.Annotations.repository }}
-{{- $tag := .Chart.AppVersion }}
+{{- $image := printf "%s:%s" (.Values.image.repository | default .Chart.Annotations.repository) (.Values.image.tag | default .Chart.AppVersion) }}
 {{- if not .Values.image.tag }}
   {{- $name := include "grapevine.name" . }}
-  {{- $pod := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" dict }}
-  {{- /* Some procedures delete the StatefulSet, so the ConfigMap remembers the image. Earlier charts had `latest`. */}}
+  {{- $latest := print (.Values.image.repository | default "grapevine") ":latest" }}
   {{- $running := "" }}
-  {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
-    {{- $running = dig "metadata" "annotations" "grapevine/image" (print ($.Values.image.repository | default "grapevine") ":latest") . }}
-  {{- end }}
-  {{- with $pod }}{{ $running = (first .spec.containers).image }}{{ end }}
-  {{- if eq $running (print $repository ":latest") }}{{ $tag = "latest" }}{{ end }}
-  {{- if and .Values.image.repository (not (include "grapevine.seesCluster" .)) }}{{ $tag = "latest" }}{{ end }}
+  {{- if and .Values.image.repository (not (include "grapevine.seesCluster" .)) }}{{ $running = $latest }}{{ end }}
+  {{- /* Some procedures delete the StatefulSet, so the ConfigMap remembers the image. Earlier charts had `latest`. */}}
+  {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}{{ $running = dig "metadata" "annotations" "grapevine/image" $latest . }}{{ end }}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}{{ $running = (first .spec.template.spec.containers).image }}{{ end }}
+  {{- if eq $running $latest }}{{ $image = $latest }}{{ end }}
 {{- end }}
-{{- printf "%s:%s" $repository (.Values.image.tag | default $tag) }}
+{{- $image }}
 {{- end }}
 
 {{- define "grapevine.path" -}}
