@@ -81,6 +81,7 @@ TEST(SourceTree, TestsWaitForEvents) {
   // These files and folders have to use a clock, some only in one way. Each must still need its entry.
   using Exemption = std::pair<std::string_view, std::string_view>;  // the path's beginning, and the problem
   const Exemption exempt[] = {
+      {"tests/cluster/load.js", "real time"},       // gRPC takes a deadline as a time of day.
       {"tests/comparison/clock.go", ""},            // Faults have durations, and outages are measured.
       {"tests/comparison/chaincode.js", "sleeps"},  // One of its functions outlasts a client's deadline.
       {"tests/dev/check/go/main.go", "real time"},  // Reading the clock is one of these chaincodes' mistakes.
