@@ -1,10 +1,11 @@
 // Tests that a development network keeps working after its state or the package of its chaincode has changed.
 'use strict';
 const assert = require('node:assert/strict');
+const { execFileSync } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 const { test } = require('node:test');
-const { Network, copyOfChaincode, example, newFolder } = require('./network');
+const { Network, copyOfChaincode, example, grapevine, newFolder, succeed } = require('./network');
 
 // A defect here shows as a line that never comes, so only a failing test reaches this timeout.
 const limited = { timeout: 240_000 };
@@ -91,17 +92,80 @@ test('what answers is what is on the disk, or the terminal says that it is not',
   network.run('chaincode', 'invoke', 'assets', 'Create', 'a', 'Tom');
   const edit = async (name, content, line, answer) => {
     put(name, content);
-    await network.says(line);
     assert.equal(network.run('chaincode', 'query', 'cc', 'Get'), `${answer}\n`);
+    await network.says(line);
   };
   await edit('cc/index.js', code('one'), /cc has changed, and runs anew \(index.js\)/, 'one red 1');
   await edit('model/source.js', "module.exports = 'blue';", /runs anew \(..\/model\/source.js\)/, 'one blue 1');
   await edit('cc/rate.txt', '2', /runs anew \(rate.txt\)/, 'one blue 2');
   await edit('cc/checkpoint.json', {}, /cc keeps running: checkpoint.json/, 'one blue 2');
   await edit('cc/index.js', `${code('two')}}`, /SyntaxError[^]*cc is NOT what is on the disk/, 'one blue 2');
+  assert.match(network.try('chaincode', 'query', 'cc', 'Get').stderr, /^Warning: chaincode cc is broken[^]*SyntaxError/);
+  assert.match(network.run('chaincode', 'status', 'cc'), /BROKEN[^]*build +broken\n[^]*SyntaxError/);
   await edit('cc/index.js', code('two'), /runs anew/, 'two blue 2');
   await edit('cc/collections_config.json', [{ name: 'late', policy: "OR('Org1MSP.member')" }], /runs anew/, 'two blue 2');
-  assert.match(network.run('chaincode', 'status', 'cc'), /late/);
+  assert.match(network.run('chaincode', 'status', 'cc'), /late[^]*build +current/);
   assert.equal(await network.stop(), 0);
   assert.equal(fs.readFileSync(path.join(root, 'builds'), 'utf8'), 'built\n'.repeat(8));
+});
+
+test('calls wait for saved code, also through another chaincode, and --no-stale-code fails them', limited, async (t) => {
+  const root = fs.mkdtempSync(path.join(example, 'test', 'saves '));
+  const save = (name, answer) => fs.writeFileSync(`${root}/${name}/index.js`,
+    `const shim = require('fabric-shim'); shim.start({ Init() {}, Invoke: async (stub) => ${answer} });`);
+  const word = (text) => `shim.success(Buffer.from('${text}'))`;
+  const build = 'cp index.js bundle.js; if [ -p ../pause ]; then echo paused; cat ../pause; rm ../pause; fi';
+  for (const [name, scripts] of [['inner', { build, start: 'node bundle.js' }], ['outer', { start: 'node index.js' }]]) {
+    fs.mkdirSync(`${root}/${name}`);
+    fs.writeFileSync(`${root}/${name}/package.json`, JSON.stringify({ scripts }));
+  }
+  save('inner', word('first'));
+  save('outer', "stub.getArgs()[0] === 'Fail' ? shim.error('\\x1b[2J') : stub.invokeChaincode('inner', ['Get'])");
+  const network = await Network.start(t, ['--orgs', '1', '--no-stale-code', '--chaincode', `inner=${root}/inner`, '--chaincode', `outer=${root}/outer`]);
+  const contract = network.connect().network.getContract('inner');
+  const state = () => JSON.parse(network.run('chaincode', 'status', 'inner', '--json')).chaincodes[0].build.state;
+  const pauseBuild = async () => {
+    execFileSync('mkfifo', [`${root}/pause`]);
+    save('inner', word('overtaken'));
+    await network.says(/inner build\] paused/);
+  };
+  assert.match(network.try('chaincode', 'query', 'outer', 'Fail').stderr, /\\u001b\[2J/);
+
+  await pauseBuild();
+  save('inner', word('second'));
+  assert.equal(state(), 'building');
+  const waiting = contract.submitTransaction('Get');
+  await assert.rejects(contract.newProposal('Get').evaluate({ deadline: Date.now() + 200 }), /DEADLINE/);
+  fs.writeFileSync(`${root}/pause`, '');
+  assert.equal(Buffer.from(await waiting).toString(), 'second');
+
+  save('inner', '}');
+  await assert.rejects(contract.evaluateTransaction('Get'), /FAILED_PRECONDITION: chaincode inner is broken[^]*SyntaxError/);
+  assert.equal(network.try('chaincode', 'query', 'outer', 'Get').status, 1);
+  const { inner } = await (await fetch(new URL('/ledger/builds.json', /page +(\S+)/.exec(network.output)[1]))).json();
+  assert.deepEqual([inner.state, inner.answers, inner.message.includes('SyntaxError')], ['broken', false, true]);
+
+  // Fabric's command line bypasses the gateway.
+  save('inner', word('third'));
+  const asPeer = { argv0: 'peer', env: { ...process.env, ...network.variables() } };
+  const query = ['chaincode', 'query', '-C', 'mychannel', '-n', 'outer', '-c', '{"Args":["Get"]}'];
+  assert.equal(succeed(query, asPeer), 'third\n');
+  assert.equal(state(), 'current');
+
+  await pauseBuild();
+  assert.equal(grapevine(query, { ...asPeer, timeout: 500, killSignal: 'SIGKILL' }).status, null);
+  assert.equal(await network.stop(), 0);
+});
+
+test('the options of init put the keys where the application expects them, and run its command', limited, () => {
+  const [project, home] = [newFolder(), newFolder()];
+  const start = (after) => {
+    succeed(['dev', 'init', project, '--force', '--keys', '~/test-network', '--after', after]);
+    return grapevine(['dev', '--folder', project, '--port', '0', '--fresh', '--run', 'cat "$GRAPEVINE_DEV/users"'], { env: { ...process.env, HOME: home } });
+  };
+  const prepared = start('grapevine dev user add ann && ls ~/test-network/organizations/peerOrganizations/org1.example.com/users | grep ann > users');
+  assert.equal(prepared.stdout, 'ann@org1.example.com\n', prepared.output);
+  const failed = start('exit 3');
+  assert.deepEqual([failed.status, failed.stdout], [1, '']);
+  assert.match(failed.stderr, /`after_start` has ended with status 3/);
 });

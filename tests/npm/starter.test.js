@@ -12,7 +12,7 @@ test('the npm command writes a project whose test passes, and whose errors name 
   const commands = 'exec 2>&1; "$0" dev new assets; cd assets; npm test --ignore-scripts=false --omit=optional';
   const { status, stdout } = spawnSync('bash', ['-ec', commands, path.resolve('node_modules/.bin/grapevine')], { cwd, encoding: 'utf8' });
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /pass 3/);
+  assert.match(stdout, /pass 5/);
   const line = fs.readFileSync(`${cwd}/assets/src/index.ts`, 'utf8').split('\n').findIndex((text) => text.includes('does not own')) + 1;
   assert.ok(stdout.includes(`/assets/src/index.ts:${line}:`), stdout);
   assert.ok(require(`${cwd}/assets/package-lock.json`).packages['node_modules/grapevine-fabric'].link, 'the library came from a registry');

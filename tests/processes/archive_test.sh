@@ -101,7 +101,7 @@ if [ ! -d emulated ]; then
   test_starters() { # test_starters COMMAND...
     for language in typescript javascript go; do
       "$@" dev new $language --language $language
-      if [ $language = go ]; then tool=go passed='^PASS'; else tool=npm passed='pass 3'; fi
+      if [ $language = go ]; then tool=go passed='^PASS'; else tool=npm passed='pass 5'; fi
       report=$(cd $language && $tool test 2>&1) || fail "$language, from $*: $report"
       grep -q "$passed" <<< "$report" || fail "$language, from $*: no test has run: $report"
     done

@@ -36,6 +36,9 @@ func Channels(names ...string) Option { return repeated("--channel=", names) }
 // CouchDB lets the peers answer rich queries.
 func CouchDB() Option { return Args("--couchdb") }
 
+// NoStaleCode lets calls fail after an edit that does not build. By default the old code answers them.
+func NoStaleCode() Option { return Args("--no-stale-code") }
+
 // Check runs the network with --check. If that fails, the test fails when it ends. Warnings fail it only with
 // Args("--strict").
 func Check() Option { return Args("--check") }

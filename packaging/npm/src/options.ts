@@ -35,6 +35,8 @@ export interface StartOptions {
   channels?: string[];
   /** Whether rich queries are answered, as by peers with CouchDB. */
   couchdb?: boolean;
+  /** Whether the old code answers after an edit that does not build, which is the default. With `false` such calls fail. */
+  staleCode?: boolean;
   /**
    * Whether `stop()` rejects if a transaction is not deterministic, or if Fabric would refuse a chaincode or a query.
    * With `'strict'` it also rejects after a warning, and if no transaction was submitted.
@@ -76,7 +78,7 @@ function chaincodeArguments(name: string, given: string | ChaincodeOptions): str
 
 /** @internal */
 export function argumentsOf(options: StartOptions): string[] {
-  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'check', 'args', 'cwd', 'log', 'signal', 'coverage']);
+  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'check', 'args', 'cwd', 'log', 'signal', 'coverage', 'staleCode']);
   const { chaincodes = {}, file, organizations = [], channels = [], couchdb, check, args = [] } = options;
   if (typeof chaincodes !== 'object' || Array.isArray(chaincodes)) {
     throw new TypeError("chaincodes must map names to paths, as in { assets: './chaincode' }");
@@ -91,6 +93,7 @@ export function argumentsOf(options: StartOptions): string[] {
     ...(Array.isArray(organizations) ? organizations.map((id) => `--org=${id}`) : [`--orgs=${organizations}`]),
     ...channels.map((name) => `--channel=${name}`),
     ...(couchdb ? ['--couchdb'] : []),
+    ...(options.staleCode === false ? ['--no-stale-code'] : []),
     ...(check ? [check === 'strict' ? '--strict' : '--check'] : []),
     ...args,
   ];

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/json_escapes.h"
 #include "base/text.h"
 
 namespace grapevine::base {
@@ -64,7 +65,7 @@ class Merger {
 }  // namespace
 
 YamlDocument LoadYaml(const std::string& text) {
-  YamlDocument document{.root = YAML::Load(DecodeText(text)), .repeated = {}};
+  YamlDocument document{.root = YAML::Load(JsonAsYaml(DecodeText(text))), .repeated = {}};
   Merger(document).Take(document.root);
   return document;
 }

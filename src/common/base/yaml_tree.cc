@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "base/json_escapes.h"
 
 namespace grapevine::base {
 namespace {
@@ -236,7 +237,7 @@ void YamlNode::Fail(const std::string& problem) const {
 }
 
 YamlNode ParseYamlTree(const std::string& utf8) {
-  std::istringstream stream(utf8);
+  std::istringstream stream(JsonAsYaml(utf8));
   TreeBuilder builder;
   YAML::Parser(stream).HandleNextDocument(builder);
   return builder.TakeRoot();

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cctype>
 #include <filesystem>
 #include <nlohmann/json.hpp>
@@ -13,6 +14,7 @@
 #include "client/chaincode_status.h"
 #include "client/printable.h"
 #include "client/unknown_outcome.h"
+#include "dev/running_networks.h"
 #include "host/admin_protocol.h"
 #include "host/moved_socket.h"
 #include "os/read_file.h"
@@ -144,6 +146,17 @@ Result<void> ShowTransactionOutcome(const ChaincodeCaller& caller) {
               validation::DescribeOutcome(code));
 }
 
+// Returns what BuildGate says of the chaincodes, if the peer is in a development network.
+json ReadDevBuilds(const ClientArguments& client, const ChosenClient& chosen) {
+  const auto network = FindRunningNetwork(client.folder);
+  const auto is_called = [&](const DevNode& peer) {
+    return network->plan.Address(peer.port) == chosen.profile.address;
+  };
+  if (!network || std::ranges::none_of(network->plan.peers, is_called)) return json::object();
+  const json builds = json::parse(runtime::ReadFile(network->layout.builds(), "builds").value_or(""), nullptr, false);
+  return builds.is_object() ? builds : json::object();
+}
+
 Result<void> ShowChaincodeStatus(const ChaincodeCaller& caller) {
   json executed;
   if (std::error_code error; std::filesystem::exists(ResolveAdminSocket(caller.chosen.admin_socket), error)) {
@@ -151,8 +164,12 @@ Result<void> ShowChaincodeStatus(const ChaincodeCaller& caller) {
     const auto info = CallNode(target, kAdminGetInfo, CompactJson({{"channel", caller.request.channel}}));
     if (info) executed = info->value("chaincodes", json());
   }
-  const auto status = DescribeChaincodeStatus(caller.peer, caller.request.channel, caller.request.chaincode, executed);
+  auto status = DescribeChaincodeStatus(caller.peer, caller.request.channel, caller.request.chaincode, executed);
   if (!status) return std::unexpected(status.error());
+  const json builds = ReadDevBuilds(caller.options.client, caller.chosen);
+  for (json& one : (*status)["chaincodes"]) {
+    if (const auto build = builds.find(one.value("name", "")); build != builds.end()) one["build"] = *build;
+  }
   caller.options.json ? fmt::print(caller.context.out, "{}\n", PrintableJson(*status))
                       : PrintChaincodeStatus(*status, caller.context.out);
   return {};
@@ -179,8 +196,16 @@ Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction acti
     if (!channel) return std::unexpected(channel.error());
     request->channel = *channel;
   }
-  return action(
+  Result<void> done = action(
       {.peer = **peer, .chosen = *chosen, .options = options, .request = std::move(*request), .context = context});
+  const json builds = options.function.empty() ? json::object() : ReadDevBuilds(client, *chosen);
+  for (const auto& [name, build] : builds.items()) {
+    const std::string message = build.value("message", "");
+    if (message.empty() || (!done && done.error().message.contains(message))) continue;
+    fmt::print(context.err, "Warning: chaincode {} is broken{}:\n{}\n", name,
+               build.value("answers", false) ? ", and what answers is NOT what is on the disk" : "", message);
+  }
+  return done;
 }
 
 CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* text, ChaincodeAction action,

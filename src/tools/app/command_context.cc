@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "app/peer_choice.h"
+#include "client/printable.h"
 #include "host/admin_protocol.h"
 
 namespace grapevine::app {
@@ -18,7 +19,7 @@ using base::Fail;
 using base::Result;
 
 void CommandContext::Fail(const base::Error& error) {
-  fmt::print(err, "Error: {}\n", error.message);
+  fmt::print(err, "Error: {}\n", PrintableLines(error.message));
   status = 1;
 }
 

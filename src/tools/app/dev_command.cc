@@ -117,6 +117,7 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
   dev.add_option("--debug-port", options.debug_port, "First port for debuggers; 0: any that are free")
       ->capture_default_str()
       ->type_name("PORT");
+  dev.add_flag("--no-stale-code", options.refuses_stale_code, "Fail calls after a failed build; no old code answers");
   AddRunOptions(dev, arguments.run);
   AddCheckOptions(dev, options);
   each("--accept", options.wishes.chaincodes.accepted, "[NAME=]KIND[:FUNCTION|:FILE:LINE]",
@@ -167,11 +168,11 @@ struct NewProjectOptions {
 
 Result<void> MakeNewProject(const NewProjectOptions& options, std::ostream& out) {
   if (auto written = project::WriteStarter(options.folder, options.language); !written) return written;
-  fmt::print(
-      out,
-      "Wrote the chaincode `assets` and its test. Next:\n\n  cd {}\n  {} test\n  grapevine dev --chaincode assets=.\n",
-      IsDevName(options.folder) ? options.folder : Printable(ShellWord(options.folder)),
-      options.language == "go" ? "go" : "npm");
+  fmt::print(out,
+             "Wrote the chaincode `assets` and its test. Next:\n\n  cd {}\n  {} test\n  grapevine dev --chaincode "
+             "assets=. --couchdb\n",
+             IsDevName(options.folder) ? options.folder : Printable(ShellWord(options.folder)),
+             options.language == "go" ? "go" : "npm");
   return {};
 }
 

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <set>
 #include <system_error>
+#include <utility>
 
 #include "base/ascii.h"
 #include "base/text.h"
@@ -70,6 +71,8 @@ void PrintSummary(const FoundNetwork& network, const std::string& text, std::ost
   row("organisations", organizations);
   row("channels", channels);
   row("chaincodes", chaincodes);
+  const char* title = "keys";
+  for (const FoundOrganization& one : network.organizations) row(std::exchange(title, ""), {one.folder});
   std::size_t number = 1;
   bool is_task = false;  // The comment goes on in lines that are indented.
   for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(rest.find('\n') + 1), ++number) {
@@ -162,9 +165,15 @@ base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
   ForgetCopies(*files);
   const auto source = SourceInProject(options, *files);
   if (!source) return std::unexpected(source.error());
-  const auto network = FindNetwork(*files, *source);
+  auto network = FindNetwork(*files, *source);
   if (!network) return base::Fail(network.error().code, "{}", Printable(network.error().message));
-  const std::string text = PlanText(*network);
+  // The links in the user's folder take the place of guessed copies.
+  const auto full = [&](const std::string& path) { return FullPath(std::filesystem::path(options.folder) / path); };
+  std::erase_if(network->copies, [&](const FoundCopy& copy) {
+    return !options.keys_folder.empty() && copy.to.contains("Organizations/") &&
+           IsWithin(full("") + "/" + copy.to, full(options.keys_folder));
+  });
+  const std::string text = PlanText(*network, options.keys_folder, options.after_start);
   const std::string path = (std::filesystem::path(options.folder) / kPlanFileName).lexically_normal();
   std::error_code ignored;
   if (options.only_prints) {
@@ -183,7 +192,9 @@ base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
   if (!options.only_prints) PrintSummary(*network, text, out);
   if (const auto plan = ParsePlanFile(text, path); !plan)
     return base::Wrap(plan.error(), "the file needs a correction");
-  if (!options.only_prints) fmt::print(out, "Start the network with `grapevine dev` in that folder.\n");
+  if (options.only_prints) return {};
+  out << "Start the network with `grapevine dev` in that folder. The application may need more than was found:\n"
+         "--keys names the folder where it expects the keys, and --after a command that prepares it.\n";
   return {};
 }
 
@@ -194,6 +205,9 @@ void AddInitCommand(CLI::App& dev, CommandContext& context) {
   init->add_option("FOLDER", options.folder, "Folder of the project")->capture_default_str();
   init->add_option("--from", options.source, "The configtx.yaml or Fablo file (default: the most likely one)")
       ->type_name("FILE");
+  init->add_option("--keys", options.keys_folder, "Where the application expects keys: ../fabric-samples/test-network")
+      ->type_name("FOLDER");
+  init->add_option("--after", options.after_start, "What to run after each start of the network")->type_name("COMMAND");
   CLI::Option* const force = init->add_flag("--force", options.overwrites, "Replace a grapevine-dev.yaml that exists");
   init->add_flag("--print", options.only_prints, "Print the file instead of writing it")->excludes(force);
   init->footer("Examples:\n  grapevine dev init\n  grapevine dev init --from network/configtx.yaml --print");

@@ -18,6 +18,8 @@ struct InitOptions {
   std::string source{};  // the configtx.yaml or Fablo file; empty: it is searched
   bool overwrites = false;
   bool only_prints = false;
+  std::string keys_folder{};
+  std::string after_start{};
 };
 
 // Lists a project's regular files. It follows no links, and skips hidden folders and those of libraries and output.

@@ -136,10 +136,12 @@ void PrintChaincodeStatus(const json& status, std::ostream& out) {
   };
   auto unused = status.value("installed", std::vector<std::string>());
   for (const json& chaincode : status["chaincodes"]) {
-    fmt::print(out, "{}: {}\n", Printable(chaincode.value("name", "")),
+    const json build = chaincode.value("build", json::object());
+    fmt::print(out, "{}: {}{}\n", Printable(chaincode.value("name", "")),
                chaincode.value("running", false) ? "runs"
                : chaincode.contains("missing")   ? "does not run"
-                                                 : "is defined");
+                                                 : "is defined",
+               build.contains("message") ? "; its saved code is BROKEN" : "");
     if (chaincode.contains("committed")) {
       const json& terms = chaincode["committed"];
       row("committed", fmt::format("version {}, sequence {}", terms.value("version", ""), terms.value("sequence", 0)));
@@ -151,6 +153,8 @@ void PrintChaincodeStatus(const json& status, std::ostream& out) {
     std::erase(unused, package);
     row("package", package);
     row("missing", chaincode.value("missing", ""));
+    row("build", build.value("state", ""));
+    if (build.contains("message")) fmt::print(out, "{}\n", PrintableLines(build.value("message", "")));
   }
   if (status["chaincodes"].empty()) fmt::print(out, "Channel {} defines no chaincode.\n", status.value("channel", ""));
   if (!status.contains("installed"))

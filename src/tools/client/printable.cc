@@ -42,6 +42,13 @@ std::string Printable(ByteView text) {
   return printable;
 }
 
+std::string PrintableLines(ByteView text) {
+  std::string lines;
+  for (std::size_t end = 0; (end = text.find_first_of("\n\t")) != ByteView::npos; text.remove_prefix(end + 1))
+    lines += Printable(text.substr(0, end)) + text[end];
+  return lines + Printable(text);
+}
+
 void AddBytes(ByteView bytes, const std::string& name, nlohmann::json& description) {
   if (IsText(bytes)) {
     description[name] = bytes;

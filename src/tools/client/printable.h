@@ -15,6 +15,8 @@ bool IsText(base::ByteView bytes);
 // One line of UTF-8 that changes nothing on a terminal: control characters, and those that turn the direction of
 // writing, become \n, \t or \u001b.
 std::string Printable(base::ByteView text);
+// Does the same, but keeps line feeds and tabs.
+std::string PrintableLines(base::ByteView text);
 // An entry `name` if the bytes are text, else one `name`Base64.
 void AddBytes(base::ByteView bytes, const std::string& name, nlohmann::json& description);
 // A key of the world state as `grapevine state get` takes it: \0 for a zero byte, \\ for a backslash.

@@ -4,8 +4,10 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "project/project_files.h"
+#include "project/texts.h"
 #include "project/yaml_tree.h"
 
 namespace grapevine::app {
@@ -121,13 +123,24 @@ struct ProfileRenewal {
   // The new lines are separated as the old ones are: by \n in JSON, and by indentation in YAML.
   void RenewPem(const Node& node, const std::string& root) {
     const std::vector<std::string> lines = project::SplitAt(root, "\n");
-    if (!node.Text().contains(lines.back())) return;
+    if (!node.Text().contains(lines.back()) || !base::Trim(node.text).contains('\n')) return FillPem(node, root);
     const std::size_t begin = Find(node, lines.front()) + lines.front().size();
     const std::string old = text.substr(begin, text.find(lines.back(), begin) - begin);
     const std::string separator = old.substr(0, old.find_first_not_of("\\nr\r\n\t "));
     std::string now;
     for (std::size_t i = 1; i + 1 < lines.size(); ++i) now += separator + lines[i];
     edits.try_emplace(begin, old.size(), now + separator);
+  }
+
+  // Replaces a placeholder in double quotes or in a block, as the test network's templates have it.
+  void FillPem(const Node& node, const std::string& root) {
+    const std::string old = node.text.substr(0, node.text.find_last_not_of('\n') + 1);
+    const std::size_t start = Find(node, "");
+    const bool is_block = text[start] == '|' && !old.empty();
+    const std::size_t at = is_block ? text.find_first_not_of(" \r\n", text.find('\n', start)) : start + 1;
+    if ((!is_block && text[start] != '"') || text.find(old, at) != at) return unfilled.push_back(node.line);
+    const std::string separator = is_block ? "\n" + std::string(at - text.rfind('\n', at) - 1, ' ') : "\\n";
+    edits.try_emplace(at, old.size(), project::ReplaceAll(root.substr(0, root.size() - 1), "\n", separator));
   }
 
   // A relative path begins at the application's working folder, which may be any folder above the profile.
@@ -155,6 +168,7 @@ struct ProfileRenewal {
   const std::string& file;
   std::string text;
   std::map<std::size_t, std::pair<std::size_t, std::string>> edits{};  // the old size and the new text, by position
+  std::vector<int> unfilled{};                                         // the lines of placeholders that stay
 };
 
 }  // namespace
@@ -168,6 +182,9 @@ base::Result<void> RenewProfiles(const DevLayout& layout, const DevPlan& plan, c
     ProfileRenewal renewal{layout, plan, keys, profile.to, base::DecodeText(*old)};
     const auto now = project::ReadYaml(*old, profile.to, [&](const base::YamlNode& root) { return renewal.Run(root); });
     if (!now) return std::unexpected(now.error());
+    for (const int line : renewal.unfilled)
+      out << fmt::format("Warning: {}:{}: `pem` is no certificate, and stays; write \"\" to get one\n", profile.to,
+                         line);
     if (*now == *old) continue;
     const std::string kept = layout.own() + "/profiles/" + profile.to;
     std::error_code ignored;

@@ -9,6 +9,7 @@
 
 #include "chaincode/package.h"
 #include "client/policy_text.h"
+#include "client/printable.h"
 #include "dev/chaincode_choice.h"
 #include "dev/dev_files.h"
 #include "dev/dev_package.h"
@@ -25,8 +26,10 @@ namespace {
 
 // The peers give up earlier, and say why.
 constexpr base::Duration kLaunchTimeout = std::chrono::minutes(10);
-// After this time the terminal says that the old code still answers.
+// After this time the terminal says that calls wait.
 constexpr base::Duration kSlowBuild = std::chrono::seconds(1);
+// The output becomes part of a gRPC status, where a byte can take three, and clients accept 8 kB.
+constexpr std::size_t kMaxBuildOutput = 2000;
 
 constexpr char kDefaultPolicy[] = "/Channel/Application/Endorsement";
 
@@ -155,6 +158,8 @@ Result<void> DevChaincode::PrepareBuild() {
 }
 
 void DevChaincode::BeginBuild() {
+  state_ = BuildState::kBuilding;
+  build_output_.clear();
   if (built_ && *built_) edited_.clear();
   edited_.merge(watch_->BeginBuild());
   Result<void> prepared = is_managed() ? PrepareBuild() : Result<void>();
@@ -162,7 +167,7 @@ void DevChaincode::BeginBuild() {
   built_.reset();
   if (is_running_) {
     slow_build_ = world_.waiter.loop().After(kSlowBuild, [this] {
-      world_.Say(fmt::format("Building chaincode {} ({}); the old code answers meanwhile", name(), NameChanges()));
+      world_.Say(fmt::format("Building chaincode {} ({}); calls wait for it", name(), NameChanges()));
     });
   }
   base::Program compile{
@@ -173,6 +178,7 @@ void DevChaincode::BeginBuild() {
       [this](std::string_view line) {
         fmt::print(world_.terminal, "[{} build] {}\n", name(), line);
         world_.terminal.flush();
+        if (build_output_.size() <= kMaxBuildOutput) build_output_ += PrintableLines(line) + "\n";
       },
       [this](const Result<void>& ended) {
         EndBuild(ended ? check::TraceImports(source(), output())
@@ -249,6 +255,17 @@ bool DevChaincode::TakeOutdated() {
                            edited_.size() > 1 ? "make" : "makes"));
   }
   return is_outdated_;
+}
+
+void DevChaincode::Conclude(const Result<void>& outcome, const DevNodes& nodes, bool stops_stale) {
+  const bool is_broken = !outcome && is_managed();
+  // Other chaincodes could still call the old processes. The builder starts no new ones while this file exists.
+  if (is_broken && stops_stale && is_running_ && PutFile(output() + "/unbuilt", "")) is_running_ = !Relaunch(nodes);
+  if (build_output_.size() > kMaxBuildOutput)
+    build_output_.replace(kMaxBuildOutput, std::string::npos, "... (the network's terminal has the rest)\n");
+  failure_ = is_broken ? PrintableLines(build_output_ + outcome.error().message) : "";
+  state_ = is_broken ? BuildState::kBroken : BuildState::kCurrent;
+  ++builds_;
 }
 
 void DevChaincode::Report(const Result<void>& outcome) {
@@ -429,11 +446,12 @@ Result<void> DevChaincode::AwaitProcesses(const DevNodes& nodes) {
                             kLaunchTimeout, "the chaincode");
     if (!waited) return waited;
     if (running.IsRunning(package_id_)) continue;
-    return Fail(ErrorCode::kUnavailable,
-                "chaincode {} does not run: {}. Fix the errors that it printed above; it must connect to the peer that "
-                "--peer.address names, as shim.Start and `fabric-chaincode-node start` do, or listen at "
-                "CHAINCODE_SERVER_ADDRESS (--service)",
-                name(), running.FailureOf(package_id_));
+    return Fail(
+        ErrorCode::kUnavailable,
+        "chaincode {} does not run: {}. Fix the errors that it printed in the network's terminal; it must connect to "
+        "the peer that --peer.address names, as shim.Start and `fabric-chaincode-node start` do, or listen at "
+        "CHAINCODE_SERVER_ADDRESS (--service)",
+        name(), running.FailureOf(package_id_));
   }
   is_running_ = true;
   return {};

@@ -20,7 +20,10 @@ namespace grapevine::app {
 // Returns the connection of a peer's administrator to that peer, by its index in the plan.
 using DevAdministrators = std::function<base::Result<PeerClient*>(std::size_t peer)>;
 
-// Methods other than BeginBuild block while they run the waiter's loop. Errors name the chaincode and the remedy.
+// A chaincode is building from a save until its new processes run, or until that has failed.
+enum class BuildState : std::uint8_t { kCurrent, kBuilding, kBroken };
+
+// Methods that return a Result block while they run the waiter's loop. Errors name the chaincode and the remedy.
 class DevChaincode {
  public:
   // It has all definitions of the plan with this name. `processes` must outlive it. If it is debugged, its processes
@@ -37,6 +40,12 @@ class DevChaincode {
   check::BuiltChaincode Built() const;
   // Whether one of its files, or that of its collections, has changed since the last build began.
   bool has_changed() const { return watch_->has_changed(); }
+  void NoticeSaves() { watch_->Notice(); }
+  bool is_being_saved() const { return has_changed() && watch_->is_settling(); }
+  BuildState state() const { return has_changed() ? BuildState::kBuilding : state_; }
+  // Returns the printable output and error of the last build that has ended, if that has failed.
+  const std::string& failure() const { return failure_; }
+  std::uint64_t builds() const { return builds_; }
   // Whether its processes have connected, after the last launch that was awaited.
   bool is_running() const { return is_running_; }
   // Returns lines that tell the developer where it comes from, and how to debug or start it.
@@ -48,6 +57,8 @@ class DevChaincode {
   base::Result<void> AwaitBuild();
   // Says whether the build has changed something that the processes depend on; if not, it tells the terminal.
   bool TakeOutdated();
+  // Makes it current or broken. If `stops_stale` is set, a broken one loses its processes.
+  void Conclude(const base::Result<void>& outcome, const DevNodes& nodes, bool stops_stale);
   // Tells the terminal what has become of a change, and which code answers.
   void Report(const base::Result<void>& outcome);
   // Installs, approves and commits what is not so already. What the plan leaves open is as the channel had it before
@@ -91,6 +102,10 @@ class DevChaincode {
   std::vector<Definition> definitions_;
   const std::uint16_t debug_port_;
   std::unique_ptr<SourceWatch> watch_;
+  BuildState state_ = BuildState::kBuilding;
+  std::string build_output_;
+  std::string failure_;
+  std::uint64_t builds_ = 0;
   base::Handle build_;
   base::Handle slow_build_;
   std::optional<base::Result<void>> built_;

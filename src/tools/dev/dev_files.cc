@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -229,6 +230,26 @@ Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPl
                                 replaced == 1 ? "" : "s"));
   }
   return notes;
+}
+
+Result<void> LinkKeys(const DevLayout& layout, const DevPlan& plan) {
+  std::string named = plan.keys_folder;
+  if (named.empty()) return {};
+  if (const char* home = std::getenv("HOME"); home != nullptr && named.starts_with("~/")) named.replace(0, 1, home);
+  std::filesystem::path folder = FullPath(std::filesystem::path(layout.root) / named);
+  if (folder.filename() == "test-network") folder /= "organizations";
+  for (const DevOrganization& one : plan.organizations) {
+    const bool has_peers = std::ranges::count(plan.peers, one.msp_id, &DevNode::msp_id) > 0;
+    const auto link = folder / (has_peers ? "peerOrganizations" : "ordererOrganizations") / one.domain();
+    std::error_code error;
+    if (std::filesystem::equivalent(link, layout.Organization(one), error)) continue;
+    std::filesystem::create_directories(link.parent_path(), error);
+    if (!error) std::filesystem::create_directory_symlink(layout.Organization(one), link, error);
+    if (!error) continue;
+    return Fail(ErrorCode::kIo, "cannot make the link '{}' ({}): move away what is there, or change `keys_folder`",
+                link.string(), error.message());
+  }
+  return {};
 }
 
 std::string FullPath(const std::string& path) {

@@ -40,6 +40,9 @@ base::Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan);
 // Makes the plan's copies, and returns a sentence for each that has replaced files.
 base::Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPlan& plan);
 
+// Links each organisation's folder into the plan's `keys_folder`, if it has one. Nothing there is replaced.
+base::Result<void> LinkKeys(const DevLayout& layout, const DevPlan& plan);
+
 // Returns the absolute path without links, as far as it exists.
 std::string FullPath(const std::string& path);
 

@@ -1,5 +1,6 @@
 #include "dev/dev_network.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <set>
 #include <utility>
@@ -48,7 +49,9 @@ Result<void> DevNetwork::Launch() {
   if (done) BeginBuilds();
   if (done) done = StartNodes();
   if (done) done = authorities_.Start();
-  return done ? StartChaincodes() : done;
+  if (done) done = StartChaincodes();
+  if (done) gate_.EndRound();
+  return done;
 }
 
 // Writes keys, profiles and the nodes' files. An earlier chain is removed only after the project's files have proved
@@ -75,6 +78,7 @@ Result<void> DevNetwork::WriteFiles() {
   if (auto put = PutFiles(layout, ConnectionProfiles(layout, plan, keys_)); !put) return put;
   const auto copied = MakeCopies(layout, plan);
   if (!copied) return std::unexpected(copied.error());
+  if (auto linked = LinkKeys(layout, plan); !linked) return linked;
   if (auto renewed = RenewProfiles(layout, plan, keys_, world_.terminal); !renewed) return renewed;
   for (const std::string& warning : warnings) world_.Say("Warning: " + warning);
   for (const std::string& note : *copied) world_.Say(note);
@@ -120,7 +124,8 @@ Result<void> DevNetwork::StartNodes() {
                                          .is_debugging = std::ranges::any_of(chaincodes_, may_halt),
                                          .program = options_.program,
                                          .shows_successes = options_.shown == TransactionTicker::Shown::kAll,
-                                         .control_socket = setup_.entry->socket()});
+                                         .control_socket = setup_.entry->socket(),
+                                         .gate = gate_});
   Result<void> done = nodes_->Start();
   if (done && !setup_.is_continued) done = BeginChannels();
   genesis_blocks_.clear();
@@ -163,6 +168,7 @@ Result<void> DevNetwork::StartChaincodes() {
     Result<void>& outcome = outcomes[chaincode.name()];
     if (outcome) outcome = chaincode.AwaitRunning(*nodes_);
     if (ends_start(outcome)) return outcome;
+    chaincode.Conclude(outcome, *nodes_, options_.refuses_stale_code);
     if (!outcome) chaincode.Report(outcome);
     CheckPackage(chaincode);
   }
@@ -207,6 +213,7 @@ Result<void> DevNetwork::DefineChaincodes() {
 }
 
 Result<void> DevNetwork::CallChaincodes() {
+  const base::Handle exempt = gate_.Exempt({});  // No build can begin while this function waits for its calls.
   StartTickers();
   for (const DevDefinition& chaincode : setup_.plan.chaincodes) {
     if (!std::ranges::find(chaincodes_, chaincode.name, &DevChaincode::name)->is_running()) continue;
@@ -237,12 +244,16 @@ Result<std::unique_ptr<PeerClient>> DevNetwork::Connect(const std::string& organ
 }
 
 void DevNetwork::RebuildChanged() {
+  const auto are_saved = [this] { return std::ranges::none_of(chaincodes_, &DevChaincode::is_being_saved); };
+  static_cast<void>(world_.waiter.Until(are_saved, SourceWatch::kSettleTime, "an editor"));
+  gate_.BeginRound();
   for (DevChaincode& chaincode : chaincodes_) {
     if (!chaincode.has_changed()) continue;
     const base::Handle pause = checker_ ? checker_->Pause() : base::Handle();
     chaincode.BeginBuild();
     Result<void> done = chaincode.AwaitBuild();
     if (done && !chaincode.TakeOutdated()) {
+      chaincode.Conclude(done, *nodes_, options_.refuses_stale_code);
       CheckPackage(chaincode);
       continue;
     }
@@ -253,10 +264,12 @@ void DevNetwork::RebuildChanged() {
     if (done) done = chaincode.AwaitRunning(*nodes_);
     const Result<void> called = done ? CallChaincodes() : Result<void>();
     if (world_.waiter.is_interrupted()) return;
+    chaincode.Conclude(done, *nodes_, options_.refuses_stale_code);
     chaincode.Report(done);
     if (done) CheckPackage(chaincode);
     if (!called) world_.Say("Error: " + called.error().message);
   }
+  gate_.EndRound();
 }
 
 Result<void> DevNetwork::Save(const std::string& name) {

@@ -3,7 +3,6 @@
 // socket for commands; tests use it directly.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <list>
@@ -14,7 +13,7 @@
 #include <string>
 
 #include "dev/check/checker.h"
-#include "dev/dev_chaincode.h"
+#include "dev/control/build_gate.h"
 #include "dev/dev_revocation.h"
 #include "dev/dev_setup.h"
 #include "dev/dev_users.h"
@@ -36,6 +35,7 @@ struct DevNetworkOptions {
   bool is_checked = false;           // --check
   bool is_strict = false;            // --strict
   std::vector<std::string> more_strict_kinds{};  // --fail-on
+  bool refuses_stale_code = false;               // --no-stale-code
 };
 
 // Call Start, then use Connect to get clients. The caller owns the network and uses it on one thread, that of the
@@ -68,8 +68,8 @@ class DevNetwork {
     return RevokeDevUser(world_, authorities_, *nodes_, request);
   }
 
-  bool has_changed_source() const { return std::ranges::any_of(chaincodes_, &DevChaincode::has_changed); }
-  // Builds and starts the chaincodes whose source has changed. A failure goes to the terminal.
+  bool has_changed_source() const { return gate_.needs_round(); }
+  // Builds and starts the chaincodes whose source has changed; calls wait for this. A failure goes to the terminal.
   void RebuildChanged();
 
   // Waits for the checks of --check, writes their summary, and returns their exit status. Without that option it
@@ -113,9 +113,11 @@ class DevNetwork {
   const DevWorld world_;
   runtime::PosixProcesses processes_;
   std::list<DevChaincode> chaincodes_;
+  BuildGate gate_{setup_.layout, chaincodes_, options_.refuses_stale_code};
   bool is_half_restored_ = false;
   std::optional<runtime::ThrowawayData> throwaway_;
   std::optional<DevNodes> nodes_;
+  base::Handle waiting_calls_{[this] { gate_.DropWaiting(); }};  // They must end before their servers.
   std::optional<check::Reporter> reporter_;
   std::optional<check::Checker> checker_;
   DevAuthorities authorities_{world_};

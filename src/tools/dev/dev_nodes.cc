@@ -9,7 +9,7 @@
 #include "client/printable.h"
 #include "dev/compatibility.h"
 #include "dev/control/cut_blocks.h"
-#include "dev/control/install_guard.h"
+#include "dev/control/proposal_guard.h"
 #include "dev/dev_addresses.h"
 #include "dev/dev_files.h"
 #include "dev/page/ledger_page.h"
@@ -178,9 +178,9 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
     auto streams = std::make_unique<KeptStreams>(world_.waiter.loop(), server,
                                                  [this](const std::string& channel) { return height(channel); });
     node.streams = streams.get();
-    return std::make_unique<InstallGuard>(std::move(streams),
-                                          world_.keys.organizations.at(planned.msp_id).admin().SerializedIdentity(),
-                                          [this](const std::string& line) { world_.Say("Warning: " + line); });
+    return std::make_unique<ProposalGuard>(std::move(streams), options_.gate,
+                                           world_.keys.organizations.at(planned.msp_id).admin().SerializedIdentity(),
+                                           [this](const std::string& line) { world_.Say("Warning: " + line); });
   };
   auto hosted = HostedPeer::Open(
       HostOf(*node.log),
@@ -211,6 +211,8 @@ void DevNodes::AddPage(std::size_t index, runtime::OperationsOptions& options, r
                  .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
                  .token = page_token_},
                 options, sources);
+  PageRoutes(world_.waiter.loop(), sources.routes, {.token = page_token_, .is_exposed = !page_token_.empty()})
+      .AddImmediate("builds", [this](const base::HttpRequest&) { return PageResponse(options_.gate.Describe()); });
 }
 
 // The peers join all channels at once, so that one contact with an anchor peer serves them all.

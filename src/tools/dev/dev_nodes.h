@@ -19,12 +19,15 @@
 
 namespace grapevine::app {
 
+class BuildGate;
+
 struct DevNodesOptions {
   std::optional<base::Duration> block_time;  // nothing: a transaction is in a block at once
   bool is_debugging = false;                 // a chaincode may take as long as its developer does
   runtime::ProgramVersion program;
   bool shows_successes = true;  // else only calls that fail have a line in the terminal
   std::string control_socket;
+  BuildGate& gate;  // It must outlive the nodes.
 };
 
 // Returns the names of the variables that chaincodes get: the developer's environment, without what is meant for

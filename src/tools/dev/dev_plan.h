@@ -134,6 +134,8 @@ struct DevPlan {
 
   std::string listen_address = "127.0.0.1";
   std::vector<std::string> hosts{};  // TLS certificates have all of these, and the first one is announced.
+  std::string keys_folder{};         // It gets links to the organisations' folders, and may be anywhere.
+  std::string after_start{};         // The shell runs this when the network is ready.
 
   bool is_exposed() const { return listen_address != "127.0.0.1"; }
   std::string local_host() const {

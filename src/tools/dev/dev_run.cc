@@ -123,14 +123,29 @@ class DevProcess {
   Result<void> Announce() {
     const DevSetup& setup = network_->setup();
     if (auto published = setup.entry->Publish(setup.layout.root); !published) return published;
+    if (auto ran = RunAfterStart(setup); !ran) return ran;
     if (!command_line_) {
       PrintGreeting(*network_, terminal_);
       return {};
     }
+    return StartCommand(setup, *command_line_);
+  }
+
+  Result<void> RunAfterStart(const DevSetup& setup) {
+    if (setup.plan.after_start.empty()) return {};
+    network_->world().Say("Running after_start: " + setup.plan.after_start);
+    Result<void> done = StartCommand(setup, "exec >&2; cd \"$GRAPEVINE_DEV\" || exit; " + setup.plan.after_start);
+    while (done && !command_->status()) done = ServeNext();
+    if (!done) return done;
+    const int status = std::exchange(command_, nullptr)->status().value_or(0);
+    return status == 0 ? done : base::Fail(base::ErrorCode::kInvalid, "`after_start` has ended with status {}", status);
+  }
+
+  Result<void> StartCommand(const DevSetup& setup, const std::string& line) {
     DevVariables variables = RunVariables(setup.layout, setup.plan);
     if (omits_variables_)
       std::erase_if(variables, [](const auto& variable) { return variable.first != "GRAPEVINE_DEV"; });
-    auto command = UserCommand::Start(loop_, *command_line_, variables, *setup.entry);
+    auto command = UserCommand::Start(loop_, line, variables, *setup.entry);
     if (!command) return std::unexpected(command.error());
     command_ = std::move(*command);
     return {};

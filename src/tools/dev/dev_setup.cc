@@ -125,6 +125,11 @@ Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSet
     plan->configtx = FullPath(path);
     plan->configtx_hash = base::ToHex(crypto::Sha256(*profiles).view());
   }
+  // A test's temporary network must not replace the keys and wallets of the project's own.
+  if (FullPath(origin / ".") != setup.layout.root && !(plan->keys_folder + plan->after_start).empty()) {
+    plan->keys_folder = plan->after_start = "";
+    setup.warnings.emplace_back("`keys_folder` and `after_start` do not apply to a network in another --folder");
+  }
   setup.plan = std::move(*plan);
   return {};
 }

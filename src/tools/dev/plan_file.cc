@@ -41,7 +41,10 @@ class PlanReader {
   explicit PlanReader(const std::string& file) : file_(file) {}
 
   DevPlan Read(const YamlNode& root) {
-    Allow(root, {"configtx", "tls", "couchdb", "organizations", "channels", "chaincodes", "copies", "profiles"});
+    Allow(root, {"configtx", "tls", "couchdb", "organizations", "channels", "chaincodes", "copies", "profiles",
+                 "keys_folder", "after_start"});
+    if (root["keys_folder"]) plan_.keys_folder = Path(root["keys_folder"]);
+    plan_.after_start = root["after_start"].Text();
     if (root["configtx"]) plan_.configtx = Path(root["configtx"]);
     plan_.has_tls = FlagOr(root["tls"], true);
     plan_.has_couchdb_rules = FlagOr(root["couchdb"], false);

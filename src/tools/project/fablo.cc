@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
 #include "base/ascii.h"
+#include "base/json_escapes.h"
 #include "project/project_files.h"
 #include "project/yaml_tree.h"
 
@@ -182,21 +182,6 @@ class FabloReader {
   std::map<std::string, std::size_t> anchors_;  // the number of anchor peers by MSP id
 };
 
-// JSON escapes a character above U+FFFF as two halves, which YAML refuses.
-std::string WithoutSurrogates(const std::string& text) {
-  constexpr std::size_t kPairBytes = 12;
-  std::string plain;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::string two = text.substr(at, text[at] == '\\' ? 2 : 1);
-    const bool is_pair = two == "\\u" && MatchesGlob("?u[dD][89abAB]???u????", text.substr(at, kPairBytes));
-    const auto decoded =
-        is_pair ? nlohmann::json::parse('"' + text.substr(at, kPairBytes) + '"', nullptr, false) : nlohmann::json();
-    plain += decoded.is_string() ? decoded.get<std::string>() : two;
-    at += decoded.is_string() ? kPairBytes : two.size();
-  }
-  return plain;
-}
-
 }  // namespace
 
 base::Result<FoundNetwork> ReadFablo(const std::string& text, const std::string& file) {
@@ -206,7 +191,8 @@ base::Result<FoundNetwork> ReadFablo(const std::string& text, const std::string&
     if (file.ends_with(".json") && base::Trim(line).starts_with("//"))
       return base::Fail(base::ErrorCode::kInvalid, "{}:{}: JSON has no comments; remove this line", file, number);
   }
-  return ReadYaml(WithoutSurrogates(text), file, [&](const YamlNode& root) { return FabloReader(file).Read(root); });
+  return ReadYaml(base::JoinEscapedSurrogates(text), file,
+                  [&](const YamlNode& root) { return FabloReader(file).Read(root); });
 }
 
 }  // namespace grapevine::app::project

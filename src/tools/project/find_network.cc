@@ -162,7 +162,7 @@ FoundNetwork TestNetwork(const Evidence& evidence) {
       std::ranges::any_of(evidence.commands, [](const ScriptCommand& one) { return one.Option({"-s"}) == "couchdb"; });
   network.notes.emplace_back(
       "GUESS: this is the test network of fabric-samples. If the application "
-      "looks for its keys elsewhere, change the folders.");
+      "looks for its keys elsewhere, name that folder with --keys.");
   const auto add = [&](const std::string& id, const std::string& folder, const std::string& ca, std::uint16_t port) {
     const std::string tree = "test-network/organizations/";
     const std::string home = tree + "fabric-ca/" + (ca == "orderer" ? "ordererOrg" : ca);

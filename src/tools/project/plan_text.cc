@@ -61,14 +61,16 @@ std::string IdentityMap(const Enrollment& identity) {
 
 class PlanWriter {
  public:
-  std::string Write(const FoundNetwork& network) {
+  std::string Write(const FoundNetwork& network, const std::string& keys, const std::string& after) {
     Comment("The network that `grapevine dev` starts in this folder. `grapevine dev init` wrote this file" +
             (network.source.empty() ? "" : " from " + network.source) +
-            "; it is yours to edit. Only a TODO needs an action. A port of 0 is any free one.");
+            "; it is yours to edit. It may lack things that no TODO names. A port of 0 is any free one.");
     for (const std::string& note : network.notes) Comment(note);
     Optional("configtx", network.configtx);
     Line(fmt::format("tls: {}", network.has_tls));
     Line(fmt::format("couchdb: {}", network.has_couchdb));
+    Optional("keys_folder", keys);
+    Optional("after_start", after);
     Section("organizations");
     for (const FoundOrganization& organization : network.organizations) Organization(organization);
     Section("channels");
@@ -213,6 +215,8 @@ class PlanWriter {
 
 }  // namespace
 
-std::string PlanText(const FoundNetwork& network) { return PlanWriter().Write(network); }
+std::string PlanText(const FoundNetwork& network, const std::string& keys, const std::string& after) {
+  return PlanWriter().Write(network, keys, after);
+}
 
 }  // namespace grapevine::app::project

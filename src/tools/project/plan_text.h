@@ -8,6 +8,6 @@
 
 namespace grapevine::app::project {
 
-std::string PlanText(const FoundNetwork& network);
+std::string PlanText(const FoundNetwork& network, const std::string& keys = "", const std::string& after = "");
 
 }  // namespace grapevine::app::project

@@ -501,16 +501,23 @@ class CheckPackage : public ::testing::Test {
 };
 
 TEST_F(CheckPackage, AClockThatIsReadOnlyForALogIsNoUse) {
-  // The clock is read in the second line.
+  // The clock is read in the second line, and its function is called in the third.
   const auto is_found = [&](const std::string& text) {
     Write("cc/code", text);
-    return !FindUses("clock\t\ttime.Now\t" + Path("cc/code:2\n"), 0, {"", Path("cc"), "", "go"}, Path("tmp")).empty();
+    return !FindUses("clock\t\ttime.Now\t" + Path("cc/code:2\t") + Path("cc/code:3\n"), 0, {"", Path("cc"), "", "go"},
+                     Path("tmp"))
+                .empty();
   };
   for (const char* text :
        {"\nconsole.log(new Date());", "this.logger.info(\n  Date.now(), id);",
         "\n\tstart := time.Now()\n\n\ttook := time.Since(start)\n\tdefer log.Print(took)\n}\nstart++",
         "\n\tdefer note(stub, time.Now(), &r)\n}\nfunc note(s S, t time.Time, r *R) {\n\tlog.Print(time.Since(t))\n}",
-        "\n  const t = Date.now();\n  note(t);\n}\nfunction note(since) {\n  console.log(since);\n}"}) {
+        "\n  const t = Date.now();\n  note(t);\n}\nfunction note(since) {\n  console.log(since);\n}",
+        "\n  const t = Date.now();\n  this._took(t);\n }\n _took(t) {\n  console.log(t);\n }\n Put(t) {\n  put(t);",
+        "\n  await this.took(id, Date.now());\n }\n private async took(id: string, t: number) {\n  console.log(t);",
+        "\n  took(Date.now());\n}\nconst took = (t) => {\n  console.log(t);\n};",
+        "\n\tdefer s.took(time.Now())\n}\nfunc (s *Shop) took(t time.Time) {\n\tlog.Print(time.Since(t))\n}",
+        "\n  return Date.now() - since;\nconsole.log(this.elapsed(t));"}) {
     EXPECT_FALSE(is_found(text)) << text;
   }
   for (const char* text :
@@ -520,7 +527,11 @@ TEST_F(CheckPackage, AClockThatIsReadOnlyForALogIsNoUse) {
         "\nnow := time.Now()\nday := now.Day()\nlog.Print(now)\nput(day)", "\n\tdefer logTx(time.Now())",
         "\n\tlogTx(id, time.Now())\n}\nfunc logTx(id string, t time.Time) {\n\tlog.Print(id, t)\n\tput(t)\n}",
         "\n\tnote(put(time.Now()))\n}\nfunc note(e error) {\n\tlog.Print(e)\n}",
-        "func again(t time.Time) {\n\tagain(time.Now())\n\tagain(t)\n}"}) {
+        "func again(t time.Time) {\n\tagain(time.Now())\n\tagain(t)\n}",
+        "\n  this.took(Date.now());\n }\n took(t) {\n  console.log(t);\n  this.last = t;\n }",
+        "\n  a.took(Date.now());\n }\n took(t) {\n  console.log(t);\n }\n took(t) {\n  put(t);\n }",
+        "\n  this.list.push(Date.now());\n }\n push(t) {\n  console.log(t);\n }",
+        "\nconsole.log(await put(Date.now()));", "\n  return Date.now();\nput(this.now());"}) {
     EXPECT_TRUE(is_found(text)) << text;
   }
 }

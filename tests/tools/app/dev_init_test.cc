@@ -351,6 +351,14 @@ TEST_F(DevInitCommand, OnlyWhatWillStopTheApplicationIsPrinted) {
               ::testing::ContainsRegex("\ngrapevine-dev.yaml:[0-9]+: the peers refuse .*enrol.*of-the-mill.\nStart"));
 }
 
+TEST_F(DevInitCommand, KeysAreNamedAndTheCopyOfAScriptThatNothingRunsIsProposed) {
+  const std::string mill = "network/crypto-config/peerOrganizations/mill.bakery.test";
+  Put("up.sh", "cp " + mill + "/connection-mill.json api/mill.json");
+  Put("other.sh", "ssh far /opt/up.sh");
+  EXPECT_THAT(Run(), ::testing::AllOf(HasSubstr(" " + mill + "\n"), HasSubstr("if you use up.sh, remove the #")));
+  EXPECT_THAT(File(), HasSubstr("# - {from: " + mill + "/connection-mill.json, to: api/mill.json}"));
+}
+
 TEST_F(DevInitCommand, LinksAndLibrariesAreNeitherReadNorWrittenThrough) {
   const ScratchFolder outside;
   ASSERT_TRUE(PutFile(outside.path() / "package.json", kNodePackage));

@@ -20,6 +20,7 @@
 #include "os/posix_files.h"
 #include "os/read_file.h"
 #include "project/texts.h"
+#include "project/yaml_tree.h"
 
 namespace grapevine::app {
 namespace {
@@ -59,6 +60,7 @@ class DevPlanTest : public ::testing::Test {
     EXPECT_TRUE(PutFiles(setup->layout, ConnectionProfiles(setup->layout, plan_, keys)));
     const auto copied = MakeCopies(setup->layout, plan_);
     if (!copied) return copied.error().message;
+    if (auto linked = LinkKeys(setup->layout, plan_); !linked) return linked.error().message;
     std::ostringstream told;
     if (auto renewed = RenewProfiles(setup->layout, plan_, keys, told); !renewed) return renewed.error().message;
     return (written->empty() ? "" : written->front()) + (copied->empty() ? "" : copied->front()) + told.str();
@@ -233,6 +235,40 @@ TEST_F(DevPlanTest, AProjectsProfileKeepsAllButItsCertificatesPathsAndAddresses)
   EXPECT_THAT(Write(yaml), ::testing::HasSubstr("api/p.json:2: "));
   EXPECT_THAT(Write(project::ReplaceAll(yaml, "api/p.json", "../p.json")),
               ::testing::HasSubstr("grapevine-dev.yaml:2: profiles"));
+}
+
+TEST_F(DevPlanTest, APlaceholderInAProfileGetsTheCertificateOrAWarning) {
+  const std::string yaml = "organizations: [{msp_id: A, folder: a.test, peers: [p]}]\nprofiles: [p.yaml]";
+  for (const char* profile :
+       {R"({"a": "\ud83d\ude00\ud83d\ude00", "peers": {"p": {"tlsCACerts": {"pem": "${PEM}"}}}})",
+        R"(peers: {p: {tlsCACerts: {pem: ""}}})", "peers:\n p:\n  tlsCACerts:\n   pem: |\n     ${PEM}\nb: 1"}) {
+    Put("p.yaml", profile);
+    EXPECT_THAT(Write(yaml), ::testing::HasSubstr("is renewed"));
+    const std::string pem = base::ParseYamlTree(Get("p.yaml"))["peers"]["p"]["tlsCACerts"]["pem"].text;
+    EXPECT_EQ(pem.ends_with('\n') ? pem : pem + "\n", Get("a.test/tlsca/tlsca.a.test-cert.pem"));
+    EXPECT_EQ(Write(yaml), "");
+  }
+  Put("p.yaml", "peers: {p: {tlsCACerts: {pem: TODO}}}");
+  EXPECT_THAT(Write(yaml), ::testing::StartsWith("Warning: p.yaml:1: `pem` is no certificate"));
+}
+
+TEST_F(DevPlanTest, SurrogatesAreEscapesOnlyInJson) {
+  EXPECT_THAT(base::ParseYamlTree(R"(["\"\uD83D\ude00", "\\ud83d", "\ud83d\u0041\ude00"])").Texts(),
+              ::testing::ElementsAre("\"\U0001f600", R"(\ud83d)", "\ufffdA\ufffd"));
+  EXPECT_THAT(base::ParseYamlTree(R"(['"\ud83d\ude00"'])").Texts(), ::testing::ElementsAre(R"("\ud83d\ude00")"));
+}
+
+TEST_F(DevPlanTest, TheApplicationsFolderGetsLinksAndLosesNothing) {
+  const std::string yaml = "organizations: [{msp_id: A, folder: a.test, peers: [p]}]\nkeys_folder: ../test-network";
+  const std::string link = "../test-network/organizations/peerOrganizations/a.test";
+  EXPECT_EQ(Write(yaml, {.folder = Path("../elsewhere")}), "");
+  EXPECT_FALSE(std::filesystem::exists(Path("../test-network")));
+  Put(link + "/key", "of another network");
+  EXPECT_THAT(Write(yaml), ::testing::HasSubstr("move away what is there"));
+  EXPECT_THAT(List(link), ::testing::ElementsAre("key"));
+  std::filesystem::remove_all(Path(link));
+  for (int start = 0; start < 2; ++start) EXPECT_EQ(Write(yaml), "");
+  EXPECT_THAT(Get(link + "/users/User1@a.test/msp/keystore/priv_sk"), ::testing::HasSubstr("PRIVATE KEY"));
 }
 
 TEST_F(DevPlanTest, NoLinkLeadsAWriteOutOfTheProject) {

@@ -8,11 +8,12 @@ describe('a bicycle', () => {
   let alice: ReturnType<User['contract']>;
   let withBicycle: Snapshot;
 
-  const assetsOf = async (name: string, attributes?: Record<string, string>) => (await network.user(name, attributes)).contract('assets');
+  const assetsOf = async (name: string, attributes?: Record<string, string>, org?: string) =>
+    (await network.user(name, attributes, { org })).contract('assets');
   const owner = async () => Buffer.from(await alice.evaluateTransaction('Owner', 'bicycle')).toString();
 
   before(async () => {
-    network = await start({ chaincodes: { assets: '.' } });
+    network = await start({ chaincodes: { assets: '.' }, couchdb: true, staleCode: false });
     alice = await assetsOf('alice');
     await alice.submitTransaction('Create', 'bicycle');
     withBicycle = await network.snapshot();
@@ -21,20 +22,27 @@ describe('a bicycle', () => {
   after(() => network?.stop());
 
   it('is given away by its owner', async () => {
-    await alice.submitTransaction('Transfer', 'bicycle', 'bob');
-    assert.equal(await owner(), 'bob');
+    await alice.submitTransaction('Transfer', 'bicycle', 'Org2MSP/bob');
+    assert.equal(await owner(), 'Org2MSP/bob');
+    assert.equal(Buffer.from(await alice.evaluateTransaction('OwnedBy', 'Org2MSP/bob')).toString(), '["bicycle"]');
   });
 
-  it('cannot be taken by another user', async () => {
-    const eve = await assetsOf('eve');
-    await assert.rejects(eve.submitTransaction('Transfer', 'bicycle', 'eve'), (error: { details: { message: string }[] }) =>
-      error.details[0].message.includes('eve does not own bicycle'));
-    assert.equal(await owner(), 'alice');
-  });
+  for (const { who, org, name, role } of [
+    { who: 'another user', org: 'Org1MSP', name: 'eve', role: 'clerk' },
+    { who: 'a namesake in another organisation', org: 'Org2MSP', name: 'alice', role: 'clerk' },
+    { who: 'a notary of another organisation', org: 'Org2MSP', name: 'nora', role: 'notary' },
+  ]) {
+    it(`cannot be taken by ${who}`, async () => {
+      const assets = await assetsOf(name, { role }, org);
+      await assert.rejects(assets.submitTransaction('Transfer', 'bicycle', `${org}/${name}`), (error: { details: { message: string }[] }) =>
+        error.details.some(({ message }) => message.includes(`${org}/${name} does not own bicycle`)));
+      assert.equal(await owner(), 'Org1MSP/alice');
+    });
+  }
 
   it('is transferred by a notary', async () => {
     const notary = await assetsOf('nora', { role: 'notary' });
-    await notary.submitTransaction('Transfer', 'bicycle', 'carol');
-    assert.equal(await owner(), 'carol');
+    await notary.submitTransaction('Transfer', 'bicycle', 'Org1MSP/carol');
+    assert.equal(await owner(), 'Org1MSP/carol');
   });
 });

@@ -44,15 +44,33 @@ bool IsVariableOnlyLogged(TextViews lines, std::size_t from, std::size_t depth, 
   return is_logged;
 }
 
-// Follows a time into a function of the same file. An argument that is more than the time may have other effects.
+// Returns the rest of the line from the parameters on, if the line begins the function or method `name`.
+std::string_view ParametersOf(std::string_view line, const std::string& name, bool is_method) {
+  line = base::Trim(line.substr(0, line.find(" //")));
+  if (!line.ends_with('{')) return {};
+  if (is_method && line.starts_with("func (")) line = base::Trim(line.substr(line.find(')') + 1));
+  for (const std::string_view word : {"export ", "public ", "private ", "protected ", "static ", "async "})
+    line.remove_prefix(line.starts_with(word) ? word.size() : 0);
+  const std::string_view head = line.substr(0, line.find('('));
+  const bool is_it = is_method
+                         ? head == name || head == name + " = "
+                         : head == "func " + name || head == "function " + name || head == "const " + name + " = ";
+  return is_it ? line.substr(head.size() + 1) : "";
+}
+
+// Follows a time into the file's only function or method of that name. An argument that is more than the time may have
+// other effects.
 bool IsArgumentOnlyLogged(TextViews lines, std::string_view call, const std::string& holder, int variables) {
-  const std::string start(call.substr(0, call.find('(') + 1));
-  const auto head = std::ranges::find_if(lines, [&](std::string_view line) {
-    return line.starts_with("func " + start) || line.starts_with("function " + start);
-  });
-  if (head == lines.end()) return false;
-  const auto arguments = project::FieldsOf(call.substr(0, call.rfind(')')).substr(start.size()), ',');
-  const auto parameters = project::FieldsOf(head->substr(head->find('(') + 1), ',');
+  const std::string callee(call.substr(0, call.find('(')));
+  const auto declared = [&](std::string_view line) {
+    return ParametersOf(line, callee.substr(callee.find('.') + 1), callee.contains('.'));
+  };
+  const auto is_head = [&](std::string_view line) { return !declared(line).empty(); };
+  if (std::ranges::count_if(lines, is_head) != 1) return false;
+  const auto head = std::ranges::find_if(lines, is_head);
+  call.remove_prefix(callee.size() + 1);
+  const auto arguments = project::FieldsOf(call.substr(0, call.rfind(')')), ',');
+  const auto parameters = project::FieldsOf(declared(*head), ',');
   const auto body = static_cast<std::size_t>(head - lines.begin()) + 1;
   bool is_logged = false;
   for (std::size_t i = 0; i < arguments.size() && arguments.size() == parameters.size(); ++i) {
@@ -60,29 +78,29 @@ bool IsArgumentOnlyLogged(TextViews lines, std::string_view call, const std::str
     if (holder.empty() ? !ContainsAny(argument, {"time.", "Date"}) : !MentionsVariable(argument, holder)) continue;
     const bool is_time = argument == holder || argument.starts_with("time.") || argument.starts_with("Date.") ||
                          argument.starts_with("new Date");
-    const std::vector<std::string> words = project::SplitAt(parameters[i], " :)");
-    is_logged = is_time && !words.empty() && IsVariableOnlyLogged(lines, body, 1, words.front(), variables);
+    const std::vector<std::string> words = project::SplitAt(parameters[i], " ?:)");
+    is_logged = is_time && !words.empty() &&
+                IsVariableOnlyLogged(lines, body, IndentationOf(*head) + 1, words.front(), variables);
     if (!is_logged) break;
   }
   return is_logged;
 }
 
 bool IsOnlyLogged(TextViews lines, std::size_t at, const std::string& holder, int variables) {
-  if (at >= lines.size() || variables < 0 || ContainsAny(lines[at], {"; ", "await "})) return false;
+  if (at >= lines.size() || variables < 0 || lines[at].contains("; ")) return false;
   std::size_t first = at;
   while (first > 0 && (lines[first - 1].ends_with(',') || lines[first - 1].ends_with('('))) --first;
   std::string_view line = base::Trim(lines[first]);
-  for (const std::string_view word : {"defer ", "func() { ", "const ", "let ", "var "})
+  for (const std::string_view word : {"defer ", "func() { ", "const ", "let ", "var ", "await "})
     line.remove_prefix(line.starts_with(word) ? word.size() : 0);
   const std::string name(line.substr(0, line.find_first_of(" (")));
-  if (name.contains('.') && line.starts_with(name + "(")) {
-    return ContainsAny(base::ToLower(name), {"console.", "log.", "logger.", "logrus.", "fmt."}) &&
-           ContainsAny(base::ToLower(name.substr(name.rfind('.'))),
-                       {".log", ".print", ".info", ".debug", ".warn", ".error"});
+  if ((first == at ? line : lines[at]).contains("await ")) return false;
+  if (line.starts_with(name + "(")) {
+    const bool logs = ContainsAny(base::ToLower(name), {"console.", "log.", "logger.", "logrus.", "fmt."}) &&
+                      ContainsAny(base::ToLower(name.substr(name.rfind('.'))),
+                                  {".log", ".print", ".info", ".debug", ".warn", ".error"});
+    return logs || (first == at && IsArgumentOnlyLogged(lines, line, holder, variables));
   }
-  if (first == at && line.starts_with(name + "(") && std::ranges::all_of(name, project::IsWordLetter) &&
-      IsArgumentOnlyLogged(lines, line, holder, variables))
-    return true;
   const bool declares = line != base::Trim(lines[first]) || line.starts_with(name + " :=");
   if (!declares || !std::ranges::all_of(name, project::IsWordLetter) || line.contains("tub.")) return false;
   return IsVariableOnlyLogged(lines, at + 1, IndentationOf(lines[first]), name, variables);
@@ -99,9 +117,16 @@ std::string FindOwnPlace(std::string_view kind, TextViews frames) {
     if (kind != "connection" && ContainsAny(frame, {"net.", "http", "context.", "tls", "grpc", "undici"})) return {};
   }
   if (kind != "clock" || place.empty()) return place;
-  const std::string text = ReadPlainFile(place.substr(0, place.rfind(':')), "a source file").value_or("");
-  const std::size_t line = base::ParseNumber<std::size_t>(place.substr(place.rfind(':') + 1)).value_or(0);
-  return IsOnlyLogged(project::LinesOf(text), line - 1) ? "" : place;
+  // A function that only returns the time leaves the question to its caller.
+  for (auto frame = std::ranges::find(frames, std::string_view(place));
+       frame != frames.end() && frame->starts_with('/'); ++frame) {
+    const std::string text = ReadPlainFile(std::string(frame->substr(0, frame->rfind(':'))), "a source").value_or("");
+    const auto lines = project::LinesOf(text);
+    const std::size_t at = base::ParseNumber<std::size_t>(frame->substr(frame->rfind(':') + 1)).value_or(0) - 1;
+    if (IsOnlyLogged(lines, at)) return {};
+    if (at >= lines.size() || !ContainsAny(lines[at], {"  return Date.", "  return new Date", "\treturn time."})) break;
+  }
+  return place;
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "dev/sources/source_watch.h"
 
+#include <poll.h>
 #include <sys/inotify.h>
 #include <unistd.h>
 
@@ -35,7 +36,7 @@ SourceWatch::SourceWatch(base::IoLoop& loop, std::string source, std::string out
     inotify_add_watch(inotify_, output_.c_str(), kFolderEvents);
     events_ = loop_.Watch(inotify_, [this](base::IoReady) {
       TakeEvents();
-      if (!std::exchange(is_settling_, true)) settling_ = loop_.After(kSettleTime, [this] { Look(0); });
+      Settle();
     });
     events_->SetInterest(true, false);
   }
@@ -64,6 +65,17 @@ bool SourceWatch::IsUsed(const std::string& path) const {
   const std::set<std::string>& used = files_.list().used;
   return used.contains(path) || used.contains(path.substr(0, path.rfind('/'))) ||
          std::ranges::any_of(kScripts, [&](const char* ending) { return path.ends_with(ending); });
+}
+
+void SourceWatch::Notice() {
+  if (inotify_ < 0) return Look(kFilesPerInterval);
+  if (pollfd ready{.fd = inotify_, .events = POLLIN, .revents = 0}; !is_settling_ && poll(&ready, 1, 0) == 0) return;
+  Look(0);
+  if (has_changed()) Settle();
+}
+
+void SourceWatch::Settle() {
+  if (!std::exchange(is_settling_, true)) settling_ = loop_.After(kSettleTime, [this] { Look(0); });
 }
 
 void SourceWatch::TakeEvents() {

@@ -29,6 +29,9 @@ class SourceWatch {
   SourceWatch(const SourceWatch&) = delete;
   SourceWatch& operator=(const SourceWatch&) = delete;
 
+  // Takes notice of all that the system has reported so far. Without events this is one system call.
+  void Notice();
+  bool is_settling() const { return is_settling_; }
   bool has_changed() const { return changes_.needs_build(); }
   bool is_over_limit() const { return files_.is_over_limit(); }
   // These three are those of SourceChanges.
@@ -40,6 +43,7 @@ class SourceWatch {
 
  private:
   void TakeEvents();
+  void Settle();
   void Look(std::size_t further_files);
   void LookLater();
 

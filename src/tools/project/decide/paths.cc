@@ -101,18 +101,17 @@ class PathDecision {
 
   void Decide(const std::vector<ScriptCommand>& commands) {
     for (const Candidate& path : opened_) TakeUserAndKeyName(path);
-    for (const ScriptCommand& command : commands) {
-      if (IsOneOf(command.words[0], {"cp", "mv"}) && command.place.tier() == Rank::kScript) TakeCopy(command);
-    }
+    for (const ScriptCommand& command : commands) TakeCopy(command, Rank::kScript);
     TakeTrees();
     for (const Candidate& path : opened_) {
       if (IsProfileName(path.value)) TakeProfile(path);
     }
+    for (const ScriptCommand& command : commands) TakeCopy(command, Rank::kUnreached);
     ProposeForCommittedFiles();
     for (const auto& [mark, paths] : unmet_)
       network_.notes.push_back(
-          fmt::format("{}: the network writes nothing to these paths; change them, a `folder`, or `copies`: {}.", mark,
-                      SomeOf(paths)));
+          fmt::format("{}: the network writes nothing to these paths, unless --keys, --after or `copies` does: {}.",
+                      mark, SomeOf(paths)));
   }
 
  private:
@@ -132,10 +131,10 @@ class PathDecision {
       return;
     if (network_.copies.size() >= kMaxFoundCopies)
       return AddOnce(network_.notes, fmt::format("GAP: only the first {} copies are listed.", kMaxFoundCopies));
-    const bool is_made = !files_.HasFile(to) && !files_.HasFolder(to);
+    const bool is_free = !files_.HasFile(to) && !files_.HasFolder(to);
     const std::string proposal = note.starts_with("GUESS") ? "TODO: the application opens" : "GAP: scripts copy to";
-    network_.copies.push_back(
-        {from, to, is_made, is_made ? note : proposal + " these; remove the # to have them overwritten."});
+    network_.copies.push_back({from, to, is_free && !note.starts_with("TODO"),
+                               is_free ? note : proposal + " these; remove the # to have them overwritten."});
   }
 
   void TakeUserAndKeyName(const Candidate& path) {
@@ -160,7 +159,8 @@ class PathDecision {
     }
   }
 
-  void TakeCopy(const ScriptCommand& command) {
+  void TakeCopy(const ScriptCommand& command, Rank tier) {
+    if (!IsOneOf(command.words[0], {"cp", "mv"}) || command.place.tier() != tier) return;
     Words paths = WordsFrom(command.words, 1);
     std::erase_if(paths, [](const std::string& word) { return word.starts_with('-'); });
     if (paths.size() < 2) return;
@@ -180,7 +180,8 @@ class PathDecision {
               !paths[i].ends_with("/.") && LastPartOf(*target) != LastPartOf(match) &&
               (is_into || (source.contains('*') && !ContainsAny(LastPartOf(*target), {".", "_sk"})));
           Copy(written, (keeps_name ? JoinPath(*target, LastPartOf(match)) : *target) + written.substr(match.size()),
-               command.place.file + " makes these copies.");
+               tier == Rank::kScript ? command.place.file + " makes these copies."
+                                     : "TODO: if you use " + command.place.file + ", remove the # to get its copies.");
           is_taken = true;
         }
       }

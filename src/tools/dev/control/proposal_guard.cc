@@ -1,4 +1,4 @@
-#include "dev/control/install_guard.h"
+#include "dev/control/proposal_guard.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -18,15 +18,12 @@ namespace {
 
 constexpr std::string_view kInstallFunction = "InstallChaincode";
 
-// This spares nearly all requests a second parsing.
-bool MayInstall(const base::Bytes& request) { return request.view().contains(kInstallFunction); }
-
 }  // namespace
 
 // A gateway passes proposals on to other peers from the owner's process, so its requests are checked when they arrive.
-class InstallGuard::GatewayStream final : public base::ForwardingStream, private base::StreamHandler {
+class ProposalGuard::GatewayStream final : public base::ForwardingStream, private base::StreamHandler {
  public:
-  GatewayStream(const InstallGuard& guard, std::unique_ptr<base::Stream> stream)
+  GatewayStream(const ProposalGuard& guard, std::unique_ptr<base::Stream> stream)
       : ForwardingStream(std::move(stream)), guard_(guard) {}
 
   void SetHandler(base::StreamHandler& handler) override {
@@ -39,23 +36,32 @@ class InstallGuard::GatewayStream final : public base::ForwardingStream, private
 
  private:
   void OnMessage(base::Bytes message) override {
-    if (MayInstall(message)) {
-      const auto request = services::ReadProposalRequest(message);
-      base::Status status = request ? guard_.Check(request->signed_proposal, peer()) : base::Status();
-      if (!status.ok()) return Finish(std::move(status));
-    }
+    if (auto request = services::ReadProposalRequest(message)) proposal_ = std::move(request->signed_proposal);
+    if (base::Status status = guard_.Check(proposal_, peer()); !status.ok()) return Finish(std::move(status));
     handler_->OnMessage(std::move(message));
   }
   void OnSent(std::size_t count) override { handler_->OnSent(count); }
-  void OnHalfClose() override { handler_->OnHalfClose(); }
+  // The gateway begins its work at this event. Its other endorsers must then not wait for newer code than the first.
+  void OnHalfClose() override {
+    if (is_finished_ || proposal_.empty()) return handler_->OnHalfClose();
+    guard_.gate_.Admit(proposal_, lifetime_.Guard([this](base::Status status) {
+      if (!status.ok()) return Finish(std::move(status));
+      admitted_ = guard_.gate_.Exempt(proposal_);
+      handler_->OnHalfClose();
+    }));
+  }
   void OnEnd(const base::Status& status) override { handler_->OnEnd(status); }
 
-  const InstallGuard& guard_;
+  const ProposalGuard& guard_;
   base::StreamHandler* handler_ = nullptr;
   bool is_finished_ = false;
+  base::Bytes proposal_;
+  base::Handle admitted_;
+  base::Lifetime lifetime_;
 };
 
-base::Handle InstallGuard::ServeStream(std::string method, std::function<void(std::unique_ptr<base::Stream>)> handler) {
+base::Handle ProposalGuard::ServeStream(std::string method,
+                                        std::function<void(std::unique_ptr<base::Stream>)> handler) {
   if (method != services::kRelayedEvaluate.path && method != services::kRelayedEndorse.path) {
     return server_->ServeStream(std::move(method), std::move(handler));
   }
@@ -65,19 +71,25 @@ base::Handle InstallGuard::ServeStream(std::string method, std::function<void(st
                               });
 }
 
-base::Handle InstallGuard::ServeUnary(std::string method,
-                                      std::function<void(std::unique_ptr<base::UnaryCall>)> handler) {
+base::Handle ProposalGuard::ServeUnary(std::string method,
+                                       std::function<void(std::unique_ptr<base::UnaryCall>)> handler) {
   if (method != "/protos.Endorser/ProcessProposal") return server_->ServeUnary(std::move(method), std::move(handler));
-  return server_->ServeUnary(
-      std::move(method), [this, handler = std::move(handler)](std::unique_ptr<base::UnaryCall> call) {
-        base::Status status = MayInstall(call->request()) ? Check(call->request(), call->peer()) : base::Status();
-        if (!status.ok()) return call->Respond({.status = std::move(status), .response = {}});
-        handler(std::move(call));
-      });
+  // A restore may end the service while a call waits.
+  const auto service = std::make_shared<decltype(handler)>(std::move(handler));
+  return server_->ServeUnary(std::move(method), [this, service](std::unique_ptr<base::UnaryCall> call) {
+    const base::Bytes proposal = call->request();
+    const base::Status checked = Check(proposal, call->peer());
+    auto decided = [weak = std::weak_ptr(service), call = std::move(call)](base::Status status) mutable {
+      if (!status.ok()) return call->Respond({.status = std::move(status), .response = {}});
+      if (const auto serve = weak.lock(); serve && !call->is_cancelled()) (*serve)(std::move(call));
+    };
+    checked.ok() ? gate_.Admit(proposal, std::move(decided)) : decided(checked);
+  });
 }
 
 // A proposal that cannot be parsed counts as an installation. The endorser verifies the creator's signature.
-base::Status InstallGuard::Check(const base::Bytes& signed_proposal, const base::PeerInfo& client) const {
+base::Status ProposalGuard::Check(const base::Bytes& signed_proposal, const base::PeerInfo& client) const {
+  if (!signed_proposal.view().contains(kInstallFunction)) return {};  // This spares nearly all a second parsing.
   if (const auto proposal = endorsement::ParseProposal(signed_proposal)) {
     const bool installs = proposal->chaincode == validation::kLifecycleNamespace && proposal->input.args_size() > 0 &&
                           proposal->input.args(0) == kInstallFunction;

@@ -1,0 +1,77 @@
+#include "dev/control/build_gate.h"
+
+#include <algorithm>
+#include <array>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/inspection.h"
+#include "client/printable.h"
+#include "dev/dev_files.h"
+#include "endorsement/proposal.h"
+#include "validation/system_chaincodes.h"
+
+namespace grapevine::app {
+
+void BuildGate::Admit(const base::Bytes& signed_proposal, Decided decided) {
+  for (DevChaincode& chaincode : chaincodes_) chaincode.NoticeSaves();
+  const auto any_is = [this](BuildState state) {
+    return std::ranges::count(chaincodes_, state, &DevChaincode::state) > 0;
+  };
+  const bool waits = any_is(BuildState::kBuilding);
+  if (!waits && !any_is(BuildState::kBroken)) return decided({});
+  Publish();
+  const auto exempts = [&](const base::Bytes& one) { return one.empty() || one == signed_proposal; };
+  const auto proposal = endorsement::ParseProposal(signed_proposal);
+  if (!proposal || !validation::FindSystemName(proposal->chaincode).name.empty() ||
+      std::ranges::any_of(exempt_, exempts))
+    return decided({});
+  if (!waits) return decided(Decide(proposal->chaincode));
+  if (waiting_.size() == kMaxWaiting)
+    return decided({base::StatusCode::kUnavailable, "too many calls wait for a chaincode's build: try again", {}});
+  const bool is_unbuilt = std::ranges::any_of(chaincodes_, &DevChaincode::has_changed);
+  waiting_.push_back({proposal->chaincode, round_ + (is_unbuilt ? 1 : 0), std::move(decided)});
+}
+
+base::Handle BuildGate::Exempt(base::Bytes signed_proposal) {
+  return base::Handle([this, at = exempt_.insert(exempt_.end(), std::move(signed_proposal))] { exempt_.erase(at); });
+}
+
+base::Status BuildGate::Decide(const std::string& name) const {
+  const auto called = std::ranges::find(chaincodes_, name, &DevChaincode::name);
+  if (!refuses_broken_ || called == chaincodes_.end() || called->failure().empty()) return {};
+  return {base::StatusCode::kFailedPrecondition, "chaincode " + name + " is broken:\n" + called->failure(), {}};
+}
+
+bool BuildGate::needs_round() const {
+  return !waiting_.empty() || std::ranges::any_of(chaincodes_, &DevChaincode::has_changed);
+}
+
+void BuildGate::EndRound() {
+  Publish();
+  while (!waiting_.empty() && waiting_.front().round <= round_) {
+    Waiting next = std::move(waiting_.front());
+    waiting_.pop_front();
+    next.decided(Decide(next.chaincode));
+  }
+  GRAPEVINE_INVARIANT(waiting_.empty() || waiting_.front().round == round_ + 1);
+}
+
+std::string BuildGate::Describe() const {
+  constexpr std::array kNames = {"current", "building", "broken"};
+  auto all = nlohmann::json::object();
+  for (const DevChaincode& one : chaincodes_) {
+    if (!one.is_managed()) continue;
+    all[one.name()] = {{"state", kNames.at(std::to_underlying(one.state()))},
+                       {"answers", one.is_running()},
+                       {"build", one.builds()},
+                       {"source", one.source()}};
+    if (one.state() == BuildState::kBroken) all[one.name()]["message"] = one.failure();
+  }
+  return CompactJson(all);
+}
+
+// A full disk must not fail calls, and the terminal has the same messages.
+void BuildGate::Publish() const { static_cast<void>(PutFile(layout_.builds(), Describe())); }
+
+}  // namespace grapevine::app

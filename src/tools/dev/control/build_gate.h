@@ -1,0 +1,51 @@
+// Lets a call wait until the files that were saved before it have been built.
+#pragma once
+
+#include <deque>
+#include <list>
+
+#include "dev/dev_chaincode.h"
+
+namespace grapevine::app {
+
+// A chaincode can call any other, so a call waits for all of them. The network builds in rounds; a call waits for at
+// most the running round and the next, however often files change. One executor. Handles must not outlive the gate.
+class BuildGate {
+ public:
+  using Decided = std::move_only_function<void(base::Status)>;
+  static constexpr std::size_t kMaxWaiting = 5'000;  // Further calls end with UNAVAILABLE.
+
+  // `layout` and `chaincodes` must outlive it. The network's start is the first round.
+  BuildGate(const DevLayout& layout, std::list<DevChaincode>& chaincodes, bool refuses_broken)
+      : layout_(layout), chaincodes_(chaincodes), refuses_broken_(refuses_broken) {}
+
+  // Calls `decided` at once, or at the end of a round.
+  void Admit(const base::Bytes& signed_proposal, Decided decided);
+  // Admits this proposal at once while the handle lives; an empty one stands for all.
+  base::Handle Exempt(base::Bytes signed_proposal);
+
+  bool needs_round() const;
+  void BeginRound() { ++round_; }
+  void EndRound();
+  void DropWaiting() { waiting_.clear(); }
+  // Returns {NAME: {"state", "message", "answers", "build", "source"}}. Commands read it in DevLayout::builds().
+  std::string Describe() const;
+
+ private:
+  struct Waiting {
+    std::string chaincode;
+    std::uint64_t round;
+    Decided decided;
+  };
+  base::Status Decide(const std::string& name) const;
+  void Publish() const;
+
+  const DevLayout& layout_;
+  std::list<DevChaincode>& chaincodes_;
+  const bool refuses_broken_;
+  std::uint64_t round_ = 0;  // the last one that has begun
+  std::deque<Waiting> waiting_;
+  std::list<base::Bytes> exempt_;
+};
+
+}  // namespace grapevine::app
