@@ -5,6 +5,8 @@ const { execFileSync } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 const { test } = require('node:test');
+const grpc = require('@grpc/grpc-js');
+const { gateway } = require('@hyperledger/fabric-protos');
 const { Network, copyOfChaincode, example, grapevine, newFolder, succeed } = require('./network');
 
 // A defect here shows as a line that never comes, so only a failing test reaches this timeout.
@@ -120,10 +122,22 @@ test('calls wait for saved code, also through another chaincode, and --no-stale-
     fs.writeFileSync(`${root}/${name}/package.json`, JSON.stringify({ scripts }));
   }
   save('inner', word('first'));
-  save('outer', "stub.getArgs()[0] === 'Fail' ? shim.error('\\x1b[2J') : stub.invokeChaincode('inner', ['Get'])");
+  save('outer', "stub.getArgs()[0] === 'Fail' ? shim.error('\\x1b[2J') : stub.invokeChaincode('inner', ['Get']).catch((error) => shim.error(error.message))");
   const network = await Network.start(t, ['--orgs', '1', '--no-stale-code', '--chaincode', `inner=${root}/inner`, '--chaincode', `outer=${root}/outer`]);
   const contract = network.connect().network.getContract('inner');
   const state = () => JSON.parse(network.run('chaincode', 'status', 'inner', '--json')).chaincodes[0].build.state;
+  const variables = network.variables();
+  const raw = new grpc.Client(variables.PEER_ENDPOINT, grpc.credentials.createSsl(fs.readFileSync(variables.TLS_CERT_PATH)));
+  t.after(() => raw.close());
+  const proposal = gateway.ProposedTransaction.deserializeBinary(contract.newProposal('Get').getBytes()).getProposal();
+  // Returns a call that the peer has received: an empty request behind it is refused at once.
+  const send = async (method, request) => {
+    const call = raw.makeUnaryRequest(method, Buffer.from, Buffer.from, request.serializeBinary(), () => {});
+    await new Promise((resolve) => { raw.makeUnaryRequest(method, Buffer.from, Buffer.from, '', resolve); });
+    return call;
+  };
+  const sendBoth = () => Promise.all([send('/protos.Endorser/ProcessProposal', proposal),
+    send('/gateway.Gateway/Evaluate', new gateway.EvaluateRequest().setProposedTransaction(proposal))]);
   const pauseBuild = async () => {
     execFileSync('mkfifo', [`${root}/pause`]);
     save('inner', word('overtaken'));
@@ -135,25 +149,25 @@ test('calls wait for saved code, also through another chaincode, and --no-stale-
   save('inner', word('second'));
   assert.equal(state(), 'building');
   const waiting = contract.submitTransaction('Get');
-  await assert.rejects(contract.newProposal('Get').evaluate({ deadline: Date.now() + 200 }), /DEADLINE/);
+  for (const call of await sendBoth()) call.cancel();
   fs.writeFileSync(`${root}/pause`, '');
   assert.equal(Buffer.from(await waiting).toString(), 'second');
 
   save('inner', '}');
   await assert.rejects(contract.evaluateTransaction('Get'), /FAILED_PRECONDITION: chaincode inner is broken[^]*SyntaxError/);
-  assert.equal(network.try('chaincode', 'query', 'outer', 'Get').status, 1);
+  assert.match(network.try('chaincode', 'query', 'outer', 'Get').stderr, /could not launch chaincode inner/);
   const { inner } = await (await fetch(new URL('/ledger/builds.json', /page +(\S+)/.exec(network.output)[1]))).json();
   assert.deepEqual([inner.state, inner.answers, inner.message.includes('SyntaxError')], ['broken', false, true]);
 
   // Fabric's command line bypasses the gateway.
   save('inner', word('third'));
-  const asPeer = { argv0: 'peer', env: { ...process.env, ...network.variables() } };
+  const asPeer = { argv0: 'peer', env: { ...process.env, ...variables } };
   const query = ['chaincode', 'query', '-C', 'mychannel', '-n', 'outer', '-c', '{"Args":["Get"]}'];
   assert.equal(succeed(query, asPeer), 'third\n');
   assert.equal(state(), 'current');
 
   await pauseBuild();
-  assert.equal(grapevine(query, { ...asPeer, timeout: 500, killSignal: 'SIGKILL' }).status, null);
+  await sendBoth();
   assert.equal(await network.stop(), 0);
 });
 

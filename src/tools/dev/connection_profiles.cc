@@ -183,7 +183,7 @@ base::Result<void> RenewProfiles(const DevLayout& layout, const DevPlan& plan, c
     const auto now = project::ReadYaml(*old, profile.to, [&](const base::YamlNode& root) { return renewal.Run(root); });
     if (!now) return std::unexpected(now.error());
     for (const int line : renewal.unfilled)
-      out << fmt::format("Warning: {}:{}: `pem` is no certificate, and stays; write \"\" to get one\n", profile.to,
+      out << fmt::format("Warning: {}:{}: `pem` is no certificate, and stays; write \"PEM\" to get one\n", profile.to,
                          line);
     if (*now == *old) continue;
     const std::string kept = layout.own() + "/profiles/" + profile.to;

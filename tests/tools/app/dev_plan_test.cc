@@ -241,7 +241,7 @@ TEST_F(DevPlanTest, APlaceholderInAProfileGetsTheCertificateOrAWarning) {
   const std::string yaml = "organizations: [{msp_id: A, folder: a.test, peers: [p]}]\nprofiles: [p.yaml]";
   for (const char* profile :
        {R"({"a": "\ud83d\ude00\ud83d\ude00", "peers": {"p": {"tlsCACerts": {"pem": "${PEM}"}}}})",
-        R"(peers: {p: {tlsCACerts: {pem: ""}}})", "peers:\n p:\n  tlsCACerts:\n   pem: |\n     ${PEM}\nb: 1"}) {
+        R"(peers: {p: {tlsCACerts: {pem: "PEM"}}})", "peers:\n p:\n  tlsCACerts:\n   pem: |\n     ${PEM}\nb: 1"}) {
     Put("p.yaml", profile);
     EXPECT_THAT(Write(yaml), ::testing::HasSubstr("is renewed"));
     const std::string pem = base::ParseYamlTree(Get("p.yaml"))["peers"]["p"]["tlsCACerts"]["pem"].text;
