@@ -23,6 +23,7 @@ class RevocationList {
   const std::optional<std::string>& authority_key_identifier() const { return authority_key_identifier_; }
   // `serial` as Certificate::serial() gives it.
   bool Lists(const std::string& serial) const { return serials_.contains(serial); }
+  const std::set<std::string>& serials() const { return serials_; }
   base::Result<void> CheckSignatureFrom(const Certificate& issuer) const;
 
  private:

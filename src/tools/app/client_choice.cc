@@ -1,11 +1,14 @@
 #include "app/client_choice.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <filesystem>
 
 #include "config/source.h"
 #include "dev/running_networks.h"
+#include "os/read_file.h"
+#include "project/yaml_tree.h"
 
 namespace grapevine::app {
 
@@ -35,6 +38,37 @@ void FillIn(ClientProfile& profile, const ClientProfile& other) {
   for (const ProfileSetting& setting : kProfileSettings) {
     if ((profile.*setting.member).empty()) profile.*setting.member = other.*setting.member;
   }
+  if (!profile.tls_root_pem.empty()) profile.tls_root_file.clear();
+}
+
+// Returns the options, completed from the peer that is named, else the first one of the client's organisation, else the
+// first one. A relative path counts from the profile's folder, unless it leads somewhere from the working folder.
+ClientProfile WithConnectionProfile(const ClientArguments& arguments, const base::YamlNode& root) {
+  const base::YamlNode& organization = root["organizations"][root["client"]["organization"].Text()];
+  std::vector<std::string> names = organization["peers"].Texts();
+  for (const base::YamlNode& listed : root["peers"].Entries()) names.push_back(listed.key);
+  const std::string name = arguments.peer.empty() && !names.empty() ? names.front() : arguments.peer;
+  const base::YamlNode& peer = root["peers"][name];
+  if (peer["url"].Text().empty())
+    throw base::YamlError(root["peers"].line, "there is no peer '" + name + "' with a url");
+  std::filesystem::path path = peer["tlsCACerts"]["path"].Text();
+  if (std::error_code error; !path.empty() && !std::filesystem::exists(path, error))
+    path = std::filesystem::path(arguments.connection_profile).parent_path() / path;
+  ClientProfile profile = arguments.given;
+  for (const std::string& pem : peer["tlsCACerts"]["pem"].Texts()) {
+    if (profile.tls_root_file.empty() && !pem.empty()) profile.tls_root_pem += pem + "\n";
+  }
+  const base::YamlNode& options = peer["grpcOptions"];
+  profile.server_name = options["ssl-target-name-override"].TextOr(options["hostnameOverride"].Text());
+  FillIn(profile, {peer["url"].Text(), organization["mspid"].Text(), {}, path});
+  return profile;
+}
+
+Result<ClientProfile> ProfileOfOptions(const ClientArguments& arguments) {
+  if (arguments.connection_profile.empty()) return arguments.given;
+  const auto text = runtime::ReadFile(arguments.connection_profile, "the connection profile");
+  if (!text) return std::unexpected(text.error());
+  return project::ReadYaml(*text, arguments.connection_profile, std::bind_front(WithConnectionProfile, arguments));
 }
 
 // Relative paths count from FABRIC_CFG_PATH on, as in Fabric, unless they lead somewhere from the working folder.
@@ -156,12 +190,24 @@ std::optional<config::Pkcs11Keys> FindUserToken(const std::string& path,
 
 }  // namespace
 
+void AddProfileOptions(CLI::App& command, ClientArguments& client) {
+  command.add_option("--profile", client.connection_profile, "Connection profile with the peer")->type_name("FILE");
+  command.add_option("--peer", client.peer, "Its name there (default: the first)")
+      ->type_name("NAME")
+      ->needs("--profile");
+}
+
 Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtime::ProcessEnvironment& environment,
                                   const std::string& default_user) {
   const bool names_network = !arguments.folder.empty() || !arguments.organization.empty() || !arguments.user.empty();
-  ChosenClient chosen{.profile = arguments.given, .channel = {}, .admin_socket = {}};
+  const auto given = ProfileOfOptions(arguments);
+  if (!given) return std::unexpected(given.error());
+  ChosenClient chosen{.profile = *given, .channel = {}, .admin_socket = {}};
   const ClientProfile variables = ProfileOfVariables(environment);
   if (!names_network && arguments.config.empty()) FillIn(chosen.profile, variables);
+  const bool needs_tls = chosen.profile.address.starts_with("grpcs://");
+  const bool is_plain = chosen.profile.address.starts_with("grpc://");
+  if (needs_tls || is_plain) chosen.profile.address.erase(0, chosen.profile.address.find("//") + 2);
   if (arguments.config.empty()) {
     const auto network = FindRunningNetwork(arguments.folder);
     const bool is_unclear = !network && network.error().code == ErrorCode::kInvalid && chosen.profile.address.empty();
@@ -182,13 +228,16 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   if (chosen.profile.address.empty()) {
     return Fail(ErrorCode::kNotFound,
                 "which peer? Start a network with `grapevine dev`, or name a peer's core.yaml with --config, or a peer "
-                "with --address or CORE_PEER_ADDRESS");
+                "with --address, --profile or CORE_PEER_ADDRESS");
   }
   for (const ProfileSetting& setting : kProfileSettings) {
     if (setting.option == nullptr || !(chosen.profile.*setting.member).empty()) continue;
     return Fail(ErrorCode::kNotFound, "which user calls {}? Set {} or {}", chosen.profile.address, setting.option,
                 setting.variable);
   }
+  if (is_plain) chosen.profile.tls_root_file = chosen.profile.tls_root_pem = "";
+  if (needs_tls && !chosen.profile.has_tls())
+    return Fail(ErrorCode::kNotFound, "grpcs:// needs the peer's TLS CA: set --tls-root");
   chosen.profile.token = FindUserToken(arguments.config, environment);
   return chosen;
 }

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "app/command_context.h"
 #include "client/peer_client.h"
 #include "runtime/configuration_file.h"
 
@@ -17,7 +18,11 @@ struct ClientArguments {
   std::string user;
   std::string channel{};  // these two choose among the channels and peers of a development network
   std::string chaincode{};
+  std::string connection_profile{};
+  std::string peer{};  // in that profile
 };
+
+void AddProfileOptions(CLI::App& command, ClientArguments& client);
 
 struct ChosenClient {
   ClientProfile profile;
@@ -25,10 +30,10 @@ struct ChosenClient {
   std::string admin_socket;  // empty unless the peer is known to be a node on this machine
 };
 
-// Each setting comes from the first of these that has it: the options; the variables of Fabric's command line; a
-// development network that runs; a node's core.yaml. Options that name a development network or a core.yaml go before
-// the variables. `default_user` acts in a development network, also with the variables of `dev env`; an organisation
-// that lacks this user takes its own default one. Blocks on the disk; errors say what is missing.
+// Each setting comes from the first of these that has it: the options; a connection profile; the variables of Fabric's
+// command line; a development network that runs; a node's core.yaml. Options that name a development network or a
+// core.yaml go before the variables. `default_user` acts in a development network, also with the variables of `dev
+// env`; an organisation that lacks this user takes its own default one. Blocks on the disk; errors say what is missing.
 base::Result<ChosenClient> ChooseClient(const ClientArguments& arguments,
                                         const runtime::ProcessEnvironment& environment,
                                         const std::string& default_user);

@@ -6,6 +6,7 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
+#include "app/ledger_source.h"
 #include "app/subcommands.h"
 #include "base/base64.h"
 #include "client/printable.h"
@@ -20,9 +21,11 @@ using nlohmann::json;
 namespace {
 
 struct StateOptions {
-  NodeTarget target;
+  LedgerTarget target;
   std::string key;  // the text that the user typed; for `list` the beginning of the keys
   bool history = false;
+  std::string start;
+  std::optional<std::size_t> limit;
 };
 
 std::string ValueOf(const json& entry) {
@@ -59,12 +62,13 @@ void PrintKey(const json& state, std::ostream& out) {
 Result<void> Get(const StateOptions& options, std::ostream& out) {
   const auto key = ParseTypedKey(options.key);
   if (!key) return std::unexpected(key.error());
-  const auto target = ChooseChannel(options.target);
+  LedgerSource source(options.target);
+  const auto target = source.WithChannel();
   if (!target) return std::unexpected(target.error());
   const json request = {
       {"channel", target->channel}, {"chaincode", target->chaincode}, {"key", *key}, {"history", options.history}};
   const auto print = [&](const json& state) { PrintKey(state, out); };
-  return PrintAnswer(*target, CallNode(*target, kAdminState, CompactJson(request)), out, print, PrintableJson);
+  return PrintAnswer(*target, source.Call(kAdminState, request), out, print, PrintableJson);
 }
 
 void PrintStateEntry(const json& entry, std::ostream& out) {
@@ -74,24 +78,30 @@ void PrintStateEntry(const json& entry, std::ostream& out) {
 }
 
 // Prints the keys as their parts arrive, so that a large state needs no memory unless JSON is wanted.
-Result<void> ListState(const StateOptions& options, std::ostream& out) {
+Result<void> ListState(const StateOptions& options, CommandContext& context) {
+  constexpr std::size_t kRemoteKeyLimit = 10'000;
+  std::ostream& out = context.out;
   const auto prefix = ParseTypedKey(options.key);
-  if (!prefix) return std::unexpected(prefix.error());
-  const auto target = ChooseChannel(options.target);
+  const auto start = prefix ? ParseTypedKey(options.start) : prefix;
+  if (!start) return std::unexpected(start.error());
+  LedgerSource source(options.target);
+  const auto target = source.WithChannel();
   if (!target) return std::unexpected(target.error());
-  const auto client = ConnectTo(*target);
-  if (!client) return std::unexpected(client.error());
   json all = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"keys", json::array()}};
-  json request = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"prefix", *prefix}, {"start", ""}};
-  while (out && !request["start"].is_null()) {
-    auto part = CallNode(**client, kAdminKeys, CompactJson(request));
+  json request = {
+      {"channel", target->channel}, {"chaincode", target->chaincode}, {"prefix", *prefix}, {"start", *start}};
+  std::size_t left = options.limit.value_or(source.is_remote() ? kRemoteKeyLimit : SIZE_MAX);
+  while (out.flush() && !all.contains("next") && !request["start"].is_null()) {
+    auto part = source.Call(kAdminKeys, request);
     if (!part) return std::unexpected(part.error());
     for (json& entry : (*part)["keys"]) {
-      if (target->json) {
-        all["keys"].push_back(std::move(entry));
-        continue;
+      if (left-- == 0) {
+        all["next"] = TypedKey(entry.value("key", ""));
+        fmt::print(context.err, "not finished: continue with --start and the key {}\n",
+                   Printable(all.value("next", "")));
+        break;
       }
-      PrintStateEntry(entry, out);
+      target->json ? all["keys"].push_back(std::move(entry)) : PrintStateEntry(entry, out);
     }
     request["start"] = (*part)["next"];
   }
@@ -101,11 +111,15 @@ Result<void> ListState(const StateOptions& options, std::ostream& out) {
 
 void AddStateList(CLI::App& state, CommandContext& context) {
   CLI::App* list = state.add_subcommand("list", "List the keys of a chaincode with their values");
-  StateOptions& options = context.OnRun(*list, ListState);
-  AddTargetOptions(*list, options.target);
+  const auto kept = std::make_shared<StateOptions>();
+  StateOptions& options = *kept;
+  context.OnRun(*list, [kept, &context] { return ListState(*kept, context); });
+  AddLedgerOptions(*list, options.target);
   AddChannelOption(*list, options.target);
   list->add_option("CHAINCODE", options.target.chaincode, "Name of the chaincode")->required();
   list->add_option("PREFIX", options.key, "Only keys that begin so, written as for `state get`");
+  list->add_option("--limit", options.limit, "Stop after this many keys (default: 10000 over the network, else all)");
+  list->add_option("--start", options.start, "Continue with this key")->type_name("KEY");
   list->footer(
       "Each line has a key, a tab and the beginning of the value; --json has whole values. Private data is not shown.\n"
       "Examples:\n"
@@ -114,7 +128,7 @@ void AddStateList(CLI::App& state, CommandContext& context) {
 }
 
 struct StateQueryOptions {
-  NodeTarget target;
+  LedgerTarget target;
   std::string query;
   std::string bookmark;
   std::size_t limit = 100;
@@ -137,11 +151,10 @@ void PrintQueryPlan(const json& plan, std::size_t rows, std::ostream& out) {
   if (plan.contains("bookmark")) line("not finished", "continue with --bookmark " + plan.value("bookmark", ""));
 }
 
-Result<void> QueryState(const StateQueryOptions& options, CommandContext& context) {
-  const auto target = ChooseChannel(options.target);
+Result<void> QueryState(const StateQueryOptions& options, CommandContext& context) try {
+  LedgerSource source(options.target);
+  const auto target = source.WithChannel();
   if (!target) return std::unexpected(target.error());
-  const auto client = ConnectTo(*target);
-  if (!client) return std::unexpected(client.error());
   json request = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"query", options.query}};
   json answer = {{"bookmark", options.bookmark}};
   json entries = json::array();
@@ -149,7 +162,7 @@ Result<void> QueryState(const StateQueryOptions& options, CommandContext& contex
   std::uint64_t documents = 0;
   while (context.out && answer.contains("bookmark") && rows < options.limit && documents < options.max_documents) {
     request.update({{"bookmark", answer["bookmark"]}, {"limit", options.limit - rows}});
-    auto part = CallNode(**client, kAdminQuery, CompactJson(request));
+    auto part = source.Call(kAdminQuery, request);
     if (!part) return std::unexpected(part.error());
     answer = std::move(*part);
     rows += answer["entries"].size();
@@ -162,6 +175,8 @@ Result<void> QueryState(const StateQueryOptions& options, CommandContext& contex
   answer["documentsRead"] = documents;
   target->json ? fmt::print(context.out, "{}\n", PrintableJson(answer)) : PrintQueryPlan(answer, rows, context.err);
   return {};
+} catch (const json::exception& error) {
+  return base::Fail(base::ErrorCode::kInvalid, "the peer's answer cannot be read: {}", error.what());
 }
 
 void AddStateQuery(CLI::App& state, CommandContext& context) {
@@ -169,7 +184,7 @@ void AddStateQuery(CLI::App& state, CommandContext& context) {
   const auto options = std::make_shared<StateQueryOptions>();
   const CLI::Range positive(1, std::numeric_limits<int>::max(), "POSITIVE");
   context.OnRun(*query, [options, &context] { return QueryState(*options, context); });
-  AddTargetOptions(*query, options->target);
+  AddLedgerOptions(*query, options->target);
   AddChannelOption(*query, options->target);
   query->add_option("CHAINCODE", options->target.chaincode, "Name of the chaincode")->required();
   query->add_option("QUERY", options->query, "The JSON that a chaincode would pass to GetQueryResult")->required();
@@ -190,7 +205,7 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
   state->require_subcommand(1);
   CLI::App* get = state->add_subcommand("get", "Show the value of a key, and the transaction that wrote it");
   StateOptions& options = context.OnRun(*get, Get);
-  AddTargetOptions(*get, options.target);
+  AddLedgerOptions(*get, options.target);
   AddChannelOption(*get, options.target);
   get->add_option("CHAINCODE", options.target.chaincode, "Name of the chaincode")->required();
   get->add_option("KEY", options.key, "Key; \\0 in it stands for a zero byte, and \\\\ for a backslash")->required();

@@ -7,13 +7,14 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "app/peer_choice.h"
+#include "app/ledger_source.h"
 #include "app/subcommands.h"
 #include "client/printable.h"
 #include "dev/calls/call.h"
 #include "dev/dev_protocol.h"
 #include "dev/running_networks.h"
 #include "host/admin_protocol.h"
+#include "host/transaction_decoder.h"
 
 namespace grapevine::app {
 
@@ -25,8 +26,9 @@ using nlohmann::json;
 namespace {
 
 struct TransactionOptions {
-  NodeTarget target;
+  LedgerTarget target;
   std::string id;
+  bool is_whole = false;
 };
 
 // "Org1MSP, CN=peer0.org1.example.com"
@@ -36,18 +38,34 @@ std::string NameOf(const json& identity) {
                               : Printable(fmt::format("{}, {}", organization, identity.value("subject", "")));
 }
 
+void PrintFact(std::ostream& out, const char* name, const std::string& text) {
+  if (!text.empty()) fmt::print(out, "{:<10} {}\n", name, Printable(text));
+}
+
+void PrintDecodedUpdate(const json& update, std::ostream& out) {
+  for (const json& signer : update["signers"]) PrintFact(out, "signer", NameOf(signer));
+  PrintFact(out, "note", update.value("note", ""));
+  for (const json& change : update["changes"]) {
+    PrintFact(out, "change", change.value("path", ""));
+    for (const json& text : change["removed"]) PrintFact(out, "", "- " + text.get<std::string>());
+    for (const json& text : change["added"]) PrintFact(out, "", "+ " + text.get<std::string>());
+  }
+  if (update.contains("leftOut")) PrintFact(out, "left out", update["leftOut"].dump() + " changes");
+}
+
 void PrintTransaction(const json& transaction, std::ostream& out) {
   const bool valid = transaction.value("valid", false);
   fmt::print(out, "{}: {} ({})\n", valid ? "valid" : "invalid", transaction.value("reason", ""),
              transaction.value("codeName", ""));
   fmt::print(out, "where      block {}, transaction {} of channel {}\n", transaction.value("block", std::uint64_t{0}),
-             transaction.value("transaction", std::uint64_t{0}), transaction.value("channel", ""));
+             transaction.value("transaction", std::uint64_t{0}), Printable(transaction.value("channel", "")));
   if (const std::string time = transaction.value("time", ""); !time.empty()) {
     fmt::print(out, "when       {}, by the clock of its creator\n", time);
   }
   fmt::print(out, "creator    {}\n", NameOf(transaction["creator"]));
   if (transaction.value("configuration", false)) {
     fmt::print(out, "content    a configuration of the channel\n");
+    if (transaction.contains("update")) PrintDecodedUpdate(transaction["update"], out);
     return;
   }
   for (const json& endorser : transaction["endorsers"]) fmt::print(out, "endorser   {}\n", NameOf(endorser));
@@ -56,27 +74,33 @@ void PrintTransaction(const json& transaction, std::ostream& out) {
       out, "chaincode  {}\n",
       Printable(fmt::format("{} {}", transaction.value("chaincode", ""), transaction.value("chaincodeVersion", ""))));
   fmt::print(out, "function   {}\n", Printable(transaction.value("function", "")));
+  PrintFact(out, "argument", transaction.value("undecoded", ""));
+  if (!transaction.contains("definition")) return;
+  const json& definition = transaction["definition"];
+  PrintFact(out, "definition",
+            DefinitionTitle(definition) + (definition["initRequired"] == true ? ", needs Init" : ""));
+  PrintFact(out, "policy", definition.value("policy", ""));
+  for (const json& collection : definition["collections"]) PrintFact(out, "collection", CompactJson(collection));
+  PrintFact(out, "package", definition.value("packageId", ""));
 }
 
 // Looks the transaction up in the first channel that has it. A development network may have channels that its first
 // peer is not in.
-Result<json> Find(const TransactionOptions& options) {
+Result<json> Find(const TransactionOptions& options, LedgerSource& source) {
   std::vector<std::string> channels = {options.target.channel};
   if (options.target.channel.empty()) {
-    const auto joined = CallNode(options.target, kAdminChannels, "{}");
+    const auto joined = source.Call(kAdminChannels, json::object());
     if (!joined) return joined;
     channels = joined->value("channels", std::vector<std::string>());
-    const ChosenPeer peer = ChoosePeer(options.target).value_or(ChosenPeer());
-    for (const std::string& planned : peer.planned_channels) {
+    for (const std::string& planned : source.planned_channels()) {
       if (std::ranges::count(channels, planned) == 0) channels.push_back(planned);
     }
   }
   if (channels.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel");
   std::string reasons;
   for (const std::string& channel : channels) {
-    NodeTarget target = options.target;
-    target.channel = channel;
-    auto found = CallNode(target, kAdminTransaction, CompactJson({{"channel", channel}, {"id", options.id}}));
+    auto found =
+        source.Call(kAdminTransaction, {{"channel", channel}, {"id", options.id}, {"whole", options.is_whole}});
     if (found) return found;
     if (!reasons.empty()) reasons += "; ";
     reasons += found.error().message;
@@ -85,11 +109,9 @@ Result<json> Find(const TransactionOptions& options) {
 }
 
 // Returns what a development network knows of the call, or null.
-json FindDevCall(const TransactionOptions& options) {
+json FindDevCall(const TransactionOptions& options, const LedgerSource& source) {
   constexpr std::size_t kMinIdCharacters = 8;
-  if (options.id.size() < kMinIdCharacters ||
-      ChoosePeer(options.target).value_or(ChosenPeer()).planned_channels.empty())
-    return {};
+  if (options.id.size() < kMinIdCharacters || source.planned_channels().empty()) return {};
   json call =
       json::parse(CallRunningNetwork(options.target.folder, kDevFindCall, options.id).value_or(""), nullptr, false);
   if (!call.is_object() || (!options.target.channel.empty() && call.value("channel", "") != options.target.channel))
@@ -98,9 +120,7 @@ json FindDevCall(const TransactionOptions& options) {
 }
 
 void PrintDevCall(const json& call, bool is_in_block, std::ostream& out) {
-  const auto row = [&](const char* name, const std::string& text) {
-    if (!text.empty()) fmt::print(out, "{:<10} {}\n", name, Printable(text));
-  };
+  const auto row = std::bind_front(PrintFact, std::ref(out));
   if (!is_in_block) {
     fmt::print(out, "{}: {}\n", call.value("state", ""), Printable(call.value("error", "it was not submitted")));
     row("where", "in no block of channel " + call.value("channel", ""));
@@ -122,14 +142,16 @@ void PrintDevCall(const json& call, bool is_in_block, std::ostream& out) {
 
 // A call that may still reach a block is not found, so that scripts can wait for it.
 Result<void> Show(const TransactionOptions& options, std::ostream& out) {
-  Result<json> found = Find(options);
+  LedgerSource source(options.target);
+  Result<json> found = Find(options, source);
   const bool is_in_block = found.has_value();
-  if (const json call = FindDevCall(options); call.is_object()) {
+  if (const json call = FindDevCall(options, source); call.is_object()) {
     const std::string state = call.value("state", "");
     if (!found && (state == "failed" || state == "answered")) found = json{{"id", call["id"]}, {"valid", false}};
     if (found) (*found)["call"] = call;
   }
   const auto print = [&](const json& transaction) {
+    if (options.is_whole) return fmt::print(out, "{}\n", PrintableJson(transaction));
     if (is_in_block) PrintTransaction(transaction, out);
     if (transaction.contains("call")) PrintDevCall(transaction["call"], is_in_block, out);
   };
@@ -141,7 +163,8 @@ Result<void> Show(const TransactionOptions& options, std::ostream& out) {
 void AddTransactionCommand(CLI::App& app, CommandContext& context) {
   CLI::App* transaction = app.add_subcommand("tx", "Show what became of a transaction, and why");
   TransactionOptions& options = context.OnRun(*transaction, Show);
-  AddTargetOptions(*transaction, options.target);
+  AddLedgerOptions(*transaction, options.target);
+  transaction->add_flag("--whole", options.is_whole, "Print JSON with all arguments, reads and writes");
   transaction->add_option("ID", options.id, "Id of the transaction, or at least its first eight characters")
       ->required();
   transaction->add_option(kChannelOption, options.target.channel, "Its channel (default: all of the peer)")

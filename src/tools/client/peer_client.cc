@@ -92,9 +92,13 @@ Result<ClientUser> LoadUserOf(const ClientProfile& profile, base::WallTime now) 
 }
 
 Result<DialSettings> DialSettingsOf(const ClientProfile& profile) {
-  DialSettings settings{
-      .address = profile.address, .root_file = profile.tls_root_file, .server_name = profile.server_name};
-  if (!profile.token || profile.tls_root_file.empty() || profile.tls_certificate_file.empty()) {
+  DialSettings settings{.address = profile.address,
+                        .root_file = profile.tls_root_file,
+                        .root_pem = profile.tls_root_pem,
+                        .server_name = profile.server_name};
+  // A command waits for each answer, so a window that has to grow first would only cost round trips.
+  settings.limits.initial_window_bytes = settings.limits.stream_window_bytes = settings.limits.max_stream_window_bytes;
+  if (!profile.token || !profile.has_tls() || profile.tls_certificate_file.empty()) {
     settings.certificate_file = profile.tls_certificate_file;
     settings.key_file = profile.tls_key_file;
     return settings;
@@ -136,6 +140,7 @@ Result<std::unique_ptr<ClientConnection>> DialWithNewCertificate(Waiter& waiter,
   return ClientConnection::Dial(waiter, workers,
                                 {.address = profile.address,
                                  .root_file = profile.tls_root_file,
+                                 .root_pem = profile.tls_root_pem,
                                  .identity = *identity,
                                  .server_name = profile.server_name});
 }
@@ -169,7 +174,7 @@ Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Wo
   auto connection = ClientConnection::Dial(waiter, workers, *settings);
   if (!connection) {
     return base::Wrap(connection.error(), "cannot reach the peer at {} {} TLS", profile.address,
-                      profile.tls_root_file.empty() ? "without" : "with");
+                      profile.has_tls() ? "with" : "without");
   }
   return std::unique_ptr<PeerClient>(new PeerClient(workers, profile, std::move(*user), std::move(*connection)));
 }
@@ -226,7 +231,7 @@ Result<std::optional<int>> PeerClient::FindOutcome(const std::string& channel, c
 
 Result<std::vector<DiscoveredPeer>> PeerClient::DiscoverPeers(const std::string& channel) {
   Result<std::unique_ptr<ClientConnection>> other;
-  if (!profile_.tls_root_file.empty() && connection_->certificate_hash().empty())
+  if (profile_.has_tls() && connection_->certificate_hash().empty())
     other = DialWithNewCertificate(connection_->waiter(), workers_, profile_);
   if (!other) return std::unexpected(other.error());
   ClientConnection& connection = *other != nullptr ? **other : *connection_;

@@ -21,12 +21,15 @@ struct ClientProfile {
   std::string address;                 // CORE_PEER_ADDRESS
   std::string msp_id;                  // CORE_PEER_LOCALMSPID
   std::string msp_folder;              // CORE_PEER_MSPCONFIGPATH
-  std::string tls_root_file;           // CORE_PEER_TLS_ROOTCERT_FILE; empty: the peer has no TLS
+  std::string tls_root_file;           // CORE_PEER_TLS_ROOTCERT_FILE
   std::string tls_certificate_file{};  // CORE_PEER_TLS_CLIENTCERT_FILE; empty: the client shows none
   std::string tls_key_file{};          // CORE_PEER_TLS_CLIENTKEY_FILE
   std::string server_name{};           // CORE_PEER_TLS_SERVERHOSTOVERRIDE
   // The token of CORE_PEER_BCCSP_PKCS11_... holds those of the user's keys that are not in files.
   std::optional<config::Pkcs11Keys> token{};
+  std::string tls_root_pem{};  // A connection profile may have the certificates in place of a file.
+
+  bool has_tls() const { return !tls_root_file.empty() || !tls_root_pem.empty(); }
 };
 
 struct SubmittedTransaction {
@@ -80,6 +83,8 @@ class PeerClient {
   base::Result<std::vector<DiscoveredPeer>> DiscoverPeers(const std::string& channel);
 
   const ClientProfile& profile() const { return profile_; }
+  const ClientUser& user() const { return user_; }
+  ClientConnection& connection() { return *connection_; }
 
  private:
   PeerClient(base::Workers& workers, ClientProfile profile, ClientUser user,

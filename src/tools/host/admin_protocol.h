@@ -55,10 +55,10 @@ inline constexpr const char* kAdminFetch = "/grapevine.Admin/Fetch";
 // {"channel": optional} -> {"peers": [{"pkiId", "mspId", "endpoint", "externalEndpoint", "alive", "self",
 //                           "channels": [{"channel", "height", "leader"}]}]}
 inline constexpr const char* kAdminPeers = "/grapevine.Admin/Peers";
-// {"channel", "id"} ->
+// {"channel", "id", "whole": optional, true} ->
 // {"id", "channel", "block", "transaction": its place there, from 0 on, "valid", "code", "codeName", "reason", "time",
 //  "creator": {"mspId", "subject"}, "configuration": whether it is one; if not: "endorsers": [as creator], "chaincode",
-//  "chaincodeVersion", "function"}
+//  "chaincodeVersion", "function"}, and what docs/develop/ledger.md#transactions lists
 inline constexpr const char* kAdminTransaction = "/grapevine.Admin/Transaction";
 // {"channel", "block", "transaction": where to begin, "chaincode": optional, only those that concern it, "wait":
 //  optional, true} ->

@@ -270,8 +270,9 @@ void AdminService::AnswerFromState(const CallPtr& call, const std::string& chann
 
 void AdminService::Transaction(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
-  AnswerFromState(call, channel, [channel, id = TextOf(*call, "id")](const follower::JudgedBlocks& blocks) {
-    return DescribeTransaction(blocks, channel, id);
+  const bool is_whole = EntryOf(*call, "whole") == json(true);
+  AnswerFromState(call, channel, [channel, is_whole, id = TextOf(*call, "id")](const follower::JudgedBlocks& blocks) {
+    return DescribeTransaction(blocks, channel, id, is_whole);
   });
 }
 

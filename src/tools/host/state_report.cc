@@ -6,7 +6,6 @@
 
 #include "base/utc_time.h"
 #include "client/printable.h"
-#include "follower/key_history.h"
 #include "host/transaction_report.h"
 
 namespace grapevine::app {
@@ -29,14 +28,14 @@ json DescribeChange(const validation::KeyChange& change) {
 }
 
 // Neither lifecycle knows the name, and it is not one of theirs.
-bool IsUndefined(const state::StateStore& store, const std::string& chaincode) {
+bool IsUndefined(const state::StateReader& store, const std::string& chaincode) {
   if (chaincode == "_lifecycle" || chaincode == "lscc") return false;
   const auto definition = store.Get("_lifecycle", "namespaces/metadata/" + chaincode);
   const auto legacy = store.Get("lscc", chaincode);
   return definition && !*definition && legacy && !*legacy;
 }
 
-std::unexpected<base::Error> NoSuchChaincode(const follower::JudgedBlocks& blocks, const std::string& channel,
+std::unexpected<base::Error> NoSuchChaincode(const follower::JudgedState& blocks, const std::string& channel,
                                              const std::string& chaincode) {
   return Fail(ErrorCode::kNotFound, "no chaincode '{}' is defined in channel '{}' (height {})", Printable(chaincode),
               channel, blocks.height());
@@ -44,12 +43,12 @@ std::unexpected<base::Error> NoSuchChaincode(const follower::JudgedBlocks& block
 
 }  // namespace
 
-Result<json> DescribeKey(const follower::JudgedBlocks& blocks, const StateQuestion& question) {
-  if (blocks.state() == nullptr) {
+Result<json> DescribeKey(const follower::JudgedState& blocks, const StateQuestion& question) {
+  if (!blocks.is_open()) {
     return Fail(ErrorCode::kUnavailable, "the world state of channel '{}' cannot be read at the moment",
                 question.channel);
   }
-  const auto value = blocks.state()->Get(question.chaincode, question.key);
+  const auto value = blocks.Get(question.chaincode, question.key);
   if (!value) return std::unexpected(value.error());
   json description = {{"channel", question.channel},
                       {"chaincode", question.chaincode},
@@ -62,7 +61,7 @@ Result<json> DescribeKey(const follower::JudgedBlocks& blocks, const StateQuesti
     description["transaction"] = (*value)->version.transaction;
   }
   if (question.with_history) {
-    const auto history = follower::ReadKeyHistory(blocks, question.chaincode, question.key);
+    const auto history = blocks.ReadHistory(question.chaincode, question.key);
     if (!history) return std::unexpected(history.error());
     json& changes = description["history"] = json::array();
     for (const validation::KeyChange& change : history->changes) changes.push_back(DescribeChange(change));
@@ -70,13 +69,12 @@ Result<json> DescribeKey(const follower::JudgedBlocks& blocks, const StateQuesti
     if (blocks.beginning() != nullptr) description["snapshotBlock"] = blocks.beginning()->last_block;
   }
   if (*value || !description.value("history", json::array()).empty()) return description;
-  if (IsUndefined(*blocks.state(), question.chaincode))
-    return NoSuchChaincode(blocks, question.channel, question.chaincode);
+  if (IsUndefined(blocks, question.chaincode)) return NoSuchChaincode(blocks, question.channel, question.chaincode);
   return Fail(ErrorCode::kNotFound, "chaincode '{}' has no key '{}' in channel '{}' (height {})", question.chaincode,
               Printable(question.key), question.channel, blocks.height());
 }
 
-Result<json> DescribeKeys(const follower::JudgedBlocks& blocks, const KeysQuestion& question) {
+Result<json> DescribeKeys(const follower::JudgedState& blocks, const KeysQuestion& question) {
   json answer = {{"keys", json::array()}};
   json& keys = answer["keys"];
   std::size_t bytes = 0;
@@ -93,7 +91,7 @@ Result<json> DescribeKeys(const follower::JudgedBlocks& blocks, const KeysQuesti
   };
   const auto scanned = blocks.Scan(question.chaincode, std::max(question.prefix, question.start), {}, add);
   if (!scanned) return std::unexpected(scanned.error());
-  if (keys.empty() && IsUndefined(*blocks.state(), question.chaincode)) {
+  if (keys.empty() && IsUndefined(blocks, question.chaincode)) {
     return NoSuchChaincode(blocks, question.channel, question.chaincode);
   }
   return answer;

@@ -3,12 +3,17 @@
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
+#include "base/base64.h"
 #include "base/utc_time.h"
+#include "client/printable.h"
 #include "common/common.pb.h"
+#include "host/transaction_decoder.h"
 #include "ledger/block.h"
+#include "ledger/transaction_codes.h"
 #include "msp/certificate.h"
 #include "msp/serialized_identity.h"
 #include "peer/proposal.pb.h"
+#include "services/nested_fields.h"
 #include "validation/transaction.h"
 
 namespace grapevine::app {
@@ -30,6 +35,46 @@ void AddInvocation(const validation::Transaction& transaction, json& description
   description["chaincode"] = transaction.chaincode->name;
   description["chaincodeVersion"] = transaction.chaincode->version;
   description["function"] = FunctionOf(transaction);
+}
+
+// Describes a namespace or, with hashes for keys and values, a collection.
+json DescribeWholeSet(const auto& set, bool is_hashed) {
+  json whole = {{"name", set.name}, {"reads", json::array()}, {"writes", json::array()}};
+  const auto add = [&](const char* list, ByteView key) -> json& {
+    return whole[list].emplace_back(is_hashed ? json{{"keyHash", base::ToHex(key)}} : json{{"key", key}});
+  };
+  for (const state::KeyRead& read : set.reads) {
+    json& entry = add("reads", read.key);
+    if (read.version) entry.update({{"block", read.version->block}, {"transaction", read.version->transaction}});
+  }
+  for (const state::KeyWrite& write : set.writes) {
+    json& entry = add("writes", write.key);
+    entry["deleted"] = write.is_delete;
+    if (is_hashed) entry.update({{"valueHash", base::ToHex(write.value)}, {"purged", write.is_purge}});
+    if (!is_hashed && !write.is_delete) AddBytes(write.value, "value", entry);
+  }
+  for (const state::MetadataWrite& write : set.metadata_writes) {
+    json& entries = add("metadataWrites", write.key)["entries"] = json::object();
+    for (const state::MetadataEntry& entry : write.entries) AddBytes(entry.value, std::string(entry.name), entries);
+  }
+  return whole;
+}
+
+void AddWholeContent(ByteView envelope, const validation::Transaction& transaction, json& whole) {
+  whole["envelopeBase64"] = base::EncodePaddedBase64(envelope);
+  whole["arguments"] = whole["namespaces"] = json::array();
+  const std::vector<std::string> arguments = ArgumentsOf(transaction);
+  for (std::size_t i = 1; i < arguments.size(); ++i) AddBytes(arguments[i], "value", whole["arguments"].emplace_back());
+  AddBytes(ResponseOf(transaction), "response", whole);
+  if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty())
+    AddBytes(event->payload, "payload", whole["event"] = {{"name", event->name}});
+  if (!transaction.results) return;
+  for (const state::NamespaceSet& set : transaction.results->namespaces) {
+    json& entry = whole["namespaces"].emplace_back(DescribeWholeSet(set, false));
+    for (const auto& range : set.range_queries)
+      entry["ranges"].push_back({{"start", range.start_key}, {"end", range.end_key}, {"exhausted", range.exhausted}});
+    for (const auto& collection : set.collections) entry["collections"].push_back(DescribeWholeSet(collection, true));
+  }
 }
 
 // Returns the only id that begins with the text, else the text. A development network's terminal shows eight
@@ -61,6 +106,11 @@ std::string FunctionOf(const validation::Transaction& transaction) {
   return arguments.empty() ? std::string() : arguments.front();
 }
 
+// The path leads through ProposalResponsePayload, ChaincodeAction and Response.
+std::string ResponseOf(const validation::Transaction& transaction) {
+  return services::Follow(transaction.response, {{2}, {3, true}, {3}}).value_or("");
+}
+
 json DescribeIdentity(ByteView serialized) {
   const auto identity = msp::ParseSerializedIdentity(serialized);
   if (!identity) return {{"mspId", ""}, {"subject", ""}};
@@ -74,29 +124,35 @@ std::string TimeOf(const validation::Transaction& transaction) {
   return base::FormatRfc3339(header.timestamp().seconds());
 }
 
-Result<json> DescribeTransaction(const follower::JudgedBlocks& blocks, const std::string& channel,
-                                 const std::string& typed_id) {
-  const std::string id = CompleteTransactionId(blocks, typed_id);
+Result<json> DescribeTransaction(const follower::JudgedState& blocks, const std::string& channel,
+                                 const std::string& typed_id, bool is_whole) {
+  const auto* const local = dynamic_cast<const follower::JudgedBlocks*>(&blocks);
+  const std::string id = local != nullptr ? CompleteTransactionId(*local, typed_id) : typed_id;
   const auto location = id.empty() ? Fail(ErrorCode::kNotFound, "no id") : blocks.FindTransaction(id);
   if (!location && location.error().code == ErrorCode::kNotFound) {
     return Fail(ErrorCode::kNotFound, "no transaction '{}' in channel '{}' up to height {}", id, channel,
                 blocks.height());
   }
   if (!location) return std::unexpected(location.error());
-  const auto block = blocks.Read(location->block);
+  return DescribeTransactionAt(blocks, channel, {location->block, location->index}, is_whole);
+}
+
+Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
+                                   state::Version place, bool is_whole) {
+  const auto block = blocks.Read(place.block);
   if (!block) return std::unexpected(block.error());
   const auto view = ledger::ParseBlock(*block);
   if (!view) return std::unexpected(view.error());
-  const ByteView codes = view->metadata.at(ledger::kTransactionsFilterSlot);
-  if (location->index >= std::min(view->transactions.size(), codes.size())) {
-    return Fail(ErrorCode::kCorrupt, "block {} does not have transaction {}", location->block, location->index);
+  const ByteView codes = ledger::TransactionCodes(*view).value_or(ByteView());
+  if (place.transaction >= std::min(view->transactions.size(), codes.size())) {
+    return Fail(ErrorCode::kNotFound, "block {} does not have transaction {}", place.block, place.transaction);
   }
-  const validation::Transaction transaction = validation::ParseTransaction(view->transactions[location->index]);
-  const auto code = static_cast<std::uint8_t>(codes[location->index]);
-  json description = {{"id", id},
+  const validation::Transaction transaction = validation::ParseTransaction(view->transactions[place.transaction]);
+  const auto code = static_cast<std::uint8_t>(codes[place.transaction]);
+  json description = {{"id", transaction.id},
                       {"channel", channel},
-                      {"block", location->block},
-                      {"transaction", location->index},
+                      {"block", place.block},
+                      {"transaction", place.transaction},
                       {"valid", code == 0},
                       {"code", code},
                       {"codeName", validation::CodeName(code)},
@@ -105,6 +161,8 @@ Result<json> DescribeTransaction(const follower::JudgedBlocks& blocks, const std
                       {"creator", DescribeIdentity(transaction.creator)},
                       {"configuration", transaction.type == ::common::CONFIG}};
   if (transaction.type != ::common::CONFIG) AddInvocation(transaction, description);
+  AddDecoded(blocks, place.block, transaction, description);
+  if (is_whole) AddWholeContent(view->transactions[place.transaction], transaction, description);
   return description;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/printable.h"
+#include "client/remote_ledger.h"
 #include "dev/page/ledger_views.h"
 #include "dev/page/transaction_describer.h"
 #include "host/transaction_report.h"
@@ -20,14 +21,42 @@ namespace {
 
 constexpr std::uint64_t kLastInBlock = std::numeric_limits<std::uint64_t>::max();
 
-// Returns the number behind the newest block that a list has.
-std::uint64_t EndOfList(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+// Makes one answer of a list that goes back through the chain. `add` adds the rows of a block to the answer, and
+// returns whether it takes more. It sets "next" if it stops inside the block.
+Result<json> WalkBlocks(const BrowsedLedger& ledger, const LedgerQuestion& question, std::uint64_t max_blocks,
+                        RemoteLedger::Wanted wanted, const std::function<bool(const BrowsedBlock&, json&)>& add) {
   const std::uint64_t height = ledger.blocks.height();
-  return question.from && question.from->block < height ? question.from->block + 1 : height;
+  const std::uint64_t end = question.from && question.from->block < height ? question.from->block + 1 : height;
+  const std::uint64_t limit = end - std::min(end, max_blocks);
+  // A remote ledger learns its first block on the way.
+  const auto oldest = [&] { return std::max(question.since, ledger.blocks.first_block()); };
+  json answer = {{"rows", json::array()}, {"height", height}};
+  std::size_t read_bytes = 0;
+  bool takes_more = true;
+  for (std::uint64_t number = end; number-- > oldest();) {
+    if (!takes_more || number < limit || (number + 1 < end && ledger.PausesAt(number))) {
+      answer.emplace("next", std::to_string(number));
+      break;
+    }
+    if (ledger.remote != nullptr && !ledger.remote->Approach(number, std::max(limit, oldest()), wanted)) continue;
+    const auto block = BrowsedBlock::Read(ledger.blocks, number);
+    if (number < oldest()) break;
+    if (!block) return std::unexpected(block.error());
+    read_bytes += block->bytes.size();
+    takes_more = add(*block, answer) && read_bytes < ledger.bounds.read_bytes;
+  }
+  answer["first"] = ledger.blocks.first_block();
+  return answer;
 }
 
 bool PassesFilter(const validation::Transaction& transaction, const LedgerQuestion& question) {
   if (!question.chaincode.empty() && (!transaction.chaincode || transaction.chaincode->name != question.chaincode))
+    return false;
+  const auto writes_key = [&](const state::NamespaceSet& set) {
+    return std::ranges::count(set.writes, question.key, &state::KeyWrite::key) > 0;
+  };
+  if (!question.key.empty() &&
+      (!transaction.results || std::ranges::none_of(transaction.results->namespaces, writes_key)))
     return false;
   if (!question.only_events) return true;
   const auto event = validation::ParseEvent(transaction.event);
@@ -39,36 +68,28 @@ using DescribeFunction = json (TransactionDescriber::*)(const validation::Transa
 Result<json> WalkTransactions(const BrowsedLedger& ledger, const LedgerQuestion& question, DescribeFunction describe) {
   const LedgerViewBounds& bounds = ledger.bounds;
   TransactionDescriber describer(ledger);
-  json answer = {{"rows", json::array()}, {"height", ledger.blocks.height()}};
-  json& rows = answer["rows"];
   std::size_t examined = 0;
-  std::size_t read_blocks = 0;
-  std::size_t read_bytes = 0;
-  const auto is_full = [&] { return rows.size() >= bounds.rows || examined >= bounds.examined_transactions; };
-  const std::uint64_t oldest = std::max(question.since, ledger.blocks.first_block());
-  for (std::uint64_t number = EndOfList(ledger, question); number-- > oldest;) {
-    if (is_full() || read_bytes >= bounds.read_bytes || read_blocks++ == bounds.read_blocks) {
-      answer["next"] = std::to_string(number);
-      break;
-    }
-    const auto block = BrowsedBlock::Read(ledger.blocks, number);
-    if (!block) return std::unexpected(block.error());
-    read_bytes += block->bytes.size();
+  auto wanted = question.only_events ? RemoteLedger::Wanted::kEvents : RemoteLedger::Wanted::kAll;
+  if (question.only_invalid) wanted = RemoteLedger::Wanted::kInvalid;
+  return WalkBlocks(ledger, question, bounds.read_blocks, wanted, [&](const BrowsedBlock& block, json& answer) {
+    json& rows = answer["rows"];
+    const auto is_full = [&] { return rows.size() >= bounds.rows || examined >= bounds.examined_transactions; };
+    const std::uint64_t number = block.view.header.number;
     const std::uint64_t last =
         question.from && question.from->block == number ? question.from->transaction : kLastInBlock;
-    for (std::size_t i = last < block->codes.size() ? last + 1 : block->codes.size(); i-- > 0; ++examined) {
+    for (std::size_t i = last < block.codes.size() ? last + 1 : block.codes.size(); i-- > 0; ++examined) {
       if (is_full()) {
         answer["next"] = PlaceText({number, i});
-        return answer;
+        return false;
       }
       // The events of invalid transactions are never delivered.
-      if (block->code(i) == 0 ? question.only_invalid : question.only_events) continue;
-      const validation::Transaction transaction = validation::ParseTransaction(block->view.transactions[i]);
+      if (block.code(i) == 0 ? question.only_invalid : question.only_events) continue;
+      const validation::Transaction transaction = validation::ParseTransaction(block.view.transactions[i]);
       if (PassesFilter(transaction, question))
-        rows.push_back((describer.*describe)(transaction, {number, i}, block->code(i)));
+        rows.push_back((describer.*describe)(transaction, {number, i}, block.code(i)));
     }
-  }
-  return answer;
+    return !is_full();
+  });
 }
 
 json DescribeBrowsedBlock(const BrowsedBlock& block) {
@@ -84,24 +105,33 @@ json DescribeBrowsedBlock(const BrowsedBlock& block) {
           {"dataHash", base::ToHex(block.view.header.data_hash)}};
 }
 
+Result<state::Version> FindAskedPlace(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  if (question.id.empty() && question.from) return *question.from;
+  if (question.id.empty()) return Fail(ErrorCode::kInvalid, "name the transaction with 'id' or 'from'");
+  const auto location = ledger.blocks.FindTransaction(question.id);
+  if (!location && location.error().code != ErrorCode::kNotFound) return std::unexpected(location.error());
+  if (!location) return Fail(ErrorCode::kNotFound, "this ledger has no transaction '{}'", Printable(question.id));
+  return state::Version{.block = location->block, .transaction = location->index};
+}
+
 }  // namespace
 
+bool BrowsedLedger::PausesAt(std::uint64_t block) const {
+  return remote != nullptr && remote->is_overdue() && !remote->Knows(block);
+}
+
 Result<json> ViewBlocks(const BrowsedLedger& ledger, const LedgerQuestion& question) {
-  json answer = {{"rows", json::array()}, {"height", ledger.blocks.height()}, {"first", ledger.blocks.first_block()}};
-  std::size_t read_bytes = 0;
-  const std::uint64_t oldest = std::max(question.since, ledger.blocks.first_block());
-  for (std::uint64_t number = EndOfList(ledger, question); number-- > oldest;) {
-    if (answer["rows"].size() >= std::min(ledger.bounds.rows, ledger.bounds.read_blocks) ||
-        read_bytes >= ledger.bounds.read_bytes) {
-      answer["next"] = std::to_string(number);
-      break;
-    }
-    const auto block = BrowsedBlock::Read(ledger.blocks, number);
-    if (!block) return std::unexpected(block.error());
-    read_bytes += block->bytes.size();
-    answer["rows"].push_back(DescribeBrowsedBlock(*block));
-  }
-  return answer;
+  const std::size_t count = std::min(ledger.bounds.rows, ledger.bounds.read_blocks);
+  return WalkBlocks(ledger, question, count, RemoteLedger::Wanted::kAll, [](const BrowsedBlock& block, json& answer) {
+    answer["rows"].push_back(DescribeBrowsedBlock(block));
+    return true;
+  });
+}
+
+Result<json> ViewActivity(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  BrowsedLedger longer = ledger;
+  longer.bounds.rows = ledger.bounds.examined_transactions;
+  return WalkTransactions(longer, question, &TransactionDescriber::Outline);
 }
 
 Result<json> ViewTransactions(const BrowsedLedger& ledger, const LedgerQuestion& question) {
@@ -117,16 +147,14 @@ Result<json> ViewNewestTransactions(const BrowsedLedger& ledger) {
   return std::move((*answer)["rows"]);
 }
 
+Result<json> ViewWhole(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  const auto place = FindAskedPlace(ledger, question);
+  return place ? DescribeTransactionAt(ledger.blocks, question.channel, *place, true) : std::unexpected(place.error());
+}
+
 Result<json> ViewTransaction(const BrowsedLedger& ledger, const LedgerQuestion& question) {
-  std::optional<state::Version> place = question.from;
-  if (!question.id.empty()) {
-    const auto location = ledger.local() != nullptr ? ledger.blocks.FindTransaction(question.id)
-                                                    : ledger.blocks.FindValidated(question.id);
-    if (!location && location.error().code != ErrorCode::kNotFound) return std::unexpected(location.error());
-    if (!location) return Fail(ErrorCode::kNotFound, "this ledger has no transaction '{}'", Printable(question.id));
-    place = {.block = location->block, .transaction = location->index};
-  }
-  if (!place) return Fail(ErrorCode::kInvalid, "name the transaction with 'id' or 'from'");
+  const auto place = FindAskedPlace(ledger, question);
+  if (!place) return std::unexpected(place.error());
   const auto block = BrowsedBlock::Read(ledger.blocks, place->block);
   if (!block) return std::unexpected(block.error());
   if (place->transaction >= block->codes.size()) {

@@ -49,9 +49,11 @@ Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::stri
   if (!question.from && !argument("from").empty()) return refuse("from", "BLOCK or BLOCK.TRANSACTION");
   if (!only.empty() && !question.only_invalid && !question.only_events && !question.only_chain)
     return refuse("only", "invalid or events");
-  const auto since = base::ParseNumber<std::uint64_t>(argument("since"));
-  if (!since && !argument("since").empty()) return refuse("since", "the number of a block");
-  question.since = since.value_or(0);
+  for (const auto& [name, member] : {std::pair("since", &question.since), std::pair("height", &question.height)}) {
+    const auto number = base::ParseNumber<std::uint64_t>(argument(name));
+    if (!number && !argument(name).empty()) return refuse(name, "the number of a block");
+    *member = number.value_or(0);
+  }
   for (const auto& [name, member] : {std::pair("key", &question.key), std::pair("start", &question.start)}) {
     auto key = ParseTypedKey(argument(name));
     if (!key) return std::unexpected(key.error());

@@ -37,13 +37,18 @@ struct LedgerViewBounds {
   std::size_t read_blocks = 1000;
 };
 
+class RemoteLedger;
+
 // One channel at one peer. It serves one request.
 struct BrowsedLedger {
   const follower::JudgedState& blocks;
   std::optional<privatedata::CommittedReader> private_sets{};  // nothing: the peer holds none
   std::vector<std::string> organizations{};                    // the channel's MSP ids, for implicit collections
   LedgerViewBounds bounds{};
+  RemoteLedger* remote = nullptr;  // It is `blocks`, if they are read over the network.
 
+  // Tells whether a scan is overdue, and would have to wait for this block.
+  bool PausesAt(std::uint64_t block) const;
   // Returns null if the ledger is read over the network, which offers neither collections nor a search for ids.
   const follower::JudgedBlocks* local() const { return dynamic_cast<const follower::JudgedBlocks*>(&blocks); }
 };
@@ -64,15 +69,20 @@ struct LedgerQuestion {
   std::string channel{};
   std::string query{};  // a rich query
   std::string bookmark{};
+  std::uint64_t height = 0;  // If the page knows it, a remote peer is not asked for it.
 };
 base::Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::string>& arguments);
 
 // Lists blocks, from `from` back to the oldest.
 base::Result<nlohmann::json> ViewBlocks(const BrowsedLedger& ledger, const LedgerQuestion& question);
-// Lists transactions, from `from` back to block `since`. `chaincode` and `only` filter them.
+// Lists transactions, from `from` back to block `since`. `chaincode`, `only` and a written `key` filter them.
 base::Result<nlohmann::json> ViewTransactions(const BrowsedLedger& ledger, const LedgerQuestion& question);
+// Lists many more of them, with only what a plot needs.
+base::Result<nlohmann::json> ViewActivity(const BrowsedLedger& ledger, const LedgerQuestion& question);
 // Describes the transaction with `id`, or else the one at `from`.
 base::Result<nlohmann::json> ViewTransaction(const BrowsedLedger& ledger, const LedgerQuestion& question);
+// Returns that transaction with nothing cut, as `grapevine tx --whole` does.
+base::Result<nlohmann::json> ViewWhole(const BrowsedLedger& ledger, const LedgerQuestion& question);
 // Describes the newest 200 transactions in detail, for /transactions.json.
 base::Result<nlohmann::json> ViewNewestTransactions(const BrowsedLedger& ledger);
 
@@ -83,7 +93,8 @@ base::Result<nlohmann::json> ViewChaincodes(const BrowsedLedger& ledger, const L
 base::Result<nlohmann::json> ViewKeys(const BrowsedLedger& ledger, const LedgerQuestion& question);
 // Shows `key` with its value, and its changes from `from` on.
 base::Result<nlohmann::json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question);
-// Finds the block with the number `text`, and the transaction ids and keys that begin with it.
+// Finds the block with the number or hash `text`, and the transaction ids and keys that begin with it, from
+// `chaincode` on. The answer says what was not searched.
 base::Result<nlohmann::json> ViewSearch(const BrowsedLedger& ledger, const LedgerQuestion& question);
 
 template <typename... Arguments>
@@ -95,6 +106,8 @@ using LedgerView = NamedView<const BrowsedLedger&, const LedgerQuestion&>;
 inline constexpr std::array kLedgerViews = {LedgerView{"blocks", ViewBlocks},
                                             LedgerView{"transactions", ViewTransactions},
                                             LedgerView{"transaction", ViewTransaction},
+                                            LedgerView{"whole", ViewWhole},
+                                            LedgerView{"activity", ViewActivity},
                                             LedgerView{"chaincodes", ViewChaincodes},
                                             LedgerView{"keys", ViewKeys},
                                             LedgerView{"key", ViewKey},
@@ -103,13 +116,6 @@ inline constexpr std::array kLedgerViews = {LedgerView{"blocks", ViewBlocks},
 using PeerView = NamedView<const LedgerQuestion&, PeerClient&>;  // It asks a peer, and fails as PeerClient does.
 // "definitions" and "members" describe the channel. "query" runs a part of `query` on `chaincode`, from `bookmark` on.
 extern const std::array<PeerView, 3> kPeerViews;
-
-// Calls a function of `_state`, which only Grapevine's peers have. `read` takes its JSON apart, and may throw the
-// library's exceptions.
-base::Result<void> AskState(PeerClient& peer, const std::string& channel, std::vector<std::string> arguments,
-                            const std::function<void(nlohmann::json&)>& read);
-// Returns the bytes of the member "value" or "valueBase64". It throws if that is not a text.
-std::string BytesOfEntry(const nlohmann::json& entry);
 
 // Returns "BLOCK.TRANSACTION".
 std::string PlaceText(const state::Version& place);

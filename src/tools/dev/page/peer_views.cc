@@ -2,9 +2,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/base64.h"
 #include "client/chaincode_status.h"
 #include "client/printable.h"
+#include "client/remote_ledger.h"
+#include "client/user_json.h"
 #include "dev/calls/shown_text.h"
 #include "dev/page/transaction_describer.h"
 #include "msp/channel_config.h"
@@ -54,9 +55,16 @@ Result<json> ViewQuery(const LedgerQuestion& question, PeerClient& peer) {
   json answer;
   const auto read = [&](json& found) {
     for (json& entry : found.at("entries")) {
-      const std::string value = ShownValue(BytesOfEntry(entry), bounds.detail_value_bytes);
+      const std::string value = BytesOfEntry(entry);
       entry = LinkToKey(entry.value("key", ""), bounds);
-      entry["value"] = value;
+      entry["value"] = ShownValue(value, bounds.detail_value_bytes);
+      const auto is_shallow = [](int depth, json::parse_event_t, json&) { return depth <= kMaxUserJsonDepth; };
+      const json document = json::parse(value, is_shallow, false);
+      for (const auto& member : document.items()) {
+        if (!document.is_object() || entry["fields"].size() == bounds.rows) break;
+        const std::string text = member.value().is_string() ? member.value().get<std::string>() : member.value().dump();
+        entry["fields"][ShownValue(member.key(), bounds.row_value_bytes)] = ShownValue(text, bounds.row_value_bytes);
+      }
     }
     answer = std::move(found);
   };
@@ -71,24 +79,5 @@ Result<json> ViewQuery(const LedgerQuestion& question, PeerClient& peer) {
 
 const std::array<PeerView, 3> kPeerViews = {
     {{"definitions", ViewDefinitions}, {"members", ViewMembers}, {"query", ViewQuery}}};
-
-Result<void> AskState(PeerClient& peer, const std::string& channel, std::vector<std::string> arguments,
-                      const std::function<void(json&)>& read) {
-  // Deeper values are dropped, because copying and printing JSON is recursive.
-  static constexpr int kMaxAnswerDepth = 8;
-  const auto text = peer.Propose({.channel = channel, .chaincode = "_state", .arguments = std::move(arguments)});
-  if (!text) return std::unexpected(text.error());
-  try {
-    json answer = json::parse(*text, [](int depth, json::parse_event_t, json&) { return depth < kMaxAnswerDepth; });
-    read(answer);
-    return {};
-  } catch (const json::exception& error) {
-    return base::Fail(base::ErrorCode::kInvalid, "the peer's answer cannot be read: {}", error.what());
-  }
-}
-
-std::string BytesOfEntry(const json& entry) {
-  return entry.value("value", base::DecodeBase64(entry.value("valueBase64", "")).value_or(""));
-}
 
 }  // namespace grapevine::app

@@ -6,6 +6,7 @@
 #include "base/ascii.h"
 #include "base/characters.h"
 #include "client/printable.h"
+#include "client/remote_ledger.h"
 #include "crypto/hash.h"
 #include "dev/calls/shown_text.h"
 #include "dev/page/ledger_views.h"
@@ -126,10 +127,14 @@ Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, 
   };
   Result<void> scanned;
   const state::Version newest = question.from.value_or(state::Version{.block = ledger.blocks.height()});
-  if (ledger.local() == nullptr) {
-    auto all = ledger.blocks.VersionsOf(question.chaincode, question.key, ledger.bounds.examined_transactions);
-    if (!all) return all;
-    std::for_each(std::ranges::lower_bound(*all, newest, std::greater()), all->end(), take);
+  if (ledger.remote != nullptr) {
+    const auto history = ledger.blocks.ReadHistory(question.chaincode, question.key);
+    if (!history) return std::unexpected(history.error());
+    for (const validation::KeyChange& change : history->changes) {
+      if (change.version > newest) continue;
+      if (!take(change.version)) break;
+      ledger.remote->Expect(change.version.block);
+    }
   } else if (question.collection.empty()) {
     scanned = ledger.local()->state()->HistoryFrom(question.chaincode, question.key, newest, take);
   } else if (ledger.private_sets) {
@@ -151,7 +156,7 @@ Result<json> ListKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& q
   for (std::size_t i = 0; i < places->size(); ++i) {
     const state::Version& place = (*places)[i];
     if (i == std::min(ledger.bounds.rows, ledger.bounds.read_blocks) || read_bytes >= ledger.bounds.read_bytes ||
-        (i > 0 && writes.is_exhausted())) {
+        (i > 0 && (writes.is_exhausted() || ledger.PausesAt(place.block)))) {
       answer["next"] = PlaceText(place);
       break;
     }
@@ -206,6 +211,28 @@ Result<void> SearchKeys(const BrowsedLedger& ledger, const std::string& chaincod
   return {};
 }
 
+// Goes through the chaincodes until the answer is full or overdue.
+Result<void> SearchChaincodes(const BrowsedLedger& ledger, const LedgerQuestion& question, json& answer) {
+  auto chaincodes = ledger.blocks.Chaincodes();
+  if (!chaincodes) return std::unexpected(chaincodes.error());
+  std::ranges::sort(*chaincodes);
+  std::size_t read_bytes = 0;
+  bool pauses = false;
+  for (const std::string& chaincode : *chaincodes) {
+    if (chaincode < question.chaincode) continue;
+    if (pauses) {
+      answer["next"] = chaincode;
+      answer["notSearched"].push_back("the keys of " + Printable(chaincode) + " and later chaincodes");
+      break;
+    }
+    if (auto searched = SearchKeys(ledger, chaincode, question.text, read_bytes, answer["keys"]); !searched)
+      return searched;
+    if (answer["keys"].size() >= ledger.bounds.rows || read_bytes >= ledger.bounds.read_bytes) answer["more"] = true;
+    pauses = answer.contains("more") || (ledger.remote != nullptr && ledger.remote->is_overdue());
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<json> ViewChaincodes(const BrowsedLedger& ledger, const LedgerQuestion& question) {
@@ -255,30 +282,36 @@ Result<json> ViewSearch(const BrowsedLedger& ledger, const LedgerQuestion& quest
   constexpr std::size_t kWholeIdCharacters = 64;
   const follower::JudgedState& blocks = ledger.blocks;
   if (question.text.empty()) return Fail(ErrorCode::kInvalid, "name what to search for with 'text'");
-  json answer = {{"ids", json::array()}, {"keys", json::array()}};
+  json answer = {{"ids", json::array()}, {"keys", json::array()}, {"notSearched", json::array()}};
+  const auto succeeds = [&](const char* what, const auto& result) {
+    if (!result && result.error().code != ErrorCode::kNotFound)
+      answer["notSearched"].push_back(what + Printable(": " + result.error().message));
+    return result.has_value();
+  };
   const auto number = base::ParseNumber<std::uint64_t>(question.text);
   if (number && *number >= blocks.first_block() && *number < blocks.height()) answer["block"] = *number;
+  const std::string digits = base::ToLower(question.text);
+  const auto hash = base::FromHex(digits);
+  const bool is_hash = hash && digits.size() == kWholeIdCharacters;
   if (ledger.local() == nullptr) {
-    const std::string id = base::ToLower(question.text);
-    if (id.size() == kWholeIdCharacters && blocks.FindValidated(id)) answer["ids"].push_back(Printable(id));
+    if (is_hash && succeeds("transactions", blocks.FindValidated(digits))) answer["ids"].push_back(digits);
+    if (!is_hash) answer["notSearched"].push_back("beginnings of transaction ids");
+    answer["notSearched"].push_back("private keys");
   } else if (question.text.size() >= kMinIdCharacters) {
-    const auto scanned = ledger.local()->FindTransactionIds(base::ToLower(question.text), [&](ByteView id) {
+    const auto scanned = ledger.local()->FindTransactionIds(digits, [&](ByteView id) {
       answer["ids"].push_back(Printable(id));
       return answer["ids"].size() < ledger.bounds.rows;
     });
     if (!scanned) return std::unexpected(scanned.error());
   }
-  if (question.only_chain) return answer;
-  const auto chaincodes = blocks.Chaincodes();
-  if (!chaincodes) return std::unexpected(chaincodes.error());
-  std::size_t read_bytes = 0;
-  for (const std::string& chaincode : *chaincodes) {
-    const auto searched = SearchKeys(ledger, chaincode, question.text, read_bytes, answer["keys"]);
-    if (!searched) return std::unexpected(searched.error());
-    if (answer["keys"].size() < ledger.bounds.rows && read_bytes < ledger.bounds.read_bytes) continue;
-    answer["more"] = true;
-    break;
+  if (is_hash && answer["ids"].empty()) {
+    const auto block = blocks.ReadByHash(*hash);
+    const auto view = block ? ledger::ParseBlock(*block) : std::unexpected(block.error());
+    if (succeeds("hashes of blocks", view)) answer["block"] = view->header.number;
   }
+  if (question.only_chain) answer["notSearched"].push_back("keys");
+  answer["keysSearched"] =
+      !question.only_chain && succeeds("keys", SearchChaincodes(ledger, question, answer)) && !answer.contains("next");
   return answer;
 }
 

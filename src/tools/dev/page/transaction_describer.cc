@@ -9,10 +9,12 @@
 
 #include "client/policy_text.h"
 #include "client/printable.h"
+#include "client/remote_ledger.h"
 #include "dev/calls/shown_text.h"
+#include "host/transaction_decoder.h"
 #include "host/transaction_report.h"
 #include "ledger/transaction_codes.h"
-#include "services/nested_fields.h"
+#include "msp/serialized_identity.h"
 #include "state/read_check.h"
 #include "validation/chaincode_definitions.h"
 
@@ -80,18 +82,25 @@ json LinkToKey(ByteView key, const LedgerViewBounds& bounds) {
   return link;
 }
 
+json TransactionDescriber::Outline(const validation::Transaction& transaction, state::Version place,
+                                   std::uint8_t code) {
+  const std::size_t max_bytes = ledger_.bounds.row_value_bytes;
+  const auto creator = msp::ParseSerializedIdentity(transaction.creator);
+  json row = {
+      {"block", place.block}, {"transaction", place.transaction}, {"time", TimeOf(transaction)}, {"valid", code == 0}};
+  row["mspId"] = creator ? ShownValue(creator->msp_id, max_bytes) : "";
+  if (transaction.chaincode) row["chaincode"] = ShownValue(transaction.chaincode->name, max_bytes);
+  return row;
+}
+
 json TransactionDescriber::Summarize(const validation::Transaction& transaction, state::Version place,
                                      std::uint8_t code) {
   const std::size_t max_bytes = ledger_.bounds.row_value_bytes;
-  json row = {{"block", place.block},
-              {"transaction", place.transaction},
-              {"id", ShownValue(transaction.id, max_bytes)},
-              {"time", TimeOf(transaction)},
-              {"valid", code == 0},
-              {"codeName", validation::CodeName(code)},
-              {"creator", NameOf(transaction.creator)}};
+  json row = Outline(transaction, place, code);
+  row["id"] = ShownValue(transaction.id, max_bytes);
+  row["codeName"] = validation::CodeName(code);
+  row["creator"] = NameOf(transaction.creator);
   if (!transaction.chaincode) return row;
-  row["chaincode"] = ShownValue(transaction.chaincode->name, max_bytes);
   const std::vector<std::string> arguments = ArgumentsOf(transaction);
   if (!arguments.empty()) row["function"] = ShownValue(arguments.front(), max_bytes);
   std::string summary;
@@ -99,7 +108,8 @@ json TransactionDescriber::Summarize(const validation::Transaction& transaction,
     if (i > 1) summary += ", ";
     summary += ShownValue(arguments[i], max_bytes);
   }
-  row["summary"] = std::move(summary);
+  const json definition = DecodeDefinition(transaction);
+  row["summary"] = definition.is_null() ? summary : ShownValue(DefinitionTitle(definition), max_bytes);
   if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
     row["eventName"] = ShownValue(event->name, max_bytes);
     row["eventPayload"] = ShownValue(event->payload, max_bytes);
@@ -118,14 +128,15 @@ json TransactionDescriber::Describe(const validation::Transaction& transaction, 
     if (Takes("endorsers")) described_["endorsers"].push_back(NameOf(endorsement.endorser));
   }
   const std::vector<std::string> arguments = ArgumentsOf(transaction);
-  for (std::size_t i = 1; i < arguments.size(); ++i) {
-    if (Takes("arguments")) described_["arguments"].push_back(Shown(arguments[i]));
+  AddDecoded(ledger_.blocks, place.block, transaction, described_);
+  const bool is_lifecycle = transaction.chaincode && transaction.chaincode->name == validation::kLifecycleNamespace;
+  for (std::size_t i = described_.contains("definition") ? 2 : 1; i < arguments.size(); ++i) {
+    if (Takes("arguments")) described_["arguments"].push_back(Shown(arguments[i], is_lifecycle));
   }
   if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
     described_["event"] = Shown(event->name) + " " + Shown(event->payload);
   }
-  // The path leads through ProposalResponsePayload, ChaincodeAction and Response.
-  const std::string response = services::Follow(transaction.response, {{2}, {3, true}, {3}}).value_or("");
+  const std::string response = ResponseOf(transaction);
   if (!response.empty()) described_["response"] = Shown(response);
   if (!transaction.results) return std::move(described_);
   for (const state::NamespaceSet& set : transaction.results->namespaces) {
@@ -171,7 +182,9 @@ void TransactionDescriber::ExplainPhantom(ByteView chaincode, const state::Range
   std::set<std::string> later;
   for (std::uint64_t number = place_.block + 1; number-- > 0;) {
     if (searched_transactions_ >= most || searched_bytes_ >= bounds.read_bytes) return;
-    if (++searched_blocks_ > bounds.read_blocks) return;
+    if (++searched_blocks_ > bounds.read_blocks || ledger_.PausesAt(number)) return;
+    if (ledger_.remote != nullptr)
+      ledger_.remote->Approach(number, number - std::min<std::uint64_t>(number, bounds.rows));
     const auto block = BrowsedBlock::Read(ledger_.blocks, number);
     if (!block) return;
     searched_bytes_ += block->bytes.size();
@@ -198,7 +211,7 @@ void TransactionDescriber::AddWrites(const state::NamespaceSet& set) {
   for (const state::KeyWrite& write : set.writes) {
     if (!Takes("writes")) continue;
     AddRow("writes", set.name, {}, LinkToKey(write.key, ledger_.bounds),
-           write.is_delete ? "deleted" : Shown(write.value));
+           write.is_delete ? "deleted" : Shown(write.value, set.name == validation::kLifecycleNamespace));
   }
   for (const state::MetadataWrite& write : set.metadata_writes) {
     if (Takes("writes")) AddRow("writes", set.name, {}, LinkToKey(write.key, ledger_.bounds), PolicyOfKey(write));
@@ -221,7 +234,9 @@ void TransactionDescriber::AddCollection(ByteView chaincode, const state::Collec
   for (const state::KeyWrite& write : collection.writes) {
     if (!Takes("writes")) continue;
     const auto* const held = private_.Find(chaincode, collection.name, place_, write.key);
-    std::string text = held != nullptr && held->value ? Shown(*held->value) : HashText(write.value);
+    std::string text = held != nullptr && held->value
+                           ? Shown(*held->value, chaincode == validation::kLifecycleNamespace)
+                           : HashText(write.value);
     if (write.is_purge || write.is_delete) text = write.is_purge ? "purged" : "deleted";
     AddRow("writes", chaincode, collection.name, name_of(write.key, held), text);
   }
@@ -259,8 +274,8 @@ const std::string& TransactionDescriber::NameOf(ByteView identity) {
   return known->second;
 }
 
-std::string TransactionDescriber::Shown(ByteView value) const {
-  return ShownValue(value, ledger_.bounds.detail_value_bytes);
+std::string TransactionDescriber::Shown(ByteView value, bool is_protobuf) const {
+  return is_protobuf ? UndecodedText(value) : ShownValue(value, ledger_.bounds.detail_value_bytes);
 }
 
 bool TransactionDescriber::Takes(const char* list) {

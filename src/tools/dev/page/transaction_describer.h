@@ -35,6 +35,8 @@ class TransactionDescriber {
  public:
   explicit TransactionDescriber(const BrowsedLedger& ledger) : ledger_(ledger), private_(ledger) {}
 
+  // Returns a row of Activity.
+  nlohmann::json Outline(const validation::Transaction& transaction, state::Version place, std::uint8_t code);
   // Returns a TransactionRow.
   nlohmann::json Summarize(const validation::Transaction& transaction, state::Version place, std::uint8_t code);
   // Returns a Transaction: the row, and what it was called with, read and wrote, and why it is invalid.
@@ -47,7 +49,7 @@ class TransactionDescriber {
   std::optional<state::Version> FindLaterChange(base::ByteView chaincode, const state::KeyRead& read);
   void ExplainPhantom(base::ByteView chaincode, const state::RangeQuery& range, nlohmann::json& row);
   const std::string& NameOf(base::ByteView identity);
-  std::string Shown(base::ByteView value) const;
+  std::string Shown(base::ByteView value, bool is_protobuf = false) const;
   // Tells whether the list takes another entry, and counts it as left out if not.
   bool Takes(const char* list);
   // Adds an Access to the list, and returns it.

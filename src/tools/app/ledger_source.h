@@ -1,0 +1,40 @@
+// Where `tx` and `state` read a ledger: at a peer's admin socket, or as a user of any peer, chosen as for `explore`
+// (docs/develop/ledger.md#choosing-a-peer).
+#pragma once
+
+#include "app/client_choice.h"
+#include "app/peer_choice.h"
+#include "os/worker_pool.h"
+
+namespace grapevine::app {
+
+struct LedgerTarget : NodeTarget {
+  ClientArguments client;
+};
+void AddLedgerOptions(CLI::App& command, LedgerTarget& target);
+
+// Serves one command on its thread. Calls block, and the first one connects.
+class LedgerSource {
+ public:
+  explicit LedgerSource(LedgerTarget target);
+
+  bool is_remote() const { return is_remote_; }
+  const std::vector<std::string>& planned_channels() const { return local_.planned_channels; }
+  // Returns the target with its channel, as ChooseChannel does.
+  base::Result<NodeTarget> WithChannel();
+  // Answers kAdminChannels, kAdminTransaction, kAdminState, kAdminKeys and kAdminQuery.
+  base::Result<nlohmann::json> Call(const char* method, const nlohmann::json& request);
+
+ private:
+  base::Result<nlohmann::json> CallAsUser(std::string_view method, const nlohmann::json& request);
+
+  LedgerTarget target_;
+  ChosenPeer local_;
+  bool is_remote_ = false;
+  runtime::EventLoop loop_;
+  runtime::WorkerPool workers_{loop_, 1};
+  Waiter waiter_{loop_};
+  std::unique_ptr<PeerClient> peer_;
+};
+
+}  // namespace grapevine::app
