@@ -24,7 +24,7 @@ async function startFabric(program, { CRYPTO_PATH, PEER_HOST_ALIAS }) {
     CORE_PEER_MSPCONFIGPATH: path.join(CRYPTO_PATH, 'peers', PEER_HOST_ALIAS, 'msp'), CORE_PEER_FILESYSTEMPATH: data,
     CORE_LEDGER_SNAPSHOTS_ROOTDIR: path.join(data, 'snapshots'), CORE_PEER_ADDRESS: FABRIC_ADDRESS, CORE_PEER_LISTENADDRESS: FABRIC_ADDRESS,
     CORE_PEER_GOSSIP_BOOTSTRAP: FABRIC_ADDRESS, CORE_PEER_CHAINCODELISTENADDRESS: '127.0.0.1:17052', CORE_OPERATIONS_LISTENADDRESS: '127.0.0.1:0',
-    CORE_VM_ENDPOINT: `unix://${data}/no-docker` } });
+    CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD: '1s', CORE_VM_ENDPOINT: `unix://${data}/no-docker` } });
   const closed = once(child, 'close');
   let log = '';
   await new Promise((resolve, reject) => {

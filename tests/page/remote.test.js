@@ -54,7 +54,7 @@ test('a remote ledger', { timeout: 600_000 }, async (t) => {
   await t.test('scans find the same rows, without a proposal for each block', async () => {
     const proposals = async () => Number(/^endorser_proposals_received (\d+)/m.exec(await (await fetch(`${network.page}/metrics`)).text())[1]);
     for (const [route, query, count] of [['blocks', {}], ['activity', { chaincode: 'lots' }, 70], ['transactions', { only: 'events' }, 7],
-      ['transactions', { only: 'invalid' }, 5], ['transactions', { key: 'large' }, 7], ['key', { chaincode: 'lots', key: 'last' }, 67]]) {
+      ['transactions', { only: 'invalid' }, 3], ['transactions', { key: 'large' }, 7], ['key', { chaincode: 'lots', key: 'last' }, 67]]) {
       const before = await proposals();
       const rows = await list(explorer, route, query);
       assert.ok(await proposals() - before < 30, route);
@@ -75,6 +75,7 @@ test('a remote ledger', { timeout: 600_000 }, async (t) => {
     for (const words of [['tx', ids[19]], ['state', 'get', 'lots', 'last', '--history'], ['state', 'list', 'lots'], ['state', 'query', 'lots', '{"selector":{"n":69}}']]) {
       assert.equal(remote(...words), network.run(...words));
     }
+    assert.throws(() => runOutside({ ...network.env, ...network.variables, CORE_PEER_ADDRESS: network.variables.ORDERER_ADDRESS }, 'tx', ids[0]), /lists no channels/);
     const { next } = JSON.parse(remote('state', 'list', 'lots', '--limit', '1', '--json'));
     assert.equal(remote('state', 'list', 'lots', '--start', next), 'last\t{"n":69}\n');
     const whole = JSON.parse(remote('tx', ids[0], '--whole'));

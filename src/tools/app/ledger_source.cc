@@ -32,6 +32,8 @@ LedgerSource::LedgerSource(LedgerTarget target)
       std::tie(target_.config, target_.folder, target_.organization, target_.channel, target_.chaincode);
   const auto environment = runtime::ReadProcessEnvironment();
   const auto has = [&](const char* name) { return !runtime::ReadVariable(environment, name).empty(); };
+  // The core.yaml of `dev env` still leads to a socket when CORE_PEER_ADDRESS has been set to another peer.
+  if (has("GRAPEVINE_DEV") && local_.planned_channels.empty()) local_.socket.clear();
   std::error_code ignored;
   const bool means_socket = !(target_.socket + target_.config + target_.folder + target_.organization).empty() ||
                             target_.wait || has("CORE_PEER_FILESYSTEMPATH") ||

@@ -1,4 +1,4 @@
-// Finds the peer whose admin socket a command calls (docs/develop/development.md#looking-at-the-ledger).
+// Finds the peer whose admin socket a command calls (docs/develop/ledger.md#the-admin-socket).
 #pragma once
 
 #include <string>

@@ -165,7 +165,7 @@ void AddTransactionCommand(CLI::App& app, CommandContext& context) {
   TransactionOptions& options = context.OnRun(*transaction, Show);
   AddLedgerOptions(*transaction, options.target);
   transaction->add_flag("--whole", options.is_whole, "Print JSON with all arguments, reads and writes");
-  transaction->add_option("ID", options.id, "Id of the transaction, or at least its first eight characters")
+  transaction->add_option("ID", options.id, "Its id, at least eight characters of that, or BLOCK.TRANSACTION")
       ->required();
   transaction->add_option(kChannelOption, options.target.channel, "Its channel (default: all of the peer)")
       ->type_name("CHANNEL");

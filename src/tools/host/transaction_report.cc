@@ -1,5 +1,6 @@
 #include "host/transaction_report.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
@@ -7,9 +8,11 @@
 #include "base/utc_time.h"
 #include "client/printable.h"
 #include "common/common.pb.h"
+#include "host/feed_position.h"
 #include "host/transaction_decoder.h"
 #include "ledger/block.h"
 #include "ledger/transaction_codes.h"
+#include "ledger/transaction_id.h"
 #include "msp/certificate.h"
 #include "msp/serialized_identity.h"
 #include "peer/proposal.pb.h"
@@ -126,6 +129,10 @@ std::string TimeOf(const validation::Transaction& transaction) {
 
 Result<json> DescribeTransaction(const follower::JudgedState& blocks, const std::string& channel,
                                  const std::string& typed_id, bool is_whole) {
+  std::string position = typed_id;
+  std::ranges::replace(position, '.', ':');
+  if (const auto place = ParseFeedPosition(position); place && position.contains(':'))
+    return DescribeTransactionAt(blocks, channel, {place->block, place->transaction}, is_whole);
   const auto* const local = dynamic_cast<const follower::JudgedBlocks*>(&blocks);
   const std::string id = local != nullptr ? CompleteTransactionId(*local, typed_id) : typed_id;
   const auto location = id.empty() ? Fail(ErrorCode::kNotFound, "no id") : blocks.FindTransaction(id);
@@ -149,7 +156,7 @@ Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const st
   }
   const validation::Transaction transaction = validation::ParseTransaction(view->transactions[place.transaction]);
   const auto code = static_cast<std::uint8_t>(codes[place.transaction]);
-  json description = {{"id", transaction.id},
+  json description = {{"id", ledger::TransactionId(view->transactions[place.transaction])},
                       {"channel", channel},
                       {"block", place.block},
                       {"transaction", place.transaction},

@@ -13,7 +13,7 @@
 namespace grapevine::app {
 
 // Returns the JSON that admin_protocol.h describes, for the first transaction with this id, or with the only id
-// that begins so. kNotFound says up to which height it was looked for. Blocks on the disk.
+// that begins so, or at "BLOCK.TRANSACTION". kNotFound says up to which height it was looked for. Blocks on the disk.
 base::Result<nlohmann::json> DescribeTransaction(const follower::JudgedState& blocks, const std::string& channel,
                                                  const std::string& typed_id, bool is_whole);
 base::Result<nlohmann::json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
