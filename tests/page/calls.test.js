@@ -24,8 +24,11 @@ const lot = (i) => [`lot${String(i).padStart(3, '0')}`, JSON.stringify({ farm: i
 const base64 = (bytes) => Buffer.from(bytes).toString('base64');
 const callOf = (changes) => JSON.stringify({ chaincode: 'lots', mspId: 'Org1MSP', user: 'User1', arguments: [base64('Echo')], transient: {}, endorsers: [], init: false, submit: false, ...changes });
 
-async function ask(address, headers = {}, body = undefined) {
-  const request = http.request(address, { method: body === undefined ? 'GET' : 'POST', headers: { 'Content-Type': 'application/json', ...headers } });
+const NEARLY_LOOPBACK = ['localhost.example.com', 'notlocalhost', 'a.localhost', 'localhost.', '127.0.0.1.example.com:80', '127.0.0.10', '[::1].example.com',
+  'localhost:80@example.com', 'localhost:80.example.com', 'peer0.org1.example.com.example.net'];
+
+async function ask(address, headers = {}, body = undefined, method = body === undefined ? 'GET' : 'POST') {
+  const request = http.request(address, { method, headers: { 'Content-Type': 'application/json', ...headers } });
   const [response] = await once(request.end(body), 'response');
   return `${response.statusCode} ${await consumers.text(response)}`;
 }
@@ -35,6 +38,8 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
   t.after(() => network.stop());
   const browser = await Browser.start(path.join(folder, 'browser'));
   t.after(() => browser.stop());
+  await browser.open(network.page);
+  await browser.shows('#tabs [aria-current]', /New call/);
   const ids = await fill(network.variables, 'lots', LOTS / 10, (i) => ({ args: ['Import', `part${i}`], writes: Object.fromEntries(Array.from({ length: 10 }, (_, j) => lot(i * 10 + j))) }));
   await browser.open(`${network.page}/#transactions?id=${ids.at(-1)}`);
   await browser.shows('#detail', /^lots Import/, 300_000);
@@ -56,6 +61,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     for (const [width, height] of [[390, 800], [1100, 560]]) {
       await browser.send('Emulation.setDeviceMetricsOverride', { width, height, deviceScaleFactor: 1, mobile: false });
       assert.ok(await browser.run(() => [...globalThis.document.querySelectorAll('html, #tools, #detail')].every((one) => one.scrollWidth <= one.clientWidth)), `${name} at ${width}`);
+      assert.ok(await browser.run(() => globalThis.document.querySelector('.bar').getBoundingClientRect().bottom < 120), `the header of ${name} at ${width}`);
       if (process.env.SCREENSHOTS) fs.writeFileSync(`${process.env.SCREENSHOTS}/${name}-${width}.png`, (await browser.send('Page.captureScreenshot')).data, 'base64');
     }
   };
@@ -69,7 +75,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     await type('argument', 'lot7', 'west');
     await type('user', 'alice (Org1MSP)');
     await browser.click('button', 'Submit');
-    await browser.shows('#outcome', /VALID in block \d+ .*"owner": "alice/);
+    await browser.shows('#outcome', /Outcome valid .*"owner": "alice.*Written lot7 .*in block \d+/);
     assert.match(network.run('state', 'get', 'lots', 'lot7'), /west/);
     await fitsScreens('call');
     await type('function', 'Echo');
@@ -77,10 +83,10 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     await type('key', 'k');
     await type('value', '\u00e4');
     await browser.click('button', 'Evaluate');
-    await browser.shows('#outcome', /nothing was stored .*-6b-c3a4$/);
+    await browser.shows('#outcome', /Outcome answered Response \S*-6b-c3a4 .*Called by alice/);
     await type('function', '<b>');
     await browser.click('button', 'Evaluate');
-    await browser.shows('#outcome', /does not exist: <b>/);
+    await browser.shows('#outcome', /Outcome failed .*does not exist: <b>.*Called by alice/);
     assert.equal(await browser.run(() => globalThis.document.querySelectorAll('img, b').length), 0);
   });
 
@@ -100,17 +106,29 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
   });
 
   await t.test('other sites cannot call, and a wrong call names its mistake', async () => {
-    for (const headers of [{ Host: 'foreign.example.com' }, { Origin: 'http://127.0.0.1:1' }, { Origin: 'null' }, { 'Sec-Fetch-Site': 'cross-site' }]) {
+    for (const headers of [...NEARLY_LOOPBACK.map((Host) => ({ Host })), { Host: 'peer0.org1.example.com', Origin: 'http://peer0.org1.example.com' },
+      { Origin: `${network.page}0` }, { Origin: 'http://127.0.0.1:1' }, { Origin: 'null' }, { 'Sec-Fetch-Site': 'cross-site' }]) {
       assert.match(await ask(send, headers, callOf()), /^403 /);
+      assert.match(await ask(`${network.page}/logspec`, headers, '{"spec":"fatal"}', 'PUT'), /^403 /, JSON.stringify(headers));
       for (const route of ['ledger/input', 'ledger/users', 'ledger/query']) assert.match(await ask(`${network.page}/${route}.json`, headers), /^403 /);
     }
     assert.match(await ask(send, {}, callOf({ chaincode: '_lifecycle', user: 'Admin', arguments: [base64('InstallChaincode'), ''] })), /^403 .*does not call _lifecycle/);
+    assert.doesNotMatch(await ask(`${network.page}/logspec`), /fatal/);
+    assert.match(await ask(`http://${network.variables.ORDERER_ADMIN_ADDRESS}/participation/v1/channels/mychannel`, { Origin: 'null' }, undefined, 'DELETE'), /^403 /);
     assert.match(await ask(send), /^400 .*must be POST/);
     assert.match(await ask(send, { 'Content-Type': 'text/plain' }, callOf()), /^400 .*Content-Type/);
     for (const [body, error] of [['{', /cannot be read/], ['[]', /cannot be read/], [callOf({ arguments: [1] }), /must be string/], [callOf({ arguments: ['?'] }), /not base64/],
       [callOf({ user: '../users/Admin' }), /has no user/], [callOf({ mspId: 'Org9' }), /Org1MSP/], ['x'.repeat(5 << 20), /^413 /]]) {
       assert.match(await ask(send, {}, body), error);
     }
+  });
+
+  await t.test('scripts on loopback set log levels without a token', async () => {
+    for (const [i, Host] of ['127.0.0.1:1', 'LOCALHOST', '[::1]', '[::1]:1', 'peer0.org1.example.com:9444'].entries()) {
+      assert.equal(await ask(`${network.page}/logspec`, { Host, 'Content-Type': 'text/plain' }, `{"spec":"a${i}=debug:info"}`, 'PUT'), '204 ');
+      assert.equal(await ask(`${network.page}/logspec`, { Host: 'proxy.example.com' }), `200 {"spec":"a${i}=debug:info"}`);
+    }
+    assert.match(await ask(`${network.page}/logspec`, {}, '[]', 'PUT'), /^400 .*must be like/);
   });
 
   await t.test('state query shows its plan, and its parts leave nothing out', () => {
@@ -139,6 +157,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     await browser.shows('#list', /wrong at selector\.kg\.\$gtt: Invalid operator/);
     await run('{"selector":{"kg":{"$gt":115}}}');
     await browser.shows('#detail', /Rows 4 Documents read 121 Index none.*"fields": \[ "kg" \]/);
+    await browser.shows('#list', /^Key kg farm odd text lot116 116 south 0 x/);
     await browser.settled();
     await fitsScreens('query');
     await browser.run(() => {
@@ -159,6 +178,22 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     await fitsScreens('calls');
   });
 
+  await t.test('an open form shows a failed build, keeps its input, and follows the next build', async () => {
+    await tab('New call', '#detail', /farm: string/);
+    await type('argument', 'typed', 'before');
+    const [source, manifest] = ['index.js', 'package.json'].map((name) => path.join(folder, 'contract', name));
+    const good = fs.readFileSync(source, 'utf8');
+    const settings = fs.readFileSync(manifest, 'utf8');
+    fs.writeFileSync(manifest, settings.replace('"index.js"', '"dist/index.js"').replace('"start"', '"build": "echo \'<b>wrong</b>\' && false", "start"'));
+    await browser.shows('#builds', /^Chaincode lots does not build\. Its old code still answers.*<b>wrong<\/b>/);
+    await fitsScreens('broken');
+    fs.writeFileSync(source, good.replace("text('query')", "text('selector')"));
+    fs.writeFileSync(manifest, settings);
+    await browser.shows('#list', /Count\(selector: string\)/);
+    await browser.shows('#builds', /^$/);
+    assert.equal(await browser.run(() => globalThis.document.getElementsByName('argument')[0].value), 'typed');
+  });
+
   await t.test('explore shows the ledger to the holder of its token, and cannot call', async () => {
     assert.throws(() => network.run('explore', '-c', 'none'), /none/);
     const explorer = await startExplorer(grapevine, [], network.env);
@@ -168,8 +203,8 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     assert.match(await ask(`${origin}/ledger/overview.json${search}`, { Host: 'foreign.example.com' }), /^403 /);
     assert.match(await ask(`${origin}/ledger/send.json${search}`, {}, callOf()), /^404 /);
     await browser.open(explorer.page);
-    await browser.shows('#tabs', /^Transactions Keys Query Events Blocks Chaincodes Members$/);
-    for (const [title, pattern] of [['Transactions', /Import\(part0\).*Written lot7/], ['Blocks', /0 configuration .*Data hash/], ['Events', /Created lot7/],
+    await browser.shows('#tabs', /^Overview Transactions Keys Query Events Blocks Chaincodes Members$/);
+    for (const [title, pattern] of [['Overview', /lots 13 0/], ['Transactions', /Import\(part0\).*Written lot7/], ['Blocks', /0 configuration .*Data hash/], ['Events', /Created lot7/],
       ['Keys', /lot049 .*History, newest first .*Import/], ['Chaincodes', /lots Version .*Approved by Org1MSP/], ['Members', /Org1MSP Anchor peers localhost.*Live peers localhost:\d+, height [1-9].*Orderers localhost/]]) {
       await tab(title, 'main', pattern);
       await fitsScreens(title);
@@ -179,8 +214,16 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     await browser.shows('main', /lot059 .*Documents read 1 Index farms/);
     await browser.enter('#search input', ids[3]);
     await browser.shows('#detail', /Arguments part3/);
+    assert.match(await ask(await browser.run(() => globalThis.document.querySelector('#detail [target]').href)), /^200 .*x{25000}/s);
     network.run('chaincode', 'invoke', 'lots', 'Create', 'lot8', 'east');
     await browser.shows('#list', /Create\(lot8, east\)/);
+    // This ledger seems endless, because each answer leads to the same block again.
+    await browser.run(() => {
+      const real = globalThis.fetch;
+      globalThis.fetch = async (address, options) => (address.includes('only=invalid') ? Response.json({ rows: [], next: '2', first: 0 }) : real(address, options));
+    });
+    await browser.enter('select[name=Outcome]', 'invalid');
+    await browser.shows('main', /in the blocks that were searched\. Continue . Not searched yet: the blocks 0 to 2/);
     assert.deepEqual(browser.problems, []);
     await network.stop();
     await browser.shows('#status', /Not live: cannot reach the peer/);
@@ -195,7 +238,12 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
       assert.match(await ask(`${exposed.page}/${route}.json`), /^403 .*token/);
       assert.match(await ask(`${exposed.page}/${route}.json${search}`, { Host: 'box.example.com:80' }), /^200 /);
     }
-    assert.match(await ask(`${exposed.page}/ledger/send.json`, {}, callOf()), /^403 .*token/);
+    for (const wrong of ['', '?token=', search.slice(0, -1), `${search}0`, `${search}%00`, search.replace('token', 'tokens')]) {
+      assert.match(await ask(`${exposed.page}/ledger/send.json${wrong}`, {}, callOf()), /^403 .*token/, wrong);
+      assert.match(await ask(`${exposed.page}/logspec${wrong}`, { Host: 'peer0.org1.example.com' }, '{}', 'PUT'), /^403 .*token/, wrong);
+    }
+    for (const route of ['logspec/', '/logspec', 'Logspec', 'logspe%63', 'logspec%00']) assert.match(await ask(`${exposed.page}/${route}`, {}, '{}', 'PUT'), /^40[034] /, route);
+    assert.equal(await ask(`${exposed.page}/logspec${search}`, {}, '{}', 'PUT'), '204 ');
     assert.equal(await ask(`${exposed.page}/transactions.json`), '200 null');
     await browser.open(`${exposed.page}/${search}`);
     await tab('Members', '#list', /Live peers 127.0.0.2:\d+, height [1-9]/); // With TLS, discovery needs a client certificate.

@@ -140,7 +140,29 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
     await search('car1');
     await browser.shows('#list', /Key car10 value 10 both \/ store .*car19/);
     await search('nothing');
-    await browser.shows('#list', /No block has the number 'nothing'/);
+    await browser.shows('#list', /Nothing was found for 'nothing'/);
+  });
+
+  await t.test('the overview counts by chaincode and organisation, and its bars lead to transactions', async () => {
+    await browser.open(`${network.page}/#overview`);
+    await browser.shows('#detail', /^70 transactions, 1 invalid .* store 67 1 _lifecycle 3 0 .* Org1MSP 68 1 Org2MSP 2 0/);
+    const plotted = (name) => browser.run((wanted) => [...globalThis.document.querySelectorAll('figure')].map((figure) =>
+      [...figure.querySelectorAll('a')].reduce((sum, { title }) => sum + Number(new RegExp(`${wanted}: (\\d+)`).exec(title)?.[1] ?? 0), 0)), name);
+    assert.deepEqual(await plotted('store'), [67, 1]);
+    await browser.enter('#tools select', 'organisation');
+    await browser.shows('#detail tr:has(.swatch)', /Org1MSP/);
+    assert.deepEqual(await plotted('Org2MSP'), [2, 0]);
+    await browser.click('figure.invalid a', '');
+    await browser.shows('#detail', /^store Late/);
+  });
+
+  await t.test('a definition and a configuration are readable', async () => {
+    await browser.open(`${network.page}/#transactions?chaincode=_lifecycle`);
+    assert.doesNotMatch(await browser.shows('#detail', /Chaincode store .*Policy OR\('Org1MSP.peer', ?'Org2MSP.peer'\) Collections prices .*'Org2MSP.member'/), /\\u00|0x/);
+    network.run('dev', 'user', 'add', 'alice');
+    network.run('dev', 'user', 'revoke', 'alice');
+    await browser.click('#tabs a', 'Transactions');
+    await browser.shows('#detail', /^configuration .*Signed by Org1MSP .*Admin.*revocation_list \+ /);
   });
 
   await t.test('what users wrote stays text', async () => {

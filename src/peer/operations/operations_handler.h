@@ -44,7 +44,7 @@ struct OperationsSources {
   using Respond = std::move_only_function<void(base::HttpResponse)>;
   using Route = std::function<base::Handle(const base::HttpRequest& request, Respond respond)>;
   // These answer GET and HEAD of their paths in the handler's place, for the clients that may see the page. Only
-  // development networks have them.
+  // development networks have them. A key such as "PUT /logspec" takes only that method.
   std::map<std::string, Route> routes = {};
   // If set, /version and fabric_version give this release of Fabric, and /version has `version` beside it.
   std::string fabric_release = {};

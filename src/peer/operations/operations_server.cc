@@ -76,7 +76,9 @@ Result<void> OperationsServer::Start(base::IoLoop& loop) {
 
 base::Handle OperationsServer::AnswerWhenReady(const base::HttpRequest& request, HttpServer::Respond respond) {
   const auto& routes = handler_.sources().routes;
-  if (const auto route = routes.find(request.path); route != routes.end()) {
+  auto route = routes.find(request.method + ' ' + request.path);
+  if (route == routes.end()) route = routes.find(request.path);
+  if (route != routes.end()) {
     const bool is_read = request.method == "GET" || request.method == "HEAD";
     if (IsTrusted(options_, request) && (options_.has_guarded_routes || (is_read && !IsRemote(options_, request))))
       return route->second(request, std::move(respond));

@@ -113,7 +113,10 @@ base::Handle Participation::Route(const HttpRequest& request, Respond respond) {
   path.remove_prefix(channel.size());
   const bool is_block = is_below && path.starts_with(kBlocksPath);
 
-  if (request.path == kBasePath) {
+  if (request.method != "GET" && request.headers.contains("origin")) {
+    // Only browsers send Origin. Without TLS, any page that the developer visits could otherwise change channels.
+    respond(ErrorResponse(403, "web pages may not change channels: use osnadmin"));
+  } else if (request.path == kBasePath) {
     respond({.status = 302,
              .headers = {{"Content-Type", "text/html; charset=utf-8"}, {"Location", std::string(kChannelsPath)}},
              .body = fmt::format("<a href=\"{}\">Found</a>.\n\n", kChannelsPath)});

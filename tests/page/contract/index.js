@@ -23,9 +23,9 @@ class Lots extends Contract {
   '<img src=x>'() {}
 }
 
-// TypeScript's decorators record the same.
+// TypeScript's decorators record the same. Without them, the parameters are numbered as those of Create.
 const text = (name) => ({ name, schema: { type: 'string' } });
-Reflect.defineMetadata('fabric:transactions', [{ name: 'Create', tag: ['SUBMIT'], parameters: [text('id'), text('farm')] },
+Reflect.defineMetadata('fabric:transactions', [{ name: 'Create', tag: ['SUBMIT'], parameters: [text('arg0'), text('arg1')] },
   { name: 'Count', tag: ['EVALUATE'], parameters: [text('query')] }, { name: 'Echo' }, { name: '<img src=x>' }], Lots.prototype);
 
 exports.contracts = [Lots];

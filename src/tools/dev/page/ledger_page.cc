@@ -13,7 +13,9 @@
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
 #include "dev/page/ledger_views.h"
+#include "dev/page/log_spec_guard.h"
 #include "dev/page/page_call.h"
+#include "dev/page/parameter_names.h"
 #include "node/channel_peer.h"
 #include "os/read_file.h"
 #include "services/nested_fields.h"
@@ -172,13 +174,14 @@ Result<ClientProfile> ProfileOfCaller(const DevWorld& world, const PageCall& cal
   return DevProfile(world.layout, world.plan, peer, **organization, call.user);
 }
 
-Result<json> ViewMetadata(const LedgerQuestion& question, PeerClient& peer) {
+Result<json> ViewMetadata(const std::map<std::string, std::string>& folders, const LedgerQuestion& question,
+                          PeerClient& peer) {
   const auto text = peer.Propose({.channel = question.channel,
                                   .chaincode = question.chaincode,
                                   .arguments = {"org.hyperledger.fabric:GetMetadata"},
                                   .transient = {{kUnloggedCallKey, ""}}});
   if (!text) return std::unexpected(text.error());
-  return json{{"text", *text}};
+  return json{{"text", NameParameters(*text, EntryOrEmpty(folders, question.chaincode.c_str()))}};
 }
 
 Result<json> DescribeCallInput(const CallLog& calls, const std::string& number) {
@@ -214,17 +217,19 @@ Result<json> SendPageCall(const PageCall& call, PeerClient& peer) {
 
 void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRoutes& routes) {
   const DevWorld& world = page->world;
-  const auto add = [&](const PeerView& view) {
-    routes.AddJob(view.name, [&world, page, view](const auto& request, const auto& question) -> Result<PeerJob> {
+  const auto add = [&](const char* name, auto answer) {
+    routes.AddJob(name, [&world, page, answer](const auto& request, const auto& question) -> Result<PeerJob> {
       const auto peer = ChooseBrowsedPeer(*page, request);
       if (!peer) return std::unexpected(peer.error());
       const DevNode& node = world.plan.peers[world.plan.PeerIndex(peer->name)];
       return PeerJob{DevProfile(world.layout, world.plan, node, world.plan.organization(node.msp_id), kDevAdmin),
-                     std::bind_front(view.answer, question)};
+                     std::bind_front(answer, question)};
     });
   };
-  for (const PeerView& view : kPeerViews) add(view);
-  add({"metadata", ViewMetadata});
+  for (const PeerView& view : kPeerViews) add(view.name, view.answer);
+  std::map<std::string, std::string> folders;
+  for (const DevDefinition& chaincode : world.plan.chaincodes) folders[chaincode.name] = chaincode.source;
+  add("metadata", std::bind_front(ViewMetadata, std::move(folders)));
   routes.AddImmediate("users", [&world](const HttpRequest& request) {
     return PageAnswer(DescribePageUsers(world, EntryOrEmpty(request.arguments, "channel")));
   });
@@ -252,6 +257,7 @@ void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& o
   options.limits.connection_time = PeerClient::kCallTimeout;
   const auto page = std::make_shared<const LedgerPageSources>(std::move(page_sources));
   PageRoutes routes(page->world.waiter.loop(), sources.routes, AccessOf(*page));
+  GuardLogSpec(page->world, AccessOf(*page), sources);
   routes.AddHtml("/network", view::Page(), view::PagePolicy());
   // The operations endpoint serves this route on loopback, as on any peer. It has no ledger data.
   if (!page->token.empty()) {

@@ -78,21 +78,22 @@ std::string MakePageToken() { return base::ToHex(DeviceRandomBytes(kPageTokenByt
 // Origin when a script asks across origins, and Sec-Fetch-Site also when an element does.
 base::Result<void> PageAccess::Check(const HttpRequest& request) const {
   const std::string host = EntryOrEmpty(request.headers, "host");
-  const std::string name = base::ToLower(host.substr(0, host.rfind(':')));
+  const std::size_t last = host.find_last_not_of("0123456789");
+  const std::string name = base::ToLower(last == host.rfind(':') ? host.substr(0, last) : host);
   if (!is_exposed && name != "127.0.0.1" && name != "localhost" && name != "[::1]") {
-    return Fail(ErrorCode::kDenied, "the ledger is shown only to the page at 127.0.0.1 or localhost");
+    return Fail(ErrorCode::kDenied, "this is served only under the names 127.0.0.1 and localhost");
   }
   const std::string site = EntryOrEmpty(request.headers, "sec-fetch-site");
   const std::string origin = EntryOrEmpty(request.headers, "origin");
   // A proxy may add TLS in front of an exposed server.
   const bool is_own = origin.empty() || origin == "http://" + host || (is_exposed && origin == "https://" + host);
   if (!is_own || (!site.empty() && site != "same-origin" && site != "none")) {
-    return Fail(ErrorCode::kDenied, "the ledger is not shown to pages of another origin");
+    return Fail(ErrorCode::kDenied, "this is not served to pages of another origin");
   }
   // The time of a comparison of hashes tells nothing about the token.
   if (token.empty() || crypto::Sha256(EntryOrEmpty(request.arguments, "token")) == crypto::Sha256(token)) return {};
   return Fail(ErrorCode::kDenied,
-              "the token is missing or outdated: open the whole address that the command has printed");
+              "the token is missing or outdated: use the ?token=... of the address that the command has printed");
 }
 
 PageRoutes::PageRoutes(base::Executor& executor, std::map<std::string, PageRoute>& table, PageAccess access)

@@ -9,6 +9,7 @@ interface Part<Row> {
   rows: Row[];
   next?: string;
   height?: number;
+  first?: number; // the ledger's first block
 }
 
 interface Overview {
@@ -18,6 +19,9 @@ interface Overview {
   channels: string[];
   peers: { name: string; height: number }[]; // in the chosen channel
 }
+
+/** `build` grows whenever a build has ended. `answers` tells whether a broken chaincode's old code still answers. */
+type Build = { state: 'current' | 'building' | 'broken'; build: number; message?: string; answers?: boolean };
 
 interface Block {
   number: number;
@@ -46,6 +50,9 @@ interface TransactionRow {
   eventPayload?: string;
 }
 
+type ActivityRow = Pick<TransactionRow, 'block' | 'transaction' | 'time' | 'valid' | 'chaincode'> & { mspId: string };
+type CollectionDefinition = { name: string } & Record<string, string | number | boolean | Record<string, string>>;
+
 /** A key that was read or written. */
 interface Access {
   place: string; // chaincode and collection, for the eye
@@ -60,6 +67,10 @@ interface Access {
 }
 
 interface Transaction extends TransactionRow {
+  definition?: { name: string; version: string; sequence: number; initRequired: boolean; packageId?: string; policy: string;
+    endorsementPlugin: string; validationPlugin: string; collections: CollectionDefinition[] };
+  update?: { sequence: number; signers: { mspId: string; subject: string }[]; changes: { path: string; removed: string[]; added: string[] }[];
+    note?: string; leftOut?: number };
   reasons: string[];
   endorsers: string[];
   arguments: string[];
@@ -80,6 +91,7 @@ interface KeyRow {
   key: string;
   link?: string;
   value: string;
+  fields?: Record<string, string>; // the members of a JSON object that a query has found
   version: string;
 }
 
@@ -97,6 +109,9 @@ interface Found {
   ids: string[];
   keys: (KeyRow & { chaincode: string; collection?: string })[];
   more?: boolean;
+  keysSearched: boolean;
+  notSearched: string[];
+  next?: string; // the chaincode with which the search of keys continues
 }
 
 interface Difference {

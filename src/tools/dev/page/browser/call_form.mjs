@@ -1,9 +1,40 @@
 // The view that lists a chaincode's functions, and calls one. Only a click sends a call; an address never does.
-import {button, choice, facts, indented, link, make, note, optionsOf, span, table} from './elements.mjs';
-import {calls} from './known_calls.mjs';
+import {callDetails, readCall} from './calls.mjs';
+import {button, choice, facts, indented, link, make, note, optionsOf, shortUser, span, table} from './elements.mjs';
+import {calls, updateCalls} from './known_calls.mjs';
 import {request} from './visit.mjs';
 
 let lastUser = ''; // The next form begins with this user.
+/** @type {Map<string, ContractFunction[]>} The last metadata by chaincode, which keeps the form while a build runs or has failed. */
+const declaredFunctions = new Map();
+/** @type {{visit: import('./visit.mjs').Visit, element: HTMLElement, number: number, result?: string, shown?: CallRow} | undefined} */
+let lastSent;
+
+/** Shows the form's last call again if it has changed: output and warnings may arrive after the response. */
+export async function updateOutcome(sent = lastSent) {
+  if (sent === undefined || sent.shown === calls.get(sent.number)) return;
+  sent.shown = calls.get(sent.number);
+  const known = await readCall(sent.number).catch(() => undefined);
+  if (known) sent.element.replaceChildren(...callDetails(sent.visit, known, sent.result));
+}
+
+/** @type {(visit: import('./visit.mjs').Visit, call: SentCall) => Promise<HTMLElement>} Returns the outcome. */
+async function sendCall(visit, call) {
+  await updateCalls();
+  const earlier = new Set(calls.keys());
+  /** @type {Partial<CallResult> & {error?: string}} */
+  const {result, id, block, codeName, error} = await request('send', {channel: visit.channel}, call).catch(({message}) => ({error: message}));
+  await updateCalls().catch(() => {});
+  // Only a transaction's answer has an id. If another client has made a like call meanwhile, the bare answer is shown.
+  const fitting = [...calls.values()].filter((one) => (id ? one.id === id : !earlier.has(one.number) && one.channel === visit.channel && one.chaincode === call.chaincode
+    && toBase64(one.function) === call.arguments[0] && shortUser(one.creator) === `${call.user} (${call.mspId})` && one.state === (error ? 'failed' : 'answered')));
+  const element = make('div', {}, facts([
+    ['Outcome', error ? make('pre', {className: 'bad'}, error) : id ? link(visit.address('transactions', {id}), `${codeName} in block ${block}`) : 'answered'],
+    ['Response', result && make('pre', {}, indented(result))]]));
+  lastSent = fitting.length === 1 ? {visit, element, result, number: fitting[0].number} : undefined;
+  await updateOutcome();
+  return element;
+}
 
 /** @type {(text: string) => string} */
 const toBase64 = (text) => btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));
@@ -77,13 +108,11 @@ function callForm(visit, first, parameters, users) {
       transient: Object.fromEntries(values('key').map((key, i) => [fromBase64(key) ?? atob(key), values('value')[i]])),
       endorsers: atob(values('endorsers')[0]).match(/[^\s,]+/g) ?? []}).catch((error) => make('pre', {className: 'bad'}, error.message)));
     form.disabled = false;
-    outcome.scrollIntoView({block: 'nearest'});
+    (outcome.querySelector('dd:nth-of-type(2)') ?? outcome).scrollIntoView({block: 'nearest'});
   };
-  const send = async (/** @type {SentCall} */ call) => {
+  const send = (/** @type {SentCall} */ call) => {
     first.submit = call.submit;
-    const {result, id, block, codeName} = /** @type {CallResult} */ (await request('send', {channel: visit.channel}, call));
-    return facts([['Outcome', id ? span(codeName === 'VALID' ? '' : 'bad', `${codeName} in `, link(visit.address('transactions', {id}), `block ${block}`)) : 'evaluated; nothing was stored'],
-      ['Response', result ? make('pre', {}, indented(result)) : 'empty']]);
+    return sendCall(visit, call);
   };
   const copy = async (/** @type {SentCall} */ call) => {
     const command = commandOf(visit.channel, call);
@@ -105,8 +134,15 @@ export async function showCallForm(visit) {
   visit.fill('tools', chaincodes, () => [choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('call', {chaincode: value}))]);
   if (chaincode === '') throw new Error('This channel has no chaincode.');
   const {users, peers} = /** @type {Users} */ (await visit.ask('users', {}));
-  // A peer that is unavailable is asked again at the next poll.
-  const declared = await visit.ask('metadata', {chaincode}).then(functionsOf).catch((error) => (error.cause === 503 ? Promise.reject(error) : undefined));
+  // The metadata would wait for a build. A peer that is unavailable is asked again at the next poll.
+  const state = visit.builds[chaincode]?.state ?? 'current';
+  const kept = declaredFunctions.get(chaincode);
+  if (state === 'building' && !kept) throw new Error(`Waiting for the build of ${chaincode}\u2026`);
+  const declared = state !== 'current' && kept ? kept : await visit.ask('metadata', {chaincode}).then(functionsOf).catch((error) => {
+    visit.hasError = error.cause === 503 && state === 'current';
+    return visit.hasError && !kept ? Promise.reject(error) : kept;
+  });
+  if (declared) declaredFunctions.set(chaincode, declared);
   const called = [...calls.values()].filter((call) => call.chaincode === chaincode && call.state !== 'failed');
   const functions = declared ?? [...new Map(called.map((call) => [call.function, {name: call.function, parameters: call.arguments.map((_, i) => `argument ${i + 1}`), evaluates: call.kind === 'query'}])).values()];
   const past = calls.get(Number(visit.query.repeat));
@@ -123,5 +159,5 @@ export async function showCallForm(visit) {
   // Transient data goes to the same organisations as before.
   const endorsers = past && Object.keys(input.transient).length > 0 ? [...new Set(past.peers.map((peer) => peers[peer]))] : [];
   const submit = past ? past.kind !== 'query' && past.state !== 'answered' : !chosen?.evaluates;
-  visit.fill('detail', [input, names], () => callForm(visit, {...input, chaincode, user, mspId: '', endorsers, submit}, chosen?.parameters ?? [], names));
+  visit.fill('detail', [input, names, declared && chosen?.parameters], () => callForm(visit, {...input, chaincode, user, mspId: '', endorsers, submit}, chosen?.parameters ?? [], names));
 }

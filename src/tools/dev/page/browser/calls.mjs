@@ -1,6 +1,6 @@
 // The view of the calls that chaincodes have had since the network started, in all channels.
 import {accessText, callText} from './chain.mjs';
-import {choice, code, counted, facts, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
+import {choice, code, counted, facts, indented, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {calls, findingFacts} from './known_calls.mjs';
 import {indexText} from './query.mjs';
 import {PAGE_ROWS, request} from './visit.mjs';
@@ -20,27 +20,36 @@ const callColumns = [
   {title: 'Call', className: 'grow', cell: (call) => span('', callText(call, call.arguments.join(', ')),
     call.error && make('div', {className: 'bad'}, call.panic ?? call.error), call.warnings?.[0] && make('div', {className: 'warning'}, call.warnings[0]))},
   {title: 'User', className: 'wide', cell: (call) => shortUser(call.creator)},
-  {title: 'Kind', cell: (call) => call.kind},
+  {title: 'Kind', className: 'wide', cell: (call) => call.kind},
   {title: 'Outcome', cell: stateText},
 ];
 
+/** @type {(number: number) => Promise<[Call, Transaction | undefined]>} The transaction has the reasons of an invalid call. */
+export async function readCall(number) {
+  /** @type {Call | null} */
+  const call = await request('call', {number});
+  if (call === null) throw new Error(`call ${number} is not kept: the network has only the newest calls since its start`);
+  return [call, call.state === 'invalid' ? await request('transaction', {channel: call.channel, id: call.id}).catch(() => undefined) : undefined];
+}
+
 /**
  * @param {import('./visit.mjs').Visit} visit
- * @param {Call} call
- * @param {Transaction | undefined} transaction has the reasons of an invalid call
+ * @param {[Call, Transaction | undefined]} known
+ * @param {string} [result] is the whole response, which only the form has. It is shown first.
  */
-function callDetails(visit, call, transaction) {
+export function callDetails(visit, [call, transaction], result) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, call.chaincode);
   return [make('h2', {}, callText(call)), facts([
     ['Outcome', stateText(call), call.error, call.panic && span('bad', call.panic), ...(transaction?.reasons.slice(1) ?? [])],
     ...findingFacts(call),
+    ['Response', result && make('pre', {}, indented(result))],
     ['Arguments', ...call.arguments.map((argument) => code(argument || '""'))],
     ['Transient data', ...(call.transient ?? []).map(code)],
     ['Again', !call.detailsDropped && link(visit.address('call', {channel: call.channel, chaincode: call.chaincode, repeat: call.number}), 'Repeat, or copy as a command')],
     ['Rich queries', ...(call.queries ?? []).map((plan) => `${counted(plan.documentsRead, 'document')} read; index: ${indexText(plan)}`)],
     ['Read', ...(call.reads ?? []).map(access)],
     [call.state === 'valid' ? 'Written' : ['endorsed', 'submitted'].includes(call.state) ? 'To be written' : 'Not written', ...(call.writes ?? []).map(access)],
-    ['Response', call.response && code(call.response)],
+    ['Response', !result && call.response && code(call.response)],
     ['Event', call.event && code(call.event)],
     // The network has escaped the colours and the tabs.
     ['Output', call.output && make('pre', {}, call.output.replace(/\\u001b\[[\d;]*m/g, '').replace(/^\\t/gm, '  '))],
@@ -84,11 +93,7 @@ export async function showCalls(visit) {
   visit.fill('pages', next, () => visit.pageLinks('from', next, ['Newest', 'Older'], {call: undefined}));
   if (number === undefined) return visit.fill('detail', null, () => []);
   await visit.attempt('detail', async () => {
-    /** @type {Call | null} */
-    const call = await request('call', {number});
-    if (call === null) throw new Error(`call ${named ?? number} is not kept: the network has only the newest calls since its start`);
-    /** @type {Transaction | undefined} */
-    const transaction = call.state === 'invalid' ? await request('transaction', {channel: call.channel, id: call.id}).catch(() => undefined) : undefined;
-    visit.fill('detail', [call, transaction], () => callDetails(visit, call, transaction));
+    const known = await readCall(number);
+    visit.fill('detail', known, () => callDetails(visit, known));
   });
 }

@@ -1,10 +1,12 @@
 // The views of transactions, events and blocks.
 import {choice, code, count, counted, facts, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {callOf, findingFacts} from './known_calls.mjs';
+import {configurationChanges, systemFacts} from './system_transactions.mjs';
+import {PAGE_ROWS, routeAddress} from './visit.mjs';
 
 /** @typedef {import('./visit.mjs').Visit} Visit */
 
-/** @type {(row: TransactionRow) => string} */
+/** @type {(row: {block: number, transaction: number}) => string} */
 export const placeOf = (row) => `${row.block}.${row.transaction}`;
 
 /**
@@ -49,12 +51,15 @@ const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad', row.co
 function transactionDetails(visit, transaction) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, transaction.chaincode);
   const call = callOf(transaction);
+  /** @type {[string, ...HTMLElement[]][]} */
+  const accesses = [['Read', ...transaction.reads.map(access)], [transaction.valid ? 'Written' : 'Not written', ...transaction.writes.map(access)]];
+  const whole = routeAddress('whole', {channel: visit.channel, peer: visit.query.peer, from: placeOf(transaction)});
   return [make('h2', {}, callText(transaction)), facts([
     ['Outcome', outcomeText(transaction), ...transaction.reasons],
     ...findingFacts(call),
+    ...systemFacts(transaction),
     ['Arguments', ...transaction.arguments.map((argument) => code(argument || '""'))],
-    ['Read', ...transaction.reads.map(access)],
-    [transaction.valid ? 'Written' : 'Not written', ...transaction.writes.map(access)],
+    ...(transaction.definition ? [] : accesses),
     ['Response', transaction.response && code(transaction.response)],
     [transaction.valid ? 'Event' : 'Event, not sent', transaction.event && code(transaction.event)],
     ['Left out', transaction.leftOut !== undefined && counted(transaction.leftOut, 'more row')],
@@ -64,13 +69,14 @@ function transactionDetails(visit, transaction) {
     ['Place', span('', link(visit.address('blocks', {block: transaction.block}), `block ${transaction.block}`), `, transaction ${transaction.transaction}`)],
     ['Call', call && link(visit.address('calls', {from: call.number, call: call.number}), 'with the values that it read')],
     ['Id', transaction.id && code(transaction.id)],
-  ])];
+    ['JSON', make('a', {href: whole, target: '_blank'}, 'Open the whole transaction')],
+  ]), ...configurationChanges(transaction), transaction.definition && make('details', {}, make('summary', {}, 'Reads and writes'), facts(accesses))];
 }
 
 /** @type {import('./elements.mjs').Column<TransactionRow>[]} */
 const transactionColumns = [
   {title: 'Block', className: 'number', cell: (row) => count(row.block)},
-  {title: 'Call', className: 'grow', cell: (row) => callText(row, row.chaincode === '_lifecycle' ? '' : row.summary)},
+  {title: 'Call', className: 'grow', cell: (row) => callText(row, row.summary)},
   {title: 'Submitted by', className: 'wide', cell: (row) => shortUser(row.creator)},
   {title: 'Outcome', cell: outcomeText},
 ];
@@ -88,7 +94,7 @@ const eventColumns = [
  * @param {Visit} visit
  */
 export async function showTransactions(visit) {
-  const {from, chaincode = '', only = '', id, at} = visit.query;
+  const {from, chaincode = '', only = '', writes, id, at} = visit.query;
   const isEvents = visit.view === 'events';
   const unchosen = {id: undefined, at: undefined};
   const isNamed = id !== undefined || at !== undefined;
@@ -103,19 +109,24 @@ export async function showTransactions(visit) {
     const filtered = (/** @type {Query} */ changes) => visit.with({...unchosen, from: undefined, ...changes});
     visit.fill('tools', chaincodes, () => [
       choice('Chaincode', [['', 'all'], ...optionsOf(chaincodes)], chaincode, (value) => filtered({chaincode: value})),
-      !isEvents && choice('Outcome', [['', 'any'], ['invalid', 'invalid']], only, (value) => filtered({only: value}))]);
+      !isEvents && choice('Outcome', [['', 'any'], ['invalid', 'invalid']], only, (value) => filtered({only: value})),
+      writes && span('', 'Writes ', keyText(writes), ' ', link(filtered({writes: undefined}), 'Clear'))]);
   };
   /** @type {(part: Part<TransactionRow>, isComplete: boolean) => void} */
-  const showList = ({rows, next}, isComplete) => {
+  const showList = ({rows, next, first = 0}, isComplete) => {
+    const isPaused = next !== undefined && rows.length < PAGE_ROWS;
+    const isWhole = next === undefined && from === undefined && first === 0;
     const chosen = isNamed ? rows.find((row) => (id === undefined ? placeOf(row) === at : naming(row).id === id)) : rows[0];
     visit.fill('list', [rows, isComplete], () => [
       rows.length > 0 && table(isEvents ? eventColumns : transactionColumns, rows, (row) => visit.with(naming(row)), chosen),
-      rows.length === 0 && isComplete && note(isEvents ? 'No valid transaction has set an event.' : 'There is no such transaction.')]);
-    visit.fill('pages', [next, isComplete], () => (isComplete ? visit.pageLinks('from', next, ['Newest', 'Older'], unchosen)
+      rows.length === 0 && isComplete && note(isEvents ? 'No valid transaction has set an event' : 'There is no such transaction', isWhole ? '.' : ' in the blocks that were searched.')]);
+    visit.fill('pages', [next, isComplete], () => (isComplete ? [...visit.pageLinks('from', next, ['Newest', isPaused ? 'Continue' : 'Older'], unchosen),
+      isPaused && span('warning', `Not searched yet: the blocks ${count(first)} to ${count(Number.parseInt(next, 10))}.`),
+      next === undefined && first > 0 && span('muted', `Not searched: the blocks before ${count(first)}, which a snapshot has replaced.`)]
       : [span('muted', `Searching, at block ${count(Number.parseInt(next ?? '0', 10))}\u2026`)]));
     if (!isNamed && rows.length === 0) visit.fill('detail', null, () => []);
   };
-  const query = {from, chaincode, only: isEvents ? 'events' : only};
+  const query = {from, chaincode, key: writes, only: isEvents ? 'events' : only};
   const [{rows}] = await Promise.all([visit.list('transactions', query, showList, placeOf), showTools(), isNamed && showDetails({id, from: at})]);
   if (!isNamed && rows.length > 0) await showDetails({from: placeOf(rows[0])});
 }

@@ -41,7 +41,7 @@ export const counted = (number, noun) => `${count(number)} ${noun}${number === 1
 
 /**
  * Returns the local time, with the date unless it is today's.
- * @param {string} time
+ * @param {string | number} time
  */
 export function timeText(time) {
   const date = new Date(time);
@@ -136,9 +136,9 @@ export function facts(entries) {
  */
 export function choice(name, options, chosen, addressOf) {
   const all = options.some(([value]) => value === chosen) ? options : [...options, [chosen, chosen]];
-  const select = make('select', {name}, ...all.map(([value, text]) => make('option', {value, selected: value === chosen}, text)));
+  const select = make('select', {name, ariaLabel: name}, ...all.map(([value, text]) => make('option', {value, selected: value === chosen}, text)));
   select.onchange = () => { location.hash = addressOf(select.value); };
-  return make('label', {}, `${name} `, select);
+  return make('label', {}, span('', `${name} `), select);
 }
 
 /** @type {(names: string[]) => [string, string][]} */

@@ -52,7 +52,7 @@ function keyTools(visit, {chaincodes, chaincode, collections}) {
 }
 
 /** @type {import('./elements.mjs').Column<KeyRow>[]} */
-export const keyColumns = [
+const keyColumns = [
   {title: 'Key', className: 'half', cell: (row) => keyText(row.key)},
   {title: 'Value', className: 'grow', cell: (row) => code(row.value)},
   {title: 'Block', className: 'number', cell: (row) => count(Number.parseInt(row.version, 10))},
@@ -77,7 +77,7 @@ export async function showKeys(visit) {
     const chosen = key === undefined ? rows[0] : rows.find((row) => row.link === key);
     visit.fill('list', [rows, isComplete], () => [
       rows.length > 0 && table(keyColumns, rows, (row) => row.link && visit.with({chaincode, key: row.link, changes: undefined}), chosen),
-      rows.length === 0 && isComplete && note(text === undefined ? 'There are no keys.' : `No key contains '${text}'.`)]);
+      rows.length === 0 && isComplete && note((part.next ?? start) !== undefined ? 'No key was found in the part that was searched.' : text === undefined ? 'There are no keys.' : `No key contains '${text}'.`)]);
     visit.fill('pages', [part.next, isComplete], () => (!isComplete ? [span('muted', 'Searching\u2026')] : [
       ...visit.pageLinks('start', part.next, ['First', 'Next'], {chaincode, key: undefined, changes: undefined}),
       collection !== undefined && (part.next ?? start) !== undefined && span('muted', 'Private keys are divided into pages by their hashes.')]));
@@ -99,9 +99,9 @@ export async function showKeys(visit) {
  * @returns {Hit[]}
  */
 function hitsOf(visit, channel, {block, ids, keys}) {
-  const blocks = block === undefined || channel !== visit.channel ? [] : [block];
+  const blocks = block === undefined || (channel !== visit.channel && block === Number(visit.query.text)) ? [] : [block]; // A hash counts in any channel.
   return [
-    ...blocks.map((number) => ({kind: 'Block', what: String(number), where: channel, address: visit.address('blocks', {from: number, block: number})})),
+    ...blocks.map((number) => ({kind: 'Block', what: String(number), where: channel, address: visit.address('blocks', {channel, from: number, block: number})})),
     ...ids.map((id) => ({kind: 'Transaction', what: code(id), where: channel, address: visit.address('transactions', {channel, id})})),
     ...keys.map(({key, link: typed, value, chaincode, collection}) => ({kind: 'Key', what: keyText(key), value,
       where: [channel, chaincode, collection].filter(Boolean).join(' / '),
@@ -121,24 +121,32 @@ const hitColumns = [
  * @param {import('./visit.mjs').Visit} visit
  */
 export async function showSearch(visit) {
-  const {text = ''} = visit.query;
+  const {text = '', chaincode} = visit.query;
   for (const region of /** @type {const} */ (['tools', 'detail'])) visit.fill(region, null, () => []);
   /** @type {Hit[]} */
   const hits = [];
-  let hasMore = false;
+  /** @type {(Found & {channel: string})[]} */
+  const answers = [];
   let unlisted = text.length < MIN_ID_CHARACTERS ? [] : [...calls.values()].filter(({id}) => id.startsWith(text.toLowerCase()));
-  for (const channel of new Set([visit.channel, ...(visit.overview.explorer ? [] : visit.overview.channels)])) {
+  for (const channel of new Set([visit.channel, ...(visit.overview.explorer || chaincode ? [] : visit.overview.channels)])) {
     /** @type {Found} */
-    const found = await visit.ask('search', channel === visit.channel ? {text, only: visit.hasState ? '' : 'chain'} : {text, channel, peer: undefined});
+    const found = await visit.ask('search', channel === visit.channel ? {text, chaincode} : {text, channel, peer: undefined});
     if (visit.isOver) return;
     hits.push(...hitsOf(visit, channel, found));
-    hasMore ||= found.more === true;
+    answers.push({...found, channel});
     unlisted = unlisted.filter(({id, block}) => block === undefined || !found.ids.includes(id));
   }
   hits.push(...unlisted.map(({id, channel, number, state}) =>
     ({kind: 'Call', what: code(id), value: state, where: channel, address: visit.address('calls', {from: number, call: number})})));
-  if (hits.length === 1 && hits[0].address !== undefined) return location.replace(hits[0].address);
+  const isFinished = answers.every(({next}) => next === undefined);
+  const coversKeys = isFinished && !chaincode && answers.every(({keysSearched}) => keysSearched);
+  const notSearched = [...new Set(answers.flatMap((found) => found.notSearched))].join('; ');
+  if (isFinished && hits.length === 1 && hits[0].address !== undefined) return location.replace(hits[0].address);
   visit.fill('list', hits.map((hit) => [hit.address, hit.value]), () => [hits.length > 0 ? table(hitColumns, hits, (hit) => hit.address)
-    : note(`No block has the number '${text}', and no key or transaction id begins so.${visit.overview.explorer ? ' Ids must be whole here.' : ''}`)]);
-  visit.fill('pages', hasMore, () => [hasMore && span('muted', 'There are more keys.'), visit.hasState && link(visit.address('keys', {text}), `Keys that contain '${text}' \u203a`)]);
+    : note(`Nothing was found for '${text}'${coversKeys && !notSearched ? '' : ' in what was searched'}.`),
+  notSearched && note(`Not searched: ${notSearched}.`),
+  !coversKeys && note(link(visit.address('transactions', {writes: text}), `Search the blocks for writes of the key '${text}' \u203a`))]);
+  visit.fill('pages', answers, () => [answers.some(({more}) => more) && span('muted', 'There are more keys.'),
+    ...answers.map(({channel, next}) => next && link(visit.address('search', {channel, text, chaincode: next}), `Continue with chaincode ${next} \u203a`)),
+    visit.hasState && link(visit.address('keys', {text}), `Keys that contain '${text}' \u203a`)]);
 }

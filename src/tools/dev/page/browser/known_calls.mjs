@@ -10,8 +10,10 @@ let callsCursor = '';
 
 /** Fetches the calls that are new or have changed, and returns a text that differs after each change. */
 export async function updateCalls() {
+  const since = callsCursor;
   /** @type {CallChanges} */
-  const changes = await request('calls', {since: callsCursor});
+  const changes = await request('calls', {since});
+  if (since !== callsCursor) return updateCalls(); // The form and the poll have asked at once, so this answer may be the older one.
   callsCursor = changes.next;
   for (const [number, {notable}] of calls) if (changes.reset || number < (notable ? changes.firstNotable : changes.first)) calls.delete(number);
   for (const call of changes.calls) calls.set(call.number, call);

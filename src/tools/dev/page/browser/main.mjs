@@ -1,5 +1,6 @@
 // Shows what the address names, and shows it again when the network has changed. The address is #VIEW?ARGUMENTS.
-import {showCallForm} from './call_form.mjs';
+import {showActivity} from './activity.mjs';
+import {showCallForm, updateOutcome} from './call_form.mjs';
 import {hasFailed, showCalls} from './calls.mjs';
 import {showBlocks, showTransactions} from './chain.mjs';
 import {showDefinitions, showMembers} from './channel.mjs';
@@ -15,6 +16,7 @@ const MEMBERS_INTERVAL = 5000; // Peers come and go without a block.
 
 /** @type {Map<string, {title: string, show: (visit: Visit) => Promise<void>, needs?: 'dev' | 'state', ignoresBlocks?: boolean}>} */
 const views = new Map([
+  ['overview', {title: 'Overview', show: showActivity}],
   ['calls', {title: 'Calls', show: showCalls, needs: 'dev'}],
   ['call', {title: 'New call', show: showCallForm, needs: 'dev', ignoresBlocks: true}],
   ['transactions', {title: 'Transactions', show: showTransactions}],
@@ -48,6 +50,19 @@ function readAddress() {
   return {view, query: Object.fromEntries([...new URLSearchParams(query)].filter(([, value]) => value !== ''))};
 }
 
+/** @type {(visit: Visit) => Promise<string>} Chooses the view for an address that names none. */
+async function firstView(visit) {
+  if (visit.overview.explorer) return 'blocks';
+  if (calls.size > 0) return 'calls';
+  const {rows} = /** @type {Part<TransactionRow>} */ (await visit.ask('transactions', {}).catch(() => ({rows: []})));
+  const chaincodes = new Set(rows.flatMap(({chaincode}) => chaincode ?? []));
+  return chaincodes.size === 1 && chaincodes.has('_lifecycle') ? 'call' : 'overview';
+}
+
+/** @type {(entry: [string, Build]) => HTMLElement | false} */
+const brokenBuildText = ([name, {state, message, answers}]) => state === 'broken' && make('details', {open: true},
+  make('summary', {}, span('bad', `Chaincode ${name} does not build. `), answers ? 'Its old code still answers.' : 'Its calls fail.'), make('pre', {}, message));
+
 /** @param {Visit} visit */
 function showHead(visit) {
   const {view, channel, query, overview: {channels, peers}} = visit;
@@ -64,7 +79,11 @@ function showHead(visit) {
     choice('Channel', optionsOf(channels), channel, (value) => visit.address(view === 'calls' || view === 'search' ? 'transactions' : view, {channel: value})),
     peers.length > 1 && choice('Peer', optionsOf(peers.map(({name}) => name)), peer.name, (value) => visit.with({peer: value}))]);
   fillRegion('refusals', refusals, () => refusals.map((line) => make('p', {}, span('bad', 'Fabric would refuse '), line)));
-  fillRegion('status', peer?.height ?? null, () => [visit.overview.explorer && `${peer.name} \u00b7 read-only \u00b7 `, peer && `Live \u00b7 height ${count(peer.height)}`]);
+  const builds = Object.entries(visit.builds);
+  fillRegion('builds', builds, () => builds.map(brokenBuildText));
+  const building = builds.filter(([, {state}]) => state === 'building').map(([name]) => name).join(', ');
+  fillRegion('status', [peer?.height, building], () => (building ? [span('warning', `Building ${building}\u2026`)]
+    : [span('wide', visit.overview.explorer && `${peer.name} \u00b7 read-only \u00b7 `, peer && 'Live \u00b7 '), peer && `height ${count(peer.height)}`]));
 }
 
 /**
@@ -80,13 +99,18 @@ async function refresh(isNavigation) {
   const callsState = !overview.explorer && await updateCalls();
   const visit = new Visit(view, query, overview);
   if (overview.explorer && !offers.has(visit.channel)) offers.set(visit.channel, await offersState(visit));
-  if (navigation !== navigations) return;
+  if (!overview.explorer) visit.builds = await request('builds', {});
   visit.hasState = offers.get(visit.channel) ?? true;
-  if (!isOffered(visit, view)) visit.view = overview.explorer ? 'blocks' : calls.size > 0 ? 'calls' : 'transactions';
+  if (!isOffered(visit, view)) visit.view = await firstView(visit);
+  if (navigation !== navigations) return;
+  // The address keeps the choice, so that the first call does not take the form away.
+  if (visit.view !== view) history.replaceState(null, '', visit.with({}));
   showHead(visit);
+  if (isNavigation) document.querySelector('#tabs [aria-current]')?.scrollIntoView({block: 'nearest', inline: 'center'});
+  if (visit.view === 'call') void updateOutcome();
   panels.dataset.view = visit.view;
   const period = visit.view === 'members' && Math.floor(performance.now() / MEMBERS_INTERVAL);
-  const data = JSON.stringify(views.get(visit.view)?.ignoresBlocks ? [overview.generation, period] : [visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
+  const data = JSON.stringify(views.get(visit.view)?.ignoresBlocks ? [overview.generation, period, visit.view === 'call' && visit.builds] : [visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
   if (current && !current.isOver && !current.hasError && data === currentData) return;
   currentData = data;
   if (current) current.isOver = true;

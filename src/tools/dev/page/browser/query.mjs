@@ -1,9 +1,21 @@
 // The view that runs a rich query, and shows how the peer has answered it.
-import {button, choice, code, count, facts, indented, make, note, optionsOf, span, table} from './elements.mjs';
-import {keyColumns} from './keys.mjs';
+import {button, choice, code, count, facts, indented, keyText, make, note, optionsOf, span, table} from './elements.mjs';
 import {PAGE_ROWS} from './visit.mjs';
 
 const MAX_DOCUMENTS = 100_000; // Beyond these, a scan continues only on request.
+const MAX_FIELD_COLUMNS = 20;
+
+/** @type {(rows: KeyRow[], query: string) => import('./elements.mjs').Column<KeyRow>[]} The fields that the query names come first. */
+function resultColumns(rows, query) {
+  const documents = new Map(rows.map((row) => [row, new Map(Object.entries(row.fields ?? {}))]));
+  const rank = (/** @type {string} */ name) => Number(query.includes(`"${name}"`) || query.includes(`"${name}.`));
+  const names = [...new Set([...documents.values()].flatMap((members) => [...members.keys()]))].sort((a, b) => rank(b) - rank(a));
+  /** @type {(title: string, textOf: (row: KeyRow) => string | undefined) => import('./elements.mjs').Column<KeyRow>} */
+  const column = (title, textOf) => ({title, className: 'field', cell: (row) => make('code', {title: textOf(row) ?? ''}, textOf(row))});
+  const isPartial = names.length > MAX_FIELD_COLUMNS || [...documents.values()].some(({size}) => size === 0);
+  return [{title: 'Key', className: 'field', cell: (row) => keyText(row.key)},
+    ...names.slice(0, MAX_FIELD_COLUMNS).map((name) => column(name, (row) => documents.get(row)?.get(name))), ...(isPartial ? [column('Whole value', (row) => row.value)] : [])];
+}
 
 /** @type {(plan: QueryPlan) => string} */
 export const indexText = ({index = 'none', scan}) => (scan ? `${index}; the query scans all documents` : index);
@@ -22,7 +34,7 @@ export async function showQuery(visit) {
   visit.fill('tools', chaincodes, () => [editor, choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('query', {chaincode: value, query: editor.value})),
     button('Run', () => { location.hash = visit.address('query', {chaincode, query: editor.value, run: (Number(run) || 0) + 1}); }, 'primary')]);
   visit.fill('detail', null, () => []);
-  visit.fill('list', null, () => [query === undefined && note('Enter a query such as ', code('{"selector": {"owner": "Tom"}}'))]);
+  visit.fill('list', null, () => [query === undefined && note('Enter a query such as ', code('{"selector": {"owner": "Org1MSP/alice"}}'))]);
   let isRunning = query !== undefined;
   visit.fill('pages', true, () => [isRunning && button('Cancel', () => { isRunning = false; })]);
   /** @type {QueryPart} */
@@ -37,7 +49,7 @@ export async function showQuery(visit) {
     found = {...part, entries: [...found.entries, ...part.entries], documentsRead: found.documentsRead + part.documentsRead};
     isRunning &&= found.bookmark !== undefined && found.entries.length < PAGE_ROWS && found.documentsRead < MAX_DOCUMENTS;
     visit.fill('list', found, () => [found.entries.length === 0 ? note(`No document matches${found.bookmark ? ' so far' : ''}.`)
-      : table(keyColumns.slice(0, 2), found.entries, (row) => row.link && visit.address('keys', {chaincode, key: row.link}))]);
+      : table(resultColumns(found.entries, query ?? ''), found.entries, (row) => row.link && visit.address('keys', {chaincode, key: row.link}))]);
     visit.fill('detail', found, () => [make('h2', {}, 'Plan'), planFacts(found)]);
   }
   visit.fill('pages', false, () => visit.pageLinks('bookmark', found.bookmark, ['First', 'Continue']));

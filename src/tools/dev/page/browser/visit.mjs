@@ -3,12 +3,16 @@ import {byId, link, make} from './elements.mjs';
 
 export const PAGE_ROWS = 50;
 const ANSWER_TIMEOUT = 8000; // milliseconds
+const MAX_SCAN_REQUESTS = {dev: 200, explorer: 10}; // Beyond these, a list continues only on request.
 
 /** @param {Query} query */
 function encode(query) {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '');
   return new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
 }
+
+/** @type {(route: string, query: Query) => string} */
+export const routeAddress = (route, query) => `ledger/${route}.json?${encode({...query, token: new URLSearchParams(location.search).get('token') ?? ''})}`;
 
 /**
  * Asks a route below /ledger/. The error has the network's explanation.
@@ -19,9 +23,8 @@ function encode(query) {
  * @returns {Promise<Answer>}
  */
 export async function request(route, query, call) {
-  const token = new URLSearchParams(location.search).get('token') ?? '';
   const options = call ? {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(call)} : {signal: AbortSignal.timeout(ANSWER_TIMEOUT)};
-  const response = await fetch(`ledger/${route}.json?${encode({...query, token})}`, options).catch(() => undefined);
+  const response = await fetch(routeAddress(route, query), options).catch(() => undefined);
   if (response === undefined) throw new Error(`the network does not answer${call?.submit ? '; the transaction may still be committed' : ''}`);
   if (response.status === 413 || response.status === 414) throw new Error('the request is too large for the web UI: use the command line');
   if (response.ok) return response.json();
@@ -60,6 +63,8 @@ export class Visit {
   hasError = false;
   /** The peer offers keys and queries to this user. */
   hasState = true;
+  /** @type {Record<string, Build>} The states of the chaincodes that `dev` builds. */
+  builds = {};
 
   /**
    * @param {string} view
@@ -98,7 +103,8 @@ export class Visit {
    * @returns {Promise<Answer>}
    */
   ask(route, query) {
-    return request(route, {channel: this.channel, peer: this.query.peer, ...query});
+    const height = this.overview.explorer ? this.overview.peers[0]?.height : undefined; // It saves a round trip to the peer.
+    return request(route, {channel: this.channel, peer: this.query.peer, height, ...query});
   }
 
   /**
@@ -128,30 +134,33 @@ export class Visit {
 
   /**
    * Reads a page of a list. Each request examines a bounded part of the ledger, so a filter may need many of them, and
-   * `show` gets what has been found so far. Transactions that were examined before are not examined again.
+   * `show` gets what has been found so far. Transactions that were examined before are not examined again. A short
+   * page that has `next` has reached the bound of a scan.
    * @template Row
-   * @param {'blocks' | 'transactions' | 'keys'} route
+   * @param {'blocks' | 'transactions' | 'activity' | 'keys'} route
    * @param {Query} query
    * @param {(part: Part<Row>, isComplete: boolean) => void} show
    * @param {(row: Row) => string} [placeOf] is given for a list whose rows never change
+   * @param {number} [wanted] is the number of rows in a page
    * @returns {Promise<Part<Row>>}
    */
-  async list(route, query, show, placeOf) {
+  async list(route, query, show, placeOf, wanted = PAGE_ROWS) {
     const {generation, stamp} = this.overview;
-    const name = JSON.stringify([generation, this.channel, this.query.peer, route, query]);
+    const name = JSON.stringify([generation, this.channel, this.query.peer, route, query, wanted]);
     const known = lastList?.name === name ? /** @type {Part<Row>} */ (lastList.part) : undefined;
     let part = lastList?.stamp === stamp ? known : undefined;
     if (part === undefined) {
       const since = placeOf && known?.height;
       part = /** @type {Part<Row>} */ (await this.ask(route, {...query, since}));
-      while (part.next !== undefined && part.rows.length < PAGE_ROWS && !this.isOver) {
+      let requests = MAX_SCAN_REQUESTS[this.overview.explorer ? 'explorer' : 'dev'];
+      while (--requests > 0 && part.next !== undefined && part.rows.length < wanted && !this.isOver) {
         if (known === undefined) show(part, false);
         /** @type {Part<Row>} */
         const more = await this.ask(route, {...query, since, [route === 'keys' ? 'start' : 'from']: part.next});
         part = {...part, rows: [...part.rows, ...more.rows], next: more.next};
       }
       if (since !== undefined && known && part.next === undefined) part = {...part, rows: [...part.rows, ...known.rows], next: known.next};
-      if (placeOf && part.rows.length > PAGE_ROWS) part = {...part, rows: part.rows.slice(0, PAGE_ROWS), next: placeOf(part.rows[PAGE_ROWS])};
+      if (placeOf && part.rows.length > wanted) part = {...part, rows: part.rows.slice(0, wanted), next: placeOf(part.rows[wanted])};
       if (!this.isOver) lastList = {name, stamp, part};
     }
     show(part, true);

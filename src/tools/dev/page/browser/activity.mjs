@@ -1,0 +1,76 @@
+// The view Overview, which plots the newest transactions over time, by chaincode or organisation.
+import {placeOf} from './chain.mjs';
+import {choice, count, counted, link, make, note, span, table, timeText} from './elements.mjs';
+
+const PLOTTED_TRANSACTIONS = 1000;
+const BARS = 30;
+const COLOURS = 6; // style.css has so many. Further groups are grey.
+const BAR_SECONDS = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21_600, 43_200];
+const UNIT_SECONDS = {day: 86_400, hour: 3600, minute: 60, second: 1};
+
+/** @typedef {{name: string, colour: string, rows: ActivityRow[]}} Group */
+
+/** @type {(row: ActivityRow) => number} */
+const secondsOf = (row) => Date.parse(row.time) / 1000;
+/** @type {(row: ActivityRow) => boolean} */
+const isInvalid = (row) => !row.valid;
+
+/** @type {(rows: ActivityRow[], by: string) => Group[]} The largest groups get colours, in the order of their names. */
+function groupsOf(rows, by) {
+  const names = rows.map((row) => (by === 'chaincode' ? row.chaincode : row.mspId) || 'unknown');
+  const groups = [...new Set(names)].map((name) => ({name, rows: rows.filter((_, i) => names[i] === name)})).sort((a, b) => b.rows.length - a.rows.length);
+  const coloured = groups.map(({name}) => name).filter((name) => name !== '_lifecycle').slice(0, COLOURS).sort();
+  return groups.map((group) => ({...group, colour: `colour${coloured.indexOf(group.name) + 1}`}));
+}
+
+/**
+ * Plots the groups' rows that pass a filter as stacked bars. The time axis covers all rows, so that two plots line up.
+ * @type {(visit: import('./visit.mjs').Visit, groups: Group[], only: '' | 'invalid') => HTMLElement}
+ */
+function plot(visit, groups, only) {
+  const times = groups.flatMap(({rows}) => rows.map(secondsOf)).filter(Number.isFinite);
+  const least = (Math.max(...times) - Math.min(...times)) / (BARS - 1);
+  const step = BAR_SECONDS.find((seconds) => seconds >= least) ?? Math.ceil(least / UNIT_SECONDS.day) * UNIT_SECONDS.day;
+  const start = (Math.floor(Math.max(...times) / step) + 1 - BARS) * step;
+  const timeAt = (/** @type {number} */ bar) => timeText((start + bar * step) * 1000);
+  const bars = Array.from({length: BARS}, (_, bar) => groups.map(({rows}) => rows.filter((row) => Math.floor((secondsOf(row) - start) / step) === bar && (!only || isInvalid(row)))));
+  const top = 2 * Math.ceil(Math.max(1, ...bars.map((parts) => parts.flat().length)) / 2);
+  const stacks = bars.map((parts, bar) => {
+    if (parts.flat().length === 0) return span('');
+    const title = [timeAt(bar), ...parts.flatMap(({length}, i) => (length > 0 ? `${groups[i].name}: ${length}` : []))].join('\n');
+    return make('a', {title, href: visit.address('transactions', {only, from: Math.max(...parts.flat().map(({block}) => block))})}, ...parts.map(({length}, i) => {
+      const part = span(groups[i].colour);
+      part.style.height = `${100 * length / top}%`;
+      return length > 0 && part;
+    }));
+  });
+  const [unit, seconds] = Object.entries(UNIT_SECONDS).find(([, length]) => length <= step) ?? ['second', 1];
+  return make('figure', {className: only}, make('figcaption', {}, only ? 'Invalid transactions' : 'Transactions', span('muted', ` per ${step === seconds ? unit : counted(step / seconds, unit)}`)),
+    span('scale', ...[top, top / 2, 0].map((number) => span('', count(number)))), span('bars', ...stacks),
+    span('times', span('', timeAt(0)), span('wide', timeAt(BARS / 2)), span('', timeAt(BARS))));
+}
+
+/** @param {import('./visit.mjs').Visit} visit */
+export async function showActivity(visit) {
+  const {from} = visit.query;
+  const by = visit.query.by === 'organisation' ? 'organisation' : 'chaincode';
+  visit.fill('tools', null, () => [choice('Plot by', [['chaincode', 'chaincode'], ['organisation', "submitter's organisation"]], by, (value) => visit.with({by: value}))]);
+  /** @type {(rows: ActivityRow[], kind: string, title: string) => HTMLElement} */
+  const totals = (rows, kind, title) => table([{title, className: 'grow', cell: (group) => span('', kind === by && span(`swatch ${group.colour}`), group.name)},
+    {title: 'All', className: 'number', cell: (group) => count(group.rows.length)},
+    {title: 'Invalid', className: 'number', cell: (group) => span(group.rows.some(isInvalid) ? 'bad' : 'muted', count(group.rows.filter(isInvalid).length))}],
+  groupsOf(rows, kind), ({name}) => (kind === 'chaincode' ? visit.address('transactions', {chaincode: name, from}) : visit.with({by: kind})));
+  /** @type {(part: Part<ActivityRow>, isComplete: boolean) => void} */
+  const show = (part, isComplete) => {
+    // Configurations are left out, because the first block may be much older than the others.
+    const rows = part.rows.filter((row) => row.chaincode !== undefined || isInvalid(row));
+    const groups = groupsOf(rows, by);
+    visit.fill('list', rows, () => (rows.length === 0 ? [note('These blocks have no transaction of a chaincode.')] : [plot(visit, groups, ''), plot(visit, groups, 'invalid')]));
+    visit.fill('detail', rows, () => (rows.length === 0 ? [] : [make('h2', {}, counted(rows.length, 'transaction'), ', ',
+      link(visit.address('transactions', {only: 'invalid', from}), `${count(rows.filter(isInvalid).length)} invalid`)),
+    make('p', {className: 'muted'}, `in the blocks ${count(rows[rows.length - 1].block)} to ${count(rows[0].block)}`),
+    totals(rows, 'chaincode', 'Chaincode'), totals(rows, 'organisation', 'Organisation')]));
+    visit.fill('pages', [part.next, isComplete], () => (isComplete ? visit.pageLinks('from', part.next, ['Newest', 'Older']) : [span('muted', 'Reading older blocks\u2026')]));
+  };
+  await visit.list('activity', {from}, show, placeOf, PLOTTED_TRANSACTIONS);
+}
