@@ -13,7 +13,6 @@
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
 #include "dev/page/ledger_views.h"
-#include "dev/page/log_spec_guard.h"
 #include "dev/page/page_call.h"
 #include "dev/page/parameter_names.h"
 #include "node/channel_peer.h"
@@ -246,6 +245,21 @@ void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRou
     return PeerJob{*profile, std::bind_front(SendPageCall, std::move(*call))};
   };
   routes.AddJob("send", send, "POST");
+}
+
+void GuardLogSpec(const DevWorld& world, const PageAccess& access, runtime::OperationsSources& sources) {
+  const auto handler = std::make_shared<runtime::OperationsHandler>(world.waiter.loop(), sources);
+  sources.routes["PUT /logspec"] = [&world, access, handler](HttpRequest request, RespondToPage respond) {
+    // Scripts may reach a peer by its name in /etc/hosts. Browsers may not, and they send Origin with every PUT.
+    std::string& host = request.headers["host"];
+    const bool names_peer = std::ranges::count(world.plan.peers, host.substr(0, host.rfind(':')), &DevNode::name) > 0;
+    if (names_peer && !request.headers.contains("origin")) host = "localhost";
+    if (const auto allowed = access.Check(request); !allowed) return RefusePage(respond, allowed.error());
+    const auto answer = handler->Handle(
+        {.method = request.method, .path = request.path, .body = request.body, .client = request.client});
+    respond(PageResponse(answer.body, "application/json", answer.status));
+    return base::Handle();
+  };
 }
 
 }  // namespace

@@ -4,7 +4,7 @@ import {choice, count, counted, link, make, note, span, table, timeText} from '.
 
 const PLOTTED_TRANSACTIONS = 1000;
 const BARS = 30;
-const COLOURS = 6; // style.css has so many. Further groups are grey.
+const COLOURS = ['#2484bd', '#e69f00', '#009e73', '#cc79a7', '#7cc7ef', '#7a5fc0']; // Further groups are grey.
 const BAR_SECONDS = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21_600, 43_200];
 const UNIT_SECONDS = {day: 86_400, hour: 3600, minute: 60, second: 1};
 
@@ -14,18 +14,20 @@ const UNIT_SECONDS = {day: 86_400, hour: 3600, minute: 60, second: 1};
 const secondsOf = (row) => Date.parse(row.time) / 1000;
 /** @type {(row: ActivityRow) => boolean} */
 const isInvalid = (row) => !row.valid;
+/** @type {(className: string, style: string) => HTMLElement} */
+const patch = (className, style) => Object.assign(span(className), {style});
 
 /** @type {(rows: ActivityRow[], by: string) => Group[]} The largest groups get colours, in the order of their names. */
 function groupsOf(rows, by) {
   const names = rows.map((row) => (by === 'chaincode' ? row.chaincode : row.mspId) || 'unknown');
   const groups = [...new Set(names)].map((name) => ({name, rows: rows.filter((_, i) => names[i] === name)})).sort((a, b) => b.rows.length - a.rows.length);
-  const coloured = groups.map(({name}) => name).filter((name) => name !== '_lifecycle').slice(0, COLOURS).sort();
-  return groups.map((group) => ({...group, colour: `colour${coloured.indexOf(group.name) + 1}`}));
+  const coloured = groups.map(({name}) => name).filter((name) => name !== '_lifecycle').slice(0, COLOURS.length).sort();
+  return groups.map((group) => ({...group, colour: COLOURS[coloured.indexOf(group.name)] ?? '#9aa9af'}));
 }
 
 /**
  * Plots the groups' rows that pass a filter as stacked bars. The time axis covers all rows, so that two plots line up.
- * @type {(visit: import('./visit.mjs').Visit, groups: Group[], only: '' | 'invalid') => HTMLElement}
+ * @type {(visit: Visit, groups: Group[], only: '' | 'invalid') => HTMLElement}
  */
 function plot(visit, groups, only) {
   const times = groups.flatMap(({rows}) => rows.map(secondsOf)).filter(Number.isFinite);
@@ -38,11 +40,8 @@ function plot(visit, groups, only) {
   const stacks = bars.map((parts, bar) => {
     if (parts.flat().length === 0) return span('');
     const title = [timeAt(bar), ...parts.flatMap(({length}, i) => (length > 0 ? `${groups[i].name}: ${length}` : []))].join('\n');
-    return make('a', {title, href: visit.address('transactions', {only, from: Math.max(...parts.flat().map(({block}) => block))})}, ...parts.map(({length}, i) => {
-      const part = span(groups[i].colour);
-      part.style.height = `${100 * length / top}%`;
-      return length > 0 && part;
-    }));
+    return make('a', {title, href: visit.address('transactions', {only, from: Math.max(...parts.flat().map(({block}) => block))})},
+      ...parts.map(({length}, i) => length > 0 && patch('', `background: ${groups[i].colour}; height: ${100 * length / top}%`)));
   });
   const [unit, seconds] = Object.entries(UNIT_SECONDS).find(([, length]) => length <= step) ?? ['second', 1];
   return make('figure', {className: only}, make('figcaption', {}, only ? 'Invalid transactions' : 'Transactions', span('muted', ` per ${step === seconds ? unit : counted(step / seconds, unit)}`)),
@@ -50,13 +49,13 @@ function plot(visit, groups, only) {
     span('times', span('', timeAt(0)), span('wide', timeAt(BARS / 2)), span('', timeAt(BARS))));
 }
 
-/** @param {import('./visit.mjs').Visit} visit */
+/** @param {Visit} visit */
 export async function showActivity(visit) {
   const {from} = visit.query;
   const by = visit.query.by === 'organisation' ? 'organisation' : 'chaincode';
   visit.fill('tools', null, () => [choice('Plot by', [['chaincode', 'chaincode'], ['organisation', "submitter's organisation"]], by, (value) => visit.with({by: value}))]);
   /** @type {(rows: ActivityRow[], kind: string, title: string) => HTMLElement} */
-  const totals = (rows, kind, title) => table([{title, className: 'grow', cell: (group) => span('', kind === by && span(`swatch ${group.colour}`), group.name)},
+  const totals = (rows, kind, title) => table([{title, className: 'grow', cell: (group) => span('', kind === by && patch('swatch', `background: ${group.colour}`), group.name)},
     {title: 'All', className: 'number', cell: (group) => count(group.rows.length)},
     {title: 'Invalid', className: 'number', cell: (group) => span(group.rows.some(isInvalid) ? 'bad' : 'muted', count(group.rows.filter(isInvalid).length))}],
   groupsOf(rows, kind), ({name}) => (kind === 'chaincode' ? visit.address('transactions', {chaincode: name, from}) : visit.with({by: kind})));

@@ -1,6 +1,10 @@
 // What the routes below /ledger/ answer (../ledger_views.h, ../../calls/call_log.h). All texts are what users wrote, and
 // must be shown as text. A place is "BLOCK.TRANSACTION".
 
+type Visit = import('./visit.mjs').Visit;
+type Content = Node | string | false | undefined;
+type Fact = [name: string, ...contents: Content[]];
+
 /** The arguments of a request or of the page's address; an empty one is left out. */
 type Query = Record<string, string | number | undefined>;
 

@@ -7,7 +7,7 @@ import {request} from './visit.mjs';
 let lastUser = ''; // The next form begins with this user.
 /** @type {Map<string, ContractFunction[]>} The last metadata by chaincode, which keeps the form while a build runs or has failed. */
 const declaredFunctions = new Map();
-/** @type {{visit: import('./visit.mjs').Visit, element: HTMLElement, number: number, result?: string, shown?: CallRow} | undefined} */
+/** @type {{visit: Visit, element: HTMLElement, number: number, result?: string, shown?: CallRow} | undefined} */
 let lastSent;
 
 /** Shows the form's last call again if it has changed: output and warnings may arrive after the response. */
@@ -18,7 +18,7 @@ export async function updateOutcome(sent = lastSent) {
   if (known) sent.element.replaceChildren(...callDetails(sent.visit, known, sent.result));
 }
 
-/** @type {(visit: import('./visit.mjs').Visit, call: SentCall) => Promise<HTMLElement>} Returns the outcome. */
+/** @type {(visit: Visit, call: SentCall) => Promise<HTMLElement>} Returns the outcome. */
 async function sendCall(visit, call) {
   await updateCalls();
   const earlier = new Set(calls.keys());
@@ -86,7 +86,7 @@ function removableRow(...fields) {
   return row;
 }
 
-/** @type {(visit: import('./visit.mjs').Visit, first: SentCall, parameters: string[], users: string[]) => HTMLElement[]} */
+/** @type {(visit: Visit, first: SentCall, parameters: string[], users: string[]) => HTMLElement[]} */
 function callForm(visit, first, parameters, users) {
   const argumentRow = (value = '', index = -1) => removableRow(field(parameters[index] ?? 'Argument', 'argument', value));
   const transientRow = ([key, value] = ['', '']) => removableRow(field('Transient key', 'key', toBase64(key)), field('Value', 'value', value));
@@ -128,7 +128,7 @@ function callForm(visit, first, parameters, users) {
   return [form, outcome];
 }
 
-/** @param {import('./visit.mjs').Visit} visit */
+/** @param {Visit} visit */
 export async function showCallForm(visit) {
   const {chaincodes, chaincode} = /** @type {Chaincodes} */ (await visit.ask('chaincodes', {chaincode: visit.query.chaincode}));
   visit.fill('tools', chaincodes, () => [choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('call', {chaincode: value}))]);

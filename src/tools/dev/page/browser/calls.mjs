@@ -33,7 +33,7 @@ export async function readCall(number) {
 }
 
 /**
- * @param {import('./visit.mjs').Visit} visit
+ * @param {Visit} visit
  * @param {[Call, Transaction | undefined]} known
  * @param {string} [result] is the whole response, which only the form has. It is shown first.
  */
@@ -69,7 +69,7 @@ const callFilters = {
   queries: (call) => call.kind === 'query',
 };
 
-/** @param {import('./visit.mjs').Visit} visit */
+/** @param {Visit} visit */
 export async function showCalls(visit) {
   const {only = '', chaincode = '', function: called = '', from = 'Infinity', call: named} = visit.query;
   const passes = Object.hasOwn(callFilters, only) ? callFilters[only] : () => true;

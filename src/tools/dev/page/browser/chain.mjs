@@ -1,19 +1,12 @@
 // The views of transactions, events and blocks.
 import {choice, code, count, counted, facts, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {callOf, findingFacts} from './known_calls.mjs';
-import {configurationChanges, systemFacts} from './system_transactions.mjs';
 import {PAGE_ROWS, routeAddress} from './visit.mjs';
-
-/** @typedef {import('./visit.mjs').Visit} Visit */
 
 /** @type {(row: {block: number, transaction: number}) => string} */
 export const placeOf = (row) => `${row.block}.${row.transaction}`;
 
-/**
- * Returns the arguments that name a transaction. Its id outlasts a restore, but names only its first occurrence.
- * @param {TransactionRow} row
- * @returns {Query}
- */
+/** @type {(row: TransactionRow) => Query} Returns the arguments that name a transaction. Its id outlasts a restore, but names only its first occurrence. */
 export function naming(row) {
   return row.valid && /^[0-9a-f]{64}$/.test(row.id) ? {id: row.id, at: undefined} : {id: undefined, at: placeOf(row)};
 }
@@ -27,12 +20,8 @@ export function callText(row, summary) {
   return span('', span('muted', `${row.chaincode} `), row.function, summary && span('muted', `(${summary})`));
 }
 
-/**
- * Shows a key that was read or written. Its chaincode is named only if it is another one than was called.
- * @param {Visit} visit
- * @param {Access} access
- * @param {string | undefined} called
- */
+// Shows a key that was read or written. Its chaincode is named only if it is another one than was called.
+/** @type {(visit: Visit, access: Access, called: string | undefined) => HTMLElement} */
 export function accessText(visit, access, called) {
   const {place, chaincode, collection, link: key, version, changedBy} = access;
   return span('', place !== called && span('muted', `${place} `),
@@ -44,14 +33,33 @@ export function accessText(visit, access, called) {
 /** @type {(row: TransactionRow) => HTMLElement} */
 const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad', row.codeName));
 
-/**
- * @param {Visit} visit
- * @param {Transaction} transaction
- */
+/** @type {(collection: CollectionDefinition) => HTMLElement} The names are those of a collections file. */
+const collectionText = ({name, ...settings}) => span('', span('key', name), ...Object.entries(settings).map(([setting, value]) =>
+  make('div', {}, span('muted', `${setting} `), code(typeof value === 'object' ? Object.values(value).join() : String(value)))));
+
+/** @type {(transaction: Transaction) => Fact[]} */
+function systemFacts({definition, update}) {
+  if (update) return [['Sequence', String(update.sequence)], ['Signed by', ...update.signers.map(({mspId, subject}) => span('', `${mspId} `, span('muted', subject)))], ['Note', update.note]];
+  return definition === undefined ? [] : [
+    ['Chaincode', definition.name],
+    ['Version', `${definition.version}, sequence ${definition.sequence}${definition.initRequired ? ', requires Init' : ''}`],
+    ['Policy', code(definition.policy)],
+    ['Collections', ...definition.collections.map(collectionText)],
+    ['Package', definition.packageId && code(definition.packageId)],
+    ['Plugins', [definition.endorsementPlugin, definition.validationPlugin].filter(Boolean).join(', ')]];
+}
+
+/** @type {(transaction: Transaction) => HTMLElement[]} */
+const configurationChanges = ({update}) => (!update?.changes.length ? [] : [
+  make('h3', {}, counted(update.changes.length, 'change'), Boolean(update.leftOut) && `, and ${update.leftOut} that are left out`),
+  ...update.changes.map(({path, removed, added}) => make('div', {className: 'change'}, path,
+    ...removed.map((text) => make('del', {}, code(`\u2212 ${text}`))), ...added.map((text) => make('ins', {}, code(`+ ${text}`)))))]);
+
+/** @type {(visit: Visit, transaction: Transaction) => Content[]} */
 function transactionDetails(visit, transaction) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, transaction.chaincode);
   const call = callOf(transaction);
-  /** @type {[string, ...HTMLElement[]][]} */
+  /** @type {Fact[]} */
   const accesses = [['Read', ...transaction.reads.map(access)], [transaction.valid ? 'Written' : 'Not written', ...transaction.writes.map(access)]];
   const whole = routeAddress('whole', {channel: visit.channel, peer: visit.query.peer, from: placeOf(transaction)});
   return [make('h2', {}, callText(transaction)), facts([
@@ -89,10 +97,7 @@ const eventColumns = [
   {title: 'Time', className: 'wide', cell: (row) => timeText(row.time)},
 ];
 
-/**
- * Shows the views "transactions" and "events".
- * @param {Visit} visit
- */
+/** @type {(visit: Visit) => Promise<void>} Shows the views "transactions" and "events". */
 export async function showTransactions(visit) {
   const {from, chaincode = '', only = '', writes, id, at} = visit.query;
   const isEvents = visit.view === 'events';
@@ -131,10 +136,7 @@ export async function showTransactions(visit) {
   if (!isNamed && rows.length > 0) await showDetails({from: placeOf(rows[0])});
 }
 
-/**
- * @param {Visit} visit
- * @param {number | string} number
- */
+/** @type {(visit: Visit, number: number | string) => Promise<void>} */
 async function showBlock(visit, number) {
   /** @type {[Part<Block> & {first: number}, Part<TransactionRow>]} */
   const [{rows: [block], height = 0, first}, {rows, next}] = await Promise.all([visit.ask('blocks', {from: number, since: number}),

@@ -1,7 +1,7 @@
 // The views of a channel's chaincodes and members.
 import {code, count, facts, make, note} from './elements.mjs';
 
-/** @param {import('./visit.mjs').Visit} visit */
+/** @param {Visit} visit */
 export async function showDefinitions(visit) {
   for (const region of /** @type {const} */ (['tools', 'pages', 'detail'])) visit.fill(region, null, () => []);
   const {chaincodes} = /** @type {{chaincodes: Definition[]}} */ (await visit.ask('definitions', {}));
@@ -11,7 +11,7 @@ export async function showDefinitions(visit) {
       ['Approved by', Object.keys(approvals).filter((mspId) => approvals[mspId]).join(', ')]])))]);
 }
 
-/** @param {import('./visit.mjs').Visit} visit */
+/** @param {Visit} visit */
 export async function showMembers(visit) {
   for (const region of /** @type {const} */ (['tools', 'pages', 'detail'])) visit.fill(region, null, () => []);
   const {rows, consensus, discoveryError} = /** @type {Members} */ (await visit.ask('members', {}));

@@ -1,7 +1,5 @@
 // Makes the page's elements. Texts only ever become text nodes, so nothing that users wrote is taken for HTML.
 
-/** @typedef {Node | string | false | undefined} Content */
-
 /**
  * @template {keyof HTMLElementTagNameMap} Tag
  * @param {Tag} tag
@@ -39,10 +37,7 @@ export const count = (number) => number.toLocaleString('en');
 /** @type {(number: number, noun: string) => string} */
 export const counted = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 
-/**
- * Returns the local time, with the date unless it is today's.
- * @param {string | number} time
- */
+/** @type {(time: string | number) => string} Returns the local time, with the date unless it is today's. */
 export function timeText(time) {
   const date = new Date(time);
   if (Number.isNaN(date.getTime())) return '';
@@ -53,18 +48,12 @@ export function timeText(time) {
 /** @type {(creator: string) => string} */
 export const shortUser = (creator) => creator.replace(/@\S* /, ' ');
 
-/**
- * Shows a key with pale separators, so that the parts of a composite key stand out.
- * @param {string} key
- */
+/** @type {(key: string) => HTMLElement} Shows a key with pale separators, so that the parts of a composite key stand out. */
 export function keyText(key) {
   return make('code', {className: 'key'}, ...key.split(/(\\[\\0])/).map((part) => (part === '\\0' ? span('muted', part) : part)));
 }
 
-/**
- * Indents a value that is JSON. It works on the text, because parsing would round large numbers and reorder members.
- * @param {string} value
- */
+/** @type {(value: string) => string} Indents a value that is JSON. It works on the text, because parsing would round large numbers and reorder members. */
 export function indented(value) {
   try {
     if (typeof JSON.parse(value) !== 'object') return value;
@@ -116,10 +105,7 @@ export function table(columns, rows, addressOf, chosen) {
   return make('table', {}, make('thead', {}, make('tr', {}, ...titles)), make('tbody', {}, ...body));
 }
 
-/**
- * Makes a list of named facts. A name without contents is left out.
- * @param {[string, ...Content[]][]} entries
- */
+/** @type {(entries: Fact[]) => HTMLElement} Makes a list of named facts. A name without contents is left out. */
 export function facts(entries) {
   return make('dl', {}, ...entries.flatMap(([name, ...contents]) => {
     const given = contents.filter(Boolean);
@@ -127,13 +113,8 @@ export function facts(entries) {
   }));
 }
 
-/**
- * Makes a choice that leads to an address.
- * @param {string} name
- * @param {[value: string, text: string][]} options
- * @param {string} chosen
- * @param {(value: string) => string} addressOf
- */
+// Makes a choice that leads to an address.
+/** @type {(name: string, options: [value: string, text: string][], chosen: string, addressOf: (value: string) => string) => HTMLElement} */
 export function choice(name, options, chosen, addressOf) {
   const all = options.some(([value]) => value === chosen) ? options : [...options, [chosen, chosen]];
   const select = make('select', {name, ariaLabel: name}, ...all.map(([value, text]) => make('option', {value, selected: value === chosen}, text)));

@@ -5,11 +5,7 @@ import {calls} from './known_calls.mjs';
 
 const MIN_ID_CHARACTERS = 8; // The terminal shows so many.
 
-/**
- * @param {import('./visit.mjs').Visit} visit
- * @param {string} chaincode
- * @param {string} key
- */
+/** @type {(visit: Visit, chaincode: string, key: string) => Promise<void>} */
 async function showKey(visit, chaincode, key) {
   const {collection, changes} = visit.query;
   /** @type {KeyDetails} */
@@ -33,10 +29,7 @@ async function showKey(visit, chaincode, key) {
     make('nav', {}, ...visit.pageLinks('changes', details.next, isOldestFirst ? ['Oldest', 'Newer'] : ['Newest', 'Older'], {chaincode, key}))]);
 }
 
-/**
- * @param {import('./visit.mjs').Visit} visit
- * @param {Chaincodes} defined
- */
+/** @type {(visit: Visit, defined: Chaincodes) => Content[]} */
 function keyTools(visit, {chaincodes, chaincode, collections}) {
   const {collection = '', text = ''} = visit.query;
   const input = make('input', {type: 'search', name: 'text', value: text, placeholder: 'Keys that contain\u2026',
@@ -58,7 +51,7 @@ const keyColumns = [
   {title: 'Block', className: 'number', cell: (row) => count(Number.parseInt(row.version, 10))},
 ];
 
-/** @param {import('./visit.mjs').Visit} visit */
+/** @param {Visit} visit */
 export async function showKeys(visit) {
   const {collection, text, start, key} = visit.query;
   /** @type {Chaincodes} */
@@ -92,12 +85,7 @@ export async function showKeys(visit) {
 
 /** @typedef {{kind: string, what: Node | string, value?: string, where: string, address?: string}} Hit */
 
-/**
- * @param {import('./visit.mjs').Visit} visit
- * @param {string} channel
- * @param {Found} found
- * @returns {Hit[]}
- */
+/** @type {(visit: Visit, channel: string, found: Found) => Hit[]} */
 function hitsOf(visit, channel, {block, ids, keys}) {
   const blocks = block === undefined || (channel !== visit.channel && block === Number(visit.query.text)) ? [] : [block]; // A hash counts in any channel.
   return [
@@ -116,10 +104,8 @@ const hitColumns = [
   {title: 'Where', cell: (hit) => hit.where},
 ];
 
-/**
- * Searches the chosen channel, and in `dev` the others. A single hit takes the place of the search in the browser's history.
- * @param {import('./visit.mjs').Visit} visit
- */
+// Searches the chosen channel, and in `dev` the others. A single hit takes the place of the search in the browser's history.
+/** @type {(visit: Visit) => Promise<void>} */
 export async function showSearch(visit) {
   const {text = '', chaincode} = visit.query;
   for (const region of /** @type {const} */ (['tools', 'detail'])) visit.fill(region, null, () => []);

@@ -28,11 +28,7 @@ export const callOf = (row) => [...calls.values()].find((call) => call.id === ro
 const differenceTexts = (differences, [first, second]) => (differences ?? []).map((one) => span('', one.what,
   make('div', {}, span('muted', `${first} `), code(one.first)), make('div', {}, span('muted', `${second} `), code(one.second))));
 
-/**
- * Returns the facts about what is wrong with a call.
- * @param {CallRow | undefined} call
- * @returns {[string, ...import('./elements.mjs').Content[]][]}
- */
+/** @type {(call: CallRow | undefined) => Fact[]} Returns the facts about what is wrong with a call. */
 export function findingFacts(call) {
   return call === undefined ? [] : [
     ['Warnings', ...(call.warnings ?? []).map((warning) => span('warning', warning))],

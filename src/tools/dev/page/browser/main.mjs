@@ -86,10 +86,7 @@ function showHead(visit) {
     : [span('wide', visit.overview.explorer && `${peer.name} \u00b7 read-only \u00b7 `, peer && 'Live \u00b7 '), peer && `height ${count(peer.height)}`]));
 }
 
-/**
- * Asks what has changed, and shows the address again if anything has.
- * @param {boolean} isNavigation
- */
+/** @type {(isNavigation: boolean) => Promise<void>} Asks what has changed, and shows the address again if anything has. */
 async function refresh(isNavigation) {
   const navigation = isNavigation ? ++navigations : navigations;
   if (isNavigation && current) current.isOver = true;
@@ -136,10 +133,7 @@ async function refreshOrReport(isNavigation) {
   }
 }
 
-/**
- * Returns what decides the rows of the list, as opposed to the row that is chosen.
- * @param {string} address
- */
+/** @type {(address: string) => string} Returns what decides the rows of the list, as opposed to the row that is chosen. */
 const listOf = (address) => address.replace(/&(id|at|block|rest|key|changes|call)=[^&]*/g, '');
 
 addEventListener('hashchange', ({oldURL, newURL}) => {

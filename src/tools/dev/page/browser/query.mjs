@@ -26,7 +26,7 @@ const planFacts = (plan) => facts([['Rows', count(plan.entries.length)], ['Docum
     !plan.keepsIndexes && "Indexes need CouchDB's rules, and the chaincode at this peer."],
   ['Suggested index', plan.suggestedIndex && span('', 'Save it as a .json file in ', code('META-INF/statedb/couchdb/indexes'), make('pre', {}, indented(plan.suggestedIndex)))]]);
 
-/** @param {import('./visit.mjs').Visit} visit */
+/** @param {Visit} visit */
 export async function showQuery(visit) {
   const {query, run = '0'} = visit.query;
   const {chaincodes, chaincode} = /** @type {Chaincodes} */ (await visit.ask('chaincodes', {chaincode: visit.query.chaincode}));

@@ -35,12 +35,8 @@ export async function request(route, query, call) {
 /** @type {Map<string, string>} What each region was made from. */
 const shownData = new Map();
 
-/**
- * Replaces a region only if its data has changed, so that selections and what is being typed stay. The focus stays, too.
- * @param {string} id
- * @param {unknown} data
- * @param {() => import('./elements.mjs').Content[]} build
- */
+// Replaces a region only if its data has changed, so that selections and what is being typed stay. The focus stays, too.
+/** @type {(id: string, data: unknown, build: () => Content[]) => void} */
 export function fillRegion(id, data, build) {
   const text = JSON.stringify(data);
   if (shownData.get(id) === text) return;
@@ -110,7 +106,7 @@ export class Visit {
   /**
    * @param {'tools' | 'list' | 'pages' | 'detail'} region
    * @param {unknown} data
-   * @param {() => import('./elements.mjs').Content[]} build
+   * @param {() => Content[]} build
    */
   fill(region, data, build) {
     if (!this.isOver) fillRegion(region, [this.view, this.channel, this.query, data], build);
