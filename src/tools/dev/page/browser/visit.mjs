@@ -84,30 +84,18 @@ export class Visit {
     return `#${view}?${encode({channel: this.channel, peer, ...query})}`;
   }
 
-  /**
-   * Returns this address with other arguments.
-   * @param {Query} changes
-   */
+  /** @type {(changes: Query) => string} Returns this address with other arguments. */
   with(changes) {
     return this.address(this.view, {...this.query, ...changes});
   }
 
-  /**
-   * @template Answer
-   * @param {string} route
-   * @param {Query} query
-   * @returns {Promise<Answer>}
-   */
+  /** @type {<Answer>(route: string, query: Query) => Promise<Answer>} */
   ask(route, query) {
     const height = this.overview.explorer ? this.overview.peers[0]?.height : undefined; // It saves a round trip to the peer.
     return request(route, {channel: this.channel, peer: this.query.peer, height, ...query});
   }
 
-  /**
-   * @param {'tools' | 'list' | 'pages' | 'detail'} region
-   * @param {unknown} data
-   * @param {() => Content[]} build
-   */
+  /** @type {(region: 'tools' | 'list' | 'pages' | 'detail', data: unknown, build: () => Content[]) => void} */
   fill(region, data, build) {
     if (!this.isOver) fillRegion(region, [this.view, this.channel, this.query, data], build);
   }
