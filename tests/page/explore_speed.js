@@ -6,7 +6,7 @@ const { once } = require('node:events');
 const fs = require('node:fs');
 const path = require('node:path');
 const { Browser } = require('./browser');
-const { startFarLink } = require('./far_link');
+const { startFarLink } = require('../../bench/far_link');
 const { fill } = require('./fill');
 const { startExplorer, startNetwork } = require('./network');
 

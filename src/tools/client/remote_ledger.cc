@@ -25,14 +25,14 @@ constexpr char kRemoteKeysAtOnce[] = "100";
 constexpr base::Duration kRemoteScanTime = std::chrono::seconds(2);
 // The size of blocks is unknown beforehand. So a batch is sized by the one before, and abandoned if that was far off.
 constexpr std::size_t kUsualBatchBytes = 1UL << 20;
-constexpr std::size_t kMaxBatchBytes = 4UL << 20;
+constexpr std::size_t kMaxRangeBytes = 4UL << 20;
 constexpr std::size_t kMaxBatchGrowth = 64;
 constexpr base::Duration kMaxBatchTime = std::chrono::seconds(4);
 
 struct DeliveredBatch final : base::StreamHandler {
   void OnMessage(base::Bytes message) override {
     wire::FieldReader fields(message);
-    if (bytes > kMaxBatchBytes || !fields.Next() ||
+    if (bytes > kMaxRangeBytes || !fields.Next() ||
         fields.field().IsVarint(protos::DeliverResponse::kStatusFieldNumber))
       return;
     bytes += message.size();
@@ -70,7 +70,7 @@ std::vector<base::Bytes> DeliverBatch(PeerClient& peer, const char* method, cons
   stream->HalfClose();
   const auto has_begun = [&] { return batch.has_ended || batch.bytes > 0; };
   if (!connection.waiter().Until(has_begun, PeerClient::kCallTimeout, "a block")) return {};
-  const auto is_over = [&] { return batch.has_ended || batch.bytes > kMaxBatchBytes; };
+  const auto is_over = [&] { return batch.has_ended || batch.bytes > kMaxRangeBytes; };
   const std::size_t growth = connection.waiter().Until(is_over, kMaxBatchTime, "blocks") ? kMaxBatchGrowth : 1;
   size = std::min(batch.blocks.size() * growth, 1 + batch.blocks.size() * kUsualBatchBytes / (batch.bytes + 1));
   return std::move(batch.blocks);
