@@ -247,6 +247,7 @@ CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* 
   }
   command->add_flag("--json", options->json, "Print JSON");
   AddClientOptions(*command, options->client);
+  AddProfileOptions(*command, options->client);
   command->callback([&context, options, action, command] {
     bool are_all_arguments = false;
     for (const std::string& argument : command->remaining()) {
