@@ -57,9 +57,10 @@ step_push() {
   fi
   cp -r packaging/chart "$work"
   sed -i "s|^  repository: .*|  repository: $registry/grapevine|" "$work/chart/Chart.yaml"
-  helm package "$work/chart" --destination build/packages
+  helm package "$work/chart" --destination "$work"
+  cp "$work/grapevine-$version.tgz" "build/packages/grapevine-chart-$version.tgz" # An npm package has the shorter name.
   for name in grapevine grapevine-peer; do buildah push "localhost/$name:$version" "docker://$registry/$name:$version"; done
-  helm push "build/packages/grapevine-$version.tgz" "oci://$registry/charts"
+  helm push "$work/grapevine-$version.tgz" "oci://$registry/charts"
 }
 
 step_attach() {

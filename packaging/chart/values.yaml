@@ -51,7 +51,7 @@ mspConfig:
 
 # The image of packaging/Containerfile. The pull policy applies to chaincodes, too.
 image:
-  repository: ""  # empty: the released image, or `grapevine` in a chart from the sources or a package
+  repository: ""  # empty: the released image, or `grapevine` with a tag or in a chart from the sources or a package
   tag: ""         # empty: the chart's version, except as in docs/operate/kubernetes.md#the-image
   pullPolicy: IfNotPresent
   pullSecrets: []

@@ -71,8 +71,7 @@ lacks() { # lacks VALUES TEXT
   objects=$(render "$1") || fail "$1 gets: $objects"
   [[ $objects != *"$2"* ]] || fail "with $1, the objects have: $2"
 }
-has image.pullPolicy=Never "image: grapevine:$version"
-has image.repository=own 'image: own:latest'
+has image.tag= "image: grapevine:$version"
 lacks monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.alertScope=all 'job="org1-peers"'
 has 'peerServiceType=NodePort,peers[1].nodePort=30051,gateway.type=LoadBalancer,gateway.loadBalancerSourceRanges[0]=192.0.2.0/24' \
   'nodePort: 30051' 192.0.2.0/24
@@ -99,4 +98,25 @@ for alias in one two; do
 done
 objects=$(helm template both "$1/parent")
 [[ $objects == *one-gateway*two-gateway* && $objects != *': both'* ]] || fail "two aliases of the chart share names"
+
+# This copy names a registry, as a released chart does. Values of earlier charts must keep their image.
+chart=$1/released
+cp -r "$source/packaging/chart" "$chart"
+sed -i 's|^  repository: .*|  repository: registry.example.com/grapevine|' "$chart/Chart.yaml"
+has image.tag= "image: registry.example.com/grapevine:$version"
+has image.repository=own 'image: own:latest'
+for tag in latest mybuild "$version"; do has "image.tag=$tag" "image: grapevine:$tag"; done
+for value in pullPolicy={Never,Always} 'pullSecrets[0]=a'; do has "image.$value" 'image: grapevine:latest'; done
+
+# A template of the test passes a StatefulSet with two ready pods to the chart's check.
+echo 'allReady: "{{ include "grapevine.allReady" .Values.config }}"' >"$chart/templates/ready.yaml"
+all_ready() { # all_ready UPDATE_REVISION CURRENT_PODS UPDATED_PODS ANSWER
+  local status
+  status=$(printf ',config.status.%s' {replicas,readyReplicas}=2 currentRevision=a "updateRevision=$1" "currentReplicas=$2" "updatedReplicas=$3")
+  has "config.spec.replicas=2$status" "allReady: \"$4\""
+}
+all_ready a 2 2 true
+all_ready a 1 1 ''
+all_ready b 1 1 true
+all_ready b 0 1 ''
 echo "pass: the chart refuses wrong values, passes the others on, and works as a dependency"

@@ -9,6 +9,9 @@ GRAPEVINE_0_3=$(realpath -e "${GRAPEVINE_0_3:-$program}") && GRAPEVINE_0_4=$(rea
 export GRAPEVINE_0_3 GRAPEVINE_0_4
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/../../scripts/common.sh"
+for variable in GRAPEVINE_0_3 GRAPEVINE_0_4; do
+  [ "${!variable}" != "$program" ] || say "$variable names no earlier program, so that release's chart is tried with the current one"
+done
 tools=$root/build/cluster
 debian=(containerd runc containernetworking-plugins tini busybox dnsmasq-base libnftables1 conntrack iptables libip4tc2 libip6tc2
   libxtables12 libmnl0 libnfnetlink0 libnetfilter-conntrack3 libnftnl11)

@@ -37,5 +37,5 @@ completes join channel jo
 completes --snapshot channel --config join join --sn
 completes '' channel join --config /etc/gr
 
-for script in postinst prerm postrm; do sh -n "$source/packaging/debian/$script"; done
+for script in preinst postinst prerm postrm; do sh -n "$source/packaging/debian/$script"; done
 echo "complete, and works where it is installed"

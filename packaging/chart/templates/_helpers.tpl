@@ -42,15 +42,20 @@ With --create-namespace there is no namespace yet, but a cluster still answers w
 
 {{/*
 Gives the peers' image. The default tag is the chart's version, but a release that runs `latest` keeps it, because its
-repository may have no other tag. Without a cluster, the chart assumes such a release if the values name a repository.
+repository may have no other tag. Without a cluster, the chart assumes such a release if the values change any key of
+`image`. A tag without a repository belongs to `grapevine`, as in earlier charts.
 */}}
 {{- define "grapevine.image" -}}
-{{- $image := printf "%s:%s" (.Values.image.repository | default .Chart.Annotations.repository) (.Values.image.tag | default .Chart.AppVersion) }}
-{{- if not .Values.image.tag }}
+{{- $repository := .Values.image.repository | default "grapevine" }}
+{{- $image := printf "%s:%s" (.Values.image.repository | default .Chart.Annotations.repository) .Chart.AppVersion }}
+{{- if .Values.image.tag }}
+  {{- $image = printf "%s:%v" $repository .Values.image.tag }}
+{{- else }}
   {{- $name := include "grapevine.name" . }}
-  {{- $latest := print (.Values.image.repository | default "grapevine") ":latest" }}
+  {{- $latest := print $repository ":latest" }}
   {{- $running := "" }}
-  {{- if and .Values.image.repository (not (include "grapevine.seesCluster" .)) }}{{ $running = $latest }}{{ end }}
+  {{- $isOwn := or .Values.image.repository .Values.image.pullSecrets (has .Values.image.pullPolicy (list "Always" "Never")) }}
+  {{- if and $isOwn (not (include "grapevine.seesCluster" .)) }}{{ $running = $latest }}{{ end }}
   {{- /* Some procedures delete the StatefulSet, so the ConfigMap remembers the image. Earlier charts had `latest`. */}}
   {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}{{ $running = dig "metadata" "annotations" "grapevine/image" $latest . }}{{ end }}
   {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}{{ $running = (first .spec.template.spec.containers).image }}{{ end }}

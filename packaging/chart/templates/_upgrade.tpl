@@ -31,6 +31,18 @@
 {{- end }}
 
 {{/*
+Takes a StatefulSet, and gives "true" if all its pods are ready and none is terminating. Kubernetes counts a terminating
+pod in readyReplicas, but not in currentReplicas or updatedReplicas. These two count the same pods if the revisions are equal.
+*/}}
+{{- define "grapevine.allReady" -}}
+{{- $wanted := dig "spec" "replicas" 0 . | int }}
+{{- $status := .status | default dict }}
+{{- $staying := int $status.updatedReplicas }}
+{{- if ne (get $status "currentRevision") (get $status "updateRevision") }}{{ $staying = add $staying (int $status.currentReplicas) }}{{ end }}
+{{- if and $wanted (eq $wanted $staying) (eq $wanted (int $status.replicas)) (eq $wanted (int $status.readyReplicas)) }}true{{ end }}
+{{- end }}
+
+{{/*
 Refuses an upgrade that would stop the last ready peer. With the policy Parallel, Kubernetes removes surplus pods and
 replaces the highest one at once. Every other pod waits until all higher ones are ready, so only the start needs a check.
 The first peer never stops at once. So pods are read only if the StatefulSet does not report all of them as ready.
@@ -40,9 +52,8 @@ The first peer never stops at once. So pods are read only if the StatefulSet doe
 {{- $count := len .Values.peers }}
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $running := dig "spec" "replicas" 0 $set }}
-{{- $allReady := and $running (eq $running (dig "status" "replicas" 0 $set)) (eq $running (dig "status" "readyReplicas" 0 $set)) }}
 {{- $pods := max $count $running | int }}
-{{- if or $allReady (eq $pods 1) (eq (toString .Values.readPods) "false") }}{{ $pods = 0 }}{{ end }}
+{{- if or (include "grapevine.allReady" $set) (eq $pods 1) (eq (toString .Values.readPods) "false") }}{{ $pods = 0 }}{{ end }}
 {{- $rolls := and (gt $count 1) (ne (toString .Values.updateStrategy) "OnDelete") }}
 {{- $checksum := include "grapevine.pod" . | sha256sum }}
 {{- $stopped := list }}

@@ -10,6 +10,7 @@
 #include "node/channels/declarations.h"
 #include "os/read_file.h"
 #include "runtime/peer.h"
+#include "storage/left_out_channels.h"
 #include "storage/takeover/fabric_needs.h"
 #include "storage/takeover/fabric_snapshots.h"
 #include "storage/takeover/take_over_check.h"
@@ -44,12 +45,17 @@ config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::
         {severity, "peer.fileSystemPath", from, fmt::format("channel {}: {}", channel, problem), remedy});
   };
   node::NeedsByChannel channels;
+  const std::string& to = configuration.data_folder;
+  const bool has_run = files.OpenForRead(to + "/grapevine/incarnation").has_value();
   for (const std::string& channel : files.List(ChainsFolder(from)).value_or(std::vector<std::string>())) {
-    // After a take-over, the Fabric peer's blocks are outdated until it runs again.
-    const bool is_taken_over = files.List(ChainsFolder(configuration.data_folder) + "/" + channel).has_value();
+    // After a take-over, the Fabric peer's blocks are outdated until it runs again. Until then it also keeps those of
+    // a channel that was unjoined here.
+    const bool is_taken_over = has_run || files.List(ChainsFolder(to) + "/" + channel).has_value();
     if (!IsChannelName(channel) || (is_taken_over && !IsFabricPeerRunning(from))) continue;
+    const bool has_snapshot = BeginsWithSnapshot(files, from, channel);
+    if (has_snapshot && LeftOutRecords(files, to).IsDismissed(channel).value_or(false)) continue;
     const std::uint64_t bytes = BytesBelow(ChainsFolder(from) + "/" + channel);
-    const bool is_searched = bytes <= max_searched_bytes && !BeginsWithSnapshot(files, from, channel);
+    const bool is_searched = bytes <= max_searched_bytes && !has_snapshot;
     if (is_searched) max_searched_bytes -= bytes;
     auto needs = ReadFabricNeeds(files, configuration, from, channel, is_searched);
     if (!needs || !is_searched) {
@@ -70,19 +76,22 @@ config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::
 std::vector<node::UnmetNeed> ListUnmetNeeds(Peer& peer) {
   if (peer.chaincodes() == nullptr || peer.node() == nullptr) return {};
   node::NeedsByChannel channels;
-  bool is_current = peer.OpeningChannels().empty();
+  // The approval of a declared package may be in a channel that does not run, or in blocks that one still lacks.
+  bool is_complete = peer.OpeningChannels().empty() && peer.PausedChannels().empty() &&
+                     peer.StoppedChannels().empty() && peer.LeftOutChannels().empty();
   for (const std::string& name : peer.Channels()) {
     const node::ChannelNeeds* const needs = peer.chaincodes()->FindNeeds(name);
     const node::ChannelPeer* const channel = peer.node()->FindChannel(name);
     if (needs != nullptr) channels.emplace(name, *needs);
-    is_current = is_current && channel != nullptr && channel->serving().state == node::ServingState::kServing;
+    is_complete = is_complete && needs != nullptr && channel != nullptr &&
+                  channel->serving().state == node::ServingState::kServing;
+  }
+  for (const config::DeclaredChannel& declared : peer.configuration().declared_channels) {
+    is_complete = is_complete && channels.contains(declared.name);
   }
   node::PeerAbilities abilities{.installed = *peer.chaincode_host().packages().list()};
   if (peer.declarations() != nullptr) abilities.declared = peer.declarations()->packages();
-  std::vector<node::UnmetNeed> unmet = node::FindUnmetNeeds(channels, abilities);
-  // The approval of a declared package may be among the blocks that some channel still lacks.
-  for (node::UnmetNeed& need : unmet) need.is_certain = need.is_certain && is_current;
-  return unmet;
+  return node::FindUnmetNeeds(channels, abilities, is_complete);
 }
 
 }  // namespace grapevine::runtime

@@ -66,7 +66,10 @@ class PrepareProcess {
     auto channels = lock ? runtime::PrepareTakeOver(files_, options_, control) : std::unexpected(lock.error());
     if (!channels) return std::unexpected(channels.error());
     node::NeedsByChannel needs;
+    bool is_complete = true;
     for (const runtime::PreparedChannel& one : *channels) {
+      is_complete = is_complete && one.needs.has_value();
+      if (!one.skipped.empty()) continue;
       if (one.needs) {
         needs.emplace(one.channel, *one.needs);
       } else if (one.error || !follows_) {  // A sidecar must not search the block files every few seconds.
@@ -75,8 +78,11 @@ class PrepareProcess {
         if (read) needs.emplace(one.channel, std::move(*read));
       }
     }
-    return Round{std::move(*channels),
-                 node::FindUnmetNeeds(needs, runtime::ReadPeerAbilities(files_, configuration_, options_.from))};
+    for (const config::DeclaredChannel& declared : configuration_.declared_channels) {
+      is_complete = is_complete && needs.contains(declared.name);
+    }
+    const node::PeerAbilities abilities = runtime::ReadPeerAbilities(files_, configuration_, options_.from);
+    return Round{std::move(*channels), node::FindUnmetNeeds(needs, abilities, is_complete)};
   }
 
   Outcome GiveWay() const {

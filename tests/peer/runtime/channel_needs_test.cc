@@ -130,6 +130,30 @@ TEST_F(ChannelNeedsTest, OnlyAnUnusedPackageWithTheChaincodesNameIsAnAlarm) {
   EXPECT_THAT(Unmet({"basic"}), IsEmpty());
 }
 
+TEST_F(ChannelNeedsTest, APackageForTheNextSequenceIsAWarning) {
+  Approve("first", "basic", "basic_1:0");
+  Approve("second", "basic", "basic_1:0");
+  channels_["first"].chaincodes["basic"].next_package_hash = chaincode::HashOfPackageValue("basic_2:0");
+  EXPECT_THAT(Unmet({"basic_2"}), ElementsAre(StartsWith("warning: "), StartsWith("warning: ")));
+  EXPECT_THAT(Unmet({"basic_3"}), Contains(StartsWith("chaincode 'basic' is not executed")));
+}
+
+TEST_F(ChannelNeedsTest, AnUnreadChannelExcusesAPackageButNoCapability) {
+  Approve("first", "basic", "approved:0");
+  channels_["second"].config = base::Fail(base::ErrorCode::kInvalid, "unknown capability");
+  const auto unmet = node::FindUnmetNeeds(channels_, {.declared = chaincode::PackageList().With("basic:0", "basic")},
+                                          /*is_complete=*/false);
+  EXPECT_FALSE(unmet.at(0).is_certain);
+  EXPECT_TRUE(unmet.at(1).is_certain);
+}
+
+TEST_F(ChannelNeedsTest, AnUnjoinedChannelIsNotSearchedBeforeEachStart) {
+  UseChain("agreement/idemix-member-signs");
+  std::filesystem::create_directories(configuration_.data_folder + "/grapevine");
+  std::ofstream(configuration_.data_folder + "/grapevine/incarnation") << "1";
+  EXPECT_THAT(Check(), IsEmpty());
+}
+
 TEST_F(ChannelNeedsTest, PluginsOfTheCurrentDefinitionAreWarnings) {
   chaincode::Definition definition{.sequence = 1, .parameters = {}};
   definition.parameters.validation.set_validation_plugin("own-vscc");

@@ -59,7 +59,7 @@ struct NeedsComparison {
           "if this peer must endorse it, define it with `peer lifecycle chaincode`");
     } else if (!peer.installed.Find(needs.package_hash, name, "") &&
                !peer.declared.Find(needs.package_hash, name, "")) {
-      CheckLackedPackage(name, needs.package_hash.has_value());
+      CheckLackedPackage(name, needs);
     } else if (!needs.endorsement_plugin.empty() && needs.endorsement_plugin != "escc") {
       Add(fmt::format("chaincode '{}' has the endorsement plugin '{}', so it is not endorsed", name,
                       needs.endorsement_plugin),
@@ -68,16 +68,22 @@ struct NeedsComparison {
   }
 
   // A peer need not have every chaincode. Only a declared package that nothing uses suggests that it should.
-  void CheckLackedPackage(const std::string& name, bool is_approved) const {
+  void CheckLackedPackage(const std::string& name, const ChaincodeNeeds& needs) const {
+    const bool is_approved = needs.package_hash.has_value();
+    const bool awaits_commit = peer.declared.Find(needs.next_package_hash, name, "").has_value();
     const auto named =
         std::ranges::find_if(unused, [&](const auto& package) { return IsLabelOfChaincode(package.second, name); });
-    if (named != unused.end() && is_approved) {
+    if (named != unused.end() && upcoming.contains(named->first)) {
+      Add(fmt::format("chaincode '{}' is not executed: the declared {} is approved only for a next sequence", name,
+                      named->first),
+          "commit that definition, or also declare the package of the current one");
+    } else if (named != unused.end() && is_approved) {
       Add(fmt::format("chaincode '{}' is not executed: the organisation has approved another package than the "
                       "declared {}",
                       name, named->first),
           fmt::format("declare the file of the package that `peer lifecycle chaincode queryapproved -C {} -n {}` names",
                       channel, name),
-          /*is_certain=*/true);
+          /*is_certain=*/is_complete && !awaits_commit);
     } else if (named != unused.end()) {
       Add(fmt::format("chaincode '{}' is not executed: the organisation has approved no package for it", name),
           fmt::format("approve its definition with the declared package {}", named->first));
@@ -91,6 +97,8 @@ struct NeedsComparison {
   const std::string& channel;
   const PeerAbilities& peer;
   const std::map<std::string, std::string>& unused;  // These are the labels of declared packages, by id.
+  const std::set<std::string>& upcoming;             // These declared packages are approved for a next sequence.
+  bool is_complete;
   std::vector<UnmetNeed>& unmet;
 };
 
@@ -123,9 +131,12 @@ base::Result<ChannelNeeds> ReadChannelNeeds(const state::StateReader& state, msp
     auto package = chaincode::ReadPackageHash(hashes, name, definition.sequence);
     if (!package) return std::unexpected(package.error());
     if (!mismatches->empty() || *package == chaincode::HashOfPackageValue("")) package->reset();
+    auto next_package = chaincode::ReadPackageHash(hashes, name, definition.sequence + 1);
+    if (!next_package) return std::unexpected(next_package.error());
     needs.chaincodes[name] = {.validation_plugin = definition.parameters.validation.validation_plugin(),
                               .endorsement_plugin = definition.parameters.endorsement.endorsement_plugin(),
-                              .package_hash = std::move(*package)};
+                              .package_hash = std::move(*package),
+                              .next_package_hash = std::move(*next_package)};
   }
   return needs;
 }
@@ -134,16 +145,18 @@ std::string UnmetNeed::ToString() const {
   return fmt::format("{}{}; {}", is_certain ? "" : "warning: ", problem, remedy);
 }
 
-std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const PeerAbilities& peer) {
+std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const PeerAbilities& peer, bool is_complete) {
+  std::set<std::string> upcoming;
   std::map<std::string, std::string> unused = peer.declared.labels();
   for (const auto& [channel, needs] : channels) {
     for (const auto& [name, one] : needs.chaincodes) {
       if (const auto id = peer.declared.Find(one.package_hash, name, "")) unused.erase(*id);
+      if (const auto id = peer.declared.Find(one.next_package_hash, name, "")) upcoming.insert(*id);
     }
   }
   std::vector<UnmetNeed> unmet;
   for (const auto& [channel, needs] : channels) {
-    const NeedsComparison comparison{channel, peer, unused, unmet};
+    const NeedsComparison comparison{channel, peer, unused, upcoming, is_complete, unmet};
     if (!needs.config) {
       comparison.Add("its configuration cannot be applied: " + needs.config.error().message,
                      "upgrade Grapevine, or keep a Fabric peer for this channel", /*is_certain=*/true);

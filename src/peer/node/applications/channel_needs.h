@@ -20,6 +20,7 @@ struct ChaincodeNeeds {
   std::string endorsement_plugin{};
   // This is the hash of the package id with which the peer's organisation has approved the definition, if it has.
   std::optional<std::string> package_hash{};
+  std::optional<std::string> next_package_hash{};  // This is the same for the next sequence.
 };
 
 struct ChannelNeeds {
@@ -49,7 +50,9 @@ struct UnmetNeed {
   std::string ToString() const;
 };
 
-// Takes all channels together, because a declared package may be meant for any of them.
-std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const PeerAbilities& peer);
+// Takes all channels together, because a declared package may be meant for any of them. `is_complete` is false if
+// the needs of some channel are unknown or outdated; a package that seems unused is then only a warning.
+std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const PeerAbilities& peer,
+                                      bool is_complete = true);
 
 }  // namespace grapevine::node
