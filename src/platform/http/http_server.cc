@@ -230,8 +230,8 @@ class HttpServer::Impl {
           .status = 413, .headers = {{"Content-Type", "text/plain"}}, .body = "the body is too large\n"};
       return;
     }
-    MHD_get_connection_values(connection, MHD_HEADER_KIND, &Collect, &request.headers);
-    MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, &Collect, &request.arguments);
+    MHD_get_connection_values_n(connection, MHD_HEADER_KIND, &Collect, &request.headers);
+    MHD_get_connection_values_n(connection, MHD_GET_ARGUMENT_KIND, &Collect, &request.arguments);
     request.target = exchange.target;
     request.client = exchange.client;
     request.server = AddressOf(connection, getsockname);
@@ -242,12 +242,14 @@ class HttpServer::Impl {
     });
   }
 
-  static MHD_Result Collect(void* values, MHD_ValueKind kind, const char* name, const char* value) {
-    std::string key = name;
+  static MHD_Result Collect(void* values, MHD_ValueKind kind, const char* name, std::size_t name_size,
+                            const char* value, std::size_t value_size) {
+    std::string key(name, name_size);
     if (kind == MHD_HEADER_KIND) {
       for (char& c : key) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     }
-    static_cast<std::map<std::string, std::string>*>(values)->emplace(std::move(key), value == nullptr ? "" : value);
+    static_cast<std::map<std::string, std::string>*>(values)->emplace(std::move(key),
+                                                                      std::string_view(value, value_size));
     return MHD_YES;
   }
 

@@ -1,11 +1,11 @@
 // The view Overview, which plots the newest transactions over time, by chaincode or organisation.
 import {placeOf} from './chain.mjs';
-import {choice, count, counted, link, make, note, span, table, timeText} from './elements.mjs';
+import {choice, count, counted, link, make, note, optionsOf, span, table, timeText} from './elements.mjs';
 
 const PLOTTED_TRANSACTIONS = 1000;
 const BARS = 30;
 const COLOURS = ['#2484bd', '#e69f00', '#009e73', '#cc79a7', '#7cc7ef', '#7a5fc0']; // Further groups are grey.
-const BAR_SECONDS = [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21_600, 43_200];
+const BAR_SECONDS = [1, 2, 3, 5, 10, 15, 30, 60, 120, 180, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200];
 const UNIT_SECONDS = {day: 86_400, hour: 3600, minute: 60, second: 1};
 
 /** @typedef {{name: string, colour: string, rows: ActivityRow[]}} Group */
@@ -53,7 +53,7 @@ function plot(visit, groups, only) {
 export async function showActivity(visit) {
   const {from} = visit.query;
   const by = visit.query.by === 'organisation' ? 'organisation' : 'chaincode';
-  visit.fill('tools', null, () => [choice('Plot by', [['chaincode', 'chaincode'], ['organisation', "submitter's organisation"]], by, (value) => visit.with({by: value}))]);
+  visit.fill('tools', null, () => [choice('Plot by', optionsOf(['chaincode', 'organisation']), by, (value) => visit.with({by: value}))]);
   /** @type {(rows: ActivityRow[], kind: string, title: string) => HTMLElement} */
   const totals = (rows, kind, title) => table([{title, className: 'grow', cell: (group) => span('', kind === by && patch('swatch', `background: ${group.colour}`), group.name)},
     {title: 'All', className: 'number', cell: (group) => count(group.rows.length)},

@@ -134,7 +134,7 @@ export async function showCallForm(visit) {
   visit.fill('tools', chaincodes, () => [choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('call', {chaincode: value}))]);
   if (chaincode === '') throw new Error('This channel has no chaincode.');
   const {users, peers} = /** @type {Users} */ (await visit.ask('users', {}));
-  // The metadata would wait for a build. A peer that is unavailable is asked again at the next poll.
+  // The metadata would wait for a build. A peer that is slow or unavailable is asked again at the next poll.
   const state = visit.builds[chaincode]?.state ?? 'current';
   const kept = declaredFunctions.get(chaincode);
   if (state === 'building' && !kept) throw new Error(`Waiting for the build of ${chaincode}\u2026`);

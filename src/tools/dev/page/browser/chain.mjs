@@ -34,7 +34,7 @@ export function accessText(visit, access, called) {
 const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad', row.codeName));
 
 /** @type {(collection: CollectionDefinition) => HTMLElement} The names are those of a collections file. */
-const collectionText = ({name, ...settings}) => span('', span('key', name), ...Object.entries(settings).map(([setting, value]) =>
+const collectionText = ({name, policy, ...settings}) => span('', span('key', name), ...Object.entries({policy, ...settings}).map(([setting, value]) =>
   make('div', {}, span('muted', `${setting} `), code(typeof value === 'object' ? Object.values(value).join() : String(value)))));
 
 /** @type {(transaction: Transaction) => Fact[]} */

@@ -116,7 +116,7 @@ async function refresh(isNavigation) {
   await visit.attempt('list', async () => views.get(visit.view)?.show(visit));
   if (visit.isOver) return;
   isCurrentFinished = true;
-  if (isNavigation) document.querySelector('#list [aria-current]')?.scrollIntoView({block: 'nearest'});
+  if (isNavigation) document.querySelector('#list tr:has([aria-current])')?.scrollIntoView({block: 'nearest'});
   panels.ariaBusy = 'false';
 }
 

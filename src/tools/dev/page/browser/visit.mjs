@@ -25,7 +25,7 @@ export const routeAddress = (route, query) => `ledger/${route}.json?${encode({..
 export async function request(route, query, call) {
   const options = call ? {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(call)} : {signal: AbortSignal.timeout(ANSWER_TIMEOUT)};
   const response = await fetch(routeAddress(route, query), options).catch(() => undefined);
-  if (response === undefined) throw new Error(`the network does not answer${call?.submit ? '; the transaction may still be committed' : ''}`);
+  if (response === undefined) throw new Error(`the network does not answer${call?.submit ? '; the transaction may still be committed' : ''}`, {cause: 503});
   if (response.status === 413 || response.status === 414) throw new Error('the request is too large for the web UI: use the command line');
   if (response.ok) return response.json();
   const refusal = await response.json().catch(() => ({}));
