@@ -71,7 +71,7 @@ lacks() { # lacks VALUES TEXT
   objects=$(render "$1") || fail "$1 gets: $objects"
   [[ $objects != *"$2"* ]] || fail "with $1, the objects have: $2"
 }
-has image.tag= "image: grapevine:$version"
+has image.tag= 'image: grapevine:latest'
 lacks monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.alertScope=all 'job="org1-peers"'
 has 'peerServiceType=NodePort,peers[1].nodePort=30051,gateway.type=LoadBalancer,gateway.loadBalancerSourceRanges[0]=192.0.2.0/24' \
   'nodePort: 30051' 192.0.2.0/24

@@ -42,8 +42,8 @@ With --create-namespace there is no namespace yet, but a cluster still answers w
 
 {{/*
 Gives the peers' image. The default tag is the chart's version, but a release that runs `latest` keeps it, because its
-repository may have no other tag. Without a cluster, the chart assumes such a release if the values change any key of
-`image`. A tag without a repository belongs to `grapevine`, as in earlier charts.
+repository may have no other tag. Without a cluster, the chart assumes such a release unless it names a registry and the
+values leave `image` alone. A tag without a repository belongs to `grapevine`, as in earlier charts.
 */}}
 {{- define "grapevine.image" -}}
 {{- $repository := .Values.image.repository | default "grapevine" }}
@@ -54,7 +54,7 @@ repository may have no other tag. Without a cluster, the chart assumes such a re
   {{- $name := include "grapevine.name" . }}
   {{- $latest := print $repository ":latest" }}
   {{- $running := "" }}
-  {{- $isOwn := or .Values.image.repository .Values.image.pullSecrets (has .Values.image.pullPolicy (list "Always" "Never")) }}
+  {{- $isOwn := or (eq .Chart.Annotations.repository "grapevine") .Values.image.repository .Values.image.pullSecrets (has .Values.image.pullPolicy (list "Always" "Never")) }}
   {{- if and $isOwn (not (include "grapevine.seesCluster" .)) }}{{ $running = $latest }}{{ end }}
   {{- /* Some procedures delete the StatefulSet, so the ConfigMap remembers the image. Earlier charts had `latest`. */}}
   {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}{{ $running = dig "metadata" "annotations" "grapevine/image" $latest . }}{{ end }}
