@@ -84,6 +84,14 @@ test('a remote ledger', { timeout: 600_000 }, async (t) => {
     assert.equal(JSON.parse(network.run('tx', ids[8], '--whole')).event.payload, 'lot8');
   });
 
+  await t.test('the columns of a query keep long numbers', async () => {
+    const long = '100000000000000000000'; // It exceeds 64 bits, and a query's own rounding leaves it alone.
+    const [id] = await fill(network.variables, 'lots', 1, () => ({ args: ['Put'], writes: { long: `{"a":${long},"b":"x,}","c":{"d":${long}}}` } }));
+    await awaitCommit(network, id);
+    const { entries } = await ask(explorer, 'query', { chaincode: 'lots', query: '{"selector":{"b":"x,}"}}' });
+    assert.deepEqual(entries[0].fields, { a: long, b: 'x,}', c: `{"d":${long}}` });
+  });
+
   await t.test('a definition is readable, and a malformed one is text or bytes', async () => {
     const { id, summary } = await ask(explorer, 'transaction', { from: '2.0' });
     assert.match(summary, /^lots .*, sequence 1$/);
@@ -114,6 +122,8 @@ test('a connection profile or grpcs:// names a peer with TLS', { timeout: 600_00
     peers: { bare: { url }, inline: { url, tlsCACerts: { pem: [pem] } }, beside: { url, tlsCACerts: { path: 'ca.pem' } } } }));
   const show = (...words) => runOutside({}, 'tx', '0.0', '--msp', variables.CORE_PEER_MSPCONFIGPATH, ...words);
   assert.match(show('--profile', profile), /^valid/);
+  const stranger = { CORE_PEER_LOCALMSPID: 'Org2MSP', CORE_PEER_MSPCONFIGPATH: variables.CORE_PEER_MSPCONFIGPATH };
+  assert.throws(() => runOutside(stranger, 'tx', '0.0', '--profile', profile), /which user calls/);
   assert.match(show('--profile', profile, '--peer', 'beside'), /^valid/);
   assert.match(show('--address', url, '--msp-id', 'Org1MSP', '--tls-root', path.join(folder, 'ca.pem')), /^valid/);
   assert.throws(() => show('--profile', profile, '--peer', 'bare'), /needs the peer's TLS CA/);

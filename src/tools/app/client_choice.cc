@@ -203,7 +203,10 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   const auto given = ProfileOfOptions(arguments);
   if (!given) return std::unexpected(given.error());
   ChosenClient chosen{.profile = *given, .channel = {}, .admin_socket = {}};
-  const ClientProfile variables = ProfileOfVariables(environment);
+  ClientProfile variables = ProfileOfVariables(environment);
+  // The keys of one organisation are of no use with the connection profile of another.
+  const bool has_profile_id = given->msp_id != arguments.given.msp_id;
+  if (has_profile_id && !variables.msp_id.empty() && variables.msp_id != given->msp_id) variables.msp_folder.clear();
   if (!names_network && arguments.config.empty()) FillIn(chosen.profile, variables);
   const bool needs_tls = chosen.profile.address.starts_with("grpcs://");
   const bool is_plain = chosen.profile.address.starts_with("grpc://");

@@ -38,8 +38,14 @@ LedgerSource::LedgerSource(LedgerTarget target)
   const bool means_socket = !(target_.socket + target_.config + target_.folder + target_.organization).empty() ||
                             target_.wait || has("CORE_PEER_FILESYSTEMPATH") ||
                             std::filesystem::exists(ResolveAdminSocket(local_.socket), ignored);
+  // A local peer may be starting. Clients often have Fabric's sample core.yaml, but not its data folder.
+  const auto starts_here = [&] {
+    constexpr char kSampleFolder[] = "/var/hyperledger/production/";
+    if (local_.socket.starts_with(kSampleFolder) && !std::filesystem::exists(kSampleFolder, ignored)) return false;
+    return !local_.socket.empty() && ConnectTo(target_).has_value();
+  };
   is_remote_ = !(client.given.address + client.given.msp_folder + client.connection_profile + client.user).empty() ||
-               (!means_socket && has("CORE_PEER_ADDRESS") && has("CORE_PEER_MSPCONFIGPATH"));
+               (!means_socket && has("CORE_PEER_ADDRESS") && has("CORE_PEER_MSPCONFIGPATH") && !starts_here());
   if (is_remote_) local_ = {};
 }
 

@@ -27,6 +27,8 @@ constexpr base::Duration kRemoteScanTime = std::chrono::seconds(2);
 constexpr std::size_t kUsualBatchBytes = 1UL << 20;
 constexpr std::size_t kMaxRangeBytes = 4UL << 20;
 constexpr std::size_t kMaxBatchGrowth = 64;
+// A range arrives oldest first. With short ranges, a batch that is abandoned has the blocks that a scan needs next.
+constexpr std::uint64_t kMaxBlocksPerSeek = 16;
 constexpr base::Duration kMaxBatchTime = std::chrono::seconds(4);
 
 struct DeliveredBatch final : base::StreamHandler {
@@ -61,7 +63,8 @@ std::vector<base::Bytes> DeliverBatch(PeerClient& peer, const char* method, cons
     ::orderer::SeekInfo seek;
     seek.set_behavior(::orderer::SeekInfo::FAIL_IF_NOT_READY);
     seek.mutable_stop()->mutable_specified()->set_number(*next);
-    for (std::uint64_t number = *next; next != numbers.rend() && *next == number && size > 0; ++next, --size)
+    const std::size_t left = size - std::min<std::size_t>(size, kMaxBlocksPerSeek);
+    for (std::uint64_t number = *next; next != numbers.rend() && *next == number && size > left; ++next, --size)
       seek.mutable_start()->mutable_specified()->set_number(number--);
     auto request = peer.user().MakeEnvelope(common::DELIVER_SEEK_INFO, channel, seek.SerializeAsString(),
                                             connection.certificate_hash());

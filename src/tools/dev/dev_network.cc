@@ -193,7 +193,7 @@ int DevNetwork::FinishChecks() {
 }
 
 // Defines the chaincodes on their channels, and returns when the network is ready for applications.
-Result<void> DevNetwork::DefineChaincodes() {
+Result<void> DevNetwork::DefineChaincodes(const DevChaincode* only) {
   if (chaincodes_.empty()) return {};
   const DevPlan& plan = setup_.plan;
   std::vector<std::unique_ptr<PeerClient>> clients(plan.peers.size());
@@ -207,13 +207,14 @@ Result<void> DevNetwork::DefineChaincodes() {
     return clients[i].get();
   };
   for (DevChaincode& chaincode : chaincodes_) {
+    if (only != nullptr && only != &chaincode) continue;
     if (auto defined = chaincode.Define(*nodes_, administrators); !defined) return defined;
   }
   return nodes_->AwaitReady(true);
 }
 
 Result<void> DevNetwork::CallChaincodes() {
-  const base::Handle exempt = gate_.Exempt({});  // No build can begin while this function waits for its calls.
+  const base::Handle exempt = gate_.ExemptFirstCalls();  // No build can begin while this function waits for its calls.
   StartTickers();
   for (const DevDefinition& chaincode : setup_.plan.chaincodes) {
     if (!std::ranges::find(chaincodes_, chaincode.name, &DevChaincode::name)->is_running()) continue;
@@ -250,6 +251,11 @@ void DevNetwork::RebuildChanged() {
   for (DevChaincode& chaincode : chaincodes_) {
     if (!chaincode.has_changed()) continue;
     const base::Handle pause = checker_ ? checker_->Pause() : base::Handle();
+    const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [&] {
+      if (!gate_.has_waiting()) return;
+      world_.Say("Calls of all chaincodes wait until the saved code of " + chaincode.name() + " runs" +
+                 (chaincode.is_debugged() ? "; if a debugger has paused it, let it continue" : ""));
+    });
     chaincode.BeginBuild();
     Result<void> done = chaincode.AwaitBuild();
     if (done && !chaincode.TakeOutdated()) {
@@ -260,7 +266,7 @@ void DevNetwork::RebuildChanged() {
     if (checker_) checker_->NoteEdit(chaincode.name());
     if (done) done = chaincode.Relaunch(*nodes_);
     if (done) CheckFromNowOn(chaincode);
-    if (done) done = DefineChaincodes();
+    if (done) done = DefineChaincodes(&chaincode);
     if (done) done = chaincode.AwaitRunning(*nodes_);
     const Result<void> called = done ? CallChaincodes() : Result<void>();
     if (world_.waiter.is_interrupted()) return;

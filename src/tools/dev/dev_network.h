@@ -95,7 +95,7 @@ class DevNetwork {
   base::Result<void> RemoveChain() const;
   base::Result<void> BeginChannels();
   base::Result<void> StartChaincodes();
-  base::Result<void> DefineChaincodes();
+  base::Result<void> DefineChaincodes(const DevChaincode* only = nullptr);
   base::Result<void> CallChaincodes();
   void StartTickers();
   void CheckPackage(const DevChaincode& chaincode);
@@ -113,7 +113,7 @@ class DevNetwork {
   const DevWorld world_;
   runtime::PosixProcesses processes_;
   std::list<DevChaincode> chaincodes_;
-  BuildGate gate_{setup_.layout, chaincodes_, options_.refuses_stale_code};
+  BuildGate gate_{world_, chaincodes_, options_.refuses_stale_code};
   bool is_half_restored_ = false;
   std::optional<runtime::ThrowawayData> throwaway_;
   std::optional<DevNodes> nodes_;

@@ -21,6 +21,9 @@ using base::Result;
 
 namespace {
 
+// Saving or restoring a state would drop the calls that wait for a build, so builds go first, but not for ever.
+constexpr int kMaxRoundsBeforeCommand = 5;
+
 void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
   const DevPlan& plan = network.setup().plan;
   const DevLayout& layout = network.setup().layout;
@@ -157,8 +160,11 @@ class DevProcess {
       return control_->has_calls() || network_->has_changed_source() || (command_ && command_->status());
     };
     if (auto waited = waiter_.Until(has_work, Waiter::kForever, "work"); !waited) return waited;
-    if (command_ && command_->status()) return {};
-    network_->RebuildChanged();
+    for (int round = 0; round < kMaxRoundsBeforeCommand && !waiter_.is_interrupted(); ++round) {
+      if (command_ && command_->status()) return {};
+      network_->RebuildChanged();
+      if (!network_->has_changed_source()) break;
+    }
     return control_->has_calls() && !waiter_.is_interrupted() ? control_->ServeNext() : Result<void>();
   }
 

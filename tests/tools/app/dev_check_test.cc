@@ -531,7 +531,8 @@ TEST_F(CheckPackage, AClockThatIsReadOnlyForALogIsNoUse) {
         "\n  this.took(Date.now());\n }\n took(t) {\n  console.log(t);\n  this.last = t;\n }",
         "\n  a.took(Date.now());\n }\n took(t) {\n  console.log(t);\n }\n took(t) {\n  put(t);\n }",
         "\n  this.list.push(Date.now());\n }\n push(t) {\n  console.log(t);\n }",
-        "\nconsole.log(await put(Date.now()));", "\n  return Date.now();\nput(this.now());"}) {
+        "\nawait this.auditLog.log(ctx, Date.now());", "\nconsole.log(await put(Date.now()));",
+        "\n  return Date.now();\nput(this.now());"}) {
     EXPECT_TRUE(is_found(text)) << text;
   }
 }

@@ -173,6 +173,18 @@ TEST(SourceChangesTest, ABuildThatStampsAFileDoesNotStartItselfForEver) {
   }
 }
 
+TEST(SourceChangesTest, AnEditorMaySaveDuringManyBuildsInARow) {
+  SourceChanges changes;
+  changes.Written({.path = "index.js", .before = 0, .after = 1});
+  for (std::size_t build = 1; std::cmp_less_equal(build, kBuildsUntilEditedIsOutput); ++build) {
+    changes.BeginBuild();
+    for (const char* path : {"index.js", "main.go"})
+      changes.Written({.path = path, .before = build, .after = build + 1});
+    EXPECT_EQ(changes.EndBuild().size(), std::cmp_equal(build, kBuildsUntilEditedIsOutput) ? 2U : 0U);
+  }
+  EXPECT_FALSE(changes.needs_build());
+}
+
 TEST(ChaincodeChoiceTest, APolicyThatNoMembersCanSatisfyIsRefused) {
   const auto choose = [](const std::string& policy) {
     DevPlan plan = TestNetworkPlan({"A", "B"}, {"c"});

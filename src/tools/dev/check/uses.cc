@@ -95,14 +95,16 @@ bool IsOnlyLogged(TextViews lines, std::size_t at, const std::string& holder, in
     line.remove_prefix(line.starts_with(word) ? word.size() : 0);
   const std::string name(line.substr(0, line.find_first_of(" (")));
   if ((first == at ? line : lines[at]).contains("await ")) return false;
+  const bool is_awaited = lines[first].contains("await ");  // An awaited "log" may well be written to the state.
   if (line.starts_with(name + "(")) {
     const bool logs = ContainsAny(base::ToLower(name), {"console.", "log.", "logger.", "logrus.", "fmt."}) &&
                       ContainsAny(base::ToLower(name.substr(name.rfind('.'))),
                                   {".log", ".print", ".info", ".debug", ".warn", ".error"});
-    return logs || (first == at && IsArgumentOnlyLogged(lines, line, holder, variables));
+    return (logs && !is_awaited) || (first == at && IsArgumentOnlyLogged(lines, line, holder, variables));
   }
   const bool declares = line != base::Trim(lines[first]) || line.starts_with(name + " :=");
-  if (!declares || !std::ranges::all_of(name, project::IsWordLetter) || line.contains("tub.")) return false;
+  if (is_awaited || !declares || !std::ranges::all_of(name, project::IsWordLetter) || line.contains("tub."))
+    return false;
   return IsVariableOnlyLogged(lines, at + 1, IndentationOf(lines[first]), name, variables);
 }
 

@@ -13,6 +13,21 @@
 
 namespace grapevine::app {
 
+namespace {
+
+// A gateway refuses more than 500 calls at once, and new calls need room too.
+constexpr std::size_t kMaxReleasedCalls = 250;
+constexpr base::Duration kReleasePatience = std::chrono::seconds(5);
+
+bool IsFirstCall(const DevPlan& plan, const endorsement::Proposal& proposal) {
+  const auto matches = [&](const DevCall& call) { return std::ranges::equal(call.arguments, proposal.input.args()); };
+  return std::ranges::any_of(plan.chaincodes, [&](const DevDefinition& one) {
+    return one.name == proposal.chaincode && std::ranges::any_of(one.calls, matches);
+  });
+}
+
+}  // namespace
+
 void BuildGate::Admit(const base::Bytes& signed_proposal, Decided decided) {
   for (DevChaincode& chaincode : chaincodes_) chaincode.NoticeSaves();
   const auto any_is = [this](BuildState state) {
@@ -21,8 +36,10 @@ void BuildGate::Admit(const base::Bytes& signed_proposal, Decided decided) {
   const bool waits = any_is(BuildState::kBuilding);
   if (!waits && !any_is(BuildState::kBroken)) return decided({});
   Publish();
-  const auto exempts = [&](const base::Bytes& one) { return one.empty() || one == signed_proposal; };
   const auto proposal = endorsement::ParseProposal(signed_proposal);
+  const auto exempts = [&](const base::Bytes& one) {
+    return one.empty() ? IsFirstCall(world_.plan, *proposal) : one == signed_proposal;
+  };
   if (!proposal || !validation::FindSystemName(proposal->chaincode).name.empty() ||
       std::ranges::any_of(exempt_, exempts))
     return decided({});
@@ -49,7 +66,10 @@ bool BuildGate::needs_round() const {
 
 void BuildGate::EndRound() {
   Publish();
+  const auto has_room = [this] { return exempt_.size() < kMaxReleasedCalls; };
+  bool is_patient = true;
   while (!waiting_.empty() && waiting_.front().round <= round_) {
+    if (is_patient && !has_room()) is_patient = world_.waiter.Until(has_room, kReleasePatience, "calls").has_value();
     Waiting next = std::move(waiting_.front());
     waiting_.pop_front();
     next.decided(Decide(next.chaincode));
@@ -72,6 +92,6 @@ std::string BuildGate::Describe() const {
 }
 
 // A full disk must not fail calls, and the terminal has the same messages.
-void BuildGate::Publish() const { static_cast<void>(PutFile(layout_.builds(), Describe())); }
+void BuildGate::Publish() const { static_cast<void>(PutFile(world_.layout.builds(), Describe())); }
 
 }  // namespace grapevine::app

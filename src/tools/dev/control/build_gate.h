@@ -13,19 +13,23 @@ namespace grapevine::app {
 class BuildGate {
  public:
   using Decided = std::move_only_function<void(base::Status)>;
-  static constexpr std::size_t kMaxWaiting = 5'000;  // Further calls end with UNAVAILABLE.
+  // Further calls end with UNAVAILABLE. An endorser accepts this many at once.
+  static constexpr std::size_t kMaxWaiting = 2'000;
 
-  // `layout` and `chaincodes` must outlive it. The network's start is the first round.
-  BuildGate(const DevLayout& layout, std::list<DevChaincode>& chaincodes, bool refuses_broken)
-      : layout_(layout), chaincodes_(chaincodes), refuses_broken_(refuses_broken) {}
+  // `world` and `chaincodes` must outlive it. The network's start is the first round.
+  BuildGate(const DevWorld& world, std::list<DevChaincode>& chaincodes, bool refuses_broken)
+      : world_(world), chaincodes_(chaincodes), refuses_broken_(refuses_broken) {}
 
   // Calls `decided` at once, or at the end of a round.
   void Admit(const base::Bytes& signed_proposal, Decided decided);
-  // Admits this proposal at once while the handle lives; an empty one stands for all.
+  // While the handle lives, these admit at once a proposal that a gateway works on, or the plan's first calls.
   base::Handle Exempt(base::Bytes signed_proposal);
+  base::Handle ExemptFirstCalls() { return Exempt({}); }
 
+  bool has_waiting() const { return !waiting_.empty(); }
   bool needs_round() const;
   void BeginRound() { ++round_; }
+  // Passes the waiting calls on. It runs the loop while the gateways have no room for more.
   void EndRound();
   void DropWaiting() { waiting_.clear(); }
   // Returns {NAME: {"state", "message", "answers", "build", "source"}}. Commands read it in DevLayout::builds().
@@ -40,7 +44,7 @@ class BuildGate {
   base::Status Decide(const std::string& name) const;
   void Publish() const;
 
-  const DevLayout& layout_;
+  const DevWorld& world_;
   std::list<DevChaincode>& chaincodes_;
   const bool refuses_broken_;
   std::uint64_t round_ = 0;  // the last one that has begun

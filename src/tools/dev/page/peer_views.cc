@@ -2,13 +2,14 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/ascii.h"
 #include "client/chaincode_status.h"
 #include "client/printable.h"
 #include "client/remote_ledger.h"
-#include "client/user_json.h"
 #include "dev/calls/shown_text.h"
 #include "dev/page/transaction_describer.h"
 #include "msp/channel_config.h"
+#include "state/json_object.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::app {
@@ -50,6 +51,25 @@ Result<json> ViewMembers(const LedgerQuestion& question, PeerClient& peer) {
   return answer;
 }
 
+// Takes the members of an object from its text, because parsing would round long numbers.
+void AddQueryColumns(base::ByteView value, const LedgerViewBounds& bounds, json& entry) {
+  std::vector<base::ByteView> names;  // These are parts of `value`, with their quotes.
+  const bool is_object = state::ReadJsonObject(value, [&](const state::JsonToken& token) {
+    if (token.kind == state::JsonToken::Kind::kName && token.depth == 1 && names.size() <= bounds.rows)
+      names.emplace_back(token.text.data() - 1, token.text.size() + 2);
+    return true;
+  });
+  const auto show = [&](base::ByteView text) {
+    const json parsed = text.starts_with('"') ? json::parse(text, nullptr, false) : json();
+    return ShownValue(parsed.is_string() ? parsed.get<std::string>() : std::string(text), bounds.row_value_bytes);
+  };
+  for (std::size_t i = 0; is_object && i < names.size() && i < bounds.rows; ++i) {
+    base::ByteView rest(names[i].end(), i + 1 < names.size() ? names[i + 1].begin() : value.end());
+    rest.remove_prefix(rest.find(':') + 1);
+    entry["fields"][show(names[i])] = show(base::Trim(rest.substr(0, rest.find_last_of(",}"))));
+  }
+}
+
 Result<json> ViewQuery(const LedgerQuestion& question, PeerClient& peer) {
   const LedgerViewBounds bounds;
   json answer;
@@ -58,13 +78,7 @@ Result<json> ViewQuery(const LedgerQuestion& question, PeerClient& peer) {
       const std::string value = BytesOfEntry(entry);
       entry = LinkToKey(entry.value("key", ""), bounds);
       entry["value"] = ShownValue(value, bounds.detail_value_bytes);
-      const auto is_shallow = [](int depth, json::parse_event_t, json&) { return depth <= kMaxUserJsonDepth; };
-      const json document = json::parse(value, is_shallow, false);
-      for (const auto& member : document.items()) {
-        if (!document.is_object() || entry["fields"].size() == bounds.rows) break;
-        const std::string text = member.value().is_string() ? member.value().get<std::string>() : member.value().dump();
-        entry["fields"][ShownValue(member.key(), bounds.row_value_bytes)] = ShownValue(text, bounds.row_value_bytes);
-      }
+      AddQueryColumns(value, bounds, entry);
     }
     answer = std::move(found);
   };

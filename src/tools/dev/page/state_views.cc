@@ -117,9 +117,10 @@ Result<json> ListPrivateKeys(const BrowsedLedger& ledger, const LedgerQuestion& 
 }
 
 // Returns the places of a key's changes, more than a page has rows. A public key has the newest first. The store of
-// private data has the oldest first, and also knows the transactions that are invalid.
+// private data has the oldest first, and also knows the transactions that are invalid. `answer` gets a note
+// if a remote peer has left changes out.
 Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& question,
-                                                   ByteView key_hash) {
+                                                   ByteView key_hash, json& answer) {
   std::vector<state::Version> places;
   const auto take = [&](const state::Version& place) {
     if (place.block < ledger.blocks.height()) places.push_back(place);
@@ -130,6 +131,10 @@ Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, 
   if (ledger.remote != nullptr) {
     const auto history = ledger.blocks.ReadHistory(question.chaincode, question.key);
     if (!history) return std::unexpected(history.error());
+    if (!history->is_complete) {
+      answer["historyError"] = fmt::format("The peer gives only the newest {} changes. Older ones were not searched.",
+                                           history->changes.size());
+    }
     for (const validation::KeyChange& change : history->changes) {
       if (change.version > newest) continue;
       if (!take(change.version)) break;
@@ -147,9 +152,9 @@ Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, 
 
 Result<json> ListKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& question, ByteView key_hash,
                             PrivateWrites& writes) {
-  const auto places = FindKeyChanges(ledger, question, key_hash);
-  if (!places) return std::unexpected(places.error());
   json answer = {{"rows", json::array()}};
+  const auto places = FindKeyChanges(ledger, question, key_hash, answer);
+  if (!places) return std::unexpected(places.error());
   TransactionDescriber describer(ledger);
   std::optional<BrowsedBlock> block;
   std::size_t read_bytes = 0;

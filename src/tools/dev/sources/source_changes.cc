@@ -58,7 +58,8 @@ std::vector<std::string> SourceChanges::EndBuild() {
   for (const auto& [path, original] : std::exchange(edited_, {})) {
     if (!original && MayBeOutput(path)) continue;
     new_outputs_.erase(path);
-    if (suspects_[path] + 1 < kBuildsUntilOutput) {
+    const bool is_edited = ever_edited_.contains(path) || path.ends_with(".go");
+    if (suspects_[path] + 1 < (is_edited ? kBuildsUntilEditedIsOutput : kBuildsUntilOutput)) {
       suspects[path] = suspects_[path] + 1;
       edited_[path] = original;
     } else {

@@ -13,6 +13,9 @@ namespace grapevine::app {
 
 // A file that has changed during so many builds in a row, and not between them, is taken for their output.
 inline constexpr int kBuildsUntilOutput = 3;
+// An editor may save during many builds in a row. So this bound applies to a file that has ever changed between builds,
+// and to Go's sources, which no build generates.
+inline constexpr int kBuildsUntilEditedIsOutput = 20;
 
 class SourceChanges {
  public:

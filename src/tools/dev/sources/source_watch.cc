@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstdint>
 #include <cstring>
 #include <utility>
@@ -30,6 +31,7 @@ SourceWatch::SourceWatch(base::IoLoop& loop, std::string source, std::string out
                   [this](const std::string& folder) {
                     const int number = inotify_add_watch(inotify_, folder.c_str(), kFolderEvents);
                     if (number >= 0) watched_[number].insert(folder);
+                    if (number < 0 && (errno == ENOSPC || errno == ENOMEM)) lacks_watches_ = true;
                   },
               .written = [this](const SourceWrite& write) { changes_.Written(write); }}) {
   if (inotify_ >= 0) {
@@ -68,7 +70,7 @@ bool SourceWatch::IsUsed(const std::string& path) const {
 }
 
 void SourceWatch::Notice() {
-  if (inotify_ < 0) return Look(kFilesPerInterval);
+  if (inotify_ < 0 || lacks_watches_) return Look(kFilesPerInterval);
   if (pollfd ready{.fd = inotify_, .events = POLLIN, .revents = 0}; !is_settling_ && poll(&ready, 1, 0) == 0) return;
   Look(0);
   if (has_changed()) Settle();

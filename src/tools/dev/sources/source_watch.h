@@ -55,6 +55,7 @@ class SourceWatch {
   std::unique_ptr<base::IoWatch> events_;
   std::map<int, std::set<std::string>> watched_;  // folders, by the number that their events have
   std::set<std::string> told_;                    // folders with events
+  bool lacks_watches_ = false;                    // The system has refused to watch a folder.
   bool has_lost_events_ = false;
   bool is_settling_ = false;
   std::string listed_;  // the lines that `files_` follows
