@@ -3,6 +3,7 @@ import {byId, link, make} from './elements.mjs';
 
 export const PAGE_ROWS = 50;
 const ANSWER_TIMEOUT = 8000; // milliseconds
+const REMOTE_VIEW_TIMEOUT = 30000; // The explorer may read blocks over a slow link, and gives up after this time.
 const MAX_SCAN_REQUESTS = {dev: 200, explorer: 10}; // Beyond these, a list continues only on request.
 
 /** @param {Query} query */
@@ -20,10 +21,11 @@ export const routeAddress = (route, query) => `ledger/${route}.json?${encode({..
  * @param {string} route
  * @param {Query} query
  * @param {SentCall} [call] is posted, and may take as long as a debugger holds it
+ * @param {number} [timeout]
  * @returns {Promise<Answer>}
  */
-export async function request(route, query, call) {
-  const options = call ? {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(call)} : {signal: AbortSignal.timeout(ANSWER_TIMEOUT)};
+export async function request(route, query, call, timeout = ANSWER_TIMEOUT) {
+  const options = call ? {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(call)} : {signal: AbortSignal.timeout(timeout)};
   const response = await fetch(routeAddress(route, query), options).catch(() => undefined);
   if (response === undefined) throw new Error(`the network does not answer${call?.submit ? '; the transaction may still be committed' : ''}`, {cause: 503});
   if (response.status === 413 || response.status === 414) throw new Error('the request is too large for the web UI: use the command line');
@@ -92,7 +94,8 @@ export class Visit {
   /** @type {<Answer>(route: string, query: Query) => Promise<Answer>} */
   ask(route, query) {
     const height = this.overview.explorer ? this.overview.peers[0]?.height : undefined; // It saves a round trip to the peer.
-    return request(route, {channel: this.channel, peer: this.query.peer, height, ...query});
+    const timeout = this.overview.explorer ? REMOTE_VIEW_TIMEOUT : ANSWER_TIMEOUT;
+    return request(route, {channel: this.channel, peer: this.query.peer, height, ...query}, undefined, timeout);
   }
 
   /** @type {(region: 'tools' | 'list' | 'pages' | 'detail', data: unknown, build: () => Content[]) => void} */
@@ -141,9 +144,9 @@ export class Visit {
         if (known === undefined) show(part, false);
         /** @type {Part<Row>} */
         const more = await this.ask(route, {...query, since, [route === 'keys' ? 'start' : 'from']: part.next});
-        part = {...part, rows: [...part.rows, ...more.rows], next: more.next};
+        part = {...part, rows: [...part.rows, ...more.rows], next: more.next, first: more.first};
       }
-      if (since !== undefined && known && part.next === undefined) part = {...part, rows: [...part.rows, ...known.rows], next: known.next};
+      if (since !== undefined && known && part.next === undefined) part = {...part, rows: [...part.rows, ...known.rows], next: known.next, first: known.first};
       if (placeOf && part.rows.length > wanted) part = {...part, rows: part.rows.slice(0, wanted), next: placeOf(part.rows[wanted])};
       if (!this.isOver) lastList = {name, stamp, part};
     }
