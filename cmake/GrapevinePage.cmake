@@ -14,6 +14,8 @@ function(grapevine_page target folder)
   target_sources(${target} PRIVATE ${page_parts})
   # Tools that read the sources without building them go without it.
   set_source_files_properties(${page_parts} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  # The scripts are one literal. GCC and Clang accept more than the 64 kB that the standard requires.
+  set_source_files_properties(${page_parts} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 endfunction()
 
 if(NOT CMAKE_SCRIPT_MODE_FILE)
