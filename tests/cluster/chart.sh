@@ -72,6 +72,7 @@ lacks() { # lacks VALUES TEXT
   [[ $objects != *"$2"* ]] || fail "with $1, the objects have: $2"
 }
 has image.tag= 'image: grapevine:latest'
+lacks 'env[0].name=CORE_PEER_GOSSIP_ORGLEADER,env[0].valueFrom.configMapKeyRef.key=leads' blockGossipEnabled
 lacks monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.alertScope=all 'job="org1-peers"'
 has 'peerServiceType=NodePort,peers[1].nodePort=30051,gateway.type=LoadBalancer,gateway.loadBalancerSourceRanges[0]=192.0.2.0/24' \
   'nodePort: 30051' 192.0.2.0/24

@@ -158,6 +158,10 @@ Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArgument
                 "add {1} --org {0}`",
                 organization.msp_id, user);
   }
+  if (chosen.profile.msp_folder.empty() && !arguments.connection_profile.empty()) {
+    chosen.profile.msp_id = arguments.given.msp_id;  // The network's keys bring their own MSP id.
+  }
+  if (!preset.empty() && preset != peer.msp_id) chosen.profile.tls_root_file = arguments.given.tls_root_file;
   FillIn(chosen.profile, DevProfile(network.layout, plan, peer, organization, user));
   chosen.channel = channel.name;
   chosen.admin_socket = FindAdminSocket(network, peer.name);
@@ -207,10 +211,12 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   // The keys of one organisation are of no use with the connection profile of another.
   const bool has_profile_id = given->msp_id != arguments.given.msp_id;
   if (has_profile_id && !variables.msp_id.empty() && variables.msp_id != given->msp_id) variables.msp_folder.clear();
+  if (!arguments.connection_profile.empty()) variables.server_name.clear();
   if (!names_network && arguments.config.empty()) FillIn(chosen.profile, variables);
   const bool needs_tls = chosen.profile.address.starts_with("grpcs://");
   const bool is_plain = chosen.profile.address.starts_with("grpc://");
   if (needs_tls || is_plain) chosen.profile.address.erase(0, chosen.profile.address.find("//") + 2);
+  if (chosen.profile.address.ends_with('/')) chosen.profile.address.pop_back();
   if (arguments.config.empty()) {
     const auto network = FindRunningNetwork(arguments.folder);
     const bool is_unclear = !network && network.error().code == ErrorCode::kInvalid && chosen.profile.address.empty();

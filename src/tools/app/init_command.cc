@@ -194,7 +194,8 @@ base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
     return base::Wrap(plan.error(), "the file needs a correction");
   if (options.only_prints) return {};
   out << "Start the network with `grapevine dev` in that folder. The application may need more than was found:\n"
-         "--keys names the folder where it expects the keys, and --after a command that prepares it.\n";
+         "in the file, `keys_folder` (--keys) names the folder where it expects the keys, and\n"
+         "`after_start` (--after) a command that prepares it.\n";
   return {};
 }
 

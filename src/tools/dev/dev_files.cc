@@ -243,6 +243,10 @@ Result<void> LinkKeys(const DevLayout& layout, const DevPlan& plan) {
     const auto link = folder / (has_peers ? "peerOrganizations" : "ordererOrganizations") / one.domain();
     std::error_code error;
     if (std::filesystem::equivalent(link, layout.Organization(one), error)) continue;
+    // The link of a project that was moved leads nowhere.
+    if (std::filesystem::is_symlink(link, error) && !std::filesystem::exists(link, error) && !error) {
+      std::filesystem::remove(link, error);
+    }
     std::filesystem::create_directories(link.parent_path(), error);
     if (!error) std::filesystem::create_directory_symlink(layout.Organization(one), link, error);
     if (!error) continue;

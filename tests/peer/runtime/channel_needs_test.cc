@@ -123,7 +123,7 @@ TEST_F(ChannelNeedsTest, OnlyAnUnusedPackageWithTheChaincodesNameIsAnAlarm) {
   for (const char* label : {"basic", "basic_1.0", "basic-v2"}) {
     EXPECT_THAT(Unmet({label}), ElementsAre(StartsWith("chaincode 'basic' is not executed"))) << label;
   }
-  for (const char* label : {"other", "basic2", "basic_audit", "basic_"}) {
+  for (const char* label : {"other", "basic2", "basic_audit", "basic-1155", "basic_"}) {
     EXPECT_THAT(Unmet({label}), ElementsAre(StartsWith("warning: "))) << label;
   }
   Approve("second", "basic", "basic:0");

@@ -163,6 +163,17 @@ TEST(SourceChangesTest, AFileThatIsSavedTwiceOrAddedDuringABuildIsNoOutput) {
   EXPECT_THAT(changes.BeginBuild(), ElementsAre("a.js"));
 }
 
+TEST(SourceChangesTest, AScriptThatIsAddedDuringARebuildIsBuiltButNotForEver) {
+  SourceChanges changes;
+  changes.Written({.path = "index.js", .before = 1, .after = 2});
+  for (int build = 1; build <= kBuildsUntilOutput; ++build) {
+    changes.BeginBuild();
+    changes.Written({.path = std::to_string(build) + ".js", .after = 1});
+    changes.EndBuild();
+    EXPECT_EQ(changes.needs_build(), build < kBuildsUntilOutput);
+  }
+}
+
 TEST(SourceChangesTest, ABuildThatStampsAFileDoesNotStartItselfForEver) {
   SourceChanges changes;
   for (std::size_t build = 1; build <= 5; ++build) {

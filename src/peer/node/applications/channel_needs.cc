@@ -24,6 +24,8 @@ bool HasCurrentLifecycle(const msp::ChannelConfig& config) {
 bool IsLabelOfChaincode(std::string_view label, std::string_view name) {
   if (!label.starts_with(name)) return false;
   label.remove_prefix(name.size());
+  // A label such as "token-1155" is more likely the name of another chaincode.
+  if (label.starts_with('-') && label.find_first_not_of("0123456789", 1) == std::string_view::npos) return false;
   const std::size_t version = label.find_first_not_of("_-.v");
   return label.empty() || (version > 0 && version < label.size() && label[version] >= '0' && label[version] <= '9');
 }

@@ -6,8 +6,10 @@
 
 namespace grapevine::app {
 
-// A wrong guess here costs one more build. The opposite one would leave old code running.
+// A wrong guess here costs one more build. The opposite one would leave old code running. So it guesses only
+// before the first edit, and when builds keep starting themselves.
 bool SourceChanges::MayBeOutput(const std::string& path) const {
+  if (builds_since_edit_ < kBuildsUntilOutput) return false;
   constexpr std::array kCompiled = {".go", ".java", ".kt", ".ts"};
   const bool is_compiled = std::ranges::any_of(kCompiled, [&](const char* ending) { return path.ends_with(ending); });
   return !ever_edited_.contains(path) && (!is_compiled || path.ends_with(".d.ts"));
@@ -26,6 +28,7 @@ void SourceChanges::Written(const SourceWrite& write) {
     // Editors seldom save a file without a change, or a new one, just while a build runs.
     if ((!edited_.contains(path) || !edited_.at(path)) && MayBeOutput(path)) new_outputs_.insert(path);
   } else if (write.before != write.after) {
+    builds_since_edit_ = 0;
     ever_edited_.insert(path);
     if (!write.after) ever_edited_.erase(path);
     outputs_.erase(path);
@@ -46,6 +49,7 @@ void SourceChanges::ForgetSkipped(const SourceList& list) {
 
 std::set<std::string> SourceChanges::BeginBuild() {
   is_building_ = true;
+  ++builds_since_edit_;
   std::set<std::string> paths;
   for (const auto& [path, unused] : std::exchange(edited_, {})) paths.insert(path);
   return paths;

@@ -38,6 +38,7 @@ class SourceChanges {
   bool MayBeOutput(const std::string& path) const;
 
   bool is_building_ = false;
+  int builds_since_edit_ = kBuildsUntilOutput;
   Originals edited_;
   Originals changed_;
   std::set<std::string> ever_edited_;  // between builds
