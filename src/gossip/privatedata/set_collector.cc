@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "validation/chaincode_definitions.h"
+
 namespace grapevine::privatedata {
 
 namespace {
@@ -82,8 +84,10 @@ void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId
   const auto first = new_sets_.extract(set.place);
   const bool is_quick = first && !asked.empty() && environment_.executor.Now() - first.mapped() < kFirstPause;
   if (fetches_.Has(set.place)) RetrySoon(set, is_quick ? kCommitPause : kFirstPause);
+  // Chaincodes run by the hashes of approvals, so only the queries of administrators need their values.
+  const bool waits_one_round = config_.waits_one_round || set.place.chaincode == validation::kLifecycleNamespace;
   const auto changed = parts_.changed;  // The callback may destroy this object.
-  if ((!is_quick && fetches_.EndRound(set, config_.waits_one_round)) || first) changed();
+  if ((!is_quick && fetches_.EndRound(set, waits_one_round)) || first) changed();
 }
 
 // Clients wait for the data of new blocks, so its retries do not depend on the rounds, whose pauses may be long.

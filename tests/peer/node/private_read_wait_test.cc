@@ -60,6 +60,18 @@ TEST(WholeStates, NoBlockWaitsForPurgedInvalidOrForeignData) {
   EXPECT_EQ(outsider.channel().follower()->shown_height(), outsider.height());
 }
 
+TEST(WholeStates, ALostApprovalDelaysItsBlockForOneRound) {
+  PrivateDataNode node(testing::kCollection);
+  const auto valid = [&] { return node.channel().follower()->status().codes.transactions["VALID"]; };
+  const std::uint64_t before = valid();
+  node.Store(node.blocks.Invoke(
+      {ServingNode::HashedWrites("_lifecycle", "_implicit_org_Org1MSP", {{.key = "key", .value = "lost"}})}));
+  node.RunFor(3s);
+  ASSERT_EQ(valid(), before + 1);
+  EXPECT_EQ(node.channel().status().missing_private_data, 1U);
+  EXPECT_FALSE(node.channel().is_held_for_private_data());
+}
+
 // Stores a definition of the chaincode "other" with these collections.
 void DefineOtherCollections(PrivateDataNode& node, const std::string& collections) {
   testnet::Invocation invocation = testnet::CommitDefinition("other", {}, collections);
