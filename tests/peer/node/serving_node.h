@@ -225,6 +225,26 @@ class ServingNode {
   static testnet::Invocation PrivateWrite(const std::string& value) {
     return HashedWrites(testing::kChaincode, testing::kCollection, {{.key = "key", .value = value}});
   }
+  static testnet::Invocation HashedWrites(const std::string& chaincode, const std::string& collection,
+                                          const std::vector<testing::PrivateWrite>& writes) {
+    ::kvrwset::HashedRWSet hashes;
+    for (const testing::PrivateWrite& write : writes) {
+      auto& hashed = *hashes.add_hashed_writes();
+      hashed.set_key_hash(crypto::Sha256(write.key).ToString());
+      hashed.set_value_hash(crypto::Sha256(write.value).ToString());
+    }
+    ::rwset::TxReadWriteSet results;
+    auto& name_space = *results.add_ns_rwset();
+    name_space.set_namespace_(chaincode);
+    auto& set = *name_space.add_collection_hashed_rwset();
+    set.set_collection_name(collection);
+    set.set_hashed_rwset(hashes.SerializeAsString());
+    set.set_pvt_rwset_hash(crypto::Sha256(testing::WriteSet(writes)).ToString());
+    return {.chaincode = chaincode,
+            .version = chaincode == "_lifecycle" ? "syscc" : "1",
+            .arguments = {"put"},
+            .results = results.SerializeAsString()};
+  }
   OtherPeer& AddPeer(const testnet::Organization& organization, const testnet::Member& member) {
     return others_.emplace_back(*this, organization, member);
   }
@@ -293,27 +313,6 @@ class ServingNode {
   simulation::SimulatedDisk private_disk;  // has only the store of private data
 
  private:
-  static testnet::Invocation HashedWrites(const std::string& chaincode, const std::string& collection,
-                                          const std::vector<testing::PrivateWrite>& writes) {
-    ::kvrwset::HashedRWSet hashes;
-    for (const testing::PrivateWrite& write : writes) {
-      auto& hashed = *hashes.add_hashed_writes();
-      hashed.set_key_hash(crypto::Sha256(write.key).ToString());
-      hashed.set_value_hash(crypto::Sha256(write.value).ToString());
-    }
-    ::rwset::TxReadWriteSet results;
-    auto& name_space = *results.add_ns_rwset();
-    name_space.set_namespace_(chaincode);
-    auto& set = *name_space.add_collection_hashed_rwset();
-    set.set_collection_name(collection);
-    set.set_hashed_rwset(hashes.SerializeAsString());
-    set.set_pvt_rwset_hash(crypto::Sha256(testing::WriteSet(writes)).ToString());
-    return {.chaincode = chaincode,
-            .version = chaincode == "_lifecycle" ? "syscc" : "1",
-            .arguments = {"put"},
-            .results = results.SerializeAsString()};
-  }
-
   msp::LocalMsp LocalMspOf(const testnet::Organization& organization, const testnet::Member& member) const {
     return msp::LoadLocalMsp(testnet::LocalMspFolder(organization, member), organization.msp_id,
                              msp::MspVersion::kV1_4_3, host.executor().WallNow())
