@@ -297,7 +297,7 @@ void Follower::Rebuild(const std::string& reason) {
 
 void Follower::BuildAnew(const std::string& reason) {
   first_height_ = std::max(first_height_, reach());
-  // Without a snapshot, a read may have seen the blocks that are being written.
+  // A read without a snapshot may have seen the blocks that are being written.
   least_shown_ = std::max(least_shown_, shown_.state != nullptr ? shown_.height : reach());
   Close();
   state_of_work_ = FollowerState::kBuilding;
