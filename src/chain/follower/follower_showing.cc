@@ -54,7 +54,8 @@ bool Follower::Show() {
 
 // A limit applies from before it is written until its successor is durable, so no restart takes a shown block back.
 void Follower::WriteLimit() {
-  if (wanted_limit_ == limit_ || judging_ || builder_ == nullptr || environment_.executor.Now() < next_limit_) return;
+  const bool is_written = wanted_limit_ == limit_ && next_limit_ == base::SteadyTime();
+  if (is_written || judging_ || builder_ == nullptr || environment_.executor.Now() < next_limit_) return;
   judging_ = true;
   limit_ = std::min(limit_, wanted_limit_);
   job_ = environment_.workers.Run(
@@ -70,6 +71,7 @@ void Follower::WriteLimit() {
         if (!saved) return Failed(saved.error());
         if (written) {
           limit_ = limit;
+          next_limit_ = {};
         } else {
           environment_.log.Warn("channel {}: {} is not written: {}", channel_, kShownLimitNote,
                                 written.error().message);

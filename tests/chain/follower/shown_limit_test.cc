@@ -94,6 +94,24 @@ TEST(ShownLimit, NoCrashOrFailedWriteTakesAShownBlockBack) {
   }
 }
 
+TEST(ShownLimit, AFailedFirstWriteIsRepeated) {
+  for (std::uint64_t failing = 1; failing <= 8; ++failing) {
+    SCOPED_TRACE(failing);
+    LateBlocksWorld world;
+    world.Begin();
+    world.Commit(5);
+    world.scheduler.RunFor(std::chrono::milliseconds(100));
+    const std::uint64_t shown = world.follower->shown().height;
+    ASSERT_LT(shown, world.follower->height());
+    world.disk.FailAt(world.disk.operations() + failing);
+    world.Settle();
+    world.disk.FailAt(0);
+    // A failed write to the state reopens it, which ends the wait.
+    const bool waits = world.follower->shown().height == shown;
+    EXPECT_EQ(world.ledger->reader().ReadNote(kShownLimitNote), waits ? std::to_string(shown) : "");
+  }
+}
+
 TEST(ShownLimit, IsDroppedIfAnEarlierReleaseHasWrittenBlocks) {
   LateBlocksWorld world;
   world.Begin();
