@@ -72,7 +72,7 @@ void PeerDialer::StartNext() {
     Release(id);
     placed_.insert(id);
     if (rank == Rank::kConnected) {
-      Ping(id);
+      OpenStream(id);
     } else {
       Dial(id);
     }
@@ -104,11 +104,10 @@ void PeerDialer::Dialled(std::uint64_t id, base::Result<std::unique_ptr<base::Co
   }
   silent_.erase(attempt.endpoint);
   attempt.connection = std::move(*connection);
-  if (placed_.contains(id)) return Ping(id);
-  waiting_.emplace(Rank::kConnected, id);
-  StartNext();
+  Ping(id);
 }
 
+// A Ping costs no signature, so it does not wait for a place.
 void PeerDialer::Ping(std::uint64_t id) {
   Attempt& attempt = attempts_.at(id);
   attempt.pending = attempt.connection->Unary(
@@ -121,7 +120,9 @@ void PeerDialer::Ping(std::uint64_t id) {
                              base::ToString(answer.status.code), answer.status.message));
         }
         if (attempts_.at(id).probed != nullptr) return Finish(id, {});
-        OpenStream(id);
+        if (placed_.contains(id)) return OpenStream(id);
+        waiting_.emplace(Rank::kConnected, id);
+        StartNext();
       });
 }
 

@@ -292,6 +292,21 @@ TEST_F(SendingTest, ConcurrentDialsAreBounded) {
   ASSERT_TRUE(RunUntil([&] { return node.presumed_dead.size() == 6; }));
 }
 
+TEST_F(SendingTest, PingsOfDistantPeersDoNotWaitForEachOther) {
+  constexpr std::size_t kPeers = 40;
+  Node& node = AddNode("node");
+  world.network().AddSite({&node.host}, {.latency = 300ms});
+  std::size_t answered = 0;
+  for (std::size_t i = 0; i < kPeers; ++i) {
+    PlayedPeer& peer = AddPlayed("far" + std::to_string(i));
+    peer.Serve(/*answer=*/true);
+    node.handles.push_back(
+        node.comm->Probe(peer.host.endpoint(), [&](const auto& result) { answered += result.has_value() ? 1 : 0; }));
+  }
+  RunFor(5s);  // Ten groups of four Pings would take 6 s alone.
+  EXPECT_EQ(answered, kPeers);
+}
+
 TEST_F(SendingTest, EventsAreCoalescedByPkiId) {
   Node& node = AddNode("node");
   const auto nobody = *wire::PkiId::From(std::string(32, 'n'));
