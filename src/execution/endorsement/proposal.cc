@@ -195,6 +195,7 @@ std::expected<msp::IdentityPtr, Refusal> CheckCreator(const ProposalTerms& terms
 }
 
 Proposal Assemble(const base::Bytes& signed_proposal, Parts& parts) {
+  const std::string& input = parts.payload.input();  // It is not empty, because it has a chaincode spec.
   Proposal proposal{
       .bytes = signed_proposal,
       .channel = parts.channel.channel_id(),
@@ -208,7 +209,7 @@ Proposal Assemble(const base::Bytes& signed_proposal, Parts& parts) {
       .creator = nullptr,
       .access = {},
       .hash = crypto::Sha256(
-          {parts.channel_header, parts.signature_header, wire::FieldWriter().Bytes(1, parts.payload.input()).Take()}),
+          {parts.channel_header, parts.signature_header, wire::FieldWriter().Header(1, input.size()).Take(), input}),
       .seconds = parts.channel.timestamp().seconds(),
   };
   proposal.input.clear_decorations();

@@ -13,6 +13,7 @@
 #include "endorsement/lifecycle.h"
 #include "endorsement/private_wait.h"
 #include "endorsement/proposal_log.h"
+#include "endorsement/unchanged_definition.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
 
@@ -245,9 +246,12 @@ void ProposalRun::LookUpIn(std::shared_ptr<const StateSnapshot> state, LookUp& f
 }
 
 Result<InvocableChaincode> ProposalRun::FindChaincode(const std::string& name, const LookUp& found) {
-  if (found.known == nullptr || !found.known->IsFor(name, found.simulation->state().height(), found.packages)) {
-    return FindInvocable(*found.simulation, *found.config, found.organization, *found.packages, name);
-  }
+  const StateSnapshot& state = found.simulation->state();
+  const KnownChaincodePtr& known = found.known;
+  const bool is_known =
+      known != nullptr && known->name == name && known->packages == found.packages &&
+      (known->height == state.height() || IsDefinitionUnchanged(*known, state, *found.config, found.organization));
+  if (!is_known) return FindInvocable(*found.simulation, *found.config, found.organization, *found.packages, name);
   if (auto recorded = RecordDefinition(*found.simulation, name); !recorded) return std::unexpected(recorded.error());
   return found.known->invocable;
 }
