@@ -18,6 +18,9 @@ const (
 	firstChaincodePort = 16000
 	// A supervisor starts a crashed chaincode again after this time.
 	restartDelay = time.Second
+
+	firstOrganisation  = "OR('Org1MSP.member')"
+	eitherOrganisation = "OR('Org1MSP.member','Org2MSP.member')"
 )
 
 // A deployment is the chaincode's definition, and a service for each organisation.
@@ -60,13 +63,15 @@ func (d *deployment) approveCollections() error {
 	return d.approve()
 }
 
-// approve keeps the channel's endorsement policy, so public transfers need both organisations. Private ones need either.
-func (d *deployment) approve() error {
-	const either = "OR('Org1MSP.member','Org2MSP.member')"
+func (d *deployment) approve() error { return d.approveFor(eitherOrganisation) }
+
+// approveFor keeps the channel's endorsement policy, so public transfers need both organisations. Private ones need one
+// member of the collections.
+func (d *deployment) approveFor(members string) error {
 	var collections []map[string]any
 	for i := range d.collectionChanges + 1 {
 		collections = append(collections, map[string]any{
-			"name": collectionName(i), "policy": either, "endorsementPolicy": map[string]string{"signaturePolicy": either},
+			"name": collectionName(i), "policy": members, "endorsementPolicy": map[string]string{"signaturePolicy": members},
 			"requiredPeerCount": d.plan.RequiredPeers, "maxPeerCount": d.plan.MaxPeers + d.collectionChanges, "memberOnlyRead": true,
 		})
 	}

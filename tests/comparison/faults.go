@@ -25,7 +25,7 @@ func (s *side) inject(fault plan.Fault) error {
 		return errors.Join(err, s.doAt(machines, "signal", "-CONT"))
 	case plan.LostVolume:
 		return inParallel(fault.Peers, s.loseVolume)
-	case plan.Partition:
+	case plan.Partition, plan.LongPartition:
 		return s.links.cut(names(s.plan.PeersOf(1)), names(s.plan.PeersOf(2)), fault.Duration)
 	case plan.SlowLink:
 		return s.links.slowDown(machines, fault.Kilobits, fault.Duration)
@@ -41,6 +41,8 @@ func (s *side) inject(fault plan.Fault) error {
 		return s.define(s.deployment.approveUpgrade, fault.Phase)
 	case plan.Collections:
 		return s.define(s.deployment.approveCollections, fault.Phase)
+	case plan.Admission:
+		return s.readmit(fault)
 	case plan.Configuration:
 		return s.do("change_batch_size")
 	case plan.Removal:
@@ -65,6 +67,15 @@ func (s *side) define(approve func() error, phase float64) error {
 	}
 	s.bank.clock.awaitPhase(phase)
 	return s.deployment.commit()
+}
+
+// readmit takes the second organisation out of the collections for a while, so that it lacks the values of that time.
+func (s *side) readmit(fault plan.Fault) error {
+	if err := s.define(func() error { return s.deployment.approveFor(firstOrganisation) }, fault.Phase); err != nil {
+		return err
+	}
+	pause(fault.Duration)
+	return s.define(s.deployment.approve, fault.Phase)
 }
 
 func (s *side) loseVolume(peer plan.Peer) error {

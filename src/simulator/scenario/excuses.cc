@@ -14,25 +14,25 @@ using namespace std::chrono_literals;
 
 // Each excuse says what Fabric does, and its value is the fault of the comparison that shows that.
 constexpr Excuse kOwnPeerIsDown = "kill";
-constexpr Excuse kOwnPeerIsSlow = "slow-link";
+constexpr Excuse kOwnPeerIsSlow = "freeze";
 constexpr Excuse kGatewayWaitsForSilentPeer = "freeze";
 constexpr Excuse kGatewayWaitsForSilentOrderer = "freeze-orderer";
-constexpr Excuse kGatewayTriesDeadMachineFirst = "kill";
+constexpr Excuse kGatewayTriesDeadPeerFirst = "kill";
 constexpr Excuse kTooFewEndorsers = "partition";
 constexpr Excuse kTooFewOrderers = "long-orderer-loss";
 constexpr Excuse kAcknowledgementIsMissing = "partition";
-constexpr Excuse kBlockIsLate = "long-orderer-loss";
+constexpr Excuse kBlockIsLate = "freeze-orderer";
 constexpr Excuse kBlockAwaitsPrivateData = "partition";
 constexpr Excuse kEndorsersDiffer = "long-orderer-loss";
 constexpr Excuse kChaincodeIsDown = "kill-chaincode";
 constexpr Excuse kDefinitionsDiffer = "upgrade";
-// These follow from Fabric's source. The named faults come nearest, but have no long partition, expiry or new member.
-constexpr Excuse kValueIsGivenUp = "partition";
-constexpr Excuse kValueWasRemoved = "lost-volume";
-constexpr Excuse kValueIsOlderThanMember = "collections";
+constexpr Excuse kValueIsGivenUp = "long-partition";
+constexpr Excuse kValueIsOlderThanMember = "admission";
+// No peer can fetch a value that all have removed. The comparison has neither purges nor expiry.
+constexpr Excuse kValueWasRemoved = "not compared";
 
-// Fabric's peer announces its chaincodes with its next state info.
-constexpr base::Duration kAnnouncementTime = 15s;
+// A run that is not strict allows this long for a new definition to become known.
+constexpr base::Duration kLenientAnnouncementTime = 15s;
 
 bool Overlaps(const std::vector<Period>& periods, Period period) {
   return std::ranges::any_of(periods, [&](Period other) { return other.Overlaps(period); });
@@ -158,7 +158,8 @@ base::Duration Excuses::FetchTime(const std::string& peer, const ClientCall& end
 base::Duration Excuses::SpreadTime(std::uint64_t block) const {
   Periods behind;
   for (const auto& [peer, troubles] : troubles_) AddPeriods(behind, troubles.behind);
-  return FirstGap(std::move(behind), history_.blocks[block].time) + kAnnouncementTime;
+  const base::Duration announcement = history_.is_strict ? kSpreadTime : kLenientAnnouncementTime;
+  return FirstGap(std::move(behind), history_.blocks[block].time) + announcement;
 }
 
 std::uint64_t Excuses::AdmissionOf(const std::string& peer) const {
@@ -222,14 +223,15 @@ Excuse Excuses::ForSubmission(const ClientCall& call) const {
   const std::string& relay = history_.peers.at(call.peer).relay;
   if (!relay.empty() && !Reaches(call.peer, relay, call.period())) return kTooFewOrderers;
   const std::string& sender = relay.empty() ? call.peer : relay;
+  // Fabric's gateway asks Raft's orderers in turn, but BFT's all at once.
+  const bool may_wait = history_.orderer_quorum == 1 && IsMerelyLate(call);
   std::size_t reached = 0;
   for (const std::string& orderer : orderers_) {
-    if (IsMerelyLate(call) && MayHang(sender, orderer, call.period())) return kGatewayWaitsForSilentOrderer;
+    if (may_wait && MayHang(sender, orderer, call.period())) return kGatewayWaitsForSilentOrderer;
     const auto effects = {Effect::kGone, Effect::kSlow, Effect::kApart};
     if (!Overlaps(Find(orderer, effects, history_.rejoin_time, sender), call.period())) ++reached;
   }
-  if (reached < history_.orderer_quorum) return kTooFewOrderers;
-  return call.status.ok() && reached < orderers_.size() ? kGatewayTriesDeadMachineFirst : Excuse();
+  return reached < history_.orderer_quorum ? kTooFewOrderers : Excuse();
 }
 
 Excuse Excuses::ForProposal(const ClientCall& call) const {
@@ -247,17 +249,36 @@ Excuse Excuses::ForProposal(const ClientCall& call) const {
         has_pushed && call.operation.is_private() && Has(history_.members, history_.organizations.at(other));
     if (other == call.peer || (!needs_others && !is_receiver && !Has(choices, other))) continue;
     if (MayHang(call.peer, other, call.period())) return kGatewayWaitsForSilentPeer;
-    if (call.status.ok() && !Reaches(call.peer, other, call.period())) return kGatewayTriesDeadMachineFirst;
+    if (call.status.ok() && !Reaches(call.peer, other, call.period())) return kGatewayTriesDeadPeerFirst;
   }
   return {};
+}
+
+bool Excuses::CanExecute(const std::string& peer, const ClientCall& call) const {
+  return !MayBeDown(peer, call.period()) && !Overlaps(Of(peer).without_chaincode, call.period()) &&
+         Reaches(call.peer, peer, call.period());
+}
+
+// Fabric's gateway passes an endorsement on to its siblings, and an evaluation to all peers.
+bool Excuses::HasSubstitute(const ClientCall& call) const {
+  const bool is_evaluation = call.method == ClientCall::Method::kEvaluate;
+  // The next peer may lack a private value or an acknowledgement. A chaincode's own error has the code kUnknown.
+  if (call.operation.is_private() && (!is_evaluation || call.status.code == base::StatusCode::kUnknown)) return false;
+  bool is_found = false;
+  // A slow execution begins again at the next peer.
+  bool may_wait = call.operation.busy() > 0s || MayHang(call.peer, ClientHistory::kHostilePeers, call.period());
+  for (const auto& [other, troubles] : troubles_) {
+    if (!is_evaluation && history_.organizations.at(other) != call.organization) continue;
+    is_found = is_found || CanExecute(other, call);
+    may_wait = may_wait || !Reaches(call.peer, other, call.period());
+  }
+  return is_found && !(may_wait && IsMerelyLate(call));
 }
 
 bool Excuses::HasMajority(const ClientCall& call) const {
   std::set<std::string> organizations = {call.organization};
   for (const auto& [other, troubles] : troubles_) {
-    const bool executes =
-        !Overlaps(troubles.down, call.period()) && !Overlaps(troubles.without_chaincode, call.period());
-    if (executes && Reaches(call.peer, other, call.period())) organizations.insert(history_.organizations.at(other));
+    if (CanExecute(other, call)) organizations.insert(history_.organizations.at(other));
   }
   return organizations.size() >= history_.endorsements;
 }
@@ -279,7 +300,8 @@ Excuse Excuses::ByChaincode(const ClientCall& call, std::uint64_t shown) const {
   if (call.method == kCommitStatus) {
     return IsMerelyLate(call) && MayAwaitPrivateData(call.peer, call.period()) ? kBlockAwaitsPrivateData : Excuse();
   }
-  if (Overlaps(Of(call.peer).without_chaincode, call.period())) return kChaincodeIsDown;
+  const bool lacks_chaincode = Overlaps(Of(call.peer).without_chaincode, call.period());
+  if (lacks_chaincode && (!history_.is_strict || !HasSubstitute(call))) return kChaincodeIsDown;
   for (const std::uint64_t block : history_.upgrades) {
     const bool is_affected = call.operation.is_private() && block == AdmissionOf(call.peer);
     if (!is_affected && call.method != kEndorse) continue;

@@ -76,6 +76,9 @@ class Excuses {
   Excuse ForSubmission(const ClientCall& call) const;
   Excuse ForProposal(const ClientCall& call) const;
   Excuse ForPrivateCall(const ClientCall& call, std::uint64_t shown) const;
+  bool CanExecute(const std::string& peer, const ClientCall& call) const;
+  // Returns whether another peer must serve a call in time while the chaincode of the call's peer is down.
+  bool HasSubstitute(const ClientCall& call) const;
   bool HasMajority(const ClientCall& call) const;
 
   const ClientHistory& history_;

@@ -30,6 +30,8 @@ const (
 	Collections      Kind = "collections"
 	Configuration    Kind = "configuration"
 	Removal          Kind = "removal"
+	LongPartition    Kind = "long-partition"
+	Admission        Kind = "admission"
 )
 
 const drawnFaults = 10
@@ -52,7 +54,7 @@ type shape struct {
 
 // The durations lie around the limits that matter: 5 s for an evaluation, 25 s until a silent peer counts as dead, and
 // 30 s until a Grapevine peer without blocks withdraws from discovery.
-var shapes = []shape{
+var drawnShapes = []shape{
 	{Kill, onePeer, 1, 30},
 	{KillAll, allPeers, 1, 3},
 	{Restart, onePeer, 0, 0},
@@ -73,6 +75,15 @@ var shapes = []shape{
 	{Removal, testedPeers, 0, 0},
 }
 
+// These faults run only if they are chosen. They leave peers without private values, so Fabric answers wrongly too.
+// The partition outlasts the samples' pullRetryThreshold long enough for clients to read a missing value.
+var chosenShapes = []shape{
+	{LongPartition, channel, 95, 100},
+	{Admission, channel, 16, 20},
+}
+
+var shapes = slices.Concat(drawnShapes, chosenShapes)
+
 func Kinds() (kinds []Kind) {
 	for _, shape := range shapes {
 		kinds = append(kinds, shape.kind)
@@ -90,7 +101,7 @@ type Fault struct {
 }
 
 func (p Plan) drawKinds(random *rand.Rand) (names []string) {
-	for _, i := range random.Perm(len(shapes)) {
+	for _, i := range random.Perm(len(drawnShapes)) {
 		if shapes[i].kind != Removal && len(names) < drawnFaults {
 			names = append(names, string(shapes[i].kind))
 		}

@@ -44,7 +44,7 @@ func TestTwentySeedsHaveEveryFaultAndSetting(t *testing.T) {
 		}
 	}
 	const shims, versions, supplies = 2, 2, 3
-	if len(seen) != len(Kinds())+len(files)+shims+versions+supplies {
+	if len(seen) != len(drawnShapes)+len(files)+shims+versions+supplies {
 		t.Errorf("only these occur: %v", seen)
 	}
 }

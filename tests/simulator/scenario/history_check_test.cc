@@ -252,6 +252,44 @@ TEST_F(StrictHistoryTest, AnUpgradeInvalidatesEarlierEndorsements) {
   EXPECT_EQ(Broken(), "");
 }
 
+TEST_F(StrictHistoryTest, AnEvaluationNeedsTheChaincodeOfAnyPeer) {
+  Refuse(Read(30s, ""));
+  for (const char* peer : {"a", "b"}) Disturb(Effect::kNoChaincode, peer);
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+  history_.is_strict = false;
+  EXPECT_EQ(Broken(), "");
+  history_.is_strict = true;
+  Disturb(Effect::kNoChaincode, "c");
+  EXPECT_EQ(Broken(), "");
+}
+
+TEST_F(StrictHistoryTest, AnEndorsementNeedsTheChaincodeOfASibling) {
+  Refuse(Add(Method::kEndorse, 30s, {Function::kOpen, "n1"}));
+  Disturb(Effect::kNoChaincode, "a");
+  EXPECT_EQ(Broken(), "");
+  history_.organizations["c"] = "A";
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
+TEST_F(StrictHistoryTest, OnlyASilentRaftOrdererDelaysASubmission) {
+  for (const char* orderer : {"second", "third", "fourth"}) history_.organizations[orderer] = "";
+  Add(Method::kSubmit, 30s, {Function::kOpen, "n1"}).ended = 34s;
+  Disturb(Effect::kGone, "orderer");
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+  Disturb(Effect::kSlow, "orderer");
+  EXPECT_EQ(Broken(), "");
+  history_.orderer_quorum = 3;
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
+TEST_F(StrictHistoryTest, AnUpgradeExcusesEndorsementsOnlyWhileItsBlockSpreads) {
+  history_.upgrades = {2};
+  Refuse(Add(Method::kEndorse, 24s, {Function::kOpen, "n1"}));
+  EXPECT_EQ(Broken(), "");
+  Refuse(Add(Method::kEndorse, 26s, {Function::kOpen, "n2"}));
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
 TEST_F(StrictHistoryTest, FindsWrongReadiness) {
   history_.blocks.resize(50, {21s, {}});
   history_.probes["a"] = {{30s, true, 50}};
