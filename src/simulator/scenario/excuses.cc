@@ -321,6 +321,10 @@ Excuse Excuses::ForPrivateCall(const ClientCall& call, std::uint64_t shown) cons
   for (const std::string& executor : FirstChoices(call)) {
     // Fabric's peer chooses whose acknowledgements it needs, so any member can make it fail.
     if (call.method == ClientCall::Method::kEndorse && history_.acknowledgements > 0) {
+      const bool is_unacknowledged = call.status.message.contains("Failed disseminating");
+      if (is_unacknowledged && MayHang(executor, ClientHistory::kHostilePeers, call.period())) {
+        return kAcknowledgementIsMissing;
+      }
       std::size_t receivers = 0;
       for (const auto& [other, organization] : history_.organizations) {
         if (other == executor || !history_.IsMember(organization, call.started)) continue;

@@ -245,6 +245,15 @@ TEST_F(StrictHistoryTest, AMemberWithoutOrderersMustAcknowledge) {
   EXPECT_EQ(Broken(), "");
 }
 
+TEST_F(StrictHistoryTest, AHostileMemberMayWithholdItsAcknowledgement) {
+  history_.acknowledgements = 1;
+  Disturb(Effect::kSlow, ClientHistory::kHostilePeers);
+  Refuse(Add(Method::kEndorse, 30s, {Function::kTransfer, "p2", "p3"}), "Failed disseminating");
+  EXPECT_EQ(Broken(), "");
+  Refuse(history_.calls.back());
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
 TEST_F(StrictHistoryTest, AnUpgradeInvalidatesEarlierEndorsements) {
   history_.upgrades = {1};
   EXPECT_EQ(Broken(), "wrongEvents;");
