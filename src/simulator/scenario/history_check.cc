@@ -82,7 +82,7 @@ class HistoryCheck {
            fmt::format("it fits no height; {} gives {}", shown, model_.Execute(call.operation, shown)));
   }
 
-  // A private range omits the values that its peer could not get, as in Fabric.
+  // A private range omits the values that its peer could not get. Fabric's returns older ones, if it has any.
   bool Matches(const ClientCall& call, std::uint64_t height) const {
     if (call.method == Method::kHeight) return call.height == height;
     const auto sees = [&](const std::string& key, const LedgerModel::Change& change) {
