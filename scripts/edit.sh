@@ -11,7 +11,7 @@ grep -qxF -- "$name" <<<"$folders" || fail "name one of these test folders: ${fo
 use_toolchain build libraries demo tests
 # Configuring takes seconds. Ninja repeats it by itself when files are added or removed.
 if [ -f "$builds/edit/build.ninja" ] && grep -qx "GRAPEVINE_EDITED:STRING=$name" "$builds/edit/CMakeCache.txt"; then
-  cmake --build "$builds/edit" --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target "${name}_test"
+  cmake --build "$builds/edit" --parallel "$(build_jobs edit)" --target "${name}_test"
 else
   build edit "-DGRAPEVINE_EDITED=$name" -- "${name}_test"
 fi

@@ -36,6 +36,7 @@ if [ ${#presets[@]} -gt 0 ]; then extended=ON; else presets=(test); fi
 if [ $extended = ON ]; then
   use_toolchain
 else
+  require_memory test
   use_toolchain build libraries demo example tests
   selection=(--label-exclude extended)
 fi
@@ -44,7 +45,8 @@ export TSAN_OPTIONS="halt_on_error=1 die_after_fork=0"
 
 # run_tests PRESET [CTEST_OPTION...]: runs the tests once. Half of them wait for sockets and processes, so more run than there are cores.
 run_tests() {
-  ctest --test-dir "$builds/$1" --output-on-failure --no-tests=error -j $(($(nproc) + 1)) --timeout 900 \
+  local megabytes_of_test=1000
+  ctest --test-dir "$builds/$1" --output-on-failure --no-tests=error -j "$(jobs_that_fit $megabytes_of_test $(($(nproc) + 1)))" --timeout 900 \
     --output-junit "$root/$builds/$1/results.xml" "${selection[@]}" "${@:2}"
 }
 

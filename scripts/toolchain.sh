@@ -8,8 +8,12 @@
 builds=build
 toolchain_options=()
 conda_prefix=$PWD/build/conda/toolchain
+# conda writes its folder without quotes into the settings of the compiler and of pkg-config.
+[[ $PWD != *" "* ]] || conda_prefix=${XDG_CACHE_HOME:-${HOME:-}/.cache}/grapevine/toolchain-$(cksum <<<"$PWD" | sed 's/ .*//')
 # shellcheck disable=SC2016
-container='docker run --rm -it -v "$PWD":/grapevine -w /grapevine debian:12 scripts/'${0##*/}
+container='docker run --rm -it -v "$PWD":/grapevine -w /grapevine'
+[ "${0##*/}" != demo.sh ] || container+=' -p 127.0.0.1:7050-7057:7050-7057 -e GRAPEVINE_DEMO_LISTEN=0.0.0.0'
+container+=" debian:12 scripts/${0##*/}"
 
 # has_glibc MINOR: tells whether the system has glibc 2.MINOR or later.
 has_glibc() { [[ $(getconf GNU_LIBC_VERSION 2>/dev/null) =~ ^glibc\ 2\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge "$1" ]; }
@@ -19,6 +23,42 @@ has_glibc() { [[ $(getconf GNU_LIBC_VERSION 2>/dev/null) =~ ^glibc\ 2\.([0-9]+) 
 has_glibc 34 || fail "Grapevine needs glibc 2.34 or later; use a container: $container"
 case ${GRAPEVINE_TOOLCHAIN:-system} in system | conda) ;; *) fail "GRAPEVINE_TOOLCHAIN must be system or conda" ;; esac
 case ${GRAPEVINE_INSTALL:-yes} in yes | no) ;; *) fail "GRAPEVINE_INSTALL must be yes or no" ;; esac
+
+# leave_conda_environments: moves the user's conda environments to the end of the PATH, where they only add programs that the
+# toolchain lacks, and drops the variables that lead into them. Their headers do not match the toolchain's libraries.
+leave_conda_environments() {
+  local folders folder prefix first="" last="" name value
+  IFS=: read -ra folders <<<"$PATH"
+  for folder in "${folders[@]}"; do
+    prefix=${folder%/} prefix=${prefix%/bin}
+    if [[ ! -d $prefix/conda-meta || $prefix == "$conda_prefix" ]]; then first+=:$folder; continue; fi
+    last+=:$folder
+    for name in CC CXX CFLAGS CPPFLAGS CXXFLAGS LDFLAGS CPATH CPLUS_INCLUDE_PATH LIBRARY_PATH LD_LIBRARY_PATH CMAKE_PREFIX_PATH PKG_CONFIG_PATH; do
+      value=${!name:-}
+      case $name in CC | CXX) value=$(type -P "$value") || continue ;; esac
+      [[ $value/ == *"$prefix"[/:]* ]] || continue
+      say "ignoring $name, which leads into the conda environment $prefix"
+      unset "$name"
+    done
+  done
+  PATH=${first#:}$last
+}
+leave_conda_environments
+
+# search_options: prints the options that keep CMake to the toolchain. By itself it looks for libraries beside every folder
+# of the PATH, before the system's, and takes the first protoc and pkg-config, whichever libraries those belong to.
+search_options() {
+  local folders prefix ignored=""
+  IFS=: read -ra folders <<<"$PATH"
+  for prefix in "${folders[@]}"; do
+    prefix=${prefix%/} prefix=${prefix%/bin} prefix=${prefix%/sbin}
+    [[ ::/usr:/usr/local:${CMAKE_PREFIX_PATH:-}: == *":$prefix:"* ]] || ignored+=";$prefix"
+  done
+  printf '%s\n' "-DCMAKE_IGNORE_PREFIX_PATH=${ignored#;}" -DCMAKE_FIND_USE_PACKAGE_REGISTRY=OFF
+  [ -z "${CMAKE_PREFIX_PATH:-}" ] || return 0 # CMake looks there first, for programs too.
+  [ ! -x /usr/bin/pkg-config ] || echo -DPKG_CONFIG_EXECUTABLE=/usr/bin/pkg-config
+  [[ ! -x /usr/bin/protoc || -f /usr/local/include/google/protobuf/message.h ]] || echo -DProtobuf_PROTOC_EXECUTABLE=/usr/bin/protoc
+}
 
 may_install() { [ "${GRAPEVINE_INSTALL:-yes}" = yes ]; }
 
@@ -80,31 +120,39 @@ install_packages() {
     sudo=(sudo)
   fi
   say "installing ${missing[*]}"
-  "${sudo[@]}" apt-get update -q >&2
+  "${sudo[@]}" apt-get update -q >&2 ||
+    fail "apt cannot update its lists; run as root: apt-get install ${missing[*]}; the demo and the tests also work with GRAPEVINE_TOOLCHAIN=conda"
   "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >&2 ||
     fail "apt cannot install the packages; the demo and the tests also work with GRAPEVINE_TOOLCHAIN=conda"
   switch_off_services "${sudo[0]:-env}" "${missing[@]}"
 }
 
+# install_conda_packages [SECTION...]: installs the whole toolchain. An error names the packages of apt in these sections.
 install_conda_packages() {
-  local conda platform packages
-  may_install || fail "the toolchain in build/conda is missing or outdated; run once without GRAPEVINE_INSTALL=no"
-  conda=$(find_conda) || fail "no usable package manager: put micromamba, mamba or conda on the PATH, or use a container: $container"
+  local conda platform packages remedy="put micromamba, mamba or conda on the PATH (Miniforge installs them without root)"
+  may_install || fail "the toolchain in $conda_prefix is missing or outdated; run once without GRAPEVINE_INSTALL=no"
+  if ! conda=$(find_conda); then
+    mapfile -t packages < <(has_recent_apt && missing_packages "$@")
+    fail "no usable package manager: $remedy, ${packages:+or let root run \"apt-get install ${packages[*]}\", }or use a container: $container"
+  fi
+  [[ $conda_prefix != *" "* ]] || fail "conda's toolchain cannot work in $conda_prefix; set XDG_CACHE_HOME to a path without spaces"
   case $(uname -m) in
     x86_64) platform=linux-64 ;;
     aarch64) platform=linux-aarch64 ;;
     *) fail "conda-forge has no toolchain for $(uname -m); use a container: $container" ;;
   esac
   mapfile -t packages < <(sed "/^#/d; s/PLATFORM/$platform/" scripts/conda-packages.txt)
-  say "installing the compiler and the libraries from conda-forge into build/conda"
-  rm -rf build/conda
-  "$conda" create --yes --quiet --prefix "$conda_prefix" --override-channels --channel conda-forge "${packages[@]}" >&2
+  say "installing the compiler and the libraries from conda-forge into $conda_prefix"
+  make_folder build
+  rm -rf build/conda "$conda_prefix"
+  "$conda" create --yes --quiet --prefix "$conda_prefix" --override-channels --channel conda-forge "${packages[@]}" >&2 ||
+    fail "$conda cannot install the toolchain; check the connection to conda-forge, or use a container: $container"
   # The copy marks the installation as complete, so an interrupted one starts again.
   cp scripts/conda-packages.txt "$conda_prefix"
 }
 
 use_conda() {
-  [ "$(cat scripts/conda-packages.txt)" = "$(cat "$conda_prefix/conda-packages.txt" 2>/dev/null)" ] || install_conda_packages
+  [ "$(cat scripts/conda-packages.txt)" = "$(cat "$conda_prefix/conda-packages.txt" 2>/dev/null)" ] || install_conda_packages "$@"
   export PATH=$conda_prefix/bin:$PATH CMAKE_PREFIX_PATH=$conda_prefix CXX=${CXX:-$conda_prefix/bin/clang++}
   export LIBRARY_PATH=$conda_prefix/lib # LevelDB's package links snappy by its name alone.
   export PKG_CONFIG_PATH=$conda_prefix/lib/pkgconfig:$conda_prefix/share/pkgconfig
@@ -127,7 +175,7 @@ choose_toolchain() {
 use_toolchain() {
   [ -z "${CXX:-}" ] || command -v "$CXX" >/dev/null || fail "CXX names '$CXX', which is not a program"
   if [ "${GRAPEVINE_TOOLCHAIN:-$(choose_toolchain "$@")}" = conda ]; then
-    use_conda
+    use_conda "$@"
   elif has_recent_apt; then
     install_packages "$@"
   fi
@@ -136,4 +184,11 @@ use_toolchain() {
   for tool in cmake ninja "${CXX:-clang++-19}"; do
     command -v "$tool" >/dev/null || fail "$tool is not installed; install it, or run: GRAPEVINE_INSTALL=yes GRAPEVINE_TOOLCHAIN=conda $0"
   done
+}
+
+# require_node: fails before the build if the example's chaincode could not run after it.
+require_node() {
+  local oldest=18
+  command -v npm >/dev/null && [[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] && ((BASH_REMATCH[1] >= oldest)) && return
+  fail "the example needs npm and Node.js $oldest or later; put them first on the PATH, or run: GRAPEVINE_INSTALL=yes GRAPEVINE_TOOLCHAIN=conda $0"
 }

@@ -18,7 +18,8 @@ for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
 fail() { echo "$*" >&2; cat "$work/log" >&2; exit 1; }
 has() { grep -qE -- "$1" "$2" || fail "$2 lacks $1"; }
 
-data=$work/windows-drive/share/data preload=$3${LD_PRELOAD:+ $LD_PRELOAD}
+ln -s "$3" "$work/refuse_sockets.so" # LD_PRELOAD cannot name a path with a space, which the build folder may have.
+data=$work/windows-drive/share/data preload=$work/refuse_sockets.so${LD_PRELOAD:+ $LD_PRELOAD}
 mkdir -p "$data"
 ln -s "$grapevine" "$work/peer"
 make_network "$grapevine" 3

@@ -27,7 +27,8 @@ sockets_in_folder() {
     'grapevine node status --org Org2 >status && find windows-drive -type s | wc -l'
   grep -q peer0.org2 status || fail "the status is not that of Org2's peer: $(<status)"
 }
-sockets=$(LD_PRELOAD=$2 sockets_in_folder)
+ln -s "$2" refuse_sockets.so # LD_PRELOAD cannot name a path with a space, which the build folder may have.
+sockets=$(LD_PRELOAD=$work/refuse_sockets.so sockets_in_folder)
 [ "$sockets" = 0 ] || fail "the sockets were not refused: $sockets"
 sockets=$(sockets_in_folder)
 [ "$sockets" = 2 ] || fail "an ordinary drive does not have the peers' sockets: $sockets"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# scripts_test.sh SOURCES: tests how the scripts choose a toolchain and treat skipped tests. The system's tools are mocks.
+# scripts_test.sh SOURCES: tests how the scripts choose a toolchain and the number of jobs, and treat skipped tests.
+# The system's tools and the kernel's files are mocks.
 # shellcheck disable=SC2016
 set -euo pipefail
 work=$(mktemp -d)
@@ -8,7 +9,7 @@ fail() { echo "$*" >&2; exit 1; }
 cd "$work"
 mkdir bin scripts
 cp "$1"/scripts/*.{sh,txt} scripts
-for tool in bash cat cp dirname grep mkdir rm sed; do ln -s "$(command -v $tool)" bin; done
+for tool in bash cat cksum cp dirname grep mkdir rm sed; do ln -s "$(command -v $tool)" bin; done
 mock() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
 
 # expect OUTPUT CALLS [VARIABLE=VALUE...]: runs the demo up to CMake, and compares its output and its installations.
@@ -22,10 +23,16 @@ line='[^[:cntrl:]]*'
 mock sudo 'echo "sudo $*" >>calls'
 mock id 'echo 1000'
 mock cmake 'echo "cmake $*"; exit 1'
-for tool in ninja c++ other++; do mock "$tool" true; done
+for tool in ninja npm c++ other++; do mock "$tool" true; done
+mock node 'echo v18.0.0'
+mock nproc 'echo 16'
+put() { mkdir -p "${1%/*}" && printf '%s\n' "${@:2}" >"$1"; }
+machine() { put proc/meminfo "MemTotal:  $(($1 << 20)) kB" "MemAvailable:  $(($2 << 20)) kB" "SwapTotal:  $(($3 << 20)) kB"; }
+machine 64 60 0
+echo "system_root='$work'" >>scripts/memory.sh
 
 mock uname 'echo Darwin'
-expect "^error: Grapevine needs Linux; $line docker run $line$" ''
+expect "^error: Grapevine needs Linux; $line docker run $line -p 127.0.0.1:7050-$line$" ''
 mock uname 'if [ "$1" = -s ]; then echo Linux; else echo x86_64; fi'
 mock getconf 'echo glibc 2.31'
 expect "^error: Grapevine needs glibc 2.34 $line$" ''
@@ -35,6 +42,12 @@ expect 'build/demo .*COMPILER=other' '' GRAPEVINE_TOOLCHAIN=system CXX=other++
 mock apt-get true
 expect '-B build/demo' 'sudo apt-get update.*install.* clang-19 npm'
 expect '-B build/demo' '' GRAPEVINE_INSTALL=no
+mv bin/sudo .
+expect '^error: no usable package manager.*apt-get install cmake .* npm"' ''
+mv sudo bin
+mock node 'echo v16.20.2'
+expect '^error: the example needs npm and Node.js 18' '' GRAPEVINE_INSTALL=no
+mock node 'echo v18.0.0'
 
 : >calls
 env -i PATH="$work/bin" bash -c '. scripts/common.sh; switch_off_services sudo git haproxy' scripts/test.sh
@@ -50,6 +63,62 @@ mock getconf 'echo glibc 2.35'
 expect '-B build/conda/demo' ''
 echo another=1 >>scripts/conda-packages.txt
 expect '-B build/conda/demo' mamba
+
+# conda's toolchain stays out of a path with a space.
+for folder in 'my projects' 'old [2]'; do mkdir "$folder" && cp -r bin scripts "$folder"; done
+(cd 'my projects' && expect "COMPILER=$work/.cache/grapevine/toolchain-[0-9]+/bin/clang" mamba HOME="$work")
+(cd 'my projects' && expect 'set XDG_CACHE_HOME' '' HOME="$work/my home")
+(cd 'old [2]' && expect '^error: CMake cannot build in a path' '')
+
+# An active conda environment gives neither programs nor flags. The user's other settings apply.
+system=GRAPEVINE_TOOLCHAIN=system
+mkdir -p active/{bin,conda-meta}
+for tool in cmake conda++; do cp bin/c++ "active/bin/$tool"; done
+mock cmake 'echo "cmake $* flags=$CXXFLAGS,$LDFLAGS."; exit 1'
+expect 'COMPILER=c\+\+ .*flags=,-s\.' '' $system PATH="$work/active/bin:$work/bin" CXX=conda++ CXXFLAGS="-I$work/active/include" LDFLAGS=-s
+
+# The real CMake finds a library beside a folder of the PATH only if CMAKE_PREFIX_PATH names it.
+put 'other tools/lib/cmake/stray/stray-config.cmake' ''
+put probe/CMakeLists.txt 'cmake_minimum_required(VERSION 3.25)' 'project(Probe NONE)' 'find_package(stray QUIET)' 'message("found=${stray_FOUND}")'
+mock cmake "shift 4; '$(command -v cmake)' -S probe -B probe/build -DCMAKE_MAKE_PROGRAM=true \"\$@\"; exit 1"
+expect found=0 '' $system PATH="$work/other tools/bin:$work/bin"
+expect found=1 '' $system PATH="$work/other tools/bin:$work/bin" CMAKE_PREFIX_PATH="$work/other tools"
+
+mock cmake '[ "$1" != --build ] || { echo "cmake $*"; exit 1; }'
+expect 'parallel 16 ' ''
+machine 64 8 0
+expect 'parallel 3 ' ''
+machine 64 1 0
+expect 'parallel 1 ' ''
+machine 2 2 4
+expect 'parallel 1 ' ''
+machine 64 60 0
+# With cgroups v2, the limit of a parent counts, and cached files do not.
+put proc/self/cgroup 0::/pod/container
+put sys/fs/cgroup/pod/container/memory.max max
+put sys/fs/cgroup/pod/memory.max $((8 << 30))
+put sys/fs/cgroup/pod/memory.stat "anon $((2 << 30))" "file $((5 << 30))" 'anon_thp 0'
+expect 'parallel 2 ' ''
+# With cgroups v1, a container has its own cgroup at the top, and no limit is a large number.
+put proc/self/cgroup 5:cpu:/pod 4:memory:/docker/container 0::/
+put sys/fs/cgroup/memory/memory.limit_in_bytes $((4 << 30))
+expect 'parallel 1 ' ''
+put sys/fs/cgroup/memory/memory.limit_in_bytes $((2 << 30))
+expect "^error: the compiler needs $line has 2048; give it 4 GB$line$" ''
+expect 'parallel 5 ' '' CMAKE_BUILD_PARALLEL_LEVEL=5
+put sys/fs/cgroup/memory/memory.limit_in_bytes 9223372036854771712
+expect 'parallel 16 ' ''
+# CI keeps both cores for the sanitizers while the linter runs beside them.
+machine 23 15 0
+mock nproc 'echo 2'
+[ "$(env -i PATH="$work/bin" bash -c '. scripts/common.sh; build_jobs asan')" = 2 ] || fail "CI leaves a core idle"
+
+# Only on request does the demo's network listen beyond loopback.
+mock cmake true
+put build/demo/src/grapevine '#!/bin/sh' 'echo "$*"; [ "$1" = demo ]'
+chmod +x build/demo/src/grapevine
+expect 'assets --port 0 --run' '' $system
+expect 'assets --listen 0.0.0.0 --port 7050 --run' '' $system GRAPEVINE_DEMO_LISTEN=0.0.0.0
 
 skips() { # skips CASE REASON: checks a skipped case, and a test of ctest that is skipped for this reason.
   echo "$1" >cases

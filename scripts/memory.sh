@@ -1,0 +1,71 @@
+# shellcheck shell=bash
+# Sourced by common.sh: fits the number of parallel jobs to the memory of the machine and of a container. Sizes are in MiB.
+
+# Tests replace this folder, which has proc and sys.
+system_root=""
+
+# number_in FILE KEY: prints the number after KEY in a table of the kernel, or 0.
+number_in() {
+  local number
+  number=$(sed -nE "s/^$2:? +([0-9]+).*/\1/p" "$1" 2>/dev/null) || true
+  echo "${number:-0}"
+}
+
+# cgroup_limits: prints "LIMIT USED" for this process's cgroup and each one above it that has a limit. USED leaves out
+# cached files. A container may see only its own cgroup, at the top, so absent folders are passed over.
+cgroup_limits() {
+  local controllers path top file used limit
+  [ -r "$system_root/proc/self/cgroup" ] || return 0
+  while IFS=: read -r _ controllers path; do
+    case ,$controllers, in
+      ,,) top=$system_root/sys/fs/cgroup file=memory.max used=anon ;;
+      *,memory,*) top=$system_root/sys/fs/cgroup/memory file=memory.limit_in_bytes used=total_rss ;;
+      *) continue ;;
+    esac
+    path=${path%/}/
+    while [[ $path == */* ]]; do
+      path=${path%/*}
+      limit=$(cat "$top$path/$file" 2>/dev/null) && [[ $limit =~ ^[0-9]+$ ]] || continue
+      echo $((limit >> 20)) $(($(number_in "$top$path/memory.stat" $used) >> 20))
+    done
+  done <"$system_root/proc/self/cgroup"
+}
+
+# memory MemTotal|MemAvailable: prints that figure of the machine, or of a cgroup that has less.
+memory() {
+  local least limit used
+  least=$(($(number_in "$system_root/proc/meminfo" "$1") >> 10))
+  while read -r limit used; do
+    [ "$1" = MemTotal ] || limit=$((limit - used))
+    ((limit >= least)) || least=$limit
+  done < <(cgroup_limits)
+  echo "$least"
+}
+
+# jobs_that_fit SIZE MOST: prints how many jobs of this size fit into the available memory, from 1 to MOST.
+jobs_that_fit() {
+  local count=$(($(memory MemAvailable) / $1))
+  echo $((count < 1 ? 1 : count > $2 ? $2 : count))
+}
+
+# compiler_memory PRESET: prints what the compiler needs for the preset's largest unit.
+compiler_memory() {
+  case $1 in
+    asan | tsan | fuzz*) echo 6500 ;;
+    test | coverage | optimised) echo 3000 ;;
+    debug | separate) echo 1000 ;;
+    *) echo 2500 ;;
+  esac
+}
+
+# build_jobs PRESET: prints the number of compilers. More compilers than cores, which is Ninja's default, cost more CPU time.
+build_jobs() { echo "${CMAKE_BUILD_PARALLEL_LEVEL:-$(jobs_that_fit "$(compiler_memory "$1")" "$(nproc)")}"; }
+
+# require_memory PRESET: fails now if the kernel would kill even a single compiler minutes later.
+require_memory() {
+  local total needed swap
+  total=$(memory MemTotal) needed=$(compiler_memory "$1") swap=$(($(number_in "$system_root/proc/meminfo" SwapTotal) >> 10))
+  [ -n "${CMAKE_BUILD_PARALLEL_LEVEL:-}" ] || ((total == 0 || total + swap >= needed)) ||
+    fail "the compiler needs $needed MiB of memory, and this machine or container has $total;" \
+      "give it 4 GB, add swap, or try anyway with CMAKE_BUILD_PARALLEL_LEVEL=1"
+}
