@@ -25,7 +25,8 @@ cgroup_limits() {
     path=${path%/}/
     while [[ $path == */* ]]; do
       path=${path%/*}
-      limit=$(cat "$top$path/$file" 2>/dev/null) && [[ $limit =~ ^[0-9]+$ ]] || continue
+      limit=$(cat "$top$path/$file" 2>/dev/null) || continue
+      [[ $limit =~ ^[0-9]+$ ]] || continue
       echo $((limit >> 20)) $(($(number_in "$top$path/memory.stat" $used) >> 20))
     done
   done <"$system_root/proc/self/cgroup"

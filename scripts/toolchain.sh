@@ -27,9 +27,9 @@ case ${GRAPEVINE_INSTALL:-yes} in yes | no) ;; *) fail "GRAPEVINE_INSTALL must b
 # leave_conda_environments: moves the user's conda environments to the end of the PATH, where they only add programs that the
 # toolchain lacks, and drops the variables that lead into them. Their headers do not match the toolchain's libraries.
 leave_conda_environments() {
-  local folders folder prefix first="" last="" name value
-  IFS=: read -ra folders <<<"$PATH"
-  for folder in "${folders[@]}"; do
+  local entries folder prefix first="" last="" name value
+  IFS=: read -ra entries <<<"$PATH"
+  for folder in "${entries[@]}"; do
     prefix=${folder%/} prefix=${prefix%/bin}
     if [[ ! -d $prefix/conda-meta || $prefix == "$conda_prefix" ]]; then first+=:$folder; continue; fi
     last+=:$folder
@@ -48,9 +48,9 @@ leave_conda_environments
 # search_options: prints the options that keep CMake to the toolchain. By itself it looks for libraries beside every folder
 # of the PATH, before the system's, and takes the first protoc and pkg-config, whichever libraries those belong to.
 search_options() {
-  local folders prefix ignored=""
-  IFS=: read -ra folders <<<"$PATH"
-  for prefix in "${folders[@]}"; do
+  local entries prefix ignored=""
+  IFS=: read -ra entries <<<"$PATH"
+  for prefix in "${entries[@]}"; do
     prefix=${prefix%/} prefix=${prefix%/bin} prefix=${prefix%/sbin}
     [[ ::/usr:/usr/local:${CMAKE_PREFIX_PATH:-}: == *":$prefix:"* ]] || ignored+=";$prefix"
   done

@@ -20,10 +20,10 @@ expect() {
   [[ $output =~ $1 && $(<calls) =~ ^$2$ ]] || fail "line ${BASH_LINENO[0]}: $output; calls: $(<calls)"
 }
 line='[^[:cntrl:]]*'
-mock sudo 'echo "sudo $*" >>calls'
+mock sudo 'echo "sudo $*" >>calls; cp bin/c++ bin/npm'
 mock id 'echo 1000'
 mock cmake 'echo "cmake $*"; exit 1'
-for tool in ninja npm c++ other++; do mock "$tool" true; done
+for tool in ninja c++ other++; do mock "$tool" true; done
 mock node 'echo v18.0.0'
 mock nproc 'echo 16'
 put() { mkdir -p "${1%/*}" && printf '%s\n' "${@:2}" >"$1"; }
@@ -38,12 +38,14 @@ mock getconf 'echo glibc 2.31'
 expect "^error: Grapevine needs glibc 2.34 $line$" ''
 mock getconf 'echo glibc 2.40'
 expect "^error: no usable package manager$line$" ''
+mock npm true
 expect 'build/demo .*COMPILER=other' '' GRAPEVINE_TOOLCHAIN=system CXX=other++
+rm bin/npm
 mock apt-get true
 expect '-B build/demo' 'sudo apt-get update.*install.* clang-19 npm'
 expect '-B build/demo' '' GRAPEVINE_INSTALL=no
 mv bin/sudo .
-expect '^error: no usable package manager.*apt-get install cmake .* npm"' ''
+expect '^error: no usable package manager.*apt-get install cmake .* clang-19"' ''
 mv sudo bin
 mock node 'echo v16.20.2'
 expect '^error: the example needs npm and Node.js 18' '' GRAPEVINE_INSTALL=no
