@@ -8,7 +8,7 @@
 builds=build
 toolchain_options=()
 conda_prefix=$PWD/build/conda/toolchain
-# conda writes its folder without quotes into the settings of the compiler and of pkg-config.
+# conda writes its folder without quotes into pkg-config's files, where a space ends a path.
 [[ $PWD != *" "* ]] || conda_prefix=${XDG_CACHE_HOME:-${HOME:-}/.cache}/grapevine/toolchain-$(cksum <<<"$PWD" | sed 's/ .*//')
 # shellcheck disable=SC2016
 container='docker run --rm -it -v "$PWD":/grapevine -w /grapevine'
