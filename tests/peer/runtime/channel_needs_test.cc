@@ -138,6 +138,17 @@ TEST_F(ChannelNeedsTest, APackageForTheNextSequenceIsAWarning) {
   EXPECT_THAT(Unmet({"basic_3"}), Contains(StartsWith("chaincode 'basic' is not executed")));
 }
 
+TEST_F(ChannelNeedsTest, AStagedUpgradeSaysNothingAboutAnotherChaincode) {
+  Approve("first", "basic", "basic_1:0");
+  Approve("first", "elsewhere", "elsewhere_1:0");
+  channels_["first"].chaincodes["basic"].next_package_hash = chaincode::HashOfPackageValue("next:0");
+  EXPECT_THAT(Unmet({"basic_1", "next"}), IsEmpty());
+  EXPECT_THAT(Unmet({"basic_1", "next", "stray"}), ElementsAre(HasSubstr("declared package stray:0")));
+  EXPECT_THAT(Unmet({"next"}), ElementsAre(HasSubstr("'basic' lacks its approved package")));
+  // The operator may declare the new package before approving it.
+  EXPECT_THAT(Unmet({"basic_1", "basic_2"}), IsEmpty());
+}
+
 TEST_F(ChannelNeedsTest, AnUnreadChannelExcusesAPackageButNoCapability) {
   Approve("first", "basic", "approved:0");
   channels_["second"].config = base::Fail(base::ErrorCode::kInvalid, "unknown capability");

@@ -72,9 +72,12 @@ struct NeedsComparison {
   // A peer need not have every chaincode. Only a declared package that nothing uses suggests that it should.
   void CheckLackedPackage(const std::string& name, const ChaincodeNeeds& needs) const {
     const bool is_approved = needs.package_hash.has_value();
-    const bool awaits_commit = peer.declared.Find(needs.next_package_hash, name, "").has_value();
+    const auto next = peer.declared.Find(needs.next_package_hash, name, "");
     const auto named =
         std::ranges::find_if(unused, [&](const auto& package) { return IsLabelOfChaincode(package.second, name); });
+    // A package that is staged for another chaincode says nothing about this one.
+    const auto stray = std::ranges::find_if(
+        unused, [&](const auto& package) { return package.first == next || !assigned.contains(package.first); });
     if (named != unused.end() && upcoming.contains(named->first)) {
       Add(fmt::format("chaincode '{}' is not executed: the declared {} is approved only for a next sequence", name,
                       named->first),
@@ -85,13 +88,13 @@ struct NeedsComparison {
                       name, named->first),
           fmt::format("declare the file of the package that `peer lifecycle chaincode queryapproved -C {} -n {}` names",
                       channel, name),
-          /*is_certain=*/is_complete && !awaits_commit);
+          /*is_certain=*/is_complete && !next);
     } else if (named != unused.end()) {
       Add(fmt::format("chaincode '{}' is not executed: the organisation has approved no package for it", name),
           fmt::format("approve its definition with the declared package {}", named->first));
-    } else if (is_approved && !unused.empty()) {
+    } else if (is_approved && stray != unused.end()) {
       Add(fmt::format("chaincode '{}' lacks its approved package, and nothing uses the declared package {}", name,
-                      unused.begin()->first),
+                      stray->first),
           "if that one is meant for it, declare the approved package's file instead");
     }
   }
@@ -100,6 +103,7 @@ struct NeedsComparison {
   const PeerAbilities& peer;
   const std::map<std::string, std::string>& unused;  // These are the labels of declared packages, by id.
   const std::set<std::string>& upcoming;             // These declared packages are approved for a next sequence.
+  const std::set<std::string>& assigned;             // These are upcoming, or their labels name a chaincode.
   bool is_complete;
   std::vector<UnmetNeed>& unmet;
 };
@@ -149,16 +153,20 @@ std::string UnmetNeed::ToString() const {
 
 std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const PeerAbilities& peer, bool is_complete) {
   std::set<std::string> upcoming;
+  std::set<std::string> assigned;
   std::map<std::string, std::string> unused = peer.declared.labels();
   for (const auto& [channel, needs] : channels) {
     for (const auto& [name, one] : needs.chaincodes) {
       if (const auto id = peer.declared.Find(one.package_hash, name, "")) unused.erase(*id);
       if (const auto id = peer.declared.Find(one.next_package_hash, name, "")) upcoming.insert(*id);
+      for (const auto& [id, label] : unused) {
+        if (upcoming.contains(id) || IsLabelOfChaincode(label, name)) assigned.insert(id);
+      }
     }
   }
   std::vector<UnmetNeed> unmet;
   for (const auto& [channel, needs] : channels) {
-    const NeedsComparison comparison{channel, peer, unused, upcoming, is_complete, unmet};
+    const NeedsComparison comparison{channel, peer, unused, upcoming, assigned, is_complete, unmet};
     if (!needs.config) {
       comparison.Add("its configuration cannot be applied: " + needs.config.error().message,
                      "upgrade Grapevine, or keep a Fabric peer for this channel", /*is_certain=*/true);
