@@ -158,6 +158,11 @@ test('calls wait for saved code, also through another chaincode, and --no-stale-
   assert.match(network.try('chaincode', 'query', 'outer', 'Get').stderr, /could not launch chaincode inner/);
   const { inner } = await (await fetch(new URL('/ledger/builds.json', /page +(\S+)/.exec(network.output)[1]))).json();
   assert.deepEqual([inner.state, inner.answers, inner.message.includes('SyntaxError')], ['broken', false, true]);
+  // A call that changes no state leaves the status file alone.
+  const statusFile = path.join(variables.GRAPEVINE_DEV, 'grapevine-dev/builds.json');
+  fs.rmSync(statusFile);
+  await assert.rejects(contract.evaluateTransaction('Get'), /is broken/);
+  assert.ok(!fs.existsSync(statusFile));
 
   // Fabric's command line bypasses the gateway.
   save('inner', word('third'));

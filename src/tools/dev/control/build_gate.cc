@@ -92,6 +92,9 @@ std::string BuildGate::Describe() const {
 }
 
 // A full disk must not fail calls, and the terminal has the same messages.
-void BuildGate::Publish() const { static_cast<void>(PutFile(world_.layout.builds(), Describe())); }
+void BuildGate::Publish() {
+  std::string text = Describe();
+  if (text != published_ && PutFile(world_.layout.builds(), text)) published_ = std::move(text);
+}
 
 }  // namespace grapevine::app

@@ -42,7 +42,7 @@ class BuildGate {
     Decided decided;
   };
   base::Status Decide(const std::string& name) const;
-  void Publish() const;
+  void Publish();
 
   const DevWorld& world_;
   std::list<DevChaincode>& chaincodes_;
@@ -50,6 +50,7 @@ class BuildGate {
   std::uint64_t round_ = 0;  // the last one that has begun
   std::deque<Waiting> waiting_;
   std::list<base::Bytes> exempt_;
+  std::string published_;
 };
 
 }  // namespace grapevine::app
