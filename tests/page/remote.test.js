@@ -3,7 +3,9 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { execFileSync, spawn } = require('node:child_process');
+const { once } = require('node:events');
 const fs = require('node:fs');
+const http2 = require('node:http2');
 const path = require('node:path');
 const readline = require('node:readline');
 const test = require('node:test');
@@ -38,6 +40,19 @@ async function awaitCommit({ env }, id) {
   tail.kill();
 }
 
+// Starts a peer that answers every proposal with its member `response`.
+async function startScriptedPeer(response) {
+  const peer = { response, connections: 0 };
+  const server = http2.createServer((request, answer) => request.resume().on('end', () => {
+    const body = message({ 4: message(peer.response) });
+    answer.setHeader('content-type', 'application/grpc');
+    answer.addTrailers({ 'grpc-status': 0 });
+    answer.end(Buffer.concat([Buffer.from(body.length.toString(16).padStart(10, '0'), 'hex'), body]));
+  })).on('session', () => ++peer.connections);
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  return Object.assign(peer, { address: `127.0.0.1:${server.address().port}` });
+}
+
 test('a remote ledger', { timeout: 600_000 }, async (t) => {
   const network = await startNetwork(grapevine, folder, plan);
   t.after(() => network.stop());
@@ -69,6 +84,29 @@ test('a remote ledger', { timeout: 600_000 }, async (t) => {
     assert.deepEqual(await ask(explorer, 'search', { text: 'f'.repeat(64) }), { ids: [], keys: [], keysSearched: true, notSearched: ['private keys'] });
     assert.equal((await ask(explorer, 'search', { text: 'last', only: 'chain' })).keysSearched, false);
     assert.throws(() => remote('tx', ids[0].slice(0, 8)), /only whole transaction ids/);
+  });
+
+  await t.test('a peer with unusual answers', async (inner) => {
+    const peer = await startScriptedPeer({ 1: 200, 3: message({ 1: 5 }) });
+    const server = await startExplorer(grapevine, ['--address', peer.address, '-c', 'mychannel'], { ...network.env, ...network.variables });
+    inner.after(() => server.stop());
+    await inner.test('the first request uses the connection of the start', async () => {
+      assert.equal((await ask(server, 'overview')).stamp, 5);
+      assert.equal(peer.connections, 1);
+    });
+    await inner.test('an error of encoding denies only a hash', async () => {
+      peer.response = { 1: 500, 2: 'string field contains invalid UTF-8' };
+      const { notSearched } = await ask(server, 'search', { text: 'f'.repeat(64), only: 'chain', height: 5 });
+      assert.deepEqual(notSearched, ['transactions: string field contains invalid UTF-8', 'private keys', 'keys']);
+    });
+    await inner.test('deep JSON is refused, and a long list is read', async () => {
+      const askKeys = (extra) => {
+        peer.response = { 1: 200, 3: `{"entries":[],"extra":${extra}}` };
+        return ask(server, 'keys', { chaincode: 'lots', height: 5 });
+      };
+      await assert.rejects(askKeys('['.repeat(100) + ']'.repeat(100)), /too deep/);
+      assert.deepEqual(await askKeys(`[${'{},'.repeat(300_000)}{}]`), { rows: [] }); // Quadratic work would outlast the request.
+    });
   });
 
   await t.test('the commands answer as at the admin socket', async () => {

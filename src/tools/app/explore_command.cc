@@ -10,7 +10,6 @@
 #include "client/remote_ledger.h"
 #include "dev/page/page_routes.h"
 #include "os/signal_watch.h"
-#include "os/worker_pool.h"
 
 namespace grapevine::app {
 
@@ -58,15 +57,15 @@ base::Result<void> Explore(const ExploreOptions& options, std::ostream& out) {
   Waiter waiter(loop);
   const runtime::SignalWatch interrupted(loop, SIGINT, [&] { waiter.Interrupt(); });
   const runtime::SignalWatch terminated(loop, SIGTERM, [&] { waiter.Interrupt(); });
-  runtime::WorkerPool workers(loop, 1);
-  auto peer = PeerClient::Connect(waiter, workers, chosen->profile);
-  const auto shown = peer ? DescribeExplored(options.client.channel, {}, **peer) : std::unexpected(peer.error());
-  if (!shown) return std::unexpected(shown.error());
-  peer->reset();
 
   const std::string token = MakePageToken();
   std::map<std::string, PageRoute> table;
   PageRoutes routes(loop, table, {.token = token});
+  // The first page gets the connection of this check, which spares it the handshakes.
+  const PeerJob check{.profile = chosen->profile,
+                      .run = std::bind_front(DescribeExplored, options.client.channel, LedgerQuestion()),
+                      .reuses_connection = true};
+  if (auto checked = routes.TryJob(waiter, check); !checked) return checked;
   const auto add = [&](const char* name, const auto& answer) {
     routes.AddJob(name, [&chosen, answer](const base::HttpRequest&, const LedgerQuestion& question) {
       return PeerJob{.profile = chosen->profile, .run = std::bind_front(answer, question), .reuses_connection = true};

@@ -10,6 +10,7 @@
 #include "ledger/varint.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
+#include "state/json_object.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {
@@ -154,9 +155,9 @@ Result<base::Bytes> RemoteLedger::AskBlock(const char* function, ByteView argume
   }
   const std::string& message = answer.error().message;
   // Fabric's peer quotes an unknown hash as raw bytes, and then cannot encode its answer.
-  for (const char* unknown : {"no such transaction ID", "no such block hash", "contains invalid UTF-8"}) {
-    if (message.contains(unknown)) answer.error().code = ErrorCode::kNotFound;
-  }
+  const bool quotes_hash = ByteView(function) == "GetBlockByHash" && message.contains("contains invalid UTF-8");
+  if (quotes_hash || message.contains("no such transaction ID") || message.contains("no such block hash"))
+    answer.error().code = ErrorCode::kNotFound;
   if (const std::size_t found = message.find(kFirstBlock); found != std::string::npos) {
     std::from_chars(message.data() + found + kFirstBlock.size(), message.data() + message.size(), first_block_);
   }
@@ -219,16 +220,18 @@ Result<validation::KeyHistory> RemoteLedger::ReadHistory(ByteView chaincode, Byt
 
 Result<void> AskState(PeerClient& peer, const std::string& channel, std::vector<std::string> arguments,
                       const std::function<void(json&)>& read) {
-  // Deeper values are dropped, because copying and printing JSON is recursive.
-  static constexpr int kMaxAnswerDepth = 8;
+  static constexpr std::size_t kMaxAnswerDepth = 64;  // Copying and printing JSON is recursive.
   const auto text = peer.Propose({.channel = channel, .chaincode = "_state", .arguments = std::move(arguments)});
   if (!text && text.error().message.contains("chaincode _state")) {
     return base::Fail(ErrorCode::kInvalid,
                       "the peer does not offer its world state, as Grapevine's peers do, so no key was looked up");
   }
   if (!text) return std::unexpected(text.error());
+  // The parser's own callback could bound the depth, but takes quadratic time for a list of objects.
+  if (!state::ReadJsonObject(*text, [](const state::JsonToken& token) { return token.depth < kMaxAnswerDepth; }))
+    return base::Fail(ErrorCode::kInvalid, "the peer's answer cannot be read: it is no JSON object, or too deep");
   try {
-    json answer = json::parse(*text, [](int depth, json::parse_event_t, json&) { return depth < kMaxAnswerDepth; });
+    json answer = json::parse(*text);
     read(answer);
     return {};
   } catch (const json::exception& error) {

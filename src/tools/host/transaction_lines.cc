@@ -9,8 +9,6 @@
 #include "client/printable.h"
 #include "common/common.pb.h"
 #include "host/transaction_report.h"
-#include "ledger/block.h"
-#include "ledger/transaction_codes.h"
 #include "state/transaction_writes.h"
 #include "validation/transaction.h"
 
@@ -80,16 +78,12 @@ class LinesReader {
   // What is left of the next block, or as much as fits.
   Result<void> ReadBlock() {
     FeedPosition& next = lines_.next;
-    const auto block = blocks_.Read(next.block);
+    const auto block = BrowsedBlock::Read(blocks_, next.block);
     if (!block) return std::unexpected(block.error());
-    const auto view = ledger::ParseBlock(*block);
-    if (!view) return std::unexpected(view.error());
-    const auto codes = ledger::TransactionCodes(*view);
-    if (!codes) return std::unexpected(codes.error());
-    read_bytes_ += block->size();
-    for (; next.transaction < codes->size(); ++next.transaction) {
+    read_bytes_ += block->bytes.size();
+    for (; next.transaction < block->codes.size(); ++next.transaction) {
       if (lines_.text.size() >= bounds_.answer_bytes) return {};
-      Add(view->transactions[next.transaction], static_cast<std::uint8_t>((*codes)[next.transaction]));
+      Add(block->view.transactions[next.transaction], block->code(next.transaction));
     }
     next = {.block = next.block + 1, .transaction = 0};
     return {};

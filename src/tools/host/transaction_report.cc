@@ -10,7 +10,6 @@
 #include "common/common.pb.h"
 #include "host/feed_position.h"
 #include "host/transaction_decoder.h"
-#include "ledger/block.h"
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
 #include "msp/certificate.h"
@@ -95,6 +94,33 @@ std::string CompleteTransactionId(const follower::JudgedBlocks& blocks, const st
 
 }  // namespace
 
+Result<BrowsedBlock> BrowsedBlock::Read(const follower::JudgedState& blocks, std::uint64_t number) {
+  if (number >= blocks.height()) {
+    return Fail(ErrorCode::kNotFound, "there is no block {}: the ledger's height is {}", number, blocks.height());
+  }
+  if (number < blocks.first_block()) {
+    return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger begins with block {}, after a snapshot", number,
+                blocks.first_block());
+  }
+  auto bytes = blocks.Read(number);
+  if (!bytes) return std::unexpected(bytes.error());
+  BrowsedBlock block{.bytes = std::move(*bytes), .view = {}, .codes = {}};
+  auto view = ledger::ParseBlock(block.bytes);
+  if (!view) return std::unexpected(view.error());
+  const auto codes = ledger::TransactionCodes(*view);
+  if (!codes) return std::unexpected(codes.error());
+  block.view = std::move(*view);
+  block.codes = *codes;
+  return block;
+}
+
+Result<BrowsedBlock> BrowsedBlock::ReadAt(const follower::JudgedState& blocks, state::Version place) {
+  auto block = Read(blocks, place.block);
+  if (!block || place.transaction < block->codes.size()) return block;
+  return Fail(ErrorCode::kNotFound, "block {} has {} transactions, which count from 0", place.block,
+              block->codes.size());
+}
+
 std::vector<std::string> ArgumentsOf(const validation::Transaction& transaction) {
   protos::ChaincodeProposalPayload payload;
   protos::ChaincodeInvocationSpec invocation;
@@ -146,17 +172,12 @@ Result<json> DescribeTransaction(const follower::JudgedState& blocks, const std:
 
 Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
                                    state::Version place, bool is_whole) {
-  const auto block = blocks.Read(place.block);
+  const auto block = BrowsedBlock::ReadAt(blocks, place);
   if (!block) return std::unexpected(block.error());
-  const auto view = ledger::ParseBlock(*block);
-  if (!view) return std::unexpected(view.error());
-  const ByteView codes = ledger::TransactionCodes(*view).value_or(ByteView());
-  if (place.transaction >= std::min(view->transactions.size(), codes.size())) {
-    return Fail(ErrorCode::kNotFound, "block {} does not have transaction {}", place.block, place.transaction);
-  }
-  const validation::Transaction transaction = validation::ParseTransaction(view->transactions[place.transaction]);
-  const auto code = static_cast<std::uint8_t>(codes[place.transaction]);
-  json description = {{"id", ledger::TransactionId(view->transactions[place.transaction])},
+  const ByteView envelope = block->view.transactions[place.transaction];
+  const validation::Transaction transaction = validation::ParseTransaction(envelope);
+  const std::uint8_t code = block->code(place.transaction);
+  json description = {{"id", ledger::TransactionId(envelope)},
                       {"channel", channel},
                       {"block", place.block},
                       {"transaction", place.transaction},
@@ -169,7 +190,7 @@ Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const st
                       {"configuration", transaction.type == ::common::CONFIG}};
   if (transaction.type != ::common::CONFIG) AddInvocation(transaction, description);
   AddDecoded(blocks, place.block, transaction, description);
-  if (is_whole) AddWholeContent(view->transactions[place.transaction], transaction, description);
+  if (is_whole) AddWholeContent(envelope, transaction, description);
   return description;
 }
 

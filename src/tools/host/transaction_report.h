@@ -8,9 +8,23 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "follower/judged_blocks.h"
+#include "ledger/block.h"
 #include "validation/transaction.h"
 
 namespace grapevine::app {
+
+// A validated block, taken apart. The views borrow from the bytes, which copies share.
+struct BrowsedBlock {
+  base::Bytes bytes;
+  ledger::BlockView view;
+  base::ByteView codes;  // one for each transaction
+
+  // Blocks on the disk. kNotFound says which blocks the ledger has.
+  static base::Result<BrowsedBlock> Read(const follower::JudgedState& blocks, std::uint64_t number);
+  // Also fails with kNotFound if the block has no transaction at `place`.
+  static base::Result<BrowsedBlock> ReadAt(const follower::JudgedState& blocks, state::Version place);
+  std::uint8_t code(std::size_t index) const { return static_cast<std::uint8_t>(codes[index]); }
+};
 
 // Returns the JSON that admin_protocol.h describes, for the first transaction with this id, or with the only id
 // that begins so, or at "BLOCK.TRANSACTION". kNotFound says up to which height it was looked for. Blocks on the disk.

@@ -155,12 +155,8 @@ Result<json> ViewWhole(const BrowsedLedger& ledger, const LedgerQuestion& questi
 Result<json> ViewTransaction(const BrowsedLedger& ledger, const LedgerQuestion& question) {
   const auto place = FindAskedPlace(ledger, question);
   if (!place) return std::unexpected(place.error());
-  const auto block = BrowsedBlock::Read(ledger.blocks, place->block);
+  const auto block = BrowsedBlock::ReadAt(ledger.blocks, *place);
   if (!block) return std::unexpected(block.error());
-  if (place->transaction >= block->codes.size()) {
-    return Fail(ErrorCode::kNotFound, "block {} has {} transactions, which count from 0", place->block,
-                block->codes.size());
-  }
   const validation::Transaction transaction =
       validation::ParseTransaction(block->view.transactions[place->transaction]);
   return TransactionDescriber(ledger).Describe(transaction, *place, block->code(place->transaction));

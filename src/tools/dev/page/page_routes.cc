@@ -42,6 +42,7 @@ struct PageSession {
   Waiter waiter{loop};
   std::unique_ptr<PeerClient> peer;
   std::atomic<bool> is_busy = false;
+  base::Result<void> last_outcome;
 };
 
 // PeerClient blocks, so each job has a thread. Destroying the handle cancels the job's calls, and waits for the thread.
@@ -58,7 +59,9 @@ base::Handle PageRoutes::RunJob(const std::shared_ptr<Pool>& pool, PeerJob job, 
   auto wanted = std::make_unique<base::Lifetime>();
   std::thread thread([&executor = pool->executor, session, job = std::move(job),
                       done = wanted->Guard(std::move(respond))]() mutable {
-    base::HttpResponse response = PageAnswer(session->Answer(job));
+    const auto answer = session->Answer(job);
+    session->last_outcome = answer ? base::Result<void>() : std::unexpected(answer.error());
+    base::HttpResponse response = PageAnswer(answer);
     session->is_busy = false;
     executor.Post([done = std::move(done), response = std::move(response)]() mutable { done(std::move(response)); });
   });
@@ -70,6 +73,15 @@ base::Handle PageRoutes::RunJob(const std::shared_ptr<Pool>& pool, PeerJob job, 
     --pool->running;
     if (reuses && !is_cancelled) pool->idle.push_back(session);
   });
+}
+
+base::Result<void> PageRoutes::TryJob(Waiter& waiter, PeerJob job) {
+  const auto session = std::make_shared<PageSession>();
+  pool_->idle.push_back(session);  // RunJob takes the last one.
+  bool has_ended = false;
+  const base::Handle running = RunJob(pool_, std::move(job), [&](const HttpResponse&) { has_ended = true; });
+  const auto waited = waiter.Until([&] { return has_ended; }, Waiter::kForever, "the peer");
+  return waited ? session->last_outcome : waited;
 }
 
 std::string MakePageToken() { return base::ToHex(DeviceRandomBytes(kPageTokenBytes)); }

@@ -44,6 +44,8 @@ class PageRoutes {
   void AddImmediate(const std::string& name, std::function<base::HttpResponse(const base::HttpRequest&)> answer);
   using MakeJob = std::function<base::Result<PeerJob>(const base::HttpRequest&, const LedgerQuestion&)>;
   void AddJob(const std::string& name, const MakeJob& make, const std::string& method = "GET");
+  // Runs a job without a request, and returns its error. It blocks while it runs `waiter`, whose loop is the executor.
+  base::Result<void> TryJob(Waiter& waiter, PeerJob job);
 
  private:
   struct Pool {

@@ -12,8 +12,6 @@
 #include "client/remote_ledger.h"
 #include "dev/calls/shown_text.h"
 #include "host/transaction_decoder.h"
-#include "host/transaction_report.h"
-#include "ledger/transaction_codes.h"
 #include "msp/serialized_identity.h"
 #include "state/read_check.h"
 #include "validation/chaincode_definitions.h"
@@ -21,9 +19,6 @@
 namespace grapevine::app {
 
 using base::ByteView;
-using base::ErrorCode;
-using base::Fail;
-using base::Result;
 using nlohmann::json;
 
 namespace {
@@ -55,26 +50,6 @@ std::optional<ByteView> FindMissedWrite(const state::NamespaceSet& set, state::V
 }
 
 }  // namespace
-
-Result<BrowsedBlock> BrowsedBlock::Read(const follower::JudgedState& blocks, std::uint64_t number) {
-  if (number >= blocks.height()) {
-    return Fail(ErrorCode::kNotFound, "there is no block {}: the ledger's height is {}", number, blocks.height());
-  }
-  if (number < blocks.first_block()) {
-    return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger begins with block {}, after a snapshot", number,
-                blocks.first_block());
-  }
-  auto bytes = blocks.Read(number);
-  if (!bytes) return std::unexpected(bytes.error());
-  BrowsedBlock block{.bytes = std::move(*bytes), .view = {}, .codes = {}};
-  auto view = ledger::ParseBlock(block.bytes);
-  if (!view) return std::unexpected(view.error());
-  const auto codes = ledger::TransactionCodes(*view);
-  if (!codes) return std::unexpected(codes.error());
-  block.view = std::move(*view);
-  block.codes = *codes;
-  return block;
-}
 
 json LinkToKey(ByteView key, const LedgerViewBounds& bounds) {
   json link = {{"key", ShownKey(key, bounds.linked_key_bytes)}};

@@ -11,21 +11,10 @@
 
 #include "dev/page/ledger_views.h"
 #include "dev/page/private_writes.h"
-#include "ledger/block.h"
+#include "host/transaction_report.h"
 #include "validation/transaction.h"
 
 namespace grapevine::app {
-
-// A validated block, taken apart. The views borrow from the bytes, which copies share.
-struct BrowsedBlock {
-  base::Bytes bytes;
-  ledger::BlockView view;
-  base::ByteView codes;  // one for each transaction
-
-  // Blocks on the disk. kNotFound says which blocks the ledger has.
-  static base::Result<BrowsedBlock> Read(const follower::JudgedState& blocks, std::uint64_t number);
-  std::uint8_t code(std::size_t index) const { return static_cast<std::uint8_t>(codes[index]); }
-};
 
 // Returns {"key": for the eye, "link": the key as a request takes it, unless it is too long for that}.
 nlohmann::json LinkToKey(base::ByteView key, const LedgerViewBounds& bounds);

@@ -136,10 +136,10 @@ export async function showTransactions(visit) {
   if (!isNamed && rows.length > 0) await showDetails({from: placeOf(rows[0])});
 }
 
-/** @type {(visit: Visit, number: number | string) => Promise<void>} */
-async function showBlock(visit, number) {
-  /** @type {[Part<Block> & {first: number}, Part<TransactionRow>]} */
-  const [{rows: [block], height = 0, first}, {rows, next}] = await Promise.all([visit.ask('blocks', {from: number, since: number}),
+/** @type {(visit: Visit, number: number | string, listed?: Block) => Promise<void>} A block that the list has is not asked for again. */
+async function showBlock(visit, number, listed) {
+  /** @type {[Part<Block>, Part<TransactionRow>]} */
+  const [{rows: [block]}, {rows, next, height = 0, first = 0}] = await Promise.all([listed ? {rows: [listed]} : visit.ask('blocks', {from: number, since: number}),
     visit.ask('transactions', {from: visit.query.rest ?? number, since: number})]);
   if (block === undefined) throw new Error(`there is no block ${number}: the ledger has the blocks ${first} to ${height - 1}`);
   const neighbour = (/** @type {number} */ other, /** @type {string} */ text) =>
@@ -180,5 +180,5 @@ export async function showBlocks(visit) {
   const {rows} = await visit.list('blocks', {from}, showList, (block) => String(block.number));
   const number = named ?? rows[0]?.number;
   if (number === undefined) visit.fill('detail', null, () => []);
-  else await visit.attempt('detail', () => showBlock(visit, number));
+  else await visit.attempt('detail', () => showBlock(visit, number, rows.find((block) => String(block.number) === String(number))));
 }
