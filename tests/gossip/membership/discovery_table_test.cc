@@ -67,7 +67,9 @@ TEST_F(MemberTableTest, AliveAndNewerIsRefreshedAndKeepsTheInternalEndpointWitho
   EXPECT_EQ(table_.See(See('a', {1, 2}, ""), kStart + 1s), Change::kRefreshed);
   EXPECT_EQ(table_.Find(Id('a'))->internal_endpoint, "inside:1");
   EXPECT_EQ(table_.Find(Id('a'))->last_seen, kStart + 1s);
+  const std::uint64_t version = table_.version();
   EXPECT_EQ(table_.See(See('a', {2, 1}, "inside:2"), kStart + 2s), Change::kMoved);
+  EXPECT_NE(table_.version(), version) << "the router keeps its endpoints until the version changes";
   EXPECT_EQ(table_.Alive().front().endpoint, "inside:2");
 }
 

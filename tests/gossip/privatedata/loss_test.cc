@@ -243,6 +243,17 @@ TEST_F(LossTest, ALostStoreIsNoticedEachTimeAndFilledAgain) {
   }
 }
 
+TEST_F(LossTest, ALossLastsUntilEveryCollectionIsComplete) {
+  Commit("kept", kCollection, {{.key = "a", .value = "old"}});
+  const Records earlier = Dump();
+  Commit("lost", kBrief, {{.key = "b", .value = "new"}});
+  Fill(Damaged(earlier));
+  const StoreOutcome outcome = Work();
+  EXPECT_EQ(outcome.uses.at({kChaincode, kCollection}).missing, 0U);
+  EXPECT_TRUE(outcome.loss);
+  EXPECT_FALSE(TakeWhatIsMissing().loss);
+}
+
 TEST_F(LossTest, AnEarlierCopyIsNoticedAndCompleted) {
   const Records earlier = FillWithEverything();
   Commit("fifth", kCollection, {{.key = "e", .value = "new"}});

@@ -180,5 +180,28 @@ TEST_F(DamagedLedger, TheScrubContinuesAtItsNoteKeepsItsPaceAndRepeats) {
   EXPECT_EQ(reader().ReadNote("grapevine_scrubbed.txt"), "0");
 }
 
+TEST_F(DamagedLedger, TheNextScrubCoversTheBlocksThatWereAddedSince) {
+  Start(1, {.scrub_interval = 1min}, 3);
+  ASSERT_TRUE(network_->RunUntil([&] { return Metric("scrub_passes") == 1; }, 2min));
+  network_->Order(3);
+  ASSERT_TRUE(network_->RunUntil([&] { return network_->AllHave(8); }, 10s));
+  ZeroBlocks(6, 7);
+  ExpectRepaired(1);
+}
+
+TEST_F(DamagedLedger, APausedScrubIsReportedOnlyUntilItContinues) {
+  Start(1, {}, 3);
+  // The scrub must write a second note beside this one.
+  const base::Bytes block = reader().Read(3).value();
+  ASSERT_TRUE(reader().WriteNote(follower::kTrustedBlocksNote,
+                                 follower::DescribeTrustedBlocks(ledger::ParseBlock(block).value())));
+  peer().disk().SetReadOnly(true);
+  network_->RunFor(90s);
+  EXPECT_THAT(trouble(), ::testing::StartsWith("the scrub of the blocks is paused"));
+  peer().disk().SetReadOnly(false);
+  ASSERT_TRUE(network_->RunUntil([&] { return Metric("scrub_passes") == 1; }, 2min));
+  EXPECT_EQ(trouble(), "");
+}
+
 }  // namespace
 }  // namespace grapevine::node

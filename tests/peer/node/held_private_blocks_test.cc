@@ -149,6 +149,16 @@ TEST_F(HeldPrivateBlocksTest, OnlyMembersGetACollectionWithMemberOnlyRead) {
     EXPECT_EQ(read_as(network_.organizations()[0].users[1]), testing::PrivateSet("42"));
     EXPECT_EQ(read_as(network_.organizations()[1].users[1]), "");
   }
+
+  // A revocation counts as soon as its block is stored, before it is validated.
+  const testnet::Organization& own = network_.organizations()[0];
+  const std::string list =
+      testnet::IssueRevocationList(own.ca.issuer, {own.users[1].serial}, network_.config().not_before);
+  const std::string block = blocks_.NextConfig(
+      {{.group = {"Application", own.msp_id}, .key = "MSP", .value = testnet::MspValue(own, {list})}});
+  follower_->SetStoredConfig(msp::ChannelConfig::FromBlock(block).value());
+  EXPECT_EQ(read_as(own.users[1]), "");
+  EXPECT_EQ(read_as(own.admin()), testing::PrivateSet("42"));
 }
 
 TEST_F(HeldPrivateBlocksTest, WhatDoesNotComeHoldsEventsUpForAWhileOnly) {

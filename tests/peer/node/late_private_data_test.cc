@@ -126,6 +126,27 @@ TEST(LatePrivateData, ANewLedgerBecomesReadyAlthoughEachNewBlockLacksData) {
   EXPECT_EQ(node.channel().serving().state, ServingState::kServing) << node.channel().serving().reason;
 }
 
+TEST(LatePrivateData, ARestartedPeerIsUnreadyOnlyForDataThatASiblingHas) {
+  for (const bool sibling_waits : {false, true}) {
+    LateDataNode node;
+    node.RunFor(10s);
+    node.Rejoin();
+    // Two peers of other organisations tell the chain's height.
+    for (const std::size_t index : {0U, 1U, 2U}) {
+      const testnet::Organization& organization = node.network.organizations()[index];
+      auto& other = node.AddPeer(organization, organization.nodes[1]);
+      other.gossip->membership().UpdateExternalEndpoint(other.host.endpoint());
+      other.gossip->JoinChannel(kChannel, {.organizations = {"Org1MSP", "Org2MSP", "Org3MSP"},
+                                           .anchor_peers = {{node.host.endpoint(), "Org1MSP"}}});
+      other.gossip->UpdateLedgerHeight(kChannel, index == 0 && sibling_waits ? node.block : node.height());
+      other.gossip->UpdateChaincodes(kChannel, {{.name = "_lifecycle", .version = "1", .metadata = {}}});
+    }
+    node.RunFor(30s);
+    ASSERT_TRUE(node.channel().is_held_for_private_data());
+    EXPECT_STREQ(NameOf(node.channel().serving().state), sibling_waits ? "serving" : "connecting");
+  }
+}
+
 TEST(LatePrivateData, AListenerThatIsRevokedWhileItWaitsGetsNothing) {
   LateDataNode node;
   const auto listener = node.Listen(node.block);

@@ -4,7 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <utility>
+
 #include "node/peer_assembly.h"
+#include "node/serving/chain_heights.h"
 #include "node/serving_node.h"
 #include "simulation/model_orderer.h"
 #include "simulation/server_control.h"
@@ -97,7 +100,8 @@ class ReadyPeerTest : public ::testing::Test {
   PeerAssembly peer_{host_.environment(), configuration_};
   base::Handle listening_ =
       peer_.Listen({.server = host_.server(), .control = control_, .add_condition = [this](HostCondition& all) {
-                      all = condition_;
+                      const auto stores = std::exchange(all, condition_).faults;
+                      all.faults.insert(all.faults.end(), stores.begin(), stores.end());
                     }});
 };
 
@@ -145,6 +149,21 @@ TEST_F(ReadyPeerTest, APeerIsReadyOnlyWhileTheConfigurationAdmitsIt) {
   EXPECT_THAT(peer_.node()->listing_obstacle(), ::testing::HasSubstr("does not admit this peer"));
   authority_.SetReaders("a", {"Org1MSP"});
   EXPECT_TRUE(IsReadyAfter(3s));
+}
+
+TEST(StoppedValidation, OtherPeersAreToldTheStoredHeight) {
+  ServingNode node;
+  testnet::Invocation definition = testnet::CommitDefinition("custom", {"Org1MSP"}, {});
+  definition.results.replace(definition.results.find("vscc"), 4, "mine");  // The peer lacks this validation plugin.
+  node.Store(node.blocks.Invoke({definition}));
+  testnet::Invocation call = ServingNode::PublicWrite();
+  call.chaincode = "custom";
+  node.Store(node.blocks.Invoke({call}));
+  channel::GossipService& sibling = node.AddPeer(node.own, node.own.nodes[1]).gossip.value();
+  sibling.JoinChannel(kChannel, {.organizations = {"Org1MSP"}, .anchor_peers = {{node.host.endpoint(), "Org1MSP"}}});
+  node.RunFor(15s);
+  ASSERT_EQ(node.channel().follower()->work_state(), follower::FollowerState::kStopped);
+  EXPECT_EQ(FindPeerHeights(sibling, kChannel).sibling, node.height());
 }
 
 TEST(RevokedPeer, StopsServingAtTheConfigurationBlockThatRevokesItsOwnCertificate) {
@@ -204,6 +223,22 @@ TEST_F(ReadyPeerTest, ClientsAreSentElsewhereForAsLongAsAFaultLasts) {
   EXPECT_EQ(peer_.node()->listing_obstacle(), "channel a: expired");
   condition_.faults.clear();
   EXPECT_TRUE(KeepsClient());
+}
+
+TEST_F(ReadyPeerTest, EachDiskErrorOfThePrivateStoreStartsACheckAndLastsUntilAWriteSucceeds) {
+  base::Result<void> written;
+  int checks = 0;
+  peer_.SuperviseStores(
+      {.probe_index = {}, .probe_private_data = [&] { return written; }, .check_private_data = [&] { ++checks; }});
+  ASSERT_TRUE(IsReadyAfter(1min));
+  for (const int round : {1, 2}) {
+    written = base::Fail(base::ErrorCode::kIo, "the disk is full");
+    peer_.stores()->Handle({.store = StoreKind::kPrivateData, .channel = {}, .error = written.error()});
+    EXPECT_FALSE(IsReadyAfter(5s));
+    EXPECT_EQ(checks, round);
+    written = {};
+    EXPECT_TRUE(IsReadyAfter(5s));
+  }
 }
 
 TEST_F(ReadyPeerTest, ARenewedIdentityDoesNotRepeatTheWaitsOfAStart) {

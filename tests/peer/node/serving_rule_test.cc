@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "simulation/world.h"
 
 namespace grapevine::node {
@@ -174,6 +176,32 @@ TEST_F(ServingRuleTest, APeerMustKeepUpWithItsSiblingInTimeAndNotInBlocks) {
   peers_.serving_sibling = 0;
   EXPECT_EQ(After(1s), "serving") << "the sibling is gone";
   EXPECT_EQ(queries_, 1);
+}
+
+TEST_F(ServingRuleTest, AStalledPeerReturnsOnlyWellBelowTheDelayThatStalledIt) {
+  ASSERT_EQ(After(2s), "serving");
+  peers_.serving_sibling = 100;
+  std::uint64_t delay = 40;  // The chain grows by one block a second.
+  const auto grow = [&] {
+    peers_.second_greatest = ++peers_.serving_sibling;
+    Reach(std::max(facts_.stored, peers_.serving_sibling - delay));
+  };
+  ASSERT_EQ(After(1min, grow), "stalled");
+  delay = 18;
+  EXPECT_EQ(After(1min, grow), "stalled");
+  delay = 10;
+  EXPECT_EQ(After(1s, grow), "serving");
+}
+
+TEST_F(ServingRuleTest, AfterAFaultAPeerReturnsOnlyNearItsSibling) {
+  ASSERT_EQ(After(2s), "serving");
+  facts_.peer_fault = "the disk is full";
+  peers_.second_greatest = peers_.serving_sibling = 200;
+  ASSERT_EQ(After(1s), "peerFault");
+  facts_.peer_fault.clear();
+  EXPECT_EQ(After(2s), "catchingUp");
+  Reach(190);
+  EXPECT_EQ(After(1s), "serving");
 }
 
 TEST_F(ServingRuleTest, OrderersThatReturnRefuteASiblingsClaim) {

@@ -31,6 +31,20 @@ TEST(CommitWatchTest, WhoGoesWhileABlockIsReadHoldsUpNobody) {
   EXPECT_EQ(world.chain.subscribers(), 0U);
 }
 
+TEST(CommitWatchTest, ANewWaiterDoesNotMakeAnEarlierOneMissItsBlock) {
+  GatewayWorld world;
+  OutcomeReader outcomes(world.peer.environment(), world.chain);
+  CommitWatch watch(world.chain, outcomes);
+  std::optional<Commit> committed;
+  const base::Handle first = watch.Wait("t", [&](const base::Result<Commit>& commit) { committed = *commit; });
+  world.Settle();
+  world.AddTransactions({{.id = "t"}});
+  const base::Handle second = watch.Wait("never", [](const base::Result<Commit>&) { ADD_FAILURE(); });
+  world.Settle();
+  ASSERT_TRUE(committed);
+  EXPECT_EQ(committed->block, world.chain.height() - 1);
+}
+
 TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
   struct StateWithoutBlocks final : follower::JudgedState {
     std::uint64_t height() const override { return 20; }

@@ -236,6 +236,8 @@ TEST(Discovery, PeersWhateverTheirChannels) {
   DiscoveryWorld open({.members_see_peers = true});
   query.mutable_local_peers();
   EXPECT_EQ(open.Ask(query).members().peers_by_org().size(), 2U);
+  open.members.members[1].external_endpoint.clear();
+  EXPECT_EQ(open.Ask(query).members().peers_by_org().at("Org1MSP").peers_size(), 1) << "the other one is hidden";
 }
 
 // As Fabric's peers do.

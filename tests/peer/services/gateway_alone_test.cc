@@ -187,6 +187,18 @@ TEST(GatewayAlone, HeightsChooseTheEvaluatorOnlyWithinTheOrganisation) {
   EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of peer0.org2");
 }
 
+TEST(GatewayAlone, AnUnreachableSiblingThatIsAheadDoesNotDelayTheNextEvaluation) {
+  EndorseWorld world;
+  world.AddEndorser(0, 1).host.Crash(simulation::CrashKind::kMachine);
+  world.members.members.back().chaincodes.push_back(LifecycleOfNode());
+  ++world.members.members.back().height;
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of own");
+  const auto call = world.Call("Evaluate", world.ProposalRequest());
+  world.world.scheduler().RunFor(100ms);
+  ASSERT_TRUE(call->end());
+  EXPECT_EQ(ResultOf(*call), "result of own");
+}
+
 // A peer outside a collection would answer a range over it with no rows.
 TEST(GatewayAlone, AnEvaluationThatThisPeerRefusesStaysInTheOrganisation) {
   EndorseWorld world;

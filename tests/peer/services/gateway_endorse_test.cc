@@ -188,8 +188,8 @@ TEST(GatewayEndorse, AChaincodeThatPeersReallyLackIsReportedWithTheirReasons) {
   EXPECT_TRUE(world.others[0]->answers.asked.empty());
 }
 
-// A collection of chaincode "basic", and results that write into it.
-void AddCollection(EndorseWorld& world, const std::vector<std::string>& members) {
+// A collection of chaincode "basic", and results that write a value into it, or only a key's metadata.
+void AddCollection(EndorseWorld& world, const std::vector<std::string>& members, bool only_metadata = false) {
   protos::CollectionConfigPackage package;
   auto& collection = *package.add_config()->mutable_static_collection_config();
   collection.set_name("secrets");
@@ -199,8 +199,9 @@ void AddCollection(EndorseWorld& world, const std::vector<std::string>& members)
   const auto bytes = [](std::uint32_t field, const std::string& content) {
     return wire::FieldWriter().Bytes(field, content).Take();
   };
-  const std::string write = bytes(1, std::string(32, 'k')) + bytes(3, std::string(32, 'v'));
-  const std::string hashed = bytes(1, "secrets") + bytes(2, bytes(2, write)) + bytes(3, std::string(32, 'h'));
+  const std::string key = bytes(1, std::string(32, 'k'));
+  const std::string write = only_metadata ? bytes(3, key) : bytes(2, key + bytes(3, std::string(32, 'v')));
+  const std::string hashed = bytes(1, "secrets") + bytes(2, write) + bytes(3, std::string(32, 'h'));
   const std::string payload = GivenAnswers::PayloadOf(bytes(2, bytes(1, "basic") + bytes(3, hashed)));
   world.own.answers.payload = payload;
   for (const auto& other : world.others) other->answers.payload = payload;
@@ -225,6 +226,15 @@ TEST(GatewayEndorse, TransientDataGoesToMembersOfItsCollectionsOnly) {
   EXPECT_THAT(other.answers.asked.back(), HasSubstr("password"));
   ASSERT_THAT(call->messages(), SizeIs(1));
   EXPECT_THAT(call->messages()[0], Not(HasSubstr("password")));
+}
+
+TEST(GatewayEndorse, AWriteOfPrivateMetadataAlsoKeepsTransientDataAmongMembers) {
+  EndorseWorld world;
+  const OtherEndorser& other = world.AddEndorser(1, 0);
+  AddCollection(world, {"Org1MSP"}, /*only_metadata=*/true);
+  const auto refused = world.Ask("Endorse", world.EndorseRequest({}, "password"));
+  EXPECT_THAT(refused->end().value().message, HasSubstr("retry specifying trusted endorsing organizations"));
+  EXPECT_THAT(other.answers.asked, IsEmpty());
 }
 
 TEST(GatewayEndorse, TransientDataStaysIfNobodyHereHasTheChaincode) {
