@@ -27,7 +27,7 @@ case ${GRAPEVINE_INSTALL:-yes} in yes | no) ;; *) fail "GRAPEVINE_INSTALL must b
 # leave_conda_environments: moves the user's conda environments to the end of the PATH, where they only add programs that the
 # toolchain lacks, and drops the variables that lead into them. Their headers do not match the toolchain's libraries.
 leave_conda_environments() {
-  local entries folder prefix first="" last="" name value
+  local entries folder prefix first="" last="" name value items item kept
   IFS=: read -ra entries <<<"$PATH"
   for folder in "${entries[@]}"; do
     prefix=${folder%/} prefix=${prefix%/bin}
@@ -39,6 +39,11 @@ leave_conda_environments() {
       [[ $value/ == *"$prefix"[/:]* ]] || continue
       say "ignoring $name, which leads into the conda environment $prefix"
       unset "$name"
+      [[ $name == *PATH ]] || continue
+      kept=""
+      IFS=: read -ra items <<<"$value"
+      for item in "${items[@]}"; do [[ -z $item || $item/ == "$prefix"/* ]] || kept+=:$item; done
+      [ -z "$kept" ] || { export "$name=${kept#:}" && say "keeping $name=${kept#:}"; }
     done
   done
   PATH=${first#:}$last

@@ -85,6 +85,7 @@ put probe/CMakeLists.txt 'cmake_minimum_required(VERSION 3.25)' 'project(Probe N
 mock cmake "shift 4; '$(command -v cmake)' -S probe -B probe/build -DCMAKE_MAKE_PROGRAM=true \"\$@\"; exit 1"
 expect found=0 '' $system PATH="$work/other tools/bin:$work/bin"
 expect found=1 '' $system PATH="$work/other tools/bin:$work/bin" CMAKE_PREFIX_PATH="$work/other tools"
+expect found=1 '' $system PATH="$work/active/bin:$work/bin" CMAKE_PREFIX_PATH="$work/active:$work/other tools"
 
 mock cmake '[ "$1" != --build ] || { echo "cmake $*"; exit 1; }'
 expect 'parallel 16 ' ''

@@ -135,6 +135,7 @@ TEST_F(ChannelNeedsTest, APackageForTheNextSequenceIsAWarning) {
   Approve("second", "basic", "basic_1:0");
   channels_["first"].chaincodes["basic"].next_package_hash = chaincode::HashOfPackageValue("basic_2:0");
   EXPECT_THAT(Unmet({"basic_2"}), ElementsAre(StartsWith("warning: "), StartsWith("warning: ")));
+  EXPECT_THAT(Unmet({"basic_0", "basic_2"}), Contains(HasSubstr("basic_2:0 is approved only for a next sequence")));
   EXPECT_THAT(Unmet({"basic_3"}), Contains(StartsWith("chaincode 'basic' is not executed")));
 }
 

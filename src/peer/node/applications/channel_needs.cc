@@ -73,8 +73,9 @@ struct NeedsComparison {
   void CheckLackedPackage(const std::string& name, const ChaincodeNeeds& needs) const {
     const bool is_approved = needs.package_hash.has_value();
     const auto next = peer.declared.Find(needs.next_package_hash, name, "");
-    const auto named =
-        std::ranges::find_if(unused, [&](const auto& package) { return IsLabelOfChaincode(package.second, name); });
+    const auto has_name = [&](const auto& package) { return IsLabelOfChaincode(package.second, name); };
+    const auto staged = next ? unused.find(*next) : unused.end();
+    const auto named = staged != unused.end() && has_name(*staged) ? staged : std::ranges::find_if(unused, has_name);
     // A package that is staged for another chaincode says nothing about this one.
     const auto stray = std::ranges::find_if(
         unused, [&](const auto& package) { return package.first == next || !assigned.contains(package.first); });

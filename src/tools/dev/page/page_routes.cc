@@ -1,6 +1,7 @@
 #include "dev/page/page_routes.h"
 
 #include <atomic>
+#include <chrono>
 #include <nlohmann/json.hpp>
 #include <thread>
 #include <utility>
@@ -22,11 +23,13 @@ using base::HttpResponse;
 
 constexpr std::size_t kPageTokenBytes = 16;
 constexpr std::size_t kMaxPeerJobs = 16;  // Further ones are refused.
+// A NAT or a VPN may have dropped an older connection without telling either end.
+constexpr base::Duration kMaxIdlePageSession = std::chrono::seconds(30);
 
 // One thread at a time uses a session.
 struct PageSession {
   base::Result<nlohmann::json> Answer(const PeerJob& job) {
-    if (peer != nullptr) {
+    if (peer != nullptr && loop.WallNow() - last_used < kMaxIdlePageSession) {
       // The peer may have closed a connection while it was idle. Only jobs that read get such a connection.
       auto answer = job.run(*peer);
       if (answer || answer.error().code != base::ErrorCode::kUnavailable) return answer;
@@ -43,6 +46,7 @@ struct PageSession {
   std::unique_ptr<PeerClient> peer;
   std::atomic<bool> is_busy = false;
   base::Result<void> last_outcome;
+  base::WallTime last_used{};  // The wall clock also counts the time that a laptop sleeps.
 };
 
 // PeerClient blocks, so each job has a thread. Destroying the handle cancels the job's calls, and waits for the thread.
@@ -61,6 +65,7 @@ base::Handle PageRoutes::RunJob(const std::shared_ptr<Pool>& pool, PeerJob job, 
                       done = wanted->Guard(std::move(respond))]() mutable {
     const auto answer = session->Answer(job);
     session->last_outcome = answer ? base::Result<void>() : std::unexpected(answer.error());
+    session->last_used = session->loop.WallNow();
     base::HttpResponse response = PageAnswer(answer);
     session->is_busy = false;
     executor.Post([done = std::move(done), response = std::move(response)]() mutable { done(std::move(response)); });
