@@ -31,15 +31,17 @@ function(grapevine_extended)
   endforeach()
 endfunction()
 
-# grapevine_test(NAME DEPENDS ... SOURCES ... LIBRARIES ... LABELS ... SHARDS N EXTENDED FILTER BASIC FILTER THREADED FILE)
+# grapevine_test(NAME DEPENDS ... SOURCES ... LIBRARIES ... LABELS ... SHARDS N EXTENDED FILTER BASIC FILTER THREADED FILE
+#                IO_THREADS FILTER)
 #
 # Makes the program NAME_test of tests/GROUP/NAME/*.cc, and the test NAME, or N tests NAME-1 ... that run side by side. SOURCES
 # are files of other folders, without the group. With GRAPEVINE_JOIN_TESTS, ctest runs all_tests, and NAME_test is built only on request.
 # The cases that match EXTENDED form the extended test NAME-extended. Those that match BASIC form the basic test NAME-basic,
 # and all others are extended. FILE is the folder's only test with threads.
+# The cases that match IO_THREADS run a second time, as the extended test NAME-io-threads, with GRAPEVINE_TEST_IO_THREADS set.
 # A folder that matches GRAPEVINE_EXTENDED_FOLDERS is extended as a whole, and is not compiled for the basic tests.
 function(grapevine_test name)
-  cmake_parse_arguments(ARG "" "SHARDS;EXTENDED;BASIC;THREADED" "DEPENDS;SOURCES;LIBRARIES;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "" "SHARDS;EXTENDED;BASIC;THREADED;IO_THREADS" "DEPENDS;SOURCES;LIBRARIES;LABELS" ${ARGN})
   if(GRAPEVINE_TEST_FOLDERS AND NOT name IN_LIST GRAPEVINE_TEST_FOLDERS)
     return()
   endif()
@@ -76,6 +78,11 @@ function(grapevine_test name)
     set_target_properties(${name}_test PROPERTIES EXCLUDE_FROM_ALL ON)
     set_property(DIRECTORY APPEND PROPERTY GRAPEVINE_TEST_SOURCES ${sources})
     set(command all_tests --folder=${name} --gtest_brief=1)
+  endif()
+  if(ARG_IO_THREADS)
+    add_test(NAME ${name}-io-threads COMMAND ${command} --gtest_filter=${ARG_IO_THREADS})
+    set_tests_properties(${name}-io-threads PROPERTIES LABELS "${ARG_LABELS}" ENVIRONMENT GRAPEVINE_TEST_IO_THREADS=1)
+    grapevine_extended(${name}-io-threads)
   endif()
   if(ARG_EXTENDED)
     add_test(NAME ${name}-extended COMMAND ${command} --gtest_filter=${ARG_EXTENDED})

@@ -77,7 +77,8 @@ grapevine_test(scenario DEPENDS scenario LABELS unit SHARDS 2
 grapevine_test(scenarios DEPENDS simulation LABELS unit SHARDS 2 BASIC "CitizenScenario.*:Promises.*:StalledWorkTest.*")
 grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LABELS unit)
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
-grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*")
+grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*"
+  IO_THREADS "-*/cpp:Crossing*:*SessionTest.*:GoCertificates.*")
 grapevine_test(runtime DEPENDS runtime embedding simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback EXTENDED "GoLevelDbTest.*")
 if(TEST runtime)
   set_tests_properties(runtime PROPERTIES COST 20)  # The longest test starts first.

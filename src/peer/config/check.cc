@@ -80,6 +80,7 @@ class Checker {
     CheckDeliverClient();
     CheckMetrics();
     CheckProcessors();
+    CheckIoThreads();
     return std::move(findings_);
   }
 
@@ -105,6 +106,13 @@ class Checker {
     if (configuration_.processors <= kMaxProcessors) return;
     Error("grapevine.processors", fmt::format("must be at most {}, because threads follow it", kMaxProcessors),
           "set it to the number of cores, or to 0");
+  }
+
+  void CheckIoThreads() {
+    constexpr std::uint64_t kMaxIoThreads = 256;
+    if (configuration_.io_threads <= kMaxIoThreads) return;
+    Error("grapevine.ioThreads", fmt::format("must be at most {}", kMaxIoThreads),
+          "set it to a quarter of the cores, or to 0");
   }
 
   void CheckEndpoints() {

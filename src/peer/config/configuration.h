@@ -179,6 +179,7 @@ struct Configuration {
   std::vector<DeclaredChannel> declared_channels{};
   std::vector<DeclaredChaincode> declared_chaincodes{};
   base::Duration max_connection_age = 0s;  // grapevine.maxConnectionAge; 0: unlimited
+  std::uint64_t io_threads = 0;            // grapevine.ioThreads; 0: TLS and HTTP/2 run on the event loop
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

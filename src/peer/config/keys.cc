@@ -111,6 +111,8 @@ constexpr ConfigKey kKeys[] = {
      "ready for that peer"},
     {"grapevine.processors", kUnlessPositive, "node", &At<&C::processors>,
      "processors that threads and jobs are sized for; 0: those that the affinity mask, cpuset and CPU quota allow"},
+    {"grapevine.ioThreads", kUnlessPositive, "node", &At<&C::io_threads>,
+     "threads that run TLS and HTTP/2 for the event loop; 0: the loop does that itself"},
     {"grapevine.storage.memoryMegabytes", kUnlessPositive, "node", &At<&C::storage_megabytes>,
      "memory for the caches and write buffers of all databases together"},
     {"grapevine.blocks.compress", kRaw, "node", &At<&C::blocks, &BlockFilesConfig::compress>,

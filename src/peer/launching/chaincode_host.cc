@@ -146,7 +146,7 @@ Result<void> ChaincodeHost::Start() {
       environment_, PackageLauncher::Parts{.packages = packages_,
                                            .builders = builders_,
                                            .services = ServiceDialer(parts_.loop, parts_.resolvers, std::move(proxies),
-                                                                     &environment_.metrics),
+                                                                     &environment_.metrics, parts_.io_threads),
                                            .processes = std::move(processes),
                                            .values = configuration_.chaincode.service_values,
                                            .docker = docker_.get()});
@@ -176,6 +176,7 @@ Result<void> ChaincodeHost::Listen() {
     options.keepalive = {.interval = kLookAfterChaincodes, .timeout = patience};  // one that computes answers no ping
   }
   options.listen_address = wanted;
+  options.io_threads = parts_.io_threads;
   const auto named = AddressFor(configuration_, wanted);
   if (!named) return std::unexpected(named.error());
   ProcessSetup setup{.address = {},

@@ -48,6 +48,7 @@ base::Handle ServiceDialer::Dial(const chaincode::Connection& connection, chainc
     });
   }
   options->proxies = proxies_;
+  options->io_threads = io_threads_;
   if (options->tls) options->tls->workers = &workers_;
   const auto dial = [transport = std::make_shared<rpc::GrpcTransport>(loop_, workers_, std::move(*options), metrics_),
                      address = connection.address](base::Duration timeout, base::ClientChannel::Dialled done) {

@@ -1,6 +1,7 @@
 // Connects to chaincodes that run as services (chaincode/connection.h).
 #pragma once
 
+#include <memory>
 #include <utility>
 
 #include "base/io_loop.h"
@@ -16,8 +17,13 @@ namespace grapevine::runtime {
 class ServiceDialer {
  public:
   // Borrows all; they must outlive it and the streams.
-  ServiceDialer(base::IoLoop& loop, base::Workers& workers, rpc::ProxyRules proxies, base::Metrics* metrics = nullptr)
-      : loop_(loop), workers_(workers), proxies_(std::move(proxies)), metrics_(metrics) {}
+  ServiceDialer(base::IoLoop& loop, base::Workers& workers, rpc::ProxyRules proxies, base::Metrics* metrics = nullptr,
+                std::shared_ptr<const rpc::IoThreads> io_threads = nullptr)
+      : loop_(loop),
+        workers_(workers),
+        proxies_(std::move(proxies)),
+        metrics_(metrics),
+        io_threads_(std::move(io_threads)) {}
 
   // Connects, with the contract of Launcher::Launch. Errors name the address, and say why nobody is there.
   base::Handle Dial(const chaincode::Connection& connection, chaincode::Launcher::Launched launched);
@@ -27,6 +33,7 @@ class ServiceDialer {
   base::Workers& workers_;
   const rpc::ProxyRules proxies_;
   base::Metrics* metrics_;
+  std::shared_ptr<const rpc::IoThreads> io_threads_;
 };
 
 }  // namespace grapevine::runtime

@@ -61,6 +61,7 @@ Result<std::shared_ptr<rpc::GrpcTransport>> OrdererDialer::TransportFor(Authorit
   client.limits = options_.limits;
   client.keepalive = options_.keepalive;
   client.proxies = options_.proxies;
+  client.io_threads = options_.io_threads;
   if (options_.tls) {
     auto trust = rpc::TlsTrust::FromPem(authorities);
     if (!trust) return base::Wrap(trust.error(), "the TLS CAs of the ordering service");

@@ -22,7 +22,8 @@ struct OrdererDialerOptions {
   rpc::SessionLimits limits;
   rpc::Keepalive keepalive{.interval = std::chrono::seconds(60), .timeout = std::chrono::seconds(20)};
   rpc::ProxyRules proxies;
-  base::Workers* signing_workers = nullptr;  // as in rpc::TlsClientConfig
+  base::Workers* signing_workers = nullptr;                    // as in rpc::TlsClientConfig
+  std::shared_ptr<const rpc::IoThreads> io_threads = nullptr;  // as in rpc::ClientOptions
 };
 
 // One executor, the loop's. Destroying it gives up pending dials without a word; connections live on.

@@ -21,7 +21,9 @@
 #include "node/settings/processor_limits.h"
 #include "operations/log_spec.h"
 #include "operations/logged_calls.h"
+#include "os/io_thread.h"
 #include "os/read_file.h"
+#include "rpc/io_threads.h"
 #include "runtime/peer_channels.h"
 #include "runtime/private_store_upkeep.h"
 #include "runtime/processor_use.h"
@@ -181,8 +183,11 @@ Result<void> Peer::Open() {
   if (!identity) return std::unexpected(identity.error());
   if (auto taken = TakeFiles(std::move(files_), std::move(*identity)); !taken) return taken;
   if (auto opened = OpenDataFolder(); !opened) return opened;
+  const auto crossings = StartIoThreads(host_.loop, configuration_.io_threads);
+  if (!crossings) return base::Wrap(crossings.error(), "grapevine.ioThreads");
+  if (!crossings->empty()) io_threads_ = std::make_shared<rpc::IoThreads>(*crossings);
   auto chaincodes = ChaincodeHost::Open(base::WithLogger(MakeEnvironment(), "chaincode"),
-                                        {host_.loop, host_.workers, host_.files}, configuration_);
+                                        {host_.loop, host_.workers, host_.files, io_threads_}, configuration_);
   if (!chaincodes) return std::unexpected(chaincodes.error());
   chaincode_host_ = std::move(*chaincodes);
   if (auto opened = OpenChannels(); !opened) return opened;
@@ -269,6 +274,7 @@ Result<void> Peer::Listen() {
     window_budget_ = std::make_shared<rpc::WindowBudget>(rpc::WindowBudget{StorageMemory::window_bytes()});
   }
   options.limits.window_budget = window_budget_;
+  options.io_threads = io_threads_;
   LimitRequests(node::MemoryBudget(configuration_), options);
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
   options.min_ping_interval = configuration_.keepalive.server_min_interval;
@@ -311,6 +317,7 @@ Result<void> Peer::Start() {
   }
   client.limits = LimitsOf(configuration_);
   client.limits.window_budget = window_budget_;
+  client.io_threads = io_threads_;
   client.keepalive = {configuration_.keepalive.client_interval, configuration_.keepalive.client_timeout};
   client.proxies = ProxiesOf(configuration_);
   transport_ = std::make_unique<rpc::GrpcTransport>(host_.loop, host_.workers, std::move(client), &metrics_);
@@ -320,6 +327,7 @@ Result<void> Peer::Start() {
   if (token_work_) orderers.signing_workers = &token_work_->handshakes();
   orderers.limits = OrdererLimitsOf(configuration_);
   orderers.limits.window_budget = window_budget_;
+  orderers.io_threads = io_threads_;
   orderers.keepalive = {configuration_.keepalive.deliver_interval, configuration_.keepalive.deliver_timeout};
   orderers.proxies = ProxiesOf(configuration_);
   orderers_ = std::make_unique<OrdererDialer>(host_.loop, host_.workers, std::move(orderers), &metrics_);

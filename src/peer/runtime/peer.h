@@ -321,8 +321,9 @@ class Peer {
   base::Handle serving_;  // holds the parts of the assembly that use the server
   base::Handle membership_changes_;
   std::uint64_t durable_incarnation_ = 0;
-  std::uint64_t reserved_incarnation_ = 0;  // stored in advance for the next node; 0 if there is none
-  std::stop_source stop_;                   // cancels long jobs
+  std::uint64_t reserved_incarnation_ = 0;            // stored in advance for the next node; 0 if there is none
+  std::stop_source stop_;                             // cancels long jobs
+  std::shared_ptr<const rpc::IoThreads> io_threads_;  // null: TLS and HTTP/2 run on the loop
   base::Lifetime lifetime_;
 };
 

@@ -16,6 +16,7 @@
 #include "database/goleveldb_files.h"
 #include "database/leveldb_write_buffer.h"
 #include "os/posix_files.h"
+#include "os/thread_name.h"
 #include "os/throwaway_data.h"
 
 namespace grapevine::runtime {
@@ -322,6 +323,7 @@ void LevelDbEnvironment::StartPostponedJob() {
 }
 
 void LevelDbEnvironment::RunJob() {
+  NameThisThread("leveldb");
   std::unique_lock lock(mutex_);
   const Job job = job_;
   lock.unlock();

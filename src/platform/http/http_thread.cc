@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include "os/thread_name.h"
+
 namespace grapevine::runtime {
 
 // Each signature is made on a further thread, so that the server's thread can stop waiting for it.
@@ -76,7 +78,10 @@ void HttpThread::Start() {
   sigset_t before;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  thread_ = std::thread([this] { loop_.Run(); });
+  thread_ = std::thread([this] {
+    NameThisThread("http");
+    loop_.Run();
+  });
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 

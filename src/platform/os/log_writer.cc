@@ -21,6 +21,8 @@
 #include <string>
 #include <system_error>
 
+#include "os/thread_name.h"
+
 namespace grapevine::runtime {
 namespace {
 
@@ -190,6 +192,7 @@ bool LogWriter::StartThread() {
   pthread_sigmask(SIG_SETMASK, &all, &before);
   try {
     thread_ = std::thread([backlog = backlog_, own] {
+      NameThisThread("log");
       backlog->Drain(own);
       close(own);
     });

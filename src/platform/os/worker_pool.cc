@@ -19,6 +19,7 @@
 
 #include "base/work_queue.h"
 #include "os/allocator_arenas.h"
+#include "os/thread_name.h"
 
 namespace grapevine::runtime {
 
@@ -136,8 +137,9 @@ class WorkerPool::State {
   // Threads for jobs of one sort: as many as had to run at the same time so far.
   struct Crew {
     // `nicer` than the process: gives way to its other threads, and to its neighbours.
-    explicit Crew(int nicer_by = 0) : nicer(nicer_by) {}
+    explicit Crew(const char* thread_name, int nicer_by = 0) : name(thread_name), nicer(nicer_by) {}
 
+    const char* const name;
     const int nicer;
     std::vector<WakeUp*> sleeping;       // the thread that worked last wakes first: its caches are warm
     bool is_waking = false;              // one of these was told to look for a job, and has not looked yet
@@ -205,6 +207,7 @@ class WorkerPool::State {
   void AddThread(Crew& crew) {
     try {
       crew.threads.emplace_back([self = self_.lock(), &crew, cores = cores_] {
+        NameThisThread(crew.name);
         JoinAllocatorArena(cores);
         self->Work(crew);
       });
@@ -269,11 +272,12 @@ class WorkerPool::State {
   std::weak_ptr<State> self_;
   std::size_t cores_;
   WorkQueue queue_;
-  Crew workers_;
-  Crew judges_{10};  // a tenth of a processor is left to them where another thread uses it all the time
+  Crew workers_{"worker"};
+  Crew judges_{"worker-validate",
+               10};  // a tenth of a processor is left to them where another thread uses it all the time
   // Handshakes have timeouts, so they keep a third of a processor that another thread uses all the time.
-  Crew handshakers_{3};
-  Crew resolvers_;
+  Crew handshakers_{"worker-tls", 3};
+  Crew resolvers_{"worker-dns"};
   bool stopping_ = false;
 };
 

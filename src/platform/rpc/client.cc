@@ -7,7 +7,7 @@
 #include "base/backoff.h"
 #include "base/error_cause.h"
 #include "rpc/client_connection.h"
-#include "rpc/http_connection.h"
+#include "rpc/io_threads.h"
 #include "rpc/late_timeout.h"
 #include "rpc/proxy_tunnel.h"
 #include "rpc/resolver.h"
@@ -228,8 +228,8 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
                                                   .limits = shared_->options.limits,
                                                   .authority = is_unix_ ? "localhost" : endpoint_},
                                       .keepalive = shared_->options.keepalive};
-    connection_ = std::make_shared<HttpConnection>(shared_->loop, settings, std::move(socket_), std::move(tls),
-                                                   shared_->buffers, shared_->metrics);
+    connection_ = MakeConnection(shared_->loop, shared_->options.io_threads.get(), settings, std::move(socket_),
+                                 std::move(tls), shared_->buffers, shared_->metrics);
     connection_->Start({.secured = [this] { OnSecured(); },
                         .ready = [this] { OnReady(); },
                         .request = nullptr,
@@ -281,7 +281,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   std::size_t next_address_ = 0;
   Socket socket_;
   std::unique_ptr<base::IoWatch> watch_;
-  std::shared_ptr<HttpConnection> connection_;
+  std::shared_ptr<GrpcConnection> connection_;
   std::optional<Error> last_error_;
   base::SteadyTime due_;  // without any allowance for the distance
   Duration round_trip_{};

@@ -13,11 +13,11 @@ using base::StatusCode;
 using base::UnaryResult;
 
 struct ClientConnection::State {
-  State(base::IoLoop& used_loop, std::shared_ptr<HttpConnection> used_connection)
+  State(base::IoLoop& used_loop, std::shared_ptr<GrpcConnection> used_connection)
       : loop(used_loop), connection(std::move(used_connection)) {}
 
   base::IoLoop& loop;
-  std::shared_ptr<HttpConnection> connection;
+  std::shared_ptr<GrpcConnection> connection;
   std::uint64_t next_call = 0;
   std::map<std::uint64_t, std::shared_ptr<UnaryOperation>> calls;
   std::optional<Status> closed;
@@ -67,7 +67,7 @@ class ClientConnection::UnaryOperation final : public base::StreamHandler {
   int messages_ = 0;
 };
 
-ClientConnection::ClientConnection(base::IoLoop& loop, std::shared_ptr<HttpConnection> connection)
+ClientConnection::ClientConnection(base::IoLoop& loop, std::shared_ptr<GrpcConnection> connection)
     : state_(std::make_shared<State>(loop, std::move(connection))) {
   state_->connection->OnClosed([weak = std::weak_ptr(state_)](const base::Error& error) {
     const auto state = weak.lock();

@@ -10,7 +10,7 @@ namespace grapevine::rpc {
 
 class ClientConnection final : public base::Connection {
  public:
-  ClientConnection(base::IoLoop& loop, std::shared_ptr<HttpConnection> connection);
+  ClientConnection(base::IoLoop& loop, std::shared_ptr<GrpcConnection> connection);
   ~ClientConnection() override;
 
   const base::PeerInfo& peer() const override;

@@ -44,6 +44,16 @@ void HttpConnection::Start(Callbacks callbacks) {
   link_.Start(shared_from_this());
 }
 
+void HttpConnection::Resume(Callbacks callbacks, FinishedHandshake handshake) {
+  callbacks_ = std::move(callbacks);
+  link_.Resume(shared_from_this(), std::move(handshake));
+}
+
+void HttpConnection::HoldReading(bool is_held) {
+  is_held_ = is_held;
+  link_.SetReading(!is_paused_ && !is_held_);
+}
+
 std::shared_ptr<StreamCore> HttpConnection::Open(std::string_view method, const base::CallOptions& options) {
   return session_->Open(method, options);
 }
@@ -52,6 +62,12 @@ void HttpConnection::GoAway() {
   is_retiring_ = false;
   retirement_.Reset();
   if (session_ && !closed_) session_->GoAway();
+  if (retired_) std::exchange(retired_, nullptr)();
+}
+
+void HttpConnection::WhenRetired(base::Task retired) {
+  if (!is_retiring_) return retired();
+  retired_ = std::move(retired);
 }
 
 void HttpConnection::Retire() {
@@ -114,7 +130,7 @@ void HttpConnection::OnReceived(ByteView plaintext) {
 void HttpConnection::Pace() {
   const base::Duration pause = session_->receive_pause();
   is_paused_ = pause > base::Duration::zero() || session_->is_backlogged();
-  link_.SetReading(!is_paused_);
+  link_.SetReading(!is_paused_ && !is_held_);
   if (pause > base::Duration::zero()) pause_ = loop_.After(pause, [this] { Pace(); });
 }
 

@@ -9,51 +9,42 @@
 #include "base/io_loop.h"
 #include "base/result.h"
 #include "base/transport.h"
+#include "rpc/grpc_connection.h"
 #include "rpc/link.h"
 #include "rpc/session.h"
 
 namespace grapevine::rpc {
 
-struct ConnectionSettings {
-  SessionSettings session;
-  Keepalive keepalive;
-};
-
-// Shared by its owner and, while it works, by itself: closing it inside any callback is allowed.
 class HttpConnection final : public std::enable_shared_from_this<HttpConnection>,
+                             public GrpcConnection,
                              public LinkEvents,
                              public SessionEvents {
  public:
-  // Called as events, never within a call of the owner.
-  struct Callbacks {
-    std::function<void()> secured;  // TLS is established
-    std::function<void()> ready;    // and the remote's SETTINGS have come
-    std::function<void(std::shared_ptr<StreamCore>)> request;
-    std::function<void(const base::Error&)> closed;  // by itself; the last callback
-    std::function<void()> slowed{};                  // reading pauses, because the client cancels calls too fast
-  };
-
   // `loop` must outlive it.
   HttpConnection(base::IoLoop& loop, const ConnectionSettings& settings, Socket socket,
                  std::unique_ptr<TlsConnection> tls, std::shared_ptr<SharedBuffers> buffers,
                  std::shared_ptr<RpcMetrics> metrics);
   ~HttpConnection() override;
 
-  void Start(Callbacks callbacks);
-  // These may be used after `secured`.
-  std::shared_ptr<StreamCore> Open(std::string_view method, const base::CallOptions& options);
-  const base::PeerInfo& peer() const { return *peer_; }
-  // Replaces Callbacks::closed.
-  void OnClosed(std::function<void(const base::Error&)> closed) { callbacks_.closed = std::move(closed); }
-  // No new streams; closes itself when the last stream has ended.
-  void GoAway();
-  // Server: announces GoAway, and calls it when the client has confirmed that by answering a PING.
-  void Retire();
-  bool is_retiring() const { return is_retiring_; }
-  // Returns null before `secured`.
+  void Start(Callbacks callbacks) override;
+  std::shared_ptr<StreamCore> Open(std::string_view method, const base::CallOptions& options) override;
+  const base::PeerInfo& peer() const override { return *peer_; }
+  const Streams& streams() const override { return session_->streams(); }
+  void OnClosed(std::function<void(const base::Error&)> closed) override { callbacks_.closed = std::move(closed); }
+  void GoAway() override;
+  void Retire() override;
+  bool is_retiring() const override { return is_retiring_; }
+  void Close() override;
+
+  // Takes the place of Start for a socket whose handshake was made on another loop. Callbacks may run within this call.
+  void Resume(Callbacks callbacks, FinishedHandshake handshake);
+  // Leaves what the remote sends in the socket, or reads it again.
+  void HoldReading(bool is_held);
+  // Calls `retired` as soon as is_retiring() is false, which may be within this call.
+  void WhenRetired(base::Task retired);
+  // These return null before `secured`.
   const Session* session() const { return session_.get(); }
-  // Ends it; no callback, and no handler of its streams, runs any more.
-  void Close();
+  Session* session() { return session_.get(); }
 
  private:
   void OnSecured() override;
@@ -93,9 +84,11 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   bool ping_pending_ = false;
   base::Handle alive_timer_;
   bool is_paused_ = false;  // nothing is read
+  bool is_held_ = false;
   base::Handle pause_;
   bool is_retiring_ = false;  // between the two GOAWAYs
   base::Handle retirement_;
+  base::Task retired_;
 };
 
 }  // namespace grapevine::rpc

@@ -90,8 +90,9 @@ void Link::OnReady(base::IoReady ready) {
 
 // One read per event: what is left makes the descriptor ready again, after others have had their turn.
 void Link::ReadAvailable() {
+  if (!tls_ && !secured_) return Secured();
   // What is not read now makes the descriptor ready again in the next turn.
-  if (tls_ && !secured_ && !MayReadHandshake()) return;
+  if (!secured_ && !MayReadHandshake()) return;
   const auto size = recv(socket_.descriptor(), buffers_->received.get(), SharedBuffers::kReadBytes, 0);
   if (size < 0) {
     if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR) return;

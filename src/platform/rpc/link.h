@@ -68,6 +68,17 @@ class LinkEvents {
   virtual void OnBroken(const base::Error& error) = 0;
 };
 
+// What a link leaves after its handshake, for a link on another loop.
+struct FinishedHandshake {
+  std::shared_ptr<TlsConnection> tls;  // null: plaintext
+  std::string unsent;                  // The socket has not taken this ciphertext yet.
+  std::string unread;                  // This ciphertext has arrived behind the handshake.
+};
+struct SecuredSocket {
+  Socket socket;
+  FinishedHandshake handshake;
+};
+
 class Link {
  public:
   // `tls` null: plaintext. `events` is kept alive by the link during an event; `loop` and `metrics` must outlive it.
@@ -79,6 +90,10 @@ class Link {
 
   // Begins: the handshake, then events. Events come later, never within this call.
   void Start(const std::shared_ptr<LinkEvents>& events);
+  // Gives the socket away, after which no event follows. Call it only inside OnSecured.
+  SecuredSocket Release();
+  // Takes the place of Start for a released socket. OnSecured, and maybe further events, come within this call.
+  void Resume(const std::shared_ptr<LinkEvents>& events, FinishedHandshake handshake);
   // Takes all of `plaintext` over. What the operating system does not take now is kept, and `drained` is false until
   // OnDrained: write nothing more meanwhile. When the other side has closed, that is reported by OnBroken alone, after
   // what it had sent before. Only after OnSecured.

@@ -89,6 +89,24 @@ void Link::EndHandshakeStep(const Result<bool>& is_over) {
   Decrypt();
 }
 
+SecuredSocket Link::Release() {
+  watch_.reset();
+  std::string unread(tls_ ? tls_->TakeInput() : ByteView());
+  return {.socket = std::move(socket_),
+          .handshake = {.tls = std::move(tls_), .unsent = pending_.substr(pending_sent_), .unread = std::move(unread)}};
+}
+
+void Link::Resume(const std::shared_ptr<LinkEvents>& events, FinishedHandshake handshake) {
+  events_ = events;
+  tls_ = std::move(handshake.tls);
+  pending_ = std::move(handshake.unsent);
+  Watch();
+  Secured();
+  if (!tls_) return;
+  tls_->SetInput(handshake.unread);
+  Decrypt();
+}
+
 void Link::Secured() {
   secured_ = true;
   if (const auto events = events_.lock()) events->OnSecured();

@@ -51,6 +51,14 @@ std::size_t MessageQueue::Write(std::size_t count, std::string& out) {
   }
 }
 
+std::optional<base::Bytes> MessageQueue::Pop() {
+  if (messages_.empty()) return std::nullopt;
+  base::Bytes message = std::move(messages_.front());
+  messages_.pop_front();
+  bytes_ -= kPrefixBytes + message.size();
+  return message;
+}
+
 void MessageQueue::Clear() {
   messages_.clear();
   front_written_ = 0;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 
 #include "base/bytes.h"
@@ -16,6 +17,8 @@ class MessageQueue {
   // Appends the next `count` bytes of framed messages to `out` and returns how many messages that has completed.
   // Precondition: count <= bytes().
   std::size_t Write(std::size_t count, std::string& out);
+  // Removes the first message, if there is one. No part of it may have been written.
+  std::optional<base::Bytes> Pop();
   void Clear();
 
   std::size_t bytes() const { return bytes_; }

@@ -19,6 +19,8 @@ namespace grapevine::rpc {
 
 using namespace std::chrono_literals;  // NOLINT
 
+class IoThreads;
+
 // The bytes by which the receive windows of several streams may still grow. Its connections share one executor.
 struct WindowBudget {
   std::size_t free_bytes = 64UL << 20;
@@ -80,7 +82,8 @@ struct ClientOptions {
   // The time that an address gets to answer while the name has further addresses. The last one gets the rest of the
   // dial.
   base::Duration address_patience = 1s;
-  ProxyRules proxies;  // unix sockets have none
+  ProxyRules proxies;                                     // unix sockets have none
+  std::shared_ptr<const IoThreads> io_threads = nullptr;  // null: TLS and HTTP/2 run on the loop
 };
 
 // The memory for requests that are larger than a stream's window. When it is in use, their clients wait, and are served
@@ -121,6 +124,7 @@ struct ServerOptions {
   RequestBudgetOptions request_budget = {};
   // A connection is retired at this age, give or take a tenth. Its open calls and streams go on. 0: never.
   base::Duration max_connection_age = {};
+  std::shared_ptr<const IoThreads> io_threads = nullptr;  // null: TLS and HTTP/2 run on the loop
 };
 
 }  // namespace grapevine::rpc

@@ -16,11 +16,13 @@ class RpcMetrics {
     received_ = &metrics->GetCounter("rpc_received_bytes", "Bytes received on connections, TLS included");
     sent_ = &metrics->GetCounter("rpc_sent_bytes", "Bytes sent on connections, TLS included");
   }
+  virtual ~RpcMetrics() = default;
 
-  void Received(std::size_t bytes) {
+  // A connection on an I/O thread overrides the virtual methods, to count on the main loop.
+  virtual void Received(std::size_t bytes) {
     if (received_ != nullptr) received_->Add(bytes);
   }
-  void Sent(std::size_t bytes) {
+  virtual void Sent(std::size_t bytes) {
     if (sent_ != nullptr) sent_->Add(bytes);
   }
   // These count a server's connections from the time when they are ready. The names are Fabric's.
@@ -35,7 +37,7 @@ class RpcMetrics {
     Count("rpc_failed_handshakes", "Connections that ended before they were ready", reason);
   }
   // Something the remote sent that a limit or the protocol forbids.
-  void Refused(const std::string& reason) {
+  virtual void Refused(const std::string& reason) {
     Count("rpc_refused", "Remote input and connections refused by a limit or by the protocol", reason);
   }
 

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/client_host.h"
-#include "rpc/http_connection.h"
+#include "rpc/io_threads.h"
 #include "rpc/late_timeout.h"
 #include "rpc/method_table.h"
 #include "rpc/request_budget.h"
@@ -128,7 +128,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     for (const auto id : std::exchange(unauthenticated_, {})) {
       if (const auto entry = connections_.extract(id)) entry.mapped().connection->Close();
     }
-    std::vector<std::shared_ptr<HttpConnection>> all;
+    std::vector<std::shared_ptr<GrpcConnection>> all;
     for (const auto& [id, entry] : connections_) all.push_back(entry.connection);
     for (const auto& connection : all) connection->GoAway();
     drain_ = loop_.After(drain, [this] {
@@ -160,8 +160,8 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   std::vector<std::shared_ptr<StreamCore>> FindStreams(const MethodFilter& filter, std::size_t limit) const {
     std::vector<std::shared_ptr<StreamCore>> found;
     for (const auto& [id, entry] : connections_) {
-      if (entry.connection->session() == nullptr) continue;
-      for (const auto& [number, stream] : entry.connection->session()->streams()) {
+      if (unauthenticated_.contains(id)) continue;
+      for (const auto& [number, stream] : entry.connection->streams()) {
         if (!stream->ended() && filter(stream->method())) found.push_back(stream);
         if (found.size() == limit) return found;
       }
@@ -180,7 +180,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
  private:
   // The state of a connection from the moment it is accepted.
   struct Entry {
-    std::shared_ptr<HttpConnection> connection;
+    std::shared_ptr<GrpcConnection> connection;
     std::string client;  // the client's address
     base::SteadyTime accepted_at;
     bool has_timed_out = false;
@@ -269,8 +269,8 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
         .keepalive = options_.keepalive};
     const std::uint64_t id = next_id_++;
     Entry& entry = connections_[id];
-    entry.connection =
-        std::make_shared<HttpConnection>(loop_, settings, std::move(socket), std::move(tls), buffers_, metrics_);
+    entry.connection = MakeConnection(loop_, options_.io_threads.get(), settings, std::move(socket), std::move(tls),
+                                      buffers_, metrics_);
     entry.client = std::move(client);
     entry.accepted_at = loop_.Now();
     entry.timeout = loop_.After(options_.handshake_timeout, [this, id] { TimedOut(id); });
@@ -300,7 +300,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     metrics_->ConnectionOpened();
     found->second.open = Handle([metrics = metrics_] { metrics->ConnectionClosed(); });
     unauthenticated_.erase(id);
-    HttpConnection& connection = *found->second.connection;
+    GrpcConnection& connection = *found->second.connection;
     if (is_retired_) return connection.Retire();
     if (options_.max_connection_age == Duration::zero()) return;
     found->second.timeout =

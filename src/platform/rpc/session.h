@@ -21,11 +21,10 @@
 #include "rpc/options.h"
 #include "rpc/request_memory.h"
 #include "rpc/rpc_metrics.h"
+#include "rpc/stream_carrier.h"
 #include "rpc/stream_core.h"
 
 namespace grapevine::rpc {
-
-class RequestBudget;
 
 struct SessionSettings {
   StreamCore::Side side = StreamCore::Side::kClient;
@@ -50,12 +49,12 @@ class SessionEvents {
   virtual void OnRequest(std::shared_ptr<StreamCore> stream) = 0;
 };
 
-class Session {
+class Session : public StreamCarrier {
  public:
   // All references must outlive the session. Handlers of streams are called inside Receive, Flushed, Break and timers.
   Session(base::Executor& executor, const SessionSettings& settings, std::shared_ptr<const base::PeerInfo> peer,
           SessionEvents& events, RpcMetrics& metrics);
-  ~Session();
+  ~Session() override;
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
@@ -98,24 +97,19 @@ class Session {
   void Silence();
 
   // --- For its streams.
-  base::Executor& executor() { return executor_; }
-  const SessionLimits& limits() const { return settings_.limits; }
-  const std::shared_ptr<const base::PeerInfo>& peer() const { return peer_; }
-  const std::shared_ptr<RequestMemory::Account>& memory() const { return settings_.memory; }
-  RequestBudget* budget() const { return settings_.budget.get(); }
-  RpcMetrics& metrics() { return metrics_; }
-  // Returns how long the remote took to acknowledge the settings, or zero until then. Unlike TCP's estimate, this
-  // includes the way beyond a proxy.
-  base::Duration round_trip() const { return round_trip_.value_or(base::Duration::zero()); }
-  void OutputReady(StreamCore& stream);
-  void Reset(StreamCore& stream, std::uint32_t http2_error);
-  // `bytes` of the stream have been used: the remote may send as many more.
-  void Consume(StreamCore& stream, std::size_t bytes);
-  // Sets the window of the stream, and makes that of the connection at least as large.
-  void GrowWindow(StreamCore& stream, std::uint32_t bytes);
-  void AddHeld(std::ptrdiff_t bytes);
-  // The stream has ended and HTTP/2 has closed it.
-  void Forget(StreamCore& stream);
+  base::Executor& executor() override { return executor_; }
+  const SessionLimits& limits() const override { return settings_.limits; }
+  const std::shared_ptr<const base::PeerInfo>& peer() const override { return peer_; }
+  const std::shared_ptr<RequestMemory::Account>& memory() const override { return settings_.memory; }
+  RequestBudget* budget() const override { return settings_.budget.get(); }
+  RpcMetrics& metrics() override { return metrics_; }
+  base::Duration round_trip() const override { return round_trip_.value_or(base::Duration::zero()); }
+  void OutputReady(StreamCore& stream) override;
+  void Reset(StreamCore& stream, std::uint32_t http2_error) override;
+  void Consume(StreamCore& stream, std::size_t bytes) override;
+  void GrowWindow(StreamCore& stream, std::uint32_t bytes) override;
+  void AddHeld(std::ptrdiff_t bytes) override;
+  void Forget(StreamCore& stream) override;
 
  private:
   struct Native;     // nghttp2's session

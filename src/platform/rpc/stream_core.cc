@@ -10,8 +10,8 @@
 #include "base/client_host.h"
 #include "base/unseen_call.h"
 #include "rpc/request_budget.h"
-#include "rpc/session.h"
 #include "rpc/status_mapping.h"
+#include "rpc/stream_carrier.h"
 #include "rpc/window_growth.h"
 
 namespace grapevine::rpc {
@@ -55,7 +55,7 @@ std::unique_ptr<base::Stream> MakeStream(std::shared_ptr<StreamCore> core) {
   return std::make_unique<GrpcStream>(std::move(core));
 }
 
-StreamCore::StreamCore(Session& session, Side side)
+StreamCore::StreamCore(StreamCarrier& session, Side side)
     : session_(&session),
       side_(side),
       peer_(session.peer()),
@@ -157,6 +157,21 @@ void StreamCore::Measure(std::shared_ptr<MethodMetrics> method) {
   meter_ = std::make_unique<CallMeter>(std::move(method), session_->executor());
 }
 
+void StreamCore::RelayTo(StreamRelay& relay, std::int32_t twin_number) {
+  relay_ = &relay;
+  twin_number_ = twin_number;
+  deadline_.Reset();
+}
+
+// A second status comes from Abort, and replaces the first.
+void StreamCore::PutOutput(Output output) {
+  if (session_ == nullptr) return;
+  if (output.message) queue_.Push(std::move(*output.message));
+  half_closed_ = output.half_closed;
+  finish_ = std::move(output.finish);
+  session_->OutputReady(*this);
+}
+
 // Ends the stream because of something on this side or a breach by the other.
 void StreamCore::Violated(const Status& status) {
   if (ended_) return;
@@ -181,6 +196,7 @@ void StreamCore::End(const Status& status) {
   if (ended_) return;
   const auto self = shared_from_this();
   MarkEnded();
+  if (auto* const relay = std::exchange(relay_, nullptr)) relay->OnEnd(twin_number_, status);
   if (auto* const handler = std::exchange(handler_, nullptr)) handler->OnEnd(status);
 }
 
@@ -197,6 +213,7 @@ void StreamCore::MarkEnded() {
 void StreamCore::Orphan() {
   session_ = nullptr;
   ended_ = true;
+  relay_ = nullptr;
   handler_ = nullptr;
   if (meter_) meter_->End(StatusCode::kCancelled);
   meter_.reset();
@@ -217,15 +234,15 @@ void StreamCore::ReceiveHeaders(HeaderBlock& block, bool end_stream) {
       auto status = StatusOfHttp(block.http_status);
       status.message += fmt::format(", content-type '{}'", block.content_type);
       Violated(status);
+    } else if (relay_ != nullptr) {
+      relay_->OnHeaders(twin_number_, std::move(block.metadata));
     } else {
       metadata_ = std::move(block.metadata);
     }
     return;
   }
-  remote_ended = true;
-  trailers_ = block.grpc_status ? StatusOfTrailers(*block.grpc_status, block.grpc_message, block.grpc_details)
-                                : StatusOfHttp(block.http_status);
-  DeliverEnd();
+  ReceiveEnd(block.grpc_status ? StatusOfTrailers(*block.grpc_status, block.grpc_message, block.grpc_details)
+                               : StatusOfHttp(block.http_status));
 }
 
 void StreamCore::ReceiveData(ByteView data) {
@@ -233,6 +250,7 @@ void StreamCore::ReceiveData(ByteView data) {
     if (session_ != nullptr) session_->Consume(*this, data.size());
     return;
   }
+  if (relay_ != nullptr) return relay_->OnData(twin_number_, data);
   auto self = shared_from_this();
   progress_.received += data.size();
   if (session_ != nullptr) progress_.last_received = session_->executor().Now();
@@ -242,11 +260,13 @@ void StreamCore::ReceiveData(ByteView data) {
   session_->AddHeld(static_cast<std::ptrdiff_t>(data.size()));
 }
 
-void StreamCore::ReceiveEnd() {
+void StreamCore::ReceiveEnd(std::optional<Status> trailers) {
   remote_ended = true;
+  if (trailers) trailers_ = std::move(trailers);
   if (client() && !trailers_) {
     trailers_ = MakeStatus(StatusCode::kInternal, "the server ended the stream without a status");
   }
+  if (relay_ != nullptr) return relay_->OnRemoteEnd(twin_number_, trailers_);
   DeliverEnd();
 }
 
@@ -263,13 +283,15 @@ void StreamCore::Closed(std::uint32_t http2_error, bool going_away) {
 }
 
 void StreamCore::Sent(std::size_t messages) {
+  if (relay_ != nullptr && messages > 0) return relay_->OnSent(twin_number_, messages);
   unsent_ -= std::min(unsent_, messages);
   if (handler_ != nullptr && !ended_ && messages > 0) handler_->OnSent(messages);
 }
 
 std::size_t StreamCore::Write(std::size_t bytes, std::string& out) {
   prepared_ = 0;
-  progress_.sent += bytes;
+  CountWritten(bytes);
+  if (relay_ != nullptr) relay_->OnWritten(twin_number_, bytes);
   const std::size_t completed = queue_.Write(bytes, out);
   if (dropping_) queue_.Clear();
   return completed;

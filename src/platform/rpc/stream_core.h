@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/executor.h"
 #include "base/transport.h"
@@ -19,14 +20,28 @@ namespace grapevine::rpc {
 
 class Reservation;
 class Session;
+class StreamCarrier;
 class WindowGrowth;
+
+// Takes what HTTP/2 reports about the streams of an I/O thread, for their twins on the main loop.
+class StreamRelay {
+ public:
+  virtual ~StreamRelay() = default;
+  virtual void OnHeaders(std::int32_t number, base::Metadata metadata) = 0;
+  virtual void OnData(std::int32_t number, base::ByteView data) = 0;
+  // Only a client's stream has trailers. It stays open until its twin has read all messages and calls End.
+  virtual void OnRemoteEnd(std::int32_t number, std::optional<base::Status> trailers) = 0;
+  virtual void OnWritten(std::int32_t number, std::size_t bytes) = 0;
+  virtual void OnSent(std::int32_t number, std::size_t messages) = 0;
+  virtual void OnEnd(std::int32_t number, base::Status status) = 0;
+};
 
 // Shared by the session, as long as HTTP/2 knows the stream, and by the user's base::Stream. Methods of the first group
 // are called by the user and cause events later; those of the second by the session inside events, and call handlers.
 class StreamCore : public std::enable_shared_from_this<StreamCore> {
  public:
   enum class Side { kClient, kServer };
-  StreamCore(Session& session, Side side);
+  StreamCore(StreamCarrier& session, Side side);
   ~StreamCore() { GiveBack(first_bytes_ + unfinished_bytes_); }
   // A core may be moved only before its session knows it.
   StreamCore(StreamCore&&) = default;
@@ -57,8 +72,8 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   // Client: a header block of the answer, its start or its trailers.
   void ReceiveHeaders(HeaderBlock& block, bool end_stream);
   void ReceiveData(base::ByteView data);
-  // The remote has ended its direction without trailers.
-  void ReceiveEnd();
+  // The remote has ended its direction.
+  void ReceiveEnd(std::optional<base::Status> trailers = std::nullopt);
   // HTTP/2 has closed the stream.
   void Closed(std::uint32_t http2_error, bool going_away);
   // Server: refuses what the client did; the status is sent and is the end here as well.
@@ -79,6 +94,21 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::size_t Write(std::size_t bytes, std::string& out);
   bool ended() const { return ended_; }
 
+  // --- A call on an I/O thread has two cores, which are twins. The user has one, and the session has the other.
+  struct Output {
+    std::optional<base::Bytes> message;
+    bool half_closed = false;
+    std::optional<base::Status> finish;
+  };
+  // These are called on the user's core.
+  Output TakeOutput() { return {.message = queue_.Pop(), .half_closed = half_closed_, .finish = finish_}; }
+  void CountWritten(std::size_t bytes) { progress_.sent += bytes; }
+  // These are called on the session's core. After RelayTo it reads no messages and has no timeout.
+  void RelayTo(StreamRelay& relay, std::int32_t twin_number);
+  base::Metadata TakeMetadata() { return std::move(metadata_); }
+  void PutOutput(Output output);
+  void DropQueue();
+
   // Kept for the session.
   std::int32_t id = 0;      // 0 as soon as HTTP/2 has closed the stream
   std::int32_t number = 0;  // the stream's id, which is never reset
@@ -89,6 +119,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::unique_ptr<HeaderBlock> incoming;  // while a header block is being received
   base::SteadyTime opened_at{};           // server
   std::size_t kept_header_bytes = 0;      // server: counted by the session
+  std::size_t unreported_bytes = 0;       // The I/O thread has not been told that these are consumed.
 
  private:
   bool client() const { return side_ == Side::kClient; }
@@ -111,10 +142,11 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void ScheduleAdvance();
   void Violated(const base::Status& status);
   void MarkEnded();
-  void DropQueue();
   void DropInput();
 
-  Session* session_;
+  StreamCarrier* session_;
+  StreamRelay* relay_ = nullptr;  // It is set only on an I/O thread, in place of a handler.
+  std::int32_t twin_number_ = 0;
   Side side_;
   std::shared_ptr<const base::PeerInfo> peer_;
   base::StreamHandler* handler_ = nullptr;

@@ -249,6 +249,8 @@ bool TlsConnection::is_client() const { return native_->client; }
 
 void TlsConnection::SetInput(ByteView ciphertext) { native_->input = ciphertext; }
 
+ByteView TlsConnection::TakeInput() { return std::exchange(native_->input, {}); }
+
 std::unexpected<Error> TlsConnection::Failure(const char* what, int result) const {
   SSL* const ssl = native_->ssl.get();
   const int kind = SSL_get_error(ssl, result);

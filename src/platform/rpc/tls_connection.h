@@ -45,6 +45,8 @@ class TlsConnection {
   // Received ciphertext; must stay valid until Handshake or Read has used it up, which both do before they ask for
   // more.
   void SetInput(base::ByteView ciphertext);
+  // Returns the input that has not been used, and forgets it.
+  base::ByteView TakeInput();
   // Goes on with the handshake: true when it is over. Ciphertext to send is appended to `out`, also on failure.
   // Error: kDenied (certificate or protocol refused by this or the other side), kUnavailable (the other side hung up).
   base::Result<bool> Handshake(std::string& out);

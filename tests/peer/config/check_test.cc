@@ -49,6 +49,12 @@ TEST(ConfigCheckTest, ProcessorsHaveAnUpperBound) {
   EXPECT_EQ(CheckWith([](Configuration& c) { c.processors = 4096; }), Lines());
 }
 
+TEST(ConfigCheckTest, IoThreadsHaveAnUpperBound) {
+  EXPECT_EQ(CheckWith([](Configuration& c) { c.io_threads = 257; }),
+            Lines{"error: grapevine.ioThreads = 257: must be at most 256; set it to a quarter of the cores, or to 0"});
+  EXPECT_EQ(CheckWith([](Configuration& c) { c.io_threads = 256; }), Lines());
+}
+
 TEST(ConfigCheckTest, PullIntervalExceedsDigestAndResponseWait) {
   EXPECT_EQ(CheckWith([](Configuration& c) { c.gossip.pull_interval = 2s; }),
             Lines{"error: peer.gossip.pullInterval = 2s: must be greater than digestWaitTime + responseWaitTime (3s), "

@@ -62,7 +62,8 @@ class MalformedInput : public RpcFixture {
 
   void ExpectConnectionEnds(RawPeer& peer) {
     EXPECT_TRUE(Wait([&] { return peer.closed(); }, "the server to close the connection"));
-    EXPECT_GE(ServerCount("rpc_refused") + ServerCount("rpc_failed_handshakes"), 1U);
+    EXPECT_TRUE(
+        Wait([&] { return ServerCount("rpc_refused") + ServerCount("rpc_failed_handshakes") > 0; }, "its count"));
     ExpectHonestStreamWorks();
   }
   // The stream alone is over, with this code in RST_STREAM or any trailers; the connection goes on.
@@ -378,6 +379,7 @@ TEST_F(MalformedInput, SilenceInsteadOfAHandshake) {
 
 // A server that loses its client in the middle of a message.
 TEST_F(MalformedInput, ConnectionLostInMidMessage) {
+  ASSERT_TRUE(Wait([&] { return service_->ended().size() == echoes_; }, "the end of the honest calls"));
   auto peer = ConnectPolitely();
   peer->Send(OpenStream(1, "/oracle.Test/Sink") + Encode({kData, kNoFlags, 1, Message("hello").substr(0, 8)}));
   ASSERT_TRUE(Wait([&] { return ForeignStreams() == 1; }, "the stream"));

@@ -63,12 +63,13 @@ ClientOptions RpcFixture::PlainClient() { return {}; }
 
 std::unique_ptr<GrpcServer> RpcFixture::Listen(ServerOptions options) {
   UseWorkers(options, workers_);
-  return GrpcServer::Listen(*rpc_loop_, std::move(options), &server_metrics_).value();
+  return GrpcServer::Listen(*rpc_loop_, threads_.Apply(std::move(options), *rpc_loop_), &server_metrics_).value();
 }
 
 std::unique_ptr<base::Transport> RpcFixture::Transport(ClientOptions options) {
   UseWorkers(options, workers_);
-  return std::make_unique<GrpcTransport>(*rpc_loop_, workers_, std::move(options), &client_metrics_);
+  return std::make_unique<GrpcTransport>(*rpc_loop_, workers_, threads_.Apply(std::move(options), *rpc_loop_),
+                                         &client_metrics_);
 }
 
 bool RpcFixture::Wait(const std::function<bool()>& done, const char* what) {
@@ -88,7 +89,7 @@ base::Result<std::unique_ptr<base::Connection>> RpcFixture::TryDial(base::Transp
 
 base::Result<std::unique_ptr<base::Connection>> RpcFixture::TryDialOnce(ClientOptions options,
                                                                         const base::Endpoint& endpoint) {
-  GrpcTransport transport(*rpc_loop_, workers_, std::move(options), &client_metrics_);
+  GrpcTransport transport(*rpc_loop_, workers_, threads_.Apply(std::move(options), *rpc_loop_), &client_metrics_);
   std::optional<base::Result<std::unique_ptr<base::Connection>>> outcome;
   auto dial = transport.DialOnce(endpoint, 2 * kPatience, [&](auto result) { outcome = std::move(result); });
   if (!Wait([&] { return outcome.has_value(); }, "the dial"))

@@ -17,6 +17,7 @@
 #include "rpc/server.h"
 #include "rpc/stream_probe.h"
 #include "rpc/test_service.h"
+#include "rpc/test_threads.h"
 #include "support/manual_time_loop.h"
 
 namespace grapevine::rpc {
@@ -80,6 +81,7 @@ class RpcFixture : public ::testing::Test {
   runtime::WorkerPool workers_{loop_, 1};
   base::Metrics server_metrics_;
   base::Metrics client_metrics_;
+  TestThreads threads_{loop_, manual_time_};
 
  private:
   static std::uint64_t Sum(const base::Metrics& metrics, const std::string& name);

@@ -51,7 +51,7 @@ TEST_P(ServerAgainst, StreamsCarryMessagesBothWaysInOrder) {
     EXPECT_EQ(done.at("bytes"), count * size);
     EXPECT_EQ(done.at("intact"), true);
   }
-  EXPECT_EQ(service_->open_streams(), 0U);
+  EXPECT_TRUE(Wait([&] { return service_->open_streams() == 0; }, "the end of the last stream"));
 }
 
 // 100 MiB each way is the limit.
@@ -233,6 +233,7 @@ TEST_P(ServerAgainst, PunishesTooManyPings) {
   auto client = StartClient({"--scenario", "idle", "--method", "/oracle.Test/Wait", "--ping-ms", "10"});
   ASSERT_TRUE(Wait([&] { return client->Event("done").has_value(); }, "the client to be sent away"));
   EXPECT_EQ(client->Event("done")->at("code"), static_cast<int>(StatusCode::kUnavailable));
+  ASSERT_TRUE(Wait([&] { return ServerCount("grpc_comm_conn_closed") > 0; }, "the end of the connection"));
   // Once or more: the client may have come back before it said so.
   EXPECT_GE(server_metrics_.CounterValue("rpc_refused", {{"reason", "too_many_pings"}}), 1U);
 }

@@ -13,6 +13,7 @@
 #include "os/worker_pool.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
+#include "rpc/test_threads.h"
 #include "support/listener.h"
 #include "support/manual_time_loop.h"
 #include "support/paths.h"
@@ -106,7 +107,7 @@ class Recorder : public base::StreamHandler {
 class SmokeTest : public ::testing::Test {
  protected:
   void Listen(ServerOptions options) {
-    auto listening = GrpcServer::Listen(time_, std::move(options), &metrics_);
+    auto listening = GrpcServer::Listen(time_, threads_.Apply(std::move(options), loop_), &metrics_);
     ASSERT_TRUE(listening.has_value()) << listening.error().message;
     server_ = std::move(*listening);
     stream_service_ = server_->ServeStream(kStream, [this](std::unique_ptr<Stream> stream) {
@@ -122,7 +123,7 @@ class SmokeTest : public ::testing::Test {
   }
 
   Result<std::unique_ptr<Connection>> DialOnce(ClientOptions options, base::Duration timeout = 10s) {
-    transport_ = std::make_unique<GrpcTransport>(time_, workers_, std::move(options), &metrics_);
+    transport_ = std::make_unique<GrpcTransport>(time_, workers_, threads_.Apply(std::move(options), loop_), &metrics_);
     std::optional<Result<std::unique_ptr<Connection>>> result;
     const auto handle =
         transport_->Dial(server_->address(), timeout, [&](auto dialled) { result = std::move(dialled); });
@@ -147,6 +148,7 @@ class SmokeTest : public ::testing::Test {
   test::ManualTimeLoop time_{loop_};
   runtime::WorkerPool workers_{loop_, 1};
   base::Metrics metrics_;
+  TestThreads threads_{loop_, time_};
   bool echo_ = true;
   std::size_t server_credit_ = 1000000;
   std::vector<std::unique_ptr<Recorder>> accepted_;

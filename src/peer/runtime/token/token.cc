@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/duration.h"
+#include "os/thread_name.h"
 
 namespace grapevine::runtime {
 
@@ -83,7 +84,10 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
     sigset_t before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    threads_.emplace_back([self = shared_from_this()] { self->Serve(); });
+    threads_.emplace_back([self = shared_from_this()] {
+      NameThisThread("pkcs11");
+      self->Serve();
+    });
     pthread_sigmask(SIG_SETMASK, &before, nullptr);
     ++live_threads_;
   }
