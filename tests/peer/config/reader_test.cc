@@ -84,6 +84,7 @@ const std::vector<Row> kRows = {
     {'b', 'R', "grapevine.operations.trustAllHosts", "false"},
     {'b', 'R', "grapevine.sharedDataFolder", "false"},
     {'i', 'Z', "grapevine.processors", "0"},
+    {'i', 'Z', "grapevine.ioThreads", "0"},
     {'i', 'Z', "grapevine.memoryMegabytes", "0"},
     {'i', 'Z', "grapevine.storage.memoryMegabytes", "64"},
     {'b', 'R', "grapevine.blocks.compress", "false"},

@@ -84,6 +84,33 @@ TEST_F(PeerTest, GivesBlocksToTheOtherPeersOfItsOrganisation) {
   EXPECT_EQ(second->FindLedger("mychannel")->current_hash(), first->FindLedger("mychannel")->current_hash());
 }
 
+// The time stands still, because manual time does not wait for other threads.
+TEST_F(PeerTest, GossipsOnIoThreadsAlsoAfterARestart) {
+  auto options = world_.Options(0, 0, "first");
+  options.configuration.io_threads = 1;
+  const auto first = world_.Start(std::move(options));
+  options = world_.Options(0, 1, "second");
+  options.configuration.io_threads = 1;
+  options.configuration.gossip.bootstrap = {first->endpoint()};
+  const auto second = world_.Start(std::move(options));
+  const auto messages = [&] {
+    return first->metrics().CounterValue("grpc_server_stream_messages_received",
+                                         {{"service", "gossip_Gossip"}, {"method", "GossipStream"}});
+  };
+  const auto connections = [&] { return first->metrics().CounterValue("grpc_comm_conn_opened"); };
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return messages() > 0; }, kDeadline));
+  const std::uint64_t before = connections();
+  second->Kill();
+  ASSERT_TRUE(second->Start());
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return connections() > before; }, kDeadline));
+
+  std::vector<std::string> threads;
+  for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
+    std::ifstream(task.path() / "comm") >> threads.emplace_back();
+  }
+  EXPECT_THAT(threads, Contains("io-0").Times(2));
+}
+
 // peer.tls.enabled is false.
 TEST_F(PeerTest, WorksWithoutTls) {
   const auto plain = [&](std::size_t index, const std::string& name) {
