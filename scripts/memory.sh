@@ -11,15 +11,15 @@ number_in() {
   echo "${number:-0}"
 }
 
-# cgroup_limits: prints "LIMIT USED" for this process's cgroup and each one above it that has a limit. USED leaves out
-# cached files. A container may see only its own cgroup, at the top, so absent folders are passed over.
+# cgroup_limits V2_FILE V1_FILE: prints "LIMIT USED" for this process's cgroup and each one above it that has a limit in that
+# file. USED leaves out cached files. A container may see only its own cgroup, at the top, so absent folders are passed over.
 cgroup_limits() {
   local controllers path top file used limit
   [ -r "$system_root/proc/self/cgroup" ] || return 0
   while IFS=: read -r _ controllers path; do
     case ,$controllers, in
-      ,,) top=$system_root/sys/fs/cgroup file=memory.max used=anon ;;
-      *,memory,*) top=$system_root/sys/fs/cgroup/memory file=memory.limit_in_bytes used=total_rss ;;
+      ,,) top=$system_root/sys/fs/cgroup file=$1 used=anon ;;
+      *,memory,*) top=$system_root/sys/fs/cgroup/memory file=$2 used=total_rss ;;
       *) continue ;;
     esac
     path=${path%/}/
@@ -39,8 +39,17 @@ memory() {
   while read -r limit used; do
     [ "$1" = MemTotal ] || limit=$((limit - used))
     ((limit >= least)) || least=$limit
-  done < <(cgroup_limits)
+  done < <(cgroup_limits memory.max memory.limit_in_bytes)
   echo "$least"
+}
+
+# with_swap MEMORY: adds the swap that this process may use. Cgroups v2 limit the swap, and v1 limits the sum.
+with_swap() {
+  local sum limit
+  sum=$(($1 + ($(number_in "$system_root/proc/meminfo" SwapTotal) >> 10)))
+  while read -r limit _; do (($1 + limit >= sum)) || sum=$(($1 + limit)); done < <(cgroup_limits memory.swap.max none)
+  while read -r limit _; do ((limit >= sum)) || sum=$limit; done < <(cgroup_limits none memory.memsw.limit_in_bytes)
+  echo "$sum"
 }
 
 # jobs_that_fit SIZE MOST: prints how many jobs of this size fit into the available memory, from 1 to MOST.
@@ -64,9 +73,9 @@ build_jobs() { echo "${CMAKE_BUILD_PARALLEL_LEVEL:-$(jobs_that_fit "$(compiler_m
 
 # require_memory PRESET: fails now if the kernel would kill even a single compiler minutes later.
 require_memory() {
-  local total needed swap
-  total=$(memory MemTotal) needed=$(compiler_memory "$1") swap=$(($(number_in "$system_root/proc/meminfo" SwapTotal) >> 10))
-  [ -n "${CMAKE_BUILD_PARALLEL_LEVEL:-}" ] || ((total == 0 || total + swap >= needed)) ||
+  local total needed
+  total=$(memory MemTotal) needed=$(compiler_memory "$1")
+  [ -n "${CMAKE_BUILD_PARALLEL_LEVEL:-}" ] || ((total == 0 || $(with_swap "$total") >= needed)) ||
     fail "the compiler needs $needed MiB of memory, and this machine or container has $total;" \
       "give it 4 GB, add swap, or try anyway with CMAKE_BUILD_PARALLEL_LEVEL=1"
 }

@@ -102,14 +102,23 @@ put sys/fs/cgroup/pod/container/memory.max max
 put sys/fs/cgroup/pod/memory.max $((8 << 30))
 put sys/fs/cgroup/pod/memory.stat "anon $((2 << 30))" "file $((5 << 30))" 'anon_thp 0'
 expect 'parallel 2 ' ''
+# The host's swap counts only as far as the container may use it.
+machine 64 60 8
+put sys/fs/cgroup/pod/memory.max $((2 << 30))
+put sys/fs/cgroup/pod/memory.swap.max $((1 << 30))
+expect 'parallel 1 ' ''
+put sys/fs/cgroup/pod/container/memory.swap.max 0
+expect '^error: the compiler needs' ''
 # With cgroups v1, a container has its own cgroup at the top, and no limit is a large number.
 put proc/self/cgroup 5:cpu:/pod 4:memory:/docker/container 0::/
 put sys/fs/cgroup/memory/memory.limit_in_bytes $((4 << 30))
 expect 'parallel 1 ' ''
 put sys/fs/cgroup/memory/memory.limit_in_bytes $((2 << 30))
+expect 'parallel 1 ' ''
+put sys/fs/cgroup/memory/memory.memsw.limit_in_bytes $((2 << 30))
 expect "^error: the compiler needs $line has 2048; give it 4 GB$line$" ''
 expect 'parallel 5 ' '' CMAKE_BUILD_PARALLEL_LEVEL=5
-put sys/fs/cgroup/memory/memory.limit_in_bytes 9223372036854771712
+for file in sys/fs/cgroup/memory/*limit_in_bytes; do put "$file" 9223372036854771712; done
 expect 'parallel 16 ' ''
 # CI keeps both cores for the sanitizers while the linter runs beside them.
 machine 23 15 0
