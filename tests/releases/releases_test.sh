@@ -36,6 +36,12 @@ for release in 0.2 0.3; do
   equals "$release" "$release/dev.files" /cacerts/
 done
 
+# Up to 0.4, a script could set a development network's log levels under any host name.
+# shellcheck disable=SC2016
+TMPDIR=$work CORE_GRAPEVINE_COMPATIBILITY=0.4 PROGRAM=$grapevine "$grapevine" dev --port 0 --orgs 1 --run '
+  page=$("$PROGRAM" dev list --json | grep -oE "http://[0-9.:]+")
+  curl -sSf --noproxy "*" -X PUT -d {} -H "Host: box" "$page/logspec"' || status=1
+
 # The program lists its kinds of findings when it gets an unknown one.
 "$grapevine" dev --port 0 --folder "$work/dev" --chaincode cc=/bin/true --accept unknown --run true 2> "$work/said" || true
 diff -u --label 'the kinds of the program' --label 'FindingKind of the npm package' \

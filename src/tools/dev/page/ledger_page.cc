@@ -12,6 +12,7 @@
 #include "base/base64.h"
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
+#include "dev/compatibility.h"
 #include "dev/page/ledger_views.h"
 #include "dev/page/page_call.h"
 #include "dev/page/parameter_names.h"
@@ -248,6 +249,8 @@ void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRou
 }
 
 void GuardLogSpec(const DevWorld& world, const PageAccess& access, runtime::OperationsSources& sources) {
+  // Up to release 0.4 the route had only the rules of any peer.
+  if (!runtime::ReadVariable(runtime::ReadProcessEnvironment(), kCompatibilityVariable).empty()) return;
   const auto handler = std::make_shared<runtime::OperationsHandler>(world.waiter.loop(), sources);
   sources.routes["PUT /logspec"] = [&world, access, handler](HttpRequest request, RespondToPage respond) {
     // Scripts may reach a peer by its name in /etc/hosts. Browsers may not, and they send Origin with every PUT.
