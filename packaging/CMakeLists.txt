@@ -18,7 +18,8 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/completion DESTINATION ${CMAKE_INSTALL
 function(install_in_package component)
   install(${ARGN} COMPONENT ${component} EXCLUDE_FROM_ALL)
 endfunction()
-install_in_package(program FILES core.yaml DESTINATION /etc/grapevine)
+install_in_package(program FILES core.yaml DESTINATION /usr/share/grapevine)  # debian/postinst copies it.
+install_in_package(program DIRECTORY DESTINATION /etc/grapevine)
 install_in_package(program FILES environment DESTINATION /etc/default RENAME grapevine)
 install_in_package(program FILES grapevine.service grapevine@.service DESTINATION /lib/systemd/system)
 install_in_package(program FILES debian/copyright DESTINATION /usr/share/doc/grapevine)
@@ -29,7 +30,7 @@ install_in_package(development FILES debian/copyright DESTINATION /usr/share/doc
 install_in_package(development DIRECTORY ${PROJECT_SOURCE_DIR}/examples/print_blocks
                    ${PROJECT_SOURCE_DIR}/examples/hash_file ${PROJECT_SOURCE_DIR}/examples/gossip_member
                    DESTINATION /usr/share/doc/libgrapevine-dev/examples)
-file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/conffiles "/etc/grapevine/core.yaml\n/etc/default/grapevine\n")
+file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/conffiles "/etc/default/grapevine\n")
 
 # What programs that link the libraries need: the libraries of scripts/packages.txt.
 file(READ ${PROJECT_SOURCE_DIR}/scripts/packages.txt libraries)

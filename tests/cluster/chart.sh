@@ -53,13 +53,12 @@ has 'chaincodes[0].name=a,chaincodes[0].image=a,chaincodes[0].package=a.tgz,chan
 has 'extraVolumes[0].name=v,extraVolumeMounts[0].mountPath=/v,extraContainers[0].name=c,commonLabels.team=t,serviceAccount.name=s' \
   'name: v' 'mountPath: /v' 'name: c' 'team: t' 'serviceAccountName: s'
 has 'securityContext.readOnlyRootFilesystem=false,secretKeys.msp/admincerts/a=admin' 'readOnlyRootFilesystem: false' org1-1/msp/admincerts/a
-has image.tag=latest 'blockGossipEnabled: false'
-objects=$(render 'bootstrap[0]=fabric:7051')
+has config.peer.deliveryclient.blockGossipEnabled=false 'blockGossipEnabled: false'
+objects=$(render image.tag=latest)
 [[ $objects != *blockGossipEnabled* ]] || fail "rendered without a cluster, the chart stops pushing to peers outside of it"
 has config.peer.gossip.useLeaderElection=true,config.peer.gossip.orgLeader=false 'blockGossipEnabled: true'
 election='env[0].name=CORE_PEER_GOSSIP_USELEADERELECTION,env[0]'
 has "$election.value=T" 'blockGossipEnabled: true'
-has "$election.value=F" 'blockGossipEnabled: false'
 has "$election.valueFrom.configMapKeyRef.key=elects" 'blockGossipEnabled: true'
 objects=$(render config.peer.deliveryClient.blockGossipEnabled=true)
 [[ $objects != *'blockGossipEnabled: false'* ]] || fail "the chart repeats a key that the values spell differently"
@@ -72,7 +71,8 @@ lacks() { # lacks VALUES TEXT
   [[ $objects != *"$2"* ]] || fail "with $1, the objects have: $2"
 }
 has image.tag= 'image: grapevine:latest'
-lacks 'env[0].name=CORE_PEER_GOSSIP_ORGLEADER,env[0].valueFrom.configMapKeyRef.key=leads' blockGossipEnabled
+lacks 'hostAliases[0].ip=127.0.0.1' hostnames
+lacks "$election.value=F" blockGossipEnabled
 lacks monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.alertScope=all 'job="org1-peers"'
 has 'peerServiceType=NodePort,peers[1].nodePort=30051,gateway.type=LoadBalancer,gateway.loadBalancerSourceRanges[0]=192.0.2.0/24' \
   'nodePort: 30051' 192.0.2.0/24

@@ -91,7 +91,8 @@ func programAndFile(p plan.Plan, peer plan.Peer, side string) (program, text str
 // renderChart returns the core.yaml of a release that sets only the required values.
 func renderChart() (string, error) {
 	manifests, err := outputOf(exec.Command("helm", "template", "org", inCheckout(string(plan.Chart)),
-		"--set", "mspId=Org1MSP,peers[0].secret=peer0"))
+		// Without a cluster the chart assumes an earlier release. The last value is what `helm install` chooses.
+		"--set", "mspId=Org1MSP,peers[0].secret=peer0,config.peer.deliveryclient.blockGossipEnabled=false"))
 	for documents := yaml.NewDecoder(strings.NewReader(manifests)); err == nil; {
 		var object struct{ Data map[string]string }
 		err = documents.Decode(&object)

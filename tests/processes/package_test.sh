@@ -10,10 +10,18 @@ fail() { echo "$*" >&2; exit 1; }
 
 DESTDIR=$work cmake --install "$build" --prefix /usr --component program > "$work/log" || fail "$(cat "$work/log")"
 grapevine=$work/usr/bin/grapevine
-for file in etc/grapevine/core.yaml etc/default/grapevine lib/systemd/system/grapevine{,@}.service usr/share/man/man1/grapevine.1.gz \
+for file in usr/share/grapevine/core.yaml etc/default/grapevine lib/systemd/system/grapevine{,@}.service usr/share/man/man1/grapevine.1.gz \
   usr/share/doc/grapevine/docs/operate/joining.md; do
   [ -s "$work/$file" ] || fail "$file is missing"
 done
+
+# An upgrade keeps a peer's settings: dpkg does not own core.yaml, and the image has the values that it always had.
+[ ! -e "$work/etc/grapevine/core.yaml" ] || fail "an upgrade would replace core.yaml"
+cp "$work/usr/share/grapevine/core.yaml" "$work/etc/grapevine/"
+sed -n '/^RUN sed/,/core.yaml$/ {s/^RUN //; s| /etc| etc|; p}' "$source/packaging/Containerfile" | (cd "$work" && sh)
+values() { sed 's/ *#.*//; /^$/d' "$1"; }
+diff <(values "$source/tests/releases/configurations/debian-0.2.yaml" | grep -v externalEndpoint) \
+  <(values "$work/etc/grapevine/core.yaml") || fail "the image changes the settings of existing containers"
 
 # The service of further nodes is that of the first one, but for its folders.
 diff <(sed '1,/^\[Service\]/d; /^EnvironmentFile=/d' "$work/lib/systemd/system/grapevine.service") \

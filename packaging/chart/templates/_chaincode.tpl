@@ -51,7 +51,7 @@ The name of the chaincode's Service leads to the pod itself, so the package id d
 {{- /* Kubernetes takes one entry for each address. */}}
 {{- $aliases := list }}
 {{- range .Values.hostAliases }}
-  {{- if eq .ip "127.0.0.1" }}{{ $hosts = concat $hosts .hostnames }}{{ else }}{{ $aliases = append $aliases . }}{{ end }}
+  {{- if eq .ip "127.0.0.1" }}{{ $hosts = concat $hosts (.hostnames | default list) }}{{ else }}{{ $aliases = append $aliases . }}{{ end }}
 {{- end }}
 {{- with $hosts }}{{ $aliases = append $aliases (dict "ip" "127.0.0.1" "hostnames" .) }}{{ end }}
 {{- toJson (dict "initContainers" $containers "hostAliases" $aliases "extraVolumes" $volumes) }}

@@ -114,19 +114,17 @@ chaincodes:
 {{/*
 Gives the chart's value of blockGossipEnabled (docs/protocol/mixed.md#settings), which is true only with elections. It gives
 nothing if `config` has the key, or if the running release lacks it: that release pushes, and other peers may depend on it.
-`helm template` cannot see what runs, so it assumes such a release if the values name peers outside of it, or let each pod choose whether it leads.
+`helm template` cannot see what runs, so it assumes such a release: the values need not name its followers.
 */}}
 {{- define "grapevine.pushes" -}}
 {{- $config := toJson .Values.config | lower }}
 {{- $elects := regexMatch `useleaderelection":"?[t1]` $config }}
-{{- $mayHaveFollowers := .Values.bootstrap }}
 {{- range .Values.env }}
-  {{- if and (eq .name "CORE_PEER_GOSSIP_ORGLEADER") (hasKey . "valueFrom") }}{{ $mayHaveFollowers = true }}{{ end }}
   {{- if eq .name "CORE_PEER_GOSSIP_USELEADERELECTION" }}{{ $elects = hasKey . "valueFrom" | or .value | default $elects }}{{ end }}
 {{- end }}
 {{- $running := dict }}
 {{- if .Release.IsUpgrade }}{{ $running = lookup "v1" "ConfigMap" .Release.Namespace (include "grapevine.name" .) }}{{ end }}
-{{- if and $mayHaveFollowers (not (include "grapevine.seesCluster" .)) }}{{ $running = dict "data" dict }}{{ end }}
+{{- if not (include "grapevine.seesCluster" .) }}{{ $running = dict "data" dict }}{{ end }}
 {{- if not (contains "blockgossipenabled" $config) }}
   {{- if has (toString $elects | trim | lower) (list "true" "t" "1") }}true
   {{- else if or (not $running) (toJson $running.data | lower | contains "blockgossipenabled") }}false

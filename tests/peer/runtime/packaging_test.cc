@@ -36,12 +36,16 @@ void ExpectNoFinding(const ProcessEnvironment& environment) {
 
 TEST(PackagingTest, TheConfigurationIsUnderstood) { ExpectNoFinding({}); }
 
-TEST(PackagingTest, VariablesOfContainersAreUnderstood) {
+TEST(PackagingTest, VariablesOfContainersAreUnderstoodAndStrandNoSibling) {
   for (const char* file : {"compose.yaml", "kubernetes.yaml"}) {
     ProcessEnvironment variables;
     for (const YAML::Node& document : YAML::LoadAllFromFile(kPackaging / file)) CollectVariables(document, variables);
     EXPECT_TRUE(variables.contains("CORE_PEER_GOSSIP_BOOTSTRAP")) << file;
     ExpectNoFinding(variables);
+    const auto image = testing::SourceFolder() / "tests/releases/configurations/debian-0.2.yaml";
+    const auto configuration = LoadConfiguration(image, variables).value().reading.configuration;
+    EXPECT_TRUE(configuration.election.org_leader) << file;
+    EXPECT_EQ(config::FindSiblingHazards(configuration), config::ConfigFindings()) << file;
   }
 }
 
