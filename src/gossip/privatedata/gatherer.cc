@@ -94,6 +94,22 @@ Result<bool> ExpireSets(CommittedStore& store, CommittedChain& chain, RightsFind
   });
 }
 
+// No key has the version of such a set from before the snapshot, so it is not missed. But it has the only values of
+// keys whose policies were set later.
+Result<void> HoldUnmissedImport(CommittedStore& store, CommittedChain& chain, RightsFinder& finder,
+                                const SetPlace& place, ByteView rwset) {
+  const auto standing = store.StandingOf(place);
+  if (!standing) return std::unexpected(standing.error());
+  if (*standing != Standing::kUnknown) return {};
+  const auto verified = VerifySnapshotSet(store, chain, place, {}, rwset);
+  if (!verified) return std::unexpected(verified.error());
+  if (!*verified || (*verified)->key_hashes.empty()) return {};
+  const auto rights = finder.Find({place.chaincode, place.collection}, place.block);
+  if (!rights) return std::unexpected(rights.error());
+  const SetFacts facts{.key_hashes = (*verified)->key_hashes, .expires_with = rights->ExpiresWith(place.block)};
+  return store.IsOver(facts) ? Result<void>() : store.Hold(place, (*verified)->rwset, facts, false);
+}
+
 }  // namespace
 
 // ---- What one block says
@@ -351,13 +367,14 @@ Result<void> Gatherer::UsePassedImport(CommittedChain& chain, std::uint64_t bloc
   const ImportedSets imported(index_, channel_);
   auto sets = imported.Read(block);
   if (!sets) return std::unexpected(sets.error());
+  RightsFinder rights(chain);
   if (block >= chain.first_block()) {
-    RightsFinder rights(chain);
     Gathered ignored;  // what this block lacks was reported before
     if (auto looked = BlockStep(*this, chain, rights, {}, ignored).Look(block); !looked) return looked;
   } else {
     std::vector<ReceivedSet> received;
     for (auto& [place, rwset] : *sets) {
+      if (auto held = HoldUnmissedImport(store_, chain, rights, place, rwset); !held) return held;
       received.push_back({.wanted = Describe(place, {}, {}), .rwset = base::Bytes(std::move(rwset)), .sender = {}});
     }
     if (const auto completed = Complete(chain, received); !completed) return std::unexpected(completed.error());

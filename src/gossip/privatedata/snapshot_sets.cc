@@ -9,6 +9,7 @@
 
 #include "crypto/hash.h"
 #include "privatedata/private_set.h"
+#include "privatedata/value_entries.h"
 #include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {
@@ -158,17 +159,24 @@ Result<std::optional<VerifiedSet>> VerifySnapshotSet(const CommittedStore& store
   // What the state has of this transaction: the keys that the record knows, and those that the set names.
   std::map<std::string, std::string, std::less<>> keys;  // the hashes of key and value
   Result<void> looked_up;
-  const auto look_up = [&](ByteView key_hash) {
+  const auto look_up = [&](ByteView key_hash, ByteView value_hash = {}) {
     auto key = chain.KeyOf(place.chaincode, place.collection, key_hash);
     if (!key) looked_up = std::unexpected(key.error());
-    if (key && *key && (*key)->block == place.block && (*key)->transaction == place.transaction) {
+    if (!key || !*key) return;
+    const std::pair version((*key)->block, (*key)->transaction);
+    const std::pair own(place.block, place.transaction);
+    // A later transaction that sets only the key's policy changes the version, but its set has no value.
+    if (version == own || (version > own && (*key)->value_hash == value_hash)) {
       keys.insert_or_assign(std::string(key_hash), std::move((*key)->value_hash));
     }
   };
   for (ByteView known = record.facts.key_hashes; known.size() >= kHashSize; known.remove_prefix(kHashSize)) {
     look_up(known.substr(0, kHashSize));
   }
-  for (const std::string& key_hash : WrittenKeyHashes(rwset)) look_up(key_hash);
+  for (const WrittenValue& write : WrittenValuesOf(rwset)) {
+    // A deletion has an empty value too, and must not pass for a later write.
+    look_up(crypto::Sha256(write.key).view(), write.value.empty() ? "" : crypto::Sha256(write.value).ToString());
+  }
   // The transaction may have written such a key last all the same; the state does not tell what it wrote.
   const std::set<std::string> without_value = MetadataKeyHashes(rwset);
   for (const std::string& key_hash : without_value) look_up(key_hash);

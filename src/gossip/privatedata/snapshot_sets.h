@@ -23,7 +23,7 @@ base::Result<std::vector<SetPlace>> NoteSnapshotSets(CommittedStore& store, Comm
 
 // What to keep of a set that was given for such a record.
 struct VerifiedSet {
-  std::string rwset;       // without keys that were written again since: nobody can tell any more what they were
+  std::string rwset;       // without keys that have another value now: nobody can tell any more what they were
   std::string key_hashes;  // the keys that are left, 32 bytes each
 };
 // Nothing if the world state has another value of a key, or if one is missing that the record knows and that was not

@@ -388,6 +388,23 @@ TEST_F(SnapshotSetsTest, AKeyThatWasWrittenAgainIsNotNeeded) {
   EXPECT_EQ(Held(5), "");
 }
 
+TEST_F(SnapshotSetsTest, AValueStaysIfOnlyItsPolicyWasSetSince) {
+  Gather();
+  Write("c", "three", 9, 0);
+  const std::string set = WriteSet({{.key = "c", .value = "three"}});
+  EXPECT_TRUE(Complete(ListMissing().front(), set));
+  EXPECT_EQ(Held(5), set);
+}
+
+TEST_F(SnapshotSetsTest, AnImportedValueStaysIfOnlyItsPolicyWasSetSince) {
+  Import(2, WriteSet({{.key = "d", .value = "outdated"}}));
+  Import(4, WriteSet({{.key = "c", .value = "outdated"}, {.key = "d", .value = "four"}}));
+  Gather();
+  const std::string rest = WriteSet({{.key = "d", .value = "four"}});
+  EXPECT_EQ(Held(4), rest);
+  EXPECT_EQ(Use(), (CollectionUse{.held = 1, .bytes = rest.size(), .missing = 2}));
+}
+
 // It set who has to endorse changes of the key.
 TEST_F(SnapshotSetsTest, TheNewestTransactionMayHaveWrittenMetadataOnly) {
   Gather();
