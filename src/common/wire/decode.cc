@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <limits>
+#include <memory>
 
 #include "wire/field_reader.h"
 #include "wire/flat_message.h"
+#include "wire/in_place.h"
 
 namespace grapevine::wire {
 
@@ -35,6 +37,29 @@ const char* FindFault(const Descriptor& type, base::ByteView bytes, int depth) {
   return reader.malformed() ? kMalformed : nullptr;
 }
 
+// Returns whether a message is encoded as libraries do it, so that protobuf and ReadFlat are certain to agree on it.
+bool IsUsualEncoding(const Descriptor& type, base::ByteView bytes, int depth) {
+  constexpr int kMaxUsualDepth = 16;
+  if (depth > kMaxUsualDepth || type.oneof_decl_count() > 0) return false;
+  FieldReader reader(bytes);
+  for (std::uint32_t last = 0; reader.Next(); last = reader.field().number) {
+    const Field& field = reader.field();
+    if (field.tag_size > 1 || field.number < last) return false;
+    if (field.type == WireType::kVarint) continue;
+    const std::size_t size = field.bytes.size();
+    if (field.type != WireType::kBytes || field.raw.size() != 1 + VarintSize(size) + size) return false;
+    const FieldDescriptor* const known = type.FindFieldByNumber(static_cast<int>(field.number));
+    if (known == nullptr) continue;
+    if (field.number == last && !known->is_repeated()) return false;
+    const FieldDescriptor::Type kind = known->type();
+    const bool is_valid =
+        kind == FieldDescriptor::TYPE_BYTES || (kind == FieldDescriptor::TYPE_STRING && IsUtf8(field.bytes)) ||
+        (kind == FieldDescriptor::TYPE_MESSAGE && IsUsualEncoding(*known->message_type(), field.bytes, depth + 1));
+    if (!is_valid) return false;
+  }
+  return !reader.malformed();
+}
+
 }  // namespace
 
 base::Result<void> DecodeInto(base::ByteView bytes, google::protobuf::Message& message) {
@@ -59,6 +84,15 @@ base::Result<FlatMessage> ReadFlat(base::ByteView message, std::initializer_list
   }
   if (reader.malformed()) return base::Fail(base::ErrorCode::kInvalid, kMalformed);
   return flat;
+}
+
+base::Result<FlatMessage> ReadInPlace(const google::protobuf::Message& type, base::Bytes& bytes) {
+  if (!IsUsualEncoding(*type.GetDescriptor(), bytes, 0)) {
+    const std::unique_ptr<google::protobuf::Message> message(type.New());
+    if (auto decoded = DecodeInto(bytes, *message); !decoded) return std::unexpected(decoded.error());
+    bytes = base::Bytes(message->SerializeAsString());
+  }
+  return ReadFlat(bytes);
 }
 
 }  // namespace grapevine::wire

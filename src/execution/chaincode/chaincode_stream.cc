@@ -70,6 +70,11 @@ std::string EncodeMessage(Message::Type type, base::ByteView payload, base::Byte
 
 }  // namespace
 
+std::string EncodeInvocation(bool is_init, base::ByteView channel, base::ByteView transaction_id, base::ByteView input,
+                             base::ByteView proposal) {
+  return EncodeMessage(is_init ? Message::INIT : Message::TRANSACTION, input, transaction_id, channel, proposal);
+}
+
 Message Request::Decode() const { return wire::Decode<Message>(message).value_or(Message()); }
 
 ChaincodeStream::ChaincodeStream(const base::Environment& environment, std::unique_ptr<base::Stream> stream,
@@ -186,8 +191,11 @@ void ChaincodeStream::Register(base::ByteView payload) {
 }
 
 base::Handle ChaincodeStream::Execute(Invocation invocation, base::Duration timeout, ServeRequest answer, Ended ended) {
-  std::string message = EncodeMessage(invocation.is_init ? Message::INIT : Message::TRANSACTION, invocation.input,
-                                      invocation.transaction_id, invocation.channel, invocation.proposal);
+  std::string message = std::move(invocation.message);
+  if (message.empty()) {
+    message = EncodeInvocation(invocation.is_init, invocation.channel, invocation.transaction_id, invocation.input,
+                               invocation.proposal);
+  }
   const bool exists = transactions_.contains({invocation.channel, invocation.transaction_id});
   if (exists || message.size() > config_.max_message_bytes) {
     base::Error error{.code = ErrorCode::kExhausted,

@@ -43,9 +43,14 @@ struct Invocation {
   bool is_init = false;
   std::string channel;
   std::string transaction_id;
-  std::string input;     // serialised protos.ChaincodeInput
-  std::string proposal;  // serialised protos.SignedProposal
+  std::string input;      // serialised protos.ChaincodeInput
+  std::string proposal;   // serialised protos.SignedProposal
+  std::string message{};  // If it is set, this result of EncodeInvocation replaces `input` and `proposal`.
 };
+
+// Returns the serialised protos.ChaincodeMessage that invokes a chaincode. Any thread.
+std::string EncodeInvocation(bool is_init, base::ByteView channel, base::ByteView transaction_id, base::ByteView input,
+                             base::ByteView proposal);
 
 // What a chaincode asks of the peer during a transaction. Copies share the buffer; any thread.
 struct Request {

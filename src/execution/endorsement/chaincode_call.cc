@@ -85,11 +85,11 @@ void ChaincodeCall::CheckAccess() {
     scope_->SetUnavailable(channel->NotCurrent().message);
     return respond_(std::unexpected(channel->NotCurrent()));
   }
-  invocation_ = std::make_unique<Invocation>(context_, proposal_, scope_, chaincode_, std::move(input_),
-                                             [this](Result<Message> message) {
-                                               if (message) return respond_(message->SerializeAsString());
-                                               respond_(base::Wrap(message.error(), "execute failed"));
-                                             });
+  invocation_ =
+      std::make_unique<Invocation>(context_, proposal_, scope_, chaincode_, input_, [this](Result<Message> message) {
+        if (message) return respond_(message->SerializeAsString());
+        respond_(base::Wrap(message.error(), "execute failed"));
+      });
   invocation_->Start(std::nullopt);
 }
 

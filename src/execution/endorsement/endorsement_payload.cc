@@ -1,22 +1,12 @@
 #include "endorsement/endorsement_payload.h"
 
+#include "endorsement/answer_draft.h"
 #include "wire/decode.h"
-#include "wire/field_writer.h"
 
 namespace grapevine::endorsement {
 
-using wire::FieldWriter;
-
 std::string EndorsementPayload(const crypto::Digest& proposal_hash, const Outcome& outcome) {
-  const std::string rest = FieldWriter()
-                               .Bytes(2, outcome.event)
-                               .Element(3, outcome.response.SerializeAsString())
-                               .Element(4, FieldWriter().Bytes(2, outcome.chaincode).Bytes(3, outcome.version).Take())
-                               .Take();
-  const bool has_results = !outcome.results.empty();
-  wire::NestedWriter action(has_results ? outcome.results : rest);
-  if (has_results) action.Within(1, {}, rest);
-  return action.Within(2, FieldWriter().Bytes(1, proposal_hash.view()).Take()).Take();
+  return std::string(AnswerDraft(proposal_hash, outcome, {}, nullptr).payload());
 }
 
 base::Result<std::string> OwnEvent(base::ByteView event, const std::string& chaincode,

@@ -81,7 +81,7 @@ base::Handle Endorser::Start(base::Bytes signed_proposal, bool is_evaluation, st
                                              done(std::move(result));
                                            });
   run->Start(is_evaluation, std::move(call), std::move(is_cancelled));
-  runs_[id] = std::move(run);
+  runs_.emplace_hint(runs_.end(), id, std::move(run));
   return base::Handle(lifetime_.Guard([this, id] {
     const auto left = runs_.find(id);
     if (left != runs_.end() && !left->second->Detach([this, id](const auto&) { runs_.erase(id); })) runs_.erase(left);

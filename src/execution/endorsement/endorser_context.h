@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -54,8 +55,8 @@ struct EndorserContext {
   std::map<std::string, Channel*> queried_channels{};
   std::map<std::string, SystemChaincode*> system_chaincodes{};
   Endorser::IndexSource index_source{};
-  mutable std::map<std::string, base::LogLimit> scan_warnings{};   // by chaincode
-  mutable std::map<std::string_view, ProposalRun*> executing{};    // by transaction id, which the run owns
+  mutable std::map<std::string, base::LogLimit> scan_warnings{};           // by chaincode
+  mutable std::unordered_map<std::string_view, ProposalRun*> executing{};  // by transaction id, which the run owns
   mutable std::map<std::string, std::uint64_t> overdue_heights{};  // by channel; an evaluation has waited in vain
 
   Channel* Find(const std::string& channel) const {

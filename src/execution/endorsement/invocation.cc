@@ -166,7 +166,13 @@ class RequestAnswer {
 
 }  // namespace
 
-void Invocation::Start(std::optional<InvocableChaincode> invocable) {
+std::string Invocation::Encode(const Proposal& proposal, base::ByteView channel, const protos::ChaincodeInput& input) {
+  return chaincode::EncodeInvocation(input.is_init(), channel, proposal.transaction_id, input.SerializeAsString(),
+                                     proposal.bytes);
+}
+
+void Invocation::Start(std::optional<InvocableChaincode> invocable, std::string message) {
+  message_ = std::move(message);
   // Nothing to look up: most chaincodes have no Init.
   if (invocable && !invocable->init_required && !input_.is_init()) return Run(invocable->package_id);
   pending_ = scope_->jobs.Run(
@@ -218,13 +224,15 @@ void Invocation::Run(const std::string& package_id) {
                                                      .config = scope_->config,
                                                      .signers = scope_->signers},
                                               context_.config);
+  if (message_.empty()) message_ = Encode(*proposal_, scope_->config->channel_id(), input_);
   pending_ = context_.parts.chaincodes->Execute(
       package_id,
       {.is_init = input_.is_init(),
        .channel = scope_->config->channel_id(),
        .transaction_id = proposal_->transaction_id,
-       .input = input_.SerializeAsString(),
-       .proposal = proposal_->bytes.ToString()},
+       .input = {},
+       .proposal = {},
+       .message = std::exchange(message_, {})},
       [this](const Request& request, chaincode::Responder respond) { return Answer(request, std::move(respond)); },
       [this, package_id](Result<Message> message) {
         // An invocation that only waited for a stuck process has had no effect, so the new process gets it.

@@ -20,18 +20,20 @@ namespace grapevine::endorsement {
 class Invocation {
  public:
   // Invokes a chaincode, whose requests are answered within `scope`. `ended` runs once, as an event of its own, with
-  // the message with which the chaincode ended, and may destroy this object.
+  // the message with which the chaincode ended, and may destroy this object. `input` is borrowed.
   Invocation(const EndorserContext& context, std::shared_ptr<const Proposal> proposal, std::shared_ptr<Scope> scope,
-             std::string chaincode, protos::ChaincodeInput input, chaincode::Ended ended)
+             std::string chaincode, const protos::ChaincodeInput& input, chaincode::Ended ended)
       : context_(context),
         proposal_(std::move(proposal)),
         scope_(std::move(scope)),
         chaincode_(std::move(chaincode)),
-        input_(std::move(input)),
+        input_(input),
         ended_(std::move(ended)) {}
 
-  // Call it once. Without `invocable` it is looked up first.
-  void Start(std::optional<InvocableChaincode> invocable);
+  // Call it once. Without `invocable` it is looked up first. `message` is empty, or the result of Encode.
+  void Start(std::optional<InvocableChaincode> invocable, std::string message = {});
+  // Returns the message for the chaincode, which has the whole proposal. Any thread.
+  static std::string Encode(const Proposal& proposal, base::ByteView channel, const protos::ChaincodeInput& input);
   // Keeps the invocation from being sent to the process that replaces a stuck one.
   void ForbidRestart() { has_asked_ = true; }
 
@@ -46,7 +48,8 @@ class Invocation {
   const std::shared_ptr<const Proposal> proposal_;
   const std::shared_ptr<Scope> scope_;
   const std::string chaincode_;
-  protos::ChaincodeInput input_;
+  const protos::ChaincodeInput& input_;
+  std::string message_;  // until it is sent
   chaincode::Ended ended_;
   std::shared_ptr<StateRequests> requests_;  // used by the scope's jobs
   bool has_asked_ = false;

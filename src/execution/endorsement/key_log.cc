@@ -11,6 +11,7 @@ KeyLog::KeyLog(const KeyLog& other) {
 
 void KeyLog::Set(base::ByteView key, base::ByteView content) {
   Append(key, content);
+  if (entries_.size() == 1) compact_above_ = std::max(compact_above_, 2 * bytes_);  // Nothing is replaced yet.
   if (bytes_ > compact_above_) *this = KeyLog(*this);
 }
 

@@ -17,9 +17,8 @@ struct KnownChaincode {
   std::shared_ptr<const chaincode::PackageList> packages;
   InvocableChaincode invocable;
 
-  bool IsFor(const std::string& wanted, std::uint64_t at,
-             const std::shared_ptr<const chaincode::PackageList>& installed) const {
-    return name == wanted && height == at && packages == installed;
+  bool IsFor(const std::string& wanted, const std::shared_ptr<const chaincode::PackageList>& installed) const {
+    return name == wanted && packages == installed;
   }
 };
 using KnownChaincodePtr = std::shared_ptr<const KnownChaincode>;

@@ -14,10 +14,9 @@
 #include "msp/serialized_identity.h"
 #include "validation/known_identities.h"
 #include "validation/transaction.h"
-#include "wire/decode.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
-#include "wire/flat_message.h"
+#include "wire/in_place.h"
 
 namespace grapevine::endorsement {
 
@@ -37,10 +36,23 @@ struct Parts {
   ByteView signature_header;
   ByteView creator;
   ByteView nonce;
-  ::common::ChannelHeader channel;
-  protos::ChaincodeHeaderExtension extension;
-  protos::ChaincodeProposalPayload payload;
-  protos::ChaincodeInvocationSpec invocation;
+
+  // These are the fields of the channel header and of the invocation.
+  std::int32_t type = 0;
+  std::int64_t seconds = 0;
+  std::uint64_t epoch = 0;
+  ByteView channel;
+  ByteView transaction_id;
+  ByteView chaincode;
+  ByteView invocation_bytes;
+  ByteView invoked_chaincode;
+  ByteView input;
+
+  // These messages own the fields above.
+  base::Bytes channel_message;
+  base::Bytes extension;
+  base::Bytes payload;
+  base::Bytes invocation;
 };
 
 using Problem = std::expected<void, Refusal>;
@@ -50,17 +62,14 @@ std::unexpected<Refusal> Refuse(std::string message) {
 }
 
 // `what` is the name of the message in Go; `before` stands in front of it.
-Problem Decode(ByteView bytes, google::protobuf::Message& message, const char* what, const char* before = "") {
-  if (auto decoded = wire::DecodeInto(bytes, message); !decoded) {
-    return Refuse(fmt::format("{}error unmarshalling {}: {}", before, what, decoded.error().message));
-  }
-  return {};
+std::unexpected<Refusal> RefuseEncoding(const base::Error& error, const char* what, const char* before = "") {
+  return Refuse(fmt::format("{}error unmarshalling {}: {}", before, what, error.message));
 }
 
-// Does the same for a message that consists of the byte fields 1 and 2.
+// Reads a message that consists of the byte fields 1 and 2.
 Problem Split(ByteView bytes, ByteView& first, ByteView& second, const char* what, const char* before = "") {
   const auto fields = wire::ReadFlat(bytes);
-  if (!fields) return Refuse(fmt::format("{}error unmarshalling {}: {}", before, what, fields.error().message));
+  if (!fields) return RefuseEncoding(fields.error(), what, before);
   first = fields->bytes[1];
   second = fields->bytes[2];
   return {};
@@ -91,9 +100,8 @@ Problem CheckExpiry(ByteView creator, const ProposalTerms& terms) {
   return {};
 }
 
-Problem CheckTime(const ::common::ChannelHeader& header, const ProposalTerms& terms) {
+Problem CheckTime(std::int64_t stated, const ProposalTerms& terms) {
   // Times are compared in seconds: a client may state years that nanoseconds cannot represent.
-  const std::int64_t stated = header.timestamp().seconds();
   const auto since_1970 = [](base::WallTime time) {
     return std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()).count();
   };
@@ -120,43 +128,58 @@ Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms* terms, Part
   if (read && terms != nullptr && terms->refuses_expired) read = CheckExpiry(parts.creator, *terms);
   if (!read) return read;
   const bool has_window = terms != nullptr && terms->time_window > base::Duration::zero();
-  if (auto good = Decode(parts.channel_header, parts.channel, "ChannelHeader",
-                         has_window ? "failed parsing channel header: " : "");
-      !good) {
-    return good;
-  }
-  return has_window ? CheckTime(parts.channel, *terms) : Problem();
+  parts.channel_message = bytes.Slice(parts.channel_header);
+  const auto header = wire::ReadInPlace<::common::ChannelHeader>(parts.channel_message);
+  if (!header)
+    return RefuseEncoding(header.error(), "ChannelHeader", has_window ? "failed parsing channel header: " : "");
+  parts.type = static_cast<std::int32_t>(header->integers[1]);
+  parts.seconds = static_cast<std::int64_t>(wire::ReadChecked(header->bytes[3]).integers[1]);
+  parts.channel = header->bytes[4];
+  parts.transaction_id = header->bytes[5];
+  parts.epoch = header->integers[6];
+  parts.extension = parts.channel_message.Slice(header->bytes[7]);
+  parts.payload = bytes.Slice(parts.payload_bytes);
+  return has_window ? CheckTime(parts.seconds, *terms) : Problem();
+}
+
+ByteView NameInId(ByteView chaincode_id) {
+  return wire::ReadChecked(chaincode_id).bytes[protos::ChaincodeID::kNameFieldNumber];
 }
 
 Problem DecodeInvocation(Parts& parts) {
-  if (auto good = Decode(parts.channel.extension(), parts.extension, "ChaincodeHeaderExtension"); !good) return good;
-  if (!parts.extension.has_chaincode_id()) return Refuse("ChaincodeHeaderExtension.ChaincodeId is nil");
-  if (parts.extension.chaincode_id().name().empty())
-    return Refuse("ChaincodeHeaderExtension.ChaincodeId.Name is empty");
-  if (auto good = Decode(parts.payload_bytes, parts.payload, "ChaincodeProposalPayload"); !good) return good;
-  if (auto good = Decode(parts.payload.input(), parts.invocation, "ChaincodeInvocationSpec"); !good) return good;
-  if (!parts.invocation.has_chaincode_spec()) {
-    return Refuse("chaincode invocation spec did not contain chaincode spec");
-  }
-  if (!parts.invocation.chaincode_spec().has_input()) return Refuse("chaincode input did not contain any input");
-  return {};
+  const auto extension = wire::ReadInPlace<protos::ChaincodeHeaderExtension>(parts.extension);
+  if (!extension) return RefuseEncoding(extension.error(), "ChaincodeHeaderExtension");
+  if (!wire::IsPresent(extension->bytes[2])) return Refuse("ChaincodeHeaderExtension.ChaincodeId is nil");
+  parts.chaincode = NameInId(extension->bytes[2]);
+  if (parts.chaincode.empty()) return Refuse("ChaincodeHeaderExtension.ChaincodeId.Name is empty");
+  const auto payload = wire::ReadInPlace<protos::ChaincodeProposalPayload>(parts.payload);
+  if (!payload) return RefuseEncoding(payload.error(), "ChaincodeProposalPayload");
+  parts.invocation_bytes = payload->bytes[1];
+  parts.invocation = parts.payload.Slice(parts.invocation_bytes);
+  const auto invocation = wire::ReadInPlace<protos::ChaincodeInvocationSpec>(parts.invocation);
+  if (!invocation) return RefuseEncoding(invocation.error(), "ChaincodeInvocationSpec");
+  if (!wire::IsPresent(invocation->bytes[1])) return Refuse("chaincode invocation spec did not contain chaincode spec");
+  const wire::FlatMessage spec = wire::ReadChecked(invocation->bytes[1]);
+  parts.invoked_chaincode = NameInId(spec.bytes[2]);
+  parts.input = spec.bytes[3];
+  return wire::IsPresent(parts.input) ? Problem() : Refuse("chaincode input did not contain any input");
 }
 
 Result<void> CheckHeaders(const Parts& parts) {
   constexpr auto kInvalid = base::ErrorCode::kInvalid;
-  const int type = parts.channel.type();
+  const int type = parts.type;
   if (type != ::common::ENDORSER_TRANSACTION && type != ::common::CONFIG) {
     return base::Fail(kInvalid, "invalid header type {}",
                       ::common::HeaderType_IsValid(type)
                           ? ::common::HeaderType_Name(static_cast<::common::HeaderType>(type))
                           : std::to_string(type));
   }
-  if (parts.channel.epoch() != 0) return base::Fail(kInvalid, "epoch is non-zero");
+  if (parts.epoch != 0) return base::Fail(kInvalid, "epoch is non-zero");
   if (parts.nonce.empty()) return base::Fail(kInvalid, "nonce is empty");
   if (parts.creator.empty()) return base::Fail(kInvalid, "creator is empty");
   const std::string expected = validation::ComputeTransactionId(parts.nonce, parts.creator);
-  if (parts.channel.tx_id() != expected) {
-    return base::Fail(kInvalid, "incorrectly computed txid '{}' -- expected '{}'", parts.channel.tx_id(), expected);
+  if (parts.transaction_id != expected) {
+    return base::Fail(kInvalid, "incorrectly computed txid '{}' -- expected '{}'", parts.transaction_id, expected);
   }
   if (parts.signature.empty()) return base::Fail(kInvalid, "empty signature bytes");
   return {};
@@ -177,7 +200,7 @@ Result<msp::IdentityPtr> FindCreator(const ProposalTerms& terms, ByteView identi
                                  : validation::DeserializeKnown(terms.config->msp_manager(), identity);
 }
 
-std::expected<msp::IdentityPtr, Refusal> CheckCreator(const ProposalTerms& terms, const std::string& channel,
+std::expected<msp::IdentityPtr, Refusal> CheckCreator(const ProposalTerms& terms, ByteView channel,
                                                       const msp::SignedData& request) {
   const auto deny = [&](const std::string& organization, std::string cause) {
     return std::unexpected(Refusal{
@@ -194,25 +217,28 @@ std::expected<msp::IdentityPtr, Refusal> CheckCreator(const ProposalTerms& terms
   return std::move(*creator);
 }
 
-Proposal Assemble(const base::Bytes& signed_proposal, Parts& parts) {
-  const std::string& input = parts.payload.input();  // It is not empty, because it has a chaincode spec.
+Proposal Assemble(const base::Bytes& signed_proposal, const Parts& parts, bool needs_hash) {
   Proposal proposal{
       .bytes = signed_proposal,
-      .channel = parts.channel.channel_id(),
-      .transaction_id = parts.channel.tx_id(),
-      .chaincode = parts.extension.chaincode_id().name(),
-      .invoked_chaincode = parts.invocation.chaincode_spec().chaincode_id().name(),
-      .input = std::move(*parts.invocation.mutable_chaincode_spec()->mutable_input()),
+      .channel = std::string(parts.channel),
+      .transaction_id = std::string(parts.transaction_id),
+      .chaincode = std::string(parts.chaincode),
+      .invoked_chaincode = std::string(parts.invoked_chaincode),
+      .input = {},
       .request = {.data = signed_proposal.Slice(parts.proposal),
                   .identity = base::Bytes::Copy(parts.creator),
                   .signature = signed_proposal.Slice(parts.signature)},
       .creator = nullptr,
       .access = {},
-      .hash = crypto::Sha256(
-          {parts.channel_header, parts.signature_header, wire::FieldWriter().Header(1, input.size()).Take(), input}),
-      .seconds = parts.channel.timestamp().seconds(),
+      .hash = {},
+      .seconds = parts.seconds,
   };
+  proposal.input.ParseFromArray(parts.input.data(), static_cast<int>(parts.input.size()));  // It has been checked.
   proposal.input.clear_decorations();
+  if (needs_hash) {
+    const std::string tag = wire::FieldWriter().Header(1, parts.invocation_bytes.size()).Take();
+    proposal.hash = crypto::Sha256({parts.channel_header, parts.signature_header, tag, parts.invocation_bytes});
+  }
   return proposal;
 }
 
@@ -244,14 +270,14 @@ ProposalTarget TargetOf(ByteView signed_proposal) {
 Result<Proposal> ParseProposal(const base::Bytes& signed_proposal) {
   Parts parts;
   if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
-  return Assemble(signed_proposal, parts);
+  return Assemble(signed_proposal, parts, /*needs_hash=*/true);
 }
 
 Result<ProposalTarget> CheckForm(const base::Bytes& signed_proposal) {
   Parts parts;
   if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
-  return ProposalTarget{.channel = std::move(*parts.channel.mutable_channel_id()),
-                        .chaincode = std::move(*parts.extension.mutable_chaincode_id()->mutable_name()),
+  return ProposalTarget{.channel = std::string(parts.channel),
+                        .chaincode = std::string(parts.chaincode),
                         .creator = std::string(parts.creator)};
 }
 
@@ -267,13 +293,13 @@ std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposa
   Parts parts;
   if (auto good = DecodeHeaders(signed_proposal, &terms, parts); !good) return std::unexpected(good.error());
   if (auto good = DecodeInvocation(parts); !good) return std::unexpected(good.error());
-  const std::string& channel = parts.channel.channel_id();
+  const ByteView channel = parts.channel;
   if (!channel.empty() && (terms.config == nullptr || terms.config->channel_id() != channel)) {
     return std::unexpected(Refusal{.is_status = false, .message = fmt::format("channel '{}' not found", channel)});
   }
   const auto refuse = [](const base::Error& error) { return Refuse("error validating proposal: " + error.message); };
   if (auto good = CheckHeaders(parts); !good) return refuse(good.error());
-  Proposal proposal = Assemble(signed_proposal, parts);
+  Proposal proposal = Assemble(signed_proposal, parts, terms.needs_hash);
   auto creator = CheckCreator(terms, channel, proposal.request);
   if (!creator) return std::unexpected(std::move(creator.error()));
   proposal.creator = std::move(*creator);

@@ -48,6 +48,7 @@ struct ProposalTerms {
   base::Duration time_window{};  // around now, for the timestamps of proposals; zero: any
   KnownCreator known{};          // under this configuration, by chance that of the proposal
   bool refuses_expired = true;   // whether the creator's certificate must still be valid
+  bool needs_hash = true;        // whether Proposal::hash is computed
 };
 
 // Where a proposal goes; empty: it does not say, or is malformed.

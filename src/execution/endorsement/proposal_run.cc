@@ -49,6 +49,10 @@ bool ReadsApprovals(const Proposal& proposal) {
   return !arguments.empty() && (arguments[0].starts_with("QueryApproved") || arguments[0].starts_with("Approve"));
 }
 
+std::string ErrorInResponse(const protos::Response& response) {
+  return response.message().empty() ? fmt::format("status {}", response.status()) : response.message();
+}
+
 }  // namespace
 
 ProposalRun::~ProposalRun() { ReportDeparture(); }
@@ -108,7 +112,8 @@ void ProposalRun::Check(const ProposalTarget& target) {
                       .now = context_.environment.executor.WallNow(),
                       .time_window = context_.config.time_window,
                       .known = {},
-                      .refuses_expired = context_.config.refuses_expired};
+                      .refuses_expired = context_.config.refuses_expired,
+                      .needs_hash = !is_evaluation_};
   if (config_ != nullptr) terms.known = context_.creators.Find(config_, target.creator);
   known_ = terms.known.identity;
   auto check = [bytes = signed_proposal_, terms = std::move(terms)]() -> CheckedProposal {
@@ -242,18 +247,19 @@ void ProposalRun::LookUpIn(std::shared_ptr<const StateSnapshot> state, LookUp& f
   if (found.is_evaluation) found.simulation->IgnoreReads();
   if (IsNew(found.simulation->state(), found) && proposal.access && !IsSystemChaincode(proposal.chaincode)) {
     found.invocable = FindChaincode(proposal.chaincode, found);
+    if (found.invocable) found.message = Invocation::Encode(proposal, proposal.channel, proposal.input);
   }
 }
 
 Result<InvocableChaincode> ProposalRun::FindChaincode(const std::string& name, const LookUp& found) {
-  const StateSnapshot& state = found.simulation->state();
-  const KnownChaincodePtr& known = found.known;
-  const bool is_known =
-      known != nullptr && known->name == name && known->packages == found.packages &&
-      (known->height == state.height() || IsDefinitionUnchanged(*known, state, *found.config, found.organization));
-  if (!is_known) return FindInvocable(*found.simulation, *found.config, found.organization, *found.packages, name);
-  if (auto recorded = RecordDefinition(*found.simulation, name); !recorded) return std::unexpected(recorded.error());
-  return found.known->invocable;
+  Simulation& simulation = *found.simulation;
+  if (const KnownChaincodePtr& known = found.known; known != nullptr && known->IsFor(name, found.packages)) {
+    const bool is_current = known->height == simulation.state().height()
+                                ? RecordDefinition(simulation, name).has_value()
+                                : IsDefinitionUnchanged(*known, simulation, *found.config, found.organization);
+    if (is_current) return known->invocable;
+  }
+  return FindInvocable(simulation, *found.config, found.organization, *found.packages, name);
 }
 
 void ProposalRun::LookedUp(LookUp found) {
@@ -281,12 +287,14 @@ void ProposalRun::LookedUp(LookUp found) {
                             proposal_->chaincode, channel_, found.invocable.error().message));
   }
   const std::uint64_t height = found.simulation->state().height();
-  if (!is_system && (found.known == nullptr || !found.known->IsFor(proposal_->chaincode, height, found.packages))) {
+  const KnownChaincodePtr known = context_.chaincodes.Find(channel_, proposal_->chaincode);
+  if (!is_system && (known == nullptr || known->height != height || known->packages != found.packages)) {
+    context_.metrics.Found(channel_, proposal_->chaincode);
     context_.chaincodes.Remember(
         channel_,
         {.name = proposal_->chaincode, .height = height, .packages = found.packages, .invocable = *found.invocable});
   }
-  context_.metrics.Found(channel_, proposal_->chaincode);
+  message_ = std::move(found.message);
   invocable_ = std::move(*found.invocable);
   scope_ = std::make_shared<Scope>(context_.environment.workers, config_, std::move(found.simulation));
   scope_->signers = {proposal_->creator};
@@ -327,6 +335,7 @@ void ProposalRun::Execute() {
   } else if (!entry->second->IsAwaited()) {
     base::MarkRecovery("repeated-proposal");
     scope_.reset();
+    std::string().swap(message_);
     pending_ = entry->second->repeats_.Add(
         [this] { pending_ = context_.environment.executor.After({}, [this] { Check(TargetOf(signed_proposal_)); }); });
     return;
@@ -334,7 +343,7 @@ void ProposalRun::Execute() {
   outcome_.version = invocable_.version;
   invocation_ = std::make_unique<Invocation>(context_, proposal_, scope_, proposal_->chaincode, proposal_->input,
                                              [this](Result<Message> message) { Ended(std::move(message)); });
-  invocation_->Start(invocable_);
+  invocation_->Start(invocable_, std::exchange(message_, {}));
 }
 
 void ProposalRun::InvokeSystemChaincode(SystemChaincode& chaincode) {
@@ -417,29 +426,30 @@ void ProposalRun::Respond(protos::Response response) {
   // Writes still need their checks, and private ones are distributed as on Fabric's peers.
   const bool only_reads = scope_ == nullptr || (scope_->jobs.is_idle() && !scope_->simulation->has_writes());
   if (is_evaluation_ && only_reads && config_ != nullptr && response.status() < kFirstFailure) {
-    *response_.mutable_response() = std::move(response);
-    return Endorse(base::Bytes());
+    if (!CheckPlugin()) return;
+    is_successful_ = true;
+    return Answer(std::move(response));
   }
   outcome_.response = std::move(response);
-  *response_.mutable_response() = outcome_.response;
-  const int status = outcome_.response.status();
-  if (status >= kFirstFailure) {
-    LogChaincodeError(context_.environment.log, signed_proposal_, status, outcome_.response.message());
+  status_ = outcome_.response.status();
+  if (status_ >= kFirstFailure) {
+    LogChaincodeError(context_.environment.log, signed_proposal_, status_, outcome_.response.message());
   }
-  if (status >= kFirstFailure && status < kFirstInternalFailure) {
+  if (status_ >= kFirstFailure && status_ < kFirstInternalFailure) {
     // Fabric's peers do not count the status 500, which chaincode libraries give to every error.
     if (config_ != nullptr) context_.metrics.NotEndorsed(channel_, proposal_->chaincode);
-    return Answer();
+    return Answer(outcome_.response);
   }
-  if (status < kFirstFailure && config_ == nullptr) return Answer();
+  if (status_ < kFirstFailure && config_ == nullptr) return Answer(outcome_.response);
   Finish();
 }
 
 // Signed in the same job, also if private data must still be given away: until then nobody sees the signature.
 void ProposalRun::Finish() {
-  auto job = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, proposal = proposal_, outcome = outcome_,
+  auto job = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, proposal = proposal_,
+              outcome = record_ == nullptr ? std::exchange(outcome_, {}) : Outcome(outcome_),
               organization = context_.parts.msp->id(), implicit = context_.config.implicit_collections,
-              identity = context_.parts.identity,
+              endorser = is_evaluation_ || status_ >= kFirstFailure ? base::Bytes() : context_.parts.identity,
               sign = context_.parts.signing_workers == nullptr && !is_evaluation_
                          ? context_.parts.sign
                          : msp::Signer()]() mutable -> Result<Endorsement> {
@@ -450,10 +460,10 @@ void ProposalRun::Finish() {
       results = std::move(*finished);
     }
     outcome.results = std::move(results.results);
-    Endorsement endorsement{.payload = EndorsementPayload(proposal->hash, outcome),
-                            .signature = {},
-                            .interest = std::move(results.interest),
-                            .private_sets = {}};
+    Endorsement endorsement{
+        .answer = AnswerDraft(proposal->hash, outcome, endorser, simulation == nullptr ? nullptr : &results.interest),
+        .signature = {},
+        .private_sets = {}};
     // A failed transaction needs no private data.
     if (outcome.response.status() >= kFirstFailure) return endorsement;
     if (simulation != nullptr) {
@@ -461,7 +471,7 @@ void ProposalRun::Finish() {
       if (!sets) return std::unexpected(sets.error());
       endorsement.private_sets = std::move(*sets);
     }
-    if (sign) endorsement.signature = sign(endorsement.payload + identity.ToString());
+    if (sign) endorsement.signature = sign(endorsement.answer.bytes_to_sign());
     return endorsement;
   };
   auto done = [this](Result<Endorsement> endorsement) {
@@ -474,58 +484,61 @@ void ProposalRun::Finish() {
 }
 
 void ProposalRun::Finished(Endorsement endorsement) {
-  response_.set_payload(std::move(endorsement.payload));
-  if (scope_ != nullptr) *response_.mutable_interest() = std::move(endorsement.interest);
-  if (outcome_.response.status() >= kFirstInternalFailure) return Answer();
-  if (is_evaluation_) return Distribute(std::move(endorsement));
+  if (status_ >= kFirstInternalFailure) {
+    Report(ErrorInResponse(outcome_.response));
+    return End({.status = {}, .response = std::move(endorsement.answer).Complete({})});
+  }
+  if (is_evaluation_ || (context_.executes() && context_.parts.signing_workers == nullptr)) {
+    return Distribute(std::move(endorsement));
+  }
+  const auto kept = std::make_shared<Endorsement>(std::move(endorsement));
+  auto done = [this, kept](Result<base::Bytes> signature) {
+    kept->signature = std::move(signature);
+    kept->signature&& context_.executes() ? Distribute(std::move(*kept)) : Endorse(std::move(*kept));
+  };
   if (!context_.executes()) {
-    pending_ = context_.parts.crypto->Sign(base::Bytes(response_.payload() + context_.parts.identity.ToString()),
-                                           [this](const Result<base::Bytes>& signature) { Endorse(signature); });
+    pending_ = context_.parts.crypto->Sign(base::Bytes::Copy(kept->answer.bytes_to_sign()), std::move(done));
     return;
   }
-  if (context_.parts.signing_workers == nullptr) return Distribute(std::move(endorsement));
   pending_ = context_.parts.signing_workers->Run(
-      base::WorkKind::kSign,
-      [sign = context_.parts.sign, message = response_.payload() + context_.parts.identity.ToString()] {
-        return sign(message);
-      },
-      [this, unsigned_one = std::move(endorsement)](Result<base::Bytes> signature) mutable {
-        if (!signature) return Endorse(signature);
-        unsigned_one.signature = std::move(signature);
-        Distribute(std::move(unsigned_one));
-      });
+      base::WorkKind::kSign, [sign = context_.parts.sign, kept] { return sign(kept->answer.bytes_to_sign()); },
+      std::move(done));
 }
 
 void ProposalRun::Distribute(Endorsement endorsement) {
-  if (endorsement.private_sets.empty()) return Endorse(endorsement.signature);
+  if (endorsement.private_sets.empty()) return Endorse(std::move(endorsement));
   for (DistributedSet& set : endorsement.private_sets) {
     set.client = proposal_->request.identity.ToString();
     set.client_organization = proposal_->creator->msp_id();
   }
+  auto sets = std::move(endorsement.private_sets);
   pending_ = context_.parts.private_sets->Distribute(
-      channel_, proposal_->transaction_id, height_, std::move(endorsement.private_sets),
-      [this, signature = std::move(endorsement.signature)](const Result<void>& done) {
-        if (done) return Endorse(signature);
+      channel_, proposal_->transaction_id, height_, std::move(sets),
+      [this, endorsement = std::move(endorsement)](const Result<void>& done) mutable {
+        if (done) return Endorse(std::move(endorsement));
         FailSimulation(fmt::format("failed to distribute private collection, txID {}, channel {}: {}",
                                    proposal_->transaction_id, channel_, done.error().message));
       });
 }
 
-void ProposalRun::Endorse(const Result<base::Bytes>& signature) {
+bool ProposalRun::CheckPlugin() {
   const std::string& plugin = invocable_.endorsement_plugin;
-  if (!plugin.empty() && plugin != kPlugin) {
-    context_.metrics.NotEndorsed(channel_, proposal_->chaincode, /*by_chaincode=*/false);
-    return Fail(fmt::format(
-        "endorsing with plugin failed: plugin with name {0} could not be used: plugin with name {0} wasn't found",
-        plugin));
-  }
+  if (plugin.empty() || plugin == kPlugin) return true;
+  context_.metrics.NotEndorsed(channel_, proposal_->chaincode, /*by_chaincode=*/false);
+  Fail(fmt::format(
+      "endorsing with plugin failed: plugin with name {0} could not be used: plugin with name {0} wasn't found",
+      plugin));
+  return false;
+}
+
+void ProposalRun::Endorse(Endorsement endorsement) {
+  if (!CheckPlugin()) return;
+  const Result<base::Bytes>& signature = endorsement.signature;
   if (!signature) return Fail("endorsing with plugin failed: " + signature.error().message);
   is_successful_ = true;
-  if (is_evaluation_) return Answer();
-  response_.set_version(1);
-  response_.mutable_endorsement()->set_endorser(context_.parts.identity.ToString());
-  response_.mutable_endorsement()->set_signature(signature->ToString());
-  Answer();
+  if (record_ != nullptr) record_->payload = endorsement.answer.payload();
+  Report({});
+  End({.status = {}, .response = std::move(endorsement.answer).Complete(*signature)});
 }
 
 void ProposalRun::FailSimulation(const std::string& reason) {
@@ -535,25 +548,20 @@ void ProposalRun::FailSimulation(const std::string& reason) {
 
 void ProposalRun::Fail(std::string message) {
   LogFailure(context_.environment.log, signed_proposal_, message);
-  response_.Clear();
-  *response_.mutable_response() = ErrorResponse(std::move(message));
-  Answer();
+  Answer(ErrorResponse(std::move(message)));
 }
 
-void ProposalRun::Answer() {
-  if (record_ != nullptr) {
-    const protos::Response& response = response_.response();
-    const std::string error =
-        response.message().empty() ? fmt::format("status {}", response.status()) : response.message();
-    Report(response_.has_endorsement() ? "" : error);
-  }
-  End({.status = {}, .response = base::Bytes(response_.SerializeAsString())});
+void ProposalRun::Answer(protos::Response response) {
+  status_ = response.status();
+  if (record_ != nullptr) Report(ErrorInResponse(response));
+  protos::ProposalResponse answer;
+  *answer.mutable_response() = std::move(response);
+  End({.status = {}, .response = base::Bytes(answer.SerializeAsString())});
 }
 
 void ProposalRun::Report(const std::string& error) {
   if (record_ == nullptr) return;
   record_->outcome = outcome_;
-  if (error.empty()) record_->payload = response_.payload();
   record_->error = error;
   report_(std::exchange(record_, nullptr));
 }
@@ -576,7 +584,7 @@ void ProposalRun::Abort(StatusCode code, std::string message) {
 
 void ProposalRun::End(base::UnaryResult result) {
   if (proposal_ != nullptr) {
-    const bool is_successful = is_successful_ || (channel_.empty() && response_.response().status() < kFirstFailure);
+    const bool is_successful = is_successful_ || (channel_.empty() && status_ < kFirstFailure);
     context_.metrics.Answered(channel_, proposal_->chaincode, is_successful,
                               context_.environment.executor.Now() - since_);
   }

@@ -9,7 +9,7 @@
 #include "base/handle.h"
 #include "base/observers.h"
 #include "base/transport.h"
-#include "endorsement/endorsement_payload.h"
+#include "endorsement/answer_draft.h"
 #include "endorsement/endorser_context.h"
 #include "endorsement/invocation.h"
 #include "endorsement/package_call.h"
@@ -45,9 +45,8 @@ class ProposalRun {
 
   // What an endorsement says, and what its transaction needs.
   struct Endorsement {
-    std::string payload;
+    AnswerDraft answer;
     base::Result<base::Bytes> signature;  // none if the chaincode has failed
-    protos::ChaincodeInterest interest;
     std::vector<DistributedSet> private_sets;
   };
 
@@ -65,6 +64,7 @@ class ProposalRun {
     base::Result<void> readable{};
     bool is_duplicate = false;
     base::Result<InvocableChaincode> invocable{};
+    std::string message{};  // for the chaincode
   };
 
   // Checks the proposal against the channel's present configuration, and goes on from there.
@@ -93,13 +93,16 @@ class ProposalRun {
   void Finish();
   void Finished(Endorsement endorsement);
   void Distribute(Endorsement endorsement);
-  void Endorse(const base::Result<base::Bytes>& signature);
+  void Endorse(Endorsement endorsement);
+  // Returns false if the chaincode names another plugin. That was the answer, and this object may be gone.
+  bool CheckPlugin();
 
   // Only the log gets `cause`.
   void Refuse(base::StatusCode code, std::string message, const std::string& cause = {});
   void FailSimulation(const std::string& reason);
   void Fail(std::string message);
-  void Answer();
+  // Answers without a payload.
+  void Answer(protos::Response response);
   void End(base::UnaryResult result);
   // Gives the record to the observer, if there is one and it does not have the record yet.
   void Report(const std::string& error);
@@ -124,10 +127,11 @@ class ProposalRun {
   std::shared_ptr<Scope> scope_;  // null without a simulation
   std::uint64_t height_ = 0;      // the height at which it is simulated
   InvocableChaincode invocable_;
+  std::string message_;  // for the chaincode, until it is invoked
   std::unique_ptr<Invocation> invocation_;
   std::unique_ptr<PackageCall> package_call_;
   Outcome outcome_;
-  protos::ProposalResponse response_;
+  int status_ = 0;                     // the response's status
   std::shared_ptr<Execution> record_;  // null unless it is observed
   std::move_only_function<void(std::shared_ptr<const Execution>)> report_;
   base::Observers<> repeats_;  // They are told when the transaction id is free.

@@ -33,13 +33,13 @@ std::size_t SizeOfWrite(const KeyLog::Entry& write) {
          (write.content.empty() ? kDeletionBytes : wire::ElementSize(3, write.content.size()));
 }
 
-void AddWrites(const KeyLog& values, FieldWriter& rwset) {
-  constexpr std::size_t kSpareBytes = 32;  // FieldWriter asks for a little more than it writes.
-  const std::vector<KeyLog::Entry> writes = values.Sorted();
-  if (writes.empty()) return;
-  std::size_t bytes = kSpareBytes;
+std::size_t SizeOfWrites(const std::vector<KeyLog::Entry>& writes) {
+  std::size_t bytes = 0;
   for (const KeyLog::Entry& write : writes) bytes += wire::ElementSize(3, SizeOfWrite(write));
-  rwset.Reserve(bytes);
+  return bytes;
+}
+
+void AddWrites(const std::vector<KeyLog::Entry>& writes, FieldWriter& rwset) {
   for (const KeyLog::Entry& write : writes) {
     rwset.Header(3, SizeOfWrite(write));
     rwset.Bytes(1, write.key).Integer(2, write.content.empty() ? 1 : 0).Bytes(3, write.content);
@@ -145,14 +145,15 @@ ReadWriteSetBuilder::Sets ReadWriteSetBuilder::Build() const {
   Sets sets;
   FieldWriter results;
   for (const auto& [name, entries] : namespaces_) {
-    FieldWriter rwset;
-    AddAll(1, entries.reads, rwset);
+    FieldWriter reads;
+    AddAll(1, entries.reads, reads);
     std::set<std::string> bounds;
     for (const RangeRecord& range : ranges_) {
-      if (range.name_space() == name && bounds.insert(range.Bounds()).second) rwset.Element(2, range.Serialize());
+      if (range.name_space() == name && bounds.insert(range.Bounds()).second) reads.Element(2, range.Serialize());
     }
-    AddWrites(entries.values, rwset);
-    AddAll(4, entries.metadata_writes, rwset);
+    const std::vector<KeyLog::Entry> writes = entries.values.Sorted();
+    FieldWriter metadata;
+    AddAll(4, entries.metadata_writes, metadata);
     FieldWriter collections;
     for (const auto& [collection, of] : entries.collections) {
       FieldWriter private_set;
@@ -170,15 +171,16 @@ ReadWriteSetBuilder::Sets ReadWriteSetBuilder::Build() const {
                                  .Take());
       if (!content.empty()) sets.private_sets.push_back({name, collection, std::move(content)});
     }
-    const std::string public_set = rwset.Take();
+    const std::size_t public_set = reads.written().size() + SizeOfWrites(writes) + metadata.written().size();
     FieldWriter head;
     head.Bytes(1, name);
-    if (!public_set.empty()) head.Header(2, public_set.size());
-    const std::string before = head.Take();
-    const std::string after = collections.Take();
-    const std::size_t size = before.size() + public_set.size() + after.size();
-    results.Reserve(wire::ElementSize(2, size));
-    results.Header(2, size).Raw(before).Raw(public_set).Raw(after);
+    if (public_set > 0) head.Header(2, public_set);
+    const std::size_t size = head.written().size() + public_set + collections.written().size();
+    constexpr std::size_t kSpareBytes = 32;  // FieldWriter asks for a little more than it writes.
+    results.Reserve(wire::ElementSize(2, size) + kSpareBytes);
+    results.Header(2, size).Raw(head.written()).Raw(reads.written());
+    AddWrites(writes, results);
+    results.Raw(metadata.written()).Raw(collections.written());
     sets.namespaces.push_back(name);
   }
   sets.results = results.Take();

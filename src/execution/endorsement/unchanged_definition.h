@@ -12,14 +12,16 @@
 namespace grapevine::endorsement {
 
 // A committed definition changes only with its sequence, and a new approval of that sequence changes only the package.
-// It returns false after an error. Call it on a worker.
-inline bool IsDefinitionUnchanged(const KnownChaincode& known, const state::StateReader& state,
-                                  const msp::ChannelConfig& config, const std::string& organization) {
-  const auto read = [&](const std::string& key) { return ValueOf(state.Get(validation::kLifecycleNamespace, key)); };
+// It records the same read as FindInvocable, and returns false after an error. Call it on a worker.
+inline bool IsDefinitionUnchanged(const KnownChaincode& known, Simulation& simulation, const msp::ChannelConfig& config,
+                                  const std::string& organization) {
+  const auto read = [&](const std::string& key) {
+    return ValueOf(simulation.Get(validation::kLifecycleNamespace, key));
+  };
   const InvocableChaincode& invocable = known.invocable;
   return validation::RulesOf(config) >= validation::Rules::kV2_0 &&
          chaincode::ReadSequence(read, known.name) == invocable.sequence &&
-         FindApprovedPackage(state, organization, *known.packages, known.name, invocable.sequence) ==
+         FindApprovedPackage(simulation.state(), organization, *known.packages, known.name, invocable.sequence) ==
              invocable.package_id;
 }
 

@@ -30,10 +30,14 @@ TEST(UnchangedDefinition, NoticesEachNewSequenceAndEachNewPackage) {
     for (const auto& [name, invocable] : before) {
       const bool is_same = now.contains(name) && now.at(name) == invocable;
       KnownChaincode known{.name = name, .packages = packages.list(), .invocable = invocable};
-      EXPECT_EQ(IsDefinitionUnchanged(known, state, *config, "Org1MSP"), is_same) << name << " at block " << block;
+      Simulation simulation(state.Freeze().value(), "id");
+      EXPECT_EQ(IsDefinitionUnchanged(known, simulation, *config, "Org1MSP"), is_same) << name << " at block " << block;
+      Simulation recorded(state.Freeze().value(), "id");
+      ASSERT_TRUE(RecordDefinition(recorded, name));
+      EXPECT_EQ(simulation.Finish()->results, recorded.Finish()->results);
       if (!is_same) ++changes;
       known.invocable.package_id = "approved:earlier";
-      EXPECT_FALSE(IsDefinitionUnchanged(known, state, *config, "Org1MSP"));
+      EXPECT_FALSE(IsDefinitionUnchanged(known, simulation, *config, "Org1MSP"));
     }
     before = std::move(now);
   }

@@ -26,6 +26,16 @@ TEST(GatewayEndorse, ASingleOrganisationNeedsNobodyElse) {
   EXPECT_THAT(stranger.answers.asked, IsEmpty());
 }
 
+TEST(GatewayEndorse, ALargeTransactionIsAssembledLikeASmallOne) {
+  EndorseWorld world;
+  const std::string payload = GivenAnswers::PayloadOf(std::string(200'000, 'x'));
+  world.own.answers.payload = payload;
+  world.AddEndorser(1, 0).answers.payload = payload;
+  const auto call = world.Ask("Endorse", world.EndorseRequest());
+  ASSERT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("own", "peer0.org2"));
+  EXPECT_TRUE(call->Parsed<::gateway::EndorseResponse>().prepared_transaction().payload().contains(payload));
+}
+
 TEST(GatewayEndorse, WhatTheClientSigns) {
   EndorseWorld world;
   world.AddEndorser(1, 0);

@@ -5,26 +5,27 @@
 #include "gateway/gateway.pb.h"
 #include "services/gateway/peer_choice.h"
 #include "services/gateway/peer_question.h"
-#include "wire/decode.h"
+#include "wire/in_place.h"
 
 namespace grapevine::services {
 
 using base::StatusCode;
 
 void CommitStatus::Start() {
-  ::gateway::SignedCommitStatusRequest signed_request;
-  ::gateway::CommitStatusRequest request;
-  const base::Bytes& message = call_.request();
-  if (!signed_request.ParseFromArray(message.data(), static_cast<int>(message.size())) ||
-      !request.ParseFromString(signed_request.request())) {
+  base::Bytes message = call_.request();
+  const auto signed_request = wire::ReadInPlace<::gateway::SignedCommitStatusRequest>(message);
+  base::Bytes content = signed_request ? message.Slice(signed_request->bytes[1]) : base::Bytes();
+  const auto request = wire::ReadInPlace<::gateway::CommitStatusRequest>(content);
+  if (!signed_request || !request) {
     return call_.Fail(StatusCode::kInvalidArgument, "the commit status request is malformed");
   }
-  if (request.transaction_id().empty() || request.channel_id().empty() || request.identity().empty()) {
+  transaction_ = request->bytes[1];
+  channel_name_ = request->bytes[2];
+  const base::ByteView identity = request->bytes[3];
+  if (transaction_.empty() || channel_name_.empty() || identity.empty()) {
     return call_.Fail(StatusCode::kInvalidArgument,
                       "a commit status request needs a transaction id, a channel and an identity");
   }
-  channel_name_ = request.channel_id();
-  transaction_ = request.transaction_id();
   channel_ = context_.Find(channel_name_);
   // This looks like a refusal, so that a client that may not read a channel does not learn whether it exists.
   if (channel_ == nullptr) {
@@ -32,14 +33,14 @@ void CommitStatus::Start() {
                                   {.code = StatusCode::kPermissionDenied, .message = "access denied", .details = {}});
   }
   // Another peer's gateway asks in order to learn this peer's own height, so a sibling's answer would mislead it.
-  const auto is_caller = [&](const RankedPeer& peer) { return peer.member->identity.view() == request.identity(); };
+  const auto is_caller = [&](const RankedPeer& peer) { return peer.member->identity.view() == identity; };
   const bool may_forward =
       channel_->submitter && std::ranges::none_of(ListPeers(context_, *channel_, {})->others, is_caller);
   permission_.emplace(context_.environment, context_.checks, channel_->clients, channel_->judged,
                       "gateway/CommitStatus",
-                      msp::SignedData{.data = base::Bytes(std::move(*signed_request.mutable_request())),
-                                      .identity = base::Bytes(std::move(*request.mutable_identity())),
-                                      .signature = base::Bytes(std::move(*signed_request.mutable_signature()))});
+                      msp::SignedData{.data = message.Slice(signed_request->bytes[1]),
+                                      .identity = content.Slice(identity),
+                                      .signature = message.Slice(signed_request->bytes[2])});
   permission_->Ask([this, may_forward](const base::Result<void>& granted) {
     if (!granted) return call_.Fail(StatusCode::kPermissionDenied, "access denied: " + granted.error().message);
     Wait();

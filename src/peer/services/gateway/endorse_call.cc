@@ -26,6 +26,8 @@ namespace {
 // A call to a peer that has just started waits so long for gossip to show the other organisations.
 constexpr base::Duration kMaxWaitForMembers = std::chrono::seconds(8);
 constexpr base::Duration kMembersInterval = std::chrono::milliseconds(250);
+// A worker assembles a larger transaction. Copying a smaller one costs less than handing it over.
+constexpr std::size_t kMaxAssembledOnExecutor = std::size_t{128} << 10;
 
 std::vector<Standing> StandingsOf(const std::vector<RankedPeer>& peers,
                                   const std::map<PeerAddress, Standing>& outcomes) {
@@ -161,7 +163,7 @@ void EndorseCall::FindOthersWhenCurrent() {
                      : judged.AwaitHeight(std::min(current_height_, judged.current_height()), find);
   if (!waiting) return FindOthers();
   asked_.clear();
-  search_ = std::move(*waiting);
+  pending_ = std::move(*waiting);
 }
 
 void EndorseCall::FindOthers(bool is_guess) {
@@ -170,8 +172,8 @@ void EndorseCall::FindOthers(bool is_guess) {
   config_ = channel_.judged.config();
   const auto search = std::make_shared<EndorsementSearch>(
       EndorsementSearch{.transaction = {.chaincode = request_.chaincode,
-                                        .interest = interest_,
-                                        .payload = payload_,
+                                        .interest = first_.message.Slice(first_.interest),
+                                        .payload = first_.message.Slice(first_.payload),
                                         .has_transient_data = request_.has_transient_data,
                                         .presumes_chaincodes = is_guess},
                         .peers = ListPeers(context_, channel_, request_.chaincode),
@@ -180,7 +182,7 @@ void EndorseCall::FindOthers(bool is_guess) {
                         .height = channel_.judged.height(),
                         .outcomes = Outcomes(),
                         .random = context_.environment.random.Split()});
-  search_ = channel_.state->ReadState(
+  pending_ = channel_.state->ReadState(
       [search](const follower::JudgedState& state) {
         search->Run(state);
         return true;
@@ -216,7 +218,7 @@ void EndorseCall::GoOnWithoutPlan(const std::string& reason) {
   } else if (elapsed() < kMaxWaitForMembers &&
              call_.deadline().value_or(base::SteadyTime::max()) > executor.Now() + 2 * kMembersInterval) {
     has_awaited_members_ = true;
-    search_ = executor.After(kMembersInterval, [this] { FindOthersWhenCurrent(); });
+    pending_ = executor.After(kMembersInterval, [this] { FindOthersWhenCurrent(); });
     return;
   } else {
     Guess(StatusCode::kUnavailable,
@@ -254,19 +256,19 @@ void EndorseCall::Continue() {
   for (const std::size_t endorser : next) {
     const Member& peer = *endorsers_[endorser].member;
     // An observer would report a lagging peer's result as a fault of the chaincode.
-    const bool is_compared = context_.config.observer == nullptr && (!payload_.empty() || AwaitsCurrentAnswer());
+    const bool is_compared = context_.config.observer == nullptr && (!first_.payload.empty() || AwaitsCurrentAnswer());
     Ask(endorser, is_compared && !peer.is_self && channel_.IsBehind(peer));
   }
   if (std::ranges::none_of(asked_, [this](const auto& asked) { return endorsers_[asked.first].member->is_self; })) {
     // The awaited answers and the response each have the payload too, and nothing can hold them back.
-    call_.KeepMemory(payload_.size() * (asked_.size() + 2));
+    call_.KeepMemory(first_.message.size() + first_.payload.size() * (asked_.size() + 1));
   }
 }
 
 void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
   using Lag = PeerQuestion::Lag;
   // A peer with an older state must not endorse what the chaincode has rejected in a newer one.
-  const Lag alone = was_rejected_here_ && payload_.empty() ? Lag::kRefuse : Lag::kWait;
+  const Lag alone = was_rejected_here_ && first_.payload.empty() ? Lag::kRefuse : Lag::kWait;
   auto pending = std::make_unique<EndorserQuestion>(
       context_, channel_, *endorsers_[endorser].member, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
       [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(),
@@ -284,7 +286,8 @@ void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
   Question& question = asked_.at(endorser);
   question.pending.reset();
   question.answer = std::move(answer);
-  if (!question.may_lag || code == StatusCode::kUnavailable) Record(endorser);
+  if (!question.may_lag || code == StatusCode::kUnavailable)
+    Record(endorser, question.answer->payload == first_.payload);
   CompareLaggingAnswers();
   Continue();
 }
@@ -292,23 +295,23 @@ void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
 void EndorseCall::CompareLaggingAnswers() {
   for (auto next = asked_.begin(); next != asked_.end();) {
     const auto& [endorser, question] = *next++;
-    if (!question.answer || (payload_.empty() && AwaitsCurrentAnswer())) continue;
-    const bool is_same = !payload_.empty() && question.answer->response.payload() == payload_;
-    is_same ? Record(endorser) : Ask(endorser, /*may_lag=*/false);
+    if (!question.answer || (first_.payload.empty() && AwaitsCurrentAnswer())) continue;
+    const bool is_same = !first_.payload.empty() && question.answer->payload == first_.payload;
+    is_same ? Record(endorser, is_same) : Ask(endorser, /*may_lag=*/false);
   }
 }
 
-void EndorseCall::Record(std::size_t endorser) {
-  EndorserAnswer answer = std::move(*asked_.extract(endorser).mapped().answer);
+void EndorseCall::Record(std::size_t endorser, bool is_same) {
+  const EndorserAnswer answer = std::move(*asked_.extract(endorser).mapped().answer);
   const Member& peer = *endorsers_[endorser].member;
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
   if (answer.is_final && peer.is_self) was_rejected_here_ = true;
-  if (base::Status failure = Check(peer, answer); failure.ok()) {
-    endorsements_[AddressOf(peer)] = std::move(*answer.response.mutable_endorsement());
+  if (base::Status failure = Check(peer, answer, is_same); failure.ok()) {
+    endorsements_[AddressOf(peer)] = *answer.endorsement;
     plan_->Endorsed(endorser);
   } else {
     // The own endorser has logged its failure, and Check a mismatch.
-    if (!peer.is_self && !answer.response.has_endorsement()) {
+    if (!peer.is_self && !answer.endorsement) {
       Log().Warn("{} of {} has not endorsed {}: {}", peer.endpoint, peer.organization,
                  LoggedProposal{request_.signed_proposal}, endorsement::ShortenForLog(failure.message));
     }
@@ -319,32 +322,37 @@ void EndorseCall::Record(std::size_t endorser) {
   }
 }
 
-base::Status EndorseCall::Check(const Member& peer, EndorserAnswer& answer) {
+base::Status EndorseCall::Check(const Member& peer, const EndorserAnswer& answer, bool is_same) {
   const auto fail = [](std::string reason) {
     return base::Status{.code = StatusCode::kAborted, .message = std::move(reason), .details = {}};
   };
-  if (!answer.status.ok()) return std::move(answer.status);
-  protos::ProposalResponse& response = answer.response;
-  if (!response.has_endorsement() || response.payload().empty()) return fail("it has not endorsed its answer");
-  if (payload_.empty()) {
-    payload_ = std::move(*response.mutable_payload());
-    interest_ = std::move(*response.mutable_interest());
+  if (!answer.status.ok()) return answer.status;
+  if (!answer.endorsement || answer.payload.empty()) return fail("it has not endorsed its answer");
+  if (first_.payload.empty()) {
+    first_ = answer;
     first_endorser_ = peer.endpoint;
-  } else if (payload_ != response.payload()) {
+  } else if (!is_same) {
     Log().Warn("ProposalResponsePayloads do not match between {} and {} for {}: {}", first_endorser_, peer.endpoint,
-               LoggedProposal{request_.signed_proposal}, LoggedDifference{payload_, response.payload()});
+               LoggedProposal{request_.signed_proposal}, LoggedDifference{first_.payload, answer.payload});
     return fail("ProposalResponsePayloads do not match");
   }
   return {};
 }
 
 void EndorseCall::Finish() {
-  std::vector<protos::Endorsement> endorsements;
+  asked_.clear();
+  std::vector<std::string> endorsements;
   for (const std::size_t endorser : plan_->team()) {
     endorsements.push_back(endorsements_.at(AddressOf(*endorsers_[endorser].member)));
   }
-  call_.Finish(
-      {.status = {}, .response = base::Bytes(PrepareResponse(request_.signed_proposal, payload_, endorsements))});
+  auto assemble = [proposal = request_.signed_proposal, payload = first_.message.Slice(first_.payload),
+                   endorsements = std::move(endorsements)] {
+    return base::UnaryResult{.status = {}, .response = base::Bytes(PrepareResponse(proposal, payload, endorsements))};
+  };
+  if (request_.signed_proposal.size() + first_.payload.size() <= kMaxAssembledOnExecutor)
+    return call_.Finish(assemble());
+  pending_ = context_.environment.workers.Run(base::WorkKind::kQuery, std::move(assemble),
+                                              [this](base::UnaryResult result) { call_.Finish(std::move(result)); });
 }
 
 void EndorseCall::Fail(StatusCode code, std::string message) {

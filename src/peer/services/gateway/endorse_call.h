@@ -58,11 +58,11 @@ class EndorseCall final : public GatewayTask {
   void Ask(std::size_t endorser, bool may_lag);
   bool AwaitsCurrentAnswer() const;
   void TakeAnswer(std::size_t endorser, EndorserAnswer answer);
-  // Enters the answer in the plan, and forgets the question.
-  void Record(std::size_t endorser);
+  // Enters the answer in the plan, and forgets the question. `is_same` says whether it has the first payload.
+  void Record(std::size_t endorser, bool is_same);
   void CompareLaggingAnswers();
   // Returns why the answer is no endorsement of the transaction; OK if it is one.
-  base::Status Check(const Member& peer, EndorserAnswer& answer);
+  base::Status Check(const Member& peer, const EndorserAnswer& answer, bool is_same);
   void Finish();
   void Fail(base::StatusCode code, std::string message);
 
@@ -86,15 +86,14 @@ class EndorseCall final : public GatewayTask {
   std::optional<EndorsementPlan> plan_;  // first for one endorser, then for all
   msp::ChannelConfigPtr config_;         // by whose policies they are chosen; null: by none yet
   std::map<std::size_t, Question> asked_;
-  protos::ChaincodeInterest interest_;  // the first answer's interest
-  std::string payload_;                 // the first answer's payload: all must endorse the same
+  EndorserAnswer first_;  // All must endorse the payload of the first endorsement.
   base::Endpoint first_endorser_;
-  std::map<PeerAddress, protos::Endorsement> endorsements_;
+  std::map<PeerAddress, std::string> endorsements_;  // These are copies, so that the answers can go.
   std::set<PeerAddress> failed_;
   std::set<PeerAddress> connecting_;  // These have failed only because they have not answered a dial yet.
   std::vector<PeerFailure> failures_;
   std::optional<base::Status> refusal_;  // see Guess
-  base::Handle search_;
+  base::Handle pending_;
 };
 
 }  // namespace grapevine::services

@@ -9,6 +9,7 @@
 #include "peer/transaction.pb.h"
 #include "services/discovery/endorsement_terms.h"
 #include "state/read_write_set.h"
+#include "wire/in_place.h"
 
 namespace grapevine::services {
 
@@ -23,13 +24,12 @@ constexpr char kImpossible[] = "no combination of peers can be derived which sat
 constexpr LayoutLimits kLimits{.max_layouts = 1000};
 
 // The collections into which a transaction writes, also those of whose keys the interest names the policies only.
-Result<std::vector<CollectionName>> WrittenCollections(const std::string& payload) {
-  protos::ProposalResponsePayload response;
-  protos::ChaincodeAction action;
-  if (!response.ParseFromString(payload) || !action.ParseFromString(response.extension())) {
-    return Fail(ErrorCode::kInvalid, "what was endorsed does not decode");
-  }
-  const auto results = state::ParseReadWriteSet(action.results());
+Result<std::vector<CollectionName>> WrittenCollections(base::Bytes payload) {
+  const auto response = wire::ReadInPlace<protos::ProposalResponsePayload>(payload);
+  base::Bytes extension = response ? payload.Slice(response->bytes[2]) : base::Bytes();
+  const auto action = wire::ReadInPlace<protos::ChaincodeAction>(extension);
+  if (!response || !action) return Fail(ErrorCode::kInvalid, "what was endorsed does not decode");
+  const auto results = state::ParseReadWriteSet(action->bytes[1]);
   if (!results) return std::unexpected(results.error());
   std::vector<CollectionName> written;
   for (const state::NamespaceSet& name_space : results->namespaces) {
@@ -42,7 +42,7 @@ Result<std::vector<CollectionName>> WrittenCollections(const std::string& payloa
 }
 
 protos::ChaincodeInterest InterestOf(const EndorsedTransaction& transaction) {
-  protos::ChaincodeInterest interest = transaction.interest;
+  auto interest = wire::Decode<protos::ChaincodeInterest>(transaction.interest).value_or(protos::ChaincodeInterest());
   // Validators ask for its policy even if it has touched nothing of its own.
   const auto& calls = interest.chaincodes();
   if (std::ranges::find(calls, transaction.chaincode, &protos::ChaincodeCall::name) == calls.end()) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/random.h"
 #include "base/result.h"
 #include "msp/channel_config.h"
@@ -16,11 +17,11 @@ namespace grapevine::services {
 
 // What its first endorser has found out.
 struct EndorsedTransaction {
-  std::string chaincode;               // the invoked chaincode
-  protos::ChaincodeInterest interest;  // whatever else it touched
-  std::string payload;                 // the endorsed protos.ProposalResponsePayload
-  bool has_transient_data = false;     // only members of the collections that it writes get that
-  bool presumes_chaincodes = false;    // peers count whether or not they have advertised them
+  std::string chaincode;             // the invoked chaincode
+  base::Bytes interest;              // a valid protos.ChaincodeInterest: whatever else it touched
+  base::Bytes payload;               // the endorsed protos.ProposalResponsePayload
+  bool has_transient_data = false;   // only members of the collections that it writes get that
+  bool presumes_chaincodes = false;  // peers count whether or not they have advertised them
 };
 
 // Plans among the `candidates`, which come best first, with their `standings`. An error is for the client. Any thread.

@@ -5,7 +5,8 @@
 #include <utility>
 
 #include "base/error_cause.h"
-#include "gateway/gateway.pb.h"
+#include "wire/field_writer.h"
+#include "wire/in_place.h"
 
 namespace grapevine::services {
 
@@ -19,7 +20,7 @@ constexpr int kFirstFailure = 400;
 constexpr int kInternalFailure = 500;
 
 EndorserAnswer Failure(StatusCode code, std::string reason, bool is_final = false) {
-  return {.status = {.code = code, .message = std::move(reason), .details = {}}, .is_final = is_final, .response = {}};
+  return {.status = {.code = code, .message = std::move(reason), .details = {}}, .is_final = is_final};
 }
 
 // This peer has not looked at the proposal.
@@ -39,25 +40,25 @@ EndorserAnswer Understand(const base::Result<base::UnaryResult>& answer, bool is
     return Failure(StatusCode::kFailedPrecondition, status.message, true);
   }
   EndorserAnswer understood;
-  protos::ProposalResponse& response = understood.response;
-  if (!response.ParseFromArray(answer->response.data(), static_cast<int>(answer->response.size()))) {
-    return Failure(StatusCode::kUnavailable, "its answer is malformed");
-  }
-  const int status = response.response().status();
+  understood.message = answer->response;
+  const auto fields = wire::ReadInPlace<protos::ProposalResponse>(understood.message);
+  if (!fields) return Failure(StatusCode::kUnavailable, "its answer is malformed");
+  understood.response = fields->bytes[4];
+  understood.payload = fields->bytes[5];
+  if (wire::IsPresent(fields->bytes[6])) understood.endorsement = fields->bytes[6];
+  understood.interest = fields->bytes[7];
+  const wire::FlatMessage response = wire::ReadChecked(understood.response);
+  const auto status = static_cast<std::int32_t>(response.integers[1]);
   if (status >= kFirstSuccess && status < kFirstFailure) return understood;
+  const std::string text(response.bytes[2]);
   // A response without payload did not come from a chaincode.
-  if (status == kInternalFailure && response.payload().empty()) {
-    return Failure(StatusCode::kAborted, response.response().message());
-  }
-  return Failure(StatusCode::kUnknown, fmt::format("chaincode response {}, {}", status, response.response().message()),
-                 true);
+  if (status == kInternalFailure && understood.payload.empty()) return Failure(StatusCode::kAborted, text);
+  return Failure(StatusCode::kUnknown, fmt::format("chaincode response {}, {}", status, text), true);
 }
 
 base::UnaryResult EvaluationResult(EndorserAnswer answer, PeerFailure endorser) {
   if (answer.status.ok()) {
-    ::gateway::EvaluateResponse evaluated;
-    evaluated.mutable_result()->Swap(answer.response.mutable_response());
-    return {.status = {}, .response = base::Bytes(evaluated.SerializeAsString())};
+    return {.status = {}, .response = base::Bytes(wire::FieldWriter().Element(1, answer.response).Take())};
   }
   const StatusCode code = answer.status.code;
   std::string message = "evaluate call to endorser returned error: " + answer.status.message;

@@ -1,6 +1,9 @@
 // What endorsers answer to proposals, as a gateway understands it. Internal to the library.
 #pragma once
 
+#include <optional>
+
+#include "base/bytes.h"
 #include "base/result.h"
 #include "base/status.h"
 #include "base/transport.h"
@@ -12,9 +15,15 @@ namespace grapevine::services {
 struct EndorserAnswer {
   // OK: the chaincode has succeeded. kUnimplemented: this peer does not answer for it. Else what the client is told.
   base::Status status;
-  bool is_final = false;  // a failure that other endorsers would repeat
-  protos::ProposalResponse response{};
+  bool is_final = false;       // a failure that other endorsers would repeat
   bool is_connecting = false;  // The endorser has not answered the dial yet, so it has not seen the proposal.
+
+  // A success has the serialised protos.ProposalResponse, and its fields, which lie in it.
+  base::Bytes message{};
+  base::ByteView response{};
+  base::ByteView payload{};
+  std::optional<base::ByteView> endorsement{};
+  base::ByteView interest{};
 };
 
 // `answer`: what /protos.Endorser/ProcessProposal gave, or why there is nothing. `is_own`: this peer gave it, whose

@@ -1,7 +1,7 @@
 #include "services/gateway/gateway.h"
 
 #include <cstdint>
-#include <map>
+#include <list>
 #include <utility>
 #include <vector>
 
@@ -76,7 +76,7 @@ class Gateway::Impl {
   }
 
   void RemoveChannel(const std::string& name) {
-    for (const auto& [id, call] : calls_) {
+    for (const auto& call : calls_) {
       if (call->Concerns(name)) call->Fail(StatusCode::kUnavailable, "the peer leaves the channel");
     }
     context_.channels.erase(name);
@@ -84,7 +84,7 @@ class Gateway::Impl {
 
   void Stop() {
     stopped_ = true;
-    for (const auto& [id, call] : calls_) call->Fail(StatusCode::kUnavailable, "the peer stops");
+    for (const auto& call : calls_) call->Fail(StatusCode::kUnavailable, "the peer stops");
   }
 
  private:
@@ -93,7 +93,7 @@ class Gateway::Impl {
   void Serve(const char* path, Begin begin) {
     methods_.push_back(
         server_.ServeStream(path, [this, path, begin = std::move(begin)](std::unique_ptr<base::Stream> stream) {
-          const std::uint64_t id = next_id_++;
+          const auto entry = calls_.emplace(calls_.end());
           std::string caller = delivery::ClientOf(stream->peer(), context_.config.mutual_tls);
           const auto start = [this, path, begin](GatewayCall& call) {
             if (GatewayObserver* observer = context_.config.observer)
@@ -101,10 +101,9 @@ class Gateway::Impl {
             if (stopped_) return call.Fail(StatusCode::kUnavailable, "the peer stops");
             begin(call);
           };
-          calls_.emplace(id, std::make_unique<GatewayCall>(
-                                 context_.environment.executor, std::move(stream), std::move(caller),
-                                 context_.config.finish_timeout,
-                                 GatewayCall::Owner{.begin = start, .over = [this, id] { calls_.erase(id); }}));
+          *entry = std::make_unique<GatewayCall>(
+              context_.environment.executor, std::move(stream), std::move(caller), context_.config.finish_timeout,
+              GatewayCall::Owner{.begin = start, .over = [this, entry] { calls_.erase(entry); }});
         }));
   }
 
@@ -172,8 +171,7 @@ class Gateway::Impl {
   base::Server& server_;
   bool stopped_ = false;
   RefusalPace refusals_;
-  std::uint64_t next_id_ = 0;
-  std::map<std::uint64_t, std::unique_ptr<GatewayCall>> calls_;
+  std::list<std::unique_ptr<GatewayCall>> calls_;
   std::vector<base::Handle> methods_;
 };
 

@@ -5,9 +5,8 @@
 #include <utility>
 
 #include "endorsement/proposal.h"
-#include "services/nested_fields.h"
 #include "wire/field_reader.h"
-#include "wire/flat_message.h"
+#include "wire/in_place.h"
 
 namespace grapevine::services {
 
@@ -37,6 +36,15 @@ base::Result<std::optional<base::Bytes>> ReadContent(const base::Bytes& request)
   return others.empty() ? request.Slice(*first) : base::Bytes(std::string(*first) + others);
 }
 
+bool HasTransientData(base::ByteView signed_proposal) {
+  const base::ByteView proposal = wire::ReadChecked(signed_proposal).bytes[1];
+  wire::FieldReader payload(wire::ReadChecked(proposal).bytes[2]);
+  while (payload.Next()) {
+    if (payload.field().IsBytes(2) && !payload.field().bytes.empty()) return true;
+  }
+  return payload.malformed();
+}
+
 }  // namespace
 
 base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request) {
@@ -46,8 +54,7 @@ base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request) {
   if (!*content) return Fail(ErrorCode::kInvalid, "a proposed transaction is required");
   auto proposal = endorsement::CheckForm(**content);
   if (!proposal) return std::unexpected(proposal.error());
-  // The proposal, its payload, and the map in it: all its entries.
-  const auto transient_data = Follow(**content, {{1}, {2}, {2, true}});
+  const bool has_transient_data = HasTransientData(**content);
   std::vector<std::string> organizations;
   for (wire::FieldReader reader(request); reader.Next();) {
     if (reader.field().IsBytes(kRequestOrganizations)) organizations.emplace_back(reader.field().bytes);
@@ -56,7 +63,7 @@ base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request) {
                          .channel = std::move(proposal->channel),
                          .chaincode = std::move(proposal->chaincode),
                          .organizations = std::move(organizations),
-                         .has_transient_data = !transient_data || !transient_data->empty()};
+                         .has_transient_data = has_transient_data};
 }
 
 base::Result<SubmitRequest> ReadSubmitRequest(const base::Bytes& request) {

@@ -1,0 +1,28 @@
+// Reads messages of Fabric's schemas without copying their fields, with the results and errors of DecodeInto.
+//
+// Pure functions, any thread.
+#pragma once
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "wire/decode.h"
+#include "wire/flat_message.h"
+
+namespace grapevine::wire {
+
+// Checks that `bytes` is a message of this type, and returns its fields, which are parts of `bytes`. An unusual
+// encoding, such as a nested message in several parts, is first replaced with protobuf's own.
+base::Result<FlatMessage> ReadInPlace(const google::protobuf::Message& type, base::Bytes& bytes);
+
+template <typename Message>
+base::Result<FlatMessage> ReadInPlace(base::Bytes& bytes) {
+  return ReadInPlace(Message::default_instance(), bytes);
+}
+
+// Returns the fields of a message that has been checked, such as one nested in a result of ReadInPlace.
+inline FlatMessage ReadChecked(base::ByteView message) { return ReadFlat(message).value_or(FlatMessage()); }
+
+// Tells an empty field of a FlatMessage from an absent one.
+inline bool IsPresent(base::ByteView field) { return field.data() != nullptr; }
+
+}  // namespace grapevine::wire
