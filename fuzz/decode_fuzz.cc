@@ -8,7 +8,7 @@
 #include "peer/endorser.pb.h"
 #include "services/gateway/proposal_request.h"
 #include "wire/decode.h"
-#include "wire/flat_message.h"
+#include "wire/in_place.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace grapevine;
@@ -21,6 +21,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!message && message.error().message.empty()) std::abort();
   const auto flat = wire::ReadFlat(bytes, {4, 7});
   if (flat && message && (flat->bytes[3] != message->payload() || flat->bytes[4] != message->txid())) std::abort();
+  base::Bytes copy = base::Bytes::Copy(bytes);
+  const auto in_place = wire::ReadInPlace<protos::ProposalResponse>(copy);
+  const auto answer = wire::Decode<protos::ProposalResponse>(bytes);
+  if (in_place.has_value() != answer.has_value()) std::abort();
+  if (answer && wire::ReadChecked(in_place->bytes[4]).bytes[3] != answer->response().payload()) std::abort();
   (void)services::ReadProposalRequest(base::Bytes::Copy(bytes));
   (void)services::ReadSubmitRequest(base::Bytes::Copy(bytes));
   return 0;

@@ -67,7 +67,8 @@ std::string RandomNestedMessage(base::Random& random, int depth) {
     random.Chance(1, 8) ? writer.Integer(number, random.Below(300)) : writer.Raw(head).Raw(content);
   }
   std::string message = writer.Take();
-  if (!message.empty() && random.Chance(1, 10)) message[random.Below(message.size())] = static_cast<char>(random.Below(256));
+  if (!message.empty() && random.Chance(1, 10))
+    message[random.Below(message.size())] = static_cast<char>(random.Below(256));
   return message;
 }
 

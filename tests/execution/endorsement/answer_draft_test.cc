@@ -24,7 +24,8 @@ TEST(AnswerDraft, IsSignedAndSentWithoutMovingThePayload) {
     payload.set_proposal_hash(hash.ToString());
     payload.set_extension(action.SerializeAsString());
     expected.set_payload(payload.SerializeAsString());
-    const Outcome outcome{.chaincode = "basic", .version = "1", .results = content, .event = content, .response = expected.response()};
+    const Outcome outcome{
+        .chaincode = "basic", .version = "1", .results = content, .event = content, .response = expected.response()};
     EXPECT_EQ(AnswerDraft(hash, outcome, {}, nullptr).Complete({}).view(), expected.SerializeAsString());
 
     const std::string endorser(800, 'e');

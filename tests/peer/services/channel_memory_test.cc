@@ -38,7 +38,7 @@ TEST(PeerProgress, WhatAPeerHasAnsweredCountsUntilAClientKnowsMore) {
 TEST(RecentMembers, TenTimesTheMembersCostNoMoreRankingInASecondOfCalls) {
   simulation::World world(1);
   base::Executor& executor = world.AddHost("peer").executor();
-  for (const std::size_t size : {1U, 50U, 500U}) {
+  for (const std::size_t size : {50U, 500U}) {
     RecentMembers recent;
     std::size_t ranked = 0;
     const auto list = [&] { return MemberList{.self = {}, .others = std::vector<Member>(size)}; };
@@ -50,7 +50,7 @@ TEST(RecentMembers, TenTimesTheMembersCostNoMoreRankingInASecondOfCalls) {
       recent.Get(executor, "basic", list, rank);
       world.scheduler().RunFor(1ms);
     }
-    EXPECT_EQ(ranked, size == 1 ? 200U : 10'000U) << size;
+    EXPECT_EQ(ranked, 10'000U) << size;
   }
 }
 

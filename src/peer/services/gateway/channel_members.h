@@ -1,7 +1,6 @@
 // The members of a channel, listed and ranked once for many calls. Internal to the library.
 #pragma once
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "base/handle.h"
 #include "services/members.h"
 
 namespace grapevine::services {
@@ -52,20 +52,15 @@ struct ChannelPeers {
 class RecentMembers {
  public:
   static constexpr base::Duration kAgePerMember = std::chrono::microseconds(100);
-  static constexpr base::Duration kMinAge = std::chrono::milliseconds(5);  // Even a short list has a fixed cost.
-  static constexpr std::size_t kMaxKeptNameBytes = 256;                    // Clients can name anything.
 
   // Returns the kept ranking, or else rank(list), with the kept list or that of make_list().
   template <typename MakeList, typename Rank>
   std::shared_ptr<const ChannelPeers> Get(base::Executor& executor, const std::string& chaincode,
                                           const MakeList& make_list, const Rank& rank) {
-    const base::SteadyTime now = executor.Now();
-    if (list_ == nullptr || now >= expiry_) {
-      Clear();
+    if (list_ == nullptr) {
       list_ = std::make_shared<const MemberList>(make_list());
-      expiry_ = now + std::max(kMinAge, std::ssize(list_->others) * kAgePerMember);
+      expiry_ = executor.After(std::ssize(list_->others) * kAgePerMember, [this] { Clear(); });
     }
-    if (chaincode.size() > kMaxKeptNameBytes) return std::make_shared<const ChannelPeers>(rank(list_));
     std::shared_ptr<const ChannelPeers>& peers = rankings_[chaincode];
     if (peers == nullptr) peers = std::make_shared<const ChannelPeers>(rank(list_));
     return peers;
@@ -78,7 +73,7 @@ class RecentMembers {
  private:
   std::shared_ptr<const MemberList> list_;
   std::map<std::string, std::shared_ptr<const ChannelPeers>> rankings_;  // by chaincode
-  base::SteadyTime expiry_;
+  base::Handle expiry_;
 };
 
 }  // namespace grapevine::services
