@@ -494,7 +494,8 @@ void ProposalRun::Finished(Endorsement endorsement) {
   const auto kept = std::make_shared<Endorsement>(std::move(endorsement));
   auto done = [this, kept](Result<base::Bytes> signature) {
     kept->signature = std::move(signature);
-    kept->signature&& context_.executes() ? Distribute(std::move(*kept)) : Endorse(std::move(*kept));
+    if (kept->signature && context_.executes()) return Distribute(std::move(*kept));
+    Endorse(std::move(*kept));
   };
   if (!context_.executes()) {
     pending_ = context_.parts.crypto->Sign(base::Bytes::Copy(kept->answer.bytes_to_sign()), std::move(done));
