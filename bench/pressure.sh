@@ -5,23 +5,15 @@
 # $PEER_KINDS is "fabric grapevine". A further word there is the path of another Grapevine program to compare.
 # $ROW_TIME (10s) is how long the callers of a row begin calls. $CPU_PERCENT (25) is the limit of the part `quota`, and
 # $MEMORY_MB (256) that of the part `memory`. $ONLY is a regular expression for the rows to run. KEEP=1 keeps the logs.
-# Needs what bench/workloads.sh needs, strace for the slow disk, and root for control groups. With version 2 of those,
+# Needs what bench/network.sh needs, strace for the slow disk, and root for control groups. With version 2 of those,
 # $CGROUP_PARENT is a group whose children may use the controllers cpu and memory.
 set -uo pipefail
-GRAPEVINE=$(realpath "$1") FABRIC=$(realpath "${FABRIC_BIN:?}")
+GRAPEVINE=$(realpath "$1")
 shift
 [ $# -gt 0 ] || set -- disk quota flood neighbour large memory
-INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
 WORK=$(mktemp -d)
-export FABRIC_BIN=$WORK/bin FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1
-export FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static LOGSPEC=warn
-mkdir "$FABRIC_BIN"
-ln -s "$FABRIC"/* "$FABRIC_BIN"
-ln -sf "$FABRIC/workcc" "$FABRIC_BIN/labcc"
-# shellcheck source=tests/interop/network/common.sh
-. "$INTEROP/network/common.sh"
-# shellcheck source=tests/interop/checks.sh
-. "$INTEROP/checks.sh"
+# shellcheck source=bench/network.sh
+. "$(dirname "${BASH_SOURCE[0]}")/network.sh"
 # shellcheck source=tests/interop/control_groups.sh
 . "$INTEROP/control_groups.sh"
 finish() {
@@ -31,19 +23,8 @@ finish() {
   if [ $status = 0 ] && [ -z "${KEEP:-}" ]; then rm -rf "$WORK"; else echo "logs are in $WORK/logs" >&2; fi
 }
 trap finish EXIT
-fail() { echo "$*" >&2; exit 1; }
-for program in labload workcc workload; do [ -x "$FABRIC/$program" ] || fail "$FABRIC has no $program"; done
 
-peer=peer0.org1
 reads=(-first 0 -among 19000)
-calls() { FABRIC_LOGGING_SPEC=warn "$FABRIC/workload" -peer "127.0.0.1:$(port_of $peer)" -ca "$ORG1_CA" -user "$(user_dir User1 org1)" "$@" 2>&1; }
-commits() { calls -submit -n 1 | grep -q 'VALID:1'; }
-await_commit() { until_true 180 commits > /dev/null || fail "$kind: the network commits nothing"; }
-cut_blocks() { # cut_blocks TRANSACTIONS
-  "$INTEROP/network/config-update.sh" orderer \
-    ".channel_group.groups.Orderer.values |= (.BatchSize.value.max_message_count = $1 | .BatchTimeout.value.timeout = \"100ms\")" \
-    > "$WORK/update.log" 2>&1 || fail "the configuration update has failed"
-}
 
 # Notes the successful calls a second up to the last one, the times of all calls, how many were refused for load or failed in another way,
 # and the peak memory of the gateway's peer. The client's whole report goes to standard error.
@@ -149,10 +130,7 @@ for kind in ${PEER_KINDS:-fabric grapevine}; do
     grapevine) program=$GRAPEVINE ;;
     *) program=$(realpath "$kind") ;;
   esac
-  rm "$FABRIC_BIN/peer"
-  # shellcheck disable=SC2016  # The written script expands these.
-  printf '#!/usr/bin/env bash\n[ "$1" != node ] || exec %q "$@"\nexec %q "$@"\n' "$program" "$FABRIC/peer" > "$FABRIC_BIN/peer"
-  chmod +x "$FABRIC_BIN/peer"
+  use_peers "$program"
   fresh_network || exit 1
   cut_blocks 100
   await_commit

@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# Measures what the calls of applications cost the gateway's peer: first with two Fabric peers, then with two Grapevine
-# peers, and with Fabric's orderer both times. Prints a table for each size of the world state.
+# Measures how the cost of calls grows with the ledger: first with two Fabric peers, then with two Grapevine peers.
+# Prints a table for each size of the world state. bench/compare is more exact for comparing programs.
 #   bench/workloads.sh GRAPEVINE [KEYS...]        (100000 1000000; some 15 minutes on a quiet machine)
-# $PEER_KINDS is "fabric grapevine indexed". The last are Grapevine peers that answer as with CouchDB, and measure only
-# writes and a rich query with an index. A further word there is the path of another Grapevine program to compare.
+# $PEER_KINDS is "fabric grapevine". A further word there is the path of another Grapevine program to compare.
 # ROWS=aged measures a used ledger instead: KEYS private keys, as many deleted entries of a queue, and a key with a tenth
 # as many versions. Each size purges 302 random private keys. ROWS=users calls as KEYS different users in turns.
 # ROWS=chain adds KEYS transaction ids to the block index, with long_chain_bench, which must be in $FABRIC_BIN.
@@ -13,31 +12,20 @@
 # $GRAPEVINE_PREVIOUS, and GRAPEVINE with and without compression. They commit KEYS transactions, and read old ones. Use
 # it with one size and PEER_KINDS=grapevine.
 # $ONLY is a regular expression for the rows to run, for example "private|purge".
-# Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
-# workload of bench/go, which use the same Go packages as labcc and labload.
+# Needs what bench/network.sh needs.
 set -uo pipefail
-GRAPEVINE=$(realpath "$1") FABRIC=$(realpath "${FABRIC_BIN:?}")
+GRAPEVINE=$(realpath "$1")
 shift
 [ $# -gt 0 ] || set -- 100000 1000000
-INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
 WORK=$(mktemp -d)
-export FABRIC_BIN=$WORK/bin FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1
-export FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static LOGSPEC=warn
-mkdir "$FABRIC_BIN"
-ln -s "$FABRIC"/* "$FABRIC_BIN"
-ln -sf "$FABRIC/workcc" "$FABRIC_BIN/labcc"
-# shellcheck source=tests/interop/network/common.sh
-. "$INTEROP/network/common.sh"
-# shellcheck source=tests/interop/checks.sh
-. "$INTEROP/checks.sh"
+# shellcheck source=bench/network.sh
+. "$(dirname "${BASH_SOURCE[0]}")/network.sh"
 finish() {
   local status=$?
   "$INTEROP/network/down.sh" > /dev/null
   if [ $status = 0 ]; then rm -rf "$WORK"; else echo "logs are in $WORK/logs" >&2; fi
 }
 trap finish EXIT
-fail() { echo "$*" >&2; exit 1; }
-for program in labload workcc workload; do [ -x "$FABRIC/$program" ] || fail "$FABRIC has no $program"; done
 
 [[ ${ROWS:-} == ?(aged|users|chain|blocks|together) ]] || fail "ROWS must be aged, users, chain, blocks, together or empty"
 if [ "${ROWS:-}" = together ]; then
@@ -45,10 +33,7 @@ if [ "${ROWS:-}" = together ]; then
   FABRIC_NET_IDS=6
 fi
 
-peer=peer0.org1
-calls() { FABRIC_LOGGING_SPEC=warn "$FABRIC/workload" -peer "127.0.0.1:$(port_of $peer)" -ca "$ORG1_CA" -user "$(user_dir User1 org1)" "$@"; }
-commits() { calls -submit -n 1 2>&1 | grep -q 'VALID:1'; }
-answers() { calls -f nop -n 1 2>&1 | grep -q 'answered:1'; }
+answers() { calls -f nop -n 1 | grep -q 'answered:1'; }
 loop_time() { cut -d' ' -f1 "/proc/$1/task/$1/schedstat"; } # The event loop is the first thread; in nanoseconds.
 note() { printf '%s\t%s\t%s\t%s\t%s\n' "$keys" "$1" "$kind" "$2" "${3:-}" | tee -a "$WORK/figures" >&2; } # note ROW FIGURE [LOOP]
 
@@ -68,7 +53,7 @@ row() { # row NAME FLAGS...: notes the peer's CPU for each call, and that of its
   local pid all loop report count good
   [[ $1 =~ ${ONLY:-.} ]] || return 0
   pid=$(pid_of $peer) all=$(cpu_of "$pid") loop=$(loop_time "$pid")
-  report=$(calls "${@:2}" 2>&1) || fail "$1: $report"
+  report=$(calls "${@:2}") || fail "$1: $report"
   await_quiet "$pid"
   all=$(($(cpu_of "$pid") - all)) loop=$(($(loop_time "$pid") - loop)) count=${report%% *}
   # Some updates of random keys conflict with each other.
@@ -79,36 +64,17 @@ row() { # row NAME FLAGS...: notes the peer's CPU for each call, and that of its
   note "$1" "$all" "$loop"
 }
 
-use_peers() { # use_peers KIND: the network's `peer node start` runs that program
-  local program=$1
-  rm "$FABRIC_BIN/peer"
-  [ "$1" != fabric ] || { ln -s "$FABRIC/peer" "$FABRIC_BIN/peer"; return; }
-  [[ $1 != @(grapevine|indexed|compressed) ]] || program=$GRAPEVINE
-  # shellcheck disable=SC2016  # The written script expands these.
-  printf '#!/usr/bin/env bash\n[ "$1" != node ] || exec %q "$@"\nexec %q "$@"\n' "$(realpath "$program")" "$FABRIC/peer" > "$FABRIC_BIN/peer"
-  chmod +x "$FABRIC_BIN/peer"
-}
-
 measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all rows
   row "submit, 1,000 new keys" -submit -orgs Org1MSP -f create -first "$1" -each 1000 -n $(((keys - $1) / 1000)) -c 10 -limit 20m
-  if [ "$kind" = indexed ]; then
-    row "evaluate, a rich query for 20 keys" -f owner -among "$keys" -n 4000
-    # The first reads after bulk writes also pay for the compactions that those have left undone.
-    row "evaluate, the rich query again" -f owner -among "$keys" -n 4000
-    return
-  fi
   row "evaluate, nothing" -f nop -n 10000
   row "evaluate, one read" -f read -among "$keys" -n 10000
   row "evaluate, 20 reads" -f read -each 20 -among $((keys - 20)) -n 2000
-  row "evaluate, a range of 1,000 keys" -f range -each 1000 -among "$keys" -n 300 -c 10
   row "evaluate, a page of 20 keys" -f page -each 20 -among "$keys" -n 4000
   row "evaluate, a key's history" -f history -among "$keys" -n 1000
   row "submit, one new key" -submit -f create -first "$next" -n 8000 -c 400 -ids "$WORK/ids"
   row "commit status of an earlier transaction" -ids "$WORK/ids" -n 4000
   row "submit, an update of two keys" -submit -f update -each 2 -among $((keys - 2)) -n 6000 -c 400
-  row "submit, 64 kB" -submit -f create -size 64000 -first $((next + 8000)) -n 500 -c 50
-  row "submit, private data" -submit -f private -first $((next + 8500)) -n 3000 -c 400
-  next=$((next + 11500))
+  next=$((next + 8000))
 }
 
 measure_process() {
@@ -127,7 +93,7 @@ measure_process() {
   note "first answer after a start, ms" $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
   await_quiet "$(pid_of $peer)"
   note "CPU of that start, ms" $(($(cpu_of "$(pid_of $peer)") * 1000 / $(getconf CLK_TCK)))
-  until_true 120 commits > /dev/null || fail "the network commits nothing after the restart"
+  await_commit
 }
 
 written_by() { awk '$1 == "write_bytes:" {print $2}' "/proc/$1/io"; }
@@ -175,7 +141,7 @@ measure_chain() { # measure_chain IDS_BEFORE
   stop_one $peer
   "$FABRIC/long_chain_bench" "$DATA/$peer/ledgersData/chains/index" mychannel $((keys - $1)) || fail "no ids were added"
   start_peer $peer
-  until_true 120 commits > /dev/null || fail "the network commits nothing after the restart"
+  await_commit
   await_quiet "$(pid_of $peer)"
   row "evaluate, while the tables are opened" -n 3000
   row "evaluate, nothing" -n 10000
@@ -278,22 +244,21 @@ measure_together() {
   done
 }
 
-mkdir -p "$WORK/META-INF/statedb/couchdb/indexes"
-echo '{"index":{"fields":["owner"]},"ddoc":"owner","name":"owner","type":"json"}' > "$WORK/META-INF/statedb/couchdb/indexes/owner.json"
-for kind in ${PEER_KINDS:-fabric grapevine indexed}; do
-  use_peers "$kind"
-  unset CORE_LEDGER_STATE_STATEDATABASE CC_META_INF CORE_GRAPEVINE_BLOCKS_COMPRESS
+for kind in ${PEER_KINDS:-fabric grapevine}; do
+  case $kind in
+    fabric) use_peers "$FABRIC/peer" ;;
+    grapevine | compressed) use_peers "$GRAPEVINE" ;;
+    *) use_peers "$kind" ;;
+  esac
+  unset CORE_GRAPEVINE_BLOCKS_COMPRESS
   [ "$kind" != compressed ] || export CORE_GRAPEVINE_BLOCKS_COMPRESS=true
-  [ "$kind" != indexed ] || export CORE_LEDGER_STATE_STATEDATABASE=CouchDB CC_META_INF=$WORK/META-INF
   fresh_network || exit 1
-  "$INTEROP/network/config-update.sh" orderer \
-    '.channel_group.groups.Orderer.values |= (.BatchSize.value.max_message_count = 100 | .BatchTimeout.value.timeout = "100ms")' > "$WORK/update.log" 2>&1 ||
-    fail "the configuration update has failed"
+  cut_blocks 100
   if [ "${ROWS:-}" = aged ]; then
     "$INTEROP/network/config-update.sh" org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {V2_5: {}}' > "$WORK/update.log" 2>&1 ||
       fail "purges cannot be enabled"
   fi
-  until_true 120 commits > /dev/null || fail "the network commits nothing"
+  await_commit
   filled=0 next=1000000000
   for keys in "$@"; do
     "measure${ROWS:+_$ROWS}" "$filled"

@@ -1,4 +1,4 @@
-// A chaincode service with the operations of ordinary applications, for workloads.sh. It takes the place of labcc.
+// A chaincode service with the operations of ordinary applications, for the benchmarks. It takes the place of labcc.
 // usage: workcc PACKAGE_ID LISTEN_ADDRESS
 package main
 
@@ -58,6 +58,15 @@ func count(it shim.StateQueryIteratorInterface, err error, most int) (string, er
 	return strconv.Itoa(n), nil
 }
 
+// expect fails unless the query finds exactly so many keys.
+func expect(it shim.StateQueryIteratorInterface, err error, keys string) (string, error) {
+	found, err := count(it, err, 1<<30)
+	if err == nil && found != keys {
+		err = fmt.Errorf("%s keys, not %s", found, keys)
+	}
+	return found, err
+}
+
 func run(s shim.ChaincodeStubInterface, function string, a []string) (string, error) {
 	switch function {
 	case "nop":
@@ -95,7 +104,7 @@ func run(s shim.ChaincodeStubInterface, function string, a []string) (string, er
 		return count(it, err, 1<<30)
 	case "owner": // FIRST: a rich query that finds 20 assets
 		it, err := s.GetQueryResult(fmt.Sprintf(`{"selector":{"owner":"o%d"}}`, number(a[0])/20))
-		return count(it, err, 1<<30)
+		return expect(it, err, "20")
 	case "history": // FIRST
 		it, err := s.GetHistoryForKey(key(number(a[0])))
 		if err != nil {
@@ -121,11 +130,10 @@ func run(s shim.ChaincodeStubInterface, function string, a []string) (string, er
 		return "", err
 	case "privaterange": // FIRST COUNT
 		it, err := s.GetPrivateDataByRange("colpush", entry(number(a[0])), entry(number(a[0])+number(a[1])))
-		found, err := count(it, err, 1<<30)
-		if err == nil && found != a[1] {
-			err = fmt.Errorf("%s entries, not %s", found, a[1])
-		}
-		return found, err
+		return expect(it, err, a[1])
+	case "entries": // FIRST COUNT
+		it, err := s.GetStateByRange(entry(number(a[0])), entry(number(a[0])+number(a[1])))
+		return expect(it, err, a[1])
 	case "purge": // FIRST COUNT
 		return forEach(a, func(i int) error { return s.PurgePrivateData("colpush", entry(i)) })
 	case "enqueue": // FIRST COUNT BYTES

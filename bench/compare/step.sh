@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# Runs one function of this file or of ../network.sh on the network in $WORK, for network.py.
+set -uo pipefail
+# shellcheck source=bench/network.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../network.sh"
+# shellcheck source=tests/interop/cases/couchdb.sh
+. "$INTEROP/cases/couchdb.sh"
+
+up() { # up PROGRAM FOLLOWERS [VARIABLE=VALUE...]: the variables are for the measured peer
+  local i indexes=$WORK/META-INF/statedb/couchdb/indexes
+  use_peers "$1"
+  set_up $peer "${@:3}"
+  FABRIC_NET_IDS=$(($2 + 1))
+  for ((i = 1; i <= $2; ++i)); do
+    FABRIC_NET_PEERS+=" peer$i.org1"
+    set_up "peer$i.org1" CORE_PEER_GOSSIP_ORGLEADER=false CORE_PEER_GOSSIP_STATE_ENABLED=false
+  done
+  mkdir -p "$indexes"
+  echo '{"index":{"fields":["owner"]},"ddoc":"owner","name":"owner","type":"json"}' > "$indexes/owner.json"
+  CC_META_INF=$WORK/META-INF "$INTEROP/network/up.sh" --fresh && await_commit
+}
+
+# A new network stops and forgets all recorded processes, so CouchDB is recorded in a folder of its own.
+up_with_couchdb() {
+  local prefix=CORE_LEDGER_STATE_COUCHDBCONFIG
+  PIDS=$WORK/database LOGS=$WORK/database start_couchdb $peer &&
+    up "$@" "${prefix}_COUCHDBADDRESS=$(couch_address $peer)" ${prefix}_USERNAME=admin ${prefix}_PASSWORD=test
+}
+
+down() {
+  "$INTEROP/network/down.sh"
+  PIDS=$WORK/database stop_one couchdb.$peer
+  rm -rf "$DATA" "$WORK/couchdb.$peer"
+}
+
+"$@"
