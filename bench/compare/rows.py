@@ -19,7 +19,7 @@ class Row:
     needs_queries: bool = False
 
     def calls_at(self, size):
-        return whole_blocks(self.calls * size, self.block or 1)
+        return whole_blocks(max(self.calls * size, self.connections), self.block or 1)
 
 
 def whole_blocks(calls, block):
