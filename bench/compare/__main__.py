@@ -48,7 +48,7 @@ def parse():
     add("--previous", default="", metavar="PROGRAM", help="the program of the kind previous")
     add("--io-threads", type=int, default=8, metavar="N", help="those of the kind threads (8)")
     add("--rows", nargs="+", choices=names, default=names, metavar="ROW", help=", ".join(names) + " (all)")
-    add("--rounds", type=int, default=12, help="at least 2 (12)")
+    add("--rounds", type=int, default=10, help="at least 2 (10)")
     add("--size", type=float, default=1, help="multiplies the calls of a round (1)")
     add("--keys", type=int, default=10000, help=f"in the world state, a multiple of {KEYS_OF_A_BLOCK} (10000)")
     add("--ports", type=int, default=11000, help=f"each kind takes {PORTS_OF_A_NETWORK} ports from here on (11000)")

@@ -124,6 +124,7 @@ class Network:
         return [int(sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.M)))) for name in names]
 
     def counts(self):
+        self.step("await_leaders")  # A submit waits for only one of them to get its block.
         own = ("endorser_successful_proposals", "ledger_blockchain_height", "deliver_blocks_sent")
         return self.metrics(PEER_METRICS, *own) + self.metrics(ORDERER_METRICS, "deliver_blocks_sent")
 

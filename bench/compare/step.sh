@@ -9,7 +9,9 @@ set -uo pipefail
 up() { # up PROGRAM FOLLOWERS [VARIABLE=VALUE...]: the variables are for the measured peer
   local i indexes=$WORK/META-INF/statedb/couchdb/indexes
   use_peers "$1"
-  set_up $peer "${@:3}"
+  # Without state transfer, a peer that lags for a moment makes no work for another.
+  set_up $peer CORE_PEER_GOSSIP_STATE_ENABLED=false "${@:3}"
+  set_up peer0.org2 CORE_PEER_GOSSIP_STATE_ENABLED=false
   FABRIC_NET_IDS=$(($2 + 1))
   for ((i = 1; i <= $2; ++i)); do
     FABRIC_NET_PEERS+=" peer$i.org1"
@@ -26,6 +28,9 @@ up_with_couchdb() {
   PIDS=$WORK/database LOGS=$WORK/database start_couchdb $peer &&
     up "$@" "${prefix}_COUCHDBADDRESS=$(couch_address $peer)" ${prefix}_USERNAME=admin ${prefix}_PASSWORD=test
 }
+
+leaders_are_level() { [ "$(metric "$(ops $peer)" ledger_blockchain_height)" = "$(metric "$(ops peer0.org2)" ledger_blockchain_height)" ]; }
+await_leaders() { poll 120 leaders_are_level; }
 
 down() {
   "$INTEROP/network/down.sh"
