@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# clang-format and clang-tidy for C++, ShellCheck, ESLint, tsc, flake8, gofmt and go vet. `scripts/api.sh --self-test` lints its own Python.
+# clang-format and clang-tidy for C++, ShellCheck, ESLint, tsc, flake8, mypy, gofmt and go vet. `scripts/api.sh --self-test` lints its own Python.
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
 #   scripts/lint.sh --changed    what differs from the commit in $BASE, else from the merge base with main; on main itself, from the last release
@@ -56,7 +56,8 @@ fi
 # check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.
 check() { sed -nE "\,$1,p" | xargs -r -d '\n' "${@:2}"; }
 printf '%s\n' "${scripts[@]}" | check '\.sh$|^\.ci/run$' shellcheck --external-sources
-printf '%s\n' "${scripts[@]}" | check '^(scripts|tests/interop)/.*\.py$' /usr/bin/python3 -m flake8 --max-line-length 120
+printf '%s\n' "${scripts[@]}" | check '^(bench|scripts|tests/interop)/.*\.py$' /usr/bin/python3 -m flake8 --max-line-length 120
+printf '%s\n' "${scripts[@]}" | check '^bench/.*\.py$' /usr/bin/python3 -m mypy --strict --cache-dir /dev/null
 npm_ci() { npm ci --prefix "$1" --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null; }
 npm_ci scripts/eslint
 printf '%s\n' "${scripts[@]}" | check '\.[cm]?[jt]s$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs

@@ -8,23 +8,27 @@ import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Callable, TextIO, TypeVar
 
+from meter import Figures
 from network import COUCHDB_MODE, IO_THREADS, Kind, Network
 from report import report
-from rows import ROWS
+from rows import ROWS, Row
 
+T = TypeVar("T")
 PORTS_OF_A_NETWORK = 2000
 KEYS_OF_A_BLOCK = 5000
 
 
-def find_kind(word, options):
+def find_kind(word: str, options: argparse.Namespace) -> Kind:
     fabric = os.environ["FABRIC_BIN"] + "/peer"
-    known = {"fabric": (fabric, (), True), "fabric-couchdb": (fabric, (COUCHDB_MODE,), True),
-             "previous": (options.previous,), "this": (options.grapevine,),
-             "this-couchdb": (options.grapevine, (COUCHDB_MODE,)),
-             "threads": (options.grapevine, (f"{IO_THREADS}{options.io_threads}",))}
+    known = {kind.name: kind for kind in [
+        Kind("fabric", fabric, (), True), Kind("fabric-couchdb", fabric, (COUCHDB_MODE,), True),
+        Kind("previous", options.previous), Kind("this", options.grapevine),
+        Kind("this-couchdb", options.grapevine, (COUCHDB_MODE,)),
+        Kind("threads", options.grapevine, (f"{IO_THREADS}{options.io_threads}",))]}
     if word in known:
-        kind = Kind(word, *known[word])
+        kind = known[word]
     elif match := re.fullmatch(r"([\w.-]+)=(.+)", word):
         program, *settings = match[2].split(",")
         kind = Kind(match[1], program, tuple(settings))
@@ -37,7 +41,7 @@ def find_kind(word, options):
     return kind
 
 
-def parse():
+def parse() -> argparse.Namespace:
     names = [row.name for row in ROWS]
     parser = argparse.ArgumentParser(prog="python3 bench/compare", description=__doc__)
     add = parser.add_argument
@@ -70,13 +74,13 @@ def parse():
     return options
 
 
-def at_once(networks, method, *arguments):
+def at_once(networks: list[Network], method: Callable[..., T], *arguments: object) -> list[T]:
     with ThreadPoolExecutor(len(networks)) as pool:
         futures = [pool.submit(method, network, *arguments) for network in networks]
     return [future.result() for future in futures]
 
 
-def measure(row, networks, options):
+def measure(row: Row, networks: list[Network], options: argparse.Namespace) -> list[Figures]:
     """Returns the raw figures. The rounds leave no gap, so work that a peer postpones counts in the next one."""
     figures = []
     at_once(networks, Network.begin, row)
@@ -92,7 +96,7 @@ def measure(row, networks, options):
     return figures
 
 
-def run_rows(followers, options, file):
+def run_rows(followers: int, options: argparse.Namespace, file: TextIO) -> None:
     """Runs the rows with so many followers in new networks, and writes the figures of each one that succeeds."""
     networks = [Network(kind, options.out / f"{kind.name}.{followers}", options.ports + PORTS_OF_A_NETWORK * i,
                         options.size) for i, kind in enumerate(options.kinds)]
@@ -110,7 +114,7 @@ def run_rows(followers, options, file):
         at_once(networks, Network.down)
 
 
-def main():
+def main() -> None:
     options = parse()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     options.out = (options.out or Path(tempfile.mkdtemp())).resolve()

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from meter import Meter
-from rows import FIRST_ENTRY, RANGE_KEYS, READ_KEYS, ROWS, whole_blocks
+from rows import FIRST_ENTRY, RANGE_KEYS, READ_KEYS, ROWS, Row, whole_blocks
 
 STEP = Path(__file__).with_name("step.sh")
 COUCHDB_MODE = "CORE_LEDGER_STATE_STATEDATABASE=CouchDB"
@@ -25,38 +25,40 @@ KEYS_OF_A_ROW = 50_000_000
 class Kind:
     name: str
     program: str
-    settings: tuple = ()
+    settings: tuple[str, ...] = ()
     is_fabric: bool = False
 
     @property
-    def has_queries(self):
+    def has_queries(self) -> bool:
         return COUCHDB_MODE in self.settings
 
     @property
-    def io_threads(self):
+    def io_threads(self) -> int:
         return sum(int(each.removeprefix(IO_THREADS)) for each in self.settings if each.startswith(IO_THREADS))
 
 
 class Network:
-    def __init__(self, kind, folder, ports, size):
+    def __init__(self, kind: Kind, folder: Path, ports: int, size: float) -> None:
         self.kind, self.folder, self.ports, self.size = kind, folder, ports, size
         self.environment = os.environ | {"WORK": str(folder), "PORTS": str(ports)}
-        self.meter = self.client = self.block = self.counts_before = None
+        self.client: subprocess.Popen[str] | None = None
+        self.block = 0
+        self.counts_before: list[int] = []
 
-    def require(self, condition, problem):
+    def require(self, condition: object, problem: str) -> None:
         if not condition:
             raise RuntimeError(f"{self.kind.name}: {problem.strip()}")
 
-    def step(self, *arguments):
+    def step(self, *arguments: object) -> str:
         result = subprocess.run([STEP, *map(str, arguments)], env=self.environment, text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.require(result.returncode == 0, f"{arguments[0]} has failed: {result.stdout}")
         return result.stdout
 
-    def pid(self, file):
+    def pid(self, file: str) -> int:
         return int((self.folder / file).read_text().split()[0])
 
-    def up(self, followers):
+    def up(self, followers: int) -> None:
         kind = self.kind
         has_couchdb = kind.is_fabric and kind.has_queries
         self.step("up_with_couchdb" if has_couchdb else "up", kind.program, followers, *kind.settings)
@@ -65,17 +67,17 @@ class Network:
         threads = [each["role"] for each in self.meter.lap()["threads"].values()].count("io")
         self.require(threads == kind.io_threads, f"the peer has {threads} I/O threads, not {kind.io_threads}")
 
-    def down(self):
+    def down(self) -> None:
         self.step("down")
         self.end_client()
 
-    def require_success(self, report, calls):
+    def require_success(self, report: str, calls: int) -> None:
         self.require(re.search(rf"map\[(VALID|answered):{calls}\]", report), f"not all calls have succeeded: {report}")
 
-    def call(self, calls, flags):
+    def call(self, calls: int, flags: str) -> None:
         self.require_success(self.step("calls", "-n", calls, "-c", 200, "-limit", "3h", *flags.split()), calls)
 
-    def cut_blocks(self, block):
+    def cut_blocks(self, block: int) -> None:
         if block == self.block:
             return
         self.step("cut_blocks", block, BLOCK_TIMEOUT)
@@ -83,16 +85,16 @@ class Network:
         if block > 1:  # Signatures hardly count in the rows with one large transaction in a block.
             self.call(whole_blocks(WARM_UP_SUBMITS * min(1, 4 * self.size), block), "-submit")
 
-    def fill(self, keys):
+    def fill(self, keys: int) -> None:
         self.cut_blocks(FILL_BLOCK)
         self.call(keys // 50, "-submit -f create -each 50")
         self.call(FILL_BLOCK, f"-submit -f enqueue -first {FIRST_ENTRY} -each {2 * RANGE_KEYS // FILL_BLOCK}")
         self.call(READ_KEYS // 50, "-f read -each 50")  # This fills Fabric's cache of CouchDB.
 
-    def address(self, offset):
+    def address(self, offset: int) -> str:
         return f"127.0.0.1:{self.ports + offset}"
 
-    def begin(self, row):
+    def begin(self, row: Row) -> None:
         """Starts the row's client, whose connections last for all rounds, and runs a round that does not count."""
         flags = f"-rounds -n {row.calls_at(self.size)} -connections {row.connections} {row.flags}"
         if row.block:
@@ -107,8 +109,9 @@ class Network:
         self.round(row)
         self.counts_before = self.counts()
 
-    def round(self, row):
+    def round(self, row: Row) -> float:
         """Returns how many seconds the calls have taken."""
+        assert self.client and self.client.stdout
         began = time.monotonic()
         print(file=self.client.stdin, flush=True)
         self.require_success(self.client.stdout.readline(), row.calls_at(self.size))
@@ -116,19 +119,19 @@ class Network:
         self.meter.await_quiet()
         return seconds
 
-    def metrics(self, offset, *names):
+    def metrics(self, offset: int, *names: str) -> list[int]:
         connection = http.client.HTTPConnection(self.address(offset), timeout=60)
         connection.request("GET", "/metrics")
         text = connection.getresponse().read().decode()
         connection.close()
         return [int(sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.M)))) for name in names]
 
-    def counts(self):
+    def counts(self) -> list[int]:
         self.step("await_leaders")  # A submit waits for only one of them to get its block.
         own = ("endorser_successful_proposals", "ledger_blockchain_height", "deliver_blocks_sent")
         return self.metrics(PEER_METRICS, *own) + self.metrics(ORDERER_METRICS, "deliver_blocks_sent")
 
-    def check(self, row, rounds):
+    def check(self, row: Row, rounds: int) -> None:
         calls = rounds * row.calls_at(self.size)
         blocks = calls // row.block if row.block else 0
         expected = {"proposals at the peer": 0 if row.listeners or row.followers else calls, "blocks": blocks,
@@ -142,7 +145,7 @@ class Network:
         self.require(not row.needs_queries or not re.search("no index serves|no matching index", log, re.I),
                      "the query has used no index")
 
-    def end_client(self):
+    def end_client(self) -> None:
         if self.client:
             self.client.communicate()
             self.client = None

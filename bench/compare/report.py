@@ -2,19 +2,22 @@
 import json
 import statistics
 import sys
+from pathlib import Path
+
+from meter import Figures
 
 SERIAL = {"loop": ["loop"], "busiest I/O thread": ["io"], "busiest other serial thread": ["other"],
           "busiest of these": ["loop", "io", "other"]}
 
 
-def busiest(rounds, roles):
+def busiest(rounds: list[Figures], roles: list[str]) -> list[int]:
     """Returns the times of the thread that is the busiest in all rounds together."""
     threads = {key: thread["role"] for each in rounds for key, thread in each["threads"].items()}
     return max(([each["threads"].get(key, {"ns": 0})["ns"] for each in rounds]
                 for key, role in threads.items() if role in roles), key=sum, default=[])
 
 
-def columns(rounds):
+def columns(rounds: list[Figures]) -> dict[str, list[float]]:
     """Returns each column's microseconds for a call, round by round."""
     times = {"CPU": [each["peer_ns"] + each["couchdb_ns"] for each in rounds],
              "CouchDB's part": [each["couchdb_ns"] for each in rounds]}
@@ -22,7 +25,7 @@ def columns(rounds):
     return {title: [ns / 1000 / rounds[0]["calls"] for ns in series] for title, series in times.items()}
 
 
-def cell(own, reference):
+def cell(own: list[float], reference: list[float]) -> str:
     """Formats a mean, its ratio to the reference's mean, and two standard errors of that ratio in paired rounds."""
     if not any(own):
         return ""
@@ -34,8 +37,8 @@ def cell(own, reference):
     return f"{mean} ({ratio:.2f} ± {2 * deviation / len(own) ** 0.5 / statistics.mean(reference):.2f})"
 
 
-def report(path, reference=None):
-    rows = {}
+def report(path: str | Path, reference: str = "") -> None:
+    rows: dict[str, dict[str, list[Figures]]] = {}
     with open(path) as file:
         for each in map(json.loads, file):
             rows.setdefault(each["title"], {}).setdefault(each["kind"], []).append(each)
@@ -54,8 +57,8 @@ def report(path, reference=None):
         return
     titles = [title for title in lines[0] if any(line[title] for line in lines)]
     print("Microseconds for each call. In brackets: the ratio to the row's first kind, ± two standard errors.\n")
-    for cells in [titles, ["---"] * len(titles), *([line[title] for title in titles] for line in lines)]:
-        print("|", " | ".join(cells), "|")
+    for texts in [titles, ["---"] * len(titles), *([line[title] for title in titles] for line in lines)]:
+        print("|", " | ".join(texts), "|")
 
 
 if __name__ == "__main__":

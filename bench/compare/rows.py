@@ -18,11 +18,11 @@ class Row:
     followers: int = 0
     needs_queries: bool = False
 
-    def calls_at(self, size):
+    def calls_at(self, size: float) -> int:
         return whole_blocks(max(self.calls * size, self.connections), self.block or 1)
 
 
-def whole_blocks(calls, block):
+def whole_blocks(calls: float, block: int) -> int:
     return max(1, round(calls / block)) * block
 
 
