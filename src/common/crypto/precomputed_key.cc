@@ -94,7 +94,7 @@ class P256Multiples final : public PrecomputedKey {
     Scalar of_key;
     of_generator.SetToProduct(Scalar(digest.view()), inverse, order_);
     of_key.SetToProduct(r, inverse, order_);
-    const NumberContext numbers(Required(BN_CTX_new()));
+    thread_local NumberContext numbers(Required(BN_CTX_new()));  // It keeps the memory of temporary numbers.
     const Number x(Required(BN_new()));
     const Point sum(Required(EC_POINT_new(curve_.get())));
     const Point part(Required(EC_POINT_new(of_key_.get())));

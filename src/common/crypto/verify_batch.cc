@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "crypto/der.h"
+#include "crypto/own_endorsements.h"
 #include "crypto/p256_ecdsa.h"
 #include "crypto/precomputed_key.h"
 
@@ -30,20 +31,26 @@ class TwoPartHasher {
  public:
   Digest DigestOf(const SignatureCheck& check) {
     const auto [first, second] = check.message;
-    if (!last_ || last_->hash != check.hash || last_->message[0] != first) {
-      begun_ = Hasher(check.hash);
-      begun_.Update(first);
-      last_ = check;
+    if (!begun_ || hash_ != check.hash || !IsLast(first)) {
+      hash_ = check.hash;
+      last_ = first;
+      begun_ = TakeOwnResponse(hash_, first);
+      if (!begun_) begun_.emplace(hash_).Update(first);
     }
-    whole_.CopyFrom(begun_);
-    whole_.Update(second);
-    return whole_.Finish();
+    Hasher whole;
+    whole.CopyFrom(*begun_);
+    whole.Update(second);
+    return whole.Finish();
   }
 
  private:
-  std::optional<SignatureCheck> last_;
-  Hasher begun_;
-  Hasher whole_;
+  bool IsLast(base::ByteView first) const {
+    return (first.data() == last_.data() && first.size() == last_.size()) || first == last_;
+  }
+
+  HashAlgorithm hash_ = HashAlgorithm::kSha256;
+  base::ByteView last_;
+  std::optional<Hasher> begun_;
 };
 
 void VerifyAlone(DigestCheck& check) {
@@ -65,7 +72,12 @@ void VerifyBatch(std::span<SignatureCheck> checks) {
   hashed.reserve(checks.size());
   for (SignatureCheck& check : checks) {
     if (IsEcdsa(check.key->algorithm())) {
-      hashed.push_back({check.key, check.signature, hasher.DigestOf(check)});
+      // Only endorsements have a second part.
+      const bool has_parts = !check.message[1].empty();
+      const DigestCheck one{check.key, check.signature,
+                            has_parts ? hasher.DigestOf(check) : Hash(check.hash, {check.message[0]})};
+      check.valid = has_parts && IsOwnSignature(one);
+      if (!check.valid) hashed.push_back(one);
     } else {  // Ed25519 signs the message itself
       const std::string message = std::string(check.message[0]).append(check.message[1]);
       check.valid = check.key->Verify(check.signature, message).has_value();
@@ -74,7 +86,7 @@ void VerifyBatch(std::span<SignatureCheck> checks) {
   VerifyBatch(hashed);
   auto verdict = hashed.begin();
   for (SignatureCheck& check : checks) {
-    if (IsEcdsa(check.key->algorithm())) check.valid = (verdict++)->valid;
+    if (IsEcdsa(check.key->algorithm()) && !check.valid) check.valid = (verdict++)->valid;
   }
 }
 

@@ -1,7 +1,8 @@
 // Verifies many signatures at once, with the verdicts that PublicKey::Verify gives each (trailing bytes are tolerated).
 //
 // Processors with AVX-512 IFMA verify eight P-256 signatures side by side, in lanes. Other keys, and all keys on other
-// processors, are verified one by one. The functions are pure; any thread may call them.
+// processors, are verified one by one. Endorsements that a peer of this process has just signed are recognised instead.
+// Any thread may call the functions.
 #pragma once
 
 #include <array>
@@ -18,7 +19,7 @@ namespace grapevine::crypto {
 struct SignatureCheck {
   const PublicKey* key = nullptr;
   base::ByteView signature{};
-  // The message is the concatenation of both parts. Neighbours with the same first part hash it only once.
+  // The message is the concatenation of both parts. Neighbours with two parts hash an equal first one only once.
   std::array<base::ByteView, 2> message{};
   HashAlgorithm hash = HashAlgorithm::kSha256;
   bool valid = false;  // receives the verdict

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "database/storage_memory.h"
 #include "launching/service_package.h"
+#include "msp/endorsing_signer.h"
 #include "msp/pem.h"
 #include "node/peer_assembly.h"
 #include "node/settings/config_channel.h"
@@ -370,7 +371,7 @@ node::NodeSetup Peer::MakeNodeSetup() {
         node::ServiceSetup{.identity = {.msp = local_->msp,
                                         .identity = local_->serialized_identity,
                                         .crypto = *crypto_,
-                                        .sign = msp::SignerOf(*local_),
+                                        .sign = msp::EndorsingSignerOf(*local_),
                                         .signing_workers = token_work_ ? &token_work_->endorsements() : nullptr},
                            .chaincodes = {.launcher = chaincode_host_->launcher(),
                                           .packages = chaincode_host_->packages(),

@@ -7,10 +7,12 @@
 #include <openssl/pem.h>
 
 #include <deque>
+#include <memory>
 #include <vector>
 
 #include "crypto/der.h"
 #include "crypto/hash.h"
+#include "crypto/own_endorsements.h"
 #include "crypto/verify_batch.h"
 
 namespace grapevine::crypto {
@@ -226,6 +228,102 @@ TEST(KeysTest, FailuresLeaveNoErrorInOpenSslsQueue) {
   EXPECT_FALSE(PublicKey::FromSpkiDer("garbage"));
   EXPECT_FALSE(PrivateKey::FromPem("-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"));
   EXPECT_EQ(ERR_peek_error(), 0UL);
+}
+
+constexpr HashAlgorithm kSha2 = HashAlgorithm::kSha256;
+
+std::string EndorseAsMe(const PrivateKey& key, const std::string& response) {
+  return EndorsingKey(key, kSha2, 2).Sign(response + "me").value();
+}
+
+bool AcceptsEndorsement(const PrivateKey& key, base::ByteView signature, base::ByteView response,
+                        HashAlgorithm hash = kSha2) {
+  SignatureCheck check{&key.public_key(), signature, {response, "me"}, hash};
+  VerifyBatch({&check, 1});
+  return check.valid;
+}
+
+TEST(OwnEndorsementsTest, ASignatureCountsOnlyForItsKeyAndMessage) {
+  const PrivateKey key = NewEcdsaKey("P-256");
+  const PrivateKey other = NewEcdsaKey("P-256");
+  const std::string own = EndorseAsMe(key, "yes");
+  const std::string high = WithHighS(own);
+  const std::string foreign = other.Sign("yesme").value();
+  EXPECT_TRUE(key.public_key().Verify(own, "yesme"));
+  Digest digest = Sha256("yesme");
+  EXPECT_TRUE(IsOwnSignature({&key.public_key(), own, digest}));
+  EXPECT_FALSE(IsOwnSignature({&other.public_key(), foreign, digest}));
+  ++digest.data()[Digest::kSize - 1];  // This digest selects the same place.
+  EXPECT_FALSE(IsOwnSignature({&key.public_key(), own, digest}));
+
+  std::vector<SignatureCheck> checks = {
+      {&key.public_key(), own, {"yes", "me"}},       {&other.public_key(), own, {"yes", "me"}},
+      {&other.public_key(), foreign, {"yes", "me"}}, {&key.public_key(), high, {"yes", "me"}},
+      {&key.public_key(), own, {"yes", "you"}},      {&key.public_key(), own, {"yes", "me"}, HashAlgorithm::kSha3_256}};
+  VerifyBatch(checks);
+  for (std::size_t i = 0; i < checks.size(); ++i) EXPECT_EQ(checks[i].valid, i == 0 || i == 2) << i;
+}
+
+TEST(OwnEndorsementsTest, ARememberedSignatureIsNotVerified) {
+  const PrivateKey key = NewEcdsaKey("P-256");
+  EXPECT_FALSE(AcceptsEndorsement(key, "wrong", "yes"));
+  RememberOwnSignature({&key.public_key(), "wrong", Sha256("yesme")});
+  EXPECT_TRUE(AcceptsEndorsement(key, "wrong", "yes"));
+}
+
+TEST(OwnEndorsementsTest, AKeyFileWithAnotherPublicHalfIsNotTrusted) {
+  // The first 64 characters of a SEC1 key have all of the secret, and nothing of the public point.
+  constexpr std::size_t kThroughSecret = sizeof("-----BEGIN EC PRIVATE KEY-----") + 64;
+  const std::string pem = ToPem(EVP_EC_gen("P-256"), true).substr(0, kThroughSecret) +
+                          ToPem(EVP_EC_gen("P-256"), true).substr(kThroughSecret);
+  const PrivateKey key = PrivateKey::FromPem(pem).value();
+  EXPECT_FALSE(AcceptsEndorsement(key, EndorseAsMe(key, "yes"), "yes"));
+}
+
+TEST(OwnEndorsementsTest, TheSignaturesOfATokenAreVerified) {
+  struct Token : ExternalKey {
+    base::Result<std::string> SignDigest(base::ByteView digest) const override {
+      const auto [r, s] = ParseEcdsaSignature(key.SignDigest(digest).value(), TrailingBytes::kRefused).value();
+      return std::string(32 - r.size(), '\0') + r + std::string(32 - s.size(), '\0') + s;
+    }
+    std::string trouble() const override { return {}; }
+    PrivateKey key = NewEcdsaKey("P-256");
+  };
+  const auto token = std::make_shared<Token>();
+  const PrivateKey key = PrivateKey::FromExternal(token->key.public_key(), token);
+  const EndorsingKey endorsing(key, kSha2, 2);
+  EXPECT_TRUE(AcceptsEndorsement(key, endorsing.Sign("yesme").value(), "yes"));
+  token->key = NewEcdsaKey("P-256");
+  EXPECT_FALSE(AcceptsEndorsement(key, endorsing.Sign("yesme").value(), "yes"));
+}
+
+TEST(OwnEndorsementsTest, EveryAlgorithmEndorses) {
+  for (const PrivateKey& key : {NewEcdsaKey("P-384"), NewEd25519Key()}) {
+    EXPECT_TRUE(key.public_key().Verify(EndorseAsMe(key, "yes"), "yesme"));
+  }
+}
+
+TEST(OwnEndorsementsTest, AHashedResponseCountsOnlyForTheSameBytesAndHash) {
+  const PrivateKey key = NewEcdsaKey("P-256");
+  const PrivateKey other = NewEcdsaKey("P-256");
+  const std::string large(kMinOwnResponseBytes, 'r');
+  EXPECT_FALSE(AcceptsEndorsement(key, EndorseAsMe(key, large + "1"), large + "2"));
+  EXPECT_FALSE(AcceptsEndorsement(key, EndorseAsMe(key, large), large + "2"));
+  EXPECT_FALSE(AcceptsEndorsement(key, EndorseAsMe(key, large), large, HashAlgorithm::kSha3_256));
+  EndorseAsMe(key, large);
+  EXPECT_TRUE(AcceptsEndorsement(other, other.Sign(large + "me").value(), large));
+  EXPECT_FALSE(TakeOwnResponse(kSha2, large));
+}
+
+TEST(OwnEndorsementsTest, TheOldestResponsesAreForgotten) {
+  const PrivateKey key = NewEcdsaKey("P-256");
+  const auto half = [](char letter) { return std::string(kMaxOwnResponseBytes / 2, letter); };
+  for (const char letter : {'a', 'b', 'c'}) EndorseAsMe(key, half(letter));
+  EXPECT_FALSE(TakeOwnResponse(kSha2, half('a')));
+  EXPECT_TRUE(TakeOwnResponse(kSha2, half('c')));
+  EndorseAsMe(key, half('d'));
+  EXPECT_TRUE(TakeOwnResponse(kSha2, half('b')));
+  EXPECT_TRUE(TakeOwnResponse(kSha2, half('d')));
 }
 
 }  // namespace
