@@ -116,6 +116,11 @@ void Follower::BlockStored(std::uint64_t number, base::ByteView block) {
   HeightChanged();
 }
 
+void Follower::TakeStoredBlock(std::uint64_t number, const Bytes& block) {
+  if (read_ahead_ != nullptr) read_ahead_->Offer(number, block);
+  BlockStored(number, block);
+}
+
 std::uint64_t Follower::collections_height(const std::string& chaincode) const {
   // Any of the blocks that have waited before a restart may be such a change.
   std::uint64_t needed = is_rebuilding() && least_shown_ < first_height_ ? first_height_ : 0;

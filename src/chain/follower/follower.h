@@ -84,6 +84,8 @@ class Follower {
   void HeightChanged();
   // Reports the same, and lets collections_height take the stored block into account.
   void BlockStored(std::uint64_t number, base::ByteView block);
+  // Does the same, and validates these bytes instead of reading them back, unless the follower is behind.
+  void TakeStoredBlock(std::uint64_t number, const base::Bytes& block);
 
   // Returns the number of blocks that are validated, with durable results. It is 0 until the state is open, and
   // decreases only when the state is rebuilt, or is reopened while blocks wait to be shown.

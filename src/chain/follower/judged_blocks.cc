@@ -135,9 +135,9 @@ const SnapshotInfo* JudgedBlocks::beginning() const {
 }
 
 Result<bool> JudgedBlocks::HasTransaction(base::ByteView id) const {
-  const auto found = FindTransaction(id);
-  if (found) return true;
-  if (found.error().code != ErrorCode::kNotFound) return std::unexpected(found.error());
+  const auto found = blocks_.index().FindTransaction(id, height_);
+  if (!found) return std::unexpected(found.error());
+  if (*found) return true;
   if (state_ == nullptr) return NotOpen();
   return state_->may_have_snapshot_ids ? state_->store.HasSnapshotId(id) : false;
 }

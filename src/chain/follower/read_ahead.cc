@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/inspection.h"
 #include "ledger/block.h"
 
 namespace grapevine::follower {
@@ -25,6 +26,16 @@ ReadAhead::ReadAhead(base::Environment environment, ledger::BlockReader blocks, 
 void ReadAhead::SetEnd(std::uint64_t end) {
   end_ = end;
   Work();
+}
+
+// A trusted block is read for its stored validation codes, and a configuration block for the event that announces it.
+void ReadAhead::Offer(std::uint64_t number, const base::Bytes& block) {
+  if (number != first_ + items_.size() || number < trusted_height_ || !WantsMore()) return;
+  const msp::Block parsed(block);
+  if (!parsed.view() || parsed.is_config()) return;
+  GRAPEVINE_INVARIANT(parsed.view()->header.number == number);
+  bytes_ += parsed.size();
+  items_.push_back({.block = parsed, .prepared = nullptr});
 }
 
 void ReadAhead::SetConfiguration(msp::ChannelConfigPtr configuration) {
@@ -67,10 +78,13 @@ void ReadAhead::Work() {
   }
 }
 
+bool ReadAhead::WantsMore() const {
+  return !read_pending_ && !failed_ && items_.size() < config_.max_ahead_blocks && bytes_ < config_.max_ahead_bytes;
+}
+
 void ReadAhead::ReadMore() {
   const std::uint64_t next = first_ + items_.size();
-  if (read_pending_ || failed_ || next >= end_) return;
-  if (items_.size() >= config_.max_ahead_blocks || bytes_ >= config_.max_ahead_bytes) return;
+  if (next >= end_ || !WantsMore()) return;
   read_pending_ = true;
   const std::uint64_t end = std::min(end_, first_ + config_.max_ahead_blocks);
   read_ = environment_.workers.Run(

@@ -43,6 +43,9 @@ class ReadAhead {
 
   // The ledger has the blocks below `end`.
   void SetEnd(std::uint64_t end);
+  // Spares reading a block that the ledger has just stored, if it is the next one and there is room. SetEnd must
+  // follow.
+  void Offer(std::uint64_t number, const base::Bytes& block);
   // The next blocks below `end` that are ready, as many as are judged together. Behind a configuration block nothing is
   // given before SetConfiguration.
   std::vector<NextBlock> Take(std::uint64_t end = UINT64_MAX);
@@ -62,6 +65,7 @@ class ReadAhead {
   static base::Result<std::vector<Item>> Read(const ledger::BlockReader& blocks, std::uint64_t first, std::uint64_t end,
                                               std::size_t max_bytes);
   void Work();
+  bool WantsMore() const;
   void ReadMore();
   void WasRead(base::Result<std::vector<Item>> items);
   base::WorkKind kind() const;

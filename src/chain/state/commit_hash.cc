@@ -15,19 +15,21 @@ struct Heading {
 };
 
 void HashChanges(const KeyChanges& changes, Heading& heading, crypto::Hasher& hasher) {
+  wire::FieldWriter before;  // It has the fields before the value, which is hashed in place.
   for (const auto& [key, change] : changes) {
     std::string version;
     ledger::AppendOrderPreserving(version, change.version.block);
     ledger::AppendOrderPreserving(version, change.version.transaction);
-    const std::string write = wire::FieldWriter()
-                                  .Bytes(1, heading.name_space)
-                                  .Bytes(2, heading.collection)
-                                  .Bytes(3, key)
-                                  .Integer(4, IsDeletion(change) ? 1 : 0)
-                                  .Bytes(5, change.value)
-                                  .Bytes(6, version)
-                                  .Take();
-    hasher.Update(wire::FieldWriter().Element(1, write).Take());
+    before.Clear();
+    before.Bytes(1, heading.name_space).Bytes(2, heading.collection).Bytes(3, key);
+    before.Integer(4, IsDeletion(change) ? 1 : 0);
+    if (!change.value.empty()) before.Header(5, change.value.size());
+    const std::string after = wire::FieldWriter().Header(6, version.size()).Raw(version).Take();
+    const std::size_t size = before.written().size() + change.value.size() + after.size();
+    hasher.Update(wire::FieldWriter().Header(1, size).written());
+    hasher.Update(before.written());
+    hasher.Update(change.value);
+    hasher.Update(after);
     heading = {};
   }
 }

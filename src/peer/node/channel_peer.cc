@@ -333,7 +333,7 @@ void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool
     }
   }
   Advertise();
-  if (follower_) follower_->BlockStored(number, block);
+  if (follower_) follower_->TakeStoredBlock(number, block);
   // If validation is on, the private data component is told later, when the block has been validated.
   if (private_data_ && !follower_) private_data_->HeightChanged();
   if (ordered_) ordered_->HeightChanged();

@@ -30,6 +30,36 @@ TEST_P(FollowerChainTest, JudgesAsFabricsPeersDid) {
   EXPECT_EQ(world.follower->status().state, FollowerState::kCurrent);
 }
 
+// The follower takes some of the blocks, and reads the others because it is busy or has no room.
+TEST_P(FollowerChainTest, JudgesTheSameWithBlocksThatAreHandedOver) {
+  FollowerWorld world(GetParam());
+  world.config.max_ahead_blocks = 3;
+  world.Start();
+  const auto& blocks = world.golden->blocks();
+  for (std::uint64_t number = 0; number < blocks.size(); ++number) {
+    world.commits.push_back(
+        world.ledger->Store(blocks[number], [&, number] { world.follower->TakeStoredBlock(number, blocks[number]); }));
+    if (number % 10 > 4) continue;
+    ASSERT_TRUE(world.Reaches(number + 1));
+  }
+  ASSERT_TRUE(world.Reaches(blocks.size()));
+  EXPECT_EQ(world.Compare(), "");
+}
+
+TEST(FollowerTest, DoesNotReadABlockThatIsHandedOver) {
+  FollowerWorld world("state");
+  world.Start();
+  world.Commit(10);
+  ASSERT_TRUE(world.Reaches(10));
+  const base::Bytes& block = world.golden->blocks()[10];
+  world.commits.push_back(world.ledger->Store(block, [&] {
+    ASSERT_TRUE(world.disk.Remove("chains/mychannel/blockfile_000000"));
+    world.follower->TakeStoredBlock(10, block);
+  }));
+  ASSERT_TRUE(world.Reaches(11));
+  EXPECT_EQ(world.Compare(), "");
+}
+
 // The default of FindValidated reads the answer from the whole block.
 TEST_P(FollowerChainTest, FindsTheCodeOfEachTransactionWithoutItsBlock) {
   FollowerWorld world(GetParam());
