@@ -338,8 +338,10 @@ void BlockExchange::Receive(const comm::ReceivedMessagePtr& update, const std::v
       Refuse(kPulled, "out_of_window");
       continue;
     }
-    // Each block gets its own buffer, so that one stored block does not keep the others in memory.
-    const wire::Envelope envelope = items[i].Detached();
+    // A block gets its own buffer, unless it keeps hardly anything else in memory.
+    constexpr std::size_t kMaxOtherBytes = 512;
+    const bool fills_update = update->envelope().encoded().size() <= items[i].encoded().size() + kMaxOtherBytes;
+    const wire::Envelope envelope = fills_update ? items[i] : items[i].Detached();
     const auto carried = update->Carried(envelope, *wire::DecodeMessage(envelope.payload()));
     Add(kPulled, {.number = numbers[i],
                   .block = carried->message().As<wire::DataMessage>()->payload.block,

@@ -59,6 +59,19 @@ TEST_F(BlockPullTest, ARoundBringsWhatOthersHave) {
   EXPECT_EQ(alice_.Got<wire::PullRequest>().size(), 1U);
 }
 
+TEST_F(BlockPullTest, ABlockIsCopiedOnlyIfItsUpdateHasMuchElse) {
+  const wire::Envelope other = Data(1, base::Bytes(std::string(1000, 'x')));
+  for (const auto& items : {std::vector{Data(1, Block(1))}, std::vector{Data(2, Block(2)), other}}) {
+    const wire::PullUpdate update{.nonce = 1, .data = items, .type = wire::PullType::kBlock};
+    const auto received = From(alice_, wire::UnsignedEnvelope(wire::NewMessage(update, kMyChannel)));
+    node_.blocks->Receive(received, received->message().As<wire::PullUpdate>()->data, node_.ticket);
+    RunFor(20ms);
+  }
+  ASSERT_EQ(node_.accepted.size(), 2U);
+  EXPECT_FALSE(node_.accepted[0]->envelope().encoded().is_whole_buffer());
+  EXPECT_TRUE(node_.accepted[1]->envelope().encoded().is_whole_buffer());
+}
+
 // Others depend on this node for push: the first pushed copy goes on, also if the block came by pull before.
 TEST_F(BlockPullTest, APulledBlockIsPassedOnWhenItIsPushedLater) {
   Receive({Data(1, Block(1))});
