@@ -145,6 +145,15 @@ TEST_F(ServingRuleTest, OnlyAServingSiblingThatIsFarAheadKeepsTheEndpointHidden)
   EXPECT_TRUE(status_.needs_endpoint);
 }
 
+TEST_F(ServingRuleTest, PrivateDataThatNoSiblingGivesPublishesTheEndpoint) {
+  chain_ = peers_.serving_sibling = 1000;
+  facts_.awaits_private_data = true;
+  After(1min, [&] { Reach(facts_.stored + 1); });
+  EXPECT_FALSE(status_.needs_endpoint);
+  EXPECT_EQ(After(2s, [&] { ++facts_.stored; }), "catchingUp");
+  EXPECT_TRUE(status_.needs_endpoint);
+}
+
 TEST_F(ServingRuleTest, LoadNeitherEndsServingNorPreventsItsReturn) {
   ASSERT_EQ(After(2s), "serving");
   chain_ = facts_.stored = 10'000;

@@ -6,11 +6,17 @@
 
 namespace grapevine::node {
 
+namespace {
+// A sibling that has a block's private data normally gives it within this time.
+constexpr base::Duration kSiblingDataWait = std::chrono::seconds(2);
+}  // namespace
+
 ServingStatus ServingRule::Update(base::SteadyTime now, const ServingFacts& facts) {
   const std::uint64_t near_height = facts.progress.judged + config_.near_blocks;
   const std::pair position(facts.stored, facts.progress.judged);
   if (position != position_ || facts.refusal || facts.awaits_private_data || facts.fetches_private_data)
     advanced_ = now;
+  if (!facts.awaits_private_data || position.second != position_.second) held_since_ = now;
   position_ = position;
   if (!IsListed(state_) && (facts.refusal || near_height < std::max(facts.stored, heights_.end())))
     current_since_ = now;
@@ -20,9 +26,10 @@ ServingStatus ServingRule::Update(base::SteadyTime now, const ServingFacts& fact
   has_served_ |= state_ == ServingState::kServing;
   status.is_stuck = !has_served_ && IsStuck(now);
   // A peer stays hidden while it is far behind a serving sibling, because that sibling's clients may wait for its
-  // events.
+  // events. That ends if the siblings do not give a block's private data, which other organisations may have.
+  const bool hides = heights_.sibling() > near_height && now - held_since_ < kSiblingDataWait;
   status.needs_endpoint = IsListed(state_) || (state_ != ServingState::kStopped && facts.exclusion.empty() &&
-                                               IsSettled(now, facts) && heights_.sibling() <= near_height);
+                                               IsSettled(now, facts) && !hides);
   return status;
 }
 

@@ -64,6 +64,7 @@ class ServingRule {
   std::pair<std::uint64_t, std::uint64_t> position_;  // the stored and the validated height
   ServingState state_ = ServingState::kCatchingUp;
   bool has_served_ = false;
+  base::SteadyTime held_since_ = started_;  // The next block has waited for its private data since then.
 };
 
 }  // namespace grapevine::node
