@@ -10,6 +10,8 @@ namespace {
 // before its bytes come, costs nothing until then, and nothing large is copied twice.
 constexpr std::size_t kFirstStep = 64UL << 10;
 constexpr std::size_t kSecondStep = 1UL << 20;
+// A message up to this size skips the second step, which would copy much of it.
+constexpr std::size_t kMaxDirectBytes = 8UL << 20;
 }  // namespace
 
 MessageReader::Outcome MessageReader::Feed(base::ByteView& input) {
@@ -24,7 +26,7 @@ MessageReader::Outcome MessageReader::Feed(base::ByteView& input) {
   }
   const std::size_t part = std::min(length_ - body_.size(), input.size());
   if (const std::size_t size = body_.size() + part; size > body_.capacity()) {
-    body_.reserve(size <= kSecondStep ? std::min(length_, kSecondStep) : length_);
+    body_.reserve(size <= kSecondStep && length_ > kMaxDirectBytes ? kSecondStep : length_);
   }
   body_.append(input.substr(0, part));
   input.remove_prefix(part);
