@@ -18,6 +18,7 @@
 #include "base/result.h"
 #include "follower/judged_state.h"
 #include "follower/snapshot_info.h"
+#include "follower/snapshot_source.h"
 #include "ledger/block_store.h"
 #include "state/state_store.h"
 
@@ -38,7 +39,8 @@ struct OpenState {
         store(*index),
         beginning(std::move(other.beginning)),
         public_from(other.public_from.load()),
-        may_have_snapshot_ids(other.may_have_snapshot_ids) {}
+        may_have_snapshot_ids(other.may_have_snapshot_ids),
+        beginning_files(std::move(other.beginning_files)) {}
 
   std::shared_ptr<const OpenState> origin;  // outlives its snapshots
   std::unique_ptr<base::KeyValueIndex> index;
@@ -49,6 +51,7 @@ struct OpenState {
   // Most states have no transaction ids from a snapshot, and are not searched for them. The state's builder sets this
   // before it shares the state.
   bool may_have_snapshot_ids = true;
+  std::optional<SnapshotSource> beginning_files{};  // The files of `beginning` are kept here.
 };
 
 // The serialised common.Block with other content in slots 2 and 4.

@@ -180,31 +180,47 @@ Result<ByteView> SnapshotFileReader::ReadBytes() {
   return content;
 }
 
-// The metadata tells how many of the records belong to each namespace.
-Result<void> ReadSnapshotState(const SnapshotSource& snapshot, const std::string& pair, const VisitValue& visit) {
+Result<SnapshotStateReader> SnapshotStateReader::Open(const SnapshotSource& snapshot, const std::string& pair) {
   auto rows = SnapshotFileReader::Open(snapshot, pair + ".metadata");
   if (!rows) return std::unexpected(rows.error());
   auto records = SnapshotFileReader::Open(snapshot, pair + ".data");
   if (!records) return std::unexpected(records.error());
-  auto count = rows->ReadNumber();
+  const auto count = rows->ReadNumber();
   if (!count) return std::unexpected(count.error());
-  for (; *count > 0; --*count) {
-    const auto name = rows->ReadBytes();
-    if (!name) return std::unexpected(name.error());
-    const std::string name_space(*name);
-    auto keys = rows->ReadNumber();
-    if (!keys) return std::unexpected(keys.error());
-    for (; *keys > 0; --*keys) {
-      const auto record = records->ReadBytes();
-      if (!record) return std::unexpected(record.error());
-      auto decoded = DecodeRecord(*record);
-      if (!decoded) return records->Damaged();
-      if (auto visited = visit(name_space, decoded->first, std::move(decoded->second)); !visited) return visited;
+  return SnapshotStateReader(std::move(*rows), std::move(*records), *count);
+}
+
+// The metadata tells how many of the records belong to each namespace.
+Result<bool> SnapshotStateReader::Read(std::uint64_t max, const VisitValue& visit) {
+  for (; max > 0; --max, --keys_left_) {
+    for (; keys_left_ == 0 && namespaces_left_ > 0; --namespaces_left_) {
+      const auto name = rows_.ReadBytes();
+      if (!name) return std::unexpected(name.error());
+      name_space_ = *name;
+      const auto keys = rows_.ReadNumber();
+      if (!keys) return std::unexpected(keys.error());
+      keys_left_ = *keys;
     }
+    if (keys_left_ == 0) {
+      auto more = records_.HasMore();
+      if (more && *more) return records_.Damaged();
+      return more;
+    }
+    const auto record = records_.ReadBytes();
+    if (!record) return std::unexpected(record.error());
+    auto decoded = DecodeRecord(*record);
+    if (!decoded) return records_.Damaged();
+    const auto visited = visit(name_space_, decoded->first, std::move(decoded->second));
+    if (!visited) return std::unexpected(visited.error());
   }
-  const auto more = records->HasMore();
-  if (!more) return std::unexpected(more.error());
-  return *more ? records->Damaged() : Result<void>();
+  return true;
+}
+
+Result<void> ReadSnapshotState(const SnapshotSource& snapshot, const std::string& pair, const VisitValue& visit) {
+  auto reader = SnapshotStateReader::Open(snapshot, pair);
+  if (!reader) return std::unexpected(reader.error());
+  const auto read = reader->Read(UINT64_MAX, visit);
+  return read ? Result<void>() : std::unexpected(read.error());
 }
 
 Result<msp::ChannelConfigPtr> ReadSnapshotConfig(const SnapshotSource& snapshot, const std::string& channel) {

@@ -62,6 +62,25 @@ using VisitValue =
 // The values of kPublicStatePair or kHashedStatePair in the order of the file, until `visit` fails.
 base::Result<void> ReadSnapshotState(const SnapshotSource& snapshot, const std::string& pair, const VisitValue& visit);
 
+// Reads the same values in parts. It must not be used after an error.
+class SnapshotStateReader {
+ public:
+  static base::Result<SnapshotStateReader> Open(const SnapshotSource& snapshot, const std::string& pair);
+
+  // Visits at most `max` further values. Returns false once it has found the end.
+  base::Result<bool> Read(std::uint64_t max, const VisitValue& visit);
+
+ private:
+  SnapshotStateReader(SnapshotFileReader rows, SnapshotFileReader records, std::uint64_t namespaces)
+      : rows_(std::move(rows)), records_(std::move(records)), namespaces_left_(namespaces) {}
+
+  SnapshotFileReader rows_;
+  SnapshotFileReader records_;
+  std::uint64_t namespaces_left_;
+  std::string name_space_;
+  std::uint64_t keys_left_ = 0;
+};
+
 // The configuration in force after its last block.
 base::Result<msp::ChannelConfigPtr> ReadSnapshotConfig(const SnapshotSource& snapshot, const std::string& channel);
 

@@ -160,6 +160,7 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
                   "the ledger has lost block {}, which precedes its snapshot and must be fetched", ledger_height);
     }
     beginning = std::move(*info);
+    state->beginning_files = snapshot;
   }
   auto savepoint = state->store.ReadSavepoint();
   if (savepoint && !*savepoint && beginning) {

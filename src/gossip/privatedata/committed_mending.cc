@@ -2,11 +2,14 @@
 // that of another chain goes.
 #include <algorithm>
 #include <cstddef>
+#include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "base/damage_mark.h"
 #include "crypto/hash.h"
+#include "follower/judged_state.h"
 #include "privatedata/committed_store.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
@@ -30,6 +33,23 @@ bool HasOnlyCommittedValues(ByteView rwset, const CommittedSet& committed) {
     return write.value.empty() ||
            hashes.contains({crypto::Sha256(write.key).view(), crypto::Sha256(write.value).view()});
   });
+}
+
+// Returns the hashes of the set's keys that a block from `unseen` on may have purged.
+Result<std::set<std::string, std::less<>>> FindPossiblyPurged(follower::JudgedState& chain, const SetPlace& place,
+                                                              ByteView rwset, std::uint64_t unseen) {
+  std::set<std::string, std::less<>> keys;
+  std::map<std::string, std::optional<ByteView>> named;
+  for (const std::string& key_hash : MetadataKeyHashes(rwset)) named[key_hash] = std::nullopt;
+  for (const WrittenValue& write : WrittenValuesOf(rwset)) named[crypto::Sha256(write.key).ToString()] = write.value;
+  for (const auto& [key_hash, value] : named) {
+    const auto key = chain.KeyOf(place.chaincode, place.collection, key_hash);
+    if (!key) return std::unexpected(key.error());
+    const bool stays =
+        *key && ((*key)->block < unseen || !value || (*key)->value_hash == crypto::Sha256(*value).view());
+    if (!stays) keys.insert(key_hash);
+  }
+  return keys;
 }
 
 }  // namespace
@@ -77,6 +97,26 @@ Result<void> CommittedStore::RemoveIfWrong(const SetPlace& place, const Committe
   if (!*held || HasOnlyCommittedValues(**held, committed)) return {};
   RemoveHeld(place, **held);
   return Write();
+}
+
+// The progress does not change here, so all of this is done again after a crash.
+Result<void> CommittedStore::RemovePossiblyPurged(follower::JudgedState& chain) {
+  if (!progress_) return {};
+  if (chain.height() < chain.first_block()) {
+    return base::Fail(base::ErrorCode::kUnavailable, "the world state does not have the snapshot yet");
+  }
+  return WalkKeys(*index_, Key(kHeldKind, {}), [&](ByteView rest) -> Result<void> {
+    const auto place = TakePlace(rest);
+    if (!place || place->block >= chain.first_block()) return {};
+    const auto rwset = Read(*place);
+    if (!rwset) return std::unexpected(rwset.error());
+    if (!*rwset) return {};
+    const auto keys = FindPossiblyPurged(chain, *place, **rwset, progress_->next);
+    if (!keys) return std::unexpected(keys.error());
+    if (keys->empty()) return {};
+    RemoveKeys(*place, **rwset, [&](ByteView key_hash) { return keys->contains(key_hash); });
+    return Write();
+  });
 }
 
 Result<void> CommittedStore::MendHeld(const FindEnd& find_end) {

@@ -261,6 +261,9 @@ class CommittedStore : public CommittedReader {
   base::Result<void> Mend(const FindEnd& find_end, const GatherProgress& progress);
   // Removes a set that has outlasted damage if it has a value that its transaction did not write.
   base::Result<void> RemoveIfWrong(const SetPlace& place, const CommittedSet& committed);
+  // Call this if the progress ends before the chain's first block. The blocks between may have purged any key that is
+  // gone or was written since, so only the current values of such keys stay. Takes as long as reading everything.
+  base::Result<void> RemovePossiblyPurged(follower::JudgedState& chain);
 
  private:
   CollectionUse& UseOf(const SetPlace& place);

@@ -300,6 +300,7 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
   }
   GatherProgress progress = *store_.progress();
   if (progress.next < chain.first_block()) {  // left by an earlier ledger, which ended before this one
+    if (auto removed = store_.RemovePossiblyPurged(chain); !removed) return std::unexpected(removed.error());
     progress.next = chain.first_block();
     progress.older = 0;
     progress.older_end = progress.next;
@@ -322,7 +323,8 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
   gathered.new_missing = gathered.missing.size();
   const std::uint64_t first_block = std::min(chain.first_block(), progress.older_end);
   if (progress.older < first_block) {
-    const auto noted = NoteSnapshotSets(store_, chain, rights, organization_, progress, limits_.max_snapshot_keys, now);
+    const auto noted = NoteSnapshotSets(store_, chain, rights, organization_, progress, snapshot_hashes_,
+                                        limits_.max_snapshot_keys, now);
     if (!noted) return std::unexpected(noted.error());
     if (progress.snapshot_key.empty()) progress.older = first_block;
     store_.SetProgress(progress);
@@ -423,8 +425,10 @@ Result<std::vector<bool>> Gatherer::Complete(CommittedChain& chain, std::span<co
       right.push_back(true);  // no longer needed
       continue;
     }
-    auto content = (*missing)->hash.empty() ? CheckBySnapshot(chain, place, **missing, set.rwset)
-                                            : Check(chain, place, (*missing)->hash, set.rwset);
+    // An earlier ledger may have missed the set. Its block is gone, and so are those that may have purged its keys.
+    const bool has_no_block = (*missing)->hash.empty() || place.block < chain.first_block();
+    auto content = has_no_block ? CheckBySnapshot(chain, place, **missing, set.rwset)
+                                : Check(chain, place, (*missing)->hash, set.rwset);
     if (!content) return std::unexpected(content.error());
     right.push_back(content->has_value());
     if (!*content) continue;

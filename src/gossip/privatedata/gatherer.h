@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -19,6 +20,10 @@
 #include "privatedata/missing_set.h"
 #include "privatedata/set_requester.h"
 #include "privatedata/transient_store.h"
+
+namespace grapevine::follower {
+class SnapshotStateReader;
+}  // namespace grapevine::follower
 
 namespace grapevine::privatedata {
 
@@ -67,6 +72,7 @@ class Gatherer {
     store_.Reload();
     pushed_.Reload();
     imported_from_ = 0;
+    snapshot_hashes_.reset();
   }
 
   CommittedStore& store() { return store_; }
@@ -92,6 +98,7 @@ class Gatherer {
   std::string channel_;
   // No set from a Fabric peer's store waits for a lower block. Keeping this saves a search past the removed ones.
   std::uint64_t imported_from_ = 0;
+  std::shared_ptr<follower::SnapshotStateReader> snapshot_hashes_;  // NoteSnapshotSets keeps its place here.
 };
 
 // Missing sets that are known already, newest blocks first, behind `after` if that is set. Any thread.

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "crypto/hash.h"
+#include "follower/judged_blocks.h"
+#include "follower/snapshot_files.h"
 #include "privatedata/private_set.h"
 #include "privatedata/value_entries.h"
 #include "validation/chaincode_definitions.h"
@@ -128,10 +130,50 @@ class SetNotes {
   std::map<SetPlace, Note> notes_;
 };
 
+// A snapshot that is absent or damaged must not stop the private data of new blocks. Other errors may pass.
+bool IsSnapshotUnusable(const base::Error& error) {
+  using enum base::ErrorCode;
+  return error.code == kNotFound || error.code == kCorrupt || error.code == kInvalid;
+}
+
+// Returns null if the kept snapshot cannot tell more than the world state.
+Result<std::shared_ptr<follower::SnapshotStateReader>> OpenSnapshotHashes(const CommittedChain& chain) {
+  if (chain.beginning() == nullptr) return nullptr;
+  const auto frozen = chain.Freeze();
+  if (!frozen) return std::unexpected(frozen.error());
+  const follower::OpenState* const open = (*frozen)->frozen_state();
+  if (open == nullptr || open->origin == nullptr || !open->origin->beginning_files) return nullptr;
+  auto reader = follower::SnapshotStateReader::Open(*open->origin->beginning_files, follower::kHashedStatePair);
+  if (reader) return std::make_shared<follower::SnapshotStateReader>(std::move(*reader));
+  if (IsSnapshotUnusable(reader.error())) return nullptr;
+  return std::unexpected(reader.error());
+}
+
+// Notes the next keys of the snapshot that have the same value now, but a later version. Returns false at the end.
+Result<bool> NoteRenewedKeys(follower::SnapshotStateReader& hashes, CommittedChain& chain,
+                             const std::vector<CollectionName>& collections, std::size_t max_keys, SetNotes& notes) {
+  std::map<std::string, CollectionName> names;
+  for (const CollectionName& name : collections) names.emplace(state::HashedNamespace(name.first, name.second), name);
+  const auto note = [&](const std::string& name_space, ByteView key_hash,
+                        const state::StoredValue& old) -> Result<void> {
+    const auto name = names.find(name_space);
+    if (name == names.end() || old.version.block >= chain.first_block()) return {};
+    const auto current = chain.Get(name_space, key_hash);
+    if (!current) return std::unexpected(current.error());
+    if (!*current || (*current)->version.block < chain.first_block() || (*current)->value != old.value) return {};
+    return notes.Add(name->second, {std::string(key_hash), old.value, old.version.block, old.version.transaction});
+  };
+  Result<void> noted;
+  auto more = hashes.Read(max_keys, [&](const auto&... record) { return noted = note(record...); });
+  if (!more && noted && IsSnapshotUnusable(more.error())) return false;
+  return more;
+}
+
 }  // namespace
 
 Result<std::vector<SetPlace>> NoteSnapshotSets(CommittedStore& store, CommittedChain& chain, RightsFinder& rights,
                                                const std::string& organization, GatherProgress& progress,
+                                               std::shared_ptr<follower::SnapshotStateReader>& hashes,
                                                std::size_t max_keys, base::WallTime now) {
   const auto collections = ListCollections(chain, organization);
   if (!collections) return std::unexpected(collections.error());
@@ -149,7 +191,21 @@ Result<std::vector<SetPlace>> NoteSnapshotSets(CommittedStore& store, CommittedC
     left -= std::min(left, keys->size());
     if (!keys->empty()) progress.snapshot_key = CollectionKey(*next) + keys->back().key_hash;
   }
-  if (left > 0) progress.snapshot_key.clear();  // all keys are done
+  if (left == 0) return notes.Write();
+  // This key lies behind those of all collections, since the names of chaincodes are ASCII.
+  const std::string end = CollectionKey({"\x7f", {}}) + std::string(kHashSize, '\0');
+  if (std::exchange(progress.snapshot_key, end) != end || hashes == nullptr) {
+    auto opened = OpenSnapshotHashes(chain);
+    if (!opened) return std::unexpected(opened.error());
+    hashes = std::move(*opened);
+  }
+  const auto more =
+      hashes == nullptr ? Result<bool>(false) : NoteRenewedKeys(*hashes, chain, *collections, left, notes);
+  if (!more) return std::unexpected(more.error());
+  if (!*more) {
+    progress.snapshot_key.clear();
+    hashes.reset();
+  }
   return notes.Write();
 }
 

@@ -3,12 +3,14 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/executor.h"
 #include "base/result.h"
+#include "follower/snapshot_reader.h"
 #include "privatedata/collection_rights.h"
 #include "privatedata/committed_chain.h"
 #include "privatedata/committed_store.h"
@@ -17,8 +19,13 @@ namespace grapevine::privatedata {
 
 // Notes as missing what the next `max_keys` keys tell of, if the organisation is a member of their collection; goes on
 // behind `progress.snapshot_key`. Gives the places that were not known before. One job.
+//
+// The keys of the world state come first. Those of the kept snapshot follow, because a key that has got a policy since
+// no longer has the version of its value's set. `hashes` has the place in the snapshot; if it is null, that pass
+// restarts.
 base::Result<std::vector<SetPlace>> NoteSnapshotSets(CommittedStore& store, CommittedChain& chain, RightsFinder& rights,
                                                      const std::string& organization, GatherProgress& progress,
+                                                     std::shared_ptr<follower::SnapshotStateReader>& hashes,
                                                      std::size_t max_keys, base::WallTime now);
 
 // What to keep of a set that was given for such a record.

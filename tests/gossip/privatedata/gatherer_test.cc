@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "ledger/chain_start.h"
 #include "msp/identities.pb.h"
 #include "msp/serialized_identity.h"
 #include "privatedata/imported_sets.h"
@@ -347,7 +348,88 @@ class SnapshotSetsTest : public GathererTest {
                    .block = block,
                    .transaction = transaction});
   }
+  // Keeps a snapshot in which blocks 2, 4 and 6 wrote "a", "c" and "d". Its last `cut` bytes are lost.
+  void KeepSnapshot(std::size_t cut = 0) {
+    const auto sized = [](const std::string& text) { return static_cast<char>(text.size()) + text; };
+    const auto record = [&](const char* key, const char* value, char block) {
+      return sized(wire::FieldWriter()
+                       .Bytes(1, crypto::Sha256(key).view())
+                       .Bytes(2, crypto::Sha256(value).view())
+                       .Bytes(4, std::string{1, block, 0})
+                       .Take());
+    };
+    const std::string data = "\1" + record("a", "outdated", 2) + record("c", "three", 4) + record("d", "four", 6);
+    const std::string rows = "\1\1" + sized(state::HashedNamespace(kChaincode, kCollection)) + "\3";
+    ASSERT_TRUE(disk_.MakeFolder("kept"));
+    ASSERT_TRUE(ledger::WriteFileOnce(disk_, "kept", "private_state_hashes.data", data.substr(0, data.size() - cut)));
+    ASSERT_TRUE(ledger::WriteFileOnce(disk_, "kept", "private_state_hashes.metadata", rows));
+    const auto whole = std::make_shared<follower::OpenState>(disk_.OpenIndex("state").value());
+    whole->beginning = follower::SnapshotInfo();
+    whole->beginning_files = follower::SnapshotSource{.files = &disk_, .folder = "kept"};
+    chain_.SetFrozenState(std::make_shared<follower::OpenState>(whole, whole->index->TakeSnapshot().value()));
+    Write("a", "one", 9, 0);
+    Write("c", "three", 9, 0);
+  }
+  std::vector<std::uint64_t> MissingBlocks() {
+    std::vector<std::uint64_t> blocks;
+    for (const MissingSet& set : ListMissing()) blocks.push_back(set.place.block);
+    return blocks;
+  }
+  void RejoinByLaterSnapshot() {
+    while (chain_.height() < 20) chain_.AddUnsigned({});
+    chain_.SetFirstBlock(20);
+    Open();
+    Gather();
+  }
 };
+
+TEST_F(SnapshotSetsTest, AsksForValuesWhosePoliciesWereSetBeforeTheScanAlsoAfterARestart) {
+  KeepSnapshot();
+  while (MissingBlocks().size() < 2) ASSERT_TRUE(gatherer_->Gather(*chain_.View(chain_.height()), kNow).value().more);
+  Open({.max_snapshot_keys = 1});
+  Gather();
+  ASSERT_EQ(MissingBlocks(), (std::vector<std::uint64_t>{6, 4, 3}));
+  const std::string set = WriteSet({{.key = "d", .value = "four"}});
+  EXPECT_TRUE(Complete(ListMissing().front(), set));
+  EXPECT_EQ(Held(6), set);
+}
+
+TEST_F(SnapshotSetsTest, ADamagedSnapshotDoesNotStopTheStore) {
+  KeepSnapshot(1);
+  Gather();
+  EXPECT_EQ(MissingBlocks(), (std::vector<std::uint64_t>{4, 3}));
+}
+
+TEST_F(SnapshotSetsTest, ALaterSnapshotRemovesOnlyWhatMayHaveBeenPurged) {
+  const std::vector<PrivateWrite> kept{
+      {.key = "same", .value = "1"}, {.key = "policy", .value = "2"}, {.key = "history", .value = "3"}};
+  std::vector<PrivateWrite> all = kept;
+  all.push_back({.key = "secret key", .value = "secret"});
+  all.push_back({.key = "again", .value = "secret"});
+  Push("tx", WriteSet(all));
+  chain_.AddUnsigned({PrivateTransaction("tx", {{kCollection, all}})});
+  chain_.AddUnsigned({});
+  Gather();
+  ASSERT_EQ(Held(10), WriteSet(all));
+  Write("same", "1", 10, 0);
+  Write("history", "new", 11, 0);
+  Write("policy", "2", 12, 0);
+  Write("again", "new", 12, 1);
+  RejoinByLaterSnapshot();
+  EXPECT_EQ(Held(10), WriteSet(kept));
+  EXPECT_FALSE(IsAnywhere("secret"));
+  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{10, 10}));
+}
+
+TEST_F(SnapshotSetsTest, ASetThatAnEarlierLedgerMissedArrivesWithoutItsPurgedKey) {
+  const PrivateWrite kept{.key = "same", .value = "1"};
+  chain_.AddUnsigned({PrivateTransaction("tx", {{kCollection, {kept, {.key = "purged", .value = "2"}}}})});
+  Gather();
+  Write("same", "1", 10, 0);
+  RejoinByLaterSnapshot();
+  EXPECT_TRUE(Complete(ListMissing().front(), WriteSet({kept})));
+  EXPECT_EQ(Held(10), WriteSet({kept}));
+}
 
 TEST_F(SnapshotSetsTest, WhatTheWorldStateNamesIsAskedFor) {
   const Gathered gathered = Gather();

@@ -13,6 +13,7 @@
 
 #include "common/common.pb.h"
 #include "follower/empty_state.h"
+#include "follower/judged_blocks.h"
 #include "ledger/block.h"
 #include "privatedata/committed_chain.h"
 #include "validation/parsed_block.h"
@@ -64,6 +65,8 @@ class PlayedChain {
 
   // As after a snapshot: blocks before it cannot be read.
   void SetFirstBlock(std::uint64_t number) { first_block_ = number; }
+  // The origin of `frozen` tells where the snapshot is kept.
+  void SetFrozenState(std::shared_ptr<const follower::OpenState> frozen) { frozen_ = std::move(frozen); }
 
   // Reading this block fails; nothing: all can be read.
   void Break(std::optional<std::uint64_t> number) { broken_ = number; }
@@ -88,6 +91,10 @@ class PlayedChain {
 
     std::uint64_t height() const override { return height_; }
     std::uint64_t first_block() const override { return chain_.first_block_; }
+    const follower::OpenState* frozen_state() const override { return chain_.frozen_.get(); }
+    const follower::SnapshotInfo* beginning() const override {
+      return chain_.frozen_ == nullptr ? nullptr : &*chain_.frozen_->origin->beginning;
+    }
     base::Result<base::Bytes> Read(std::uint64_t number) const override {
       if (number == chain_.broken_) return base::Fail(base::ErrorCode::kIo, "block {} cannot be read", number);
       if (number >= chain_.first_block_ && number < height_) return chain_.blocks_[number];
@@ -118,6 +125,7 @@ class PlayedChain {
   std::optional<std::uint64_t> broken_;
   std::map<std::string, ledger::TransactionLocation> transactions_;
   std::map<std::string, std::map<std::uint64_t, std::string>> packages_;  // by chaincode and block
+  std::shared_ptr<const follower::OpenState> frozen_;
   state::MemoryState keys_;
   std::set<std::string> chaincodes_;  // that have keys
 };
