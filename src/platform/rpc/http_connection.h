@@ -20,6 +20,8 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
                              public LinkEvents,
                              public SessionEvents {
  public:
+  using Callbacks = GrpcConnection::Callbacks;
+
   // `loop` must outlive it.
   HttpConnection(base::IoLoop& loop, const ConnectionSettings& settings, Socket socket,
                  std::unique_ptr<TlsConnection> tls, std::shared_ptr<SharedBuffers> buffers,
