@@ -1,9 +1,46 @@
+#include "wire/field_reader.h"
 #include "wire/field_writer.h"
 #include "wire/message.h"
 
 namespace grapevine::wire {
 
 namespace {
+
+// Counts what a FieldWriter would write.
+struct FieldCounter {
+  void Integer(std::uint32_t number, std::uint64_t value) {
+    if (value != 0) size += VarintSize(std::uint64_t{number} << 3) + VarintSize(value);
+  }
+  void Bytes(std::uint32_t number, base::ByteView content) {
+    if (!content.empty()) Element(number, content);
+  }
+  void Element(std::uint32_t number, base::ByteView content) { size += ElementSize(number, content.size()); }
+  void Raw(base::ByteView encoded) { size += encoded.size(); }
+
+  std::size_t size = 0;
+};
+
+std::size_t CountFields(const auto& fields) {
+  FieldCounter counter;
+  fields(counter);
+  return counter.size;
+}
+
+// These add the message that the function `fields` writes. It is counted first, so that its bytes are copied only once.
+void WriteNested(FieldCounter& out, std::uint32_t number, const auto& fields) {
+  out.size += ElementSize(number, CountFields(fields));
+}
+void WriteNested(FieldWriter& out, std::uint32_t number, const auto& fields) {
+  fields(out.Header(number, CountFields(fields)));
+}
+
+base::Bytes EncodeFields(const auto& fields) {
+  constexpr std::size_t kRoomOfElement = 20;  // FieldWriter::Element asks for so much more than its content.
+  FieldWriter writer;
+  writer.Reserve(CountFields(fields) + kRoomOfElement);
+  fields(writer);
+  return base::Bytes(writer.Take());
+}
 
 void WriteElements(FieldWriter& writer, std::uint32_t number, const std::vector<base::Bytes>& elements) {
   for (const base::Bytes& element : elements) writer.Element(number, element);
@@ -47,21 +84,11 @@ std::string Encode(const MembershipResponse& response) {
   return writer.Take();
 }
 
-std::string Encode(const BlockPayload& payload) {
-  FieldWriter writer;
-  writer.Integer(1, payload.number).Bytes(2, payload.block);
-  WriteElements(writer, 3, payload.private_data);
-  return writer.Take();
-}
-
-std::string Encode(const DataMessage& data) { return FieldWriter().Element(1, Encode(data.payload)).Take(); }
-
 std::string Encode(const PullHello& hello) {
   return FieldWriter().Integer(1, hello.nonce).Integer(3, EnumValue(hello.type)).Take();
 }
 
-template <typename List>
-std::string EncodePull(std::uint64_t nonce, const List& list, PullType type) {
+std::string EncodePull(std::uint64_t nonce, const std::vector<base::Bytes>& list, PullType type) {
   FieldWriter writer;
   writer.Integer(1, nonce);
   WriteElements(writer, 2, list);
@@ -70,7 +97,6 @@ std::string EncodePull(std::uint64_t nonce, const List& list, PullType type) {
 
 std::string Encode(const PullDigest& digest) { return EncodePull(digest.nonce, digest.digests, digest.type); }
 std::string Encode(const PullRequest& request) { return EncodePull(request.nonce, request.digests, request.type); }
-std::string Encode(const PullUpdate& update) { return EncodePull(update.nonce, update.data, update.type); }
 
 std::string Encode(const Empty&) { return {}; }
 
@@ -110,12 +136,6 @@ std::string Encode(const StateInfoPullRequest& request) { return FieldWriter().B
 
 std::string Encode(const StateRequest& request) {
   return FieldWriter().Integer(1, request.start).Integer(2, request.end).Take();
-}
-
-std::string Encode(const StateResponse& response) {
-  FieldWriter writer;
-  for (const BlockPayload& payload : response.payloads) writer.Element(1, Encode(payload));
-  return writer.Take();
 }
 
 std::string Encode(const LeadershipMessage& leadership) {
@@ -166,19 +186,47 @@ std::string Encode(const PrivateDataMessage& message) {
   return FieldWriter().Element(1, payload.Take()).Take();
 }
 
-}  // namespace
-
-base::Bytes EncodeMessage(const Message& message) {
-  const auto content_number = static_cast<std::uint32_t>(5 + message.content.index());
-  return base::Bytes(
-      FieldWriter()
-          .Integer(1, message.nonce)
-          .Bytes(2, message.channel)
-          .Integer(3, EnumValue(message.tag))
-          .Element(content_number, std::visit([](const auto& content) { return Encode(content); }, message.content))
-          .Take());
+void WriteBlockPayload(auto& outer, const BlockPayload& payload) {
+  WriteNested(outer, 1, [&](auto& out) {
+    out.Integer(1, payload.number);
+    out.Bytes(2, payload.block);
+    for (const base::Bytes& element : payload.private_data) out.Element(3, element);
+  });
 }
 
-Envelope UnsignedEnvelope(const Message& message) { return Envelope::Make(EncodeMessage(message)); }
+// Returns a function that writes the message's fields. Blocks are written in place, and other content is encoded first.
+auto FieldsOfMessage(const Message& message) {
+  const auto encode = [](const auto& content) -> std::string {
+    if constexpr (requires { Encode(content); }) return Encode(content);
+    return {};
+  };
+  return [&message, encoded = std::visit(encode, message.content)](auto& outer) {
+    outer.Integer(1, message.nonce);
+    outer.Bytes(2, message.channel);
+    outer.Integer(3, EnumValue(message.tag));
+    WriteNested(outer, static_cast<std::uint32_t>(5 + message.content.index()), [&](auto& out) {
+      if (const auto* data = message.As<DataMessage>()) {
+        WriteBlockPayload(out, data->payload);
+      } else if (const auto* response = message.As<StateResponse>()) {
+        for (const BlockPayload& payload : response->payloads) WriteBlockPayload(out, payload);
+      } else if (const auto* update = message.As<PullUpdate>()) {
+        out.Integer(1, update->nonce);
+        for (const Envelope& element : update->data) out.Element(2, element.encoded());
+        out.Integer(3, EnumValue(update->type));
+      } else {
+        out.Raw(encoded);
+      }
+    });
+  };
+}
+
+}  // namespace
+
+base::Bytes EncodeMessage(const Message& message) { return EncodeFields(FieldsOfMessage(message)); }
+
+Envelope UnsignedEnvelope(const Message& message) {
+  const auto fields = FieldsOfMessage(message);
+  return *Envelope::Decode(EncodeFields([&](auto& out) { WriteNested(out, 1, fields); }));
+}
 
 }  // namespace grapevine::wire

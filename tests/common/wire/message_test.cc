@@ -102,6 +102,21 @@ TEST(MessageTest, EveryContentSurvivesEncodingAndIsWhatTheSchemaReads) {
   }
 }
 
+// The sizes cross the points where each nested length needs a second byte.
+TEST(MessageTest, BlocksOfAnySizeAreEncodedAsByTheSchema) {
+  for (std::size_t size = 0; size < 140; ++size) {
+    const BlockPayload payload{size, base::Bytes(std::string(size, 'b')), {base::Bytes()}};
+    const Content contents[] = {DataMessage{payload}, StateResponse{{payload, {}}},
+                                PullUpdate{0 - size, {Envelope::Make(payload.block)}, PullType::kBlock}};
+    for (const Content& content : contents) {
+      const Message message = NewMessage(content, "ch", size);
+      gossip::GossipMessage schema;
+      ASSERT_TRUE(schema.ParseFromString(EncodeMessage(message).ToString())) << size;
+      EXPECT_EQ(ToHex(UnsignedEnvelope(message).encoded()), ToHex(Envelope::Make(Serialize(schema)).encoded()));
+    }
+  }
+}
+
 TEST(MessageTest, ValuesAreSlicesOfThePayload) {
   const base::Bytes encoded = EncodeMessage(NewMessage(DataMessage{{9, Hex("aabb"), {}}}, "ch"));
   const Message message = *DecodeMessage(encoded);
