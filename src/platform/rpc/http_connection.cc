@@ -218,6 +218,7 @@ bool HttpConnection::WriteBatch(std::size_t& budget) {
 void HttpConnection::CheckAlive() {
   const auto now = loop_.Now();
   const auto& [interval, timeout] = settings_.keepalive;
+  if (is_held_) last_received_ = now;  // A remote whose bytes are not read cannot be found silent.
   if (last_received_ > pinged_at_) ping_pending_ = false;
   base::Duration wait{};
   if (ping_pending_) {

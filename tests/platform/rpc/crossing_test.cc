@@ -215,9 +215,11 @@ TEST_F(CrossingTest, AThreadStopsReadingWhileTheMainLoopIsBusy) {
     client->Send(Encode({.type = kHeaders, .flags = kEndHeaders, .stream = 2 * i + 1, .payload = headers}));
     test::RunOneTurn(io_loop_);
   }
+  io_time_.Advance(ServerOptions().keepalive.interval + 1min);  // The client is not silent, so it stays connected.
   test::RunOneTurn(loop_);
   EXPECT_LT(served_.size() * kHeaderBytes, 2 * ConnectionRelay::kMaxUnacknowledgedBytes);
-  TurnUntil([&] { return served_.size() == kCalls; });
+  TurnUntil([&] { return served_.size() == kCalls || client->closed(); });
+  EXPECT_FALSE(client->closed());
 }
 
 }  // namespace
