@@ -35,10 +35,11 @@ class ThreadedConnection::Carrier final : public StreamCarrier {
       twin.DropQueue();
     });
   }
-  // HTTP/2 renews a window only when half of it is used, so a small call need not report anything.
+  // HTTP/2 renews a window only when half of it is used, so a small call need not report anything. Longer streams
+  // report even 0 bytes, because that lets nghttp2 renew a window that has shrunk.
   void Consume(StreamCore& stream, std::size_t bytes) override {
     stream.unreported_bytes += bytes;
-    if (stream.unreported_bytes >= limits().initial_window_bytes / 8) ReportConsumed(stream);
+    if (stream.progress().received >= limits().initial_window_bytes / 8) ReportConsumed(stream);
   }
   void GrowWindow(StreamCore& stream, std::uint32_t bytes) override {
     ReportConsumed(stream);

@@ -16,6 +16,7 @@
 #include "rpc/connection_relay.h"
 #include "rpc/raw_peer.h"
 #include "rpc/rpc_fixture.h"
+#include "rpc/window_growth.h"
 #include "support/seeds.h"
 
 namespace grapevine::rpc {
@@ -79,10 +80,12 @@ class CrossingTest : public RpcFixture {
     test::RunOneTurn(io_loop_);
   }
 
-  void Connect(bool is_secure) {
+  // Each turn of the I/O loop takes `step`, so the connection measures a round trip of at least that.
+  void Connect(bool is_secure, base::Duration step = {}) {
     ServerOptions server = is_secure ? SecureServer() : PlainServer();
     ClientOptions client = is_secure ? SecureClient() : PlainClient();
     client.io_threads = server.io_threads = std::make_shared<IoThreads>(std::vector{crossing_});
+    server.limits.window_budget = windows_;
     served_.clear();
     server_ = Listen(std::move(server));
     method_ = server_->ServeStream("/test/Call", [this](std::unique_ptr<base::Stream> stream) {
@@ -95,12 +98,12 @@ class CrossingTest : public RpcFixture {
     const auto transport = Transport(std::move(client));
     const base::Handle dial = transport->Dial(server_->address(), kPatience,
                                               [this](auto dialled) { connection_ = std::move(dialled.value()); });
-    TurnUntil([this] { return connection_ != nullptr && server_->connections() == 1; });
+    TurnUntil([this] { return connection_ != nullptr && server_->connections() == 1; }, step);
   }
   // Runs both loops. The main loop's posted task keeps it from sleeping while only the I/O loop has work.
-  void TurnUntil(const std::function<bool()>& done) {
+  void TurnUntil(const std::function<bool()>& done, base::Duration step = {}) {
     const auto turn = [&] {
-      for (std::uint64_t i = random_.Below(3); i > 0; --i) test::RunOneTurn(io_loop_);
+      for (std::uint64_t i = random_.Below(3); i > 0; --i) io_time_.Advance(step);
       loop_.Post([] {});
       return done();
     };
@@ -114,6 +117,7 @@ class CrossingTest : public RpcFixture {
   runtime::EventLoop io_loop_;
   test::ManualTimeLoop io_time_{io_loop_};
   const std::shared_ptr<base::Crossing> crossing_ = std::make_shared<base::Crossing>(loop_, io_time_);
+  const std::shared_ptr<WindowBudget> windows_ = std::make_shared<WindowBudget>();
   std::unique_ptr<GrpcServer> server_;
   base::Handle method_;
   std::unique_ptr<base::Connection> connection_;
@@ -158,10 +162,7 @@ TEST_F(CrossingTest, OrderCreditCancellationAndDrainingHoldInEveryOrderOfTurns) 
       test::RunOneTurn(random_.Chance(1, 2) ? loop_ : io_loop_);
     }
     server_->Retire();
-    TurnUntil([&] {
-      io_time_.Advance(1ms);  // The client delays its answer to the server's ping.
-      return !server_->takes_calls();
-    });
+    TurnUntil([&] { return !server_->takes_calls(); }, 1ms);  // The client delays its answer to the server's ping.
     for (std::size_t i = 0; i < kCalls; ++i) {
       if (clients[i].is_cancelled) continue;
       StreamProbe& client = *calls[i];
@@ -201,6 +202,25 @@ TEST_F(CrossingTest, OnlyACallThatWasNeverSentMayBeRepeatedAfterABreak) {
   TurnUntil([&] { return is_closed; });
   EXPECT_FALSE(base::IsUnseen(seen->end().value()));
   EXPECT_TRUE(base::IsUnseen(unsent->end().value()));
+}
+
+TEST_F(CrossingTest, AStreamGoesOnAfterItsWindowHasShrunk) {
+  constexpr std::size_t kBurst = 16;
+  Connect(/*is_secure=*/false, WindowGrowth::kShortestRoundTrip);
+  const auto client = OpenCall(0);
+  TurnUntil([&] { return served_.contains(0); });
+  StreamProbe& server = *served_[0];
+  server.stream().AllowLargeWindow();
+  server.ReadAll();
+  const std::size_t all = windows_->free_bytes;
+  const base::Bytes message(std::string(50'000, 'x'));
+  for (std::size_t sent = 1; sent <= 8 * kBurst && !HasFailure(); ++sent) {
+    client->stream().Send(message);
+    TurnUntil([&] { return server.received() == sent; });
+    if (sent < kBurst) continue;
+    EXPECT_EQ(windows_->free_bytes < all, sent == kBurst);
+    manual_time_.Advance(2 * WindowGrowth::kReviewPeriod);
+  }
 }
 
 TEST_F(CrossingTest, AThreadStopsReadingWhileTheMainLoopIsBusy) {
