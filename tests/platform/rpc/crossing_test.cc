@@ -70,10 +70,10 @@ TEST(IoThread, TheOneWithFewestConnectionsIsChosen) {
   for (int i = 0; i < 3; ++i) EXPECT_NE(threads.Choose(), first);
 }
 
-class CrossingTest : public RpcFixture {
+class CrossingTurns : public RpcFixture {
  protected:
-  CrossingTest() { rpc_loop_ = &manual_time_; }
-  ~CrossingTest() override {
+  CrossingTurns() { rpc_loop_ = &manual_time_; }
+  ~CrossingTurns() override {
     served_.clear();
     connection_.reset();
     server_.reset();
@@ -145,7 +145,7 @@ struct RandomEnd {
   bool is_cancelled = false;
 };
 
-TEST_F(CrossingTest, OrderCreditCancellationAndDrainingHoldInEveryOrderOfTurns) {
+TEST_F(CrossingTurns, OrderCreditCancellationAndDrainingHoldInEveryOrderOfTurns) {
   constexpr std::size_t kCalls = 8;
   for (const std::uint64_t seed : testing::Seeds(10)) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
@@ -187,7 +187,7 @@ TEST_F(CrossingTest, OrderCreditCancellationAndDrainingHoldInEveryOrderOfTurns) 
   }
 }
 
-TEST_F(CrossingTest, OnlyACallThatWasNeverSentMayBeRepeatedAfterABreak) {
+TEST_F(CrossingTurns, OnlyACallThatWasNeverSentMayBeRepeatedAfterABreak) {
   Connect(/*is_secure=*/false);
   const auto seen = OpenCall(0);
   TurnUntil([&] { return served_.contains(0); });
@@ -204,7 +204,7 @@ TEST_F(CrossingTest, OnlyACallThatWasNeverSentMayBeRepeatedAfterABreak) {
   EXPECT_TRUE(base::IsUnseen(unsent->end().value()));
 }
 
-TEST_F(CrossingTest, AStreamGoesOnAfterItsWindowHasShrunk) {
+TEST_F(CrossingTurns, AStreamGoesOnAfterItsWindowHasShrunk) {
   constexpr std::size_t kBurst = 16;
   Connect(/*is_secure=*/false, WindowGrowth::kShortestRoundTrip);
   const auto client = OpenCall(0);
@@ -223,7 +223,7 @@ TEST_F(CrossingTest, AStreamGoesOnAfterItsWindowHasShrunk) {
   }
 }
 
-TEST_F(CrossingTest, AThreadStopsReadingWhileTheMainLoopIsBusy) {
+TEST_F(CrossingTurns, AThreadStopsReadingWhileTheMainLoopIsBusy) {
   constexpr std::uint32_t kCalls = 200;
   constexpr std::size_t kHeaderBytes = 10'000;
   Connect(/*is_secure=*/false);
