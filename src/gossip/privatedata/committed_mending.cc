@@ -1,6 +1,7 @@
 // Committed private data that is not what it was. After its index was damaged what is left agrees with itself again;
 // that of another chain goes.
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -99,12 +100,40 @@ Result<void> CommittedStore::RemoveIfWrong(const SetPlace& place, const Committe
   return Write();
 }
 
+void CommittedStore::SampleTransaction(const SetPlace& place, ByteView id) {
+  const std::string slot(1, static_cast<char>(std::bit_width(place.block)));
+  batch_.Put(Key(kSampleKind, slot), VersionKey(place.block, place.transaction).append(id));
+}
+
+Result<bool> CommittedStore::CheckSnapshot(const follower::JudgedState& chain) const {
+  std::size_t found = 0;
+  std::size_t absent = 0;
+  const auto walked = WalkKeys(*index_, Key(kSampleKind, {}), [&](ByteView slot) -> Result<void> {
+    const auto sample = index_->Get(Key(kSampleKind, slot));
+    if (!sample) return std::unexpected(sample.error());
+    ByteView rest = *sample ? ByteView(**sample) : ByteView();
+    const auto version = TakeVersion(rest);
+    if (!version || version->first >= chain.first_block()) return {};
+    if (chain.height() < chain.first_block()) {
+      return base::Fail(base::ErrorCode::kUnavailable, "the world state does not have the snapshot yet");
+    }
+    const auto has = chain.HasTransaction(rest);
+    if (!has) return std::unexpected(has.error());
+    ++(*has ? found : absent);
+    return {};
+  });
+  if (!walked) return std::unexpected(walked.error());
+  if (found > 0 || absent == 0) return found > 0 && absent == 0;
+  return base::Fail(base::ErrorCode::kInvalid,
+                    "it belongs to another network than the snapshot with which the channel was joined; rejoin with "
+                    "the right snapshot, or remove the channel with its private data by `grapevine node unjoin`");
+}
+
 // The progress does not change here, so all of this is done again after a crash.
 Result<void> CommittedStore::RemovePossiblyPurged(follower::JudgedState& chain) {
-  if (!progress_) return {};
-  if (chain.height() < chain.first_block()) {
-    return base::Fail(base::ErrorCode::kUnavailable, "the world state does not have the snapshot yet");
-  }
+  const auto is_same_chain = CheckSnapshot(chain);
+  if (!is_same_chain) return std::unexpected(is_same_chain.error());
+  if (!progress_ || !*is_same_chain) return {};
   return WalkKeys(*index_, Key(kHeldKind, {}), [&](ByteView rest) -> Result<void> {
     const auto place = TakePlace(rest);
     if (!place || place->block >= chain.first_block()) return {};

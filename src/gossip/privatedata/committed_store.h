@@ -261,8 +261,14 @@ class CommittedStore : public CommittedReader {
   base::Result<void> Mend(const FindEnd& find_end, const GatherProgress& progress);
   // Removes a set that has outlasted damage if it has a value that its transaction did not write.
   base::Result<void> RemoveIfWrong(const SetPlace& place, const CommittedSet& committed);
+  // Remembers a valid transaction for CheckSnapshot. The newest one stays, and one for each doubling of the height.
+  void SampleTransaction(const SetPlace& place, base::ByteView id);
+  // Looks for the remembered transactions from before the chain's snapshot. Returns true if there are some, and the
+  // snapshot has all of them. Fails with kInvalid if it has none of them, since it is then another network's.
+  base::Result<bool> CheckSnapshot(const follower::JudgedState& chain) const;
   // Call this if the progress ends before the chain's first block. The blocks between may have purged any key that is
   // gone or was written since, so only the current values of such keys stay. Takes as long as reading everything.
+  // Nothing is removed unless CheckSnapshot returns true.
   base::Result<void> RemovePossiblyPurged(follower::JudgedState& chain);
 
  private:

@@ -172,6 +172,7 @@ class Gatherer::BlockStep {
                          .since = now_,
                          .is_awaited = is_valid && store.progress() && place.block >= store.progress()->next};
     if (store.IsOver(record.facts)) return {};  // gone already
+    if (record.is_awaited) store.SampleTransaction(place, transaction.id);
     const auto standing = store.StandingOf(place);
     if (!standing) return std::unexpected(standing.error());
     if (*standing == Standing::kHeld) return {};

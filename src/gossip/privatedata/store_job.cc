@@ -75,6 +75,14 @@ Result<void> PrivateStore::CheckChain(StoreOutcome& outcome) {
   return blocks_.WriteNote(kNote, "0\n");
 }
 
+// The snapshot may have been a mistake, so another network's private data stays as it is until the operator decides.
+Result<void> PrivateStore::CheckSnapshot(const CommittedChain& chain) {
+  if (has_checked_snapshot_ || chain.first_block() == 0 || chain.height() == 0) return {};
+  if (const auto checked = gatherer_.store().CheckSnapshot(chain); !checked) return std::unexpected(checked.error());
+  has_checked_snapshot_ = true;
+  return {};
+}
+
 // A repair of the index can bring back removed sets. With a chain the gatherer notices that.
 Result<void> PrivateStore::NoticeDamage() {
   auto mark = gatherer_.store().DamageMark();
@@ -151,7 +159,7 @@ std::uint64_t PrivateStore::PurgeBelow(const StoreWork& work) {
 StoreOutcome PrivateStore::Do(const StoreWork& work) {
   StoreOutcome outcome;
   outcome.health = CheckChain(outcome);
-  if (outcome.health && work.chain == nullptr) outcome.health = NoticeDamage();
+  if (outcome.health) outcome.health = work.chain == nullptr ? NoticeDamage() : CheckSnapshot(*work.chain);
   if (!outcome.health) {
     gatherer_.Reload();
     outcome.pushed.assign(work.pushed.size(), outcome.health);

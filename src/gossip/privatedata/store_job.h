@@ -83,6 +83,7 @@ class PrivateStore {
 
  private:
   base::Result<void> CheckChain(StoreOutcome& outcome);
+  base::Result<void> CheckSnapshot(const CommittedChain& chain);
   base::Result<void> NoticeDamage();
   base::Result<void> DoWithChain(const StoreWork& work, StoreOutcome& outcome);
   std::uint64_t PurgeBelow(const StoreWork& work);
@@ -100,6 +101,7 @@ class PrivateStore {
   base::WallTime noted_at_{};
   std::optional<std::string> damage_mark_;  // as the last job without a chain has seen it
   bool has_listed_missing_ = false;
+  bool has_checked_snapshot_ = false;
 };
 
 }  // namespace grapevine::privatedata

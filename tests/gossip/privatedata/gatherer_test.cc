@@ -375,6 +375,16 @@ class SnapshotSetsTest : public GathererTest {
     for (const MissingSet& set : ListMissing()) blocks.push_back(set.place.block);
     return blocks;
   }
+  // Commits a private value in this block. The world state will not have its key.
+  std::string CommitAt(std::uint64_t block, const std::string& tx_id) {
+    const std::vector<PrivateWrite> writes{{.key = tx_id, .value = "only copy"}};
+    while (chain_.height() < block) chain_.AddUnsigned({});
+    Gather();
+    Push(tx_id, WriteSet(writes));
+    chain_.AddUnsigned({PrivateTransaction(tx_id, {{kCollection, writes}})});
+    Gather();
+    return WriteSet(writes);
+  }
   void RejoinByLaterSnapshot() {
     while (chain_.height() < 20) chain_.AddUnsigned({});
     chain_.SetFirstBlock(20);
@@ -406,9 +416,10 @@ TEST_F(SnapshotSetsTest, ALaterSnapshotRemovesOnlyWhatMayHaveBeenPurged) {
   std::vector<PrivateWrite> all = kept;
   all.push_back({.key = "secret key", .value = "secret"});
   all.push_back({.key = "again", .value = "secret"});
+  Gather();
   Push("tx", WriteSet(all));
   chain_.AddUnsigned({PrivateTransaction("tx", {{kCollection, all}})});
-  chain_.AddUnsigned({});
+  chain_.AddUnsigned({PrivateTransaction("next", {{kCollection, {{.key = "history", .value = "new"}}}})});
   Gather();
   ASSERT_EQ(Held(10), WriteSet(all));
   Write("same", "1", 10, 0);
@@ -419,6 +430,28 @@ TEST_F(SnapshotSetsTest, ALaterSnapshotRemovesOnlyWhatMayHaveBeenPurged) {
   EXPECT_EQ(Held(10), WriteSet(kept));
   EXPECT_FALSE(IsAnywhere("secret"));
   EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{10, 10}));
+}
+
+TEST_F(SnapshotSetsTest, AnotherNetworksSnapshotIsReportedAndRemovesNothing) {
+  const std::string set = CommitAt(10, "first");
+  chain_.ForgetTransaction("first");
+  while (chain_.height() < 20) chain_.AddUnsigned({});
+  chain_.SetFirstBlock(20);
+  Open();
+  const auto gathered = gatherer_->Gather(*chain_.View(20), kNow);
+  EXPECT_EQ(Held(10), set);
+  ASSERT_FALSE(gathered);
+  EXPECT_TRUE(gathered.error().message.contains("another network")) << gathered.error().message;
+}
+
+// An orderer that is restored from an old backup continues the chain with other transactions.
+TEST_F(SnapshotSetsTest, ASnapshotThatSharesOnlyOlderTransactionsRemovesNothing) {
+  const std::string first = CommitAt(10, "first");
+  const std::string second = CommitAt(17, "second");
+  chain_.ForgetTransaction("second");
+  RejoinByLaterSnapshot();
+  EXPECT_EQ(Held(10), first);
+  EXPECT_EQ(Held(17), second);
 }
 
 TEST_F(SnapshotSetsTest, ASetThatAnEarlierLedgerMissedArrivesWithoutItsPurgedKey) {

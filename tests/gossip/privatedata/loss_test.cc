@@ -193,6 +193,27 @@ TEST_F(LossTest, WithoutAChainASetThatARepairBringsBackIsPurgedAgain) {
   EXPECT_FALSE(IsAnywhere("secret"));
 }
 
+TEST_F(LossTest, TheStoreIsUnchangedBesideAShorterSnapshotOfAnotherNetwork) {
+  CommitNothing();
+  Commit("first", kBrief, {{.key = "a", .value = "only copy"}});
+  CommitNothing();
+  const Records before = Dump();
+  const PlayedChain own = chain_;
+  chain_.ForgetTransaction("first");
+  chain_.SetFirstBlock(3);
+  for (int i = 0; i < 5; ++i) chain_.AddUnsigned({});
+  Open();
+  EXPECT_FALSE(Work().health);
+  EXPECT_FALSE(Work().health);
+  EXPECT_EQ(Dump(), before);
+
+  chain_ = own;
+  chain_.SetFirstBlock(3);
+  Open();
+  EXPECT_TRUE(Work().health);
+  EXPECT_TRUE(IsAnywhere("only copy"));
+}
+
 TEST_F(LossTest, AWriterWaitsForTheLastJobOfThePreviousOne) {
   simulation::Scheduler scheduler;
   simulation::SimulatedExecutor executor(scheduler, 1);

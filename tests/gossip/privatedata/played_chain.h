@@ -65,6 +65,8 @@ class PlayedChain {
 
   // As after a snapshot: blocks before it cannot be read.
   void SetFirstBlock(std::uint64_t number) { first_block_ = number; }
+  // The chain then resembles one that never had this transaction.
+  void ForgetTransaction(const std::string& id) { transactions_.erase(id); }
   // The origin of `frozen` tells where the snapshot is kept.
   void SetFrozenState(std::shared_ptr<const follower::OpenState> frozen) { frozen_ = std::move(frozen); }
 
@@ -111,6 +113,7 @@ class PlayedChain {
       if (found != chain_.transactions_.end() && found->second.block < height_) return found->second;
       return base::Fail(base::ErrorCode::kNotFound, "there is no such transaction");
     }
+    base::Result<bool> HasTransaction(base::ByteView id) const override { return FindTransaction(id).has_value(); }
     base::Result<std::vector<std::string>> Chaincodes() const override {
       return std::vector(chain_.chaincodes_.begin(), chain_.chaincodes_.end());
     }
