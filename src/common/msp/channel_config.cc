@@ -25,7 +25,6 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 using ::common::ConfigGroup;
-using ::common::ConfigValue;
 
 constexpr char kMspKey[] = "MSP";
 constexpr char kCapabilitiesKey[] = "Capabilities";

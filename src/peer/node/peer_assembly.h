@@ -117,7 +117,6 @@ class PeerAssembly {
   StoreSupervisor* stores() const { return stores_.get(); }
   const Declarations* declarations() const { return declarations_.get(); }
   Node* node() const { return node_.get(); }
-  ApplicationServices* services() const { return services_.get(); }
   const ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
   PeerReadiness* readiness() const { return readiness_.get(); }
 

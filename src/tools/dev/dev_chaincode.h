@@ -35,7 +35,6 @@ class DevChaincode {
   bool is_managed() const { return !first().source.empty(); }
   bool is_debugged() const;
   const std::string& source() const { return first().source; }
-  const std::string& package_id() const { return package_id_; }
   // Describes its last build. It blocks on the disk.
   check::BuiltChaincode Built() const;
   // Whether one of its files, or that of its collections, has changed since the last build began.
