@@ -72,7 +72,6 @@ class Certificate {
  private:
   explicit Certificate(crypto::PublicKey public_key) : public_key_(std::move(public_key)) {}
   base::Result<void> ReadFields();
-  void ReadConstraints();
 
   std::string der_;
   base::ByteView tbs_, signature_algorithm_, signature_;

@@ -1,4 +1,4 @@
-// With GRAPEVINE_TEST_IO_THREADS set, the tests of the transport run their connections on I/O threads.
+// The tests of the transport run their connections on I/O threads if GRAPEVINE_TEST_IO_THREADS is set.
 #pragma once
 
 #include <cstdlib>
