@@ -279,8 +279,16 @@ Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& fo
   return folder.Finish(LedgerFolder(channel));
 }
 
-// What the index knows of blocks whose folder an administrator has removed, to begin anew.
-Result<void> DataFolder::ForgetIndex(const std::string& channel) { return DeleteKeys(*index_, channel); }
+// The records of how far the index reaches go first, so that it is rebuilt if the deletion is interrupted.
+Result<void> DataFolder::ForgetIndex(const std::string& channel) {
+  if (ledger::BlockIndex index = block_index(channel); index.FilesInfo().value_or(ledger::BlockFilesInfo())) {
+    base::IndexBatch extent;
+    index.SetInfo(extent, {});
+    for (auto& [key, value] : extent.changes) value.reset();
+    if (auto written = index.Write(extent, true); !written) return written;
+  }
+  return DeleteKeys(*index_, channel);
+}
 
 Result<void> DataFolder::DeleteKeys(base::KeyValueIndex& index, const std::string& channel) {
   const std::string prefix = channel + '\0';
@@ -340,6 +348,9 @@ Result<void> DataFolder::RemoveStates() {
     }
   }
   if (std::ranges::binary_search(*names, kRulesFile)) {
+    for (const std::string& name : *names) {
+      if (auto noted = IsChannelName(name) ? RevisitPrivateData(name) : Result<void>(); !noted) return noted;
+    }
     if (auto removed = files_.Remove(states_folder() + "/" + kRulesFile); !removed) return removed;
   }
   for (const std::string& name : *names) {

@@ -174,6 +174,7 @@ class DataFolder {
   base::Result<void> FinishRemoval(const std::string& channel);
   base::Result<void> RemoveState(const std::string& channel);
   base::Result<void> RemoveStates();
+  base::Result<void> RevisitPrivateData(const std::string& channel);
   base::Result<void> CheckNeededSnapshot(const std::string& channel) const;
   void LeaveOver(const base::Error& error);
   std::string removals_folder() const { return own_folder() + "/removed_channels"; }

@@ -17,6 +17,7 @@
 #include "ledger/varint.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
+#include "privatedata/revisit.h"
 #include "state/state_store.h"
 #include "storage/data_folder.h"
 
@@ -206,6 +207,7 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
                 channel, damaged.lowest());
   }
   if (!sound) return base::Wrap(sound.error(), "channel '{}' is not rolled back", channel);
+  if (auto noted = RevisitPrivateData(channel); !noted) return noted;
   const auto before = ResetHeight(channel);
   if (!before) return std::unexpected(before.error());
   const std::uint64_t validated = blocks->is_damaged ? HeightOfStoredState(state(channel)) : 0;
@@ -300,6 +302,21 @@ Result<void> DataFolder::RemovePrivateData(const std::string& channel) {
   return private_data_->Compact(channel + '\0', channel + '\1');
 }
 
+// A new validation may accept a purge that the last one rejected. The recovery of a damaged store reads all blocks
+// anyway.
+Result<void> DataFolder::RevisitPrivateData(const std::string& channel) {
+  std::uint64_t first = 0;
+  if (const auto snapshot = FindSnapshot(channel)) {
+    const auto info = follower::ReadSnapshotInfo(*snapshot);
+    if (!info) return std::unexpected(info.error());
+    first = info->last_block + 1;
+  }
+  privatedata::CommittedStore store(*private_data_, channel);
+  const auto noted = privatedata::RevisitBlocks(store, first);
+  if (noted || noted.error().code == ErrorCode::kCorrupt) return {};
+  return base::Wrap(noted.error(), "cannot prepare the private data of channel '{}' for a new validation", channel);
+}
+
 Result<void> DataFolder::RemoveDatabases() {
   const auto channels = Ledgers();
   if (!channels) return std::unexpected(channels.error());
@@ -310,6 +327,7 @@ Result<void> DataFolder::RemoveDatabases() {
       return base::Wrap(sound.error(), "nothing is removed, because channel '{}' could not be rebuilt", channel);
   }
   for (const std::string& channel : *channels) {
+    if (auto noted = RevisitPrivateData(channel); !noted) return noted;
     if (auto removed = state(channel).Remove(); !removed) return removed;
     if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
   }

@@ -7,12 +7,16 @@
 
 #include "follower/trusted_blocks.h"
 #include "os/throwaway_data.h"
+#include "privatedata/gatherer.h"
+#include "privatedata/played_chain.h"
 #include "runtime/fabric_import_world.h"
 #include "storage/stored_channel.h"
 #include "storage/takeover/channel_copy.h"
 #include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/restored_blocks.h"
 #include "support/file_damage.h"
+#include "support/nearly_full_disk.h"
+#include "support/private_sets.h"
 #include "support/scratch_folder.h"
 #include "support/unreadable_files.h"
 
@@ -95,6 +99,46 @@ TEST_F(KeptDataTest, WithoutAnIndexAMissingFileIsRolledBackAsThePeerAdvises) {
   EXPECT_THAT(opened ? "" : opened.error().message, HasSubstr("rollback -c mychannel -b 1"));
   ASSERT_TRUE(data_->RollBack("mychannel", 1));
   EXPECT_EQ(follower::ReadTrustedHeight(data_->OpenLedger("mychannel").value().store->reader()), 2U);
+}
+
+TEST_F(KeptDataTest, AnIndexWhoseDeletionWasInterruptedIsRebuilt) {
+  base::IndexBatch entries;  // These follow the real transactions' entries, and fill two batches of deletions.
+  for (int i = 0; i < 20'000; ++i) entries.Put(fmt::format("mychannel{}a{:05}", '\0', i), "");
+  ASSERT_TRUE(data_->block_index("mychannel").Write(entries, false));
+  {
+    constexpr std::uint64_t kRoomForOneBatch = 250'000;
+    const auto log = test::LargestFileWith(to_ / "ledgersData/chains/index", ".log");
+    const test::NearlyFullDisk disk(fs::file_size(log) + kRoomForOneBatch);
+    ASSERT_FALSE(data_->RemoveDatabases());
+  }
+  data_.reset();
+  data_ = DataFolder::Open(files_, to_).value();
+  ASSERT_FALSE(data_->block_index("mychannel").FindExtent(1, 0).value());
+  ASSERT_TRUE(data_->OpenLedger("mychannel"));
+  EXPECT_TRUE(data_->block_index("mychannel").FindExtent(1, 0).value());
+}
+
+TEST_F(KeptDataTest, APurgeThatOnlyANewValidationAcceptsIsObeyed) {
+  namespace sets = grapevine::testing;
+  const auto is_purged = [&](const std::set<std::size_t>& invalid) {
+    privatedata::PlayedChain chain(::common::Block().SerializeAsString());
+    chain.Define(sets::kChaincode, 0, sets::ConfigsFor({sets::kOrg1}, "own"));
+    const sets::PrivateWrite purge{.key = "key", .is_delete = true, .is_purge = true};
+    chain.AddUnsigned({sets::PrivateTransaction("purge", {{"own", {purge}}})}, invalid);
+    privatedata::TransientStore pushed(data_->private_data(), "mychannel", {});
+    privatedata::Gatherer gatherer(data_->private_data(), "mychannel", sets::kOrg1, pushed, {});
+    EXPECT_TRUE(gatherer.Gather(*chain.View(chain.height()), {}) && gatherer.store().Sync());
+    return gatherer.store().uses().at({sets::kChaincode, "own"}).purged > 0;
+  };
+  const std::vector<std::function<base::Result<void>()>> remedies = {[&] { return data_->UseRules("CouchDB"); },
+                                                                     [&] { return data_->RemoveDatabases(); },
+                                                                     [&] { return data_->Reset(); }};
+  for (const auto& remedy : remedies) {
+    ASSERT_TRUE(privatedata::CommittedStore(data_->private_data(), "mychannel").Clear());
+    ASSERT_FALSE(is_purged({0}));
+    ASSERT_TRUE(remedy());
+    EXPECT_TRUE(is_purged({}));
+  }
 }
 
 TEST_F(KeptDataTest, AStateWithADamagedSnapshotIsKept) {

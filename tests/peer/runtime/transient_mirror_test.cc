@@ -10,6 +10,7 @@
 #include <iterator>
 #include <string>
 
+#include "base/damage_mark.h"
 #include "database/leveldb_index.h"
 #include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
@@ -197,6 +198,47 @@ TEST_F(TransientMirrorTest, TheCopyOutlivesTheLossOfTheNodesStore) {
   ASSERT_TRUE(world_.Commit());
   Purge("key");
   EXPECT_EQ(world_.fabric().Content(), "");
+}
+
+TEST_F(TransientMirrorTest, TheCopyOutlivesARestartDuringTheSearchForLostSets) {
+  Restart();
+  const MirroredTransaction& transaction = Submit({{"key", "value"}});
+  world_.disk.RemoveIndex("private_data");
+  world_.End(simulation::Unsynced::kKept, random_);
+  privatedata::CommittedStore store(*world_.own, "mychannel");
+  ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 2, .older = 1, .older_end = 2, .lost_to = 2}));
+  Restart();
+  EXPECT_TRUE(world_.fabric().Has(transaction));
+}
+
+TEST_F(TransientMirrorTest, LostUncommittedSetsReturnFromTheCopy) {
+  for (const std::string loss : {"store", "content"}) {
+    Restart();
+    MirroredTransaction ordered{"ordered-" + loss, "own", {{"a", "value"}}};
+    MirroredTransaction waiting{"waiting-" + loss, "own", {{"b", "value"}}};
+    ASSERT_TRUE(world_.Endorse(ordered) && world_.Endorse(waiting));
+    world_.Order({&ordered});
+    if (loss == "store") {
+      world_.disk.RemoveIndex("private_data");
+    } else {
+      base::IndexBatch damage;
+      damage.Put(std::string(base::kDamageMark), "1");
+      ASSERT_TRUE(world_.own->Scan(privatedata::ContentKeys("mychannel").first, [&](auto key, auto) {
+        damage.Delete(std::string(key));
+        return true;
+      }));
+      ASSERT_TRUE(world_.own->Write(damage, true));
+      world_.StartAlone();
+      ASSERT_TRUE(world_.Commit());
+    }
+    Restart();
+    world_.Order({&waiting});
+    ASSERT_TRUE(world_.Commit());
+    for (const MirroredTransaction& one : {ordered, waiting}) {
+      EXPECT_TRUE(world_.fabric().Has(one)) << one.id;
+      EXPECT_EQ(privatedata::CommittedReader(*world_.own, "mychannel").Read(one.place).value(), one.rwset()) << one.id;
+    }
+  }
 }
 
 TEST_F(TransientMirrorTest, EntriesOfTheLastReleaseAreReplaced) {

@@ -8,6 +8,7 @@
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
 #include "privatedata/pushed_records.h"
+#include "privatedata/revisit.h"
 #include "storage/takeover/transient_mirror.h"
 
 namespace grapevine::runtime {
@@ -46,6 +47,7 @@ class TransientMirror::Updater {
     Result<void> done = committed_.Load();
     if (done) done = NarrowRange();
     if (done) done = RemoveTaken();
+    if (done) done = RestorePending();
     // A set may be committed on one side and pending on the other, and must have an entry at every moment.
     if (done) done = AddPending();
     if (done) done = UpdateCommitted();
@@ -148,6 +150,7 @@ class TransientMirror::Updater {
   Result<bool> IsGone(const SetPlace& place) const {
     const auto& progress = committed_.progress();
     if (!progress || place.block >= progress->next) return false;
+    if (place.block >= progress->older && place.block < progress->older_end) return false;
     if (const auto checked = committed_.CheckPurgesHold(place.block); !checked) {  // The set may be lost unnoticed.
       return checked.error().code == ErrorCode::kUnavailable ? Result<bool>(false) : std::unexpected(checked.error());
     }
@@ -221,6 +224,43 @@ class TransientMirror::Updater {
     if (!set) return std::unexpected(set.error());
     if (*set) batch_.AddPending(id, **set);
     return WriteIfFull();
+  }
+
+  // A store that is new or was ever damaged may have lost the uncommitted sets that it lacks, so it gets them back. The
+  // gatherer then finds those whose transactions were committed meanwhile.
+  Result<void> RestorePending() {
+    const auto damage = committed_.DamageMark();
+    if (!damage) return std::unexpected(damage.error());
+    if (damage->empty() && committed_.progress()) return {};
+    const std::uint64_t height = committed_.progress() ? committed_.progress()->next : 0;
+    privatedata::PrivateDataLimits limits;
+    limits.max_bytes = std::numeric_limits<std::uint64_t>::max();  // These sets were admitted before.
+    privatedata::TransientStore pushed(source_.private_data, channel_, limits);
+    bool is_first = true;
+    return Walk(MirrorRecord::kPending, [&](ByteView id) -> Result<void> {
+      auto sets = ReadLackingPending(id);
+      if (!sets) return std::unexpected(sets.error());
+      if (sets->empty()) return {};
+      Result<void> done;
+      if (std::exchange(is_first, false)) {
+        done = privatedata::RevisitBlocks(committed_, target_.first_block);
+        if (done) done = pushed.KeepBareContent(height);
+        if (done) done = pushed.Mend();
+      }
+      sets->front().height = std::max(sets->front().height, height);
+      if (done) done = pushed.Add(*sets).front();
+      return done || done.error().code == ErrorCode::kInvalid ? Result<void>() : done;
+    });
+  }
+
+  // Returns no set if the node has it, or if the Fabric peer has taken its entry.
+  Result<std::vector<privatedata::PushedSet>> ReadLackingPending(ByteView id) const {
+    const auto own = privatedata::TransientReader(source_.private_data, channel_).Read(std::string(id));
+    const auto record = own ? store_.Get(MirrorKey(channel_, MirrorRecord::kPending, id)) : own;
+    if (!record) return std::unexpected(record.error());
+    const auto entry = TransientEntry::Decode(record->value_or(""));
+    if (*own || !entry) return {};
+    return ReadTransientEntry(store_, channel_, *entry);
   }
 
   Result<void> RemovePending() {
