@@ -78,6 +78,7 @@ class BackupTest : public FabricImportWorld {
   void BackUpThreeBlocks() {
     Replace(spare_, to_);
     ASSERT_TRUE(Open(to_)->RollBack("mychannel", 2));
+    Replace(store_, spare_ / "grapevine/private_data");  // The rollback has opened it, which rewrites files.
     fs::remove(ledger_ / "grapevine_trusted_blocks");
     ASSERT_EQ(BackUp(), "");
     Replace(to_, spare_);
@@ -140,6 +141,15 @@ TEST_F(BackupTest, WarnsIfTheFabricPeerIsAhead) {
   EXPECT_THAT(report_.warnings, ::testing::Contains(HasSubstr("the Fabric peer has height 8")));
   ASSERT_EQ(BackUp(), "");
   EXPECT_THAT(report_.warnings, ::testing::IsEmpty());
+}
+
+TEST_F(BackupTest, RestoresPackagesAfterTheSharingHasEnded) {
+  order_.shared_folder = from_;
+  ASSERT_EQ(BackUp(), "");
+  order_.shared_folder.clear();
+  ASSERT_EQ(BackUp(), "");
+  Open(target_ / "grapevine-node");
+  EXPECT_TRUE(FilesIn(target_ / "grapevine-node/lifecycle") == FilesIn(to_ / "lifecycle"));
 }
 
 TEST_F(BackupTest, AKillAtAnyStepLeavesTheOldBackupOrTheNew) {

@@ -114,6 +114,11 @@ Result<void> BackupFolder::Restore(base::FileSystem& files, const std::string& d
     }
   }
   if (auto copied = CopyLinkedChainEnds(files, data_folder); !copied) return copied;
+  // A peer that has ended the sharing finds its packages only through this link.
+  const auto list = ReadBackupList(files, folder.Path(kBackupList)).value_or(std::nullopt);
+  if (std::error_code ignored; list && list->is_shared && fs::exists(data_folder + "/../lifecycle", ignored)) {
+    fs::create_directory_symlink("../lifecycle", data_folder + "/lifecycle", ignored);
+  }
   const auto removed = ledger::RemoveFileIfPresent(files, folder.Path(kBackupList));
   return removed ? files.SyncFolder(folder.Path("grapevine")) : removed;
 }
