@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -26,6 +27,11 @@ struct FoundSet {
   PrivateDataDigest digest;
   std::optional<StoredSet> pushed;    // nothing: it is that of the digest's place
   std::vector<std::string> policies;  // a peer must satisfy one of them
+};
+
+struct FoundSets {
+  std::vector<FoundSet> sets;
+  bool is_final = false;  // It is false while validation or a recovery may hide sets, or rights to them.
 };
 
 // Digests of one block, in the order in which they were asked for.
@@ -78,16 +84,16 @@ class CommittedNames {
 };
 
 // Finds the requested sets. Runs on a worker.
-Result<std::vector<FoundSet>> FindSets(const SetReaders& readers, const WantedSets& wanted, const base::Bytes& block) {
+Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, const base::Bytes& block) {
   CommittedNames names(block);
   std::optional<RightsFinder> rights;
   if (readers.chain != nullptr) rights.emplace(*readers.chain, readers.stored_height);
   if (rights && !wanted.empty()) {  // All digests name one block.
     const auto checked = readers.committed.CheckPurgesHold(wanted.begin()->block);
-    if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return std::vector<FoundSet>();
+    if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return FoundSets();
     if (!checked) return std::unexpected(checked.error());
   }
-  std::vector<FoundSet> found;
+  FoundSets found{.sets = {}, .is_final = rights && readers.chain->height() >= readers.stored_height};
   for (const PrivateDataDigest& digest : wanted) {
     const bool is_before_ledger = rights && digest.block < readers.chain->first_block();
     const auto named = names.Find(digest);
@@ -99,7 +105,7 @@ Result<std::vector<FoundSet>> FindSets(const SetReaders& readers, const WantedSe
       auto admitted = rights->Find({digest.chaincode, digest.collection}, digest.block);
       if (!admitted) return std::unexpected(admitted.error());
       if (HasExpired(digest.block, admitted->block_to_live, readers.chain->height())) continue;
-      found.push_back({digest, std::nullopt, std::move(admitted->policies)});
+      found.sets.push_back({digest, std::nullopt, std::move(admitted->policies)});
       continue;
     }
     if (!named) continue;
@@ -107,7 +113,7 @@ Result<std::vector<FoundSet>> FindSets(const SetReaders& readers, const WantedSe
     if (!sets) return std::unexpected(sets.error());
     for (StoredSet& set : *sets) {
       auto policy = MemberPolicy(set.collection_configs, digest.collection);
-      if (policy) found.push_back({digest, std::move(set), {std::move(*policy)}});
+      if (policy) found.sets.push_back({digest, std::move(set), {std::move(*policy)}});
     }
   }
   return found;
@@ -116,18 +122,21 @@ Result<std::vector<FoundSet>> FindSets(const SetReaders& readers, const WantedSe
 struct ReadSets {
   std::vector<wire::PrivateDataElement> elements;
   std::size_t bytes = 0;
+  bool is_cut = false;
 };
 
 // Reads as many sets as `max_bytes` allows, but at least one. Runs on a worker.
 Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<FoundSet>& found, std::size_t max_bytes) {
   ReadSets read;
   for (const FoundSet& wanted : found) {
-    if (read.bytes > 0 && wanted.pushed && read.bytes + wanted.pushed->bytes > max_bytes) break;
+    read.is_cut = read.bytes > 0 && wanted.pushed && read.bytes + wanted.pushed->bytes > max_bytes;
+    if (read.is_cut) break;
     auto content =
         wanted.pushed ? readers.pushed.Read(wanted.pushed->id) : readers.committed.Read(PlaceOf(wanted.digest));
     if (!content) return std::unexpected(content.error());
     if (!*content) continue;
-    if (read.bytes > 0 && read.bytes + (*content)->size() > max_bytes) break;
+    read.is_cut = read.bytes > 0 && read.bytes + (*content)->size() > max_bytes;
+    if (read.is_cut) break;
     if (read.elements.empty() || read.elements.back().digest != wanted.digest) {
       read.elements.push_back({.digest = wanted.digest, .rwsets = {}});
     }
@@ -146,11 +155,14 @@ Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<Foun
 }
 
 // The requester waits for one element for each digest. Sets that it does not get, whatever the reason, have an element
-// without content.
-void AddEmptyElements(const std::vector<PrivateDataDigest>& digests, std::vector<wire::PrivateDataElement>& elements) {
+// without content. Fabric's reconciler, which names no transaction, asks for such a set again, and before 2.5 does so
+// at once and for ever. So it gets no empty element for a block whose answer is final.
+void AddEmptyElements(const std::vector<PrivateDataDigest>& digests, const std::set<std::uint64_t>& final_blocks,
+                      std::vector<wire::PrivateDataElement>& elements) {
   std::set<PrivateDataDigest> answered;
   for (const wire::PrivateDataElement& element : elements) answered.insert(element.digest);
   for (const PrivateDataDigest& digest : digests) {
+    if (digest.tx_id.empty() && final_blocks.contains(digest.block)) continue;
     if (answered.insert(digest).second) elements.push_back({.digest = digest, .rwsets = {}});
   }
 }
@@ -167,6 +179,7 @@ class SetResponder::Impl {
     std::map<std::uint64_t, WantedSets> wanted;  // by block
     std::vector<FoundSet> found;                 // the sets of the block that is being looked at
     std::map<std::string, bool> admits;          // by policy, whether it admits the requester
+    std::set<std::uint64_t> final_blocks;        // Asking again would bring no further set of these.
     ReadSets read;
     std::size_t max_bytes = 0;
     std::uint64_t stored_height = 0;
@@ -246,8 +259,12 @@ void SetResponder::Impl::Work() {
 void SetResponder::Impl::Begin(Id id) {
   Answer& answer = answering_[id];
   const auto& digests = turns_.request(id).message().As<wire::PrivateDataRequest>()->digests;
-  for (std::size_t i = 0; i < std::min(digests.size(), limits_.max_digests) && MayHaveSets(); ++i) {
+  for (std::size_t i = 0; i < std::min(digests.size(), limits_.max_digests); ++i) {
     const PrivateDataDigest& digest = digests[i];
+    if (!MayHaveSets()) {
+      answer.final_blocks.insert(digest.block);
+      continue;
+    }
     if (answer.wanted.size() >= limits_.max_blocks && !answer.wanted.contains(digest.block)) continue;
     answer.wanted[digest.block].push_back(digest);
   }
@@ -274,9 +291,10 @@ void SetResponder::Impl::Find(Id id, const base::Bytes& block) {
       [readers = Readers(answer), wanted = std::move(wanted.mapped()), block] {
         return FindSets(readers, wanted, block);
       },
-      [this, id](Result<std::vector<FoundSet>> found) {
+      [this, id, number = wanted.key()](Result<FoundSets> found) {
         if (!found) return Failed(id, found.error());
-        answering_.at(id).found = std::move(*found);
+        answering_.at(id).found = std::move(found->sets);
+        if (found->is_final || !parts_.chain) answering_.at(id).final_blocks.insert(number);
         Judge(id);
       });
 }
@@ -317,6 +335,7 @@ void SetResponder::Impl::Read(Id id) {
       },
       [this, id](Result<ReadSets> read) {
         if (!read) return Failed(id, read.error());
+        if (read->is_cut) answering_.at(id).final_blocks.clear();
         ReadSets& all = answering_.at(id).read;
         all.bytes += read->bytes;
         std::ranges::move(read->elements, std::back_inserter(all.elements));
@@ -329,6 +348,7 @@ void SetResponder::Impl::Failed(Id id, const base::Error& error) {
     environment_.log.Error("channel {}: cannot read private data that is asked for: {}", channel_, error.message);
   }
   parts_.writer.Suspect();
+  answering_.at(id).final_blocks.clear();
   Respond(id);
 }
 
@@ -338,7 +358,7 @@ void SetResponder::Impl::Respond(Id id) {
   answers_.Add();
   sets_sent_.Add(answer.read.elements.size());
   durations_.Observe(environment_.executor.Now() - answer.since);
-  AddEmptyElements(request.As<wire::PrivateDataRequest>()->digests, answer.read.elements);
+  AddEmptyElements(request.As<wire::PrivateDataRequest>()->digests, answer.final_blocks, answer.read.elements);
   turns_.Respond(id, wire::UnsignedEnvelope(wire::NewMessage(wire::PrivateDataResponse{std::move(answer.read.elements)},
                                                              request.channel, request.nonce)));
   Work();

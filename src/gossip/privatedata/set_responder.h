@@ -25,12 +25,11 @@ struct SetResponderParts {
   GetCommittedChain chain;  // empty: nothing is judged here
 };
 
-// The responder of one channel. Every request that has its turn gets one answer with an element for each digest. Those
-// have content whose sets are here and whose collection admits the requester, now or when they were committed; a
-// requester that is not admitted learns nothing, also not whether they are here. A set is named by its transaction, or,
-// once that is committed, by its place in the chain: then its content is the one that the block has the hash of. Peers
-// take turns; requests beyond the bounds are dropped and counted. Internal to the library. One executor; destroying it
-// stops it.
+// The responder of one channel. Every request that has its turn gets one answer. It has the sets that are here and
+// whose collection admits the requester, now or when they were committed; a requester that is not admitted learns
+// nothing, also not whether they are here. A set is named by its transaction, or, once that is committed, by its place
+// in the chain: then its content is the one that the block has the hash of. Peers take turns; requests beyond the
+// bounds are dropped and counted. Internal to the library. One executor; destroying it stops it.
 class SetResponder {
  public:
   SetResponder(base::Environment environment, SetResponderParts parts, std::string channel, PrivateDataLimits limits);

@@ -88,6 +88,20 @@ TEST_F(CommittedTest, IsHandedOutLongAfterItsCommit) {
   }
 }
 
+// Fabric's reconciler postpones a set only if the answer has no element for it.
+TEST_F(CommittedTest, AReconcilerGetsEmptyElementsOnlyWhileValidationIsBehind) {
+  ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
+  Commit({TransactionWith("tx", "42"), TransactionWith("lost", "43")});
+  Commit({"something else"});
+  ASSERT_TRUE(Gathered(3));
+  const std::vector both = {DigestOf("", 1, 0), DigestOf("", 1, 1)};
+  EXPECT_EQ(CountElements(*member_, both), 1U);
+  EXPECT_EQ(CountElements(*stranger_, both), 0U);
+  EXPECT_EQ(CountElements(*member_, {DigestOf("lost", 1, 1)}), 1U) << "a commit would wait for it";
+  judged_ = 2;
+  EXPECT_EQ(CountElements(*stranger_, both), 2U) << "the last block may admit it";
+}
+
 TEST_F(CommittedTest, AnExpiredSetIsNotServedThoughItsValueIsRenewed) {
   meaning_->Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection, 1));
   meaning_->SetKey(testing::kChaincode, testing::kCollection,

@@ -109,12 +109,17 @@ class PrivateDataWorld : public ::testing::Test {
     std::map<wire::PrivateDataDigest, Sets> sets;
     const auto& elements = messages.front().As<wire::PrivateDataResponse>()->elements;
     EXPECT_TRUE(std::ranges::all_of(digests, [&](const wire::PrivateDataDigest& digest) {
-      return std::ranges::find(elements, digest, &wire::PrivateDataElement::digest) != elements.end();
-    })) << "who asks waits for an element for each digest";
+      return digest.tx_id.empty() ||
+             std::ranges::find(elements, digest, &wire::PrivateDataElement::digest) != elements.end();
+    })) << "a commit waits for an element for each digest";
     for (const auto& element : elements) {
       for (const base::Bytes& rwset : element.rwsets) sets[element.digest].push_back(rwset.ToString());
     }
     return sets;
+  }
+  std::size_t CountElements(simulation::GossipPeer& from, std::vector<wire::PrivateDataDigest> digests) {
+    Ask(from, std::move(digests));
+    return answers_.at(&from).messages.at(0).As<wire::PrivateDataResponse>()->elements.size();
   }
   // What the answer has for one digest.
   Sets AskFor(simulation::GossipPeer& from, const wire::PrivateDataDigest& digest) {

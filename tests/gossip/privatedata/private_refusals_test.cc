@@ -174,7 +174,7 @@ TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {
   for (std::int64_t operation = 0; index_.left < 0; ++operation) {
     index_.left = operation;
     const std::string sets = request();
-    EXPECT_EQ(sets, index_.left < 0 ? "000" : "110") << operation;
+    EXPECT_EQ(sets, index_.left < 0 ? "000" : "11") << operation;
   }
   index_.left = -1;
   for (std::int64_t operation = 0; index_.left < 0; ++operation) {

@@ -79,6 +79,16 @@ TEST_F(SetRequestTest, ALongAnswerIsCutButNeverEmpty) {
   EXPECT_EQ(AskFor(*member_, DigestOf("large")).size(), 1U);
 }
 
+TEST_F(SetRequestTest, AReconcilerGetsEmptyElementsOnlyForWhatDidNotFit) {
+  Build({.max_answer_bytes = 1500});
+  EXPECT_EQ(CountElements(*member_, {DigestOf("", 1, 0)}), 0U);
+  const std::string value(1000, 'x');
+  for (const char* id : {"a", "b"}) ASSERT_TRUE(PushAndWait(*endorser_, PushOf(id, value)));
+  Commit({TransactionWith("a", value), TransactionWith("b", value), TransactionWith("lost", value)});
+  EXPECT_EQ(CountElements(*member_, {DigestOf("", 1, 0), DigestOf("", 1, 1)}), 2U);
+  EXPECT_EQ(CountElements(*member_, {DigestOf("", 1, 1), DigestOf("", 1, 2)}), 1U);
+}
+
 // What is on its way makes answers shorter, but only until it has arrived.
 TEST_F(SetRequestTest, AnswersThatHaveArrivedMakePlaceForOthers) {
   Build({.max_unsent_bytes = 10'000});
