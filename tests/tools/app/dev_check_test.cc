@@ -515,6 +515,7 @@ TEST_F(CheckPackage, AClockThatIsReadOnlyForALogIsNoUse) {
         "\n  const t = Date.now();\n  note(t);\n}\nfunction note(since) {\n  console.log(since);\n}",
         "\n  const t = Date.now();\n  this._took(t);\n }\n _took(t) {\n  console.log(t);\n }\n Put(t) {\n  put(t);",
         "\n  await this.took(id, Date.now());\n }\n private async took(id: string, t: number) {\n  console.log(t);",
+        "\n  took(Date.now());\n}\nfunction took(t) { /* in ms */\n  console.log(t);\n}",
         "\n  took(Date.now());\n}\nconst took = (t) => {\n  console.log(t);\n};",
         "\n\tdefer s.took(time.Now())\n}\nfunc (s *Shop) took(t time.Time) {\n\tlog.Print(time.Since(t))\n}",
         "\n  return Date.now() - since;\nconsole.log(this.elapsed(t));"}) {

@@ -47,7 +47,9 @@ bool IsVariableOnlyLogged(TextViews lines, std::size_t from, std::size_t depth, 
 // Returns the rest of the line from the parameters on, if the line begins the function or method `name`.
 std::string_view ParametersOf(std::string_view line, const std::string& name, bool is_method) {
   line = base::Trim(line.substr(0, line.find(" //")));
-  if (!line.ends_with('{')) return {};
+  // Without a keyword, only the brace tells a declaration from a call.
+  const bool has_keyword = line.starts_with("func ") || line.starts_with("function ");
+  if (has_keyword ? line.ends_with(';') : !line.ends_with('{')) return {};
   if (is_method && line.starts_with("func (")) line = base::Trim(line.substr(line.find(')') + 1));
   for (const std::string_view word : {"export ", "public ", "private ", "protected ", "static ", "async "})
     line.remove_prefix(line.starts_with(word) ? word.size() : 0);
@@ -55,7 +57,7 @@ std::string_view ParametersOf(std::string_view line, const std::string& name, bo
   const bool is_it = is_method
                          ? head == name || head == name + " = "
                          : head == "func " + name || head == "function " + name || head == "const " + name + " = ";
-  return is_it ? line.substr(head.size() + 1) : "";
+  return is_it && head != line ? line.substr(head.size() + 1) : "";
 }
 
 // Follows a time into the file's only function or method of that name. An argument that is more than the time may have
