@@ -36,11 +36,20 @@ for release in 0.2 0.3; do
   equals "$release" "$release/dev.files" /cacerts/
 done
 
-# Up to 0.4, a script could set a development network's log levels under any host name.
+# Up to 0.4, a script could set a development network's log levels under any host name, and a web page could change channels.
 # shellcheck disable=SC2016
 TMPDIR=$work CORE_GRAPEVINE_COMPATIBILITY=0.4 PROGRAM=$grapevine "$grapevine" dev --port 0 --orgs 1 --run '
   page=$("$PROGRAM" dev list --json | grep -oE "http://[0-9.:]+")
-  curl -sSf --noproxy "*" -X PUT -d {} -H "Host: box" "$page/logspec"' || status=1
+  curl -sSf --noproxy "*" -X PUT -d {} -H "Host: box" "$page/logspec" || exit
+  key=$(find "$GRAPEVINE_DEV" -path "*/orderers/*/tls/server.key")
+  curl -sS --noproxy "*" --cacert "$ORDERER_CA" --cert "${key%key}crt" --key "$key" -X DELETE -H "Origin: http://localhost" \
+    -w " %{http_code}" "https://$ORDERER_ADMIN_ADDRESS/participation/v1/channels/absent" | grep " 404$"' || status=1
+
+# Only in 0.4, a scenario failed for a peer that had lost the orderers for good.
+echo '{organizations: {org1: 1}, blocks: 9, events: [{at: 1500ms, cut: org1, from: orderers}]}' > "$work/cut.yaml"
+CORE_GRAPEVINE_COMPATIBILITY=0.3 "$grapevine" simulate "$work/cut.yaml" > "$work/said" || status=1
+CORE_GRAPEVINE_COMPATIBILITY=0.4 "$grapevine" simulate "$work/cut.yaml" > "$work/said" && status=1
+grep '^FAILED' "$work/said" || status=1
 
 # The program lists its kinds of findings when it gets an unknown one.
 "$grapevine" dev --port 0 --folder "$work/dev" --chaincode cc=/bin/true --accept unknown --run true 2> "$work/said" || true

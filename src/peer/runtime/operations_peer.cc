@@ -56,6 +56,8 @@ std::vector<FailedCheck> CheckReadiness(Peer& peer) {
 
 std::vector<FailedCheck> CheckHealth(Peer& peer) {
   if (!peer.running()) return CheckLiveness(peer);
+  // Up to release 0.4, rescued siblings and unmet needs were no troubles. The status names them in any case.
+  const bool has_new_troubles = peer.configuration().compatibility.empty();
   std::vector<FailedCheck> failed;
   if (peer.declarations() != nullptr) failed = peer.declarations()->Troubles();
   for (FailedCheck& trouble : peer.StoreTroubles()) failed.push_back(std::move(trouble));
@@ -81,7 +83,7 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (status.judgement && status.judgement->is_trouble()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});
     }
-    if (const std::string supplied = channel->rescue_trouble(); !supplied.empty()) {
+    if (const std::string supplied = channel->rescue_trouble(); has_new_troubles && !supplied.empty()) {
       failed.push_back({.component = "gossip", .reason = "channel " + name + ": " + supplied});
     }
     if (!status.agreement_trouble.empty()) {
@@ -92,7 +94,7 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     }
   }
   for (const node::UnmetNeed& need : ListUnmetNeeds(peer)) {
-    if (!need.is_certain) continue;
+    if (!has_new_troubles || !need.is_certain) continue;
     failed.push_back({.component = "chaincode", .reason = "channel " + need.channel + ": " + need.ToString()});
   }
   for (const auto& [name, reason] : peer.StoppedChannels()) {

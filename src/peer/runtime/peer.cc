@@ -348,6 +348,7 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
   membership.endpoint = endpoint_;
   membership.last_incarnation = last_incarnation;
   config.listing = {.endpoint = external_endpoint_, .always = configuration_.always_listed};
+  config.listing.serves_without_end = !configuration_.compatibility.empty();
   config.channel = node::ToChannelPeerConfig(configuration_);
   node::ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
   config.channel.orderer_overrides = files_.overrides;

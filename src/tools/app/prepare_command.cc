@@ -141,7 +141,7 @@ class PrepareProcess {
     for (const node::UnmetNeed& need : round.unmet) {
       const std::string line = fmt::format("{}: {}", need.channel, Printable(need.ToString()));
       ShowIfNew(line, line);
-      if (need.is_certain && !follows_) {
+      if (need.is_certain && !follows_ && configuration_.compatibility.empty()) {
         result = base::Fail(base::ErrorCode::kInvalid, "this peer lacks what channel {} needs", need.channel);
       }
     }

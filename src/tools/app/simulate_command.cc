@@ -17,6 +17,7 @@
 #include "app/text_table.h"
 #include "base/ascii.h"
 #include "client/printable.h"
+#include "dev/compatibility.h"
 #include "os/processors.h"
 #include "os/read_file.h"
 #include "scenario/event_kinds.h"
@@ -123,6 +124,13 @@ void PrintLibrary(std::ostream& out) {
   PrintRows(table, out);
 }
 
+// Only in release 0.4 did the bound of `missing` also apply to peers that are cut from some machines.
+void BoundCutPeersAsRelease04(scenario::Scenario& read) {
+  if (runtime::ReadVariable(runtime::ReadProcessEnvironment(), kCompatibilityVariable) != "0.4") return;
+  const auto missing = std::ranges::find(read.expectations, "missing", &scenario::Expectation::figure);
+  if (missing != read.expectations.end()) read.ExpectByDefault({"cutMissing", missing->most});
+}
+
 class Simulation {
  public:
   Simulation(const SimulateOptions& options, CommandContext& context)
@@ -184,6 +192,7 @@ class Simulation {
   Result<scenario::Scenario> Read(const std::string& text) const {
     auto scenario = scenario::ReadScenario(text, options_.scenario, {},
                                            CoreFilesIn(std::filesystem::path(options_.scenario).parent_path()));
+    if (scenario) BoundCutPeersAsRelease04(*scenario);
     if (!scenario || options_.events.empty()) return scenario;
     if (auto replaced = scenario::ReplaceEvents(options_.events, *scenario); !replaced) {
       return std::unexpected(replaced.error());

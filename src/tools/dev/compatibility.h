@@ -12,4 +12,9 @@ inline bool BehavesAsRelease02() {
   return runtime::ReadVariable(runtime::ReadProcessEnvironment(), kCompatibilityVariable) == "0.2";
 }
 
+// Returns whether the user has asked for the behaviour of release 0.4 or an earlier one.
+inline bool BehavesAsRelease04OrEarlier() {
+  return !runtime::ReadVariable(runtime::ReadProcessEnvironment(), kCompatibilityVariable).empty();
+}
+
 }  // namespace grapevine::app

@@ -11,6 +11,7 @@
 #include "client/policy_text.h"
 #include "client/printable.h"
 #include "dev/chaincode_choice.h"
+#include "dev/compatibility.h"
 #include "dev/dev_files.h"
 #include "dev/dev_package.h"
 #include "os/read_file.h"
@@ -167,7 +168,8 @@ void DevChaincode::BeginBuild() {
   built_.reset();
   if (is_running_) {
     slow_build_ = world_.waiter.loop().After(kSlowBuild, [this] {
-      world_.Say(fmt::format("Building chaincode {} ({}); calls wait for it", name(), NameChanges()));
+      world_.Say(fmt::format("Building chaincode {} ({}); {}", name(), NameChanges(),
+                             BehavesAsRelease04OrEarlier() ? "the old code answers meanwhile" : "calls wait for it"));
     });
   }
   base::Program compile{

@@ -5,6 +5,7 @@
 
 #include "msp/signer.h"
 #include "rpc/socket.h"
+#include "runtime/configuration_file.h"
 
 namespace grapevine::runtime {
 
@@ -92,6 +93,8 @@ Result<void> Orderer::ListenForAdmins() {
                 "TLS, or listen on 127.0.0.1",
                 address);
   }
+  // Up to release 0.4, requests from web pages were served like any other.
+  const bool ignores_origin = !ReadVariable(ReadProcessEnvironment(), "CORE_GRAPEVINE_COMPATIBILITY").empty();
   auto admin = HttpServer::Listen(host_.loop,
                                   {.listen_address = address,
                                    .identity = is_secure ? tls_ : nullptr,
@@ -99,7 +102,8 @@ Result<void> Orderer::ListenForAdmins() {
                                    .require_client_certificate = is_secure,
                                    .connection_time = kAdminConnectionTime,
                                    .max_body_bytes = kMaxAdminRequestBytes},
-                                  [this](const base::HttpRequest& request, HttpServer::Respond respond) {
+                                  [this, ignores_origin](base::HttpRequest request, HttpServer::Respond respond) {
+                                    if (ignores_origin) request.headers.erase("origin");
                                     return participation_->Serve(request, std::move(respond));
                                   });
   if (!admin) return base::Wrap(admin.error(), "the orderer's admin port");
