@@ -47,7 +47,7 @@ bool IsVariableOnlyLogged(TextViews lines, std::size_t from, std::size_t depth, 
 // Returns the rest of the line from the parameters on, if the line begins the function or method `name`.
 std::string_view ParametersOf(std::string_view line, const std::string& name, bool is_method) {
   line = base::Trim(line.substr(0, line.find(" //")));
-  // Without a keyword, only the brace tells a declaration from a call.
+  // The brace tells a declaration from a call if there is no keyword.
   const bool has_keyword = line.starts_with("func ") || line.starts_with("function ");
   if (has_keyword ? line.ends_with(';') : !line.ends_with('{')) return {};
   if (is_method && line.starts_with("func (")) line = base::Trim(line.substr(line.find(')') + 1));
