@@ -26,6 +26,7 @@ mixed_load() { # mixed_load NODE
   done
   for i in 1 2 3 4 5; do contend & done
   wait $(jobs -p)
+  conflict_in_one_block || return 1
   define "AND('Org1MSP.peer','Org2MSP.peer')" || return 1
   load 10 > /dev/null && { echo "one endorser is enough"; return 1; }  # endorsed by peer0.org2 alone
   "$INTEROP/network/invoke.sh" 20 >> "$LOGS/load.log" 2>&1 || { echo "two endorsers are not enough"; return 1; }
@@ -46,6 +47,14 @@ contend() { # reads and writes of one key, of which only some can be valid
     invoke "{\"Args\":[\"put\",\"hot\",\"$n\"]}"
     invoke '{"Args":["get","hot"]}'
   done
+}
+# The contenders conflict only by chance. Here the orderer holds a write and a read of one key until the next update cuts their block.
+conflict_in_one_block() {
+  local timeout=.channel_group.groups.Orderer.values.BatchTimeout.value.timeout
+  update orderer "$timeout = \"10m\"" || return 1
+  invoke '{"Args":["put","hot","last"]}'
+  invoke '{"Args":["get","hot"]}'
+  update orderer "$timeout = \"500ms\""
 }
 same_blocks() { # same_blocks NODE PEER
   local number height start=$SECONDS
