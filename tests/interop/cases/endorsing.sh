@@ -237,7 +237,8 @@ sleepers() {
   local asked took
   "$INTEROP/network/invoke.sh" 3000 -endorse -pause 10s -c 3000 -peers "127.0.0.1:$(port_of $node)" > "$WORK/sleepers" 2>&1 &
   asked=$!
-  until_true 9 grep -q "exceeding concurrency limit (2500)" "$WORK/sleepers" > /dev/null || { cat "$WORK/sleepers"; return 1; }
+  until_true 9 grep -q "exceeding concurrency limit (2500)" "$WORK/sleepers" > /dev/null ||
+    { echo "no refusal within 9 s"; wait $asked; cat "$WORK/sleepers"; return 1; }
   took=$(load 100 -c 20 -peers "$(addresses peer0.org1 $partner)" && until_true 5 equal_chains $node $PEERS && answers $node) || { echo "meanwhile: $took"; return 1; }
   kill -0 $asked || { echo "all were answered before the blocks came"; return 1; }
   wait $asked
