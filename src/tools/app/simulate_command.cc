@@ -159,7 +159,8 @@ class Simulation {
       report.scenario = scenario_of(failed->seed);
       Explain(*failed, report);
     }
-    if (is_swarm) report.unreached = scenario::Summarize(report.outcomes).FindUnreached();
+    if (is_swarm && !BehavesAsRelease04OrEarlier())
+      report.unreached = scenario::Summarize(report.outcomes).FindUnreached();
     report.verdict = scenario::ReachVerdict(
         report.scenario, report.outcomes,
         {.finds_keys = !is_swarm, .stop = [this] { return IsInterrupted(); }, .unreached = report.unreached});

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -11,6 +12,7 @@
 
 #include "app/judging_peer.h"
 #include "client/printable.h"
+#include "dev/compatibility.h"
 #include "host/state_report.h"
 
 namespace grapevine::app {
@@ -57,6 +59,20 @@ class LedgerViewsTest : public JudgingPeer {
     return whole.at("rows");
   }
 };
+
+TEST_F(LedgerViewsTest, ADefinitionKeepsTheFieldsOfRelease04) {
+  const Arguments commit = {{"id", Ask(ViewTransactions, {{"chaincode", "_lifecycle"}}).at("rows").at(0).at("id")}};
+  const json decoded = Ask(ViewTransaction, commit);
+  EXPECT_THAT(decoded.at("summary").dump(), HasSubstr(", sequence "));
+  EXPECT_EQ(decoded.at("arguments").size(), 1U);
+
+  setenv(kCompatibilityVariable, "0.4", 1);
+  const json raw = Ask(ViewTransaction, commit);
+  unsetenv(kCompatibilityVariable);
+  EXPECT_EQ(raw.at("arguments"), decoded.at("arguments"));
+  EXPECT_NE(raw.at("summary"), decoded.at("summary"));
+  EXPECT_THAT(raw.at("writes").dump(), HasSubstr("ChaincodeDefinition"));
+}
 
 TEST_F(LedgerViewsTest, PagesLeaveNothingOutAtAnyBound) {
   std::size_t recorded = 0;

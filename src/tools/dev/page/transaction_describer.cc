@@ -11,6 +11,7 @@
 #include "client/printable.h"
 #include "client/remote_ledger.h"
 #include "dev/calls/shown_text.h"
+#include "dev/compatibility.h"
 #include "host/transaction_decoder.h"
 #include "msp/serialized_identity.h"
 #include "state/read_check.h"
@@ -84,7 +85,8 @@ json TransactionDescriber::Summarize(const validation::Transaction& transaction,
     summary += ShownValue(arguments[i], max_bytes);
   }
   const json definition = DecodeDefinition(transaction);
-  row["summary"] = definition.is_null() ? summary : ShownValue(DefinitionTitle(definition), max_bytes);
+  const bool has_title = !definition.is_null() && !BehavesAsRelease04OrEarlier();
+  row["summary"] = has_title ? ShownValue(DefinitionTitle(definition), max_bytes) : summary;
   if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
     row["eventName"] = ShownValue(event->name, max_bytes);
     row["eventPayload"] = ShownValue(event->payload, max_bytes);
@@ -104,9 +106,8 @@ json TransactionDescriber::Describe(const validation::Transaction& transaction, 
   }
   const std::vector<std::string> arguments = ArgumentsOf(transaction);
   AddDecoded(ledger_.blocks, place.block, transaction, described_);
-  const bool is_lifecycle = transaction.chaincode && transaction.chaincode->name == validation::kLifecycleNamespace;
-  for (std::size_t i = described_.contains("definition") ? 2 : 1; i < arguments.size(); ++i) {
-    if (Takes("arguments")) described_["arguments"].push_back(Shown(arguments[i], is_lifecycle));
+  for (std::size_t i = 1; i < arguments.size(); ++i) {
+    if (Takes("arguments")) described_["arguments"].push_back(Shown(arguments[i], described_.contains("undecoded")));
   }
   if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
     described_["event"] = Shown(event->name) + " " + Shown(event->payload);
@@ -250,7 +251,8 @@ const std::string& TransactionDescriber::NameOf(ByteView identity) {
 }
 
 std::string TransactionDescriber::Shown(ByteView value, bool is_protobuf) const {
-  return is_protobuf ? UndecodedText(value) : ShownValue(value, ledger_.bounds.detail_value_bytes);
+  if (is_protobuf && !BehavesAsRelease04OrEarlier()) return UndecodedText(value);
+  return ShownValue(value, ledger_.bounds.detail_value_bytes);
 }
 
 bool TransactionDescriber::Takes(const char* list) {

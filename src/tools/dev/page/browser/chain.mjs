@@ -66,7 +66,7 @@ function transactionDetails(visit, transaction) {
     ['Outcome', outcomeText(transaction), ...transaction.reasons],
     ...findingFacts(call),
     ...systemFacts(transaction),
-    ['Arguments', ...transaction.arguments.map((argument) => code(argument || '""'))],
+    ['Arguments', ...transaction.arguments.slice(transaction.definition ? 1 : 0).map((argument) => code(argument || '""'))],
     ...(transaction.definition ? [] : accesses),
     ['Response', transaction.response && code(transaction.response)],
     [transaction.valid ? 'Event' : 'Event, not sent', transaction.event && code(transaction.event)],
