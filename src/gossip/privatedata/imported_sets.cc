@@ -53,6 +53,12 @@ void ImportedSets::SetPosition(std::uint64_t block, base::IndexBatch& batch) con
   batch.Put(prefix_ + kImportPositionKind, VersionKey(block, 0));
 }
 
+Result<bool> ImportedSets::Has(const SetPlace& place) const {
+  const auto rwset = index_.Get(prefix_ + kImportedKind + PlaceKey(place));
+  if (!rwset) return std::unexpected(rwset.error());
+  return rwset->has_value();
+}
+
 Result<std::optional<std::uint64_t>> ImportedSets::FindBlock(std::uint64_t first) const {
   const std::string kind = prefix_ + kImportedKind;
   std::optional<std::uint64_t> block;

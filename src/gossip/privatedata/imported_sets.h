@@ -35,6 +35,8 @@ class ImportedSets {
   base::Result<std::uint64_t> Position() const;
   void SetPosition(std::uint64_t block, base::IndexBatch& batch) const;
 
+  // Returns whether a set waits for this place.
+  base::Result<bool> Has(const SetPlace& place) const;
   // Returns the first block from `first` on for which a set waits.
   base::Result<std::optional<std::uint64_t>> FindBlock(std::uint64_t first) const;
   base::Result<std::map<SetPlace, std::string>> Read(std::uint64_t block) const;

@@ -12,6 +12,7 @@
 #include "privatedata/collection_rights.h"
 #include "privatedata/committed_sets.h"
 #include "privatedata/committed_store.h"
+#include "privatedata/imported_sets.h"
 #include "privatedata/transient_store.h"
 #include "statetransfer/answer_turns.h"
 
@@ -31,7 +32,7 @@ struct FoundSet {
 
 struct FoundSets {
   std::vector<FoundSet> sets;
-  bool is_final = false;  // It is false while validation or a recovery may hide sets, or rights to them.
+  bool is_final = false;  // It is false while validation, an import or a recovery may hide sets, or rights to them.
 };
 
 // Digests of one block, in the order in which they were asked for.
@@ -41,6 +42,7 @@ using WantedSets = std::vector<PrivateDataDigest>;
 struct SetReaders {
   TransientReader pushed;
   CommittedReader committed;
+  ImportedSets imported;
   std::shared_ptr<CommittedChain> chain;  // null: nothing is judged here
   std::uint64_t stored_height = 0;        // the ledger's height when the answer was begun
 };
@@ -95,6 +97,12 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
   }
   FoundSets found{.sets = {}, .is_final = rights && readers.chain->height() >= readers.stored_height};
   for (const PrivateDataDigest& digest : wanted) {
+    if (found.is_final &&
+        digest.tx_id.empty()) {  // This comes first, because an imported set may become held meanwhile.
+      const auto is_imported = readers.imported.Has(PlaceOf(digest));
+      if (!is_imported) return std::unexpected(is_imported.error());
+      found.is_final = !*is_imported;
+    }
     const bool is_before_ledger = rights && digest.block < readers.chain->first_block();
     const auto named = names.Find(digest);
     if (!named && !is_before_ledger) continue;
@@ -300,7 +308,8 @@ void SetResponder::Impl::Find(Id id, const base::Bytes& block) {
 }
 
 SetReaders SetResponder::Impl::Readers(const Answer& answer) const {
-  return {pushed_, committed_, parts_.chain ? parts_.chain() : nullptr, answer.stored_height};
+  return {pushed_, committed_, ImportedSets(parts_.index, channel_), parts_.chain ? parts_.chain() : nullptr,
+          answer.stored_height};
 }
 
 // The requester is who has authenticated; under the configuration of this moment.

@@ -4,6 +4,7 @@
 
 #include "base/damage_mark.h"
 #include "privatedata/faulty_store.h"
+#include "privatedata/imported_sets.h"
 #include "privatedata/private_data.h"
 #include "privatedata/requester_world.h"
 #include "support/scripted_crypto.h"
@@ -163,6 +164,20 @@ TEST_F(PrivateRefusalsTest, RequestsAreAnsweredWithinTheirBounds) {
   Open({.max_requests = 0});
   EXPECT_EQ(Request({DigestOf("a", 1)}), "");
   EXPECT_EQ(Counted("gossip_privdata_requests_dropped"), 1U);
+}
+
+// Without an element, Fabric's reconciler postpones the set, and then retries only ten blocks in an hour.
+TEST_F(PrivateRefusalsTest, AReconcilerIsToldToAskAgainForAnImportedSetThatWaits) {
+  base::IndexBatch batch;
+  ImportedSets(index_, kChannel).Add(PlaceOf(DigestOf("")), PrivateSet("1"), batch);
+  ASSERT_TRUE(index_.Write(batch, true));
+  Open({}, {.reconciles = false});
+  chain_.AddUnsigned({testing::TransactionWith("imported", "1")});
+  EXPECT_EQ(Request({DigestOf("")}), "0");
+  data_->HeightChanged();
+  Pass();
+  chain_.SetFirstBlock(2);  // The ledger of this test has no blocks.
+  EXPECT_EQ(Request({DigestOf(""), DigestOf("", 1, 1)}), "1");
 }
 
 TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {
