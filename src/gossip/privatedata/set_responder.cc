@@ -97,8 +97,8 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
   }
   FoundSets found{.sets = {}, .is_final = rights && readers.chain->height() >= readers.stored_height};
   for (const PrivateDataDigest& digest : wanted) {
-    if (found.is_final &&
-        digest.tx_id.empty()) {  // This comes first, because an imported set may become held meanwhile.
+    // This comes first, because an imported set may become held meanwhile.
+    if (found.is_final && digest.tx_id.empty()) {
       const auto is_imported = readers.imported.Has(PlaceOf(digest));
       if (!is_imported) return std::unexpected(is_imported.error());
       found.is_final = !*is_imported;
