@@ -83,6 +83,14 @@ MissingSet Describe(const SetPlace& place, const MissingRecord& record, const Co
           .endorsers = record.endorsers};
 }
 
+// Returns whether a purge or expiry may have reached this set already. A copy that comes later must leave the disk,
+// too.
+bool MayHaveRemovedValues(const CommittedStore& store, const SetPlace& place) {
+  if (!store.progress() || place.block >= store.progress()->next) return false;
+  const auto use = store.uses().find({place.chaincode, place.collection});
+  return use != store.uses().end() && use->second.expired + use->second.purged > 0;
+}
+
 // A world state that is being rebuilt cannot tell which values later blocks renew, so expiry does not pass its height.
 Result<bool> ExpireSets(CommittedStore& store, CommittedChain& chain, RightsFinder& rights, std::uint64_t next,
                         std::size_t max) {
@@ -159,7 +167,7 @@ class Gatherer::BlockStep {
     auto pushed = gatherer_.pushed_.Take(name, set.hash, gatherer_.store_.batch());
     if (!pushed) return std::unexpected(pushed.error());
     gathered_.wrong += pushed->wrong;
-    if (is_recovering && pushed->content) store.LeaveGarbage(place.block);  // It may have a purged value.
+    if (pushed->content && (is_recovering || MayHaveRemovedValues(store, place))) store.LeaveGarbage(place.block);
     const auto imported = imported_.find(place);
     const bool is_imported = imported != imported_.end() && IsCommittedSetOrRest(imported->second, set);
     // The Fabric peer may have had its right from a later definition, which is not known here yet.

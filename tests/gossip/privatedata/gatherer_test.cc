@@ -13,6 +13,7 @@
 #include "msp/serialized_identity.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/played_chain.h"
+#include "privatedata/revisit.h"
 #include "privatedata/value_entries.h"
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
@@ -119,6 +120,21 @@ std::string SerializedIdentity(const std::string& organization, const std::strin
   identity.set_mspid(organization);
   identity.set_id_bytes(certificate);
   return identity.SerializeAsString();
+}
+
+TEST_F(GathererTest, ASetThatIsRestoredAfterItsPurgeLeavesTheDiskAgain) {
+  const PrivateWrite write{"key", "secret"};
+  const PrivateWrite purge{.key = "key", .is_delete = true, .is_purge = true};
+  chain_.AddUnsigned({PrivateTransaction("write", {{kCollection, {write}}})});
+  chain_.AddUnsigned({PrivateTransaction("purge", {{kCollection, {purge}}})});
+  Gather();
+  gatherer_->store().TakeGarbage();
+
+  Push("write", WriteSet({write}));
+  ASSERT_TRUE(RevisitBlocks(gatherer_->store(), 1));
+  Gather();
+  EXPECT_FALSE(IsAnywhere("secret"));
+  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{1, 1}));
 }
 
 TEST_F(GathererTest, ARenewedValueSurvivesARepairAndExpiresOnce) {
@@ -422,6 +438,7 @@ TEST_F(SnapshotSetsTest, ALaterSnapshotRemovesOnlyWhatMayHaveBeenPurged) {
   chain_.AddUnsigned({PrivateTransaction("next", {{kCollection, {{.key = "history", .value = "new"}}}})});
   Gather();
   ASSERT_EQ(Held(10), WriteSet(all));
+  ASSERT_TRUE(gatherer_->store().Sync());  // The stored progress lags, so block 11 would count as unseen.
   Write("same", "1", 10, 0);
   Write("history", "new", 11, 0);
   Write("policy", "2", 12, 0);

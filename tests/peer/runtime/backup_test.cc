@@ -264,6 +264,24 @@ TEST_F(BackupTest, RefusesAPeerThatHasLostPrivateData) {
   }
 }
 
+TEST_F(BackupTest, AnExpiredSetIsNoLossWhileTheStateIsRebuilt) {
+  const auto reach = [&](std::uint64_t height, bool has_set) {
+    const auto data = Open(to_);
+    privatedata::CommittedStore store(data->private_data(), "mychannel");
+    const privatedata::SetFacts facts{.key_hashes = std::string(32, 'h'), .expires_with = 7};
+    ASSERT_TRUE(store.Load());
+    ASSERT_TRUE(has_set ? store.Hold({1, 0, "cc", "brief"}, testing::PrivateSet("value"), facts, false).has_value()
+                        : store.Expire(7, 1).has_value());
+    ASSERT_TRUE(store.WriteProgress({.next = height, .older = 0, .older_end = height}) && store.Sync());
+  };
+  reach(7, true);
+  ASSERT_EQ(BackUp(), "");
+  reach(7, false);  // The set goes one block early.
+  ExpectRefusal("the backup has private data of collection brief");
+  reach(8, false);
+  EXPECT_EQ(BackUp(), "");
+}
+
 TEST_F(BackupTest, KeepsTheUncommittedCopyOfASetThatThePeerHasLost) {
   ASSERT_TRUE(NodeHolds(kImportedSets));
   Replace(spare_, to_);

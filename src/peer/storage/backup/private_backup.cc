@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "database/rocksdb_checkpoint.h"
 #include "privatedata/committed_store.h"
 #include "privatedata/imported_sets.h"
+#include "privatedata/set_keys.h"
 #include "privatedata/transient_store.h"
+#include "state/state_keys.h"
 
 namespace grapevine::runtime {
 
@@ -83,11 +86,27 @@ LostSet FindMissedSet(base::KeyValueIndex& before, base::KeyValueIndex& now, con
   }
 }
 
+// Returns the backup's sets that have expired at this height.
+Result<std::set<privatedata::SetPlace>> ListExpiredSets(const base::KeyValueIndex& before, const std::string& channel,
+                                                        std::uint64_t height) {
+  const std::string prefix = channel + '\0' + privatedata::kExpiryKind;
+  std::set<privatedata::SetPlace> expired;
+  const auto scanned = before.Scan(prefix, [&](base::ByteView key, base::ByteView) {
+    key.remove_prefix(prefix.size());
+    if (state::TakeNumber(key).value_or(height) >= height) return false;
+    if (auto place = privatedata::TakePlace(key)) expired.insert(std::move(*place));
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return expired;
+}
+
 // Looks in blocks for which the peer has not found out yet what is missing.
 LostSet FindUnnoticedLoss(const privatedata::CommittedReader& before, const privatedata::CommittedReader& now,
-                          std::uint64_t first, std::uint64_t end) {
+                          std::uint64_t first, std::uint64_t end, const std::set<privatedata::SetPlace>& expired = {}) {
   LostSet lost;
   const auto scanned = before.ForEachHeld(first, end, [&](const privatedata::SetPlace& place, base::ByteView) {
+    if (expired.contains(place)) return true;
     const auto standing = now.StandingOf(place);
     if (standing == privatedata::Standing::kHeld) return true;
     lost = standing ? LostSet(place) : std::unexpected(standing.error());
@@ -123,7 +142,11 @@ Result<void> ComparePrivateData(BackupDraft& draft, const std::string& channel, 
   }
   const privatedata::CommittedReader before(*(*previous)->index, channel);
   LostSet lost = FindMissedSet(*(*previous)->index, index, channel);
-  if (lost && !*lost) lost = FindUnnoticedLoss(before, store, progress.older, progress.older_end);
+  if (lost && !*lost && progress.older < progress.older_end) {
+    const auto expired = ListExpiredSets(*(*previous)->index, channel, known);
+    if (!expired) return std::unexpected(expired.error());
+    lost = FindUnnoticedLoss(before, store, progress.older, progress.older_end, *expired);
+  }
   if (lost && !*lost) lost = FindUnnoticedLoss(before, store, known, UINT64_MAX);
   if (!lost) return std::unexpected(lost.error());
   if (!*lost) return {};
