@@ -18,6 +18,8 @@ case_orderers() {
 
 ordered() { metric "$ORDERER_OPS" consensus_BFT_committed_block_number; }
 takes_part() { local number; number=$(ordered); (set_orderer "$1"; [ "$(ordered)" -ge "$number" ]); } # takes_part ordererI
+# rejoins ordererI: a restarted orderer needs a block to notice that it is behind, and then a pause to catch up.
+rejoins() { takes_part "$1" || { load 1 > /dev/null; return 1; }; }
 has() { [ "$(metric "$(ops "$1")" ledger_blockchain_height)" -gt "$2" ] 2> /dev/null; } # has NODE NUMBER
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN {printf "%.1f", to - from}'; }
 has_left() { # has_left NODE ORDERER: for another one; keeps what the status has shown before
@@ -47,11 +49,11 @@ loses_source() {
   echo "here $(seconds_since "$begin") s later"
   POLL_INTERVAL=0.2 poll 60 has_left "$node" "$lost" || { echo "$lost is not left within 60 s"; status=1; }
   echo "pulls from $(source_of "$node") after $(seconds_since "$begin") s"
-  # The service can do without one of the four: the next one is lost when this one takes part again.
-  stop_one "$lost" -KILL
-  { "$INTEROP/network/orderer.sh" start "$lost" && until_true 60 takes_part "$lost" > /dev/null; } || { echo "$lost does not come back"; status=1; }
   kill "$loader" 2> /dev/null
   wait "$loader" 2> /dev/null
+  # The service can do without one of the four: the next one is lost when this one takes part again.
+  stop_one "$lost" -KILL
+  { "$INTEROP/network/orderer.sh" start "$lost" && POLL_INTERVAL=3 poll 60 rejoins "$lost"; } || { echo "$lost does not come back"; status=1; }
   return $status
 }
 shown() { grep -m1 -o "pulls from .*$1.*have it)" "$WORK/status"; }
