@@ -105,25 +105,31 @@ void CommittedStore::SampleTransaction(const SetPlace& place, ByteView id) {
   batch_.Put(Key(kSampleKind, slot), VersionKey(place.block, place.transaction).append(id));
 }
 
-Result<bool> CommittedStore::CheckSnapshot(const follower::JudgedState& chain) const {
-  std::size_t found = 0;
-  std::size_t absent = 0;
-  const auto walked = WalkKeys(*index_, Key(kSampleKind, {}), [&](ByteView slot) -> Result<void> {
-    const auto sample = index_->Get(Key(kSampleKind, slot));
-    if (!sample) return std::unexpected(sample.error());
-    ByteView rest = *sample ? ByteView(**sample) : ByteView();
-    const auto version = TakeVersion(rest);
-    if (!version || version->first >= chain.first_block()) return {};
-    if (chain.height() < chain.first_block()) {
-      return base::Fail(base::ErrorCode::kUnavailable, "the world state does not have the snapshot yet");
-    }
-    const auto has = chain.HasTransaction(rest);
-    if (!has) return std::unexpected(has.error());
-    ++(*has ? found : absent);
-    return {};
+Result<std::vector<std::string>> CommittedReader::ListSamples(std::uint64_t end) const {
+  std::vector<std::string> ids;
+  const auto scanned = index_->Scan(Key(kSampleKind, {}), [&](ByteView, ByteView sample) {
+    if (const auto version = TakeVersion(sample); version && version->first < end) ids.emplace_back(sample);
+    return true;
   });
-  if (!walked) return std::unexpected(walked.error());
-  if (found > 0 || absent == 0) return found > 0 && absent == 0;
+  if (!scanned) return std::unexpected(scanned.error());
+  return ids;
+}
+
+Result<bool> CommittedReader::CheckSnapshot(const follower::JudgedState& chain) const {
+  if (chain.first_block() == 0) return false;
+  const auto ids = ListSamples(chain.first_block());
+  if (!ids) return std::unexpected(ids.error());
+  if (ids->empty()) return false;
+  if (chain.height() < chain.first_block()) {
+    return base::Fail(base::ErrorCode::kUnavailable, "the world state does not have the snapshot yet");
+  }
+  std::size_t found = 0;
+  for (const std::string& id : *ids) {
+    const auto has = chain.HasTransaction(id);
+    if (!has) return std::unexpected(has.error());
+    if (*has) ++found;
+  }
+  if (found > 0) return found == ids->size();
   return base::Fail(base::ErrorCode::kInvalid,
                     "it belongs to another network than the snapshot with which the channel was joined; rejoin with "
                     "the right snapshot, or remove the channel with its private data by `grapevine node unjoin`");

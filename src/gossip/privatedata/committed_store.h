@@ -140,6 +140,12 @@ class CommittedReader {
   base::Result<void> CheckNothingLost(std::uint64_t block) const;
   base::Result<void> CheckNothingLost(const CollectionName& collection) const;
 
+  // Returns the ids that CommittedStore::SampleTransaction has remembered for blocks below `end`.
+  base::Result<std::vector<std::string>> ListSamples(std::uint64_t end) const;
+  // Looks for the remembered transactions from before the chain's snapshot. Returns true if there are some, and the
+  // snapshot has all of them. Fails with kInvalid if it has none of them, since it is then another network's.
+  base::Result<bool> CheckSnapshot(const follower::JudgedState& chain) const;
+
  protected:
   std::string Key(char kind, base::ByteView rest) const;
 
@@ -263,9 +269,6 @@ class CommittedStore : public CommittedReader {
   base::Result<void> RemoveIfWrong(const SetPlace& place, const CommittedSet& committed);
   // Remembers a valid transaction for CheckSnapshot. The newest one stays, and one for each doubling of the height.
   void SampleTransaction(const SetPlace& place, base::ByteView id);
-  // Looks for the remembered transactions from before the chain's snapshot. Returns true if there are some, and the
-  // snapshot has all of them. Fails with kInvalid if it has none of them, since it is then another network's.
-  base::Result<bool> CheckSnapshot(const follower::JudgedState& chain) const;
   // Call this if the progress ends before the chain's first block. The blocks between may have purged any key that is
   // gone or was written since, so only the current values of such keys stay. Takes as long as reading everything.
   // Nothing is removed unless CheckSnapshot returns true.

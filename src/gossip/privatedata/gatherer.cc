@@ -180,7 +180,7 @@ class Gatherer::BlockStep {
                          .since = now_,
                          .is_awaited = is_valid && store.progress() && place.block >= store.progress()->next};
     if (store.IsOver(record.facts)) return {};  // gone already
-    if (record.is_awaited) store.SampleTransaction(place, transaction.id);
+    if (record.is_awaited && !std::exchange(has_sampled_, true)) store.SampleTransaction(place, transaction.id);
     const auto standing = store.StandingOf(place);
     if (!standing) return std::unexpected(standing.error());
     if (*standing == Standing::kHeld) return {};
@@ -241,6 +241,7 @@ class Gatherer::BlockStep {
   std::map<SetPlace, std::string> imported_;  // the block's sets from a Fabric peer's store
   std::size_t kept_imports_ = 0;              // how many of them are certainly kept whole
   bool is_admitted_ = false;
+  bool has_sampled_ = false;
 };
 
 // ---- The jobs

@@ -85,13 +85,19 @@ class CommittedNames {
   std::map<std::uint64_t, validation::Transaction> transactions_;  // each is taken apart once
 };
 
+// Fails if the store is another network's, or may have purged values in the sets of this block.
+Result<void> CheckMayAnswer(const SetReaders& readers, std::uint64_t block) {
+  const auto checked = readers.committed.CheckSnapshot(*readers.chain);
+  return checked ? readers.committed.CheckPurgesHold(block) : std::unexpected(checked.error());
+}
+
 // Finds the requested sets. Runs on a worker.
 Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, const base::Bytes& block) {
   CommittedNames names(block);
   std::optional<RightsFinder> rights;
   if (readers.chain != nullptr) rights.emplace(*readers.chain, readers.stored_height);
   if (rights && !wanted.empty()) {  // All digests name one block.
-    const auto checked = readers.committed.CheckPurgesHold(wanted.begin()->block);
+    const auto checked = CheckMayAnswer(readers, wanted.begin()->block);
     if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return FoundSets();
     if (!checked) return std::unexpected(checked.error());
   }

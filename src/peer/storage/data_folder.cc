@@ -17,6 +17,7 @@
 #include "ordering/names.h"
 #include "os/remove_folder.h"
 #include "storage/backup/backup_folder.h"
+#include "storage/foreign_snapshot.h"
 #include "storage/snapshot_ledger.h"
 
 namespace grapevine::runtime {
@@ -275,6 +276,9 @@ Result<void> DataFolder::CheckNeededSnapshot(const std::string& channel) const {
 
 Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& folder) {
   if (auto removed = FinishRemoval(channel); !removed) return removed;
+  if (const auto snapshot = LevelDbStateFolder::FindSnapshot(files_, SnapshotFolderOf(folder.path()))) {
+    if (auto checked = RefuseForeignSnapshot(*snapshot, *private_data_); !checked) return checked;
+  }
   if (auto cleared = ClearPlace(channel); !cleared) return cleared;
   return folder.Finish(LedgerFolder(channel));
 }

@@ -86,7 +86,8 @@ class DataFolder {
   std::optional<follower::SnapshotSource> FindSnapshot(const std::string& channel) const;
   // Is like FindSnapshot, but fails with kCorrupt if the channel has a world state whose snapshot is lost.
   base::Result<std::optional<follower::SnapshotSource>> FindNeededSnapshot(const std::string& channel) const;
-  // Makes a ledger, not open yet, of the folder with what it begins with. kInvalid if there is one already.
+  // Makes a ledger, not open yet, of the folder with what it begins with. kInvalid if there is one already, or if the
+  // channel's private data belongs to another network than the folder's snapshot.
   base::Result<void> BeginLedger(const std::string& channel, FolderDraft& folder);
   // Moves a folder with durable block files, on the same file system, into the place of a channel that has no ledger.
   base::Result<void> AdoptLedger(const std::string& channel, const std::string& folder, bool is_paused = false);
@@ -132,7 +133,7 @@ class DataFolder {
   base::Result<void> RollBack(const std::string& channel, std::uint64_t last_block);
   // Rolls all ledgers back to their genesis blocks, paused ones too.
   base::Result<void> Reset();
-  // Everything of a channel, its private data too.
+  // Removes everything of a channel. Its private data goes also if its blocks were removed by hand.
   base::Result<void> Remove(const std::string& channel);
   base::Result<void> RemovePrivateData(const std::string& channel);
   // World states and the index of blocks, which the next start makes anew from the blocks. It reads all blocks and

@@ -258,7 +258,12 @@ Result<void> DataFolder::Reset() {
 // ---- Channels and databases that go
 
 Result<void> DataFolder::Remove(const std::string& channel) {
-  if (!IsChannelName(channel) || !HasLedger(channel)) {
+  // The private data of a prepared take-over has no ledger either, but is still needed.
+  const auto has_left_private_data = [&] {
+    privatedata::CommittedStore store(*private_data_, channel);
+    return !IsTaken(ImportFolder(channel)) && store.Load() && store.progress();
+  };
+  if (!IsChannelName(channel) || (!HasLedger(channel) && !has_left_private_data())) {
     return Fail(ErrorCode::kNotFound, "unjoin channel [{0}]: cannot update ledger status, ledger [{0}] does not exist",
                 channel);
   }

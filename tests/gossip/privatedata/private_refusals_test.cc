@@ -180,6 +180,15 @@ TEST_F(PrivateRefusalsTest, AReconcilerIsToldToAskAgainForAnImportedSetThatWaits
   EXPECT_EQ(Request({DigestOf(""), DigestOf("", 1, 1)}), "1");
 }
 
+TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
+  Open({}, {.reconciles = false});
+  Commit("committed");
+  chain_.SetFirstBlock(2);
+  ASSERT_EQ(Request({DigestOf("")}), "1");
+  chain_.ForgetTransaction("committed");
+  EXPECT_EQ(Request({DigestOf("")}), "0");
+}
+
 TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {
   Open({}, {.reconciles = false});
   Commit("committed");

@@ -19,6 +19,7 @@
 #include "runtime/fabric_import_world.h"
 #include "support/file_damage.h"
 #include "support/private_sets.h"
+#include "support/unreadable_files.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -148,8 +149,15 @@ TEST_F(BackupTest, RestoresPackagesAfterTheSharingHasEnded) {
   ASSERT_EQ(BackUp(), "");
   order_.shared_folder.clear();
   ASSERT_EQ(BackUp(), "");
-  Open(target_ / "grapevine-node");
-  EXPECT_TRUE(FilesIn(target_ / "grapevine-node/lifecycle") == FilesIn(to_ / "lifecycle"));
+  Replace(spare_, target_);
+  test::FlipBitAt(spare_ / "grapevine-node/grapevine/backup", 20);
+  test::UnreadableFiles unreadable(files_);
+  unreadable.fails = [](const std::string& path) { return path.ends_with("grapevine/backup"); };
+  EXPECT_FALSE(DataFolder::Open(unreadable, target_ / "grapevine-node"));
+  for (const fs::path& root : {target_, spare_}) {
+    Open(root / "grapevine-node");
+    EXPECT_TRUE(FilesIn(root / "grapevine-node/lifecycle") == FilesIn(to_ / "lifecycle")) << root;
+  }
 }
 
 TEST_F(BackupTest, AKillAtAnyStepLeavesTheOldBackupOrTheNew) {
@@ -265,18 +273,21 @@ TEST_F(BackupTest, RefusesAPeerThatHasLostPrivateData) {
 }
 
 TEST_F(BackupTest, AnExpiredSetIsNoLossWhileTheStateIsRebuilt) {
-  const auto reach = [&](std::uint64_t height, bool has_set) {
+  const auto reach = [&](std::uint64_t height, bool has_set, std::uint64_t lost_to = 0) {
     const auto data = Open(to_);
     privatedata::CommittedStore store(data->private_data(), "mychannel");
     const privatedata::SetFacts facts{.key_hashes = std::string(32, 'h'), .expires_with = 7};
     ASSERT_TRUE(store.Load());
     ASSERT_TRUE(has_set ? store.Hold({1, 0, "cc", "brief"}, testing::PrivateSet("value"), facts, false).has_value()
                         : store.Expire(7, 1).has_value());
-    ASSERT_TRUE(store.WriteProgress({.next = height, .older = 0, .older_end = height}) && store.Sync());
+    ASSERT_TRUE(store.WriteProgress({.next = height, .older = 0, .older_end = height, .lost_to = lost_to}) &&
+                store.Sync());
   };
   reach(7, true);
   ASSERT_EQ(BackUp(), "");
   reach(7, false);  // The set goes one block early.
+  ExpectRefusal("the backup has private data of collection brief");
+  reach(8, false, 8);  // A damaged store may have lost values that were renewed.
   ExpectRefusal("the backup has private data of collection brief");
   reach(8, false);
   EXPECT_EQ(BackUp(), "");

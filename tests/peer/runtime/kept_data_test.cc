@@ -10,6 +10,7 @@
 #include "privatedata/gatherer.h"
 #include "privatedata/played_chain.h"
 #include "runtime/fabric_import_world.h"
+#include "storage/snapshot_ledger.h"
 #include "storage/stored_channel.h"
 #include "storage/takeover/channel_copy.h"
 #include "storage/takeover/fabric_folder.h"
@@ -159,6 +160,48 @@ TEST_F(KeptDataTest, AStateWhoseSnapshotIsLostIsKept) {
   EXPECT_FALSE(data_->UseRules("CouchDB"));
   ASSERT_GT(fs::remove_all(state), 0U);
   EXPECT_TRUE(data_->RemoveDatabases()) << "a ledger without a world state needs no snapshot";
+}
+
+// The peer has committed a private transaction, and the channel's blocks were then removed by hand.
+class RejoinBySnapshotTest : public KeptDataTest {
+ protected:
+  void LeavePrivateData(std::uint64_t block, const std::string& tx_id) {
+    privatedata::CommittedStore store(data_->private_data(), "mychannel");
+    ASSERT_TRUE(store.Load());
+    store.SampleTransaction({block, 0, "cc", "collection"}, tx_id);
+    ASSERT_TRUE(store.WriteProgress({.next = block + 1}));
+    fs::remove_all(data_->LedgerFolder("mychannel"));
+  }
+  std::string Join() {
+    const auto draft = FolderDraft::Make(files_, data_->LedgerFolder("mychannel") + kDraftEnd).value();
+    fs::copy(grapevine::testing::TestData() / "data-folder-2/snapshots/completed/mychannel/21",
+             SnapshotFolderOf(draft->path()));
+    const auto begun = data_->BeginLedger("mychannel", *draft);
+    return begun ? "" : begun.error().message;
+  }
+};
+
+TEST_F(RejoinBySnapshotTest, AnotherNetworksSnapshotIsRefusedUntilTheChannelIsUnjoined) {
+  LeavePrivateData(21, "foreign");
+  EXPECT_THAT(Join(), HasSubstr("`grapevine node unjoin -c mychannel`"));
+  EXPECT_FALSE(data_->HasLedger("mychannel"));
+  EXPECT_TRUE(data_->Remove("mychannel"));
+  EXPECT_FALSE(data_->Remove("mychannel"));
+  EXPECT_EQ(Join(), "");
+}
+
+TEST_F(RejoinBySnapshotTest, AnEarlierSnapshotOrOneWithAKnownTransactionIsAccepted) {
+  LeavePrivateData(22, "later");
+  EXPECT_EQ(Join(), "");
+  LeavePrivateData(20, "forked");
+  LeavePrivateData(5, "072dfc1a2b459d4a26bc778d82d341a87253c2613998e803078bfe4acdb8653f");
+  EXPECT_EQ(Join(), "");
+}
+
+TEST_F(RejoinBySnapshotTest, UnjoinKeepsThePrivateDataOfAPreparedTakeOver) {
+  LeavePrivateData(5, "prepared");
+  fs::create_directories(data_->ImportFolder("mychannel") + "/content");
+  EXPECT_FALSE(data_->Remove("mychannel"));
 }
 
 // The database has the key "a" in a table, and "b", "c" and "d" in its log.

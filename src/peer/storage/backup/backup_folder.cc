@@ -78,6 +78,22 @@ Result<void> CopyLinkedChainEnds(base::FileSystem& files, const std::string& dat
   return {};
 }
 
+// A peer that has ended the sharing finds its packages only through this link. A damaged list does not prevent the
+// start: only the backup of a shared folder has its packages beside its data.
+Result<void> LinkSharedPackages(base::FileSystem& files, const std::string& data) {
+  const std::string link = data + "/lifecycle";
+  if (fs::exists(fs::file_status(TypeOfEntry(link)))) return {};
+  if (TypeOfEntry(data + "/../lifecycle") == fs::file_type::not_found) return {};
+  const auto list = ReadBackupList(files, data + "/" + kBackupList);
+  if (!list && list.error().code != ErrorCode::kCorrupt) return std::unexpected(list.error());
+  if (list && *list && !(*list)->is_shared) return {};
+  std::error_code error;
+  fs::create_directory_symlink("../lifecycle", link, error);
+  if (!error) return files.SyncFolder(data);
+  return Fail(ErrorCode::kIo, "cannot link '{}' to the packages in '../lifecycle' ({}): copy that folder there", link,
+              error.message());
+}
+
 }  // namespace
 
 bool BackupFolder::IsInterrupted(const std::string& root) { return IsUnsettled(DataPartOfBackup(root)); }
@@ -114,11 +130,7 @@ Result<void> BackupFolder::Restore(base::FileSystem& files, const std::string& d
     }
   }
   if (auto copied = CopyLinkedChainEnds(files, data_folder); !copied) return copied;
-  // A peer that has ended the sharing finds its packages only through this link.
-  const auto list = ReadBackupList(files, folder.Path(kBackupList)).value_or(std::nullopt);
-  if (std::error_code ignored; list && list->is_shared && fs::exists(data_folder + "/../lifecycle", ignored)) {
-    fs::create_directory_symlink("../lifecycle", data_folder + "/lifecycle", ignored);
-  }
+  if (auto linked = LinkSharedPackages(files, data_folder); !linked) return linked;
   const auto removed = ledger::RemoveFileIfPresent(files, folder.Path(kBackupList));
   return removed ? files.SyncFolder(folder.Path("grapevine")) : removed;
 }

@@ -143,7 +143,8 @@ Result<void> ComparePrivateData(BackupDraft& draft, const std::string& channel, 
   const privatedata::CommittedReader before(*(*previous)->index, channel);
   LostSet lost = FindMissedSet(*(*previous)->index, index, channel);
   if (lost && !*lost && progress.older < progress.older_end) {
-    const auto expired = ListExpiredSets(*(*previous)->index, channel, known);
+    // A set with renewed values outlives its expiry, so during a recovery its absence may be a loss.
+    const auto expired = ListExpiredSets(*(*previous)->index, channel, progress.lost_to > 0 ? 0 : known);
     if (!expired) return std::unexpected(expired.error());
     lost = FindUnnoticedLoss(before, store, progress.older, progress.older_end, *expired);
   }
