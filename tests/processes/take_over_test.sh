@@ -172,8 +172,16 @@ has_chain 7
 backs_up 7
 if grep -q 'importing the private data' "$work/log"; then fail "the node's private data store was not restored"; fi
 
-# --- A stop ends with status 1 if the Fabric peer could not go on: here it is about to delete the channel.
+# --- One `unjoin` also removes the private data of a channel whose blocks were removed by hand.
 stop_node
+cp -a "$data" "$work/left"
+rm -r "$work/left/grapevine-node/ledgersData/chains/chains/mychannel"
+CORE_PEER_FILESYSTEMPATH=$work/left "$grapevine" node unjoin -c mychannel > /dev/null
+CORE_PEER_FILESYSTEMPATH=$work/left/grapevine-node CORE_GRAPEVINE_SHAREDDATAFOLDER=false \
+  "$grapevine" node unjoin -c mychannel > "$work/log" 2>&1 || true
+grep -q 'does not exist' "$work/log" || fail "unjoin has left private data"
+
+# --- A stop ends with status 1 if the Fabric peer could not go on: here it is about to delete the channel.
 "$grapevine" node unjoin -c mychannel > /dev/null
 start_node
 "$grapevine" channel join -b "$genesis" > /dev/null

@@ -14,6 +14,7 @@
 #include "privatedata/committed_store.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
+#include "privatedata/transient_keys.h"
 #include "privatedata/value_entries.h"
 
 namespace grapevine::privatedata {
@@ -57,9 +58,12 @@ Result<std::set<std::string, std::less<>>> FindPossiblyPurged(follower::JudgedSt
 
 Result<void> CommittedStore::Clear() {
   const std::uint64_t end = progress_ ? std::max(progress_->next, progress_->older_end) : 0;
+  // Until the new chain has reached the marked block, its sets wait among the pushed ones, and may be the only copies.
+  const bool keeps_pushed = progress_ && progress_->marked_block > 0;
   loaded_ = false;
   batch_ = {};
   const auto removed = WalkKeys(*index_, prefix_, [&](ByteView rest) -> Result<void> {
+    if (keeps_pushed && IsTransientKey(rest)) return {};
     if (rest != ByteView(&kProgressKind, 1)) batch_.Delete(prefix_ + std::string(rest));
     return batch_.changes.size() < kMaxOpenChanges ? Result<void>() : index_->Write(std::exchange(batch_, {}), false);
   });

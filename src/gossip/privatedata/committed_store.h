@@ -255,8 +255,8 @@ class CommittedStore : public CommittedReader {
   // Returns the ranges of the indexes that must be compacted, as TakeGarbage does for sets.
   IndexGarbage TakeIndexGarbage();
 
-  // Removes all that the index has of the channel, also what was pushed: only the progress is there until the end, and
-  // after a crash or an error it is done again.
+  // Removes all that the index has of the channel, but keeps pushed sets if the marked block is not the genesis block.
+  // The progress goes last, so after a crash or an error it is done again.
   base::Result<void> Clear();
 
   // What the index says of its damage; empty: nothing.

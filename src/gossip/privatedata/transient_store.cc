@@ -9,6 +9,7 @@
 #include "privatedata/collection_policy.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/pushed_records.h"
+#include "privatedata/transient_keys.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -21,11 +22,6 @@ using base::Result;
 
 namespace {
 
-// Keys after the channel's name and a zero byte. An id is the set's name, the digest of its content and that of the
-// configuration.
-constexpr char kConfigKind = 'c';   // id -> collection configuration, size of the content, height
-constexpr char kContentKind = 'd';  // id -> content
-constexpr char kAgeKind = 'h';      // height, id -> size, sender, organisation, client, time in seconds
 constexpr std::size_t kKeysOfSet = 3;
 
 // Configurations that are remembered, and the largest of them.

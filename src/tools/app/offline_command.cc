@@ -64,7 +64,10 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
   if (!shared.empty() && command.name == std::string_view("unjoin")) {
     const auto had_it = runtime::SharedFolder::Unjoin(files, shared, options.channel);
     if (!had_it) return std::unexpected(had_it.error());
-    if (*had_it && !(*data)->HasLedger(options.channel)) return {};
+    if (*had_it && !(*data)->HasLedger(options.channel)) {
+      const auto removed = (*data)->Remove(options.channel);
+      return !removed && removed.error().code == ErrorCode::kNotFound ? Result<void>() : removed;
+    }
   }
   return command.change(**data, options);
 }

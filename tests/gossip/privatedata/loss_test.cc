@@ -214,6 +214,23 @@ TEST_F(LossTest, TheStoreIsUnchangedBesideAShorterSnapshotOfAnotherNetwork) {
   EXPECT_TRUE(IsAnywhere("only copy"));
 }
 
+TEST_F(LossTest, AnotherChainThatIsRecognisedLateKeepsItsOwnSets) {
+  const PlayedChain recreated = chain_;
+  Commit("old", kCollection, {{.key = "a", .value = "of the old network"}});
+  CommittedStore store(*index_, "mychannel");
+  ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 9, .marked_block = 2, .marked_hash = "old"}));
+  chain_ = recreated;
+  Open();
+  Commit("new", kCollection, {{.key = "a", .value = "only copy"}});
+  CommittedStore reopened(*index_, "mychannel");
+  ASSERT_TRUE(reopened.Load() && reopened.Clear());
+  Open();
+  Work();
+  const SetPlace place{1, 0, kChaincode, kCollection};
+  EXPECT_EQ(CommittedReader(*index_, "mychannel").Read(place).value(), given_.at(place));
+  EXPECT_FALSE(IsAnywhere("of the old network"));
+}
+
 TEST_F(LossTest, AWriterWaitsForTheLastJobOfThePreviousOne) {
   simulation::Scheduler scheduler;
   simulation::SimulatedExecutor executor(scheduler, 1);

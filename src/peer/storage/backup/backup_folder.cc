@@ -90,8 +90,11 @@ Result<void> LinkSharedPackages(base::FileSystem& files, const std::string& data
   std::error_code error;
   fs::create_directory_symlink("../lifecycle", link, error);
   if (!error) return files.SyncFolder(data);
-  return Fail(ErrorCode::kIo, "cannot link '{}' to the packages in '../lifecycle' ({}): copy that folder there", link,
-              error.message());
+  // A volume without links serves a peer that still shares its folder.
+  const bool has_no_links = error == std::errc::operation_not_permitted || error == std::errc::not_supported ||
+                            error == std::errc::function_not_supported;
+  if (has_no_links) return {};
+  return Fail(ErrorCode::kIo, "cannot link '{}' to the packages in '../lifecycle': {}", link, error.message());
 }
 
 }  // namespace

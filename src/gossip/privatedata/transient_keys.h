@@ -1,0 +1,19 @@
+// The kinds of keys under which pushed sets wait for their transactions. Internal to the library.
+#pragma once
+
+#include "base/bytes.h"
+
+namespace grapevine::privatedata {
+
+// A kind follows the channel's name and a zero byte. An id is the set's name, the digest of its content and that of the
+// configuration.
+inline constexpr char kConfigKind = 'c';   // id -> collection configuration, size of the content, height
+inline constexpr char kContentKind = 'd';  // id -> content
+inline constexpr char kAgeKind = 'h';      // height, id -> size, sender, organisation, client, time in seconds
+
+// `rest` is what follows the channel's prefix.
+inline bool IsTransientKey(base::ByteView rest) {
+  return rest.starts_with(kConfigKind) || rest.starts_with(kContentKind) || rest.starts_with(kAgeKind);
+}
+
+}  // namespace grapevine::privatedata
