@@ -68,7 +68,12 @@ Result<void> CommittedStore::Clear() {
     return batch_.changes.size() < kMaxOpenChanges ? Result<void>() : index_->Write(std::exchange(batch_, {}), false);
   });
   if (!removed) return removed;
-  batch_.Delete(Key(kProgressKind, {}));
+  if (keeps_pushed) {
+    // An empty record begins at block 0, so the retention waits until these sets are committed.
+    batch_.Put(Key(kProgressKind, {}), "");
+  } else {
+    batch_.Delete(Key(kProgressKind, {}));
+  }
   batch_.Put(Key(kGarbageKind, {}), VersionKey(0, end));
   return index_->Write(std::exchange(batch_, {}), false);
 }

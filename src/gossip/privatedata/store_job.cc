@@ -151,6 +151,8 @@ std::uint64_t PrivateStore::PurgeBelow(const StoreWork& work) {
   const bool gathers = store.progress() || work.chain != nullptr;
   if (gathers && store.DamageMark() != progress.damage) return 0;
   if (!store.progress()) return work.purge_below;
+  // Before the ledger has the marked block, the progress may be that of another chain.
+  if (work.purge_below <= progress.marked_block) return 0;
   const std::uint64_t next =
       progress.lost_to > 0 && progress.older < progress.older_end ? progress.older : progress.next;
   return std::min(work.purge_below, next - std::min(next, *work.retention));

@@ -218,15 +218,23 @@ TEST_F(LossTest, AnotherChainThatIsRecognisedLateKeepsItsOwnSets) {
   const PlayedChain recreated = chain_;
   Commit("old", kCollection, {{.key = "a", .value = "of the old network"}});
   CommittedStore store(*index_, "mychannel");
-  ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 9, .marked_block = 2, .marked_hash = "old"}));
+  ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 20, .marked_block = 12, .marked_hash = "old"}));
   chain_ = recreated;
   Open();
+  while (chain_.height() < 5) CommitNothing();
   Commit("new", kCollection, {{.key = "a", .value = "only copy"}});
+  while (chain_.height() < 12) CommitNothing();
+  StoreWork purge;
+  purge.chain = chain_.View(12);
+  purge.retention = 2;
+  purge.purge_below = 10;
+  ASSERT_TRUE(store_->Do(purge).health);
   CommittedStore reopened(*index_, "mychannel");
   ASSERT_TRUE(reopened.Load() && reopened.Clear());
   Open();
+  ASSERT_TRUE(store_->Do(purge).health);
   Work();
-  const SetPlace place{1, 0, kChaincode, kCollection};
+  const SetPlace place{5, 0, kChaincode, kCollection};
   EXPECT_EQ(CommittedReader(*index_, "mychannel").Read(place).value(), given_.at(place));
   EXPECT_FALSE(IsAnywhere("of the old network"));
 }

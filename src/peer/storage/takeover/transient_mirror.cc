@@ -203,8 +203,8 @@ std::string TransientMirror::DescribePassed(const privatedata::CollectionName& c
   return fmt::format(
       "the Fabric peer has committed blocks without private data of collection '{}' of chaincode '{}' that this peer "
       "has, for example block {}, and now takes it only from another peer. If no other peer has the collection, and "
-      "this peer has all of the Fabric peer's channels, stop it, remove `ledgersData` from peer.fileSystemPath, and "
-      "start and stop it once",
+      "this peer has all of the Fabric peer's channels from their genesis blocks on, stop it, remove `ledgersData` "
+      "from peer.fileSystemPath, and start and stop it once",
       collection.second, collection.first, block);
 }
 

@@ -22,6 +22,11 @@ namespace {
 
 std::string TransientStoreOf(const std::string& folder) { return folder + "/transientstore"; }
 
+std::uint64_t FirstOwnBlock(base::FileSystem& files, const std::string& folder, const std::string& channel) {
+  const std::string blocks = ChainsFolder(OwnPartOf(folder)) + "/" + channel;
+  return ledger::ReadChainStart(files, blocks).value_or(ledger::ChainStart()).first_block;
+}
+
 std::unique_ptr<TransientMirror> MakeMirror(LevelDbIndex& store, const std::string& channel, base::Logger log) {
   const auto erase = [&store](const privatedata::KeyRange& keys) { return store.Erase(keys.first, keys.second); };
   const auto measure = [&store](const privatedata::KeyRange& keys) { return store.SizeOf(keys.first, keys.second); };
@@ -131,8 +136,7 @@ Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource
 Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& source) {
   if (!is_mirroring()) return {};
   const std::scoped_lock preparing(preparing_);
-  const std::string blocks = ChainsFolder(OwnPartOf(folder_)) + "/" + channel;
-  const std::uint64_t first_block = ledger::ReadChainStart(files_, blocks).value_or(ledger::ChainStart()).first_block;
+  const std::uint64_t first_block = FirstOwnBlock(files_, folder_, channel);
   MirrorTarget target{.first_block = std::max<std::uint64_t>(first_block, 1),
                       .previous_opening = previous_opening_,
                       .opening = LastOpeningOf(TransientStoreOf(folder_))};
@@ -184,7 +188,9 @@ Result<void> WayBack::Report() const {
     if (WarnOfGaps(name, channel)) {
       incomplete.push_back(name);
     } else {
-      log_.Info("channel {}: a Fabric peer can go on with this folder, and finds all its private data", name);
+      const std::uint64_t first = FirstOwnBlock(files_, folder_, name);
+      log_.Info("channel {}: a Fabric peer can go on with this folder, and finds all its private data{}", name,
+                first == 0 ? "" : fmt::format(" from block {} on; only other peers can give it earlier data", first));
     }
   }
   if (incomplete.empty()) return {};
