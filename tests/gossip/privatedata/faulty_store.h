@@ -60,6 +60,7 @@ struct FaultyChain final : follower::testing::EmptyState {
   base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const override {
     return OrFault(real->FindTransaction(id));
   }
+  base::Result<bool> HasTransaction(base::ByteView id) const override { return OrFault(real->HasTransaction(id)); }
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override {
     return OrFault(real->Get(name_space, key));
   }
