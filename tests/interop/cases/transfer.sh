@@ -7,10 +7,10 @@ case_transfer() {
   set_up peer0.org2 CORE_PEER_GOSSIP_STATE_ENABLED=false
   disturb; stop_one peer0.org2; start peer0.org2
   report 42 "a chain of $blocks blocks with a value of 1 kB, 8 blocks of 2 MB and 8 of 8 MB" long_chain "$blocks"
-  mark
   # shellcheck disable=SC2086
   set_up $late $STANDBY
   start_node $late
+  mark # Before the join, a peer of either kind refuses the other organisation, which may remember it from an earlier case.
   note_identity $late
   report "42, 8" "joins late, $blocks blocks and some of 2 and 8 MB behind, never asks the orderer" same_chains $patience $late peer0.org1
   report 42 "by requests for state" requested_state $late
