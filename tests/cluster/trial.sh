@@ -259,7 +259,8 @@ maintain_volumes() {
 # sync_as_gitops OPTION...
 sync_as_gitops() {
   run_page GitOps
-  helm template org1 packaging/chart -f org1.yaml --set "image.tag=$version" "$@" | quietly kubectl apply -f -
+  helm template org1 packaging/chart -f org1.yaml --set "image.tag=$version" \
+    --set config.peer.deliveryclient.blockGossipEnabled=false "$@" | quietly kubectl apply -f -
 }
 
 revert_update() {
