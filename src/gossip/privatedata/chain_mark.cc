@@ -19,7 +19,7 @@ Result<bool> ChainMark::ClearIfForeign(CommittedStore& store) {
   const auto own = blocks_.Read(progress.marked_block);
   const auto block = own ? msp::ParseBlock(*own) : std::unexpected(own.error());
   if (!block || block->header.Hash().view() == progress.marked_hash) return false;
-  if (auto cleared = store.Clear(); !cleared) return std::unexpected(cleared.error());
+  if (auto cleared = store.ClearForAnotherChain(); !cleared) return std::unexpected(cleared.error());
   return true;
 }
 

@@ -56,10 +56,11 @@ Result<std::set<std::string, std::less<>>> FindPossiblyPurged(follower::JudgedSt
 
 }  // namespace
 
-Result<void> CommittedStore::Clear() {
+// Until the new chain has reached the marked block, its sets wait among the pushed ones, and may be the only copies.
+Result<void> CommittedStore::ClearForAnotherChain() { return RemoveAll(progress_ && progress_->marked_block > 0); }
+
+Result<void> CommittedStore::RemoveAll(bool keeps_pushed) {
   const std::uint64_t end = progress_ ? std::max(progress_->next, progress_->older_end) : 0;
-  // Until the new chain has reached the marked block, its sets wait among the pushed ones, and may be the only copies.
-  const bool keeps_pushed = progress_ && progress_->marked_block > 0;
   loaded_ = false;
   batch_ = {};
   const auto removed = WalkKeys(*index_, prefix_, [&](ByteView rest) -> Result<void> {
@@ -138,7 +139,7 @@ Result<bool> CommittedReader::CheckSnapshot(const follower::JudgedState& chain) 
     if (!has) return std::unexpected(has.error());
     if (*has) ++found;
   }
-  if (found > 0) return found == ids->size();
+  if (found > 0 || chain.beginning() == nullptr) return found == ids->size();
   return base::Fail(base::ErrorCode::kInvalid,
                     "it belongs to another network than the snapshot with which the channel was joined; rejoin with "
                     "the right snapshot, or remove the channel with its private data by `grapevine node unjoin`");

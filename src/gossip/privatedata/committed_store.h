@@ -144,6 +144,7 @@ class CommittedReader {
   base::Result<std::vector<std::string>> ListSamples(std::uint64_t end) const;
   // Looks for the remembered transactions from before the chain's snapshot. Returns true if there are some, and the
   // snapshot has all of them. Fails with kInvalid if it has none of them, since it is then another network's.
+  // A chain without `beginning()` need not know these transactions, and is never taken for another network.
   base::Result<bool> CheckSnapshot(const follower::JudgedState& chain) const;
 
  protected:
@@ -255,9 +256,11 @@ class CommittedStore : public CommittedReader {
   // Returns the ranges of the indexes that must be compacted, as TakeGarbage does for sets.
   IndexGarbage TakeIndexGarbage();
 
-  // Removes all that the index has of the channel, but keeps pushed sets if the marked block is not the genesis block.
-  // The progress goes last, so after a crash or an error it is done again.
-  base::Result<void> Clear();
+  // Removes all that the index has of the channel, pushed sets too. The progress goes last, so after a crash or an
+  // error it is done again.
+  base::Result<void> Clear() { return RemoveAll(/*keeps_pushed=*/false); }
+  // Works like Clear, but keeps pushed sets if the marked block is not the genesis block.
+  base::Result<void> ClearForAnotherChain();
 
   // What the index says of its damage; empty: nothing.
   base::Result<std::string> DamageMark() const;
@@ -279,6 +282,7 @@ class CommittedStore : public CommittedReader {
   bool MustWriteProgress() const;
   void PutProgress();
   base::Result<void> Write(bool sync);
+  base::Result<void> RemoveAll(bool keeps_pushed);
   base::Result<void> MendHeld(const FindEnd& find_end);
   base::Result<void> MendMissing();
   base::Result<void> MendSet(const SetPlace& place, const SetFacts& facts);

@@ -258,12 +258,16 @@ Result<void> DataFolder::Reset() {
 // ---- Channels and databases that go
 
 Result<void> DataFolder::Remove(const std::string& channel) {
+  bool exists = IsChannelName(channel) && HasLedger(channel);
   // The private data of a prepared take-over has no ledger either, but is still needed.
-  const auto has_left_private_data = [&] {
+  if (!exists && IsChannelName(channel) && !IsTaken(ImportFolder(channel))) {
     privatedata::CommittedStore store(*private_data_, channel);
-    return !IsTaken(ImportFolder(channel)) && store.Load() && store.progress();
-  };
-  if (!IsChannelName(channel) || (!HasLedger(channel) && !has_left_private_data())) {
+    if (auto loaded = store.Load(); !loaded) {
+      return base::Wrap(loaded.error(), "unjoin channel [{}]: cannot look for its private data", channel);
+    }
+    exists = store.progress().has_value();
+  }
+  if (!exists) {
     return Fail(ErrorCode::kNotFound, "unjoin channel [{0}]: cannot update ledger status, ledger [{0}] does not exist",
                 channel);
   }

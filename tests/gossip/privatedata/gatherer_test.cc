@@ -453,12 +453,21 @@ TEST_F(SnapshotSetsTest, AnotherNetworksSnapshotIsReportedAndRemovesNothing) {
   const std::string set = CommitAt(10, "first");
   chain_.ForgetTransaction("first");
   while (chain_.height() < 20) chain_.AddUnsigned({});
-  chain_.SetFirstBlock(20);
+  chain_.SetSnapshot(19);
   Open();
   const auto gathered = gatherer_->Gather(*chain_.View(20), kNow);
   EXPECT_EQ(Held(10), set);
   ASSERT_FALSE(gathered);
   EXPECT_TRUE(gathered.error().message.contains("another network")) << gathered.error().message;
+}
+
+// The chain of an embedding program may implement neither `beginning` nor `HasTransaction`.
+TEST_F(SnapshotSetsTest, AChainThatDoesNotDescribeItsSnapshotKeepsItsStoreInUse) {
+  const std::string set = CommitAt(10, "first");
+  chain_.ForgetTransaction("first");
+  RejoinByLaterSnapshot();
+  EXPECT_EQ(Held(10), set);
+  EXPECT_EQ(gatherer_->store().progress()->next, chain_.height());
 }
 
 // An orderer that is restored from an old backup continues the chain with other transactions.

@@ -230,13 +230,23 @@ TEST_F(LossTest, AnotherChainThatIsRecognisedLateKeepsItsOwnSets) {
   purge.purge_below = 10;
   ASSERT_TRUE(store_->Do(purge).health);
   CommittedStore reopened(*index_, "mychannel");
-  ASSERT_TRUE(reopened.Load() && reopened.Clear());
+  ASSERT_TRUE(reopened.Load() && reopened.ClearForAnotherChain());
   Open();
   ASSERT_TRUE(store_->Do(purge).health);
   Work();
   const SetPlace place{5, 0, kChaincode, kCollection};
   EXPECT_EQ(CommittedReader(*index_, "mychannel").Read(place).value(), given_.at(place));
   EXPECT_FALSE(IsAnywhere("of the old network"));
+}
+
+TEST_F(LossTest, ClearRemovesThePushedSetsOfAPeerThatJoinedFromASnapshot) {
+  CommittedStore store(*index_, "mychannel");
+  ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 20, .marked_block = 12, .marked_hash = "old"}));
+  Open();
+  Commit("waiting", kCollection, {{.key = "a", .value = "pushed value"}});
+  ASSERT_TRUE(IsAnywhere("pushed value"));
+  ASSERT_TRUE(store.Clear());
+  EXPECT_FALSE(IsAnywhere("pushed value"));
 }
 
 TEST_F(LossTest, AWriterWaitsForTheLastJobOfThePreviousOne) {

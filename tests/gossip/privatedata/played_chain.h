@@ -67,6 +67,11 @@ class PlayedChain {
   void SetFirstBlock(std::uint64_t number) { first_block_ = number; }
   // The chain then resembles one that never had this transaction.
   void ForgetTransaction(const std::string& id) { transactions_.erase(id); }
+  // Works like SetFirstBlock, but `beginning()` then has a result.
+  void SetSnapshot(std::uint64_t last_block) {
+    snapshot_.emplace().last_block = last_block;
+    first_block_ = last_block + 1;
+  }
   // The origin of `frozen` tells where the snapshot is kept.
   void SetFrozenState(std::shared_ptr<const follower::OpenState> frozen) { frozen_ = std::move(frozen); }
 
@@ -95,6 +100,7 @@ class PlayedChain {
     std::uint64_t first_block() const override { return chain_.first_block_; }
     const follower::OpenState* frozen_state() const override { return chain_.frozen_.get(); }
     const follower::SnapshotInfo* beginning() const override {
+      if (chain_.snapshot_) return &*chain_.snapshot_;
       return chain_.frozen_ == nullptr ? nullptr : &*chain_.frozen_->origin->beginning;
     }
     base::Result<base::Bytes> Read(std::uint64_t number) const override {
@@ -125,6 +131,7 @@ class PlayedChain {
 
   std::vector<base::Bytes> blocks_;
   std::uint64_t first_block_ = 0;
+  std::optional<follower::SnapshotInfo> snapshot_;
   std::optional<std::uint64_t> broken_;
   std::map<std::string, ledger::TransactionLocation> transactions_;
   std::map<std::string, std::map<std::uint64_t, std::string>> packages_;  // by chaincode and block

@@ -7,6 +7,7 @@
 #include "privatedata/imported_sets.h"
 #include "privatedata/private_data.h"
 #include "privatedata/requester_world.h"
+#include "privatedata/visible_sets.h"
 #include "support/scripted_crypto.h"
 
 namespace grapevine::privatedata {
@@ -183,10 +184,17 @@ TEST_F(PrivateRefusalsTest, AReconcilerIsToldToAskAgainForAnImportedSetThatWaits
 TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
   Open({}, {.reconciles = false});
   Commit("committed");
-  chain_.SetFirstBlock(2);
+  chain_.SetSnapshot(1);
+  const auto deliver = [this] {
+    return ReadVisibleSets({index_, kChannel}, *chain_.View(2), 1, [](const std::string&) { return true; });
+  };
   ASSERT_EQ(Request({DigestOf("")}), "1");
+  ASSERT_EQ(Carried(), 1U);
+  ASSERT_TRUE(deliver());
   chain_.ForgetTransaction("committed");
   EXPECT_EQ(Request({DigestOf("")}), "0");
+  EXPECT_EQ(Carried(), 0U);
+  EXPECT_FALSE(deliver());
 }
 
 TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {

@@ -204,6 +204,19 @@ TEST_F(RejoinBySnapshotTest, UnjoinKeepsThePrivateDataOfAPreparedTakeOver) {
   EXPECT_FALSE(data_->Remove("mychannel"));
 }
 
+TEST_F(RejoinBySnapshotTest, UnjoinDoesNotTakeAnUnreadablePrivateStoreForAnEmptyOne) {
+  LeavePrivateData(5, "left");
+  data_.reset();
+  const fs::path current = to_ / "grapevine/private_data/CURRENT";
+  fs::rename(current, to_ / "CURRENT");
+  fs::create_directory(current);
+  const auto removed = DataFolder::Open(files_, to_).value()->Remove("mychannel");
+  EXPECT_THAT(removed ? "" : removed.error().message, HasSubstr("cannot look for its private data"));
+  fs::remove(current);
+  fs::rename(to_ / "CURRENT", current);
+  EXPECT_TRUE(DataFolder::Open(files_, to_).value()->Remove("mychannel"));
+}
+
 // The database has the key "a" in a table, and "b", "c" and "d" in its log.
 class LostLevelDbFilesTest : public ::testing::Test {
  protected:

@@ -60,8 +60,8 @@ Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const st
 void WayBack::NoteDamage(const base::Error& cause) {
   const std::scoped_lock lock(reporting_);
   const char* const remedy = is_mirroring()
-                                 ? "restore that peer's files, or once this peer has all channels and private data, "
-                                   "stop it and remove `ledgersData`"
+                                 ? "restore that peer's files, or once this peer has all channels from their genesis "
+                                   "blocks on, with their private data, stop it and remove `ledgersData`"
                                  : "it gets no more private data or purges; stop this peer and remove `transientstore`";
   if (damage_.contains(remedy)) return;
   damage_ = fmt::format("a Fabric peer cannot go on with '{}' ({}): {}, which the next start writes again", folder_,
