@@ -60,6 +60,12 @@ quiet() { # quiet PEER FROM
 
 declare -A FROM
 mark() { local peer; for peer in $OWN $OTHER; do FROM[$peer]=$(line_count $peer); done; }
+# This comes first: a Fabric peer dials the nodes that it knows, and the binding is wrong only on our own dials.
+mark
+run refused "$WORK/foreign"
+report "7 $OWN names the wrong binding" mentioned $OWN "${FROM[$OWN]}" "Authentication failed: Expected .* in remote hash of TLS cert"
+report "7 $OTHER names the foreign identity" mentioned $OTHER "${FROM[$OTHER]}" "Identity store rejected"
+
 mark
 "$FABRIC_COMM" "$NET" idle 180 > "$WORK/idle.out" 2>> "$WORK/fabric_comm.log" &
 IDLE=$!
@@ -83,7 +89,3 @@ cat "$WORK/probed.out"
 stop $NEWCOMER
 
 run crossing "$ROUNDS"
-mark
-run refused "$WORK/foreign"
-report "7 $OWN names the wrong binding" mentioned $OWN "${FROM[$OWN]}" "Authentication failed: Expected .* in remote hash of TLS cert"
-report "7 $OTHER names the foreign identity" mentioned $OTHER "${FROM[$OTHER]}" "Identity store rejected"

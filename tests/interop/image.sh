@@ -37,7 +37,8 @@ check() { # check WHAT COMMAND...
 }
 has_started() { # has_started ORGANISATION: waits for the line with which Fabric's peer or a node says so
   local status=0
-  grep -m 1 -E 'Started peer with ID|^grapevine .* of Org.MSP at ' < <(exec timeout 120 docker logs -f "peer0.org$1.example.com" 2>&1) || status=1
+  # The braces make this shell start the reader, so that it knows its process id.
+  { grep -m 1 -E 'Started peer with ID|^grapevine .* of Org.MSP at '; } < <(exec timeout 120 docker logs -f "peer0.org$1.example.com" 2>&1) || status=1
   kill $! 2> /dev/null || true
   return $status
 }

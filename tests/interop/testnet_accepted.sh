@@ -64,7 +64,9 @@ for i in $(seq $UPDATES); do
   submit_update "$i"
   for peer in $PEERS; do await "$WORK/$peer.log" "Committed block \[$((LAST + i))\]" 60; done
 done
-if grep -E "Failed verifying|is not valid|Cannot verify" "$WORK"/peer*.log; then exit 1; fi
+# A Fabric peer that is joining may dial an anchor peer before it has the channel's policies, and then dials again.
+if grep -E "Failed verifying|is not valid|Cannot verify" "$WORK"/peer*.log |
+  grep -v "authenticateRemotePeer.*Could not acquire policy manager"; then exit 1; fi
 say "the orderer accepts $UPDATES more updates, the peers their blocks"
 
 stop_all
