@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "follower/snapshot_info.h"
 #include "privatedata/committed_sets.h"
 #include "privatedata/removed_sets.h"
 #include "validation/parsed_block.h"
@@ -22,24 +21,6 @@ constexpr const char* kNote = "grapevine_private_data";
 constexpr base::Duration kNotePause = std::chrono::seconds(10);
 // After a restart, clients go on waiting for at most so many sets that the newest blocks lack.
 constexpr std::size_t kMaxListedMissing = 10'000;
-
-// The mark is the ledger's first block. Until that arrives, it is the snapshot's last block, because a store without a
-// mark would be taken for that of any later chain.
-Result<void> MarkStore(ChainMark& mark, CommittedStore& store, const CommittedChain& chain) {
-  const follower::SnapshotInfo* const snapshot = chain.beginning();
-  if (snapshot == nullptr || !store.progress()) return mark.Set(store, chain.first_block());
-  GatherProgress progress = *store.progress();
-  if (progress.marked_hash == snapshot->last_block_hash && chain.height() > chain.first_block()) {
-    progress.marked_hash.clear();
-    store.SetProgress(progress);
-  }
-  auto marked = mark.Set(store, chain.first_block());
-  if (!marked || !store.progress()->marked_hash.empty() || snapshot->last_block_hash.empty()) return marked;
-  progress.marked_block = snapshot->last_block;
-  progress.marked_hash = snapshot->last_block_hash;
-  store.SetProgress(progress);
-  return store.is_written() ? store.WriteProgress(progress) : Result<void>();
-}
 
 }  // namespace
 
@@ -137,7 +118,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   if (!gathered) return std::unexpected(gathered.error());
   outcome.gathered = std::move(*gathered);
   if (auto ended = gatherer_.EndLoss(work.loss_is_final); !ended) return ended;
-  if (auto marked = MarkStore(mark_, store, *work.chain); !marked) return marked;
+  if (auto marked = mark_.Set(store, work.chain->first_block()); !marked) return marked;
   std::ranges::move(late.missing, std::back_inserter(outcome.gathered.missing));
   outcome.gathered.wrong += late.wrong;
   auto indexing = store.UpdateIndexes(*work.chain, work.indexes.get(), work.oldest_reader);

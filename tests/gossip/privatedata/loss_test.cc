@@ -9,11 +9,9 @@
 #include <vector>
 
 #include "base/damage_mark.h"
-#include "msp/block.h"
 #include "privatedata/played_chain.h"
 #include "privatedata/set_writer.h"
 #include "privatedata/store_job.h"
-#include "simulation/simulated_block.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/workers.h"
 #include "support/kept_log.h"
@@ -249,50 +247,6 @@ TEST_F(LossTest, ClearRemovesThePushedSetsOfAPeerThatJoinedFromASnapshot) {
   ASSERT_TRUE(IsAnywhere("pushed value"));
   ASSERT_TRUE(store.Clear());
   EXPECT_FALSE(IsAnywhere("pushed value"));
-}
-
-// The peer has joined from a snapshot of block 1 and has a store, but no block has followed.
-class SnapshotMarkTest : public LossTest {
- protected:
-  void JoinBySnapshot(const std::string& hash) {
-    chain_.AddUnsigned({});
-    chain_.SetSnapshot(1, hash);
-    CommittedStore store(*index_, "mychannel");
-    ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 2}));
-    ASSERT_TRUE(Work().health);
-    Open();
-  }
-  void StoreBlock() {
-    const std::vector blocks{simulation::MakeBlock(authority_, orderer_, "mychannel", ledger_->height(), last_hash_,
-                                                   {simulation::ConfigTransaction("mychannel", "content")})};
-    ASSERT_EQ(ledger_->Append(blocks).appended, 1U);
-    last_hash_ = msp::ParseBlock(blocks[0])->header.Hash().ToString();
-  }
-
-  simulation::Authority authority_{1};
-  base::Bytes orderer_ = authority_.Issue(simulation::kOrdererMspId, "orderer");
-  std::string last_hash_;
-};
-
-TEST_F(SnapshotMarkTest, ARecreatedChainIsRecognised) {
-  JoinBySnapshot("a block of the old network");
-  StoreBlock();
-  EXPECT_FALSE(store_->Do({}).was_foreign);
-  StoreBlock();
-  EXPECT_TRUE(store_->Do({}).was_foreign);
-}
-
-TEST_F(SnapshotMarkTest, TheSameChainKeepsTheStoreAndItsNextBlockBecomesTheMark) {
-  StoreBlock();
-  StoreBlock();
-  JoinBySnapshot(last_hash_);
-  EXPECT_FALSE(store_->Do({}).was_foreign);
-  StoreBlock();
-  CommitNothing();
-  CommittedStore store(*index_, "mychannel");
-  ASSERT_TRUE(store.Load());
-  EXPECT_EQ(store.progress()->marked_block, 2U);
-  EXPECT_EQ(store.progress()->marked_hash, last_hash_);
 }
 
 TEST_F(LossTest, AWriterWaitsForTheLastJobOfThePreviousOne) {
