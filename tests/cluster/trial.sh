@@ -106,6 +106,7 @@ chaincodes: [{name: basic, image: basic, packageId: "$id", resources: {requests:
 monitoring: {dashboard: true}
 END
   join org2-0
+  await_ready org2-0  # The join goes to the pod, which its Service may not reach yet.
   act_as_administrator org2
   quietly grapevine peer lifecycle chaincode install org2.tgz
   quietly grapevine peer lifecycle chaincode approveformyorg -C mychannel -n basic -v 1 --sequence 1 --package-id "$id" \

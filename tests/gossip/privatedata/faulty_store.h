@@ -52,6 +52,7 @@ struct FaultyChain final : follower::testing::EmptyState {
   }
   std::uint64_t height() const override { return real->height(); }
   std::uint64_t first_block() const override { return real->first_block(); }
+  const follower::SnapshotInfo* beginning() const override { return real->beginning(); }
   base::Result<base::Bytes> Read(std::uint64_t number) const override { return OrFault(real->Read(number)); }
   base::Result<std::vector<std::string>> Chaincodes() const override { return OrFault(real->Chaincodes()); }
   base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override {

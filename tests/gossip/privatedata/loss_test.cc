@@ -200,7 +200,7 @@ TEST_F(LossTest, TheStoreIsUnchangedBesideAShorterSnapshotOfAnotherNetwork) {
   const Records before = Dump();
   const PlayedChain own = chain_;
   chain_.ForgetTransaction("first");
-  chain_.SetFirstBlock(3);
+  chain_.SetSnapshot(2);
   for (int i = 0; i < 5; ++i) chain_.AddUnsigned({});
   Open();
   EXPECT_FALSE(Work().health);
@@ -240,10 +240,9 @@ TEST_F(LossTest, AnotherChainThatIsRecognisedLateKeepsItsOwnSets) {
 }
 
 TEST_F(LossTest, ClearRemovesThePushedSetsOfAPeerThatJoinedFromASnapshot) {
+  Push("waiting", kCollection, {{.key = "a", .value = "pushed value"}});
   CommittedStore store(*index_, "mychannel");
   ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 20, .marked_block = 12, .marked_hash = "old"}));
-  Open();
-  Commit("waiting", kCollection, {{.key = "a", .value = "pushed value"}});
   ASSERT_TRUE(IsAnywhere("pushed value"));
   ASSERT_TRUE(store.Clear());
   EXPECT_FALSE(IsAnywhere("pushed value"));
