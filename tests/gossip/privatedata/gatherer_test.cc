@@ -403,7 +403,7 @@ class SnapshotSetsTest : public GathererTest {
   }
   void RejoinByLaterSnapshot() {
     while (chain_.height() < 20) chain_.AddUnsigned({});
-    chain_.SetFirstBlock(20);
+    chain_.SetSnapshot(19);
     Open();
     Gather();
   }
@@ -465,7 +465,10 @@ TEST_F(SnapshotSetsTest, AnotherNetworksSnapshotIsReportedAndRemovesNothing) {
 TEST_F(SnapshotSetsTest, AChainThatDoesNotDescribeItsSnapshotKeepsItsStoreInUse) {
   const std::string set = CommitAt(10, "first");
   chain_.ForgetTransaction("first");
-  RejoinByLaterSnapshot();
+  while (chain_.height() < 20) chain_.AddUnsigned({});
+  chain_.SetFirstBlock(20);
+  Open();
+  Gather();
   EXPECT_EQ(Held(10), set);
   EXPECT_EQ(gatherer_->store().progress()->next, chain_.height());
 }

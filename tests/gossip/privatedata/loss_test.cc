@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "base/damage_mark.h"
+#include "msp/block.h"
 #include "privatedata/played_chain.h"
 #include "privatedata/set_writer.h"
 #include "privatedata/store_job.h"
+#include "simulation/simulated_block.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/workers.h"
 #include "support/kept_log.h"
@@ -88,6 +90,18 @@ class LossTest : public ::testing::Test {
   void CommitNothing() {
     chain_.AddUnsigned({});
     Work();
+  }
+  // Appends blocks to the empty ledger, in which the store looks for its marked block.
+  void FillLedger(std::uint64_t height) {
+    simulation::Authority authority(1);
+    const base::Bytes orderer = authority.Issue(simulation::kOrdererMspId, "orderer");
+    std::string last_hash;
+    for (std::uint64_t number = 0; number < height; ++number) {
+      const std::vector blocks{simulation::MakeBlock(authority, orderer, "mychannel", number, last_hash,
+                                                     {simulation::ConfigTransaction("mychannel", "content")})};
+      ASSERT_EQ(ledger_->Append(blocks).appended, 1U);
+      last_hash = msp::ParseBlock(blocks[0])->header.Hash().ToString();
+    }
   }
   // Another member gives what is missing, purged keys included.
   StoreOutcome TakeWhatIsMissing() {
@@ -208,7 +222,7 @@ TEST_F(LossTest, TheStoreIsUnchangedBesideAShorterSnapshotOfAnotherNetwork) {
   EXPECT_EQ(Dump(), before);
 
   chain_ = own;
-  chain_.SetFirstBlock(3);
+  chain_.SetSnapshot(2);
   Open();
   EXPECT_TRUE(Work().health);
   EXPECT_TRUE(IsAnywhere("only copy"));
@@ -229,8 +243,8 @@ TEST_F(LossTest, AnotherChainThatIsRecognisedLateKeepsItsOwnSets) {
   purge.retention = 2;
   purge.purge_below = 10;
   ASSERT_TRUE(store_->Do(purge).health);
-  CommittedStore reopened(*index_, "mychannel");
-  ASSERT_TRUE(reopened.Load() && reopened.ClearForAnotherChain());
+  FillLedger(13);
+  ASSERT_TRUE(store_->Do({}).was_foreign);
   Open();
   ASSERT_TRUE(store_->Do(purge).health);
   Work();
