@@ -16,6 +16,7 @@ peer:
     key: {file: tls/server.key}
     rootcert: {file: tls/ca.crt}
     clientAuthRequired: false                           # (!) the same as on the organisation's other peers; true if orderers demand client certificates
+  gateway: {endorsementTimeout: 30s, broadcastTimeout: 30s}
   gossip:
     bootstrap: [peer0.org1.example.com:7051]            # (!) a few peers of its own organisation
     externalEndpoint: grapevine0.org1.example.com:7051  # (!) where other organisations and applications reach it
@@ -26,6 +27,9 @@ peer:
     pvtData: {pullRetryThreshold: 60s, pushAckTimeout: 3s, reconciliationEnabled: true}
   deliveryclient:
     blockGossipEnabled: false                           # Followers and elections need true: see docs/protocol/mixed.md#settings
+
+chaincode: {startuptimeout: 300s}
+ledger: {state: {totalQueryLimit: 100000}}              # Queries end silently at this row, so keep it equal on all peers of a channel.
 
 grapevine:
   leaderVariables: true                                 # Setting CORE_PEER_GOSSIP_USELEADERELECTION also switches block gossip on.

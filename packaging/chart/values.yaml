@@ -34,6 +34,7 @@ files: []
 bootstrap: []
 
 # Keys of core.yaml, which replace the chart's. For example: {ledger: {state: {stateDatabase: CouchDB}}}
+# Set ledger.state.totalQueryLimit to the value of the channel's other peers (docs/operate/joining.md#limits).
 config: {}
 # Further variables of the peers, as in a container's `env`.
 env: []

@@ -121,13 +121,14 @@ first_transaction() {
   make_peer_secret peer0 org1 0
   make_peer_secret peer1 org1 1
   page_block 'A first transaction' yaml | sed -e "/TLS CA/{r /dev/fd/4" -e 'd}' >org1.yaml 4< <(sed '/-----/d; s/^/    /' orderer-ca.pem)
+  sed -i '/^  peer:$/a\    gossip: {useLeaderElection: true, orgLeader: false}' org1.yaml
+  grep -q useLeaderElection org1.yaml || fail "the manual's values have no config.peer"
   cat >>org1.yaml <<END
 image: {pullPolicy: Never}
 resources: {requests: {cpu: 100m}}
 podSecurityContext: {runAsUser: 1000680000, runAsGroup: 0, fsGroup: 1000680000}
 serviceAccount: {create: true}
 gateway: {maxConnectionAgeSeconds: 30}
-config: {peer: {gossip: {useLeaderElection: true, orgLeader: false}}}
 $(page_block 'Backup and restore' yaml)
 END
   quietly kubectl apply -f - <<END
@@ -181,7 +182,7 @@ rolling_restart() {
 
 add_channel() {
   quietly kubectl create configmap blocks --from-file second.block
-  sed -i -e '/name: mychannel/a\  - {name: second, block: second.block}' -e '/^config:/d; s/^files: ./&{configMap: blocks}, /' org1.yaml
+  sed -i -e '/name: mychannel/a\  - {name: second, block: second.block}' -e '/useLeaderElection/d; s/^files: ./&{configMap: blocks}, /' org1.yaml
   replaces_pods upgrade
   [ "$(height org1-0 second)" -gt 300 ] || fail "org1-0 is ready without the second channel's history"
   ended 'a second channel with history is added, and leaders become static'

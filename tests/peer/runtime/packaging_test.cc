@@ -34,6 +34,19 @@ void ExpectNoFinding(const ProcessEnvironment& environment) {
   for (const auto& finding : loaded->reading.findings) ADD_FAILURE() << finding.key << " " << finding.rule;
 }
 
+// The image that replaces Fabric's has the limits of Fabric's sample file, which are above the defaults.
+void ExpectSampleLimits(const config::Configuration& configuration) {
+  const auto sample = LoadConfiguration(kPackaging / "peer/core.yaml", {}).value().reading.configuration;
+  EXPECT_EQ(configuration.chaincode.total_query_limit, sample.chaincode.total_query_limit);
+  EXPECT_EQ(configuration.chaincode.startup_timeout, sample.chaincode.startup_timeout);
+  EXPECT_EQ(configuration.gateway_endorsement_timeout, sample.gateway_endorsement_timeout);
+  EXPECT_EQ(configuration.gateway_broadcast_timeout, sample.gateway_broadcast_timeout);
+}
+
+TEST(PackagingTest, TheConfigurationHasTheLimitsOfFabricsSample) {
+  ExpectSampleLimits(LoadConfiguration(kPackaging / "core.yaml", {}).value().reading.configuration);
+}
+
 TEST(PackagingTest, TheConfigurationIsUnderstood) { ExpectNoFinding({}); }
 
 TEST(PackagingTest, VariablesOfContainersAreUnderstoodAndStrandNoSibling) {
@@ -44,6 +57,8 @@ TEST(PackagingTest, VariablesOfContainersAreUnderstoodAndStrandNoSibling) {
     ExpectNoFinding(variables);
     const auto image = testing::SourceFolder() / "tests/releases/configurations/debian-0.2.yaml";
     const auto configuration = LoadConfiguration(image, variables).value().reading.configuration;
+    SCOPED_TRACE(file);
+    ExpectSampleLimits(configuration);
     EXPECT_TRUE(configuration.election.org_leader) << file;
     EXPECT_EQ(config::FindSiblingHazards(configuration), config::ConfigFindings()) << file;
   }
