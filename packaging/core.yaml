@@ -16,7 +16,6 @@ peer:
     key: {file: tls/server.key}
     rootcert: {file: tls/ca.crt}
     clientAuthRequired: false                           # (!) the same as on the organisation's other peers; true if orderers demand client certificates
-  gateway: {endorsementTimeout: 30s, broadcastTimeout: 30s}
   gossip:
     bootstrap: [peer0.org1.example.com:7051]            # (!) a few peers of its own organisation
     externalEndpoint: grapevine0.org1.example.com:7051  # (!) where other organisations and applications reach it
@@ -28,8 +27,12 @@ peer:
   deliveryclient:
     blockGossipEnabled: false                           # Followers and elections need true: see docs/protocol/mixed.md#settings
 
-chaincode: {startuptimeout: 300s}
-ledger: {state: {totalQueryLimit: 100000}}              # Queries end silently at this row, so keep it equal on all peers of a channel.
+# (!) Uncomment these limits if the channel's other peers have those of Fabric's sample file or image. Otherwise this peer
+# silently ends queries at 10,000 rows, and has shorter timeouts: see docs/operate/joining.md#limits.
+#ledger.state.totalQueryLimit: 100000
+#peer.gateway.endorsementTimeout: 30s
+#peer.gateway.broadcastTimeout: 30s
+#chaincode.startuptimeout: 300s
 
 grapevine:
   leaderVariables: true                                 # Setting CORE_PEER_GOSSIP_USELEADERELECTION also switches block gossip on.

@@ -3,10 +3,12 @@
 #include <yaml-cpp/yaml.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 #include "config/check.h"
 #include "config/siblings.h"
+#include "config/source.h"
 #include "runtime/configuration_file.h"
 #include "support/paths.h"
 
@@ -43,8 +45,18 @@ void ExpectSampleLimits(const config::Configuration& configuration) {
   EXPECT_EQ(configuration.gateway_broadcast_timeout, sample.gateway_broadcast_timeout);
 }
 
-TEST(PackagingTest, TheConfigurationHasTheLimitsOfFabricsSample) {
-  ExpectSampleLimits(LoadConfiguration(kPackaging / "core.yaml", {}).value().reading.configuration);
+// Install scripts append these keys, and a key must not appear twice, so the file has them only as comments.
+TEST(PackagingTest, TheCommentedLimitsAreThoseOfFabricsSampleAndCanBeAppended) {
+  std::ifstream file(kPackaging / "core.yaml");
+  std::string text;
+  std::string limits;
+  for (std::string line; std::getline(file, line);) {
+    text += line + "\n";
+    if (line.starts_with('#') && !line.starts_with("# ")) limits += line.substr(1) + "\n";
+  }
+  const auto values = config::ReadCoreYaml(text + limits);
+  ASSERT_TRUE(values) << values.error().message;
+  ExpectSampleLimits(config::ReadConfiguration(*values).configuration);
 }
 
 TEST(PackagingTest, TheConfigurationIsUnderstood) { ExpectNoFinding({}); }
