@@ -113,23 +113,52 @@ switch_off_services() {
   done
 }
 
+apt_lock_minutes=30
+
+# await_lock SUDO FILE: waits until no process holds this lock of apt. flock(1) does not see such locks, because apt takes
+# them with fcntl. Every system with apt has Perl. A struct flock that is zero after its type covers the whole file.
+await_lock() {
+  # shellcheck disable=SC2016
+  "$1" perl -MFcntl -e '$SIG{ALRM} = sub { exit 1 }; alarm shift;
+    open(F, "+<", shift) && fcntl(F, F_SETLKW, my $whole = pack("s x62", F_WRLCK)) or exit 1' $((apt_lock_minutes * 60)) "$2"
+}
+
+# run_apt SUDO ARGUMENT...: runs apt-get, and waits whenever another program holds one of its locks. apt's own option
+# DPkg::Lock::Timeout covers neither the lock of the package lists nor that of the downloads.
+run_apt() {
+  local log errors status locked='E: Could not get lock ([^[:space:]]*[^.[:space:]])(\. It is held by (process [^[:cntrl:]]*))?'
+  while true; do
+    # The errors go to a file, because a server that apt starts could keep a pipe open.
+    log=$(mktemp) || return
+    status=0
+    "$1" env LANGUAGE=C DEBIAN_FRONTEND=noninteractive apt-get "${@:2}" >&2 2>"$log" || status=$?
+    errors=$(<"$log")
+    rm "$log"
+    [[ $status -ne 0 && $errors =~ $locked ]] || break
+    say "waiting up to $apt_lock_minutes minutes for ${BASH_REMATCH[3]:-another program} to release apt's lock ${BASH_REMATCH[1]}"
+    await_lock "$1" "${BASH_REMATCH[1]}" || break
+  done
+  [ -z "$errors" ] || echo "$errors" >&2
+  return "$status"
+}
+
 # install_packages [SECTION...]: installs the missing packages with apt.
 install_packages() {
-  local missing sudo=()
+  local missing sudo=env
   may_install || return 0
   has_recent_apt || fail "this needs the packages of Debian 12 or later; use a container: $container"
   mapfile -t missing < <(missing_packages "$@")
   [ ${#missing[@]} -gt 0 ] || return 0
   if [ "$(id -u)" -ne 0 ]; then
     command -v sudo >/dev/null || fail "packages are missing; run as root: apt-get install ${missing[*]}"
-    sudo=(sudo)
+    sudo=sudo
   fi
   say "installing ${missing[*]}"
-  "${sudo[@]}" apt-get update -q >&2 ||
+  run_apt "$sudo" update -q ||
     fail "apt cannot update its lists; run as root: apt-get install ${missing[*]}; the demo and the tests also work with GRAPEVINE_TOOLCHAIN=conda"
-  "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >&2 ||
+  run_apt "$sudo" install -y -q --no-install-recommends "${missing[@]}" ||
     fail "apt cannot install the packages; the demo and the tests also work with GRAPEVINE_TOOLCHAIN=conda"
-  switch_off_services "${sudo[0]:-env}" "${missing[@]}"
+  switch_off_services "$sudo" "${missing[@]}"
 }
 
 # install_conda_packages [SECTION...]: installs the whole toolchain. An error names the packages of apt in these sections.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# scripts_test.sh SOURCES: tests how the scripts choose a toolchain and the number of jobs, and treat skipped tests.
-# The system's tools and the kernel's files are mocks.
+# scripts_test.sh SOURCES: tests how the scripts choose a toolchain and the number of jobs, wait for apt's locks, and treat
+# skipped tests. The system's tools and the kernel's files are mocks.
 # shellcheck disable=SC2016
 set -euo pipefail
 work=$(mktemp -d)
@@ -9,7 +9,7 @@ fail() { echo "$*" >&2; exit 1; }
 cd "$work"
 mkdir bin scripts
 cp "$1"/scripts/*.{sh,txt} scripts
-for tool in bash cat cksum cp dirname grep mkdir rm sed; do ln -s "$(command -v $tool)" bin; done
+for tool in bash cat cksum cp dirname env grep mkdir mktemp perl rm sed; do ln -s "$(command -v $tool)" bin; done
 mock() { printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
 
 # expect OUTPUT CALLS [VARIABLE=VALUE...]: runs the demo up to CMake, and compares its output and its installations.
@@ -42,7 +42,7 @@ mock npm true
 expect 'build/demo .*COMPILER=other' '' GRAPEVINE_TOOLCHAIN=system CXX=other++
 rm bin/npm
 mock apt-get true
-expect '-B build/demo' 'sudo apt-get update.*install.* clang-19 npm'
+expect '-B build/demo' "sudo $line apt-get update.*install.* clang-19 npm"
 expect '-B build/demo' '' GRAPEVINE_INSTALL=no
 mv bin/sudo .
 expect '^error: no usable package manager.*apt-get install cmake .* clang-19"' ''
@@ -54,6 +54,32 @@ mock node 'echo v18.0.0'
 : >calls
 env -i PATH="$work/bin" bash -c '. scripts/common.sh; switch_off_services sudo git haproxy' scripts/test.sh
 [[ $(<calls) == *haproxy* && $(<calls) == *disable* && $(<calls) != *git* ]] || fail "services: $(<calls)"
+
+# This apt-get takes a lock file of the test in the way that apt does, and reports a failure in apt's words.
+take_lock='use Fcntl; open(F, ">>", shift) && fcntl(F, F_SETLK, my $whole = pack("s x62", F_WRLCK)) or exit 1;'
+mock apt-get "echo \$1 >>calls; perl -e '$take_lock' \$1.lock && exit; echo \"E: Could not get lock \$1.lock\$HOLDER\" >&2; exit 100"
+mock sudo 'exec "$@"'
+# waits_for_lock SCRIPT APT_COMMAND END_OF_MESSAGE CALLS: holds that command's lock until the script says that it waits.
+waits_for_lock() {
+  local holder text output=""
+  : >calls
+  coproc { exec perl -e "$take_lock"' syswrite(STDOUT, "locked\n"); <STDIN>' "$2.lock"; }
+  holder=$!
+  read -r _ <&"${COPROC[0]}"
+  while read -r text; do
+    output+=$text$'\n'
+    [[ $text != "== waiting "*" $2.lock"* ]] || kill "$holder"
+  done < <(timeout 60 env -i PATH="$work/bin" HOLDER="$3" "scripts/$1" 2>&1)
+  [[ $output == *"== waiting "*"-B build/"* && $(xargs <calls) == "$4" ]] || fail "line ${BASH_LINENO[0]}: $output; calls: $(<calls)"
+  wait "$holder" || true
+}
+waits_for_lock demo.sh update '. It is held by process 7 (apt-get)' 'update update install'
+waits_for_lock test.sh install ' - open (11: Resource temporarily unavailable)' 'update install install'
+# The scripts end at any other error of apt, and at a lock for which they cannot wait.
+mock apt-get 'echo $1 >>calls; echo "E: Failed to fetch" >&2; exit 100'
+expect 'E: Failed to fetch.error: apt cannot update' update
+mock apt-get 'echo $1 >>calls; echo "E: Could not get lock absent/lock. It is held by process 7" >&2; exit 100'
+expect 'E: Could not get lock.*error: apt cannot update' update
 
 mock mamba 'echo mamba >>calls; exit 1'
 expect 'installing the compiler' mamba
