@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A node takes over the folder of a Fabric peer as under Kubernetes: it answers probes meanwhile, and heeds SIGTERM.
-# Then the commands of docs/operate/operations.md back up and restore that shared folder, and a folder of the node alone.
+# Then the commands of docs/operate/backup.md back up and restore that shared folder, and a folder of the node alone.
 #   take_over_test.sh GRAPEVINE SOURCE_FOLDER
 set -euo pipefail
 grapevine=$1 source=$2
@@ -104,13 +104,12 @@ exec 4<&-
 
 # --- Backup
 
-# manual NUMBER: runs that block of commands of the section "Backup", below $work.
+# manual NUMBER: runs that block of commands of the page on backups, below $work.
 manual() {
   local commands data
   commands=$(awk -v number="$1" '
-    /^## / { section = $0 == "## Backup" }
-    section && /^```/ { inside = !inside; wanted = inside && ++count == number; next }
-    wanted' "$source/docs/operate/operations.md" | sed -E "s#(/var/lib|/backup)#$work&#g")
+    /^```/ { inside = !inside; wanted = inside && ++count == number; next }
+    wanted' "$source/docs/operate/backup.md" | sed -E "s#(/var/lib|/backup)#$work&#g")
   [ -n "$commands" ] || fail "the manual has no block $1"
   eval "$commands"
 }
