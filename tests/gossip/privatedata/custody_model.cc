@@ -296,6 +296,9 @@ std::string Model::CheckMissing(std::size_t peer, const Observation& seen) const
   std::set<Place> unexplained = seen.missing;
   for (const Set& set : sets_) {
     if (set.network != peers[peer].folder.ledger.network || set.block == kNever) continue;
+    for (const Entry* entry : set.entries) {
+      if (IsCurrent(*entry, height(set.network)) && !HasValue(seen.reads, *entry)) unexplained.erase(set.place());
+    }
     for (const Entry* entry : Needed(peer, set)) {
       if (HasEntry(seen.to_peers, *entry)) continue;
       unexplained.erase(set.place());

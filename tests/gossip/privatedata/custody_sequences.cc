@@ -118,8 +118,11 @@ class Player {
       if (step.verb != "lose" && model_.peers[step.peer].is_running) {
         model_.Endorse(step.peer, transaction, driver_->Endorse(step.peer, transaction, members_[network]));
       }
-      if (step.verb == "endorse") pending_[network].push_back(transaction);
-      if (step.verb != "endorse" && step.verb != "abandon") Order(network, transaction);
+      if (step.verb == "abandon") return true;
+      // A policy gets a block of its own, because it conflicts with other writes of its key there.
+      const bool sets_policy = step.actions.contains('~');
+      if (sets_policy && !pending_[network].empty()) Order(network, model_.NewTransaction(network, ""));
+      step.verb == "endorse" && !sets_policy ? pending_[network].push_back(transaction) : Order(network, transaction);
     } else {
       return false;
     }
@@ -258,7 +261,7 @@ constexpr Verb kVerbs[] = {{"write", 20, 0},
                            {"snapshot", 4, 1, "join-snapshot"},
                            {"join", 2},
                            {"join-snapshot", 3, 2},
-                           {"stray", 1, 2, "join"},
+                           {"stray", 2, 2, "join"},
                            {"unjoin", 3, 3},
                            {"rollback", 1, 4},
                            {"reset", 1},
@@ -304,7 +307,13 @@ Steps RandomSteps(std::uint64_t seed) {
     if (verb.sequel == nullptr || !is_allowed(verb.sequel)) continue;
     std::size_t later = i + 1 + random.Below(7);
     while (later < steps.size() && !steps[later].verb.empty()) ++later;
-    if (later < steps.size()) steps[later] = {verb.sequel, step.peer};
+    if (later >= steps.size()) continue;
+    steps[later] = {verb.sequel, step.peer};
+    // A recent snapshot leaves a gap after the blocks of a stopped peer, and none after those of a running one.
+    if (steps[later].verb == "join-snapshot" && steps[later - 1].verb.empty() && is_allowed("snapshot") &&
+        random.Chance(2, 3)) {
+      steps[later - 1] = {"snapshot", random.Below(kPeers)};
+    }
   }
   return steps;
 }

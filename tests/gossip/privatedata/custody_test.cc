@@ -356,6 +356,35 @@ class SimulatedPeers final : public Driver {
 
 std::unique_ptr<Driver> MakeSimulatedPeers() { return std::make_unique<SimulatedPeers>(); }
 
+TEST(CustodyTest, ChosenSequencesBreakNoPromise) {
+  constexpr const char* kSequences[] = {
+      // A peer that is no member deletes what it has endorsed.
+      "write 2 +c",
+      // A peer rejoins from a snapshot, without and with a gap, and supplies a new member.
+      "members 0; write 0 +a+b; write 0 -a; blocks 0; snapshot 0; join-snapshot 0; members 0 1",
+      "members 0; write 0 +a+b; write 0 -a; stop 0; blocks 1; snapshot 1; join-snapshot 0; members 0 1",
+      // A peer joins another network.
+      "write 0 +a; join 0 1",
+      "write 0 +a; join 0 2",
+      "invalid 0 +y; write 0 +y; write 2 +y; join 2 1; write 2 +y; join 2",
+      "snapshot 1; join-snapshot 1; write 0 +y; write 1 +x; write 0 !x; join 1 1",
+      "members 0; write 0 +a; join 0 1; write 0 +a; join 0",
+      "members 0; write 0 +a; join 1 2; snapshot 1; join-snapshot 0; join 0",
+      // A peer that began with a snapshot rejoins with the genesis block.
+      "write 0 +a; write 0 +a; snapshot 0; unjoin 1 1; check; join 1",
+      // A key of the snapshot is written again before its set is fetched.
+      "write 0 +b; snapshot 0; write 0 +b; unjoin 1 1",
+      "write 0 +b; snapshot 2; join-snapshot 2; write 0 +b; members 1 3",
+      // The snapshot has no key of a set that was missing before.
+      "lose 0 +a; write 0 +a; snapshot 1; join-snapshot 1",
+      // A purge takes a key's policy out of a set.
+      "write 1 ~a+c; write 0 !a; unjoin 1",
+      // A key is purged between two snapshots.
+      "write 0 +a; snapshot 0; unjoin 1 1; check; stop 1; write 0 !a; snapshot 0; join-snapshot 1",
+  };
+  for (const char* sequence : kSequences) EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
+}
+
 TEST(CustodyTest, RandomSequencesBreakNoPromise) {
   PlaySeeds(MakeSimulatedPeers, testing::Seeds(testing::Quick() ? 2 : 10));
 }
