@@ -2,7 +2,8 @@
 // committed one.
 #include "crypto/hash.h"
 #include "ledger/varint.h"
-#include "privatedata/private_set.h"
+#include "privatedata/set_proof.h"
+#include "privatedata/value_entries.h"
 #include "target.h"
 #include "wire/field_writer.h"
 
@@ -21,29 +22,35 @@ bool Fuzz(std::string_view input) {
   using namespace privatedata;
   const auto is_purged = [](base::ByteView hash) { return hash[0] % 2 == 0; };
   std::vector<std::string> written = WrittenKeyHashes(input);
-  std::set<std::string> metadata = MetadataKeyHashes(input);
+  std::vector<std::string> metadata = KeysWithMetadata(input);
   const std::string named = NamedKeyHashes(input);
-  for (const std::string& hash : written)
-    Require(named.contains(hash) && !metadata.contains(hash), "the lists of keys agree");
+  for (const std::string& hash : written) Require(named.contains(hash), "the lists of keys agree");
   if (written.empty()) return false;
-  Require(crypto::Sha256(KeyWithHash(input, written.back()).value()).view() == written.back(), "a hash finds its key");
   const std::string rest = WithoutKeys(input, is_purged);
   std::erase_if(written, is_purged);
-  std::erase_if(metadata, is_purged);
-  Require(WrittenKeyHashes(rest) == written && MetadataKeyHashes(rest) == metadata, "a purge removes exactly its keys");
+  std::erase_if(metadata, [&](const std::string& name) { return is_purged(crypto::Sha256(name).view()); });
+  Require(WrittenKeyHashes(rest) == written && KeysWithMetadata(rest) == metadata, "a purge removes exactly its keys");
 
   const std::string key = crypto::Sha256("key").ToString();
   const std::string value = crypto::Sha256("value").ToString();
   const state::KeyWrite kept{.key = key, .value = value};
-  const state::KeyWrite purged{.key = "purged", .value = value};
+  const state::KeyWrite purged{.key = value, .value = value};
   CommittedSet committed;
   committed.writes = {&kept, &purged};
+  committed.key_hashes = key + std::string(purged.key);
   const auto is_other = [&](base::ByteView hash) { return hash != key; };
   const bool is_accepted = IsCommittedSet(input, committed, is_other);
   Require(!is_accepted || ledger::BytesField(WithoutKeys(input, is_other), 3).contains("value"),
           "the last write has the committed value");
   committed.writes = {&kept};
+  committed.key_hashes = key;
   Require(!IsCommittedSet(input, committed, is_other), "without a purge only the set's hash counts");
+  const ComparedSet compared = CompareSet(input, committed);
+  for (const WrittenValue& write : WrittenValuesOf(compared.proved)) {
+    Require(write.key == "key" && write.value == "value", "only the committed value is proved");
+  }
+  Require(SubtractSet(compared.proved, MergeSets(compared.proved, compared.rest)).empty(),
+          "the first set wins a merge");
   return is_accepted;
 }
 

@@ -26,7 +26,6 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedRe
                                                                std::uint64_t first, std::uint64_t end,
                                                                std::size_t max_bytes, std::uint64_t stored_height) {
   if (auto checked = reader.CheckPurgesHold(first); !checked) return std::unexpected(checked.error());
-  if (auto checked = reader.CheckSnapshot(chain); !checked) return std::unexpected(checked.error());
   std::vector<Held> held;
   std::size_t bytes = 0;
   const auto read = reader.ForEachHeld(first, end, [&](const SetPlace& place, base::ByteView rwset) {

@@ -4,7 +4,7 @@
 
 #include "base/damage_mark.h"
 #include "ledger/varint.h"
-#include "privatedata/removed_sets.h"
+#include "privatedata/set_proof.h"
 #include "privatedata/value_entries.h"
 #include "state/state_keys.h"
 #include "wire/field_reader.h"
@@ -19,13 +19,8 @@ using base::Result;
 
 namespace {
 
-constexpr std::size_t kHashBytes = 32;
-// Blocks without private data that are looked at again after a crash, so that there is no write for each of them.
+// Up to so many blocks that changed nothing are looked at again after a crash, which saves a write for each.
 constexpr std::uint64_t kMaxRepeated = 100;
-
-std::unexpected<base::Error> Undecodable(ByteView what) {
-  return Fail(ErrorCode::kCorrupt, "the store of private data has a record that does not decode: {}", what);
-}
 
 std::uint64_t ToSeconds(base::WallTime time) {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count());
@@ -38,7 +33,10 @@ std::string EncodeMissing(const MissingRecord& record) {
   writer.Bytes(1, record.tx_id).Bytes(2, record.hash);
   for (const wire::PkiId& endorser : record.endorsers) writer.Element(3, endorser.view());
   writer.Bytes(4, record.facts.key_hashes).Integer(5, record.facts.expires_with);
-  return writer.Integer(6, ToSeconds(record.since)).Integer(7, record.is_awaited ? 1 : 0).Take();
+  return writer.Integer(6, ToSeconds(record.since))
+      .Integer(kAwaitedField, record.is_awaited ? 1 : 0)
+      .Bytes(8, record.value_hashes)
+      .Take();
 }
 
 std::optional<MissingRecord> DecodeMissing(ByteView value) {
@@ -52,7 +50,8 @@ std::optional<MissingRecord> DecodeMissing(ByteView value) {
     if (field.IsBytes(4)) record.facts.key_hashes = field.bytes;
     if (field.IsVarint(5)) record.facts.expires_with = field.integer;
     if (field.IsVarint(6)) record.since = FromSeconds(field.integer);
-    if (field.IsVarint(7)) record.is_awaited = field.integer != 0;
+    if (field.IsVarint(kAwaitedField)) record.is_awaited = field.integer != 0;
+    if (field.IsBytes(8)) record.value_hashes = field.bytes;
   }
   if (reader.malformed()) return std::nullopt;
   return record;
@@ -91,27 +90,16 @@ GatherProgress DecodeProgress(ByteView value) {
     if (reader.field().IsVarint(7)) progress.lost_since = FromSeconds(reader.field().integer);
     if (reader.field().IsVarint(8)) progress.marked_block = reader.field().integer;
     if (reader.field().IsBytes(9)) progress.marked_hash = reader.field().bytes;
+    if (reader.field().IsVarint(10)) progress.first_block = reader.field().integer - 1;
+    if (reader.field().IsVarint(11)) progress.is_comparing = reader.field().integer != 0;
+    if (reader.field().IsBytes(12)) progress.set_aside_as = reader.field().bytes;
   }
   return progress;
 }
 
-// Returns whether the store has not yet found out which sets it has lost.
-bool IsSearching(const GatherProgress& progress) { return progress.lost_to > 0 && progress.older < progress.older_end; }
-
 std::unexpected<base::Error> BeingRecovered() {
   return Fail(ErrorCode::kUnavailable,
               "this peer has lost private data, and is recovering it: ask another peer, or try again later");
-}
-
-CollectionName CollectionOf(const SetPlace& place) { return {place.chaincode, place.collection}; }
-
-template <typename Visit>
-void ForEachKeyHash(ByteView key_hashes, Visit visit) {
-  for (; key_hashes.size() >= kHashBytes; key_hashes.remove_prefix(kHashBytes)) visit(key_hashes.substr(0, kHashBytes));
-}
-
-std::string NamedKey(const SetPlace& place, ByteView key_hash) {
-  return CollectionKey(CollectionOf(place)) + std::string(key_hash) + VersionKey(place.block, place.transaction);
 }
 
 }  // namespace
@@ -223,7 +211,7 @@ Result<std::optional<GatherProgress>> CommittedReader::FindLoss(std::uint64_t bl
   GatherProgress progress = DecodeProgress(stored->value_or(""));
   if (progress.damage != damage->value_or("")) return BeingRecovered();
   if (block >= progress.lost_to) return std::nullopt;
-  if (*damage && IsSearching(progress)) return BeingRecovered();
+  if (*damage && progress.is_searching()) return BeingRecovered();
   return progress;
 }
 
@@ -239,7 +227,7 @@ Result<void> CommittedReader::CheckNothingLost(std::uint64_t block) const {
   const auto missing = ListMissing(SetPlace{block + 1, UINT64_MAX, {}, {}}, 1);
   if (!missing) return std::unexpected(missing.error());
   const bool lacks_some = !missing->empty() && missing->front().first.block == block;
-  return IsSearching(**loss) || lacks_some ? BeingRecovered() : Result<void>();
+  return (*loss)->is_searching() || lacks_some ? BeingRecovered() : Result<void>();
 }
 
 Result<void> CommittedReader::CheckNothingLost(const CollectionName& collection) const {
@@ -248,7 +236,7 @@ Result<void> CommittedReader::CheckNothingLost(const CollectionName& collection)
   if (!*loss) return {};
   const auto use = index_->Get(Key(kUseKind, CollectionKey(collection)));
   if (!use) return std::unexpected(use.error());
-  return IsSearching(**loss) || DecodeUse(use->value_or("")).missing > 0 ? BeingRecovered() : Result<void>();
+  return (*loss)->is_searching() || DecodeUse(use->value_or("")).missing > 0 ? BeingRecovered() : Result<void>();
 }
 
 // ---- Writing
@@ -338,28 +326,55 @@ CollectionUse& CommittedStore::UseOf(const SetPlace& place) {
   return uses_[CollectionOf(place)];
 }
 
-Result<void> CommittedStore::Hold(const SetPlace& place, ByteView rwset, const SetFacts& facts, bool was_missing) {
-  Result<void> looked_up;
+void CommittedStore::Replace(const SetPlace& place, std::optional<ByteView> before, std::optional<ByteView> after) {
+  if (before == after) return;
   CollectionUse& use = UseOf(place);
-  std::string content = use.purged > 0 ? WithoutKeys(rwset, PurgedKeysOf(place, looked_up)) : std::string(rwset);
+  // A release up to 0.5 may have left counters that are too low.
+  use.held = use.held - (before && use.held > 0 ? 1 : 0) + (after ? 1 : 0);
+  use.bytes = use.bytes - std::min<std::uint64_t>(use.bytes, before.value_or("").size()) + after.value_or("").size();
+  const std::string key = Key(kHeldKind, PlaceKey(place));
+  if (!after) {
+    indexes_.Remove(place, *before, {}, batch_);
+    batch_.Delete(key);
+    return LeaveGarbage(place.block);
+  }
+  if (const std::string lost = before ? SubtractSet(*before, *after) : ""; !lost.empty()) {
+    indexes_.Remove(place, lost, [](ByteView) { return true; }, batch_);
+    LeaveGarbage(place.block);
+  }
+  if (!before) {
+    indexes_.Add(place, *after, batch_);
+  } else if (const std::string added = SubtractSet(*after, *before); !added.empty()) {
+    indexes_.Add(place, added, batch_);
+  }
+  batch_.Put(key, std::string(*after));
+}
+
+void CommittedStore::EndMissing(const SetPlace& place) {
+  if (CollectionUse& use = UseOf(place); use.missing > 0) --use.missing;
+  batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));
+  found_.push_back(place);
+}
+
+Result<void> CommittedStore::Hold(const SetPlace& place, ByteView rwset, const SetFacts& facts, bool was_missing) {
+  const auto part = was_missing ? Read(place) : std::nullopt;
+  if (!part) return std::unexpected(part.error());
+  Result<void> looked_up;
+  const std::string content =
+      HasPurges(place) ? WithoutKeys(rwset, PurgedKeysOf(place, looked_up)) : std::string(rwset);
   if (!looked_up) return looked_up;
-  ++use.held;
-  use.bytes += content.size();
   if (was_missing) {
-    --use.missing;
-    batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));
-    found_.push_back(place);
+    EndMissing(place);
   } else {
     Describe(place, facts);
   }
-  indexes_.Add(place, content, batch_);
-  batch_.Put(Key(kHeldKind, PlaceKey(place)), std::move(content));
+  Replace(place, *part, content);
   return {};
 }
 
 Result<bool> CommittedStore::Miss(const SetPlace& place, const MissingRecord& record) {
-  if (UseOf(place).purged > 0) {
-    const auto nothing_left = IsAllPurged(place, record.facts);
+  if (HasPurges(place)) {
+    const auto nothing_left = LacksOnlyPurged(place, {}, record.facts);
     if (!nothing_left) return nothing_left;
     if (*nothing_left) {
       if (auto held = Hold(place, {}, record.facts, false); !held) return std::unexpected(held.error());
@@ -388,18 +403,8 @@ Result<void> CommittedStore::EndWaits(const std::vector<SetPlace>& places) {
   return places.empty() ? Result<void>() : Write();
 }
 
-Result<bool> CommittedStore::IsAllPurged(const SetPlace& place, const SetFacts& facts) const {
-  Result<void> looked_up;
-  const KeyTest is_purged = PurgedKeysOf(place, looked_up);
-  bool all = true;
-  ForEachKeyHash(facts.key_hashes, [&](ByteView hash) { all = all && is_purged(hash); });
-  if (!looked_up) return std::unexpected(looked_up.error());
-  return all;
-}
-
-// Indexes a set, so that it is found when it expires or one of its keys is purged.
 void CommittedStore::Describe(const SetPlace& place, const SetFacts& facts) {
-  ForEachKeyHash(facts.key_hashes, [&](ByteView hash) { batch_.Put(Key(kKeyKind, NamedKey(place, hash)), {}); });
+  for (const ByteView hash : SplitHashes(facts.key_hashes)) batch_.Put(Key(kKeyKind, NamedKey(place, hash)), {});
   if (facts.expires_with == 0) return;
   if (facts.expires_with <= expired_to_) expired_to_ = 0;
   batch_.Put(Key(kExpiryKind, ExpiryKey(facts.expires_with, place)), facts.key_hashes);
@@ -408,7 +413,9 @@ void CommittedStore::Describe(const SetPlace& place, const SetFacts& facts) {
 bool CommittedStore::MustWriteProgress() const {
   if (!progress_) return false;
   const GatherProgress written = written_progress_.value_or(GatherProgress());
-  return progress_->older < written.older || IsSearching(*progress_) != IsSearching(written) ||
+  // A later snapshot would make blocks that the stored progress lacks look unseen.
+  if (!uses_.empty() && progress_->next != written.next) return true;
+  return progress_->older < written.older || progress_->is_searching() != written.is_searching() ||
          progress_->next - written.next + progress_->older - written.older >= kMaxRepeated;
 }
 
@@ -424,6 +431,9 @@ void CommittedStore::PutProgress() {
                                          .Integer(7, ToSeconds(progress_->lost_since))
                                          .Integer(8, progress_->marked_block)
                                          .Bytes(9, progress_->marked_hash)
+                                         .Integer(10, progress_->first_block ? *progress_->first_block + 1 : 0)
+                                         .Integer(11, progress_->is_comparing ? 1 : 0)
+                                         .Bytes(12, progress_->set_aside_as)
                                          .Take());
   written_progress_ = progress_;
 }
@@ -451,190 +461,6 @@ Result<void> CommittedStore::Sync() {
   written_progress_.reset();
   PutProgress();
   return Write(true);
-}
-
-Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max) {
-  return Expire(block, max, [](const SetPlace&, ByteView) { return SetFacts(); });
-}
-
-Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max, const FindRenewed& find_renewed) {
-  if (block <= expired_to_) {
-    const auto written = Write();
-    return written ? Result<bool>(false) : std::unexpected(written.error());
-  }
-  const std::string prefix = Key(kExpiryKind, {});
-  std::vector<std::pair<std::string, std::string>> entries;  // key, hashes of the set's keys
-  bool more = false;
-  // A search from the beginning would pass all entries that were removed and are not compacted yet.
-  std::string start = prefix;
-  state::AppendNumber(start, expired_to_);
-  const auto scanned = index_->ScanFrom(prefix, start, [&](ByteView key, ByteView value) {
-    ByteView rest = key.substr(prefix.size());
-    const auto last = state::TakeNumber(rest);
-    if (!last || *last > block) return false;
-    more = entries.size() >= max;
-    if (!more) entries.emplace_back(key, value);
-    return !more;
-  });
-  if (!scanned) return std::unexpected(scanned.error());
-  std::set<SetPlace> places;  // After a repair, a set with renewed values has two entries.
-  for (const auto& [key, key_hashes] : entries) {
-    ByteView rest = ByteView(key).substr(prefix.size());
-    state::TakeNumber(rest);
-    const auto place = TakePlace(rest);
-    if (!place) return Undecodable("the end of a set");
-    batch_.Delete(key);
-    if (!places.insert(*place).second) continue;
-    if (auto done = ExpireSet(*place, key_hashes, block, find_renewed); !done) return std::unexpected(done.error());
-  }
-  if (auto written = Write(); !written) return std::unexpected(written.error());
-  if (!more) expired_to_ = block;
-  return more;
-}
-
-Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashes, std::uint64_t block,
-                                       const FindRenewed& find_renewed) {
-  const auto held = Read(place);
-  if (!held) return std::unexpected(held.error());
-  const Result<SetFacts> renewed = *held ? find_renewed(place, **held) : SetFacts();
-  if (!renewed) return std::unexpected(renewed.error());
-  std::set<ByteView> kept;
-  CollectionUse& use = UseOf(place);
-  if (renewed->expires_with > block) {
-    ForEachKeyHash(renewed->key_hashes, [&](ByteView hash) { kept.insert(hash); });
-    RemoveKeys(place, **held, [&](ByteView hash) { return !kept.contains(hash); });
-    Describe(place, *renewed);
-  } else if (*held) {
-    RemoveHeld(place, **held);
-    ++use.expired;
-  } else if (const auto missing = FindMissing(place); !missing) {
-    return std::unexpected(missing.error());
-  } else if (*missing) {  // else it was lost, and nobody has looked for it yet
-    --use.missing;
-    batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));
-    found_.push_back(place);
-    ++use.expired;
-  }
-  ForEachKeyHash(key_hashes, [&](ByteView hash) {
-    if (!kept.contains(hash)) batch_.Delete(Key(kKeyKind, NamedKey(place, hash)));
-  });
-  return {};
-}
-
-void CommittedStore::RemoveHeld(const SetPlace& place, ByteView rwset) {
-  CollectionUse& use = UseOf(place);
-  --use.held;
-  use.bytes -= rwset.size();
-  indexes_.Remove(place, rwset, {}, batch_);
-  batch_.Delete(Key(kHeldKind, PlaceKey(place)));
-  LeaveGarbage(place.block);
-}
-
-void CommittedStore::RemoveKeys(const SetPlace& place, ByteView rwset, const KeyTest& goes) {
-  std::set<std::string, std::less<>> gone;
-  std::string rest = WithoutKeys(rwset, [&](ByteView key_hash) {
-    if (goes(key_hash)) gone.emplace(key_hash);
-    return gone.contains(key_hash);
-  });
-  if (rest.size() == rwset.size()) return;
-  indexes_.Remove(place, rwset, [&](ByteView key_hash) { return gone.contains(key_hash); }, batch_);
-  UseOf(place).bytes -= rwset.size() - rest.size();
-  batch_.Put(Key(kHeldKind, PlaceKey(place)), std::move(rest));
-  LeaveGarbage(place.block);
-}
-
-Result<void> CommittedStore::Purge(const CollectionName& collection, ByteView key_hash, std::uint64_t block,
-                                   std::uint64_t transaction) {
-  const SetPlace purging{block, transaction, collection.first, collection.second};
-  const auto known = WasPurged(purging, key_hash);
-  if (!known) return std::unexpected(known.error());
-  const std::string key = CollectionKey(collection) + std::string(key_hash);
-  if (!*known) {  // else what follows may not have been finished
-    batch_.Put(Key(kPurgedKind, key), VersionKey(block, transaction));
-    ++UseOf(purging).purged;
-    if (auto written = Write(); !written) return written;
-  }
-
-  const std::string prefix = Key(kKeyKind, key);
-  std::vector<SetPlace> places;
-  const auto scanned = index_->Scan(prefix, [&](ByteView entry, ByteView) {
-    ByteView rest = entry.substr(prefix.size());
-    const auto version = TakeVersion(rest);
-    if (!version || *version > std::pair(block, transaction)) return false;
-    places.push_back({version->first, version->second, collection.first, collection.second});
-    return true;
-  });
-  if (!scanned) return scanned;
-  for (const SetPlace& place : places) {
-    if (auto noted = NotePurged(place, key_hash, block); !noted) return noted;
-    if (auto trimmed = Trim(place); !trimmed) return trimmed;
-    batch_.Delete(Key(kKeyKind, NamedKey(place, key_hash)));
-    if (auto written = Write(); !written) return written;
-  }
-  return {};
-}
-
-void CommittedStore::KeepForReaders(const SetPlace& place, ByteView rwset, std::uint64_t height) {
-  if (removed_ == nullptr) return;
-  removed_->Keep(place, rwset, height);
-  std::string key = Key(kRemovedKind, CollectionKey(CollectionOf(place)));
-  std::string value = VersionKey(height, 0);
-  if (index_->Get(key).value_or(std::nullopt) < value) batch_.Put(std::move(key), std::move(value));
-}
-
-Result<void> CommittedStore::ContinueRemovedSets(const std::shared_ptr<RemovedSets>& removed) {
-  if (removed == nullptr || removed == removed_) return {};
-  const std::string prefix = Key(kRemovedKind, {});
-  auto scanned = index_->Scan(prefix, [&](ByteView key, ByteView value) {
-    const auto name = TakeCollection(key.substr(prefix.size()));
-    const auto height = TakeVersion(value);
-    if (name && height) removed->SetLost(*name, height->first);
-    return true;
-  });
-  if (scanned) removed_ = removed;
-  return scanned;
-}
-
-Result<void> CommittedStore::NotePurged(const SetPlace& place, ByteView key_hash, std::uint64_t block) {
-  const auto held = Read(place);
-  if (!held) return std::unexpected(held.error());
-  auto key = *held ? KeyWithHash(**held, key_hash) : std::nullopt;
-  if (!key) return {};
-  KeepForReaders(place, WithoutKeys(**held, [&](ByteView hash) { return hash != key_hash; }), block + 1);
-  purged_values_.push_back({.place = place, .key = std::move(*key)});
-  return {};
-}
-
-// Takes purged keys out of a set; one of which nothing would be left is not missing any more.
-Result<void> CommittedStore::Trim(const SetPlace& place) {
-  Result<void> looked_up;
-  const KeyTest is_purged = PurgedKeysOf(place, looked_up);
-  const auto held = Read(place);
-  if (!held) return std::unexpected(held.error());
-  if (*held) {
-    RemoveKeys(place, **held, is_purged);
-    return looked_up;
-  }
-  const auto missing = FindMissing(place);
-  if (!missing) return std::unexpected(missing.error());
-  if (!*missing) return {};
-  const auto nothing_left = IsAllPurged(place, (*missing)->facts);
-  if (!nothing_left) return std::unexpected(nothing_left.error());
-  return *nothing_left ? Hold(place, {}, (*missing)->facts, true) : Result<void>();
-}
-
-Result<bool> CommittedStore::WasPurged(const SetPlace& place, ByteView key_hash) const {
-  const auto last = index_->Get(Key(kPurgedKind, CollectionKey(CollectionOf(place)) + std::string(key_hash)));
-  if (!last) return std::unexpected(last.error());
-  return *last && **last >= VersionKey(place.block, place.transaction);
-}
-
-KeyTest CommittedStore::PurgedKeysOf(const SetPlace& place, Result<void>& error) const {
-  return [this, place, &error](ByteView key_hash) {
-    const auto purged = WasPurged(place, key_hash);
-    if (!purged) error = std::unexpected(purged.error());
-    return purged.value_or(false);
-  };
 }
 
 }  // namespace grapevine::privatedata

@@ -40,8 +40,7 @@ struct GatherProgress {
   std::uint64_t next = 0;
   std::uint64_t older = 0;
   std::uint64_t older_end = 0;
-  // The progress of recovering private data from before the ledger's first block: keys up to this one are done. Empty:
-  // not begun, or finished.
+  // The stage of the work on the blocks before the ledger's first one. It is empty before and after that work.
   std::string snapshot_key{};
 
   // The last damage of the index (base::kDamageMark) that was noticed.
@@ -50,9 +49,26 @@ struct GatherProgress {
   std::uint64_t lost_to = 0;
   base::WallTime lost_since{};  // in seconds
 
-  // Identifies the chain that the store belongs to: it has a block with this header hash. Empty: not known.
+  // The store was derived from the chain up to the block with this number and header hash, which is empty if unknown.
   std::uint64_t marked_block = 0;
   std::string marked_hash{};
+  // The ledger began with this block. Releases up to 0.5 left it out, and marked that block instead of their last one.
+  std::optional<std::uint64_t> first_block{};
+  // While this is true, records that no block explains are looked for, too.
+  bool is_comparing = false;
+  // While this is not empty, the store's content is being set aside as that of the earlier ledger with this id.
+  std::string set_aside_as{};
+
+  // Returns whether the store has not yet found out which sets it has lost.
+  bool is_searching() const { return lost_to > 0 && older < older_end; }
+  // Has the blocks from `first` on looked at again.
+  void Revisit(std::uint64_t first) {
+    if (older >= older_end || first <= older) {
+      older = first;
+      snapshot_key.clear();
+    }
+    older_end = std::max(older_end, next);
+  }
 
   friend bool operator==(const GatherProgress&, const GatherProgress&) = default;
 };
@@ -61,6 +77,14 @@ struct GatherProgress {
 struct PurgedValue {
   SetPlace place;   // where it was written
   std::string key;  // the unhashed key
+};
+
+// The transaction at `place` has purged the key with this hash.
+struct KeyPurge {
+  SetPlace place;
+  std::string key_hash;
+
+  friend auto operator<=>(const KeyPurge&, const KeyPurge&) = default;
 };
 
 // A range that includes both ends.
@@ -87,6 +111,7 @@ using FindEnd = std::function<base::Result<std::uint64_t>(const SetPlace& place)
 // Returns the keys whose values outlive an expired set, and the block with which they are checked again.
 using FindRenewed = std::function<base::Result<SetFacts>(const SetPlace& place, base::ByteView rwset)>;
 
+// A set that is held in part counts as kHeld here, and has a MissingRecord too.
 enum class Standing : std::uint8_t { kUnknown, kHeld, kMissing };
 
 struct MissingRecord {
@@ -94,8 +119,9 @@ struct MissingRecord {
   std::string hash;  // empty: its block was never here, and `facts` need not name all keys
   std::vector<wire::PkiId> endorsers;
   SetFacts facts;
-  base::WallTime since{};   // in seconds
-  bool is_awaited = false;  // The transaction is valid, its block was new, and the threshold has not passed.
+  base::WallTime since{};      // in seconds
+  bool is_awaited = false;     // The transaction is valid, its block was new, and the threshold has not passed.
+  std::string value_hashes{};  // If there is no `hash`, the snapshot has these 32 bytes for each key of `facts`.
 };
 
 // The keys of an index whose values are the sets of these blocks.
@@ -203,6 +229,12 @@ class CommittedStore : public CommittedReader {
   }
   // The set is missing already; more is known of it now.
   void Note(const SetPlace& place, const MissingRecord& record);
+  // The set was missing, and is whole or no longer needed.
+  void EndMissing(const SetPlace& place);
+  // Changes the held set, which is `before`. Every change of one goes through here, and what it loses is erased.
+  void Replace(const SetPlace& place, std::optional<base::ByteView> before, std::optional<base::ByteView> after);
+  // Indexes a set, so that it is found when it expires or one of its keys is purged.
+  void Describe(const SetPlace& place, const SetFacts& facts);
   // Clears MissingRecord::is_awaited of the sets that are still missing, and writes.
   base::Result<void> EndWaits(const std::vector<SetPlace>& places);
   base::Result<void> Write() { return Write(false); }
@@ -222,6 +254,14 @@ class CommittedStore : public CommittedReader {
   // A valid transaction has purged the key: nothing that this or an earlier transaction wrote stays.
   base::Result<void> Purge(const CollectionName& collection, base::ByteView key_hash, std::uint64_t block,
                            std::uint64_t transaction);
+  // Applies the purges of one block, and rewrites each set once.
+  base::Result<void> Purge(const std::vector<KeyPurge>& purges);
+  // Returns whether any key of the set's collection was purged.
+  bool HasPurges(const SetPlace& place) const;
+  // Lists the last purge of up to `max` keys, in the order of collections and hashes, beginning behind `after`.
+  base::Result<std::vector<KeyPurge>> ListPurges(const std::optional<KeyPurge>& after, std::size_t max) const;
+  // Forgets a listed purge that the chain does not have.
+  void ForgetPurge(const KeyPurge& purge);
   // Whether the key was purged by a transaction that does not come before `place`.
   base::Result<bool> WasPurged(const SetPlace& place, base::ByteView key_hash) const;
   // Returns WasPurged as a test for the keys of one set. An error makes the answers worthless and is left in `error`.
@@ -256,22 +296,33 @@ class CommittedStore : public CommittedReader {
   // Returns the ranges of the indexes that must be compacted, as TakeGarbage does for sets.
   IndexGarbage TakeIndexGarbage();
 
-  // Removes all that the index has of the channel, pushed sets too. The progress goes last, so after a crash or an
-  // error it is done again.
-  base::Result<void> Clear() { return RemoveAll(/*keeps_pushed=*/false); }
-  // Works like Clear, but keeps pushed sets if the marked block is not the genesis block.
-  base::Result<void> ClearForAnotherChain();
-
   // What the index says of its damage; empty: nothing.
   base::Result<std::string> DamageMark() const;
   // Mends the store after damage, when records may be gone, and removed ones may be back. Puts in order what is left,
   // and counts it; the blocks have to tell what is not. `progress` is that from now on. Takes as long as reading
   // everything.
   base::Result<void> Mend(const FindEnd& find_end, const GatherProgress& progress);
-  // Removes a set that has outlasted damage if it has a value that its transaction did not write.
-  base::Result<void> RemoveIfWrong(const SetPlace& place, const CommittedSet& committed);
+  // Counts the held and missing sets again. It reads all of them.
+  base::Result<void> Recount();
+  // Call this while the records of the collections are being deleted, so that Write does not store them again.
+  void ForgetUses() {
+    uses_.clear();
+    changed_uses_.clear();
+  }
   // Remembers a valid transaction for CheckSnapshot. The newest one stays, and one for each doubling of the height.
   void SampleTransaction(const SetPlace& place, base::ByteView id);
+  // Remembers transactions of the ledger's snapshot in the same way.
+  void SampleSnapshot(std::uint64_t last_block, const std::vector<std::string>& ids);
+
+  // The next four functions serve released programs. The peer sets aside what its ledger does not confirm.
+  //
+  // Removes all that the index has of the channel, pushed sets too. The progress goes last, so after a crash or an
+  // error it is done again.
+  base::Result<void> Clear() { return RemoveAll(/*keeps_pushed=*/false); }
+  // Works like Clear, but keeps pushed sets if the ledger did not begin with the genesis block.
+  base::Result<void> ClearForAnotherChain();
+  // Removes a set if it has a value that its transaction did not write.
+  base::Result<void> RemoveIfWrong(const SetPlace& place, const CommittedSet& committed);
   // Call this if the progress ends before the chain's first block. The blocks between may have purged any key that is
   // gone or was written since, so only the current values of such keys stay. Takes as long as reading everything.
   // Nothing is removed unless CheckSnapshot returns true.
@@ -286,14 +337,10 @@ class CommittedStore : public CommittedReader {
   base::Result<void> MendHeld(const FindEnd& find_end);
   base::Result<void> MendMissing();
   base::Result<void> MendSet(const SetPlace& place, const SetFacts& facts);
-  void Describe(const SetPlace& place, const SetFacts& facts);
   base::Result<void> ExpireSet(const SetPlace& place, base::ByteView key_hashes, std::uint64_t block,
                                const FindRenewed& find_renewed);
-  void RemoveHeld(const SetPlace& place, base::ByteView rwset);
-  void RemoveKeys(const SetPlace& place, base::ByteView rwset, const KeyTest& goes);
-  base::Result<void> Trim(const SetPlace& place);
-  base::Result<void> NotePurged(const SetPlace& place, base::ByteView key_hash, std::uint64_t block);
-  base::Result<bool> IsAllPurged(const SetPlace& place, const SetFacts& facts) const;
+  base::Result<void> Trim(const SetPlace& place, const KeyTest& goes, std::uint64_t readers_below);
+  base::Result<bool> LacksOnlyPurged(const SetPlace& place, base::ByteView key_hashes, const SetFacts& facts) const;
 
   bool loaded_ = false;
   std::optional<GatherProgress> progress_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "privatedata/copied_index.h"
+#include "privatedata/earlier_sets.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/transient_store.h"
 
@@ -47,14 +48,16 @@ std::vector<KeyRange> JoinNearEntries(const base::KeyValueIndex& index, const In
 base::Result<bool> Compact(base::KeyValueIndex& index, const std::string& channel,
                            const std::vector<BlockRange>& blocks, const IndexGarbage& entries, bool is_small) {
   const ImportedSets imported(index, channel);
+  const EarlierSets earlier(index, channel);
   std::vector<KeyRange> ranges = JoinNearEntries(index, entries);
-  if (!blocks.empty()) {  // What was pushed or imported has left copies, too.
+  if (!blocks.empty()) {  // What was pushed, imported or set aside has left copies, too.
     ranges.push_back(ContentKeys(channel));
     ranges.push_back(imported.KeysOf({blocks.front().first, blocks.back().last}));
+    ranges.push_back(earlier.KeysOf({blocks.front().first, blocks.back().last}));
   }
   for (const BlockRange& range : blocks) ranges.push_back(ContentKeys(channel, range));
-  // All ranges of a small store lie in the same few tables. The size of imported sets is not known.
-  if (const auto waiting = imported.FindBlock(0); is_small && !ranges.empty() && waiting && !*waiting) {
+  // All ranges of a small store lie in the same few tables. The size of waiting sets is not known.
+  if (is_small && !ranges.empty() && !imported.FindBlock(0).value_or(0) && !earlier.FindBlock(0).value_or(0)) {
     const KeyRange all(std::ranges::min(ranges).first, std::ranges::max(ranges, {}, &KeyRange::second).second);
     ranges.assign(1, all);
   }

@@ -1,12 +1,8 @@
 #include "privatedata/imported_sets.h"
 
-#include <algorithm>
-#include <set>
 #include <utility>
 
-#include "crypto/hash.h"
 #include "privatedata/index_walk.h"
-#include "privatedata/private_set.h"
 
 namespace grapevine::privatedata {
 
@@ -60,27 +56,13 @@ Result<bool> ImportedSets::Has(const SetPlace& place) const {
 }
 
 Result<std::optional<std::uint64_t>> ImportedSets::FindBlock(std::uint64_t first) const {
-  const std::string kind = prefix_ + kImportedKind;
-  std::optional<std::uint64_t> block;
-  const auto scanned = index_.ScanFrom(kind, kind + VersionKey(first, 0), [&](ByteView key, ByteView) {
-    key.remove_prefix(kind.size());
-    if (const auto place = TakePlace(key)) block = place->block;
-    return !block;
-  });
-  if (!scanned) return std::unexpected(scanned.error());
-  return block;
+  return FindFirstBlock(index_, prefix_ + kImportedKind, first);
 }
 
 Result<std::map<SetPlace, std::string>> ImportedSets::Read(std::uint64_t block) const {
-  const std::string kind = prefix_ + kImportedKind;
   std::map<SetPlace, std::string> sets;
-  const auto scanned = index_.ScanFrom(kind, kind + VersionKey(block, 0), [&](ByteView key, ByteView rwset) {
-    key.remove_prefix(kind.size());
-    auto place = TakePlace(key);
-    if (place && place->block != block) return false;
-    if (place) sets.emplace(std::move(*place), rwset);
-    return true;
-  });
+  const auto scanned = ScanBlock(index_, prefix_ + kImportedKind, block,
+                                 [&](const SetPlace& place, ByteView, ByteView rwset) { sets.emplace(place, rwset); });
   if (!scanned) return std::unexpected(scanned.error());
   return sets;
 }
@@ -88,17 +70,6 @@ Result<std::map<SetPlace, std::string>> ImportedSets::Read(std::uint64_t block) 
 KeyRange ImportedSets::KeysOf(const BlockRange& blocks) const {
   const std::string kind = prefix_ + kImportedKind;
   return {kind + VersionKey(blocks.first, 0), kind + VersionKey(blocks.last + 1, 0)};
-}
-
-bool IsCommittedSetOrRest(ByteView rwset, const CommittedSet& committed) {
-  if (crypto::Sha256(rwset).view() == committed.hash) return true;
-  const std::vector<std::string> hashes = WrittenKeyHashes(rwset);
-  const std::set<ByteView> written(hashes.begin(), hashes.end());
-  const auto is_absent = [&](ByteView key_hash) { return !written.contains(key_hash); };
-  const auto absent =
-      std::ranges::count_if(committed.writes, [&](const state::KeyWrite* write) { return is_absent(write->key); });
-  const bool has_other_keys = hashes.size() + static_cast<std::size_t>(absent) != committed.writes.size();
-  return absent > 0 && !hashes.empty() && !has_other_keys && HasWrites(rwset, committed.writes, is_absent);
 }
 
 }  // namespace grapevine::privatedata

@@ -48,8 +48,4 @@ class ImportedSets {
   std::string prefix_;
 };
 
-// Returns whether an imported set is the committed one, or what a purge has left of it. The purge is in a later block,
-// which may not be here yet, so any key may be absent. The others must have the committed values.
-bool IsCommittedSetOrRest(base::ByteView rwset, const CommittedSet& committed);
-
 }  // namespace grapevine::privatedata

@@ -7,7 +7,9 @@ void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string
   const bool pulls = config_.pull_time > base::Duration::zero();
   if (!pulls) config_.waits_one_round = true;
   const base::Duration patience = pulls || config_.reconciles ? listener_wait() : base::Duration::zero();
-  companion_.emplace(environment_, parts.crypto, parts.index, parts.chain, channel);
+  companion_.emplace(
+      environment_, parts.crypto, parts.index,
+      [this, chain = parts.chain] { return writer_.is_confirmed() ? chain() : nullptr; }, channel);
   collector_.emplace(
       environment_,
       SetCollector::Parts{parts.gossip, parts.index, writer_, parts.chain, patience, [this] { changes_.Tell(); }},

@@ -12,10 +12,6 @@ using base::ByteView;
 
 namespace {
 
-// Fields of kvrwset.KVRWSet.
-constexpr std::uint32_t kWrites = 3;
-constexpr std::uint32_t kMetadataWrites = 4;
-
 // Returns the key of a KVWrite or KVMetadataWrite, which begin alike.
 ByteView KeyOf(ByteView write) {
   ByteView key;
@@ -52,18 +48,8 @@ std::vector<std::string> WrittenKeyHashes(ByteView rwset) {
   std::vector<std::string> hashes;
   wire::FieldReader reader(rwset);
   while (reader.Next()) {
-    if (reader.field().IsBytes(kWrites)) hashes.push_back(KeyHashOf(reader.field().bytes));
+    if (reader.field().IsBytes(kWritesField)) hashes.push_back(KeyHashOf(reader.field().bytes));
   }
-  return hashes;
-}
-
-std::set<std::string> MetadataKeyHashes(ByteView rwset) {
-  std::set<std::string> hashes;
-  wire::FieldReader reader(rwset);
-  while (reader.Next()) {
-    if (reader.field().IsBytes(kMetadataWrites)) hashes.insert(KeyHashOf(reader.field().bytes));
-  }
-  for (const std::string& written : WrittenKeyHashes(rwset)) hashes.erase(written);
   return hashes;
 }
 
@@ -72,18 +58,16 @@ std::string NamedKeyHashes(ByteView rwset) {
   wire::FieldReader reader(rwset);
   while (reader.Next()) {
     const wire::Field& field = reader.field();
-    if (field.IsBytes(kWrites) || field.IsBytes(kMetadataWrites)) hashes += KeyHashOf(field.bytes);
+    if (field.IsBytes(kWritesField) || field.IsBytes(kMetadataWritesField)) hashes += KeyHashOf(field.bytes);
   }
   return hashes;
 }
 
-std::optional<std::string> KeyWithHash(ByteView rwset, ByteView key_hash) {
-  wire::FieldReader reader(rwset);
-  while (reader.Next()) {
-    const wire::Field& field = reader.field();
-    if (field.IsBytes(kWrites) && KeyHashOf(field.bytes) == key_hash) return std::string(KeyOf(field.bytes));
-  }
-  return std::nullopt;
+std::vector<ByteView> SplitHashes(ByteView hashes) {
+  std::vector<ByteView> parts;
+  for (; hashes.size() >= kSetHashBytes; hashes.remove_prefix(kSetHashBytes))
+    parts.push_back(hashes.substr(0, kSetHashBytes));
+  return parts;
 }
 
 std::string WithoutKeys(ByteView rwset, const KeyTest& goes) {
@@ -92,7 +76,7 @@ std::string WithoutKeys(ByteView rwset, const KeyTest& goes) {
   wire::FieldReader reader(rwset);
   while (reader.Next()) {
     const wire::Field& field = reader.field();
-    const bool names_key = field.IsBytes(kWrites) || field.IsBytes(kMetadataWrites);
+    const bool names_key = field.IsBytes(kWritesField) || field.IsBytes(kMetadataWritesField);
     if (!names_key || !goes(KeyHashOf(field.bytes))) rest += field.raw;
   }
   return rest;
@@ -102,7 +86,7 @@ bool HasWrites(ByteView rwset, const std::vector<const state::KeyWrite*>& expect
   std::map<std::string, PlainWrite, std::less<>> writes;
   wire::FieldReader reader(rwset);
   while (reader.Next()) {
-    if (reader.field().IsBytes(kWrites)) writes[KeyHashOf(reader.field().bytes)] = ReadWrite(reader.field().bytes);
+    if (reader.field().IsBytes(kWritesField)) writes[KeyHashOf(reader.field().bytes)] = ReadWrite(reader.field().bytes);
   }
   if (reader.malformed()) return false;
   return std::ranges::all_of(expected, [&](const state::KeyWrite* write) {
@@ -116,7 +100,7 @@ bool HasWrites(ByteView rwset, const std::vector<const state::KeyWrite*>& expect
 bool IsCommittedSet(ByteView rwset, const CommittedSet& committed, const KeyTest& is_purged) {
   if (crypto::Sha256(rwset).view() == committed.hash) return true;
   return HasWrites(rwset, committed.writes, is_purged) &&
-         std::ranges::any_of(committed.writes, [&](const state::KeyWrite* write) { return is_purged(write->key); });
+         std::ranges::any_of(SplitHashes(committed.key_hashes), is_purged);
 }
 
 }  // namespace grapevine::privatedata

@@ -1,6 +1,7 @@
 // Private read-write sets with regard to their keys. Internal to the library. Pure functions, any thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <set>
@@ -12,18 +13,21 @@
 
 namespace grapevine::privatedata {
 
+// These are the numbers of the fields of kvrwset.KVRWSet that a private set has.
+inline constexpr std::uint32_t kWritesField = 3;
+inline constexpr std::uint32_t kMetadataWritesField = 4;
+
+inline constexpr std::size_t kSetHashBytes = 32;
+// Returns views of the hashes that follow each other in `hashes`.
+std::vector<base::ByteView> SplitHashes(base::ByteView hashes);
+
 // Something about the key with this hash.
 using KeyTest = std::function<bool(base::ByteView key_hash)>;
 
 // Returns the hashes of the keys that a serialised kvrwset.KVRWSet writes.
 std::vector<std::string> WrittenKeyHashes(base::ByteView rwset);
-// Returns the hashes of the keys of which it writes only the metadata.
-std::set<std::string> MetadataKeyHashes(base::ByteView rwset);
 // Returns the hashes of all keys that it names, 32 bytes each.
 std::string NamedKeyHashes(base::ByteView rwset);
-
-// The written key with this hash.
-std::optional<std::string> KeyWithHash(base::ByteView rwset, base::ByteView key_hash);
 
 // The serialised kvrwset.KVRWSet without what it says of keys that have to go.
 std::string WithoutKeys(base::ByteView rwset, const KeyTest& goes);

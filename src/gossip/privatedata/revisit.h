@@ -2,7 +2,6 @@
 // sets.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 
 #include "base/result.h"
@@ -16,8 +15,8 @@ inline base::Result<void> RevisitBlocks(CommittedStore& store, std::uint64_t fir
   if (auto loaded = store.Load(); !loaded) return loaded;
   GatherProgress progress = store.progress().value_or(GatherProgress());
   if (first >= progress.next) return {};
-  progress.older = progress.older < progress.older_end ? std::min(progress.older, first) : first;
-  progress.older_end = std::max(progress.older_end, progress.next);
+  progress.Revisit(first);
+  progress.is_comparing = true;
   store.SetProgress(progress);
   return store.Sync();
 }

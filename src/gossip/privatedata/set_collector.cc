@@ -55,6 +55,7 @@ void SetCollector::Update(const StoreOutcome& outcome) {
   is_gathering_ = outcome.gathered.more;
   fetches_.Update(outcome);
   for (const SetPlace& place : outcome.found) new_sets_.erase(place);
+  for (const SetPlace& place : outcome.partial) requester_.NotePartial(place);
   if (!outcome.listed_missing.empty() && config_.pull_time > base::Duration::zero()) Wait();
 }
 

@@ -62,6 +62,10 @@ std::optional<CollectionName> TakeCollection(ByteView in) {
   return CollectionName(std::move(*chaincode), std::move(*collection));
 }
 
+std::string NamedKey(const SetPlace& place, ByteView key_hash) {
+  return CollectionKey(CollectionOf(place)) + std::string(key_hash) + VersionKey(place.block, place.transaction);
+}
+
 std::optional<SetPlace> PlaceOfNamedKey(ByteView in) {
   constexpr std::size_t kKeyHashBytes = 32;
   auto chaincode = TakeName(in);
@@ -91,6 +95,10 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> TakeVersion(ByteView& in)
   const auto transaction = block ? state::TakeNumber(in) : std::nullopt;
   if (!transaction) return std::nullopt;
   return std::pair(*block, *transaction);
+}
+
+std::unexpected<base::Error> Undecodable(ByteView what) {
+  return base::Fail(base::ErrorCode::kCorrupt, "the store of private data has a record that does not decode: {}", what);
 }
 
 }  // namespace grapevine::privatedata

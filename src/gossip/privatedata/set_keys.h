@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/result.h"
 #include "privatedata/missing_set.h"
 
 namespace grapevine::privatedata {
@@ -31,6 +32,15 @@ inline constexpr char kUncheckedKind = 'q';  // place -> nothing: the set may ha
 inline constexpr char kPrunedKind = 'v';     // PrunedValueKey, version -> nothing: the set's value has lost its entries
 inline constexpr char kSampleKind = 'w';     // bit width of a block's number -> version and id of a valid transaction
 inline constexpr char kRemovedKind = 'z';    // collection -> height: states below it may have values that are removed
+inline constexpr char kProofKind = 'e';      // place, hash of a key -> hash of its value in the snapshot
+
+inline constexpr char kEarlierSetKind = 'a';     // place, id of an earlier ledger -> private read-write set
+inline constexpr char kEarlierLedgerKind = 'b';  // id -> EarlierLedger
+
+// This field of a record of kMissingKind has MissingRecord::is_awaited.
+inline constexpr std::uint32_t kAwaitedField = 7;
+// This note beside the blocks has a height that the store has reached, so that its loss is noticed.
+inline constexpr const char* kStoreHeightNote = "grapevine_private_data";
 
 std::string PlaceKey(const SetPlace& place);
 std::optional<SetPlace> TakePlace(base::ByteView& in);
@@ -41,6 +51,10 @@ std::optional<SetPlace> TakeNewestFirst(base::ByteView in);
 std::string CollectionKey(const CollectionName& name);
 std::optional<CollectionName> TakeCollection(base::ByteView in);
 
+inline CollectionName CollectionOf(const SetPlace& place) { return {place.chaincode, place.collection}; }
+
+// Returns what follows kKeyKind in the key that says that a set names a private key.
+std::string NamedKey(const SetPlace& place, base::ByteView key_hash);
 // Returns the place that a key of kKeyKind names, from what follows the kind.
 std::optional<SetPlace> PlaceOfNamedKey(base::ByteView in);
 
@@ -50,5 +64,8 @@ std::string ExpiryKey(std::uint64_t block, const SetPlace& place);
 // A version is a block and the index of a transaction in it.
 std::string VersionKey(std::uint64_t block, std::uint64_t transaction);
 std::optional<std::pair<std::uint64_t, std::uint64_t>> TakeVersion(base::ByteView& in);
+
+// Returns the error for a record that does not decode.
+std::unexpected<base::Error> Undecodable(base::ByteView what);
 
 }  // namespace grapevine::privatedata

@@ -317,6 +317,10 @@ void SetRequester::Tell(Answer answer, std::vector<ReceivedSet> received) {
   }));
 }
 
+void SetRequester::NotePartial(const SetPlace& place) {
+  if (const auto found = wanted_.find(place); found != wanted_.end()) found->second->is_partial = true;
+}
+
 // Takes the verdicts on an answer. A second call for the same answer does nothing.
 void SetRequester::Judged(std::uint64_t id, const std::vector<bool>& right) {
   const auto judged = unjudged_.extract(id);
@@ -332,7 +336,8 @@ void SetRequester::Judged(std::uint64_t id, const std::vector<bool>& right) {
   }
   std::size_t wrong = 0;
   for (std::size_t i = 0; i < answer.sets.size(); ++i) {
-    if (i < right.size() && !right[i] && !answer.sets[i]->over) ++wrong;
+    const bool is_partial = std::exchange(answer.sets[i]->is_partial, false);
+    if (i < right.size() && !right[i] && !answer.sets[i]->over && !is_partial) ++wrong;
     Release(answer.sets[i]);
   }
   if (wrong > 0) {

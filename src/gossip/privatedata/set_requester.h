@@ -62,6 +62,8 @@ class SetRequester {
   std::set<wire::PkiId> FindReachable() const;
   // Repeats the requests that a peer has not answered, because it is reachable again.
   void AskAgain(const wire::PkiId& peer);
+  // Call this before the verdict on a set of which only a part came. Others are asked, and its sender is not blamed.
+  void NotePartial(const SetPlace& place);
 
  private:
   struct Wanted {
@@ -72,6 +74,7 @@ class SetRequester {
     base::SteadyTime late_until{};    // a silent peer may still answer
     std::vector<wire::PkiId> late{};  // the peers that did not answer in time
     bool over = false;                // found or not found
+    bool is_partial = false;          // The last answer had a part of the set.
     base::Handle end{};               // the event that tells that it is not found
   };
   using WantedPtr = std::shared_ptr<Wanted>;  // never null

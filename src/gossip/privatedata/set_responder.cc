@@ -12,7 +12,6 @@
 #include "privatedata/collection_rights.h"
 #include "privatedata/committed_sets.h"
 #include "privatedata/committed_store.h"
-#include "privatedata/imported_sets.h"
 #include "privatedata/transient_store.h"
 #include "statetransfer/answer_turns.h"
 
@@ -42,9 +41,9 @@ using WantedSets = std::vector<PrivateDataDigest>;
 struct SetReaders {
   TransientReader pushed;
   CommittedReader committed;
-  ImportedSets imported;
-  std::shared_ptr<CommittedChain> chain;  // null: nothing is judged here
+  std::shared_ptr<CommittedChain> chain;  // It is null unless the store is known to be this chain's.
   std::uint64_t stored_height = 0;        // the ledger's height when the answer was begun
+  std::uint64_t waiting_from = 0;         // Sets of blocks from here on may wait for their comparison.
 };
 
 // A set as a request's digest names it. There is none if the committed transaction at that place says something else.
@@ -85,30 +84,19 @@ class CommittedNames {
   std::map<std::uint64_t, validation::Transaction> transactions_;  // each is taken apart once
 };
 
-// Fails if the store is another network's, or may have purged values in the sets of this block.
-Result<void> CheckMayAnswer(const SetReaders& readers, std::uint64_t block) {
-  const auto checked = readers.committed.CheckSnapshot(*readers.chain);
-  return checked ? readers.committed.CheckPurgesHold(block) : std::unexpected(checked.error());
-}
-
 // Finds the requested sets. Runs on a worker.
 Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, const base::Bytes& block) {
   CommittedNames names(block);
   std::optional<RightsFinder> rights;
   if (readers.chain != nullptr) rights.emplace(*readers.chain, readers.stored_height);
   if (rights && !wanted.empty()) {  // All digests name one block.
-    const auto checked = CheckMayAnswer(readers, wanted.begin()->block);
+    const auto checked = readers.committed.CheckPurgesHold(wanted.begin()->block);
     if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return FoundSets();
     if (!checked) return std::unexpected(checked.error());
   }
   FoundSets found{.sets = {}, .is_final = rights && readers.chain->height() >= readers.stored_height};
   for (const PrivateDataDigest& digest : wanted) {
-    // This comes first, because an imported set may become held meanwhile.
-    if (found.is_final && digest.tx_id.empty()) {
-      const auto is_imported = readers.imported.Has(PlaceOf(digest));
-      if (!is_imported) return std::unexpected(is_imported.error());
-      found.is_final = !*is_imported;
-    }
+    if (digest.block >= readers.waiting_from) found.is_final = false;
     const bool is_before_ledger = rights && digest.block < readers.chain->first_block();
     const auto named = names.Find(digest);
     if (!named && !is_before_ledger) continue;
@@ -314,8 +302,8 @@ void SetResponder::Impl::Find(Id id, const base::Bytes& block) {
 }
 
 SetReaders SetResponder::Impl::Readers(const Answer& answer) const {
-  return {pushed_, committed_, ImportedSets(parts_.index, channel_), parts_.chain ? parts_.chain() : nullptr,
-          answer.stored_height};
+  return {pushed_, committed_, parts_.writer.is_confirmed() ? parts_.chain() : nullptr, answer.stored_height,
+          parts_.writer.waiting_from()};
 }
 
 // The requester is who has authenticated; under the configuration of this moment.

@@ -27,8 +27,8 @@ struct SetResponderParts {
 
 // The responder of one channel. Every request that has its turn gets one answer. It has the sets that are here and
 // whose collection admits the requester, now or when they were committed; a requester that is not admitted learns
-// nothing, except that the import of a set is unfinished. A set is named by its transaction, or, once that is
-// committed, by its place in the chain: then its content is the one that the block has the hash of. Peers take turns;
+// nothing. A set is named by its transaction, or, once that is
+// committed, by its place in the chain: then it has only keys that the chain proves. Peers take turns;
 // requests beyond the bounds are dropped and counted. Internal to the library. One executor; destroying it stops it.
 class SetResponder {
  public:

@@ -204,6 +204,7 @@ void SetWriter::Worked(StoreOutcome outcome) {
     own->second -= set.size();
     if (own->second == 0) bytes_of_.erase(own);
   }
+  if (outcome.waiting_from) waiting_from_ = outcome.waiting_from;
   health_.Update(outcome);
   if (on_outcome_) on_outcome_(outcome);
   TellOfPurged(outcome.purged_values);

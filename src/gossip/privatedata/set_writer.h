@@ -71,6 +71,10 @@ class SetWriter {
   const CollectionUses& collections() const { return uses_; }
   // Blocks below it have been looked at.
   std::uint64_t gathered_to() const { return gathered_to_; }
+  // Returns whether the ledger has confirmed the store. No committed set may leave the peer before that.
+  bool is_confirmed() const { return waiting_from_.has_value(); }
+  // Returns the lowest block whose sets may be here without being readable yet.
+  std::uint64_t waiting_from() const { return waiting_from_.value_or(0); }
   const StoreHealth& health() const { return health_; }
   // Everybody who is there was asked in vain for all that is missing: a loss ends with that.
   void GiveUpLoss();
@@ -144,6 +148,7 @@ class SetWriter {
   StoreUse use_;
   CollectionUses uses_;
   std::uint64_t gathered_to_ = 0;
+  std::optional<std::uint64_t> waiting_from_;
   std::shared_ptr<const std::vector<IndexedCollection>> indexes_;  // null: they are not known
   base::Handle retry_;
   bool pauses_ = false;  // before the first job, and after an error

@@ -1,14 +1,12 @@
-// Private data from before the first block of a ledger that begins with a snapshot: the world state names the keys that
-// are left of it. Internal to the library.
+// Tells what a ledger's snapshot proves of the private data from before its first block. Internal to the library.
 #pragma once
 
 #include <cstddef>
-#include <memory>
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "base/executor.h"
 #include "base/result.h"
 #include "follower/snapshot_reader.h"
 #include "privatedata/collection_rights.h"
@@ -17,27 +15,49 @@
 
 namespace grapevine::privatedata {
 
-// Notes as missing what the next `max_keys` keys tell of, if the organisation is a member of their collection; goes on
-// behind `progress.snapshot_key`. Gives the places that were not known before. One job.
-//
-// The keys of the world state come first. Those of the kept snapshot follow, because a key that has got a policy since
-// no longer has the version of its value's set. `hashes` has the place in the snapshot; if it is null, that pass
-// restarts.
-base::Result<std::vector<SetPlace>> NoteSnapshotSets(CommittedStore& store, CommittedChain& chain, RightsFinder& rights,
-                                                     const std::string& organization, GatherProgress& progress,
-                                                     std::shared_ptr<follower::SnapshotStateReader>& hashes,
-                                                     std::size_t max_keys, base::WallTime now);
-
-// What to keep of a set that was given for such a record.
-struct VerifiedSet {
-  std::string rwset;       // without keys that have another value now: nobody can tell any more what they were
-  std::string key_hashes;  // the keys that are left, 32 bytes each
+// The keys that one set had in the snapshot. Both strings have 32 bytes for each key.
+struct SnapshotKeys {
+  std::string key_hashes;
+  std::string value_hashes;
 };
-// Nothing if the world state has another value of a key, or if one is missing that the record knows and that was not
-// purged. Of a key whose metadata was written last the set need not have a value: that is not here until it is written
-// again.
-base::Result<std::optional<VerifiedSet>> VerifySnapshotSet(const CommittedStore& store, CommittedChain& chain,
-                                                           const SetPlace& place, const MissingRecord& record,
-                                                           base::ByteView rwset);
+
+// A snapshot is ordered by key, and the store by block. So its hashes are first copied into the store, which sorts
+// them, and are then taken out block by block.
+//
+// The Gatherer owns it, and one job at a time uses it. Calls block on the disk, and return the errors of the store and
+// of the chain. Changes go into the store's batch.
+class SnapshotSets {
+ public:
+  // `organization` is the own MSP id. The index must outlive this object.
+  SnapshotSets(base::KeyValueIndex& index, const std::string& channel, std::string organization)
+      : index_(index), prefix_(channel + '\0' + kProofKind), organization_(std::move(organization)) {}
+
+  // Copies those of the next `max_keys` keys whose collections admit the organisation, and returns whether more are
+  // left. The world state stands in for a snapshot whose files are absent or damaged.
+  base::Result<bool> CopyPart(CommittedStore& store, CommittedChain& chain, RightsFinder& rights, std::size_t max_keys);
+  // Makes CopyPart begin again. Call it after an error.
+  void Restart() { source_ = Source::kNone; }
+
+  // Returns the first block from `first` on that has copied keys.
+  base::Result<std::optional<std::uint64_t>> FindBlock(std::uint64_t first) const;
+  // Returns the copied keys of a block, and deletes them.
+  base::Result<std::map<SetPlace, SnapshotKeys>> Take(std::uint64_t block, base::IndexBatch& batch) const;
+
+ private:
+  enum class Source : std::uint8_t { kNone, kFiles, kWorldState };
+  using CopyKey = std::function<base::Result<void>(const CollectionName&, const HashedKey&)>;
+
+  base::Result<void> Begin(CommittedStore& store, CommittedChain& chain);
+  base::Result<bool> ReadFiles(std::size_t max_keys, const CopyKey& copy);
+  base::Result<bool> ReadWorldState(CommittedChain& chain, std::size_t max_keys, const CopyKey& copy);
+
+  base::KeyValueIndex& index_;
+  std::string prefix_;
+  std::string organization_;
+  Source source_ = Source::kNone;
+  std::map<std::string, CollectionName> collections_;  // These are still to be read, by their hashed namespaces.
+  std::optional<follower::SnapshotStateReader> files_;
+  std::string last_key_;  // The world state's first remaining collection was read up to this hash.
+};
 
 }  // namespace grapevine::privatedata

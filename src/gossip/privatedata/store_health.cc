@@ -23,7 +23,10 @@ StoreHealth::~StoreHealth() {
 
 void StoreHealth::Update(const StoreOutcome& outcome) {
   if (outcome.was_foreign) {
-    log_.Warn("channel {}: the private data here was that of an earlier chain of this name, and is removed", channel_);
+    log_.Warn(
+        "channel {0}: the store keeps private data of an earlier chain of this name, which is not used; only "
+        "`grapevine node unjoin -c {0}` deletes it, together with the channel",
+        channel_);
   }
   if (outcome.health) {
     failure_.clear();

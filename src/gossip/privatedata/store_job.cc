@@ -16,7 +16,6 @@ using base::Result;
 
 namespace {
 
-constexpr const char* kNote = "grapevine_private_data";
 // A note is two syncs. An earlier copy that lacks less than this is completed all the same, without an alarm.
 constexpr base::Duration kNotePause = std::chrono::seconds(10);
 // After a restart, clients go on waiting for at most so many sets that the newest blocks lack.
@@ -44,7 +43,7 @@ std::size_t PrivateStore::DropWrongSets(std::uint64_t first, std::uint64_t end) 
 }
 
 void PrivateStore::ReadNote() {
-  const std::string text = blocks_.ReadNote(kNote).value_or("");
+  const std::string text = blocks_.ReadNote(kStoreHeightNote).value_or("");
   std::uint64_t height = 0;
   std::from_chars(text.data(), text.data() + text.size(), height);
   // The note has the height twice, so that damage shows. Earlier releases wrote it once.
@@ -61,25 +60,7 @@ Result<void> PrivateStore::WriteNote(base::WallTime now) {
   const std::uint64_t height = store.progress()->next;
   if (auto synced = store.Sync(); !synced) return synced;
   const std::string line = std::to_string(height) + "\n";
-  if (blocks_.WriteNote(kNote, line + line)) noted_ = height;
-  return {};
-}
-
-Result<void> PrivateStore::CheckChain(StoreOutcome& outcome) {
-  const auto cleared = mark_.ClearIfForeign(gatherer_.store());
-  if (!cleared) return std::unexpected(cleared.error());
-  if (!*cleared) return {};
-  gatherer_.Reload();
-  outcome.was_foreign = true;
-  noted_ = 0;
-  return blocks_.WriteNote(kNote, "0\n");
-}
-
-// The snapshot may have been a mistake, so another network's private data stays as it is until the operator decides.
-Result<void> PrivateStore::CheckSnapshot(const CommittedChain& chain) {
-  if (has_checked_snapshot_ || chain.first_block() == 0 || chain.height() == 0) return {};
-  if (const auto checked = gatherer_.store().CheckSnapshot(chain); !checked) return std::unexpected(checked.error());
-  has_checked_snapshot_ = true;
+  if (blocks_.WriteNote(kStoreHeightNote, line + line)) noted_ = height;
   return {};
 }
 
@@ -96,6 +77,11 @@ Result<void> PrivateStore::NoticeDamage() {
 
 Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outcome) {
   CommittedStore& store = gatherer_.store();
+  if (!gatherer_.is_confirmed() && (work.chain->height() == 0 || !work.chain->is_open())) return {};
+  const auto is_confirmed = gatherer_.Confirm(*work.chain);
+  if (!is_confirmed) return std::unexpected(is_confirmed.error());
+  outcome.gathered.more = !*is_confirmed;
+  if (!*is_confirmed) return {};
   if (auto continued = store.ContinueRemovedSets(work.removed); !continued) return continued;
   if (work.removed != nullptr) work.removed->SetOldestReader(work.oldest_reader);
   if (!noted_) ReadNote();
@@ -114,16 +100,29 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   auto right = gatherer_.Complete(*work.chain, work.received);
   if (!right) return std::unexpected(right.error());
   outcome.received = std::move(*right);
+  outcome.partial = gatherer_.TakePartial();
   auto gathered = gatherer_.Gather(*work.chain, work.now);
   if (!gathered) return std::unexpected(gathered.error());
   outcome.gathered = std::move(*gathered);
   if (auto ended = gatherer_.EndLoss(work.loss_is_final); !ended) return ended;
-  if (auto marked = mark_.Set(store, work.chain->first_block()); !marked) return marked;
   std::ranges::move(late.missing, std::back_inserter(outcome.gathered.missing));
   outcome.gathered.wrong += late.wrong;
   auto indexing = store.UpdateIndexes(*work.chain, work.indexes.get(), work.oldest_reader);
   if (!indexing) return std::unexpected(indexing.error());
   outcome.indexing = std::move(*indexing);
+  auto reported = Report(outcome);
+  return reported && store.progress() ? WriteNote(work.now) : reported;
+}
+
+Result<void> PrivateStore::Report(StoreOutcome& outcome) {
+  CommittedStore& store = gatherer_.store();
+  outcome.was_foreign = outcome.gathered.has_foreign_sets;
+  if (gatherer_.hidden_to() > 0 && !std::exchange(has_reported_hidden_, true)) {
+    outcome.indexing.news.push_back(
+        fmt::format("the private data below height {} was stored with an earlier ledger; each value is used again once "
+                    "this ledger proves it",
+                    gatherer_.hidden_to()));
+  }
   outcome.index_garbage = store.TakeIndexGarbage();
   outcome.uses = store.uses();
   outcome.garbage_ranges = store.garbage_ranges();
@@ -137,9 +136,9 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   }
   if (!store.progress()) return {};
   const GatherProgress& progress = *store.progress();
-  outcome.gathered_to = progress.next;
+  outcome.gathered_to = gatherer_.gathered_to();
   if (progress.lost_to > 0) outcome.loss = StoreLoss{.end = progress.lost_to, .since = progress.lost_since};
-  return WriteNote(work.now);
+  return {};
 }
 
 // The blocks that were not looked at, or not since damage, may still need what was pushed for them.
@@ -151,17 +150,14 @@ std::uint64_t PrivateStore::PurgeBelow(const StoreWork& work) {
   const bool gathers = store.progress() || work.chain != nullptr;
   if (gathers && store.DamageMark() != progress.damage) return 0;
   if (!store.progress()) return work.purge_below;
-  // Before the ledger has the marked block, the progress may be that of another chain.
-  if (work.purge_below <= progress.marked_block) return 0;
-  const std::uint64_t next =
-      progress.lost_to > 0 && progress.older < progress.older_end ? progress.older : progress.next;
+  if (!gatherer_.is_confirmed()) return 0;
+  const std::uint64_t next = progress.is_searching() ? progress.older : gatherer_.gathered_to();
   return std::min(work.purge_below, next - std::min(next, *work.retention));
 }
 
 StoreOutcome PrivateStore::Do(const StoreWork& work) {
   StoreOutcome outcome;
-  outcome.health = CheckChain(outcome);
-  if (outcome.health) outcome.health = work.chain == nullptr ? NoticeDamage() : CheckSnapshot(*work.chain);
+  outcome.health = work.chain == nullptr ? NoticeDamage() : gatherer_.store().Load();
   if (!outcome.health) {
     gatherer_.Reload();
     outcome.pushed.assign(work.pushed.size(), outcome.health);
@@ -178,7 +174,12 @@ StoreOutcome PrivateStore::Do(const StoreWork& work) {
     outcome.gathered.wrong = DropWrongSets(work.first_block, work.end_block);
   }
   const auto purged = pushed_.Purge(PurgeBelow(work));
-  if (!purged && outcome.health) outcome.health = std::unexpected(purged.error());
+  const auto has_garbage = purged ? pushed_.TakeGarbage(work.garbage_is_gone) : purged;
+  if (!has_garbage && outcome.health) outcome.health = std::unexpected(has_garbage.error());
+  // The erasure of any block includes the pushed sets.
+  if (has_garbage.value_or(false))
+    outcome.garbage = BlockRange::Around(outcome.garbage, outcome.garbage_ranges.emplace_back());
+  if (gatherer_.is_confirmed()) outcome.waiting_from = gatherer_.waiting_from();
   outcome.more_to_purge = purged.value_or(false);
   outcome.pushed_use = pushed_.use();
   return outcome;

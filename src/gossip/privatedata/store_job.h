@@ -12,7 +12,6 @@
 #include "base/files.h"
 #include "base/result.h"
 #include "ledger/block_store.h"
-#include "privatedata/chain_mark.h"
 #include "privatedata/committed_chain.h"
 #include "privatedata/config.h"
 #include "privatedata/gatherer.h"
@@ -60,13 +59,16 @@ struct StoreOutcome {
   std::optional<BlockRange> garbage;  // removed committed content is of these, and may still be on the disk
   std::optional<StoreLoss> loss;
   std::vector<PurgedValue> purged_values{};
-  bool was_foreign = false;  // what was kept was that of another chain, and is gone
+  bool was_foreign = false;  // It is true once if the store has hidden sets of another chain.
   IndexWork indexing{};
   IndexGarbage index_garbage{};
   std::vector<BlockRange> garbage_ranges{};  // Only these parts of `garbage` have any.
   std::vector<SetPlace> found{};             // These sets were missing, and are now stored or expired.
   // The newest missing sets on the disk. Only the first job, and the first after a failure, list them.
   std::vector<std::pair<SetPlace, MissingRecord>> listed_missing{};
+  std::vector<SetPlace> partial{};  // Only a part of these received sets came, and nothing wrong.
+  // Once the ledger has confirmed the store, this is the lowest block whose sets may wait for their comparison.
+  std::optional<std::uint64_t> waiting_from{};
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.
@@ -75,24 +77,21 @@ class PrivateStore {
   PrivateStore(base::KeyValueIndex& index, ledger::BlockReader blocks, const std::string& channel,
                const std::string& organization, PrivateDataLimits limits)
       : blocks_(std::move(blocks)),
-        mark_(blocks_),
         pushed_(index, channel, limits),
-        gatherer_(index, channel, organization, pushed_, limits) {}
+        gatherer_(index, channel, organization, pushed_, limits, blocks_) {}
 
   StoreOutcome Do(const StoreWork& work);
 
  private:
-  base::Result<void> CheckChain(StoreOutcome& outcome);
-  base::Result<void> CheckSnapshot(const CommittedChain& chain);
   base::Result<void> NoticeDamage();
   base::Result<void> DoWithChain(const StoreWork& work, StoreOutcome& outcome);
+  base::Result<void> Report(StoreOutcome& outcome);
   std::uint64_t PurgeBelow(const StoreWork& work);
   void ReadNote();
   base::Result<void> WriteNote(base::WallTime now);
   std::size_t DropWrongSets(std::uint64_t first, std::uint64_t end);
 
   ledger::BlockReader blocks_;
-  ChainMark mark_;
   TransientStore pushed_;
   Gatherer gatherer_;
   // Beside the blocks, so that a store that was lost, or is an earlier copy, is known as such: private data of blocks
@@ -101,7 +100,7 @@ class PrivateStore {
   base::WallTime noted_at_{};
   std::optional<std::string> damage_mark_;  // as the last job without a chain has seen it
   bool has_listed_missing_ = false;
-  bool has_checked_snapshot_ = false;
+  bool has_reported_hidden_ = false;
 };
 
 }  // namespace grapevine::privatedata

@@ -291,16 +291,39 @@ Result<void> TransientStore::Load() {
   });
   if (!scanned) return scanned;
   if (!malformed.empty()) return CorruptRecord(malformed);
+  const auto unerased = index_.Get(prefix_ + kUnerasedKind);
+  if (!unerased) return std::unexpected(unerased.error());
+  garbage_ = *unerased ? Garbage::kNew : Garbage::kNone;
   loaded_ = true;
   return {};
 }
 
 // Writes a batch. An error leaves unknown what the index holds, so it is read again before the next change.
-Result<void> TransientStore::Write(const base::IndexBatch& batch, bool sync) {
+Result<void> TransientStore::Write(base::IndexBatch& batch, bool sync) {
   if (batch.changes.empty()) return {};
+  const auto deletes_content = [&](const auto& change) {
+    return !change.second && change.first[prefix_.size()] == kContentKind;
+  };
+  if (std::ranges::any_of(batch.changes, deletes_content)) {
+    batch.Put(prefix_ + kUnerasedKind, {});
+    garbage_ = Garbage::kNew;
+  }
   auto written = index_.Write(batch, sync);
   if (!written) loaded_ = false;
   return written;
+}
+
+Result<bool> TransientStore::TakeGarbage(bool earlier_is_gone) {
+  if (garbage_ == Garbage::kNew) {
+    garbage_ = Garbage::kTaken;
+    return true;
+  }
+  if (garbage_ == Garbage::kNone || !earlier_is_gone) return false;
+  garbage_ = Garbage::kNone;
+  base::IndexBatch batch;
+  batch.Delete(prefix_ + kUnerasedKind);
+  const auto written = Write(batch, false);
+  return written ? Result<bool>(false) : std::unexpected(written.error());
 }
 
 Result<crypto::Digest> TransientStore::CheckConfig(const PushedSet& set) {

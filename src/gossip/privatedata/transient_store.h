@@ -139,6 +139,11 @@ class TransientStore {
   base::Result<void> KeepBareContent(std::uint64_t height);
 
   const StoreUse& use() const { return use_; }
+  TransientReader reader() const { return {index_, prefix_.substr(0, prefix_.size() - 1)}; }
+
+  // Returns whether sets were deleted since the last call, or by a process that did not erase them. The caller then
+  // has ContentKeys compacted, and passes true to a later call once that is done. The caller of Take decides itself.
+  base::Result<bool> TakeGarbage(bool earlier_is_gone);
 
  private:
   base::Result<std::vector<AgeRecord>> RecordsOf(const SetName& name) const;
@@ -147,7 +152,7 @@ class TransientStore {
   base::Result<void> Put(const PushedSet& set, base::IndexBatch& batch, std::set<std::string>& added);
   // SHA-256 of a set's configuration. kInvalid if that does not say who may have the set.
   base::Result<crypto::Digest> CheckConfig(const PushedSet& set);
-  base::Result<void> Write(const base::IndexBatch& batch, bool sync);
+  base::Result<void> Write(base::IndexBatch& batch, bool sync);
   void Count(const AgeRecord& record);
   void Discount(const AgeRecord& record);
   // kExhausted if `wanted` does not fit into the share of `name`, even without its abandoned sets.
@@ -163,6 +168,7 @@ class TransientStore {
   std::string prefix_;
   PrivateDataLimits limits_;
   bool loaded_ = false;  // else what follows means nothing
+  enum class Garbage : std::uint8_t { kNone, kNew, kTaken } garbage_ = Garbage::kNone;
   StoreUse use_;
   std::map<wire::PkiId, Account> accounts_;  // none has 0 bytes
   std::uint64_t lowest_height_ = 0;          // no set has a lower one

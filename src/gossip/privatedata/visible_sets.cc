@@ -51,7 +51,6 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
 Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChain& chain, std::uint64_t block,
                                     const IsMemberBy& is_member) {
   if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
-  if (auto checked = reader.CheckSnapshot(chain); !checked) return std::unexpected(checked.error());
   std::map<std::uint64_t, ::rwset::TxPvtReadWriteSet> transactions;
   Visibility visibility(chain, block, is_member);
   Result<void> read;

@@ -26,7 +26,7 @@ struct VisibleSets {
 using IsMemberBy = std::function<bool(const std::string& policy)>;
 
 // Collections that let only members read are left out for others; an organisation's own collections always are. One
-// job; blocks on the disk.
+// job; blocks on the disk. The block must be below PrivateData::gathered_to, or its sets may be another chain's.
 base::Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChain& chain, std::uint64_t block,
                                           const IsMemberBy& is_member);
 

@@ -6,13 +6,16 @@
 #include "follower/snapshot_files.h"
 #include "follower/snapshot_reader.h"
 #include "privatedata/committed_store.h"
+#include "privatedata/earlier_sets.h"
 
 namespace grapevine::runtime {
 
 base::Result<void> RefuseForeignSnapshot(const follower::SnapshotSource& snapshot, base::KeyValueIndex& private_data) {
   const auto info = follower::ReadSnapshotInfo(snapshot);
   if (!info) return std::unexpected(info.error());
-  // An unreadable store does not prevent the join. Its writer repeats this check once it can read it.
+  // The snapshot may be that of sets which an earlier mistake has hidden.
+  if (privatedata::EarlierSets(private_data, info->channel).FindBlock(0).value_or(std::nullopt)) return {};
+  // An unreadable store does not prevent the join, which destroys nothing.
   const auto samples = privatedata::CommittedReader(private_data, info->channel).ListSamples(info->last_block + 1);
   if (!samples || samples->empty()) return {};
   auto ids = follower::SnapshotFileReader::Open(snapshot, std::string(follower::kTransactionIdsPair) + ".data");

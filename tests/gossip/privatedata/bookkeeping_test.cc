@@ -6,10 +6,10 @@
 #include "privatedata/carried_sets.h"
 #include "privatedata/collection_policy.h"
 #include "privatedata/givers.h"
-#include "privatedata/imported_sets.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
 #include "privatedata/removed_sets.h"
+#include "privatedata/set_proof.h"
 #include "privatedata/store_health.h"
 #include "privatedata/value_entries.h"
 #include "simulation/simulated_disk.h"
@@ -251,14 +251,18 @@ TEST_F(PrivateBookkeepingTest, TheRestOfASetHasOnlyCommittedWrites) {
   const state::KeyWrite write{.key = hashes[0], .value = hashes[2]};
   state::KeyWrite deletion{.key = hashes[1], .value = {}};
   deletion.is_delete = true;
-  const CommittedSet committed{"cc", "c", "hash", {&write, &deletion}, {}};
+  const CommittedSet committed{"cc", "c", "hash", {&write, &deletion}, hashes[0] + hashes[1]};
   const auto is_rest = [&](const std::vector<testing::PrivateWrite>& writes, const char* end = "") {
-    return IsCommittedSetOrRest(testing::WriteSet(writes) + end, committed);
+    const std::string set = testing::WriteSet(writes) + end;
+    return !set.empty() && CompareSet(set, committed).proved == set;
   };
-  EXPECT_TRUE(is_rest({{"a", "1"}}) && is_rest({{"b", ""}}) && is_rest({{"b", "ignored", true}}));
+  EXPECT_TRUE(is_rest({{"a", "1"}}) && is_rest({{"b", ""}}));
+  EXPECT_FALSE(is_rest({{"b", "not proved", true}}));
   EXPECT_FALSE(is_rest({}) || is_rest({{"a", "2"}}) || is_rest({{"a", "1", true}}) || is_rest({{"b", "1"}}));
   EXPECT_FALSE(is_rest({{"a", "1"}, {"c", "1"}}) || is_rest({{"a", "1"}}, "\xff"));
-  EXPECT_FALSE(is_rest({{"a", "1"}, {"b", ""}})) << "a whole set must have the committed hash";
+  EXPECT_FALSE(IsCommittedSet(testing::WriteSet({{"a", "1"}, {"b", ""}}), committed, [](base::ByteView) {
+    return false;
+  })) << "a whole set must have the committed hash";
 }
 
 TEST_F(PrivateBookkeepingTest, MetadataNamesAKeyWithoutWritingIt) {
@@ -267,9 +271,8 @@ TEST_F(PrivateBookkeepingTest, MetadataNamesAKeyWithoutWritingIt) {
   EXPECT_TRUE(CheckPrivateSet(set));
   EXPECT_FALSE(CheckPrivateSet("\x1a\x01\xff" + set));
   EXPECT_EQ(NamedKeyHashes(set), Hash("x") + Hash("x") + Hash("y"));
-  EXPECT_EQ(MetadataKeyHashes(set), std::set{Hash("y")});
+  EXPECT_EQ(KeysWithMetadata(set), (std::vector<std::string>{"x", "y"}));
   EXPECT_EQ(WrittenValuesOf(set).size(), 1U);
-  EXPECT_FALSE(KeyWithHash(set, Hash("y")));
   EXPECT_EQ(WithoutKeys(set, [](base::ByteView) { return true; }), unknown_field);
 }
 

@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "privatedata/copied_index.h"
+#include "privatedata/earlier_sets.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/transient_store.h"
 #include "simulation/world.h"
@@ -142,11 +143,12 @@ TEST(CompactionTest, RewritesASmallStoreOnceUnlessImportedSetsWait) {
   };
   const KeyRange pushed = ContentKeys("mychannel");
   const KeyRange committed = ContentKeys("mychannel", {3, 999});
-  EXPECT_EQ(compact(), std::vector{KeyRange(pushed.first, committed.second)});
+  const KeyRange earlier = EarlierSets(index, "mychannel").KeysOf({3, 999});
+  EXPECT_EQ(compact(), std::vector{KeyRange(earlier.first, committed.second)});
 
   const ImportedSets imported(index, "mychannel");
   imported.Add({2000, 0, "chaincode", "collection"}, "set", index.imported);
-  EXPECT_EQ(compact(), (std::vector{pushed, imported.KeysOf({3, 999}), committed}));
+  EXPECT_EQ(compact(), (std::vector{pushed, imported.KeysOf({3, 999}), earlier, committed}));
 }
 
 TEST(CompactionTest, SteadyRemovalsCauseOneCostlyPassAMinute) {

@@ -170,11 +170,21 @@ void Model::CatchUp(std::size_t peer) {
   Folder& folder = peers[peer].folder;
   folder.ledger.height = height(folder.ledger.network);
   std::erase_if(folder.uncommitted, [&](const Set* set) {
-    if (set->network != folder.ledger.network || set->block == kNever || set->block < folder.ledger.first) return false;
+    if (set->network != folder.ledger.network || set->block == kNever) return false;
     if ((chains_[set->network][set->block - 1].members >> peer & 1) == 0) {
       for (const Entry* entry : set->entries) folder.endorsed.erase(entry);
     }
-    return true;
+    if (set->block >= folder.ledger.first) return true;
+    // The peer never sees this block. Only a current value without a policy tells it where the set belongs.
+    bool has_place = false;
+    for (const Entry* entry : set->entries) {
+      if (!IsCurrent(*entry, folder.ledger.first)) folder.endorsed.erase(entry);
+      const auto is_policy = [&](const Entry& one) {
+        return one.key == entry->key && one.action == Action::kSetPolicy;
+      };
+      has_place = has_place || (IsCurrent(*entry, folder.ledger.height) && std::ranges::none_of(entries_, is_policy));
+    }
+    return has_place;
   });
 }
 
@@ -304,6 +314,17 @@ std::string Model::CheckMissing(std::size_t peer, const Observation& seen) const
       unexplained.erase(set.place());
       if (entry->action != Action::kPut || !IsEntitled(peer, set) || seen.missing.contains(set.place())) continue;
       return Broken("5, a missing value is not reported", peer, NameOf(*entry));
+    }
+  }
+  // A snapshot names the set of a key's last policy instead of the set that has its value.
+  const Extent& ledger = peers[peer].folder.ledger;
+  for (const auto& [name, key] : chains_[ledger.network][std::max<std::uint64_t>(ledger.first, 1) - 1].state) {
+    if (key.version == key.value->set || HasValue(seen.reads, *key.value)) continue;
+    unexplained.erase(key.version->place());
+    const bool is_due = IsCurrent(*key.value, ledger.height) && IsEntitled(peer, *key.version) &&
+                        !HasExpiredAt(*key.version, key.version->block, ledger.height);
+    if (is_due && !seen.missing.contains(key.version->place())) {
+      return Broken("5, a value with a later policy is not reported", peer, NameOf(*key.value));
     }
   }
   if (!unexplained.empty()) return Broken("5, a reported set lacks nothing", peer, NameOf(*unexplained.begin()));

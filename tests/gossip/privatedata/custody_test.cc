@@ -379,6 +379,10 @@ TEST(CustodyTest, ChosenSequencesBreakNoPromise) {
       "lose 0 +a; write 0 +a; snapshot 1; join-snapshot 1",
       // A purge takes a key's policy out of a set.
       "write 1 ~a+c; write 0 !a; unjoin 1",
+      // A key's policy is newer than its value, and both are before the snapshot.
+      "write 0 +a; write 0 ~a; snapshot 0; unjoin 1 1",
+      // The transaction of an only copy is committed in blocks that its endorser never sees.
+      "members 0; endorse 0 +a+b; stop 0; lose 1 !b; snapshot 1; join-snapshot 0",
       // A key is purged between two snapshots.
       "write 0 +a; snapshot 0; unjoin 1 1; check; stop 1; write 0 !a; snapshot 0; join-snapshot 1",
   };

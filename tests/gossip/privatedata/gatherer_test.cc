@@ -79,6 +79,7 @@ class GathererTest : public ::testing::Test {
       }
       std::ranges::move(gathered->missing, std::back_inserter(all.missing));
       all.wrong += gathered->wrong;
+      all.has_foreign_sets = all.has_foreign_sets || gathered->has_foreign_sets;
       more = gathered->more;
     }
     return all;
@@ -191,10 +192,15 @@ TEST_F(GathererTest, TheRestOfAnImportedSetIsKeptBeforeItsPurgeIsKnown) {
   }
   Import(1, WriteSet({{.key = "b", .value = "of no transaction"}}), transactions.size());
   chain_.AddUnsigned(transactions);
-  EXPECT_EQ(Gather().missing.size(), imports.size() - 1);
-  EXPECT_EQ(Held(1), WriteSet({b}));
+  EXPECT_EQ(Gather().missing.size(), imports.size());
+  for (const std::uint64_t transaction : {0U, 2U, 3U}) EXPECT_EQ(Held(1, transaction), WriteSet({b}));
+  EXPECT_EQ(Use().held, 3U);
   EXPECT_FALSE(HasImportedSets());
   EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{1, 1})) << "the refused sets must leave the disk";
+  chain_.AddUnsigned(
+      {PrivateTransaction("purge", {{kCollection, {{.key = "a", .is_delete = true, .is_purge = true}}}})});
+  Gather();
+  EXPECT_EQ(Use().missing, 2U);
 }
 
 TEST_F(GathererTest, ImportedSetsCompleteWhatWasMissingWithoutItsPurgedKeys) {
@@ -220,6 +226,21 @@ TEST_F(GathererTest, AnImportedSetIsKeptBeforeTheDefinitionThatAdmitsTheOrganisa
   chain_.AddUnsigned({testing::TransactionWith("tx", "price")});
   Gather();
   EXPECT_EQ(Held(1), PrivateSet("price"));
+}
+
+TEST_F(GathererTest, PartsFromDifferentPeersGiveTheCommittedSet) {
+  const std::vector<PrivateWrite> writes{{"a", "A"}, {"b", "B"}, {"c", "C"}};
+  chain_.AddUnsigned({PrivateTransaction("tx", {{kCollection, writes}})});
+  const MissingSet missing = Gather().missing.at(0);
+  EXPECT_FALSE(Complete(missing, WriteSet({writes[2]})));
+  EXPECT_EQ(gatherer_->TakePartial(), std::vector{missing.place});
+  EXPECT_FALSE(Complete(missing, WriteSet({writes[0], {"b", "forged"}})));
+  EXPECT_TRUE(gatherer_->TakePartial().empty());
+  EXPECT_EQ(Held(1), WriteSet({writes[0], writes[2]}));
+  EXPECT_EQ(Use().missing, 1U);
+  EXPECT_TRUE(Complete(missing, WriteSet({writes[1]})));
+  EXPECT_EQ(Held(1), WriteSet(writes));
+  EXPECT_EQ(Use(), (CollectionUse{.held = 1, .bytes = WriteSet(writes).size()}));
 }
 
 TEST_F(GathererTest, WhatIsMissingIsNotedWithWhoCanHaveIt) {
@@ -414,7 +435,7 @@ TEST_F(SnapshotSetsTest, AsksForValuesWhosePoliciesWereSetBeforeTheScanAlsoAfter
   while (MissingBlocks().size() < 2) ASSERT_TRUE(gatherer_->Gather(*chain_.View(chain_.height()), kNow).value().more);
   Open({.max_snapshot_keys = 1});
   Gather();
-  ASSERT_EQ(MissingBlocks(), (std::vector<std::uint64_t>{6, 4, 3}));
+  ASSERT_EQ(MissingBlocks(), (std::vector<std::uint64_t>{6, 4, 2}));
   const std::string set = WriteSet({{.key = "d", .value = "four"}});
   EXPECT_TRUE(Complete(ListMissing().front(), set));
   EXPECT_EQ(Held(6), set);
@@ -423,7 +444,7 @@ TEST_F(SnapshotSetsTest, AsksForValuesWhosePoliciesWereSetBeforeTheScanAlsoAfter
 TEST_F(SnapshotSetsTest, ADamagedSnapshotDoesNotStopTheStore) {
   KeepSnapshot(1);
   Gather();
-  EXPECT_EQ(MissingBlocks(), (std::vector<std::uint64_t>{4, 3}));
+  EXPECT_EQ(MissingBlocks(), (std::vector<std::uint64_t>{4, 3, 2}));
 }
 
 TEST_F(SnapshotSetsTest, ALaterSnapshotRemovesOnlyWhatMayHaveBeenPurged) {
@@ -438,7 +459,6 @@ TEST_F(SnapshotSetsTest, ALaterSnapshotRemovesOnlyWhatMayHaveBeenPurged) {
   chain_.AddUnsigned({PrivateTransaction("next", {{kCollection, {{.key = "history", .value = "new"}}}})});
   Gather();
   ASSERT_EQ(Held(10), WriteSet(all));
-  ASSERT_TRUE(gatherer_->store().Sync());  // The stored progress lags, so block 11 would count as unseen.
   Write("same", "1", 10, 0);
   Write("history", "new", 11, 0);
   Write("policy", "2", 12, 0);
@@ -446,7 +466,7 @@ TEST_F(SnapshotSetsTest, ALaterSnapshotRemovesOnlyWhatMayHaveBeenPurged) {
   RejoinByLaterSnapshot();
   EXPECT_EQ(Held(10), WriteSet(kept));
   EXPECT_FALSE(IsAnywhere("secret"));
-  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{10, 10}));
+  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{0, 12}));
 }
 
 TEST_F(SnapshotSetsTest, AnotherNetworksSnapshotIsReportedAndRemovesNothing) {
@@ -455,10 +475,9 @@ TEST_F(SnapshotSetsTest, AnotherNetworksSnapshotIsReportedAndRemovesNothing) {
   while (chain_.height() < 20) chain_.AddUnsigned({});
   chain_.SetSnapshot(19);
   Open();
-  const auto gathered = gatherer_->Gather(*chain_.View(20), kNow);
-  EXPECT_EQ(Held(10), set);
-  ASSERT_FALSE(gathered);
-  EXPECT_TRUE(gathered.error().message.contains("another network")) << gathered.error().message;
+  EXPECT_TRUE(Gather().has_foreign_sets);
+  EXPECT_EQ(Held(10), std::nullopt);
+  EXPECT_TRUE(IsAnywhere(set));
 }
 
 // The chain of an embedding program may implement neither `beginning` nor `HasTransaction`.
@@ -479,8 +498,8 @@ TEST_F(SnapshotSetsTest, ASnapshotThatSharesOnlyOlderTransactionsRemovesNothing)
   const std::string second = CommitAt(17, "second");
   chain_.ForgetTransaction("second");
   RejoinByLaterSnapshot();
-  EXPECT_EQ(Held(10), first);
-  EXPECT_EQ(Held(17), second);
+  EXPECT_TRUE(IsAnywhere(first) && IsAnywhere(second));
+  EXPECT_EQ(Held(17), std::nullopt);
 }
 
 TEST_F(SnapshotSetsTest, ASetThatAnEarlierLedgerMissedArrivesWithoutItsPurgedKey) {
@@ -525,11 +544,11 @@ TEST_F(SnapshotSetsTest, ImportedSetsAreCheckedAgainstTheWorldState) {
   EXPECT_FALSE(HasImportedSets());
 }
 
-TEST_F(SnapshotSetsTest, AKeyThatWasWrittenAgainIsNotNeeded) {
+TEST_F(SnapshotSetsTest, AKeyThatWasWrittenAgainStaysForOtherPeersOfTheSnapshot) {
   Gather();
   Write("c", "new", 9, 0);
   EXPECT_TRUE(Complete(ListMissing().front(), WriteSet({{.key = "c", .value = "three"}})));
-  EXPECT_EQ(Held(5), "");
+  EXPECT_EQ(Held(5), WriteSet({{.key = "c", .value = "three"}}));
 }
 
 TEST_F(SnapshotSetsTest, AValueStaysIfOnlyItsPolicyWasSetSince) {
@@ -557,8 +576,9 @@ TEST_F(SnapshotSetsTest, TheNewestTransactionMayHaveWrittenMetadataOnly) {
   };
   const MissingSet missing = ListMissing().front();
   EXPECT_FALSE(Complete(missing, set_with(WriteSet({{.key = "c", .value = "wrong"}}))));
+  EXPECT_FALSE(Complete(missing, set_with({}))) << "the key cannot be read";
+  Write("c", "written again", 9, 0);
   EXPECT_TRUE(Complete(missing, set_with({})));
-  EXPECT_EQ(Held(5), set_with({}));
   EXPECT_EQ(ListMissing().size(), 1U);
 }
 

@@ -9,11 +9,9 @@
 #include <vector>
 
 #include "base/damage_mark.h"
-#include "msp/block.h"
 #include "privatedata/played_chain.h"
 #include "privatedata/set_writer.h"
 #include "privatedata/store_job.h"
-#include "simulation/simulated_block.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/workers.h"
 #include "support/kept_log.h"
@@ -91,17 +89,9 @@ class LossTest : public ::testing::Test {
     chain_.AddUnsigned({});
     Work();
   }
-  // Appends blocks to the empty ledger, in which the store looks for its marked block.
-  void FillLedger(std::uint64_t height) {
-    simulation::Authority authority(1);
-    const base::Bytes orderer = authority.Issue(simulation::kOrdererMspId, "orderer");
-    std::string last_hash;
-    for (std::uint64_t number = 0; number < height; ++number) {
-      const std::vector blocks{simulation::MakeBlock(authority, orderer, "mychannel", number, last_hash,
-                                                     {simulation::ConfigTransaction("mychannel", "content")})};
-      ASSERT_EQ(ledger_->Append(blocks).appended, 1U);
-      last_hash = msp::ParseBlock(blocks[0])->header.Hash().ToString();
-    }
+  void WriteProgressOfRelease05() {
+    CommittedStore store(*index_, "mychannel");
+    ASSERT_TRUE(store.Load() && store.WriteProgress({.next = chain_.height()}));
   }
   // Another member gives what is missing, purged keys included.
   StoreOutcome TakeWhatIsMissing() {
@@ -207,50 +197,100 @@ TEST_F(LossTest, WithoutAChainASetThatARepairBringsBackIsPurgedAgain) {
   EXPECT_FALSE(IsAnywhere("secret"));
 }
 
-TEST_F(LossTest, TheStoreIsUnchangedBesideAShorterSnapshotOfAnotherNetwork) {
+TEST_F(LossTest, AnotherNetworksBlocksDoNotLetASetExpire) {
   CommitNothing();
+  const PlayedChain other = chain_;
   Commit("first", kBrief, {{.key = "a", .value = "only copy"}});
   CommitNothing();
-  const Records before = Dump();
-  const PlayedChain own = chain_;
-  chain_.ForgetTransaction("first");
+  const Records content = Content();
+  const PlayedChain own = std::exchange(chain_, other);
+  for (int i = 0; i < 7; ++i) chain_.AddUnsigned({});
   chain_.SetSnapshot(2);
-  for (int i = 0; i < 5; ++i) chain_.AddUnsigned({});
   Open();
-  EXPECT_FALSE(Work().health);
-  EXPECT_FALSE(Work().health);
-  EXPECT_EQ(Dump(), before);
+  EXPECT_TRUE(Work().health);
+  EXPECT_TRUE(Content().empty());
 
   chain_ = own;
   chain_.SetSnapshot(2);
   Open();
   EXPECT_TRUE(Work().health);
-  EXPECT_TRUE(IsAnywhere("only copy"));
+  EXPECT_EQ(Content(), content);
 }
 
-TEST_F(LossTest, AnotherChainThatIsRecognisedLateKeepsItsOwnSets) {
+TEST_F(LossTest, AStoreThatRelease05LeftWithAnotherChainsRecordsHeals) {
   const PlayedChain recreated = chain_;
   Commit("old", kCollection, {{.key = "a", .value = "of the old network"}});
-  CommittedStore store(*index_, "mychannel");
-  ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 20, .marked_block = 12, .marked_hash = "old"}));
-  chain_ = recreated;
-  Open();
-  while (chain_.height() < 5) CommitNothing();
-  Commit("new", kCollection, {{.key = "a", .value = "only copy"}});
-  while (chain_.height() < 12) CommitNothing();
-  StoreWork purge;
-  purge.chain = chain_.View(12);
-  purge.retention = 2;
-  purge.purge_below = 10;
-  ASSERT_TRUE(store_->Do(purge).health);
-  FillLedger(13);
-  ASSERT_TRUE(store_->Do({}).was_foreign);
-  Open();
-  ASSERT_TRUE(store_->Do(purge).health);
+  Commit("stray", kCollection, {{.key = "b", .value = "of the old network too"}});
+  chain_.AddUnsigned({testing::PrivateTransaction("missed", {{kCollection, {{"c", "1"}}}})});
+  chain_.AddUnsigned(
+      {testing::PrivateTransaction("purge", {{kCollection, {{.key = "d", .is_delete = true, .is_purge = true}}}})});
   Work();
-  const SetPlace place{5, 0, kChaincode, kCollection};
-  EXPECT_EQ(CommittedReader(*index_, "mychannel").Read(place).value(), given_.at(place));
-  EXPECT_FALSE(IsAnywhere("of the old network"));
+  WriteProgressOfRelease05();
+  chain_ = recreated;
+  const std::vector<PrivateWrite> writes{{"a", "new"}, {"d", "never purged"}};
+  const SetPlace place{1, 0, kChaincode, kCollection};
+  given_[place] = WriteSet(writes);
+  Push("new", kCollection, writes);
+  chain_.AddUnsigned({testing::PrivateTransaction("new", {{kCollection, writes}})});
+  while (chain_.height() < 5) chain_.AddUnsigned({});
+  Open();
+  Work();
+  const CollectionUse use = TakeWhatIsMissing().uses.at({kChaincode, kCollection});
+  EXPECT_EQ(Content(), (Records{{Prefix() + kHeldKind + PlaceKey(place), given_[place]}}));
+  EXPECT_TRUE(use.held == 1 && use.missing == 0);
+  EXPECT_TRUE(IsAnywhere(given_.at({2, 0, kChaincode, kCollection})));
+}
+
+TEST_F(LossTest, AStoreOfRelease05ServesWhileItsSilentLossesAreFound) {
+  FillWithEverything();
+  Commit("cut", kCollection, {{"e", "1"}, {"f", "2"}});
+  const CollectionUses uses = Work().uses;
+  const Records content = Content();
+  WriteProgressOfRelease05();
+  Records records = Dump();
+  ASSERT_EQ(records.erase(Prefix() + kHeldKind + PlaceKey({1, 0, kChaincode, kCollection})), 1U);
+  records.at(Prefix() + kHeldKind + PlaceKey({7, 0, kChaincode, kCollection})) = WriteSet({{"e", "1"}});
+  Fill(records);
+  StoreWork work;
+  work.chain = chain_.View(chain_.height());
+  const StoreOutcome first = store_->Do(work);
+  EXPECT_TRUE(first.gathered.more && first.gathered_to == chain_.height());
+  EXPECT_TRUE(CommittedReader(*index_, "mychannel").CheckNothingLost(7));
+  ExpectRecovery(content, uses);
+  Open();
+  EXPECT_EQ(store_->Do(work).gathered.blocks, 0U) << "the comparison is done once";
+}
+
+TEST_F(LossTest, ALargeStoreIsSetAsideInPartsAndSurvivesEachRestart) {
+  for (const char* key : {"a", "b", "c"}) Commit(key, kCollection, {{key, std::string(std::size_t{3} << 20, 'x')}});
+  chain_.AddUnsigned({testing::PrivateTransaction("lost", {{kCollection, {{"d", "1"}}}})});
+  const CollectionUses uses = Work().uses;
+  StoreWork work;
+  work.chain = chain_.View(chain_.height());
+  work.overdue = {{4, 0, kChaincode, kCollection}};
+  ASSERT_TRUE(store_->Do(work).health);
+  work.chain = chain_.View(1);
+  int parts = 0;
+  for (Open(); !store_->Do(work).waiting_from; Open()) ASSERT_LT(++parts, 5);
+  EXPECT_GT(parts, 0);
+  EXPECT_TRUE(Content().empty());
+  const StoreOutcome outcome = Work();
+  EXPECT_EQ(outcome.uses, uses);
+  EXPECT_FALSE(outcome.loss);
+  EXPECT_FALSE(CommittedReader(*index_, "mychannel").FindMissing(work.overdue[0]).value().value().is_awaited);
+}
+
+TEST_F(LossTest, APushedSetThatItsRetentionEndsIsErasedAlsoAfterARestart) {
+  Push("abandoned", kCollection, {{.key = "a", .value = "secret"}});
+  StoreWork work;
+  EXPECT_FALSE(store_->Do(work).garbage);
+  work.purge_below = 1000;
+  work.garbage_is_gone = true;
+  EXPECT_TRUE(store_->Do(work).garbage);
+  Open();
+  EXPECT_TRUE(store_->Do(work).garbage);
+  EXPECT_FALSE(store_->Do(work).garbage);
+  EXPECT_TRUE(Dump().empty());
 }
 
 TEST_F(LossTest, ClearRemovesThePushedSetsOfAPeerThatJoinedFromASnapshot) {
@@ -487,7 +527,13 @@ TEST_F(LossTest, AWorldStateThatIsBuiltAnewIsWaitedFor) {
   const Records content = Content();
   Records rest = Dump();
   std::erase_if(rest, [](const auto& record) { return record.first[Prefix().size()] == 'x'; });
+  base::IndexBatch stored;  // The ledger has all blocks, while validation begins again.
+  ledger::BlockFilesInfo files;
+  files.no_blocks = false;
+  files.last_block = chain_.height() - 1;
   Fill(Damaged(rest));
+  ledger_->reader().index().SetInfo(stored, files);
+  ASSERT_TRUE(block_index_->Write(stored, true));
   for (judged_ = 1; *judged_ < chain_.height(); ++*judged_) EXPECT_TRUE(Work().health);
   EXPECT_EQ(Content(), content);
   ExpectRecovery(content, uses);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/common.pb.h"
+#include "crypto/hash.h"
 #include "follower/empty_state.h"
 #include "follower/judged_blocks.h"
 #include "ledger/block.h"
@@ -56,6 +57,8 @@ class PlayedChain {
     ::common::Block block;
     block.mutable_header()->set_number(height());
     for (const std::string& transaction : transactions) block.mutable_data()->add_data(transaction);
+    block.mutable_header()->set_previous_hash(crypto::Sha256(blocks_.back()).ToString());
+    block.mutable_header()->set_data_hash(crypto::Sha256(block.data().SerializeAsString()).ToString());
     Add(block.SerializeAsString(), invalid);
   }
   // In force for the transactions of later blocks than this one.

@@ -190,11 +190,16 @@ TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
   };
   ASSERT_EQ(Request({DigestOf("")}), "1");
   ASSERT_EQ(Carried(), 1U);
-  ASSERT_TRUE(deliver());
+  ASSERT_EQ(deliver().value().transactions.size(), 1U);
   chain_.ForgetTransaction("committed");
+  index_.left = 0;  // The first job fails, so the store stays unconfirmed until it is repeated.
+  Open({}, {.reconciles = false});
   EXPECT_EQ(Request({DigestOf("")}), "0");
   EXPECT_EQ(Carried(), 0U);
-  EXPECT_FALSE(deliver());
+  Pass(2s);
+  EXPECT_EQ(Request({DigestOf("")}), "");
+  EXPECT_EQ(Carried(), 0U);
+  EXPECT_TRUE(deliver().value().transactions.empty());
 }
 
 TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {

@@ -107,7 +107,7 @@ TEST_F(RecoveryTest, AChainOfTheSameNameBeginsWithNothing) {
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("waits", "42")));
   JoinAnew("another network");
   EXPECT_EQ(Held(1), std::nullopt);
-  EXPECT_EQ(data().use().sets, 0U);
+  EXPECT_EQ(data().use().sets, 1U) << "the join may be a mistake, and the transaction can still commit";
   EXPECT_TRUE(data().collections().empty());
   EXPECT_EQ(data().health().trouble(), "");
   PushAgain("new", "43");
@@ -119,7 +119,7 @@ TEST_F(RecoveryTest, AChainOfTheSameNameBeginsWithNothing) {
 
 TEST_F(RecoveryTest, TheSameChainFindsWhatIsHere) {
   JoinAnew("genesis");
-  EXPECT_EQ(Held(1), PrivateSet("42"));
+  EXPECT_EQ(Held(1), std::nullopt) << "no block proves it yet";
   Commit({TransactionWith("tx", "42")});
   Commit({TransactionWith("later", "43")});
   ASSERT_TRUE(RunUntil([&] { return data().gathered_to() == 3; }));

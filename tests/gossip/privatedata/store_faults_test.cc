@@ -227,6 +227,17 @@ TEST_F(StoreFaultsTest, WhileASnapshotAndImportedSetsAreUsed) {
   EXPECT_EQ(Records(kImportedKind), 0U);
 }
 
+TEST_F(StoreFaultsTest, WhileSetsAreSetAsideAndComeBack) {
+  Settle();
+  PushAndCommit("before", {{"a", "1"}, {"b", "1"}});
+  PushAndCommit("after", {{"a", "2"}});
+  Settle();
+  chain_.SetFirstBlock(2);
+  EXPECT_EQ(SettleWithFaults(), (Counts{2, 0, 0, 0}));
+  EXPECT_EQ(reader_.Read(At(1)).value(), testing::WriteSet({{"a", "1"}, {"b", "1"}}));
+  for (const char kind : {kEarlierSetKind, kEarlierLedgerKind, kProofKind}) EXPECT_EQ(Records(kind), 0U) << kind;
+}
+
 TEST_F(StoreFaultsTest, WhileTheOldLifecycleAdmitsTheOrganisation) {
   Define(0, testing::kOrg2);
   const std::string repeated = testing::TransactionWith("foreign", "1");
@@ -327,7 +338,7 @@ TEST_F(StoreFaultsTest, WhileAnImportIsContinuedOrCleared) {
 
 TEST_F(StoreFaultsTest, EveryFieldOfARecordSurvivesARestart) {
   const base::WallTime time(std::chrono::seconds(7));
-  const GatherProgress progress{1, 2, 3, "four", "five", 6, time, 8, "nine"};
+  const GatherProgress progress{1, 2, 3, "four", "five", 6, time, 8, "nine", 0, true, "twelve"};
   const MissingRecord record{"id", "hash", {*wire::PkiId::From(Hash("peer"))}, {Hash("key"), 5}, time};
   CommittedStore store(index_, "mychannel");
   ASSERT_TRUE(store.Load() && store.Miss(At(1), record));
@@ -411,7 +422,7 @@ TEST_F(StoreFaultsTest, WhileEachStepOfTheGathererLoadsTheStore) {
   ExpectEachFaultReported([&] { return ErrorOf(gatherer().NoticeLoss(state, 0, {})); });
   ExpectEachFaultReported([&] { return ErrorOf(gatherer().Gather(state, {})); });
   ExpectEachFaultReported([&] { return ErrorOf(gatherer().LookAgain(state, "missing", {})); });
-  EXPECT_EQ(Records(kGarbageKind), 1U);
+  EXPECT_EQ(Records(kGarbageKind), 0U) << "nothing was deleted";
   Receive(1, {{"a", "1"}});
   ExpectEachFaultReported([&] { return ErrorOf(gatherer().Complete(state, work_.received)); });
   EXPECT_EQ(Records(kMissingKind), 0U);
@@ -454,7 +465,8 @@ TEST_F(StoreFaultsTest, APushedSetThatHasLostARecordIsRemovedUnlessThatWasItsAge
     ExpectEachFaultReported([&] { return ErrorOf(store.Mend()); });
     ASSERT_TRUE(store.Load());
     EXPECT_EQ(store.use().sets, kind == 'h' ? 1U : 0U);
-    EXPECT_EQ(index_.records.size(), 3 * store.use().sets);
+    EXPECT_EQ(index_.records.size(), 3 * store.use().sets + Records('t'));
+    EXPECT_TRUE(store.TakeGarbage(false).value());
   }
 }
 
