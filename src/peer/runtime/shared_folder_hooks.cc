@@ -19,6 +19,7 @@ void SharedFolder::Attach(PeerHooks& hooks) {
                         .stop_asked = [stop = storage.stop] { return stop.stop_requested(); }};
   };
   hooks.joining = [this, source_of](const ChannelStorage& storage) {
+    way_back_->ImportLeftOut(storage.channel, source_of(storage));
     return way_back_->Prepare(storage.channel, source_of(storage));
   };
   // The hook owns the indexes, because a peer keeps its hooks until its last job has ended.

@@ -43,7 +43,8 @@ struct OfflineCommand {
   std::string done;  // {} stands for the channel, {1} for the block
 };
 
-Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& options) {
+Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& options,
+                          std::vector<std::string>& warnings) {
   if (command.has_channel && options.channel.empty()) return Fail(ErrorCode::kInvalid, "Must supply channel ID");
   const auto loaded = runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment());
   if (!loaded) return std::unexpected(loaded.error());
@@ -62,7 +63,7 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
   // The next start would take the Fabric peer's channel over again.
   const std::string& shared = loaded->reading.configuration.shared_folder;
   if (!shared.empty() && command.name == std::string_view("unjoin")) {
-    const auto had_it = runtime::SharedFolder::Unjoin(files, shared, options.channel);
+    const auto had_it = runtime::SharedFolder::Unjoin(files, shared, options.channel, warnings);
     if (!had_it) return std::unexpected(had_it.error());
     if (*had_it && !(*data)->HasLedger(options.channel)) {
       const auto removed = (*data)->Remove(options.channel);
@@ -115,7 +116,10 @@ void AddOfflineCommands(CLI::App& node, CommandContext& context) {
       added->add_option("-b,--blockNumber", options->block, "The last block to keep")->type_name("N");
     }
     added->callback([&context, options, command = std::move(command)] {
-      if (const auto changed = ChangeFolder(command, *options); !changed) return context.Fail(changed.error());
+      std::vector<std::string> warnings;
+      const auto changed = ChangeFolder(command, *options, warnings);
+      for (const std::string& warning : warnings) fmt::print(context.err, "Warning: {}\n", warning);
+      if (!changed) return context.Fail(changed.error());
       fmt::print(context.out, "{}\n", fmt::format(fmt::runtime(command.done), options->channel, options->block));
     });
   }

@@ -1,6 +1,7 @@
 #include "storage/takeover/fabric_sets_import.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -23,6 +24,8 @@ constexpr std::size_t kImportGroupSets = 10'000;
 
 class SetImporter {
  public:
+  using ForEachUncommitted = std::function<Result<void>(const VisitPushedSet&)>;
+
   SetImporter(const FabricFolder& from, const FabricLedger& ledger, base::KeyValueIndex& store,
               const ImportControl& control)
       : from_(from),
@@ -32,12 +35,12 @@ class SetImporter {
         committed_(store, ledger.channel),
         imported_(store, ledger.channel) {}
 
-  Result<std::uint64_t> Run(bool is_new) {
+  Result<std::uint64_t> Run(const ForEachUncommitted& for_each) {
     const auto first = FirstWantedBlock();
     if (!first) return std::unexpected(first.error());
     auto done = ImportFrom(*first);
     if (done) done = ImportMissingBelow(*first);
-    if (done) done = ImportUncommitted(is_new);
+    if (done) done = ImportUncommitted(for_each);
     if (!done) return std::unexpected(done.error());
     return count_;
   }
@@ -95,7 +98,7 @@ class SetImporter {
     }
   }
 
-  Result<void> ImportUncommitted(bool is_new) {
+  Result<void> ImportUncommitted(const ForEachUncommitted& for_each) {
     ImportStep step(control_, ledger_.channel, "importing uncommitted private data, set");
     privatedata::PrivateDataLimits limits;
     limits.max_bytes = std::numeric_limits<std::uint64_t>::max();  // the disk holds these sets already
@@ -118,8 +121,7 @@ class SetImporter {
       group.push_back(std::move(set));
       return IsFull(group.size()) ? write() : Result<void>();
     };
-    auto read = from_.ForEachUncommittedSet(ledger_.channel, add);
-    if (read && is_new) read = from_.ForEachMirroredSet(ledger_.channel, add);
+    auto read = for_each(add);
     return read ? write() : read;
   }
 
@@ -151,7 +153,18 @@ class SetImporter {
 
 Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLedger& ledger,
                                         base::KeyValueIndex& store, const ImportControl& control, bool is_new) {
-  return SetImporter(from, ledger, store, control).Run(is_new);
+  return SetImporter(from, ledger, store, control).Run([&](const VisitPushedSet& add) {
+    auto read = from.ForEachUncommittedSet(ledger.channel, add);
+    return read && is_new ? from.ForEachMirroredSet(ledger.channel, add) : read;
+  });
+}
+
+Result<std::uint64_t> ImportPrivateSetsAtJoin(const FabricFolder& from, const base::KeyValueIndex& transient_store,
+                                              const FabricLedger& ledger, base::KeyValueIndex& store,
+                                              const ImportControl& control) {
+  return SetImporter(from, ledger, store, control).Run([&](const VisitPushedSet& add) {
+    return ForEachTransientSet(transient_store, ledger.channel, add);
+  });
 }
 
 }  // namespace grapevine::runtime

@@ -20,5 +20,11 @@ namespace grapevine::runtime {
 base::Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLedger& ledger,
                                               base::KeyValueIndex& store, const ImportControl& control,
                                               bool is_new = false);
+// Works like ImportPrivateSets for a running node that has not opened the channel. The uncommitted sets are read from
+// the Fabric peer's transient store, which that node has open.
+base::Result<std::uint64_t> ImportPrivateSetsAtJoin(const FabricFolder& from,
+                                                    const base::KeyValueIndex& transient_store,
+                                                    const FabricLedger& ledger, base::KeyValueIndex& store,
+                                                    const ImportControl& control);
 
 }  // namespace grapevine::runtime

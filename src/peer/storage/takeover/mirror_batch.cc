@@ -67,6 +67,9 @@ Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
     const auto found = block_sets_.find(place);
     if (found == block_sets_.end()) return true;  // The set is of another chain, and the peer is about to remove it.
     if (crypto::Sha256(rwset).view() == found->second.hash) {
+      const auto earlier = Find(MirrorRecord::kCommitted, rest);
+      if (!earlier) return std::unexpected(earlier.error());
+      if (*earlier && (*earlier)->tx_id != found->second.tx_id) Remove(**earlier);  // It is of another chain.
       committed_ids_.insert(found->second.tx_id);
       Add(MirrorRecord::kCommitted, rest,
           {.name = {found->second.tx_id, place.chaincode, place.collection},
@@ -77,6 +80,18 @@ Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
       return true;
     }
   }
+  return LeaveOut(place, has_keys);
+}
+
+Result<bool> MirrorBatch::KeepCommitted(const SetPlace& place, ByteView rwset) {
+  const auto copy = Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
+  if (!copy) return std::unexpected(copy.error());
+  if (*copy == rwset) return true;
+  return LeaveOut(place, !privatedata::NamedKeyHashes(rwset).empty());
+}
+
+// Returns whether the Fabric peer can do without the set.
+Result<bool> MirrorBatch::LeaveOut(const SetPlace& place, bool has_keys) {
   if (auto removed = EraseCommitted(place); !removed) return std::unexpected(removed.error());
   if (has_keys) {
     PutRecord(MirrorRecord::kTrimmed, TrimmedKey(place), "");

@@ -24,12 +24,13 @@ namespace grapevine::runtime {
 enum class MirrorRecord : char {
   kCommitted = 'c',  // The key is a set's place, and the value is its entry.
   kPending = 'p',    // The key is the id of an uncommitted set, and the value is its entry.
-  kTrimmed = 't',    // The key is the collection and version of a set that has lost some of its keys to a purge.
+  kTrimmed = 't',    // The key is the collection and version of a held set that can have no entry.
   kUse = 'u',        // It is a copy of the use of a collection, which changes with every committed set.
   kRange = 'r',      // The value has two blocks; all committed sets from the first up to the second have entries.
   kErase = 'x',      // The files may still have removed data of the transactions whose ids begin with the key.
   kErasedTo = 'e',   // The value is the last kErase request that has had its turn.
   kOnlyOwn = 'o',    // The value is an opening of the store during which the channel had only the mirror's entries.
+  kCovered = 'f',    // The value is an opening of the store; kErase requests cover all that was deleted before it.
 };
 
 // A kErase record has at most so many characters of an id, which bounds the number of these records.
@@ -66,6 +67,9 @@ class MirrorBatch {
   // Adds a committed set. A Fabric peer takes only a set with the hash that the block has, so for a set that a purge
   // has changed it writes a kTrimmed record instead, and returns false. Errors of reading the block are passed on.
   base::Result<bool> AddCommitted(const privatedata::SetPlace& place, base::ByteView rwset);
+  // Works like AddCommitted for a set from before the ledger's first block. The id of its transaction is not known, so
+  // it can only keep an entry that has the same content.
+  base::Result<bool> KeepCommitted(const privatedata::SetPlace& place, base::ByteView rwset);
   void AddPending(const std::string& id, const privatedata::PushedSet& set);
   // Removes the entry and record of a committed set, if they exist, and asks for the erasure of its transaction.
   base::Result<void> EraseCommitted(const privatedata::SetPlace& place);
@@ -95,6 +99,7 @@ class MirrorBatch {
 
   void Add(MirrorRecord kind, base::ByteView rest, const privatedata::PushedSet& set);
   base::Result<std::optional<TransientEntry>> Find(MirrorRecord kind, base::ByteView rest) const;
+  base::Result<bool> LeaveOut(const privatedata::SetPlace& place, bool has_keys);
   base::Result<void> LoadBlock(std::uint64_t number);
 
   base::KeyValueIndex& store_;

@@ -12,6 +12,7 @@
 
 #include "database/leveldb_index.h"
 #include "storage/data_folder.h"
+#include "storage/takeover/fabric_erasure.h"
 #include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/ledger_continuation.h"
 #include "storage/takeover/take_over_check.h"
@@ -80,11 +81,19 @@ Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& f
 }
 
 Result<bool> SharedFolder::Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel) {
+  std::vector<std::string> warnings;
+  return Unjoin(files, folder, channel, warnings);
+}
+
+Result<bool> SharedFolder::Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel,
+                                  std::vector<std::string>& warnings) {
   SharedFolder shared(files, folder, {});
   Result<void> done = shared.Lock();
   if (done) done = RemoveWayBack(folder, channel);
   if (!done) return base::Wrap(done.error(), "cannot change '{}'", folder);
-  return UnjoinFabricPeer(folder, channel);
+  auto had_it = UnjoinFabricPeer(folder, channel);
+  if (had_it && IsChannelName(channel)) EraseFabricPrivateData(folder, channel, warnings);
+  return had_it;
 }
 
 SharedFolder::SharedFolder(base::FileSystem& files, std::string folder, base::Logger log)

@@ -39,9 +39,12 @@ class SharedFolder {
                                                               const std::function<bool()>& stop_asked = {},
                                                               const std::string& snapshots_folder = {},
                                                               bool compress = false);
-  // Has the Fabric peer delete a channel when it starts, and removes the copy of its private data. Returns whether that
-  // peer had the channel. kUnavailable while either program runs there.
+  // Has the Fabric peer delete a channel when it starts, and erases its private data from that peer's files. Returns
+  // whether that peer had the channel. kUnavailable while either program runs there.
   static base::Result<bool> Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel);
+  // This overload adds to `warnings` where private values may remain, with the remedy.
+  static base::Result<bool> Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel,
+                                   std::vector<std::string>& warnings);
   ~SharedFolder();
   SharedFolder(const SharedFolder&) = delete;
   SharedFolder& operator=(const SharedFolder&) = delete;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "crypto/hash.h"
 #include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/index_walk.h"
@@ -17,6 +18,142 @@ using base::ByteView;
 using base::ErrorCode;
 using base::Result;
 using privatedata::SetPlace;
+
+namespace {
+
+// The node keeps a set under this kind, with its place and hash, while the ledger has not proved it.
+constexpr char kMirroredUnprovedKind = 'a';
+
+}  // namespace
+
+// Applies one batch of the node to the copy. A committed set's entry goes when one of its keys is purged or expires, or
+// when the node gives up its content. So it outlasts a rejoin, after which its block may be gone.
+class TransientMirror::Follower {
+ public:
+  Follower(TransientMirror& mirror, const MirrorSource& source, const base::IndexBatch& changes)
+      : mirror_(mirror), source_(source), changes_(changes) {}
+
+  Result<void> Run() {
+    const std::scoped_lock lock(mirror_.mutex_);
+    for (const auto& [key, value] : changes_.changes) {
+      if (key.size() > prefix_.size() && key.starts_with(prefix_)) outcome_[key] = &value;
+    }
+    // An expiry counts its sets, unlike the removal of derived records. It never shares a batch with a purge.
+    is_expiry_ = Changes(prefix_ + privatedata::kExpiryKind, false) && Changes(prefix_ + privatedata::kUseKind, true);
+    if (is_expiry_) batch_.MarkAsExpiry();
+    for (const auto& [key, value] : outcome_) {
+      if (auto followed = FollowRecord(key[prefix_.size()], key.substr(prefix_.size() + 1), *value); !followed)
+        return followed;
+    }
+    for (const auto& [id, set] : privatedata::FindPushedChanges(mirror_.channel_, changes_)) {
+      // Before an addition the record may name an entry of another height, if an earlier write reached the copy alone.
+      if (auto removed = batch_.Remove(MirrorRecord::kPending, id); !removed) return removed;
+      if (set) batch_.AddPending(id, *set);
+    }
+    return batch_.Write();
+  }
+
+ private:
+  // Returns whether the batch puts, or else deletes, a key with this prefix.
+  bool Changes(ByteView prefix, bool is_put) const {
+    for (auto at = outcome_.lower_bound(prefix); at != outcome_.end() && at->first.starts_with(prefix); ++at) {
+      if (at->second->has_value() == is_put) return true;
+    }
+    return false;
+  }
+
+  // Reads the node's store as it will be after the batch.
+  Result<std::optional<std::string>> ReadOutcome(const std::string& key) const {
+    const auto changed = outcome_.find(key);
+    if (changed != outcome_.end()) return *changed->second;
+    return source_.private_data.Get(key);
+  }
+
+  Result<void> FollowRecord(char kind, ByteView rest, const std::optional<std::string>& value) {
+    if (kind == privatedata::kUseKind) {
+      value ? batch_.PutRecord(MirrorRecord::kUse, rest, *value) : batch_.DeleteRecord(MirrorRecord::kUse, rest);
+      return {};
+    }
+    if (kind == privatedata::kKeyKind && !value) return FollowRemovedKey(rest);
+    const bool has_waited = !value && (kind == privatedata::kImportedKind || kind == kMirroredUnprovedKind);
+    const auto place = kind == privatedata::kHeldKind || has_waited ? privatedata::TakePlace(rest) : std::nullopt;
+    if (!place) return {};
+    if (kind == privatedata::kImportedKind) mirror_.unvalidated_.erase(place->block);
+    return value ? FollowHeld(*place, *value) : FollowRemovedSet(*place);
+  }
+
+  // The copy may have the key's set even if the node has lost it.
+  Result<void> FollowRemovedKey(ByteView named_key) {
+    const auto place = privatedata::PlaceOfNamedKey(named_key);
+    if (!place) return {};
+    if (is_expiry_) return batch_.EraseCommitted(*place);
+    const std::string version = privatedata::VersionKey(place->block, place->transaction);
+    named_key.remove_suffix(version.size());
+    const auto purge = ReadOutcome(prefix_ + privatedata::kPurgedKind + std::string(named_key));
+    if (!purge) return std::unexpected(purge.error());
+    return *purge >= version ? batch_.EraseCommitted(*place) : Result<void>();
+  }
+
+  Result<void> FollowRemovedSet(const SetPlace& place) {
+    const std::string rest = privatedata::PlaceKey(place);
+    const auto held = ReadOutcome(prefix_ + privatedata::kHeldKind + rest);
+    if (!held) return std::unexpected(held.error());
+    if (*held) return {};
+    if (!Changes(prefix_ + kMirroredUnprovedKind + rest, true))
+      batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
+    const auto copy = batch_.Read(MirrorRecord::kCommitted, rest);
+    if (!copy) return std::unexpected(copy.error());
+    const auto unproved = *copy ? ReadOutcome(mirror_.UnprovedKey(place, **copy)) : copy;
+    if (!unproved) return std::unexpected(unproved.error());
+    return *unproved ? Result<void>() : batch_.EraseCommitted(place);
+  }
+
+  Result<void> FollowHeld(const SetPlace& place, ByteView rwset) {
+    const privatedata::CollectionName collection{place.chaincode, place.collection};
+    if (place.block < mirror_.first_block_) {
+      if (rwset.empty()) {
+        batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
+      } else if (mirror_.missing_in_both_.erase(place) > 0 &&
+                 mirror_.passed_.try_emplace(collection, place.block).second) {
+        Warn(mirror_.DescribePassed(collection, place.block));
+      }
+      return {};
+    }
+    const auto is_whole = mirror_.Copy(batch_, place, rwset);
+    if (!is_whole && is_whole.error().code == ErrorCode::kNotFound) {
+      // The ledger was rolled back. The next start compares all sets.
+      if (mirror_.unreadable_.empty()) {
+        mirror_.NoteUnreadable(place, is_whole.error());
+        Warn(mirror_.unreadable_);
+      }
+      batch_.DeleteRecord(MirrorRecord::kRange, {});
+      return batch_.EraseCommitted(place);
+    }
+    if (!is_whole) return std::unexpected(is_whole.error());
+    if (*is_whole) return ForgetTrimmed(place);
+    if (mirror_.trimmed_.try_emplace(collection, place.block).second)
+      Warn(mirror_.DescribeTrimmed(collection, place.block));
+    return {};
+  }
+
+  // The node may have held only a part of the set before. Needless deletions would slow FindTrimmed down.
+  Result<void> ForgetTrimmed(const SetPlace& place) {
+    const auto record = mirror_.store_.Get(MirrorKey(mirror_.channel_, MirrorRecord::kTrimmed, TrimmedKey(place)));
+    if (!record) return std::unexpected(record.error());
+    if (*record) batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
+    return {};
+  }
+
+  void Warn(const std::string& gap) const { mirror_.log_.Warn("channel {}: {}", mirror_.channel_, gap); }
+
+  TransientMirror& mirror_;
+  const MirrorSource& source_;
+  const base::IndexBatch& changes_;
+  const std::string prefix_ = mirror_.channel_ + '\0';
+  MirrorBatch batch_{mirror_.store_, mirror_.channel_, source_.read_block};
+  std::map<ByteView, const std::optional<std::string>*> outcome_;  // It has the last change of each key.
+  bool is_expiry_ = false;
+};
 
 class TransientMirror::Index final : public privatedata::CopiedIndex {
  public:
@@ -38,7 +175,7 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
   }
 
   Result<void> Write(const base::IndexBatch& batch, bool sync) override {
-    const auto followed = is_abandoned_() ? Result<void>() : mirror_.Follow(batch, source_.read_block);
+    const auto followed = is_abandoned_() ? Result<void>() : Follower(mirror_, source_, batch).Run();
     if (!followed && !is_abandoned_()) {
       // A write opens the store again, so that the next reads show what has reached the disk.
       (void)mirror_.store_.Write({}, false);
@@ -67,45 +204,13 @@ std::unique_ptr<base::KeyValueIndex> TransientMirror::Wrap(MirrorSource source, 
   return std::make_unique<Index>(*this, std::move(source), std::move(is_abandoned));
 }
 
-Result<void> TransientMirror::Follow(const base::IndexBatch& changes, const ReadMirroredBlock& read_block) {
-  const std::scoped_lock lock(mutex_);
-  MirrorBatch batch(store_, channel_, read_block);
-  const std::string prefix = channel_ + '\0';
-  // The node never writes an expiry and a purge in one batch.
-  const std::string expiry = prefix + privatedata::kExpiryKind;
-  const auto expires = [&](const auto& change) { return !change.second && change.first.starts_with(expiry); };
-  if (std::ranges::any_of(changes.changes, expires)) batch.MarkAsExpiry();
-  for (const auto& [key, value] : changes.changes) {
-    if (key.size() <= prefix.size() || !key.starts_with(prefix)) continue;
-    if (auto followed = FollowRecord(batch, ByteView(key).substr(prefix.size()), value); !followed) return followed;
-  }
-  for (const auto& [id, set] : privatedata::FindPushedChanges(channel_, changes)) {
-    // Before an addition the record may name an entry of another height, if an earlier write reached the copy alone.
-    if (auto removed = batch.Remove(MirrorRecord::kPending, id); !removed) return removed;
-    if (set) batch.AddPending(id, *set);
-  }
-  return batch.Write();
+// Returns false if the Fabric peer will lack the set.
+Result<bool> TransientMirror::Copy(MirrorBatch& batch, const SetPlace& place, ByteView rwset) const {
+  return place.block < ledger_start_ ? batch.KeepCommitted(place, rwset) : batch.AddCommitted(place, rwset);
 }
 
-// `key` begins with the kind of the record.
-Result<void> TransientMirror::FollowRecord(MirrorBatch& batch, ByteView key, const std::optional<std::string>& value) {
-  const char kind = key.front();
-  ByteView rest = key.substr(1);
-  if (kind == privatedata::kUseKind && value) {
-    batch.PutRecord(MirrorRecord::kUse, rest, *value);
-  } else if (kind == privatedata::kUseKind) {
-    batch.DeleteRecord(MirrorRecord::kUse, rest);
-  } else if (kind == privatedata::kHeldKind) {
-    const auto place = privatedata::TakePlace(rest);
-    if (place) return FollowCommitted(batch, *place, value ? ByteView(*value) : ByteView());
-  } else if (kind == privatedata::kKeyKind && !value) {
-    // A key has expired or is purged. The copy may have its set even if the node has lost it.
-    const auto place = privatedata::PlaceOfNamedKey(rest);
-    if (place) return batch.EraseCommitted(*place);
-  } else if (kind == privatedata::kImportedKind && !value) {
-    if (const auto place = privatedata::TakePlace(rest)) unvalidated_.erase(place->block);
-  }
-  return {};
+std::string TransientMirror::UnprovedKey(const SetPlace& place, ByteView rwset) const {
+  return channel_ + '\0' + kMirroredUnprovedKind + privatedata::PlaceKey(place) + crypto::Sha256(rwset).ToString();
 }
 
 void TransientMirror::NoteUnreadable(const SetPlace& place, const base::Error& error) {
@@ -113,33 +218,6 @@ void TransientMirror::NoteUnreadable(const SetPlace& place, const base::Error& e
       "a Fabric peer will not find the private data from block {} on, first of collection '{}' of chaincode '{}', "
       "because the block cannot be read here ({}). Once this peer has the block again, start it once more",
       place.block, place.collection, place.chaincode, error.message);
-}
-
-// A removed set has an empty `rwset`.
-Result<void> TransientMirror::FollowCommitted(MirrorBatch& batch, const SetPlace& place, ByteView rwset) {
-  const privatedata::CollectionName collection{place.chaincode, place.collection};
-  if (place.block < first_block_) {
-    if (rwset.empty()) {
-      batch.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
-    } else if (missing_in_both_.erase(place) > 0 && passed_.try_emplace(collection, place.block).second) {
-      log_.Warn("channel {}: {}", channel_, DescribePassed(collection, place.block));
-    }
-    return {};
-  }
-  const auto is_whole = batch.AddCommitted(place, rwset);
-  if (!is_whole && is_whole.error().code == ErrorCode::kNotFound) {
-    // The ledger was rolled back. The next start compares all sets.
-    const bool is_new = unreadable_.empty();
-    if (is_new) NoteUnreadable(place, is_whole.error());
-    if (is_new) log_.Warn("channel {}: {}", channel_, unreadable_);
-    batch.DeleteRecord(MirrorRecord::kRange, {});
-    return batch.EraseCommitted(place);
-  }
-  if (!is_whole) return std::unexpected(is_whole.error());
-  if (!*is_whole && trimmed_.try_emplace(collection, place.block).second) {
-    log_.Warn("channel {}: {}", channel_, DescribeTrimmed(collection, place.block));
-  }
-  return {};
 }
 
 Result<void> TransientMirror::Clear() {
@@ -191,21 +269,27 @@ Result<std::optional<std::uint64_t>> TransientMirror::FindTrimmed(const privated
   return block;
 }
 
-std::string TransientMirror::DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block) {
+std::string TransientMirror::DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block) const {
+  const char* const cause =
+      block < ledger_start_
+          ? "that block precedes this peer's snapshot, no complete copy is left from then, and Fabric takes the values"
+          : "a purge or expiry removed some of the keys that a transaction wrote, and Fabric takes the others";
   return fmt::format(
-      "a Fabric peer cannot take back private data of collection '{}' of chaincode '{}', first in block {}: a purge "
-      "or expiry removed some of the keys that a transaction wrote, and Fabric takes the others only from another "
-      "peer. If no other peer has them, write the remaining keys again before you change to Fabric",
-      collection.second, collection.first, block);
+      "a Fabric peer cannot take back private data of collection '{}' of chaincode '{}', first in block {}: {} only "
+      "from another peer. If no other peer has them, write the remaining keys again before you change to Fabric",
+      collection.second, collection.first, block, cause);
 }
 
-std::string TransientMirror::DescribePassed(const privatedata::CollectionName& collection, std::uint64_t block) {
+std::string TransientMirror::DescribePassed(const privatedata::CollectionName& collection, std::uint64_t block) const {
+  const char* const remedy =
+      ledger_start_ > 0
+          ? "write its keys again before you change to Fabric"
+          : "and this peer has all of the Fabric peer's channels from their genesis blocks on, stop it, remove "
+            "`ledgersData` from peer.fileSystemPath, and start and stop it once";
   return fmt::format(
       "the Fabric peer has committed blocks without private data of collection '{}' of chaincode '{}' that this peer "
-      "has, for example block {}, and now takes it only from another peer. If no other peer has the collection, and "
-      "this peer has all of the Fabric peer's channels from their genesis blocks on, stop it, remove `ledgersData` "
-      "from peer.fileSystemPath, and start and stop it once",
-      collection.second, collection.first, block);
+      "has, for example block {}, and now takes it only from another peer. If no other peer has the collection, {}",
+      collection.second, collection.first, block, remedy);
 }
 
 }  // namespace grapevine::runtime

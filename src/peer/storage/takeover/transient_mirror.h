@@ -31,6 +31,7 @@ struct MirrorSource {
   base::KeyValueIndex& private_data;
   ReadMirroredBlock read_block;
   std::function<bool()> stop_asked{};  // Long operations fail once it returns true.
+  std::uint64_t ledger_start = 0;      // The ledger lacks the blocks below this one. Only Update reads it.
 };
 
 // The Fabric peer's side of a mirror, as its last turn has left it.
@@ -62,9 +63,9 @@ class TransientMirror {
         channel_(std::move(channel)),
         log_(std::move(log)) {}
 
-  // Brings the copy up to date. Call it before Wrap, while nothing writes the channel's private data. It reads
-  // committed sets only if the node's store or the copy was changed without the other, and continues an interrupted
-  // call. A stop is kCancelled if the copy was complete, and kUnavailable if not.
+  // Brings the copy up to date, and gives the node the sets that it has lost. Call it before Wrap, while nothing writes
+  // the channel's private data. It reads committed sets only if the node's store or the copy was changed without the
+  // other, and continues an interrupted call. A stop is kCancelled if the copy was complete, and kUnavailable if not.
   base::Result<void> Update(const MirrorSource& source, const MirrorTarget& target);
   // Returns the node's index with writes, and compactions of committed sets, that include the copy. It is a
   // privatedata::CopiedIndex. The mirror must outlive it. Once `is_abandoned` returns true, the copy is left alone.
@@ -78,11 +79,12 @@ class TransientMirror {
 
  private:
   class Index;
+  class Follower;
   class Updater;
 
-  base::Result<void> Follow(const base::IndexBatch& changes, const ReadMirroredBlock& read_block);
-  base::Result<void> FollowRecord(MirrorBatch& batch, base::ByteView key, const std::optional<std::string>& value);
-  base::Result<void> FollowCommitted(MirrorBatch& batch, const privatedata::SetPlace& place, base::ByteView rwset);
+  base::Result<void> RestorePending(const MirrorSource& source);
+  base::Result<bool> Copy(MirrorBatch& batch, const privatedata::SetPlace& place, base::ByteView rwset) const;
+  std::string UnprovedKey(const privatedata::SetPlace& place, base::ByteView rwset) const;
   void NoteUnreadable(const privatedata::SetPlace& place, const base::Error& error);
   std::uint64_t PartsPerSlice() const;
   base::Result<std::vector<std::string>> ListErasures() const;
@@ -91,8 +93,8 @@ class TransientMirror {
   base::Result<void> SplitErasureOfAll();
   base::Result<void> EraseSlice(std::span<const std::string> id_starts);
   base::Result<std::optional<std::uint64_t>> FindTrimmed(const privatedata::CollectionName& collection) const;
-  static std::string DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block);
-  static std::string DescribePassed(const privatedata::CollectionName& collection, std::uint64_t block);
+  std::string DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block) const;
+  std::string DescribePassed(const privatedata::CollectionName& collection, std::uint64_t block) const;
 
   base::KeyValueIndex& store_;
   const EraseKeys erase_;
@@ -103,11 +105,12 @@ class TransientMirror {
   std::mutex erasing_;        // It lets one erasure run at a time, and is locked before mutex_.
   mutable std::mutex mutex_;  // It guards the members below.
   std::uint64_t first_block_ = 1;
+  std::uint64_t ledger_start_ = 0;
   std::string unreadable_;                           // It says why Update could not copy everything, if so.
   std::set<privatedata::SetPlace> missing_in_both_;  // The node may still get these sets from other peers.
   std::set<std::uint64_t> unvalidated_;              // Imported sets wait for these blocks, and are copied with them.
-  // These have the first block of each collection in which a purge has changed a set, and in which the Fabric peer has
-  // passed a set without it.
+  // These have the first block of each collection in which a held set can have no entry, and in which the Fabric peer
+  // has passed a set without it.
   std::map<privatedata::CollectionName, std::uint64_t> trimmed_;
   std::map<privatedata::CollectionName, std::uint64_t> passed_;
 };

@@ -23,6 +23,8 @@ namespace {
 constexpr std::uint64_t kAllBlocks = std::numeric_limits<std::uint64_t>::max();
 // The value of a kRange record ends with this. Release 1eee782d wrote only the two blocks.
 constexpr const char* kMirrorFormat = "3";
+// Sets that return to the node share a write until they have so many bytes.
+constexpr std::size_t kRestoredGroupBytes = std::size_t{4} << 20;
 
 // Returns the records below a prefix, by the rest of their keys.
 Result<std::map<std::string, std::string>> RecordsBelow(const base::KeyValueIndex& index, const std::string& prefix) {
@@ -46,8 +48,10 @@ class TransientMirror::Updater {
   Result<void> Run() {
     Result<void> done = committed_.Load();
     if (done) done = NarrowRange();
+    if (done) done = EraseAfterOtherProgram();
+    if (done) done = RestoreCommitted();
     if (done) done = RemoveTaken();
-    if (done) done = RestorePending();
+    if (done) done = RestorePending(/*revisits=*/true);
     // A set may be committed on one side and pending on the other, and must have an entry at every moment.
     if (done) done = AddPending();
     if (done) done = UpdateCommitted();
@@ -60,6 +64,12 @@ class TransientMirror::Updater {
     return base::Fail(ErrorCode::kUnavailable,
                       "the copy was stopped before it was complete. Start this peer again, which continues it, before "
                       "a Fabric peer uses the folder");
+  }
+
+  // The node's writer is running, and looks at all blocks again by itself.
+  Result<void> RunAfterRepair() {
+    auto loaded = committed_.Load();
+    return loaded ? RestorePending(/*revisits=*/false) : loaded;
   }
 
  private:
@@ -131,6 +141,80 @@ class TransientMirror::Updater {
     return batch_.Write();
   }
 
+  // The files keep the entries that a Fabric peer has deleted, and no record names them.
+  Result<void> EraseAfterOtherProgram() {
+    const auto covered = store_.Get(MirrorKey(channel_, MirrorRecord::kCovered));
+    if (!covered) return std::unexpected(covered.error());
+    if (covered->value_or("") == target_.opening) return {};
+    if (covered->value_or("") != target_.previous_opening) batch_.PutRecord(MirrorRecord::kErase, {}, "");
+    batch_.PutRecord(MirrorRecord::kCovered, {}, target_.opening);
+    return batch_.Write();
+  }
+
+  // Returns the first block of which the node may lack sets without knowing it.
+  Result<std::uint64_t> FirstUncheckedBlock() const {
+    const auto damage = committed_.DamageMark();
+    if (!damage) return std::unexpected(damage.error());
+    const auto& progress = committed_.progress();
+    return progress && progress->damage == *damage && progress->lost_to == 0 ? progress->next : 0;
+  }
+
+  // Returns the content of a set's entry, unless the node has that set as held, imported or unproved.
+  Result<std::optional<std::string>> ReadLackingCommitted(const SetPlace& place) const {
+    const std::string rest = privatedata::PlaceKey(place);
+    auto own = committed_.Read(place);
+    if (own && !*own) own = source_.private_data.Get(channel_ + '\0' + privatedata::kImportedKind + rest);
+    if (!own) return own;
+    if (*own) return std::nullopt;
+    auto copy = batch_.Read(MirrorRecord::kCommitted, rest);
+    if (!copy || !*copy) return copy;
+    own = source_.private_data.Get(mirror_.UnprovedKey(place, **copy));
+    if (!own) return own;
+    if (*own) return std::nullopt;
+    return copy;
+  }
+
+  // A store that was removed, damaged or restored gets the sets as imported ones, so they come with their blocks.
+  Result<void> RestoreCommitted() {
+    const auto first = FirstUncheckedBlock();
+    if (!first) return std::unexpected(first.error());
+    base::IndexBatch group;
+    std::size_t bytes = 0;
+    const auto restore = [&](const SetPlace& place) -> Result<void> {
+      const auto rwset = ReadLackingCommitted(place);
+      if (!rwset) return std::unexpected(rwset.error());
+      if (!*rwset) return {};
+      imported_.Add(place, **rwset, group);
+      bytes += (*rwset)->size() + group.changes.back().first.size();
+      if (bytes < kRestoredGroupBytes) return {};
+      bytes = 0;
+      return source_.private_data.Write(std::exchange(group, {}), true);
+    };
+    for (std::string next = privatedata::VersionKey(*first, 0);;) {
+      const auto place = FindCommitted(next);
+      if (!place) return std::unexpected(place.error());
+      if (!*place) return group.changes.empty() ? Result<void>() : source_.private_data.Write(group, true);
+      auto done = restore(**place);
+      if (done) done = WriteIfFull();
+      if (!done) return done;
+      next = privatedata::PlaceKey(**place) + '\0';
+    }
+  }
+
+  // Returns the place of the first kCommitted record from `start` on.
+  Result<std::optional<SetPlace>> FindCommitted(const std::string& start) const {
+    const std::string prefix = MirrorKey(channel_, MirrorRecord::kCommitted);
+    std::optional<SetPlace> place;
+    const auto scanned = store_.ScanFrom(prefix, prefix + start, [&](ByteView key, ByteView) {
+      key.remove_prefix(prefix.size());
+      place = privatedata::TakePlace(key);
+      if (!key.empty()) place.reset();
+      return !place;
+    });
+    if (!scanned) return std::unexpected(scanned.error());
+    return place;
+  }
+
   Result<void> UpdateCommitted() {
     const auto uses = RecordsBelow(source_.private_data, channel_ + '\0' + privatedata::kUseKind);
     if (!uses) return std::unexpected(uses.error());
@@ -156,7 +240,14 @@ class TransientMirror::Updater {
     }
     const auto standing = committed_.StandingOf(place);
     if (!standing) return std::unexpected(standing.error());
-    return *standing == privatedata::Standing::kUnknown;
+    if (*standing != privatedata::Standing::kUnknown) return false;
+    const auto lacking = ReadLackingCommitted(place);
+    if (!lacking) return std::unexpected(lacking.error());
+    if (*lacking) return true;
+    // A record without an entry goes, too.
+    const auto copy = batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
+    if (!copy) return std::unexpected(copy.error());
+    return !*copy;
   }
 
   Result<void> RemoveGone() {
@@ -208,7 +299,7 @@ class TransientMirror::Updater {
     const auto copy = batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
     if (!copy) return std::unexpected(copy.error());
     if (*copy == rwset) return {};
-    const auto added = batch_.AddCommitted(place, rwset);
+    const auto added = mirror_.Copy(batch_, place, rwset);
     if (added) return {};
     if (added.error().code == ErrorCode::kCancelled) return std::unexpected(added.error());
     // One damaged or shortened ledger must not keep the other channels from starting.
@@ -228,7 +319,7 @@ class TransientMirror::Updater {
 
   // A store that is new or was ever damaged may have lost the uncommitted sets that it lacks, so it gets them back. The
   // gatherer then finds those whose transactions were committed meanwhile.
-  Result<void> RestorePending() {
+  Result<void> RestorePending(bool revisits) {
     const auto damage = committed_.DamageMark();
     if (!damage) return std::unexpected(damage.error());
     if (damage->empty() && committed_.progress()) return {};
@@ -243,7 +334,7 @@ class TransientMirror::Updater {
       if (sets->empty()) return {};
       Result<void> done;
       if (std::exchange(is_first, false)) {
-        done = privatedata::RevisitBlocks(committed_, target_.first_block);
+        if (revisits) done = privatedata::RevisitBlocks(committed_, target_.first_block);
         if (done) done = pushed.KeepBareContent(height);
         if (done) done = pushed.Mend();
       }
@@ -303,16 +394,25 @@ class TransientMirror::Updater {
     return batch_.Write();
   }
 
-  Result<void> FindGaps() {
-    // The Fabric peer had these sets once, and has lost its ledger since.
-    const privatedata::ImportedSets imported(source_.private_data, channel_);
+  // The Fabric peer had the imported sets without an entry once, and has lost its ledger since.
+  Result<void> FindUnvalidated() {
     for (std::uint64_t next = target_.first_block;;) {
-      const auto block = imported.FindBlock(next);
+      const auto block = imported_.FindBlock(next);
       if (!block) return std::unexpected(block.error());
-      if (!*block) break;
-      mirror_.unvalidated_.insert(**block);
+      if (!*block) return {};
+      const auto sets = imported_.Read(**block);
+      if (!sets) return std::unexpected(sets.error());
+      for (const auto& [place, rwset] : *sets) {
+        const auto copy = batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
+        if (!copy) return std::unexpected(copy.error());
+        if (!*copy) mirror_.unvalidated_.insert(**block);
+      }
       next = **block + 1;
     }
+  }
+
+  Result<void> FindGaps() {
+    if (auto found = FindUnvalidated(); !found) return found;
     for (const auto& [collection, use] : committed_.uses()) {
       const auto block = mirror_.FindTrimmed(collection);
       if (!block) return std::unexpected(block.error());
@@ -337,6 +437,7 @@ class TransientMirror::Updater {
   base::KeyValueIndex& store_ = mirror_.store_;
   const std::string& channel_ = mirror_.channel_;
   privatedata::CommittedStore committed_{source_.private_data, channel_};
+  const privatedata::ImportedSets imported_{source_.private_data, channel_};
   MirrorBatch batch_{store_, channel_, source_.read_block};
   std::optional<std::uint64_t> copied_to_;  // The sets from the target's first block up to this one have entries.
 };
@@ -344,12 +445,18 @@ class TransientMirror::Updater {
 Result<void> TransientMirror::Update(const MirrorSource& source, const MirrorTarget& target) {
   const std::scoped_lock lock(mutex_);
   first_block_ = target.first_block;
+  ledger_start_ = source.ledger_start;
   unreadable_.clear();
   missing_in_both_.clear();
   unvalidated_.clear();
   trimmed_.clear();
   passed_.clear();
   return Updater(*this, source, target).Run();
+}
+
+Result<void> TransientMirror::RestorePending(const MirrorSource& source) {
+  const std::scoped_lock lock(mutex_);
+  return Updater(*this, source, {}).RunAfterRepair();
 }
 
 }  // namespace grapevine::runtime

@@ -10,7 +10,9 @@
 
 #include "database/log_recovery.h"
 #include "ledger/chain_start.h"
+#include "os/folder_draft.h"
 #include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/fabric_sets_import.h"
 #include "storage/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
@@ -25,6 +27,18 @@ std::string TransientStoreOf(const std::string& folder) { return folder + "/tran
 std::uint64_t FirstOwnBlock(base::FileSystem& files, const std::string& folder, const std::string& channel) {
   const std::string blocks = ChainsFolder(OwnPartOf(folder)) + "/" + channel;
   return ledger::ReadChainStart(files, blocks).value_or(ledger::ChainStart()).first_block;
+}
+
+std::string RemedyForFabricLedgers(base::FileSystem& files, const std::string& folder) {
+  for (const std::string& channel : files.List(ChainsFolder(OwnPartOf(folder))).value_or(std::vector<std::string>())) {
+    if (!IsChannelName(channel) || FirstOwnBlock(files, folder, channel) == 0) continue;
+    return fmt::format(
+        "restore that peer's files. Keep its `ledgersData`: this peer lacks the first blocks of channel {}, and "
+        "could not give their private data back",
+        channel);
+  }
+  return "restore that peer's files, or once this peer has all channels from their genesis blocks on, with their "
+         "private data, stop it and remove `ledgersData`, which the next start writes again";
 }
 
 std::unique_ptr<TransientMirror> MakeMirror(LevelDbIndex& store, const std::string& channel, base::Logger log) {
@@ -59,13 +73,11 @@ Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const st
 
 void WayBack::NoteDamage(const base::Error& cause) {
   const std::scoped_lock lock(reporting_);
-  const char* const remedy = is_mirroring()
-                                 ? "restore that peer's files, or once this peer has all channels from their genesis "
-                                   "blocks on, with their private data, stop it and remove `ledgersData`"
-                                 : "it gets no more private data or purges; stop this peer and remove `transientstore`";
+  const std::string remedy = is_mirroring() ? RemedyForFabricLedgers(files_, folder_)
+                                            : "it gets no more private data or purges; stop this peer and remove "
+                                              "`transientstore`, which the next start writes again";
   if (damage_.contains(remedy)) return;
-  damage_ = fmt::format("a Fabric peer cannot go on with '{}' ({}): {}, which the next start writes again", folder_,
-                        cause.message, remedy);
+  damage_ = fmt::format("a Fabric peer cannot go on with '{}' ({}): {}", folder_, cause.message, remedy);
   log_.Warn("{}", damage_);
   if (report_) report_({StoreKind::kFabricPeer, {}, {ErrorCode::kCorrupt, damage_}});
 }
@@ -116,11 +128,14 @@ Result<void> WayBack::Prepare(DataFolder& data, const std::function<bool()>& sto
 }
 
 // Returns why the Fabric peer cannot get the channel, or an empty text.
-Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource& source, std::uint64_t first_block) {
+Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource& source) {
   if (const auto known = fabric_ledgers_.find(channel); known != fabric_ledgers_.end()) {
     return known->second.is_leaving ? "it deletes the channel when it starts; join it there afterwards" : "";
   }
-  if (first_block > 0) return "the genesis block is not here; join the channel there with the same snapshot or block";
+  if (source.ledger_start > 0) {
+    return "the genesis block is not here; join the channel there with the same snapshot or block. It takes earlier "
+           "private data only from other peers: if none has it, first write those keys again";
+  }
   const auto genesis = source.read_block(0);
   if (!genesis && genesis.error().code == ErrorCode::kCancelled) return std::unexpected(genesis.error());
   if (!genesis) return fmt::format("the genesis block cannot be read ({}); join it there", genesis.error().message);
@@ -133,17 +148,43 @@ Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource
   return "";
 }
 
-Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& source) {
+void WayBack::ImportLeftOut(const std::string& channel, const MirrorSource& source) {
+  const std::scoped_lock preparing(preparing_);
+  const auto known = fabric_ledgers_.find(channel);
+  if (known == fabric_ledgers_.end()) return;
+  ImportedLedger& theirs = known->second;
+  if (theirs.left_out.empty() || theirs.was_here || theirs.is_leaving) return;
+  const auto sets = [&]() -> Result<std::uint64_t> {
+    const auto scratch = FolderDraft::Make(files_, OwnPartOf(folder_) + "/grapevine/import" + kDraftEnd);
+    if (!scratch) return std::unexpected(scratch.error());
+    const auto from = FabricFolder::OpenRunning(files_, folder_, (*scratch)->path());
+    if (!from) return std::unexpected(from.error());
+    const FabricLedger ledger{
+        .channel = channel, .obstacle = {}, .height = theirs.height, .private_height = theirs.private_height};
+    const ImportControl control{.log = log_, .stop_asked = source.stop_asked};
+    return is_mirroring() ? ImportPrivateSetsAtJoin(**from, *store_, ledger, source.private_data, control)
+                          : ImportPrivateSets(**from, ledger, source.private_data, control);
+  }();
+  if (!sets) {
+    log_.Warn("channel {}: the Fabric peer's private data is not taken over ({}); the next start tries again", channel,
+              sets.error().message);
+    return;
+  }
+  theirs.left_out.clear();
+  log_.Info("channel {}: {} sets of private data are taken over from the Fabric peer", channel, *sets);
+}
+
+Result<void> WayBack::Prepare(const std::string& channel, MirrorSource source) {
   if (!is_mirroring()) return {};
   const std::scoped_lock preparing(preparing_);
-  const std::uint64_t first_block = FirstOwnBlock(files_, folder_, channel);
-  MirrorTarget target{.first_block = std::max<std::uint64_t>(first_block, 1),
+  source.ledger_start = FirstOwnBlock(files_, folder_, channel);
+  MirrorTarget target{.first_block = std::max<std::uint64_t>(source.ledger_start, 1),
                       .previous_opening = previous_opening_,
                       .opening = LastOpeningOf(TransientStoreOf(folder_))};
   if (const auto known = fabric_ledgers_.find(channel); known != fabric_ledgers_.end() && !known->second.is_leaving) {
     const ImportedLedger& theirs = known->second;
     // A Fabric peer takes the private data of a block from its private store if that is ahead of its blocks.
-    target.first_block = std::max(target.first_block, theirs.private_height);
+    target.first_block = std::max<std::uint64_t>(theirs.private_height, 1);
     target.missing = theirs.missing_sets;
     target.has_imported_entries = theirs.was_here || theirs.left_out.empty();
   }
@@ -157,7 +198,7 @@ Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& so
     return base::Wrap(updated.error(), "cannot copy private data for the Fabric peer");
   }
   // The Fabric peer gets the channel last, so that it cannot commit blocks whose private data is not copied yet.
-  auto obstacle = Join(channel, source, first_block);
+  auto obstacle = Join(channel, source);
   if (!obstacle) return base::Wrap(obstacle.error(), "cannot add the channel to the Fabric peer");
   const std::scoped_lock lock(mutex_);
   own.is_prepared = true;
@@ -188,9 +229,7 @@ Result<void> WayBack::Report() const {
     if (WarnOfGaps(name, channel)) {
       incomplete.push_back(name);
     } else {
-      const std::uint64_t first = FirstOwnBlock(files_, folder_, name);
-      log_.Info("channel {}: a Fabric peer can go on with this folder, and finds all its private data{}", name,
-                first == 0 ? "" : fmt::format(" from block {} on; only other peers can give it earlier data", first));
+      log_.Info("channel {}: a Fabric peer can go on with this folder, and finds all its private data", name);
     }
   }
   if (incomplete.empty()) return {};

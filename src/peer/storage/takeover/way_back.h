@@ -30,7 +30,10 @@ class WayBack {
   base::Result<void> Prepare(DataFolder& data, const std::function<bool()>& stop_asked);
   // Gives the Fabric peer the channel if it lacks it, and updates its mirror. Blocks on the disk. What the Fabric peer
   // cannot take is no error: it is logged, and Report repeats it.
-  base::Result<void> Prepare(const std::string& channel, const MirrorSource& source);
+  base::Result<void> Prepare(const std::string& channel, MirrorSource source);
+  // Imports the Fabric peer's private data of a channel that the take-over has left out, and that the node is joining.
+  // A failure is only logged, because the next start repeats the import. Blocks on the disk.
+  void ImportLeftOut(const std::string& channel, const MirrorSource& source);
   // Returns the index that the node must use for the channel's private data. It must not outlive this object. Null
   // means the node's own index.
   std::unique_ptr<base::KeyValueIndex> Wrap(const std::string& channel, MirrorSource source);
@@ -57,7 +60,7 @@ class WayBack {
   bool is_mirroring() const { return store_ != nullptr && !store_->is_damaged(); }
   void NoteStoreError(const base::Error& error);
   Channel& ChannelOf(const std::string& name);
-  base::Result<std::string> Join(const std::string& channel, const MirrorSource& source, std::uint64_t first_block);
+  base::Result<std::string> Join(const std::string& channel, const MirrorSource& source);
   bool WarnOfGaps(const std::string& name, const Channel& channel) const;
 
   base::FileSystem& files_;

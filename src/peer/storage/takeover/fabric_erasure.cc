@@ -1,0 +1,61 @@
+#include "storage/takeover/fabric_erasure.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "database/leveldb_index.h"
+#include "privatedata/index_walk.h"
+
+namespace grapevine::runtime {
+
+using base::Result;
+
+namespace {
+
+constexpr std::size_t kFabricDeletionsPerWrite = 10'000;
+// A Fabric peer with CouchDB keeps the last block's changes in this database.
+constexpr const char* kFabricRedoLogs = "/ledgersData/couchdbRedoLogs";
+
+bool MayHaveFabricDatabase(const std::string& path) {
+  std::error_code error;
+  return !std::filesystem::is_empty(path, error) && error != std::errc::no_such_file_or_directory;
+}
+
+Result<void> EraseFabricKeys(const std::string& path, const std::string& channel) {
+  const auto database = LevelDbIndex::Open(path, LevelDbIndex::Damage::kAsFabric);
+  if (!database) return std::unexpected(database.error());
+  const std::string prefix = channel + '\0';
+  base::IndexBatch batch;
+  auto done = privatedata::WalkKeys(**database, prefix, [&](base::ByteView rest) -> Result<void> {
+    batch.Delete(prefix + std::string(rest));
+    if (batch.changes.size() < kFabricDeletionsPerWrite) return {};
+    return (*database)->Write(std::exchange(batch, {}), false);
+  });
+  if (done) done = (*database)->Write(batch, true);
+  return done ? (*database)->Erase(prefix, channel + '\1') : done;
+}
+
+}  // namespace
+
+void EraseFabricPrivateData(const std::string& folder, const std::string& channel, std::vector<std::string>& warnings) {
+  for (const char* const name : {"/ledgersData/pvtdataStore", "/ledgersData/stateLeveldb", kFabricRedoLogs}) {
+    if (!MayHaveFabricDatabase(folder + name)) continue;
+    if (const auto erased = EraseFabricKeys(folder + name, channel); !erased) {
+      warnings.push_back(fmt::format(
+          "'{0}{1}' may still have private values of the channel ({2}): correct that and repeat this command, or "
+          "remove '{0}/ledgersData' if you no longer need the Fabric peer's other channels",
+          folder, name, erased.error().message));
+    }
+  }
+  if (MayHaveFabricDatabase(folder + kFabricRedoLogs)) {
+    warnings.emplace_back(
+        "the Fabric peer's CouchDB may still have private values of the channel: start that peer once, which deletes "
+        "them");
+  }
+}
+
+}  // namespace grapevine::runtime
