@@ -122,11 +122,21 @@ TEST_F(DamagedStoresTest, ALostPurgeDoesNotBringItsValueBack) {
 TEST_F(DamagedStoresTest, ALostValueCountsAsMissingAndComesBackFromTheFabricPeersCopy) {
   const fs::path log = test::LargestFileWith(own_ / "grapevine/private_data", ".log");
   while (testing::WholeFile(log).contains(ValueOf(13))) DamageAt(log, ValueOf(13));
+  fs::rename(folder_ / "transientstore", folder_ / "away");
   ASSERT_EQ(Start(/*is_alone=*/true), "");
   EXPECT_FALSE(Within(std::chrono::seconds(2), [&] { return AnswersAll(); }));
   EXPECT_EQ(ChannelOf(*damaged_)->status().missing_private_data, 1U);
   EXPECT_THAT(Troubles(), HasSubstr("was lost"));
   Stop();
+  fs::remove_all(folder_ / "transientstore");
+  fs::rename(folder_ / "away", folder_ / "transientstore");
+  ASSERT_EQ(Start(/*is_alone=*/true), "");
+  EXPECT_TRUE(Heals()) << Troubles();
+}
+
+TEST_F(DamagedStoresTest, TheFirstStartTakesALostValueFromTheFabricPeersCopy) {
+  const fs::path log = test::LargestFileWith(own_ / "grapevine/private_data", ".log");
+  while (testing::WholeFile(log).contains(ValueOf(13))) DamageAt(log, ValueOf(13));
   ASSERT_EQ(Start(/*is_alone=*/true), "");
   EXPECT_TRUE(Heals()) << Troubles();
 }
@@ -134,6 +144,7 @@ TEST_F(DamagedStoresTest, ALostValueCountsAsMissingAndComesBackFromTheFabricPeer
 TEST_F(DamagedStoresTest, ValuesLostAtTheEndOfTheLogAreNotOmitted) {
   const fs::path log = test::LargestFileWith(own_ / "grapevine/private_data", ".log");
   fs::resize_file(log, testing::WholeFile(log).find(ValueOf(kTransactions - 2).substr(0, 32)));
+  fs::remove_all(folder_ / "transientstore");
   ASSERT_EQ(Start(/*is_alone=*/true), "");
   EXPECT_FALSE(Within(2 * privatedata::PrivateData::kDefaultListenerWait, [&] { return AnswersAll(); }));
   EXPECT_THAT(Troubles(), HasSubstr("was lost"));

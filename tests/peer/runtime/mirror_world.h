@@ -137,7 +137,8 @@ class MirrorWorld {
                                     ++blocks_read;
                                     return chain.View(ledger_height.value_or(chain.height()))->ReadBlock(number);
                                   },
-                              .stop_asked = stop_asked};
+                              .stop_asked = stop_asked,
+                              .ledger_start = ledger_start};
     const auto erase = [this](const privatedata::KeyRange& keys) {
       erased.push_back(keys);
       if (during_next_erasure) std::exchange(during_next_erasure, nullptr)();
@@ -184,6 +185,7 @@ class MirrorWorld {
     }
     return {};
   }
+  base::Result<bool> NoticeLoss() { return gatherer_->NoticeLoss(*chain.View(chain.height()), 0, {}); }
   // Commits a set that was pushed after its block.
   base::Result<void> CommitLatePush(const MirroredTransaction& transaction) {
     const auto looked = gatherer_->LookAgain(*chain.View(chain.height()), transaction.id, {});
@@ -210,6 +212,7 @@ class MirrorWorld {
   simulation::SimulatedDisk disk;
   privatedata::PlayedChain chain{::common::Block().SerializeAsString()};
   std::optional<std::uint64_t> ledger_height;  // If set, the mirror cannot read the blocks from here on.
+  std::uint64_t ledger_start = 0;              // The mirror takes this for the ledger's first block.
   std::size_t blocks_read = 0;
   std::uint64_t mirror_bytes = 0;  // The mirror takes this for the size of its files.
   std::vector<privatedata::KeyRange> erased;

@@ -394,6 +394,23 @@ TEST_F(PreparationTest, LeavesOutAChannelWhoseSnapshotIsDamagedOrWhichWasDismiss
   EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
 }
 
+TEST_F(PreparationTest, JoiningAChannelThatWasLeftOutImportsItsPrivateData) {
+  JoinFabricBySnapshot(kHeight - 1);
+  fs::rename(from_ / "snapshots/completed/mychannel/7", world_.folder / "snapshot");
+  const auto shared = SharedFolder::TakeOver(files_, from_, "Org1MSP", {}).value();
+  PeerOptions options = world_.Options(0, 0, OwnPartOf("fabric"));
+  shared->Attach(options.hooks);
+  auto peer = world_.Start(std::move(options));
+  std::optional<base::Result<std::string>> joined;
+  peer->JoinBySnapshot(world_.folder / "snapshot", [&](base::Result<std::string> name) { joined = std::move(name); });
+  ASSERT_TRUE(world_.Await([&] { return joined.has_value(); }));
+  ASSERT_EQ(*joined, "mychannel");
+  const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return !data.collections().empty() && data.health().missing() == 0; }));
+  peer.reset();
+  EXPECT_TRUE(world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline));
+}
+
 TEST_F(PreparationTest, TheCheckNamesWhatIsLeftOutAndTheDiskSpace) {
   config::Configuration configuration;
   configuration.shared_folder = from_;

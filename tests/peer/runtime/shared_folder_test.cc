@@ -15,6 +15,8 @@
 #include <vector>
 
 #include "database/leveldb_index.h"
+#include "ledger/chain_start.h"
+#include "os/read_file.h"
 #include "peer/transient_store.pb.h"
 #include "runtime/configuration_file.h"
 #include "runtime/peer_world.h"
@@ -199,6 +201,50 @@ TEST_F(SharedFolderTest, AChannelThatIsLeftOutIsNamedAndKeepsItsPrivateData) {
   ASSERT_TRUE(TakeOver());
   EXPECT_THAT(world_.log.lines, ElementsAre(HasSubstr("mychannel: not taken over from the Fabric peer: it begins")));
   EXPECT_THAT(TransientEntries('T'), ElementsAre(std::pair(fabrics, "")));
+}
+
+TEST_F(SharedFolderTest, TheFirstStartWithoutTheNodesPartImportsTheCopiedSets) {
+  ForgetFabricPeer();
+  Turn();
+  const fs::path blocks = "ledgersData/chains/chains/mychannel/blockfile_000000";
+  fs::remove_all(OwnPartOf(folder_));
+  // The node takes these blocks over, instead of fetching them.
+  fs::copy_file(testing::TestData() / "fabric-folder" / blocks, folder_ / blocks, fs::copy_options::overwrite_existing);
+  EXPECT_EQ(Turn(), std::pair(kHeldSets, 0UL));
+}
+
+TEST_F(SharedFolderTest, ALedgerThatBeginsLaterKeepsWhatTheFabricPeerNeeds) {
+  ForgetFabricPeer();
+  Turn();
+  const std::string blocks = ChainsFolder(OwnPartOf(folder_)) + "/mychannel";
+  fs::remove(blocks + "/blockfile_000000");
+  ASSERT_TRUE(ledger::WriteChainStart(world_.files, blocks, {kBlocks, std::string(32, 'h')}));
+  EXPECT_TRUE(TakeOver().value()->GiveBack());
+  EXPECT_EQ(TransientEntries('P').size(), kHeldSets);
+  fs::remove_all(folder_ / "transientstore");
+  EXPECT_FALSE(TakeOver().value()->GiveBack());
+  EXPECT_THAT(world_.log.lines.back(), HasSubstr("precedes this peer's snapshot"));
+  fs::remove_all(folder_ / "ledgersData/pvtdataStore");
+  EXPECT_THAT(TakeOver().value()->GiveBack().error().message, HasSubstr("Keep its `ledgersData`"));
+}
+
+TEST_F(SharedFolderTest, UnjoiningErasesTheChannelFromTheFabricPeersFilesOrSaysWhereItStays) {
+  using std::string_literals::operator""s;
+  const std::string secret = "Zq8-w3Xv_0pLk7Tn";
+  const auto open = [&](const char* name) { return LevelDbIndex::Open(folder_ / "ledgersData" / name).value(); };
+  const auto databases = {"pvtdataStore", "stateLeveldb", "couchdbRedoLogs"};
+  for (const char* name : databases) {
+    ASSERT_TRUE(open(name)->Write({{{"mychannel\0key"s, secret}, {"mychannel2\0key"s, "kept"}}}, true));
+  }
+  ASSERT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel"), true);
+  for (const auto& file : fs::recursive_directory_iterator(folder_)) {
+    EXPECT_FALSE(ReadFile(file.path(), "a file").value_or("").contains(secret)) << file;
+  }
+  for (const char* name : databases) EXPECT_EQ(open(name)->Get("mychannel2\0key"s).value(), "kept");
+  std::ofstream(folder_ / "ledgersData/stateLeveldb/CURRENT") << "damaged";
+  std::vector<std::string> warnings;
+  EXPECT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), false);
+  EXPECT_THAT(warnings, ElementsAre(HasSubstr("stateLeveldb' may still have private values"), HasSubstr("CouchDB")));
 }
 
 TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/damage_mark.h"
+#include "crypto/hash.h"
 #include "database/leveldb_index.h"
 #include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
@@ -47,6 +48,26 @@ class TransientMirrorTest : public ::testing::Test {
   bool EraseNextPart() { return dynamic_cast<privatedata::CopiedIndex&>(*world_.mirrored).EraseNextPart().value(); }
   static privatedata::KeyRange KeysOfIds(const std::string& first, const std::string& last) {
     return {TransientContentKeys("mychannel", first).first, TransientContentKeys("mychannel", last).second};
+  }
+  static std::string HeldKey(const MirroredTransaction& transaction) {
+    return std::string("mychannel") + '\0' + privatedata::kHeldKind + privatedata::PlaceKey(transaction.place);
+  }
+  static std::string UnprovedKey(const MirroredTransaction& transaction) {
+    return std::string("mychannel") + '\0' + 'a' + privatedata::PlaceKey(transaction.place) +
+           crypto::Sha256(transaction.rwset()).ToString();
+  }
+  void Move(const std::string& from, const std::string& to, const std::string& rwset) {
+    ASSERT_TRUE(world_.mirrored->Write({{{from, std::nullopt}, {to, rwset}}}, true));
+  }
+  // Changes the node's store as a rejoin does.
+  void MakeAllUnproved() {
+    base::IndexBatch derived;
+    ASSERT_TRUE(world_.own->Scan(std::string("mychannel") + '\0', [&](auto key, auto) {
+      if (key[sizeof("mychannel")] != privatedata::kHeldKind) derived.Delete(std::string(key));
+      return true;
+    }));
+    ASSERT_TRUE(world_.mirrored->Write(derived, true));
+    for (const auto& one : transactions_) Move(HeldKey(one), UnprovedKey(one), one.rwset());
   }
 
   base::Random random_{1};
@@ -337,6 +358,82 @@ TEST_F(TransientMirrorTest, AStartSearchesForOtherEntriesOnlyIfAnotherProcessHas
   Restart({.has_imported_entries = false, .previous_opening = "4", .opening = "5"});
   Restart({.has_imported_entries = true, .previous_opening = "5", .opening = "6"});
   EXPECT_FALSE(world_.fabric().Has(other));
+}
+
+TEST_F(TransientMirrorTest, TheWholeCopyIsErasedOnceAfterAnotherProgramHasOpenedIt) {
+  const auto erasures = [&](const char* previous, const char* opening) {
+    Restart({.previous_opening = previous, .opening = opening});
+    EXPECT_FALSE(EraseNextPart());
+    return std::exchange(world_.erased, {});
+  };
+  EXPECT_THAT(erasures("1", "2"), ElementsAre(KeysOfIds("000", "fff")));
+  EXPECT_THAT(erasures("2", "3"), IsEmpty());
+  Restart({.previous_opening = "4", .opening = "5"});
+  EXPECT_THAT(erasures("5", "6"), ElementsAre(KeysOfIds("000", "fff")));
+}
+
+TEST_F(TransientMirrorTest, ANewStoreGetsTheCopiedSetsWithTheirBlocks) {
+  Restart();
+  const MirroredTransaction& kept = Submit({{"key", "value"}});
+  const MirroredTransaction& expiring = Submit({{"key", "value"}}, "brief");
+  world_.disk.RemoveIndex("private_data");
+  for (std::uint64_t i = 0; i <= MirrorWorld::kBriefBlocks; ++i) world_.Order({});
+  Restart();
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
+  ASSERT_TRUE(world_.Commit() && world_.Commit());
+  EXPECT_EQ(world_.own->Get(HeldKey(kept)).value(), kept.rwset());
+  EXPECT_TRUE(world_.fabric().Has(kept));
+  EXPECT_FALSE(world_.fabric().Has(expiring));
+}
+
+TEST_F(TransientMirrorTest, ARejoinFromASnapshotKeepsTheEntriesOfWholeSetsAndReportsTheOthers) {
+  Restart();
+  const MirroredTransaction& whole = Submit({{"a", "value"}}, "brief");
+  const MirroredTransaction& cut = Submit({{"b", "value"}, {"c", "value"}});
+  const MirroredTransaction& dropped = Submit({{"d", "value"}});
+  MakeAllUnproved();
+  world_.ledger_start = world_.chain.height();
+  world_.chain.SetFirstBlock(world_.ledger_start);
+  Restart();
+  EXPECT_EQ(world_.fabric().Count('P'), 3U);
+  EXPECT_EQ(privatedata::ImportedSets(*world_.own, "mychannel").FindBlock(0).value(), std::nullopt);
+  Move(UnprovedKey(whole), HeldKey(whole), whole.rwset());
+  Move(UnprovedKey(cut), HeldKey(cut), testing::WriteSet({cut.writes[0]}));
+  ASSERT_TRUE(world_.mirrored->Write({{{UnprovedKey(dropped), std::nullopt}}}, true));
+  EXPECT_TRUE(world_.fabric().Has(whole));
+  EXPECT_EQ(world_.fabric().Count('P'), 1U);
+  EXPECT_THAT(world_.mirror->Gaps(),
+              ElementsAre(HasSubstr("first in block 2: that block precedes this peer's snapshot")));
+}
+
+TEST_F(TransientMirrorTest, ASetThatBecomesWholeIsCopiedAndNoLongerReported) {
+  Restart();
+  MirroredTransaction set{"tx", "own", {{"a", "value"}, {"b", "value"}}};
+  world_.Order({&set});
+  ASSERT_TRUE(world_.mirrored->Write({{{HeldKey(set), testing::WriteSet({set.writes[0]})}}}, true));
+  EXPECT_EQ(world_.mirror->Gaps().size(), 1U);
+  ASSERT_TRUE(world_.mirrored->Write({{{HeldKey(set), set.rwset()}}}, true));
+  EXPECT_TRUE(world_.fabric().Has(set));
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
+}
+
+TEST_F(TransientMirrorTest, UncommittedSetsThatARunningNodeLosesReturnAndCanBePurged) {
+  Restart();
+  Submit({{"other", "value"}});
+  MirroredTransaction lost{"lost", "own", {{"key", "value"}}};
+  ASSERT_TRUE(world_.Endorse(lost));
+  base::IndexBatch damage;
+  damage.Put(std::string(base::kDamageMark), "1");
+  ASSERT_TRUE(world_.own->Scan(privatedata::ContentKeys("mychannel").first, [&](auto key, auto) {
+    damage.Delete(std::string(key));
+    return true;
+  }));
+  ASSERT_TRUE(world_.own->Write(damage, true));
+  world_.Order({&lost});
+  ASSERT_TRUE(world_.NoticeLoss() && world_.Commit());
+  EXPECT_EQ(world_.own->Get(HeldKey(lost)).value(), lost.rwset());
+  Purge("key");
+  EXPECT_FALSE(world_.fabric().Has(lost));
 }
 
 TEST(LevelDbErase, DeletedValuesLeaveTheFiles) {

@@ -193,6 +193,7 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
     return source_.private_data.EstimateBytes(first, end);
   }
   Result<bool> EraseNextPart() override { return is_abandoned_() ? false : mirror_.EraseNextSlice(); }
+  Result<void> RestorePushed() override { return is_abandoned_() ? Result<void>() : mirror_.RestorePending(source_); }
 
  private:
   TransientMirror& mirror_;
