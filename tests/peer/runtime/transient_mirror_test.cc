@@ -11,7 +11,6 @@
 #include <string>
 
 #include "base/damage_mark.h"
-#include "crypto/hash.h"
 #include "database/leveldb_index.h"
 #include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
@@ -53,8 +52,7 @@ class TransientMirrorTest : public ::testing::Test {
     return std::string("mychannel") + '\0' + privatedata::kHeldKind + privatedata::PlaceKey(transaction.place);
   }
   static std::string UnprovedKey(const MirroredTransaction& transaction) {
-    return std::string("mychannel") + '\0' + 'a' + privatedata::PlaceKey(transaction.place) +
-           crypto::Sha256(transaction.rwset()).ToString();
+    return std::string("mychannel") + '\0' + 'a' + privatedata::PlaceKey(transaction.place) + "ledger";
   }
   void Move(const std::string& from, const std::string& to, const std::string& rwset) {
     ASSERT_TRUE(world_.mirrored->Write({{{from, std::nullopt}, {to, rwset}}}, true));
@@ -388,7 +386,7 @@ TEST_F(TransientMirrorTest, ANewStoreGetsTheCopiedSetsWithTheirBlocks) {
 
 TEST_F(TransientMirrorTest, ARejoinFromASnapshotKeepsTheEntriesOfWholeSetsAndReportsTheOthers) {
   Restart();
-  const MirroredTransaction& whole = Submit({{"a", "value"}}, "brief");
+  const MirroredTransaction& whole = Submit({{"a", "value"}, {"z", "value"}}, "brief");
   const MirroredTransaction& cut = Submit({{"b", "value"}, {"c", "value"}});
   const MirroredTransaction& dropped = Submit({{"d", "value"}});
   MakeAllUnproved();
@@ -397,8 +395,14 @@ TEST_F(TransientMirrorTest, ARejoinFromASnapshotKeepsTheEntriesOfWholeSetsAndRep
   Restart();
   EXPECT_EQ(world_.fabric().Count('P'), 3U);
   EXPECT_EQ(privatedata::ImportedSets(*world_.own, "mychannel").FindBlock(0).value(), std::nullopt);
+  for (const MirroredTransaction& one : {whole, cut}) {  // The snapshot proves the first key of each.
+    ASSERT_TRUE(world_.mirrored->Write(
+        {{{HeldKey(one), testing::WriteSet({one.writes[0]})}, {UnprovedKey(one), testing::WriteSet({one.writes[1]})}}},
+        true));
+  }
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
   Move(UnprovedKey(whole), HeldKey(whole), whole.rwset());
-  Move(UnprovedKey(cut), HeldKey(cut), testing::WriteSet({cut.writes[0]}));
+  ASSERT_TRUE(world_.mirrored->Write({{{UnprovedKey(cut), std::nullopt}}}, true));
   ASSERT_TRUE(world_.mirrored->Write({{{UnprovedKey(dropped), std::nullopt}}}, true));
   EXPECT_TRUE(world_.fabric().Has(whole));
   EXPECT_EQ(world_.fabric().Count('P'), 1U);

@@ -5,12 +5,12 @@
 
 #include <algorithm>
 
-#include "crypto/hash.h"
 #include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
 #include "privatedata/pushed_records.h"
+#include "privatedata/value_entries.h"
 
 namespace grapevine::runtime {
 
@@ -21,8 +21,8 @@ using privatedata::SetPlace;
 
 namespace {
 
-// The node keeps a set under this kind, with its place and hash, while the ledger has not proved it.
-constexpr char kMirroredUnprovedKind = 'a';
+// The node sets values aside under this kind and their place while the ledger has not proved them.
+constexpr char kMirroredAsideKind = 'a';
 
 }  // namespace
 
@@ -39,7 +39,8 @@ class TransientMirror::Follower {
       if (key.size() > prefix_.size() && key.starts_with(prefix_)) outcome_[key] = &value;
     }
     // An expiry counts its sets, unlike the removal of derived records. It never shares a batch with a purge.
-    is_expiry_ = Changes(prefix_ + privatedata::kExpiryKind, false) && Changes(prefix_ + privatedata::kUseKind, true);
+    is_expiry_ =
+        HasChange(prefix_ + privatedata::kExpiryKind, false) && HasChange(prefix_ + privatedata::kUseKind, true);
     if (is_expiry_) batch_.MarkAsExpiry();
     for (const auto& [key, value] : outcome_) {
       if (auto followed = FollowRecord(key[prefix_.size()], key.substr(prefix_.size() + 1), *value); !followed)
@@ -55,7 +56,7 @@ class TransientMirror::Follower {
 
  private:
   // Returns whether the batch puts, or else deletes, a key with this prefix.
-  bool Changes(ByteView prefix, bool is_put) const {
+  bool HasChange(ByteView prefix, bool is_put) const {
     for (auto at = outcome_.lower_bound(prefix); at != outcome_.end() && at->first.starts_with(prefix); ++at) {
       if (at->second->has_value() == is_put) return true;
     }
@@ -75,11 +76,14 @@ class TransientMirror::Follower {
       return {};
     }
     if (kind == privatedata::kKeyKind && !value) return FollowRemovedKey(rest);
-    const bool has_waited = !value && (kind == privatedata::kImportedKind || kind == kMirroredUnprovedKind);
+    const bool has_waited = !value && (kind == privatedata::kImportedKind || kind == kMirroredAsideKind);
     const auto place = kind == privatedata::kHeldKind || has_waited ? privatedata::TakePlace(rest) : std::nullopt;
     if (!place) return {};
     if (kind == privatedata::kImportedKind) mirror_.unvalidated_.erase(place->block);
-    return value ? FollowHeld(*place, *value) : FollowRemovedSet(*place);
+    const std::string held_key = prefix_ + privatedata::kHeldKind + privatedata::PlaceKey(*place);
+    if (has_waited && outcome_.contains(held_key)) return {};  // That change decides.
+    const auto held = ReadOutcome(held_key);
+    return held ? FollowSet(*place, *held) : std::unexpected(held.error());
   }
 
   // The copy may have the key's set even if the node has lost it.
@@ -94,18 +98,19 @@ class TransientMirror::Follower {
     return *purge >= version ? batch_.EraseCommitted(*place) : Result<void>();
   }
 
-  Result<void> FollowRemovedSet(const SetPlace& place) {
+  Result<void> FollowSet(const SetPlace& place, const std::optional<std::string>& held) {
+    if (held && place.block >= mirror_.ledger_start_) return FollowHeld(place, *held);
     const std::string rest = privatedata::PlaceKey(place);
-    const auto held = ReadOutcome(prefix_ + privatedata::kHeldKind + rest);
-    if (!held) return std::unexpected(held.error());
-    if (*held) return {};
-    if (!Changes(prefix_ + kMirroredUnprovedKind + rest, true))
-      batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
-    const auto copy = batch_.Read(MirrorRecord::kCommitted, rest);
+    const auto copy = is_expiry_ ? std::nullopt : batch_.Read(MirrorRecord::kCommitted, rest);
     if (!copy) return std::unexpected(copy.error());
-    const auto unproved = *copy ? ReadOutcome(mirror_.UnprovedKey(place, **copy)) : copy;
-    if (!unproved) return std::unexpected(unproved.error());
-    return *unproved ? Result<void>() : batch_.EraseCommitted(place);
+    const auto waits = *copy ? mirror_.WaitsAside(source_, place, **copy, outcome_) : false;
+    if (!waits) return std::unexpected(waits.error());
+    if (*waits) return {};
+    if (held) return FollowHeld(place, *held);
+    if (!HasChange(prefix_ + kMirroredAsideKind + rest, true)) {
+      batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
+    }
+    return batch_.EraseCommitted(place);
   }
 
   Result<void> FollowHeld(const SetPlace& place, ByteView rwset) {
@@ -151,7 +156,7 @@ class TransientMirror::Follower {
   const base::IndexBatch& changes_;
   const std::string prefix_ = mirror_.channel_ + '\0';
   MirrorBatch batch_{mirror_.store_, mirror_.channel_, source_.read_block};
-  std::map<ByteView, const std::optional<std::string>*> outcome_;  // It has the last change of each key.
+  Changes outcome_;
   bool is_expiry_ = false;
 };
 
@@ -210,8 +215,32 @@ Result<bool> TransientMirror::Copy(MirrorBatch& batch, const SetPlace& place, By
   return place.block < ledger_start_ ? batch.KeepCommitted(place, rwset) : batch.AddCommitted(place, rwset);
 }
 
-std::string TransientMirror::UnprovedKey(const SetPlace& place, ByteView rwset) const {
-  return channel_ + '\0' + kMirroredUnprovedKind + privatedata::PlaceKey(place) + crypto::Sha256(rwset).ToString();
+// Returns whether the node has set something aside at this place, and has each value of `rwset` there or in the held
+// set, once `changes` are applied. A snapshot may prove one part of a set before the other.
+Result<bool> TransientMirror::WaitsAside(const MirrorSource& source, const SetPlace& place, ByteView rwset,
+                                         const Changes& changes) const {
+  std::map<ByteView, ByteView> lacking;
+  for (const auto& write : privatedata::WrittenValuesOf(rwset)) lacking[write.key] = write.value;
+  bool has_part = false;
+  const auto take = [&](ByteView part) {
+    has_part = true;
+    for (const auto& write : privatedata::WrittenValuesOf(part)) {
+      if (const auto at = lacking.find(write.key); at != lacking.end() && at->second == write.value) lacking.erase(at);
+    }
+  };
+  for (const char kind : {kMirroredAsideKind, privatedata::kHeldKind}) {
+    const std::string prefix = channel_ + '\0' + kind + privatedata::PlaceKey(place);
+    const auto scanned = source.private_data.Scan(prefix, [&](ByteView key, ByteView part) {
+      if (!changes.contains(key)) take(part);
+      return true;
+    });
+    if (!scanned) return std::unexpected(scanned.error());
+    for (auto at = changes.lower_bound(prefix); at != changes.end() && at->first.starts_with(prefix); ++at) {
+      if (*at->second) take(**at->second);
+    }
+    if (!has_part || lacking.empty()) return has_part;
+  }
+  return false;
 }
 
 void TransientMirror::NoteUnreadable(const SetPlace& place, const base::Error& error) {

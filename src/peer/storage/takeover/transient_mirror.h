@@ -81,10 +81,13 @@ class TransientMirror {
   class Index;
   class Follower;
   class Updater;
+  // It has the last change of each key in a batch of the node.
+  using Changes = std::map<base::ByteView, const std::optional<std::string>*>;
 
   base::Result<void> RestorePending(const MirrorSource& source);
   base::Result<bool> Copy(MirrorBatch& batch, const privatedata::SetPlace& place, base::ByteView rwset) const;
-  std::string UnprovedKey(const privatedata::SetPlace& place, base::ByteView rwset) const;
+  base::Result<bool> WaitsAside(const MirrorSource& source, const privatedata::SetPlace& place, base::ByteView rwset,
+                                const Changes& changes = {}) const;
   void NoteUnreadable(const privatedata::SetPlace& place, const base::Error& error);
   std::uint64_t PartsPerSlice() const;
   base::Result<std::vector<std::string>> ListErasures() const;

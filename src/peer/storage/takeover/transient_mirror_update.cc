@@ -159,7 +159,7 @@ class TransientMirror::Updater {
     return progress && progress->damage == *damage && progress->lost_to == 0 ? progress->next : 0;
   }
 
-  // Returns the content of a set's entry, unless the node has that set as held, imported or unproved.
+  // Returns the content of a set's entry, unless the node has that set as held, imported or set aside.
   Result<std::optional<std::string>> ReadLackingCommitted(const SetPlace& place) const {
     const std::string rest = privatedata::PlaceKey(place);
     auto own = committed_.Read(place);
@@ -168,9 +168,9 @@ class TransientMirror::Updater {
     if (*own) return std::nullopt;
     auto copy = batch_.Read(MirrorRecord::kCommitted, rest);
     if (!copy || !*copy) return copy;
-    own = source_.private_data.Get(mirror_.UnprovedKey(place, **copy));
-    if (!own) return own;
-    if (*own) return std::nullopt;
+    const auto waits = mirror_.WaitsAside(source_, place, **copy);
+    if (!waits) return std::unexpected(waits.error());
+    if (*waits) return std::nullopt;
     return copy;
   }
 
@@ -299,6 +299,9 @@ class TransientMirror::Updater {
     const auto copy = batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
     if (!copy) return std::unexpected(copy.error());
     if (*copy == rwset) return {};
+    const auto waits = *copy && place.block < source_.ledger_start ? mirror_.WaitsAside(source_, place, **copy) : false;
+    if (!waits) return std::unexpected(waits.error());
+    if (*waits) return {};
     const auto added = mirror_.Copy(batch_, place, rwset);
     if (added) return {};
     if (added.error().code == ErrorCode::kCancelled) return std::unexpected(added.error());
