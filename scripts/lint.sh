@@ -3,7 +3,6 @@
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
 #   scripts/lint.sh --changed    what differs from the commit in $BASE, else from the merge base with main; on main itself, from the last release
-#                                or from the commit in `last_passed` below, whichever is later
 # clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
 # finds nothing. Headers are compiled by themselves, too, as for a program that includes them first; with --changed only the installed ones.
@@ -14,7 +13,6 @@ shopt -s extglob
 # shellcheck disable=SC2119
 install_packages
 first_linted=873c6478  # Scripts that this commit has are older than their linters, and are checked only if they are named.
-last_passed=c83eb147   # CI has passed this commit, with all changes since the release before it.
 files=("$@")
 scripts=("$@")
 analyser=""
@@ -39,8 +37,6 @@ default_base() {
   fork=$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD main 2>/dev/null || true)
   if [ -n "$fork" ] && [ "$fork" != "$(git rev-parse HEAD)" ]; then
     echo "$fork"
-  elif git merge-base --is-ancestor "${releases[-1]##*-}" "$last_passed" 2>/dev/null; then
-    echo "$last_passed"
   else
     available "${releases[-1]##*-}"
   fi

@@ -104,6 +104,30 @@ diff -u - answers <<'END'
 bicycle=260;
 END
 
+cat > "$work/read.sh" <<'END'
+set -e
+grapevine chaincode query assets get bicycle
+grapevine chaincode query assets rangepvt prices z
+grapevine backup ../backup > /dev/null
+END
+for origin in project backup; do
+  mkdir "$work/9-$origin"
+  tar -C "$work/9-$origin" -xf "$data/data-folder-9.tar.gz"
+  cd "$work/9-$origin/project"
+  grapevine backup --verify ../backup
+  if [ "$origin" = backup ]; then
+    rm -r grapevine-dev/nodes/peer0.mill.test/data
+    cp -a ../backup grapevine-dev/nodes/peer0.mill.test/data
+  fi
+  sum_keys > ../sums
+  sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
+  grapevine dev --run 'sha256sum --check --quiet ../sums && sh ../../read.sh' > answers
+  diff -u - answers <<'END'
+{"id":"bicycle","owner":"Ann"}
+bicycle=270;boat=4100;
+END
+done
+
 # The peer's history is read from its sealed block files.
 cd "$work/8"
 export FABRIC_CFG_PATH=$PWD
