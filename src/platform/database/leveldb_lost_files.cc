@@ -8,7 +8,6 @@
 
 #include "base/ascii.h"
 #include "database/log_format.h"
-#include "ledger/varint.h"
 #include "os/posix_files.h"
 #include "os/read_file.h"
 
@@ -19,44 +18,13 @@ using base::Result;
 
 namespace {
 
-// Says where the logs continue the tables.
-struct EndOfTables {
-  std::uint64_t log = 0;
-  std::uint64_t sequence = 0;
-};
-
-void ApplyManifestRecord(base::ByteView record, EndOfTables& end) {
-  for (ledger::ByteReader reader(record);;) {
-    switch (static_cast<ManifestTag>(reader.Varint().value_or(0))) {
-      case ManifestTag::kComparator:
-        reader.LengthPrefixed();
-        break;
-      case ManifestTag::kLog:
-        end.log = reader.Varint().value_or(0);
-        break;
-      case ManifestTag::kLastSequence:
-        end.sequence = reader.Varint().value_or(0);
-        break;
-      case ManifestTag::kNextFile:
-      case ManifestTag::kPreviousLog:
-        reader.Varint();
-        break;
-      default:
-        return;
-    }
-  }
-}
-
 Result<EndOfTables> ReadEndOfTables(const std::string& folder) {
-  EndOfTables end;
   const auto current = ReadFile(folder + "/CURRENT", "the file");
-  if (!current && current.error().code == ErrorCode::kNotFound) return end;
+  if (!current && current.error().code == ErrorCode::kNotFound) return EndOfTables();
   const auto manifest =
       current ? ReadFile(folder + "/" + current->substr(0, current->find('\n')), "the manifest") : current;
   if (!manifest) return std::unexpected(manifest.error());
-  const ParsedLog parsed = ParseLog(*manifest);
-  for (const ParsedLog::Record& record : parsed.records) ApplyManifestRecord(record.content, end);
-  return end;
+  return FindEndOfTables(ParseLog(*manifest));
 }
 
 // Returns the number of the last log that continues the tables without a gap.

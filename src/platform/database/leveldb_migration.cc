@@ -33,6 +33,12 @@ bool IsLevelDb(const std::string& folder) {
   return has_current && !error;
 }
 
+// LevelDB's repair leaves the logs, and what it cannot read, in a subfolder. That outlasts an interrupted move.
+bool WasLevelDbRepaired(const std::string& folder) {
+  std::error_code error;
+  return fs::exists(folder + "/" + kRepairDbFolder, error) || error;
+}
+
 Result<void> Copy(const std::string& from, const std::string& to, const std::stop_token& stop) {
   const auto source = LevelDbIndex::Open(from, LevelDbIndex::Damage::kRepair);
   if (!source) return std::unexpected(source.error());
@@ -53,15 +59,13 @@ Result<void> Copy(const std::string& from, const std::string& to, const std::sto
     return written.has_value();
   });
   if (!scanned) return scanned;
-  if (!(*source)->discarded().empty()) batch.Put(std::string(base::kDamageMark), "LevelDB");
+  if (!(*source)->discarded().empty() || WasLevelDbRepaired(from)) batch.Put(std::string(base::kDamageMark), "LevelDB");
   return written ? (*target)->Write(batch, true) : written;
 }
 
-// LevelDB's repair leaves what it cannot read in the subfolder "lost".
 Result<void> RetireLevelDb(const std::string& earlier, const std::string& folder) {
   if (auto synced = PosixFileSystem().SyncFolder(folder + "/.."); !synced) return synced;
-  std::error_code error;
-  return fs::exists(earlier + "/lost", error) || error ? SetAside(earlier, folder) : RemoveFolder(earlier);
+  return WasLevelDbRepaired(earlier) ? SetAside(earlier, folder) : RemoveFolder(earlier);
 }
 
 }  // namespace

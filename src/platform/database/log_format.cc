@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "ledger/checksum.h"
+#include "ledger/varint.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -53,7 +54,37 @@ std::size_t SearchForRecord(base::ByteView rest) {
   return rest.size();
 }
 
+void ApplyManifestRecord(base::ByteView record, EndOfTables& end) {
+  for (ledger::ByteReader reader(record);;) {
+    switch (static_cast<ManifestTag>(reader.Varint().value_or(0))) {
+      case ManifestTag::kComparator:
+        reader.LengthPrefixed();
+        break;
+      case ManifestTag::kLog:
+        end.log = reader.Varint().value_or(0);
+        break;
+      case ManifestTag::kLastSequence:
+        end.sequence = reader.Varint().value_or(0);
+        break;
+      case ManifestTag::kNextFile:
+      case ManifestTag::kPreviousLog:
+      case ManifestTag::kOldestLog:
+      case ManifestTag::kMaxColumnFamily:
+        reader.Varint();
+        break;
+      default:
+        return;
+    }
+  }
+}
+
 }  // namespace
+
+EndOfTables FindEndOfTables(const ParsedLog& manifest) {
+  EndOfTables end;
+  for (const ParsedLog::Record& record : manifest.records) ApplyManifestRecord(record.content, end);
+  return end;
+}
 
 ParsedLog ParseLog(base::ByteView log, AfterLogDamage after) {
   ParsedLog parsed;

@@ -23,13 +23,15 @@ inline constexpr char kFirstFragment = 2;
 inline constexpr char kMiddleFragment = 3;
 inline constexpr char kLastFragment = 4;
 
-// These fields come first in a record of LevelDB's manifest.
+// These fields come first in a record of a manifest. Only RocksDB has the last two.
 enum class ManifestTag : std::uint64_t {
   kComparator = 1,
   kLog = 2,
   kNextFile = 3,
   kLastSequence = 4,
-  kPreviousLog = 9
+  kPreviousLog = 9,
+  kOldestLog = 10,
+  kMaxColumnFamily = 203
 };
 
 struct ParsedLog {
@@ -52,6 +54,14 @@ enum class AfterLogDamage { kSkip, kSearch };
 // Damage costs the records that it touches.
 ParsedLog ParseLog(base::ByteView log, AfterLogDamage after = AfterLogDamage::kSkip);
 void AppendLogRecord(std::string& log, base::ByteView record);
+
+// Says where the logs continue the tables.
+struct EndOfTables {
+  std::uint64_t log = 0;
+  std::uint64_t sequence = 0;
+};
+
+EndOfTables FindEndOfTables(const ParsedLog& manifest);
 
 // Sets the checksum in the header of a fragment.
 void SealFragment(std::span<char> fragment);

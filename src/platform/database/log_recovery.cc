@@ -33,6 +33,7 @@ namespace {
 
 struct NamedLog : ParsedLog {
   std::string name;
+  bool follows_lost_log = false;
 
   bool is_damaged() const { return has_gap || has_bad_end; }
 };
@@ -40,11 +41,17 @@ struct NamedLog : ParsedLog {
 struct DatabaseLogs {
   NamedLog manifest;
   std::map<std::uint64_t, NamedLog> logs;  // The keys are the files' numbers.
+  bool has_newer_manifest = false;         // CURRENT does not name the newest one.
 };
 
 Result<std::string> ReadDatabaseFile(const std::string& path) {
   const auto file = PosixFileSystem().OpenForRead(path);
   return file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error());
+}
+
+std::uint64_t NumberOfManifest(base::ByteView name) {
+  constexpr base::ByteView kPrefix = "MANIFEST-";
+  return name.starts_with(kPrefix) ? base::ParseNumber<std::uint64_t>(name.substr(kPrefix.size())).value_or(0) : 0;
 }
 
 // A library that finds no CURRENT would make a new database, remove the tables and keep what the logs have.
@@ -72,6 +79,9 @@ Result<DatabaseLogs> ReadDatabaseLogs(const std::string& folder, std::optional<s
   if (database.manifest.name.empty() && (current || has_content)) {
     return Fail(ErrorCode::kCorrupt, "the file CURRENT names no manifest");
   }
+  database.has_newer_manifest = std::ranges::any_of(*names, [&](const std::string& name) {
+    return NumberOfManifest(name) > NumberOfManifest(database.manifest.name);
+  });
   return database;
 }
 
@@ -113,6 +123,26 @@ void AppendMarkBefore(base::ByteView next_batch, std::set<std::uint64_t>& marks,
   if (marks.insert(sequence).second) AppendLogRecord(log, MakeBatch(sequence, base::kDamageMark, NewDamageMark()));
 }
 
+// RocksDB does not notice that an older log is missing or short. This gives the log after it a gap, and returns whether
+// changes are lost between the files or at their end.
+bool FindLostLogs(DatabaseLogs& database, const std::set<std::uint64_t>& marks, std::uint64_t synced) {
+  std::uint64_t next = FindEndOfTables(database.manifest).sequence + 1;
+  bool has_lost = false;
+  bool follows_bad_end = false;
+  for (auto& [number, log] : database.logs) {
+    if (log.records.empty()) continue;
+    const std::uint64_t first = FirstSequenceOfBatch(log.records.front().content);
+    const bool skips = first > next && !marks.contains(first);
+    has_lost = has_lost || skips;
+    if (skips && !follows_bad_end && !log.records.front().follows_damage) {
+      log.follows_lost_log = log.has_gap = log.records.front().follows_damage = true;
+    }
+    next = std::max(next, SequenceAfterBatch(log.records.back().content));
+    follows_bad_end = log.has_bad_end;
+  }
+  return has_lost || next <= synced;
+}
+
 bool HasLostSyncedEnd(const ParsedLog& log, std::uint64_t synced) {
   return log.has_bad_end && !log.records.empty() && SequenceAfterBatch(log.records.back().content) <= synced;
 }
@@ -126,6 +156,7 @@ Result<void> SetLogAside(const std::string& folder, const std::string& name) {
 }
 
 std::string DescribeLogDamage(const std::string& folder, const NamedLog& log) {
+  if (log.follows_lost_log) return fmt::format("the log before '{}/{}' is missing or short", folder, log.name);
   return fmt::format("'{}/{}' has a bad record at offset {}", folder, log.name, log.intact_bytes);
 }
 
@@ -176,13 +207,17 @@ Result<void> CutLevelDbLogs(const std::string& folder) {
 }
 
 Result<std::string> BridgeRocksDbLogs(const std::string& folder, std::uint64_t synced) {
-  const auto database = ReadDatabaseLogs(folder, synced);
+  auto database = ReadDatabaseLogs(folder, synced);
   if (!database) return std::unexpected(database.error());
   // Each change makes a new manifest, which is durable before CURRENT names it. So it is never torn.
   if (database->manifest.is_damaged())
     return Fail(ErrorCode::kCorrupt, "{}", DescribeLogDamage(folder, database->manifest));
   auto marks = FindDamageMarks(*database);
   if (!marks) return std::unexpected(marks.error());
+  // RocksDB would delete the newer tables, which may have the lost changes.
+  if (FindLostLogs(*database, *marks, synced) && database->has_newer_manifest) {
+    return Fail(ErrorCode::kCorrupt, "the file CURRENT names an outdated manifest");
+  }
   std::string damage;
   const ParsedLog::Record* next = nullptr;  // It is the first change in the later logs.
   for (const auto& [number, log] : database->logs | std::views::reverse) {

@@ -25,9 +25,9 @@ bool HasSoundLogs(const std::string& folder, std::uint64_t sequence);
 // Cuts a LevelDB database's logs at the first bad record, so that it has the content of an earlier moment.
 base::Result<void> CutLevelDbLogs(const std::string& folder);
 
-// Replaces each stretch of bad records in a RocksDB database's logs by a change of base::kDamageMark. A bad end is left
-// to RocksDB, which drops it. A log that has lost more than an end above the sequence number `synced` is first copied
-// into kSetAsideFolder (rocksdb_recovery.h). Returns a description of what was replaced, or an empty text.
+// Replaces each stretch of bad or missing records in a RocksDB database's logs by a change of base::kDamageMark. A bad
+// end is left to RocksDB, which drops it. A log that has lost more than an end above the sequence number `synced` is
+// first copied into kSetAsideFolder (rocksdb_recovery.h). Returns a description of what was replaced, or an empty text.
 base::Result<std::string> BridgeRocksDbLogs(const std::string& folder, std::uint64_t synced);
 
 // Returns a value for base::kDamageMark that no earlier call has returned.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "database/empty_ranges.h"
 #include "database/log_format.h"
 #include "database/rocksdb_calls.h"
 #include "database/rocksdb_recovery.h"
@@ -174,7 +175,12 @@ class ReadOnlyRocksDb final : public base::KeyValueIndex {
   }
   Result<void> ScanFrom(base::ByteView prefix, base::ByteView start, const Visit& visit) const override {
     if (database_ == nullptr) return {};
-    RocksDbIterator at(*database_, {});
+    // An upper bound keeps the iterator from going through removed entries behind the last key.
+    const std::string behind = EmptyRanges::EndOf(prefix).value_or("");
+    const rocksdb::Slice end(behind);
+    rocksdb::ReadOptions options;
+    if (!behind.empty()) options.iterate_upper_bound = &end;
+    RocksDbIterator at(*database_, options);
     for (at.Seek(std::max(prefix, start)); at.Valid() && at.key().starts_with(prefix); at.Next()) {
       if (!visit(at.key().ToStringView(), at.value().ToStringView())) break;
     }

@@ -6,6 +6,7 @@
 
 #include "base/damage_mark.h"
 #include "database/leveldb_index.h"
+#include "database/leveldb_migration.h"
 #include "database/log_batches.h"
 #include "database/rocksdb_index.h"
 #include "support/file_damage.h"
@@ -115,6 +116,48 @@ TEST_F(DamagedLogsTest, RocksDbOpensWithAGapThatSpansTwoLogs) {
   AppendLogRecord(next, MakeBatch(4, "d", ""));
   std::ofstream(Log().replace_filename("000099.log"), std::ios::binary) << next;
   EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "!ad");
+}
+
+TEST_F(DamagedLogsTest, RocksDbNoticesThatAnOlderLogIsMissingOrEmpty) {
+  for (const std::string fault : {"none", "missing", "empty"}) {
+    std::filesystem::remove_all(folder_);
+    for (const char* letter : {"a", "b"}) Fill(*RocksDbIndex::Open(folder_).value(), letter, /*sync=*/true);
+    if (fault == "missing") std::filesystem::remove(Log());
+    if (fault == "empty") std::filesystem::resize_file(Log(), 0);
+    std::string next;
+    AppendLogRecord(next, MakeBatch(3, "c", ""));
+    std::ofstream(folder_ / "000099.log", std::ios::binary) << next;
+    EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), fault == "none" ? "abc" : "!ac") << fault;
+    EXPECT_EQ(RocksDbIndex::Open(folder_).value()->repaired(), "") << fault;
+  }
+}
+
+TEST_F(DamagedLogsTest, RocksDbMissesNoLogAfterItsTablesWereCompactedAway) {
+  for (int start = 0; start < 6; ++start) {
+    const auto index = RocksDbIndex::Open(folder_).value();
+    EXPECT_EQ(index->repaired(), "") << start;
+    ASSERT_TRUE(index->Write({{{"a", std::nullopt}}}, true));
+    ASSERT_TRUE(start % 3 == 0 || index->Compact("a", "\xff\xff\xff"));
+    ASSERT_TRUE(index->Write({}, true));
+    if (start % 2 == 0) Fill(*index, "a");
+  }
+}
+
+TEST_F(DamagedLogsTest, RocksDbKeepsItsNewerTablesUnderAnOlderCopy) {
+  using Options = std::filesystem::copy_options;
+  Fill(*RocksDbIndex::Open(folder_).value(), "a");
+  std::filesystem::copy(folder_, scratch_.path() / "copy");
+  for (const char* letter : {"b", "c"}) Fill(*RocksDbIndex::Open(folder_).value(), letter);
+  std::filesystem::copy(scratch_.path() / "copy", folder_, Options::recursive | Options::overwrite_existing);
+  EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "!abc");
+}
+
+TEST_F(DamagedLogsTest, AMoveFromLevelDbThatEndedAfterTheRepairStillMarksTheDamage) {
+  Fill(*OpenLevelDb().value(), "ab");
+  DamageBatch('b');
+  ASSERT_TRUE(LevelDbIndex::Open(folder_, LevelDbIndex::Damage::kRepair));
+  ASSERT_TRUE(MoveToRocksDb(folder_));
+  EXPECT_EQ(KeysOf(*RocksDbIndex::Open(folder_).value()), "!ab") << "the repair keeps the wrong value";
 }
 
 // Version 0.4 wrote the mark twice for such a gap.
