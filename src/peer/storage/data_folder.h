@@ -48,7 +48,8 @@ using ReportStoreError = std::function<void(const StoreError&)>;
 // the workers.
 class DataFolder {
  public:
-  // Makes what is missing. Errors: kUnavailable if another process has it, kInvalid if it is a Fabric peer's, kIo.
+  // Makes what is missing. Errors: kUnavailable if another process has it, kInvalid if it is a Fabric peer's or if a
+  // backup was copied over it, kIo.
   static base::Result<std::unique_ptr<DataFolder>> Open(base::FileSystem& files, const std::string& folder);
 
   // Tells why the index of blocks found at Open was thrown away; it is rebuilt from the block files. Empty if it was
@@ -133,7 +134,8 @@ class DataFolder {
   base::Result<void> RollBack(const std::string& channel, std::uint64_t last_block);
   // Rolls all ledgers back to their genesis blocks, paused ones too.
   base::Result<void> Reset();
-  // Removes everything of a channel. Its private data goes also if its blocks were removed by hand.
+  // Removes everything of a channel. Its private data goes also if its blocks were removed by hand. Fails with
+  // kCorrupt if all is done but for damaged files of the private store, which other channels share.
   base::Result<void> Remove(const std::string& channel);
   base::Result<void> RemovePrivateData(const std::string& channel);
   // World states and the index of blocks, which the next start makes anew from the blocks. It reads all blocks and
@@ -175,6 +177,7 @@ class DataFolder {
   base::Result<void> FinishRemoval(const std::string& channel);
   base::Result<void> RemoveState(const std::string& channel);
   base::Result<void> RemoveStates();
+  base::Result<void> RemoveDamagedValues(const std::string& channel);
   base::Result<void> RevisitPrivateData(const std::string& channel);
   base::Result<void> CheckNeededSnapshot(const std::string& channel) const;
   void LeaveOver(const base::Error& error);
@@ -197,6 +200,7 @@ class DataFolder {
   // and the executor may both write, and the files of the incarnation and the members.
   std::unique_ptr<std::mutex> marking_ = std::make_unique<std::mutex>();
   std::unique_ptr<std::mutex> incarnation_ = std::make_unique<std::mutex>();
+  std::vector<std::string> interrupted_removals_;  // Open has found these channels marked as removed.
 };
 
 }  // namespace grapevine::runtime

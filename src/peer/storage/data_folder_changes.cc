@@ -258,7 +258,7 @@ Result<void> DataFolder::Reset() {
 // ---- Channels and databases that go
 
 Result<void> DataFolder::Remove(const std::string& channel) {
-  bool exists = IsChannelName(channel) && HasLedger(channel);
+  bool exists = std::erase(interrupted_removals_, channel) > 0 || (IsChannelName(channel) && HasLedger(channel));
   // The private data of a prepared take-over has no ledger either, but is still needed.
   if (!exists && IsChannelName(channel) && !IsTaken(ImportFolder(channel))) {
     privatedata::CommittedStore store(*private_data_, channel);
@@ -273,7 +273,22 @@ Result<void> DataFolder::Remove(const std::string& channel) {
   }
   if (auto made = files_.MakeFolder(removals_folder()); !made) return made;
   if (auto marked = ledger::WriteFileOnce(files_, removals_folder(), channel, ""); !marked) return marked;
-  return FinishRemoval(channel);
+  const auto removed = FinishRemoval(channel);
+  return removed ? RemoveDamagedValues(channel) : removed;
+}
+
+// The files that a repair has set aside have the values of all channels.
+Result<void> DataFolder::RemoveDamagedValues(const std::string& channel) {
+  const std::string aside = private_data_->set_aside_folder();
+  if (!IsTaken(aside)) return {};
+  const auto others = Ledgers();
+  if (!others) return std::unexpected(others.error());
+  if (others->empty()) return RemoveFolder(aside);
+  return Fail(
+      ErrorCode::kCorrupt,
+      "channel [{}] is unjoined, but the damaged files in '{}' may still have its private values: remove that "
+      "folder, whose intact records were all copied. The peer removes it once no other channel lacks private data",
+      channel, aside);
 }
 
 // Finishes the removals that a crash or the disk has interrupted. One that fails again concerns its channel only.
@@ -283,6 +298,7 @@ Result<void> DataFolder::FinishRemovals() {
   if (!channels) return std::unexpected(channels.error());
   for (const std::string& channel : *channels) {
     if (!IsChannelName(channel)) continue;
+    interrupted_removals_.push_back(channel);
     if (const auto removed = FinishRemoval(channel); !removed) LeaveOver(removed.error());
   }
   return {};

@@ -177,6 +177,27 @@ TEST_F(OfflineCommandTest, NothingIsLeftOfAnUnjoinedChannel) {
   Offer(1, height_);
 }
 
+TEST_F(OfflineCommandTest, AnInterruptedUnjoinSucceedsWhenItIsRepeated) {
+  Follow("state");
+  Stop();
+  fs::create_directories(world_.folder / "peer/grapevine/removed_channels");
+  std::ofstream(world_.folder / "peer/grapevine/removed_channels/mychannel") << "";
+  EXPECT_EQ(Change({"unjoin", "-c", "mychannel"}).status, 0);
+  EXPECT_FALSE(fs::exists(Ledger()));
+}
+
+TEST_F(OfflineCommandTest, AnUnjoinRemovesDamagedPrivateFilesOrNamesThem) {
+  Follow("state");
+  Stop();
+  const fs::path store = world_.folder / "peer/grapevine/private_data";
+  fs::create_directories(store / "recovering");
+  fs::create_directory(Ledger().parent_path() / "other");
+  EXPECT_THAT(Change({"unjoin", "-c", "other"}).err, HasSubstr("damaged' may still have its private values"));
+  EXPECT_TRUE(fs::exists(store / "damaged"));
+  EXPECT_EQ(Change({"unjoin", "-c", "mychannel"}).status, 0);
+  EXPECT_FALSE(fs::exists(store / "damaged"));
+}
+
 // The blocks are there, and all else follows from them.
 TEST_F(OfflineCommandTest, DatabasesAreMadeAnew) {
   Follow("state");
