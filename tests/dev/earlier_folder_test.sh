@@ -114,7 +114,7 @@ for origin in project backup; do
   mkdir "$work/9-$origin"
   tar -C "$work/9-$origin" -xf "$data/data-folder-9.tar.gz"
   cd "$work/9-$origin/project"
-  grapevine backup --verify ../backup
+  grapevine backup --verify ../backup | grep '^not checked: channel bread: .* private sets'
   if [ "$origin" = backup ]; then
     rm -r grapevine-dev/nodes/peer0.mill.test/data
     cp -a ../backup grapevine-dev/nodes/peer0.mill.test/data

@@ -16,7 +16,7 @@
 #include "membership/stored_members.h"
 #include "ordering/names.h"
 #include "os/remove_folder.h"
-#include "storage/backup/backup_folder.h"
+#include "storage/backup/restore.h"
 #include "storage/foreign_snapshot.h"
 #include "storage/snapshot_ledger.h"
 
@@ -69,6 +69,7 @@ Result<std::unique_ptr<DataFolder>> DataFolder::Open(base::FileSystem& files, co
 }
 
 Result<void> DataFolder::Prepare() {
+  if (auto sound = RefuseMixedBackup(files_, folder_); !sound) return sound;
   // A Fabric peer notes its channels there, and validates what it stores: neither of us can go on with the other's.
   const auto foreign = Contains(files_, folder_ + "/ledgersData", "ledgerProvider");
   if (!foreign) return std::unexpected(foreign.error());
@@ -95,7 +96,7 @@ Result<void> DataFolder::Prepare() {
   }
   if (!lock) return std::unexpected(lock.error());
   lock_ = std::move(*lock);
-  if (auto restored = BackupFolder::Restore(files_, folder_); !restored) return restored;
+  if (auto restored = RestoreBackup(files_, folder_); !restored) return restored;
   if (auto removed = RemoveDrafts(); !removed) return removed;
   MoveStates();
   auto index = LevelDbIndex::Open(folder_ + "/ledgersData/chains/index");

@@ -11,6 +11,8 @@
 #include <filesystem>
 
 #include "os/folder_owner.h"
+#include "os/posix_files.h"
+#include "storage/backup/restore.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -64,6 +66,8 @@ std::optional<Obstacle> FindObstacle(const fs::path& folder) {
     return Obstacle{.rule = fmt::format("'{}' is not a folder", existing.string()), .remedy = "set it to a folder"};
   }
   if (auto obstacle = CheckEntry(existing, folder)) return obstacle;
+  PosixFileSystem files;
+  if (auto obstacle = FindMixedBackup(files, folder).value_or(std::nullopt)) return obstacle;
   if (fs::exists(folder / "ledgersData" / "ledgerProvider", error)) {
     return Obstacle{.rule = "it holds the ledgers of a Fabric peer (ledgersData/ledgerProvider)",
                     .remedy = "set grapevine.sharedDataFolder to true to go on with them, or name another folder"};

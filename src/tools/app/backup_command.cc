@@ -140,12 +140,14 @@ Result<void> RunBackup(BackupOptions options, CommandContext& context) {
                  {"copiedBytes", report->copied_bytes},
                  {"verified", options.verifies},
                  {"channels", json::array()},
+                 {"unchecked", report->unchecked},
                  {"warnings", report->warnings}};
   std::string lines;
   for (const auto& [name, channel] : contents.channels) {
     answer["channels"].push_back({{"channel", name}, {"height", channel.height}});
     lines += fmt::format("channel {}: height {}\n", Printable(name), channel.height);
   }
+  for (const std::string& part : report->unchecked) lines += fmt::format("not checked: {}\n", Printable(part));
   for (const std::string& warning : report->warnings) fmt::print(context.err, "Warning: {}\n", Printable(warning));
   return PrintAnswer(options.target, answer, context.out, [&](const json&) {
     fmt::print(context.out, "{}{} has {} as of {}: {}, {}\n", lines, options.folder, Printable(contents.peer),

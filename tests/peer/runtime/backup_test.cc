@@ -15,11 +15,14 @@
 #include "ledger/sealed_files.h"
 #include "os/throwaway_data.h"
 #include "privatedata/committed_store.h"
+#include "privatedata/transient_keys.h"
 #include "privatedata/transient_store.h"
 #include "runtime/fabric_import_world.h"
+#include "storage/data_folder_check.h"
 #include "support/file_damage.h"
 #include "support/private_sets.h"
 #include "support/unreadable_files.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -74,6 +77,19 @@ class BackupTest : public FabricImportWorld {
     const auto data = Open(to_);
     ASSERT_TRUE(data->private_data().Write({{{"a", value}}}, true));
     ASSERT_TRUE(data->private_data().Compact("a", "z"));
+  }
+  // Changes the channel's private data, and sets the height up to which the store has processed the blocks.
+  void ChangeStore(std::uint64_t height, const std::function<bool(privatedata::CommittedStore&)>& change) {
+    const auto data = Open(to_);
+    privatedata::CommittedStore store(data->private_data(), "mychannel");
+    ASSERT_TRUE(store.Load() && change(store) && store.WriteProgress({.next = height}) && store.Sync());
+  }
+  // Changes one record, and no counter.
+  void SetRecord(const std::string& key, std::optional<std::string> value) {
+    ASSERT_TRUE(Open(to_)->private_data().Write({{{std::string("mychannel") + '\0' + key, std::move(value)}}}, true));
+  }
+  static void CopyOver(const fs::path& to, const fs::path& from) {
+    fs::copy(from, to, fs::copy_options::recursive | fs::copy_options::overwrite_existing);
   }
   // Makes a backup that ends within the second block file.
   void BackUpThreeBlocks() {
@@ -207,6 +223,7 @@ TEST_F(BackupTest, TakesOneMomentOfAStoreThatIsWrittenAndCompacted) {
     int count = 0;
     ASSERT_TRUE(restored->private_data().Scan("b", [&](base::ByteView, base::ByteView) { return ++count > 0; }));
     EXPECT_GE(count, before);
+    EXPECT_EQ(restored->private_data().OpenExisting(), "") << "no log seems to be missing";
     EXPECT_EQ(restored->private_data().Get("a").value().value_or("0"), std::to_string(count));
   }
 }
@@ -314,6 +331,164 @@ TEST_F(BackupTest, KeepsTheUncommittedCopyOfASetThatThePeerHasLost) {
   fs::remove_all(store_);
   ASSERT_TRUE(NodeHolds(0));
   ExpectRefusal("the backup has private data of collection");
+}
+
+TEST_F(BackupTest, ComparesEachValueWhateverTheCountersSay) {
+  const privatedata::SetPlace place{1, 0, "cc", "prices"};
+  const std::string both = testing::WriteSet({{"car", "1"}, {"boat", "2"}});
+  const std::string held = privatedata::kHeldKind + privatedata::PlaceKey(place);
+  const std::string unproved = 'a' + privatedata::PlaceKey(place) + crypto::Sha256(both).ToString();
+  ChangeStore(8, [&](auto& store) { return store.Hold(place, both, {}, false).has_value(); });
+  ASSERT_EQ(BackUp(), "");
+  SetRecord(held, std::nullopt);
+  ExpectRefusal("collection prices in block 1 of channel mychannel, which the peer lacks: keep");
+  SetRecord(held, testing::WriteSet({{"car", "1"}, {"boat", "3"}}));
+  ExpectRefusal("collection prices");
+  SetRecord(held, testing::WriteSet({{"car", "1"}}));
+  ExpectRefusal("collection prices");
+  SetRecord(unproved, both);
+  ChangeStore(0, [](auto&) { return true; });
+  ASSERT_EQ(BackUp(), "");
+  SetRecord(unproved, std::nullopt);
+  ExpectRefusal("which the peer lacks: let the peer catch up");
+  ChangeStore(
+      8, [](auto& store) { return store.Purge({"cc", "prices"}, crypto::Sha256("boat").view(), 5, 0).has_value(); });
+  EXPECT_EQ(BackUp(), "");
+  EXPECT_THAT(report_.warnings, ::testing::IsEmpty());
+}
+
+TEST_F(BackupTest, NoticesADeletionInTheLogThatItContinues) {
+  ASSERT_TRUE(NodeHolds(kImportedSets));
+  const auto data = Open(to_);
+  ASSERT_TRUE(data->private_data().Write({{{"a", "value"}}}, true));
+  ASSERT_EQ(BackUp(), "");
+  ASSERT_TRUE(privatedata::CommittedStore(data->private_data(), "mychannel").Clear());
+  ExpectRefusal("the backup has private data of collection");
+}
+
+TEST_F(BackupTest, KeepsARenewedValueThatThePeerHasLost) {
+  const std::string key_hash = crypto::Sha256("key").ToString();
+  const privatedata::SetPlace place{1, 0, "cc", "brief"};
+  const std::string held = privatedata::kHeldKind + privatedata::PlaceKey(place);
+  const std::string policy = wire::FieldWriter().Bytes(4, wire::FieldWriter().Bytes(1, "key").Take()).Take();
+  ChangeStore(
+      2, [&](auto& store) { return store.Hold(place, testing::PrivateSet("v"), {key_hash, 4}, false).has_value(); });
+  ASSERT_EQ(BackUp(), "");
+  ChangeStore(5, [&](auto& store) {
+    return store.Hold({3, 0, "cc", "brief"}, policy, {key_hash, 6}, false) &&
+           store.Expire(4, 9, [&](const auto&, auto) { return privatedata::SetFacts{key_hash, 6}; });
+  });
+  SetRecord(held, std::nullopt);
+  std::ofstream(to_ / "grapevine/restored") << "from another backup";
+  ExpectRefusal("renewed private sets");
+  SetRecord(held, testing::PrivateSet("v"));
+  ASSERT_EQ(BackUp(), "");
+  SetRecord(held, std::nullopt);
+  ExpectRefusal("collection brief in block 1");
+  ChangeStore(7, [](auto& store) { return store.Expire(6, 9).has_value(); });
+  EXPECT_EQ(BackUp(), "");
+  EXPECT_THAT(report_.warnings, ::testing::IsEmpty());
+}
+
+TEST_F(BackupTest, AnUncommittedSetLeavesOnlyIfThePeerHasDiscardedIt) {
+  ASSERT_EQ(BackUp(), "");
+  Replace(spare_, target_);
+  for (const std::string id : {"1", "2"}) SetRecord(privatedata::kContentKind + id, testing::PrivateSet(id));
+  ASSERT_EQ(BackUp(), "");
+  fs::resize_file(test::LargestFileWith(store_, ".log"), 0);
+  WriteTable("after the damage");
+  ExpectRefusal("the backup has 1 uncommitted");
+  Replace(to_, spare_);
+  Open(to_);
+  ExpectRefusal("the backup has 2 uncommitted");
+  Replace(to_, target_);
+  for (const std::string id : {"1", "2"}) SetRecord(privatedata::kContentKind + id, std::nullopt);
+  SetRecord(privatedata::kHeldKind + privatedata::PlaceKey({7, 0, "cc", "prices"}), testing::PrivateSet("1"));
+  EXPECT_EQ(BackUp(), "");
+  EXPECT_THAT(report_.warnings, ::testing::ElementsAre(HasSubstr("has discarded 1 uncommitted")));
+}
+
+TEST_F(BackupTest, ARestoredPeerIsNotReadyWithoutTheChainsEnd) {
+  const auto becomes_ready = [&] {
+    auto peer = world_.Start(world_.Options(0, 0, "ready"));
+    if (peer->Channels().empty()) {
+      EXPECT_TRUE(world_.Join(*peer, testnet::BlockMaker(world_.network, world_.UnreachableChannel()).genesis()));
+    }
+    const node::ServingStatus& serving = peer->node()->FindChannel("mychannel")->serving();
+    EXPECT_TRUE(world_.AdvanceUntil([&] { return serving.state == node::ServingState::kServing || serving.is_stuck; },
+                                    std::chrono::minutes(2)));
+    const bool is_ready = serving.state == node::ServingState::kServing;
+    peer.reset();
+    EXPECT_TRUE(world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline));
+    return is_ready;
+  };
+  order_.data_folder = world_.folder / "ready";
+  ASSERT_FALSE(becomes_ready());
+  std::ofstream(ChainsFolder(order_.data_folder) + "/mychannel/grapevine_new") << "0";
+  ASSERT_TRUE(becomes_ready());
+  ASSERT_EQ(BackUp(), "");
+  Replace(order_.data_folder, target_);
+  EXPECT_FALSE(becomes_ready());
+  CopyOver(order_.data_folder, target_);
+  EXPECT_FALSE(DataFolder::Open(files_, order_.data_folder)) << "also without private data";
+}
+
+TEST_F(BackupTest, ARestoreGoesOnAfterAKillAtAnyStep) {
+  ASSERT_TRUE(NodeHolds(kImportedSets));
+  ASSERT_EQ(BackUp(), "");
+  bool has_finished = false;
+  for (std::size_t changes = 0; !has_finished; ++changes) {
+    Replace(to_, target_);
+    files_.changes_left = changes;
+    has_finished = DataFolder::Open(files_, to_).has_value();
+    ASSERT_TRUE(DataFolder::Open(world_.files, to_)) << changes;
+    EXPECT_EQ(WholeFile(ledger_ / "grapevine_new"), "1") << changes;
+  }
+}
+
+TEST_F(BackupTest, ABackupThatWasCopiedOverTheFolderIsRefusedAndLosesNothing) {
+  ASSERT_TRUE(NodeHolds(kImportedSets));
+  ASSERT_EQ(BackUp(), "");
+  WriteTable("newer");
+  CopyOver(to_, target_);
+  const auto mixed = FilesIn(to_);
+  ExpectRefusal("a backup was copied over");
+  EXPECT_THAT(ErrorOfImport(), HasSubstr("a backup was copied over"));
+  EXPECT_TRUE(CheckDataFolder(to_).obstacle);
+  EXPECT_FALSE(DataFolder::Open(files_, to_));
+  EXPECT_TRUE(FilesIn(to_) == mixed);
+  fs::remove(to_ / "grapevine/backup");
+  EXPECT_EQ(Open(to_)->private_data().Get("a").value(), "newer");
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(BackupTest, AMirrorWithStaleFilesAndAFolderOfVersion04AreNotRefused) {
+  for (const char* const value : {"one", "two"}) {
+    WriteTable(value);
+    ASSERT_EQ(BackUp(), "");
+    CopyOver(spare_, target_);
+  }
+  Replace(to_, spare_);
+  // Version 0.4 leaves the list, after an offline command and after a start.
+  Open(to_);
+  fs::copy(target_ / "grapevine/backup", to_ / "grapevine/backup");
+  ASSERT_TRUE(NodeHolds(kImportedSets));
+  fs::copy(target_ / "grapevine/backup", to_ / "grapevine/backup");
+  fs::remove(ledger_ / "grapevine_new");
+  EXPECT_EQ(BackUp(), "");
+  EXPECT_EQ(Open(to_)->private_data().Get("a").value(), "two");
+  EXPECT_FALSE(fs::exists(ledger_ / "grapevine_new") || fs::exists(store_ / "damaged"));
+}
+
+TEST_F(BackupTest, RefusesATargetWithinAnotherBackup) {
+  for (const fs::path& outer : {spare_ / "grapevine/backup", target_}) {
+    order_.target = outer / "";
+    for (int i = 0; i < 2; ++i) ASSERT_EQ(BackUp(), "");
+    order_.target = outer / "peers/second";
+    EXPECT_THAT(BackUp(), HasSubstr("lies within the backup"));
+    EXPECT_FALSE(fs::exists(outer / "peers"));
+    order_.shared_folder = from_;
+  }
 }
 
 TEST_F(BackupTest, FollowsARollbackOrAnUnjoinOnlyOnRequest) {

@@ -107,6 +107,7 @@ TEST_F(SnapshotCommandTest, ABackupHasTheSnapshotOfAJoin) {
   ASSERT_TRUE(world_.Join(*peer_, ContentOf(chain_ / "genesis.block")));
   Offer(1, 5);
   ASSERT_EQ(Run({"snapshot", "--out", world_.folder / "snapshot"}).status, 0);
+  ASSERT_EQ(Run({"backup", world_.folder / "before"}).status, 0);
   Start("peer");
   ASSERT_EQ(Join(world_.folder / "snapshot").status, 0);
   const fs::path folder = world_.folder / "backup";
@@ -118,6 +119,10 @@ TEST_F(SnapshotCommandTest, ABackupHasTheSnapshotOfAJoin) {
   fs::copy(folder, world_.folder / "without-blocks", fs::copy_options::recursive);
   Offer(5, 7);
   EXPECT_EQ(RunJson({"backup", folder})["channels"][0]["height"], 7);
+  EXPECT_THAT(Run({"backup", "--verify", folder}).out,
+              HasSubstr("not checked: channel mychannel: the orderers' signatures of blocks 5 to 6,"));
+  EXPECT_THAT(Run({"backup", world_.folder / "before"}).err,
+              HasSubstr("before its rejoin at block 5, which the peer lacks: keep this backup"));
   Start("without-blocks");
   Offer(5, 6);
   Start("backup");

@@ -7,8 +7,8 @@
 
 namespace grapevine::node {
 
-// This note has "1" from a join until the channel first serves, and then "0". A ledger with blocks but without the note
-// comes from Fabric or an earlier release, and has served there.
+// This note has "1" from a join or a restore until the channel first serves, and then "0". A ledger with blocks but
+// without the note comes from Fabric or an earlier release, and has served there.
 inline constexpr const char* kNewLedgerNote = "grapevine_new";
 
 // Returns whether the ledger is new.

@@ -24,7 +24,7 @@ struct ServingFacts {
   std::string exclusion{};  // why the channel's configuration does not admit this peer
   ChannelProgress progress{};
   std::uint64_t stored = 0;
-  bool is_new_ledger = false;         // The ledger has never served, not even in an earlier process.
+  bool is_new_ledger = false;         // The ledger has not served since its join or its restore.
   bool awaits_private_data = false;   // The next block waits for its private data.
   bool fetches_private_data = false;  // A new ledger has not asked the reachable peers for all that is missing.
   bool knows_chaincodes = true;

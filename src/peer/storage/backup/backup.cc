@@ -14,8 +14,10 @@
 #include "follower/trusted_blocks.h"
 #include "ledger/chain_verifier.h"
 #include "ledger/sealed_files.h"
+#include "os/posix_files.h"
 #include "storage/backup/block_backup.h"
 #include "storage/backup/private_backup.h"
+#include "storage/backup/restore.h"
 #include "storage/data_folder.h"
 #include "storage/snapshot_ledger.h"
 #include "storage/takeover/fabric_folder.h"
@@ -54,7 +56,9 @@ bool IsLedgerNote(std::string_view name) {
          name != follower::kShownLimitNote;
 }
 
-bool IsPeerNote(std::string_view name) { return name == "incarnation" || name == "members" || name == "announced"; }
+bool IsPeerNote(std::string_view name) {
+  return name == "incarnation" || name == "members" || name == "announced" || name == kRestoredNote;
+}
 
 // Copies the small files of a folder, which the peer replaces whole or removes.
 Result<void> BackUpNotes(BackupDraft& draft, const std::string& path, bool (*is_wanted)(std::string_view)) {
@@ -122,7 +126,8 @@ Result<void> FillBackupDraft(BackupDraft& draft) {
     if (done) done = BackUpNotes(draft, std::string("grapevine/") + name, IsChannelName);
   }
   for (const auto& [channel, kept] : draft.previous().contents().channels) {
-    if (done && std::ranges::count(*channels, channel) == 0) done = draft.Lose("channel " + channel);
+    if (done && std::ranges::count(*channels, channel) == 0)
+      done = draft.Lose("channel " + channel, /*may_return=*/true);
   }
   std::map<std::string, ChainPlace> ends;
   for (const std::string& channel : *channels) {
@@ -131,7 +136,7 @@ Result<void> FillBackupDraft(BackupDraft& draft) {
     const auto end = FindChainPlace(draft.files(), source + "/" + LedgerPathOf(channel));
     if (!end) return std::unexpected(end.error());
     ends[channel] = *end;
-    draft.next().channels[channel] = {};
+    done = AddBackupChannel(draft, channel);
   }
   if (done) done = BackUpPrivateStore(draft);
   for (const auto& [channel, end] : ends) {
@@ -170,14 +175,12 @@ std::unexpected<base::Error> WithBackupRemedy(base::Error error) {
   return std::unexpected(std::move(error));
 }
 
-// Returns false if the file is missing or differs.
-Result<bool> IsAsListed(base::FileSystem& files, const std::string& path, const BackupContents::File& listed) {
-  const auto file = files.OpenForRead(path);
-  if (!file && file.error().code == ErrorCode::kNotFound) return false;
-  const auto size = file ? (*file)->Size() : std::unexpected(file.error());
-  const auto hash = size ? HashFileStart(**file, *size) : std::unexpected(size.error());
-  if (!hash) return std::unexpected(hash.error());
-  return *hash == listed.hash;
+// The genesis block has no signatures. After a snapshot, the first configuration block takes its place.
+void NoteUncheckedSignatures(const std::string& channel, const ledger::ChainReport& chain, BackupReport& report) {
+  if (chain.first_block == 0 || chain.verified_signatures == chain.blocks) return;
+  report.unchecked.push_back(
+      fmt::format("channel {}: the orderers' signatures of blocks {} to {}, which no configuration block precedes",
+                  channel, chain.first_block, chain.height - chain.verified_signatures - 1));
 }
 
 }  // namespace
@@ -192,6 +195,7 @@ Result<void> CheckBackupOrder(const BackupOrder& order) {
         "as root",
         order.data_folder, error.message());
   }
+  PosixFileSystem files;
   const fs::path target = fs::weakly_canonical(fs::absolute(order.target, error), error);
   for (fs::path above = target; above.has_relative_path(); above = above.parent_path()) {
     for (const std::string& own : {order.shared_folder, order.data_folder, order.data_folder + "/ledgersData",
@@ -200,8 +204,12 @@ Result<void> CheckBackupOrder(const BackupOrder& order) {
       return Fail(ErrorCode::kInvalid, "'{}' lies within the data folder '{}': name a folder on another volume",
                   order.target, own);
     }
+    if (above != target && above / "" != target && BackupFolder::IsRoot(files, above)) {
+      return Fail(ErrorCode::kInvalid, "'{}' lies within the backup '{}': name a folder outside it", order.target,
+                  above.string());
+    }
   }
-  return {};
+  return RefuseMixedBackup(files, order.data_folder);
 }
 
 Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder& order) {
@@ -238,6 +246,7 @@ Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder& orde
 Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& folder, const BackupProgress& progress) {
   const auto backup = BackupFolder::Open(files, folder);
   if (!backup) return std::unexpected(backup.error());
+  BackupReport report{.contents = backup->contents()};
   std::vector<std::string> problems;
   std::uint64_t bytes = 0;
   for (const auto& [path, listed] : backup->contents().files) {
@@ -254,8 +263,12 @@ Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& fo
     if (!chain) return std::unexpected(chain.error());
     for (const ledger::ChainProblem& problem : chain->problems)
       problems.push_back(problem.file + ": " + problem.message);
+    NoteUncheckedSignatures(name, *chain, report);
   }
-  if (problems.empty()) return BackupReport{.contents = backup->contents()};
+  if (problems.empty()) {
+    if (const auto read = InspectPrivateBackup(*backup, report); !read) return std::unexpected(read.error());
+    return report;
+  }
   return Fail(ErrorCode::kCorrupt,
               "these files are damaged or missing; move them out of the backup, and back up again:\n  {}",
               fmt::join(problems, "\n  "));

@@ -28,9 +28,10 @@ struct BackupReport {
   BackupContents contents;
   std::uint64_t copied_bytes = 0;
   std::vector<std::string> warnings{};
+  std::vector<std::string> unchecked{};  // A verification says here what it could not check.
 };
 
-// Fails with kInvalid if the source is no data folder, or if the target lies within it.
+// Fails with kInvalid if the source is no sound data folder, or if the target lies within it or within a backup.
 base::Result<void> CheckBackupOrder(const BackupOrder& order);
 // Makes or updates the backup. After an error or a crash, the target holds the previous backup or the new one.
 base::Result<BackupReport> MakeBackup(base::FileSystem& files, const BackupOrder& order);

@@ -45,6 +45,15 @@ Result<std::string> HashFileStart(const base::File& file, std::uint64_t size) {
   return hasher.Finish().ToHex();
 }
 
+Result<bool> IsAsListed(base::FileSystem& files, const std::string& path, const BackupContents::File& listed) {
+  const auto file = files.OpenForRead(path);
+  if (!file && file.error().code == ErrorCode::kNotFound) return false;
+  const auto size = file ? (*file)->Size() : std::unexpected(file.error());
+  const auto hash = size ? HashFileStart(**file, *size) : std::unexpected(size.error());
+  if (!hash) return std::unexpected(hash.error());
+  return *hash == listed.hash;
+}
+
 std::vector<std::string> BackupPathsWith(const BackupContents& contents, const std::string& prefix) {
   std::vector<std::string> paths;
   for (auto at = contents.files.lower_bound(prefix); at != contents.files.end() && at->first.starts_with(prefix);
@@ -137,12 +146,12 @@ Result<void> BackupDraft::Write(const std::string& path, const base::File& from,
   return done ? files_.SyncFolder(fs::path(Find(path)).parent_path()) : done;
 }
 
-Result<void> BackupDraft::Lose(const std::string& what) {
+Result<void> BackupDraft::Lose(const std::string& what, bool may_return) {
   if (!order_.accepts_loss) {
     return Fail(ErrorCode::kInvalid,
-                "the backup has {}, which the peer lacks: let the peer catch up, or name another folder. "
+                "the backup has {}, which the peer lacks: {}keep this backup and name another folder. "
                 "To drop this from the backup, add --accept-loss",
-                what);
+                what, may_return ? "let the peer catch up, or " : "");
   }
   report_.warnings.push_back("the backup no longer has " + what);
   return {};

@@ -39,7 +39,8 @@ class BackupDraft {
   // Returns where a file of the next backup is now.
   std::string Find(const std::string& path) const;
   // Is called when the previous backup has something that the peer lacks. It fails unless the order accepts that.
-  base::Result<void> Lose(const std::string& what);
+  // `may_return` says whether the peer can still fetch it.
+  base::Result<void> Lose(const std::string& what, bool may_return = false);
 
  private:
   base::Result<void> Write(const std::string& path, const base::File& from, std::uint64_t begin, std::uint64_t end,
@@ -55,6 +56,8 @@ class BackupDraft {
 
 // Returns the SHA-256 of a file's first `size` bytes, in hexadecimal. Fails with kIo if it has fewer.
 base::Result<std::string> HashFileStart(const base::File& file, std::uint64_t size);
+// Returns false if the file is missing or differs.
+base::Result<bool> IsAsListed(base::FileSystem& files, const std::string& path, const BackupContents::File& listed);
 // Returns the paths in `contents` that begin with `prefix`, in order.
 std::vector<std::string> BackupPathsWith(const BackupContents& contents, const std::string& prefix);
 

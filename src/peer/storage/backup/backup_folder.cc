@@ -6,12 +6,9 @@
 #include <system_error>
 #include <utility>
 
-#include "ledger/block_files.h"
 #include "ledger/chain_start.h"
 #include "ledger/sealed_files.h"
-#include "os/copy_file.h"
 #include "os/remove_folder.h"
-#include "storage/data_folder.h"
 #include "storage/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
@@ -23,7 +20,6 @@ using base::Result;
 
 namespace {
 
-constexpr const char* kBackupList = "grapevine/backup";
 constexpr const char* kBackupDraft = "grapevine/backup_draft";
 // An empty file in the place of the block index marks an unsettled backup. So a release that cannot settle it does not
 // start on it, and a folder on which a peer has run is never cut back.
@@ -46,6 +42,14 @@ std::string DataPartOfBackup(const std::string& root, bool is_shared = false) {
   return is_shared || TypeOfEntry(OwnPartOf(root)) == fs::file_type::directory ? OwnPartOf(root) : root;
 }
 
+Result<void> CheckNoPeerHasRun(const std::string& root, const std::string& data) {
+  if (TypeOfEntry(data + "/" + kUnsettledMark) != fs::file_type::directory) return {};
+  return Fail(ErrorCode::kInvalid, "'{}' is not a backup, because a peer has been started on it: name another folder",
+              root);
+}
+
+}  // namespace
+
 Result<std::optional<BackupContents>> ReadBackupList(base::FileSystem& files, const std::string& path) {
   const auto file = files.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return std::nullopt;
@@ -55,49 +59,11 @@ Result<std::optional<BackupContents>> ReadBackupList(base::FileSystem& files, co
   return Fail(ErrorCode::kCorrupt, "'{}' is damaged, or was written by a later release: use another folder", path);
 }
 
-Result<void> CheckNoPeerHasRun(const std::string& root, const std::string& data) {
-  if (TypeOfEntry(data + "/" + kUnsettledMark) != fs::file_type::directory) return {};
-  return Fail(ErrorCode::kInvalid, "'{}' is not a backup, because a peer has been started on it: name another folder",
-              root);
+bool BackupFolder::IsRoot(base::FileSystem& files, const std::string& folder) {
+  if (IsUnsettled(folder) || TypeOfEntry(folder + "/" + kBackupList) == fs::file_type::regular) return true;
+  const auto list = ReadBackupList(files, OwnPartOf(folder) + "/" + kBackupList).value_or(std::nullopt);
+  return list && list->is_shared;
 }
-
-// Other generations of a backup may be hard links to its files, and a peer appends to each channel's last block file.
-Result<void> CopyLinkedChainEnds(base::FileSystem& files, const std::string& data) {
-  const auto channels = files.List(ChainsFolder(data));
-  if (!channels) return std::unexpected(channels.error());
-  for (const std::string& channel : *channels) {
-    const std::string folder = ChainsFolder(data) + "/" + channel;
-    const auto numbers = ledger::ListPresentBlockFiles(files, folder);
-    if (!numbers || numbers->empty()) continue;  // Opening the channel reports a folder that cannot be read.
-    const std::string last = ledger::BlockFilePath(folder, numbers->back());
-    if (std::error_code error; fs::hard_link_count(last, error) == 1 || error) continue;
-    auto done = CopyFile(files, last, last);
-    if (done) done = files.SyncFolder(folder);
-    if (!done) return done;
-  }
-  return {};
-}
-
-// A peer that has ended the sharing finds its packages only through this link. A damaged list does not prevent the
-// start: only the backup of a shared folder has its packages beside its data.
-Result<void> LinkSharedPackages(base::FileSystem& files, const std::string& data) {
-  const std::string link = data + "/lifecycle";
-  if (fs::exists(fs::file_status(TypeOfEntry(link)))) return {};
-  if (TypeOfEntry(data + "/../lifecycle") == fs::file_type::not_found) return {};
-  const auto list = ReadBackupList(files, data + "/" + kBackupList);
-  if (!list && list.error().code != ErrorCode::kCorrupt) return std::unexpected(list.error());
-  if (list && *list && !(*list)->is_shared) return {};
-  std::error_code error;
-  fs::create_directory_symlink("../lifecycle", link, error);
-  if (!error) return files.SyncFolder(data);
-  // A volume without links serves a peer that still shares its folder.
-  const bool has_no_links = error == std::errc::operation_not_permitted || error == std::errc::not_supported ||
-                            error == std::errc::function_not_supported;
-  if (has_no_links) return {};
-  return Fail(ErrorCode::kIo, "cannot link '{}' to the packages in '../lifecycle': {}", link, error.message());
-}
-
-}  // namespace
 
 bool BackupFolder::IsInterrupted(const std::string& root) { return IsUnsettled(DataPartOfBackup(root)); }
 
@@ -122,20 +88,12 @@ Result<BackupFolder> BackupFolder::OpenOrMake(base::FileSystem& files, const std
   return folder;
 }
 
-Result<void> BackupFolder::Restore(base::FileSystem& files, const std::string& data_folder) {
-  if (!HoldsBackup(data_folder)) return {};
+Result<void> BackupFolder::SettleLocked(base::FileSystem& files, const std::string& data_folder) {
+  if (!IsUnsettled(data_folder)) return {};
   BackupFolder folder(files, data_folder);
-  if (IsUnsettled(data_folder)) {
-    if (auto settled = folder.Settle(); !settled) return settled;
-    if (folder.contents_.peer.empty()) {
-      return Fail(ErrorCode::kInvalid, "'{}' is a file, which marks a backup that was never finished: use another one",
-                  folder.Path(kUnsettledMark));
-    }
-  }
-  if (auto copied = CopyLinkedChainEnds(files, data_folder); !copied) return copied;
-  if (auto linked = LinkSharedPackages(files, data_folder); !linked) return linked;
-  const auto removed = ledger::RemoveFileIfPresent(files, folder.Path(kBackupList));
-  return removed ? files.SyncFolder(folder.Path("grapevine")) : removed;
+  if (auto settled = folder.Settle(); !settled || !folder.contents_.peer.empty()) return settled;
+  return Fail(ErrorCode::kInvalid, "'{}' is a file, which marks a backup that was never finished: use another one",
+              folder.Path(kUnsettledMark));
 }
 
 // A peer takes the same lock.

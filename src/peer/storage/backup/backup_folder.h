@@ -3,12 +3,18 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/files.h"
 #include "storage/backup/contents.h"
 
 namespace grapevine::runtime {
+
+inline constexpr const char* kBackupList = "grapevine/backup";
+
+// Returns nothing if the file is missing, and fails with kCorrupt if it does not decode.
+base::Result<std::optional<BackupContents>> ReadBackupList(base::FileSystem& files, const std::string& path);
 
 // Between Begin and Commit, new files are written to their DraftPath, and listed files may only grow. This needs
 // neither links nor an exchange of folders, which many volumes for backups lack.
@@ -19,8 +25,10 @@ class BackupFolder {
   static base::Result<BackupFolder> Open(base::FileSystem& files, const std::string& root);
   // Also accepts a folder that is missing or empty, and gives it the layout that `is_shared` names.
   static base::Result<BackupFolder> OpenOrMake(base::FileSystem& files, const std::string& root, bool is_shared);
-  // Turns a backup into an ordinary data folder, and leaves any other folder alone. The caller holds its lock.
-  static base::Result<void> Restore(base::FileSystem& files, const std::string& data_folder);
+  // Settles an interrupted backup, and leaves any other folder alone. The caller holds its lock.
+  static base::Result<void> SettleLocked(base::FileSystem& files, const std::string& data_folder);
+  // Returns whether the folder is the top of a backup.
+  static bool IsRoot(base::FileSystem& files, const std::string& folder);
   // Returns whether opening will write to the folder.
   static bool IsInterrupted(const std::string& root);
 

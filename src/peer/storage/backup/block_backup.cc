@@ -89,6 +89,9 @@ class BlockBackup {
     }
     const auto first = FindChainPlace(files_, source_, 0);
     if (!first) return std::unexpected(first.error());
+    if (first->height != listed.first_block) {
+      return Fail(ErrorCode::kUnavailable, "channel {} was joined again during the backup: try again", channel_);
+    }
     place_ = *first;
     listed = {first->height, end.height, base::ToHex(end.hash), listed.gathered};
     auto done = SkipKeptBlocks(end.height);
@@ -106,10 +109,10 @@ class BlockBackup {
     const BackupContents::Channel& kept = previous.channels.at(channel_);
     const auto place = FindChainPlace(files_, source_, std::min(kept.height, height));
     if (!place) return std::unexpected(place.error());
-    const bool lacks_first = place_.height > kept.first_block;
-    if (lacks_first || base::ToHex(place->hash) != kept.hash) {
-      const auto lost = draft_.Lose(
-          fmt::format("block {} of channel {}", lacks_first ? kept.first_block : kept.height - 1, channel_));
+    if (place_.height > kept.first_block) return CopyTrust();  // AddBackupChannel has accepted this.
+    if (base::ToHex(place->hash) != kept.hash) {
+      const auto lost =
+          draft_.Lose(fmt::format("block {} of channel {}", kept.height - 1, channel_), height < kept.height);
       return lost ? CopyTrust() : lost;
     }
     // The note vouches for the codes in the blocks beside it, so it is replaced only together with them.
@@ -213,6 +216,16 @@ Result<ChainPlace> FindChainPlace(base::FileSystem& files, const std::string& fo
     if (*place) return **place;
   }
   return ChainPlace{.height = start->first_block, .hash = start->previous_hash};
+}
+
+Result<void> AddBackupChannel(BackupDraft& draft, const std::string& channel) {
+  const auto start = ledger::ReadChainStart(draft.files(), draft.order().data_folder + "/" + LedgerPathOf(channel));
+  if (!start) return std::unexpected(start.error());
+  draft.next().channels[channel] = {.first_block = start->first_block};
+  const auto& kept = draft.previous().contents().channels;
+  if (!kept.contains(channel) || start->first_block <= kept.at(channel).first_block) return {};
+  return draft.Lose(
+      fmt::format("the history of channel {} from before its rejoin at block {}", channel, start->first_block));
 }
 
 Result<void> BackUpBlocks(BackupDraft& draft, const std::string& channel, ChainPlace end) {

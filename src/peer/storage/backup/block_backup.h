@@ -24,6 +24,9 @@ struct ChainPlace {
 base::Result<ChainPlace> FindChainPlace(base::FileSystem& files, const std::string& folder,
                                         std::uint64_t height = UINT64_MAX);
 
+// Lists the channel in the draft. Calls BackupDraft::Lose if its ledger now begins later than the backup's.
+base::Result<void> AddBackupChannel(BackupDraft& draft, const std::string& channel);
+
 // Copies the blocks up to `end`, and the later ones that the draft's private store has processed. Blocks that the
 // backup has are not copied again, so later damage in the peer's files does not reach them.
 base::Result<void> BackUpBlocks(BackupDraft& draft, const std::string& channel, ChainPlace end);

@@ -1,18 +1,13 @@
 #include "storage/backup/private_backup.h"
 
-#include <algorithm>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
-#include <utility>
 
+#include "base/damage_mark.h"
 #include "database/rocksdb_checkpoint.h"
 #include "privatedata/committed_store.h"
-#include "privatedata/imported_sets.h"
-#include "privatedata/set_keys.h"
-#include "privatedata/transient_store.h"
-#include "state/state_keys.h"
+#include "storage/backup/private_loss.h"
+#include "storage/backup/restore.h"
 
 namespace grapevine::runtime {
 
@@ -21,9 +16,6 @@ using base::Result;
 namespace {
 
 constexpr const char* kPrivateStorePath = "grapevine/private_data/";
-constexpr std::size_t kComparedSetsAtOnce = 1000;
-
-using LostSet = Result<std::optional<privatedata::SetPlace>>;
 
 Result<RocksDbCopy> CopyPrivateStore(BackupDraft& draft) {
   auto checkpoint = TakeRocksDbCheckpoint(draft.files(), draft.order().data_folder + "/" + kPrivateStorePath);
@@ -50,7 +42,7 @@ Result<RocksDbCopy> CopyPrivateStore(BackupDraft& draft) {
   return copy;
 }
 
-Result<RocksDbCopy> OpenPreviousStore(const BackupFolder& folder) {
+Result<RocksDbCopy> OpenStoreOfBackup(const BackupFolder& folder) {
   std::map<std::string, std::string> paths;
   for (const std::string& path : BackupPathsWith(folder.contents(), kPrivateStorePath)) {
     paths[path.substr(path.rfind('/') + 1)] = folder.Path(path);
@@ -58,115 +50,126 @@ Result<RocksDbCopy> OpenPreviousStore(const BackupFolder& folder) {
   return OpenRocksDbCopy(paths, 0);
 }
 
-// Looks among the sets that the peer knows to be missing. The backup may have one as committed, imported or
-// uncommitted.
-LostSet FindMissedSet(base::KeyValueIndex& before, base::KeyValueIndex& now, const std::string& channel) {
-  const privatedata::CommittedReader committed(before, channel);
-  for (std::optional<privatedata::SetPlace> after;;) {
-    const auto missing = privatedata::CommittedReader(now, channel).ListMissing(after, kComparedSetsAtOnce);
-    if (!missing) return std::unexpected(missing.error());
-    if (missing->empty()) return std::nullopt;
-    for (const auto& [place, record] : *missing) {
-      const auto standing = committed.StandingOf(place);
-      if (!standing) return std::unexpected(standing.error());
-      const auto imported = privatedata::ImportedSets(before, channel).Read(place.block);
-      if (!imported) return std::unexpected(imported.error());
-      if (*standing == privatedata::Standing::kHeld ||
-          (*standing == privatedata::Standing::kUnknown && imported->contains(place)))
-        return place;
-      const privatedata::SetName name{record.tx_id, place.chaincode, place.collection};
-      const auto had = privatedata::TransientReader(before, channel).Find(name, record.hash);
-      if (!had) return std::unexpected(had.error());
-      if (had->empty()) continue;
-      const auto has = privatedata::TransientReader(now, channel).Find(name, record.hash);
-      if (!has) return std::unexpected(has.error());
-      if (has->empty()) return place;
-    }
-    after = missing->back().first;
+// Returns whether the peer's store has come from the backup's without damage or a replacement. What it lacks then, the
+// peer has deleted on purpose.
+Result<bool> ContinuesBackup(BackupDraft& draft, const base::KeyValueIndex& before, const base::KeyValueIndex& now) {
+  const auto old_damage = before.Get(base::kDamageMark);
+  const auto damage = now.Get(base::kDamageMark);
+  if (!old_damage || !damage) return std::unexpected((damage ? old_damage : damage).error());
+  const BackupContents& previous = draft.previous().contents();
+  const auto is_unchanged = [&](const std::string& path) {
+    const auto hash = [&](const auto& files) { return files.contains(path) ? files.at(path).hash : std::string(); };
+    return hash(previous.files) == hash(draft.next().files);
+  };
+  if (*damage != *old_damage || !is_unchanged(std::string(kPrivateStorePath) + "IDENTITY")) return false;
+  const std::string path = std::string("grapevine/") + kRestoredNote;
+  if (is_unchanged(path)) return true;
+  if (!draft.next().files.contains(path)) return false;
+  const auto file = draft.files().OpenForRead(draft.Find(path));
+  const auto note = file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error());
+  if (!note) return std::unexpected(note.error());
+  return note->starts_with(BackupIdOf(previous));
+}
+
+Result<void> ComparePrivateData(BackupDraft& draft, const std::string& channel, base::KeyValueIndex& before,
+                                base::KeyValueIndex& now) {
+  const auto loss = FindPrivateLoss(before, now, channel);
+  if (!loss) return base::Wrap(loss.error(), "cannot compare the private data with the backup's");
+  if (loss->lost) {
+    return draft.Lose(fmt::format("private data of collection {} in block {} of channel {}", loss->lost->collection,
+                                  loss->lost->block, channel),
+                      loss->may_return);
   }
+  if (loss->doubtful == 0) return {};
+  const auto is_continued = ContinuesBackup(draft, before, now);
+  if (!is_continued) return std::unexpected(is_continued.error());
+  if (!*is_continued) {
+    return draft.Lose(
+        fmt::format("{} uncommitted, unproved or renewed private sets of channel {} from before a repair or restore",
+                    loss->doubtful, channel));
+  }
+  draft.report().warnings.push_back(fmt::format(
+      "channel {}: the peer has discarded {} uncommitted, unproved or expired private sets, and so does the backup",
+      channel, loss->doubtful));
+  return {};
 }
 
-// Returns the backup's sets that have expired at this height.
-Result<std::set<privatedata::SetPlace>> ListExpiredSets(const base::KeyValueIndex& before, const std::string& channel,
-                                                        std::uint64_t height) {
-  const std::string prefix = channel + '\0' + privatedata::kExpiryKind;
-  std::set<privatedata::SetPlace> expired;
-  const auto scanned = before.Scan(prefix, [&](base::ByteView key, base::ByteView) {
-    key.remove_prefix(prefix.size());
-    if (state::TakeNumber(key).value_or(height) >= height) return false;
-    if (auto place = privatedata::TakePlace(key)) expired.insert(std::move(*place));
-    return true;
-  });
-  if (!scanned) return std::unexpected(scanned.error());
-  return expired;
-}
+// What a store says of itself.
+struct PrivateStoreClaim {
+  std::uint64_t gathered = 0;
+  std::uint64_t held = 0;
+  bool is_complete = false;
+};
 
-// Looks in blocks for which the peer has not found out yet what is missing.
-LostSet FindUnnoticedLoss(const privatedata::CommittedReader& before, const privatedata::CommittedReader& now,
-                          std::uint64_t first, std::uint64_t end, const std::set<privatedata::SetPlace>& expired = {}) {
-  LostSet lost;
-  const auto scanned = before.ForEachHeld(first, end, [&](const privatedata::SetPlace& place, base::ByteView) {
-    if (expired.contains(place)) return true;
-    const auto standing = now.StandingOf(place);
-    if (standing == privatedata::Standing::kHeld) return true;
-    lost = standing ? LostSet(place) : std::unexpected(standing.error());
-    return false;
-  });
-  return scanned ? lost : std::unexpected(scanned.error());
-}
-
-// `previous` is opened when it is first needed, which it is not while the peer's store is complete.
-Result<void> ComparePrivateData(BackupDraft& draft, const std::string& channel, base::KeyValueIndex& index,
-                                std::optional<Result<RocksDbCopy>>& previous) {
+// Also warns of missing sets.
+Result<PrivateStoreClaim> ReadStoreClaim(base::KeyValueIndex& index, const std::string& channel, BackupReport& report) {
   privatedata::CommittedStore store(index, channel);
-  if (auto loaded = store.Load(); !loaded) return loaded;
+  if (const auto loaded = store.Load(); !loaded) return std::unexpected(loaded.error());
   const auto damage = store.DamageMark();
   if (!damage) return std::unexpected(damage.error());
   const privatedata::GatherProgress progress = store.progress().value_or(privatedata::GatherProgress());
-  draft.next().channels[channel].gathered = progress.next;
+  PrivateStoreClaim claim{.gathered = progress.next};
   std::uint64_t missing = 0;
-  for (const auto& [collection, use] : store.uses()) missing += use.missing;
+  for (const auto& [collection, use] : store.uses()) {
+    claim.held += use.held;
+    missing += use.missing;
+  }
   if (missing > 0) {
-    draft.report().warnings.push_back(
+    report.warnings.push_back(
         fmt::format("channel {}: the peer lacks {} private sets, and so does the backup", channel, missing));
   }
-  const auto& channels = draft.previous().contents().channels;
-  if (!channels.contains(channel)) return {};
-  const std::uint64_t known = *damage == progress.damage ? progress.next : 0;
-  if (missing == 0 && known >= channels.at(channel).gathered && progress.older >= progress.older_end) return {};
+  claim.is_complete = missing == 0 && *damage == progress.damage && progress.older >= progress.older_end;
+  return claim;
+}
 
-  if (!previous) previous = OpenPreviousStore(draft.previous());
-  if (!*previous) {
+Result<void> CheckPrivateChannel(BackupDraft& draft, const std::string& channel, const Result<RocksDbCopy>& previous,
+                                 base::KeyValueIndex& now) {
+  const auto claim = ReadStoreClaim(now, channel, draft.report());
+  if (!claim) return std::unexpected(claim.error());
+  draft.next().channels[channel].gathered = claim->gathered;
+  const auto& kept = draft.previous().contents().channels;
+  if (!kept.contains(channel)) return {};
+  if (previous) return ComparePrivateData(draft, channel, *previous->index, now);
+  if (!claim->is_complete || claim->gathered < kept.at(channel).gathered) {
     return draft.Lose(fmt::format("an unreadable store ({}), perhaps with private data of channel {}",
-                                  previous->error().message, channel));
+                                  previous.error().message, channel),
+                      /*may_return=*/true);
   }
-  const privatedata::CommittedReader before(*(*previous)->index, channel);
-  LostSet lost = FindMissedSet(*(*previous)->index, index, channel);
-  if (lost && !*lost && progress.older < progress.older_end) {
-    // A set with renewed values outlives its expiry, so during a recovery its absence may be a loss.
-    const auto expired = ListExpiredSets(*(*previous)->index, channel, progress.lost_to > 0 ? 0 : known);
-    if (!expired) return std::unexpected(expired.error());
-    lost = FindUnnoticedLoss(before, store, progress.older, progress.older_end, *expired);
-  }
-  if (lost && !*lost) lost = FindUnnoticedLoss(before, store, known, UINT64_MAX);
-  if (!lost) return std::unexpected(lost.error());
-  if (!*lost) return {};
-  return draft.Lose(fmt::format("private data of collection {} in block {} of channel {}", (*lost)->collection,
-                                (*lost)->block, channel));
+  // A peer that misses nothing may replace the damaged files of its backup.
+  draft.report().warnings.push_back(
+      fmt::format("channel {}: the private data was not compared with the previous backup, which was unreadable: {}",
+                  channel, previous.error().message));
+  return {};
 }
 
 }  // namespace
 
 Result<void> BackUpPrivateStore(BackupDraft& draft) {
+  // The copying appends to the previous backup's log, so that must be read first.
+  const auto previous = OpenStoreOfBackup(draft.previous());
   const auto copy = CopyPrivateStore(draft);
   if (!copy) return base::Wrap(copy.error(), "cannot copy the private store");
   if (BackupPathsWith(draft.next(), kPrivateStorePath).empty()) {
     const bool had_one = !BackupPathsWith(draft.previous().contents(), kPrivateStorePath).empty();
-    return had_one ? draft.Lose("private data") : Result<void>();
+    return had_one ? draft.Lose("private data", /*may_return=*/true) : Result<void>();
   }
-  std::optional<Result<RocksDbCopy>> previous;
   for (const auto& [channel, listed] : draft.next().channels) {
-    if (auto compared = ComparePrivateData(draft, channel, *copy->index, previous); !compared) return compared;
+    draft.order().progress(kPrivateStorePath, draft.report().copied_bytes);
+    if (auto checked = CheckPrivateChannel(draft, channel, previous, *copy->index); !checked) return checked;
+  }
+  return {};
+}
+
+Result<void> InspectPrivateBackup(const BackupFolder& folder, BackupReport& report) {
+  if (BackupPathsWith(folder.contents(), kPrivateStorePath).empty()) return {};
+  const auto copy = OpenStoreOfBackup(folder);
+  if (!copy) return base::Wrap(copy.error(), "cannot open the backup's private store");
+  for (const auto& [channel, listed] : folder.contents().channels) {
+    const auto claim = ReadStoreClaim(*copy->index, channel, report);
+    if (!claim) return std::unexpected(claim.error());
+    report.unchecked.push_back(fmt::format(
+        "channel {}: whether its {} committed private sets match the blocks, and are all that the peer should have",
+        channel, claim->held));
   }
   return {};
 }

@@ -9,4 +9,7 @@ namespace grapevine::runtime {
 // damaged. Calls BackupDraft::Lose if a set of the previous backup is gone, unless it was purged or has expired.
 base::Result<void> BackUpPrivateStore(BackupDraft& draft);
 
+// Opens a backup's store, and reports what it lacks and what a verification does not check.
+base::Result<void> InspectPrivateBackup(const BackupFolder& folder, BackupReport& report);
+
 }  // namespace grapevine::runtime
