@@ -27,10 +27,13 @@ constexpr char kPlacedSetKinds[] = {privatedata::kHeldKind, privatedata::kImport
 constexpr std::size_t kMaxSoughtUncommittedSets = 200'000;
 constexpr std::size_t kComparedMissingSets = 1000;
 
-// Returns the hash and the value of each key that a set names. A write of only the metadata has no value.
+// Returns the hash of each key that a set names, and again with its value unless only its metadata is written.
 std::set<std::pair<std::string, std::optional<ByteView>>> ComparedWritesOf(ByteView rwset) {
   std::set<std::pair<std::string, std::optional<ByteView>>> writes;
-  for (const std::string& key_hash : privatedata::MetadataKeyHashes(rwset)) writes.emplace(key_hash, std::nullopt);
+  const std::string named = privatedata::NamedKeyHashes(rwset);
+  for (std::size_t at = 0; at < named.size(); at += crypto::Digest::kSize) {
+    writes.emplace(named.substr(at, crypto::Digest::kSize), std::nullopt);
+  }
   for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(rwset)) {
     writes.emplace(crypto::Sha256(write.key).ToString(), write.value);
   }
@@ -158,7 +161,7 @@ class PrivateComparison {
     if (!next) return false;
     const auto rwset = store_.Read({next->block, next->transaction, place.chaincode, place.collection});
     if (!rwset) return std::unexpected(rwset.error());
-    return !privatedata::KeyWithHash(rwset->value_or(""), key_hash);
+    return std::ranges::count(privatedata::WrittenKeyHashes(rwset->value_or("")), key_hash) == 0;
   }
 
   Result<void> CompareUncommitted() {
