@@ -19,6 +19,8 @@ namespace {
 constexpr ByteView kFieldsPrefix = "namespaces/fields/";
 constexpr ByteView kCollectionsSuffix = "/Collections";
 constexpr ByteView kLegacySuffix = "~collection";
+// The id of a valid transaction has this length. An invalid one may have any.
+constexpr std::size_t kMaxSampledIdBytes = 64;
 
 // Returns the chaincode whose collections this public key defines; empty if there is none.
 ByteView DefinedBy(ByteView name_space, ByteView key) {
@@ -162,7 +164,7 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
   const bool is_wanted = !is_over && rights->IsMember(job_.organization);
   const bool has_copy = pushed->content || imported_.contains(place) || earlier_.contains(place);
   if (!is_wanted && !has_copy && !progress.is_comparing) return {};
-  if (is_valid && (is_new || progress.is_comparing) && is_wanted && !std::exchange(has_sampled_, true)) {
+  if (!transaction.id.empty() && transaction.id.size() <= kMaxSampledIdBytes && !std::exchange(has_sampled_, true)) {
     store_.SampleTransaction(place, transaction.id);
   }
   SetUpdate update(store_, job_.chain, place, set, record);
@@ -205,13 +207,12 @@ Result<void> BlockStep::RemoveStrays(std::uint64_t number) {
     return true;
   });
   if (!read) return read;
-  for (SetPlace last{number + 1, UINT64_MAX, {}, {}};;) {
-    const auto missing = store_.ListMissing(last, 1);
-    if (!missing) return std::unexpected(missing.error());
-    if (missing->empty() || missing->front().first.block != number) return store_.Write();
-    last = missing->front().first;
-    if (!settled_.contains(last)) store_.EndMissing(last);
+  const auto missing = store_.MissingIn(number);
+  if (!missing) return std::unexpected(missing.error());
+  for (const SetPlace& place : *missing) {
+    if (!settled_.contains(place)) store_.EndMissing(place);
   }
+  return store_.Write();
 }
 
 // ---- Copies that wait in the store

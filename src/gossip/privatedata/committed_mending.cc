@@ -72,7 +72,8 @@ void CommittedStore::SampleSnapshot(std::uint64_t last_block, const std::vector<
 }
 
 void CommittedStore::SampleTransaction(const SetPlace& place, ByteView id) {
-  const std::string slot(1, static_cast<char>(std::bit_width(place.block)));
+  std::string slot(1, static_cast<char>(std::bit_width(place.block)));
+  if (progress_ && place.block < progress_->next) slot += "older";  // It must not replace the newest one.
   batch_.Put(Key(kSampleKind, slot), VersionKey(place.block, place.transaction).append(id));
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/damage_mark.h"
 #include "ledger/varint.h"
+#include "privatedata/index_walk.h"
 #include "privatedata/set_proof.h"
 #include "privatedata/value_entries.h"
 #include "state/state_keys.h"
@@ -203,6 +204,15 @@ Result<std::vector<std::pair<SetPlace, MissingRecord>>> CommittedReader::ListMis
   return sets;
 }
 
+Result<std::vector<SetPlace>> CommittedReader::MissingIn(std::uint64_t block) const {
+  std::vector<SetPlace> places;
+  const auto scanned =
+      ScanBlock(*index_, Key(kMissingKind, {}), ~block,
+                [&](const SetPlace& place, ByteView, ByteView) { places.emplace_back(place).block = block; });
+  if (!scanned) return std::unexpected(scanned.error());
+  return places;
+}
+
 Result<std::optional<GatherProgress>> CommittedReader::FindLoss(std::uint64_t block) const {
   const auto damage = index_->Get(base::kDamageMark);
   if (!damage) return std::unexpected(damage.error());
@@ -224,10 +234,9 @@ Result<void> CommittedReader::CheckNothingLost(std::uint64_t block) const {
   const auto loss = FindLoss(block);
   if (!loss) return std::unexpected(loss.error());
   if (!*loss) return {};
-  const auto missing = ListMissing(SetPlace{block + 1, UINT64_MAX, {}, {}}, 1);
+  const auto missing = MissingIn(block);
   if (!missing) return std::unexpected(missing.error());
-  const bool lacks_some = !missing->empty() && missing->front().first.block == block;
-  return (*loss)->is_searching() || lacks_some ? BeingRecovered() : Result<void>();
+  return (*loss)->is_searching() || !missing->empty() ? BeingRecovered() : Result<void>();
 }
 
 Result<void> CommittedReader::CheckNothingLost(const CollectionName& collection) const {

@@ -158,6 +158,8 @@ class CommittedReader {
   // Newest blocks first, behind `after` if that is set.
   base::Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListMissing(const std::optional<SetPlace>& after,
                                                                             std::size_t max) const;
+  // Returns the places of the missing sets of one block.
+  base::Result<std::vector<SetPlace>> MissingIn(std::uint64_t block) const;
 
   // Damage may bring purged values back, until the blocks are processed again. Fails with kUnavailable if that may
   // concern sets from `block` on. Call it before reading sets that leave this peer.
@@ -309,7 +311,8 @@ class CommittedStore : public CommittedReader {
     uses_.clear();
     changed_uses_.clear();
   }
-  // Remembers a valid transaction for CheckSnapshot. The newest one stays, and one for each doubling of the height.
+  // Remembers a transaction, by which a later snapshot is recognised. The newest one stays, and one for each doubling
+  // of the height.
   void SampleTransaction(const SetPlace& place, base::ByteView id);
   // Remembers transactions of the ledger's snapshot in the same way.
   void SampleSnapshot(std::uint64_t last_block, const std::vector<std::string>& ids);

@@ -11,6 +11,8 @@ class CopiedIndex : public base::KeyValueIndex {
  public:
   // Erases a bounded part of what Compact has left in the copy, and returns whether more is left. Blocks on the disk.
   virtual base::Result<bool> EraseNextPart() = 0;
+  // Gives a repaired store the pushed sets that it has lost. Only the store's writer may call it. Blocks on the disk.
+  virtual base::Result<void> RestorePushed() { return {}; }
 };
 
 }  // namespace grapevine::privatedata

@@ -79,10 +79,11 @@ Result<void> LedgerBinding::BeginSettingAside(CommittedStore& store) const {
   if (!id) return std::unexpected(id.error());
   // The note of the store's height would make the new beginning look like a loss.
   if (auto noted = blocks_ ? blocks_->WriteNote(kStoreHeightNote, "0\n") : Result<void>(); !noted) return noted;
-  // The store reads this range again with all indexes, whose deleted entries have private keys.
+  // The next Load asks for the erasure of this range, and of the indexes, whose entries have private keys.
   store.LeaveGarbage(0);
   store.LeaveGarbage(earlier.height);
-  return store.WriteProgress({.damage = progress.damage, .set_aside_as = std::move(*id)});
+  store.SetProgress({.damage = progress.damage, .set_aside_as = std::move(*id)});
+  return store.Sync();
 }
 
 // Returns whether that was the last part.
@@ -183,7 +184,12 @@ Result<bool> LedgerBinding::ForgetPassedLedgers(CommittedStore& store) {
     if (!block) return std::unexpected(block.error());
     has_earlier_sets_ = block->has_value();
     // Another chain's record stays on the disk with its sets, because the peer may join that chain again.
-    if (at->second.relation == Relation::kOwn || !has_earlier_sets_) earlier_.RemoveLedger(at->first, store.batch());
+    if (at->second.relation == Relation::kOwn || !has_earlier_sets_) {
+      earlier_.RemoveLedger(at->first, store.batch());
+      // An erasure frees the space of all earlier sets between its lowest and its highest block.
+      store.LeaveGarbage(0);
+      store.LeaveGarbage(at->second.ledger.height);
+    }
     at = ledgers_.erase(at);
   }
   return ledgers_.empty() && has_earlier_sets_ && !std::exchange(has_reported_, true);

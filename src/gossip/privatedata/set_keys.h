@@ -30,7 +30,7 @@ inline constexpr char kCatalogKind = 'n';    // -> ValueCatalog
 inline constexpr char kEntryKind = 'o';      // collection, columns, sort key and key, version -> length of the sort key
 inline constexpr char kUncheckedKind = 'q';  // place -> nothing: the set may have made entries outdated
 inline constexpr char kPrunedKind = 'v';     // PrunedValueKey, version -> nothing: the set's value has lost its entries
-inline constexpr char kSampleKind = 'w';     // bit width of a block's number -> version and id of a valid transaction
+inline constexpr char kSampleKind = 'w';     // bit width of a block's number -> version and id of a transaction
 inline constexpr char kRemovedKind = 'z';    // collection -> height: states below it may have values that are removed
 inline constexpr char kProofKind = 'e';      // place, hash of a key -> hash of its value in the snapshot
 

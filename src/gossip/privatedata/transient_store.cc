@@ -7,6 +7,7 @@
 
 #include "ledger/block_index.h"
 #include "privatedata/collection_policy.h"
+#include "privatedata/copied_index.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/pushed_records.h"
 #include "privatedata/transient_keys.h"
@@ -477,6 +478,9 @@ Result<void> TransientStore::KeepBareContent(std::uint64_t height) {
 
 Result<void> TransientStore::Mend() {
   loaded_ = false;
+  if (auto* const copied = dynamic_cast<CopiedIndex*>(&index_)) {
+    if (auto restored = copied->RestorePushed(); !restored) return restored;
+  }
   base::IndexBatch batch;
   auto mended = WalkKeys(index_, prefix_ + kConfigKind, [&](ByteView rest) -> Result<void> {
     const std::string id(rest);

@@ -383,6 +383,10 @@ TEST(CustodyTest, ChosenSequencesBreakNoPromise) {
       "write 0 +a; write 0 ~a; snapshot 0; unjoin 1 1",
       // The transaction of an only copy is committed in blocks that its endorser never sees.
       "members 0; endorse 0 +a+b; stop 0; lose 1 !b; snapshot 1; join-snapshot 0",
+      // A new member has only older sets when it rejoins from a later snapshot.
+      "write 0 +a; members 0 3; stop 2; write 0 !a; snapshot 0; join-snapshot 2",
+      // A power cut after a rejoin must not take back what the earlier ledger has committed.
+      "write 2 +b; lose 1 -b; snapshot 2; join-snapshot 2; power 2 3",
       // A key is purged between two snapshots.
       "write 0 +a; snapshot 0; unjoin 1 1; check; stop 1; write 0 !a; snapshot 0; join-snapshot 1",
   };

@@ -19,6 +19,7 @@
 #include "privatedata/transient_store.h"
 #include "runtime/fabric_import_world.h"
 #include "storage/data_folder_check.h"
+#include "storage/takeover/shared_folder.h"
 #include "support/file_damage.h"
 #include "support/private_sets.h"
 #include "support/unreadable_files.h"
@@ -174,6 +175,8 @@ TEST_F(BackupTest, RestoresPackagesAfterTheSharingHasEnded) {
     Open(root / "grapevine-node");
     EXPECT_TRUE(FilesIn(root / "grapevine-node/lifecycle") == FilesIn(to_ / "lifecycle")) << root;
   }
+  fs::remove(spare_ / "grapevine-node/lifecycle");  // A volume without links leaves this state.
+  EXPECT_EQ(ChaincodeFolder(spare_ / "grapevine-node", "", "lifecycle"), spare_ / "lifecycle");
 }
 
 TEST_F(BackupTest, AKillAtAnyStepLeavesTheOldBackupOrTheNew) {

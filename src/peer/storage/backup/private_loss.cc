@@ -20,10 +20,8 @@ using base::Result;
 
 namespace {
 
-// Sets that the chain has not proved yet lie under their place and an id.
-constexpr char kUnprovedSetKind = 'a';
 // The keys of these kinds begin with a place, and their values are sets.
-constexpr char kPlacedSetKinds[] = {privatedata::kHeldKind, privatedata::kImportedKind, kUnprovedSetKind};
+constexpr char kPlacedSetKinds[] = {privatedata::kHeldKind, privatedata::kImportedKind, privatedata::kEarlierSetKind};
 constexpr std::size_t kMaxSoughtUncommittedSets = 200'000;
 constexpr std::size_t kComparedMissingSets = 1000;
 
@@ -31,9 +29,7 @@ constexpr std::size_t kComparedMissingSets = 1000;
 std::set<std::pair<std::string, std::optional<ByteView>>> ComparedWritesOf(ByteView rwset) {
   std::set<std::pair<std::string, std::optional<ByteView>>> writes;
   const std::string named = privatedata::NamedKeyHashes(rwset);
-  for (std::size_t at = 0; at < named.size(); at += crypto::Digest::kSize) {
-    writes.emplace(named.substr(at, crypto::Digest::kSize), std::nullopt);
-  }
+  for (const ByteView hash : privatedata::SplitHashes(named)) writes.emplace(hash, std::nullopt);
   for (const privatedata::WrittenValue& write : privatedata::WrittenValuesOf(rwset)) {
     writes.emplace(crypto::Sha256(write.key).ToString(), write.value);
   }
@@ -77,8 +73,7 @@ class PrivateComparison {
     const auto damage = store_.DamageMark();
     if (!damage) return std::unexpected(damage.error());
     progress_ = store_.progress().value_or(privatedata::GatherProgress());
-    const bool is_searching = progress_.lost_to > 0 && progress_.older < progress_.older_end;
-    if (is_searching || *damage != progress_.damage) progress_.next = 0;
+    if (progress_.is_searching() || *damage != progress_.damage) progress_.next = 0;
     return {};
   }
 

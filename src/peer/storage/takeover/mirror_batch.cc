@@ -65,7 +65,7 @@ Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
   if (has_keys) {
     if (auto loaded = LoadBlock(place.block); !loaded) return std::unexpected(loaded.error());
     const auto found = block_sets_.find(place);
-    if (found == block_sets_.end()) return true;  // The set is of another chain, and the peer is about to remove it.
+    if (found == block_sets_.end()) return true;  // The set is of another chain, and the peer is about to hide it.
     if (crypto::Sha256(rwset).view() == found->second.hash) {
       const auto earlier = Find(MirrorRecord::kCommitted, rest);
       if (!earlier) return std::unexpected(earlier.error());

@@ -61,8 +61,13 @@ bool MayBeUnreadableFile(const base::Error& error) {
 
 std::string ChaincodeFolder(const std::string& data_folder, const std::string& shared_folder, const std::string& name) {
   std::error_code error;
-  const bool is_own = shared_folder.empty() || fs::exists(data_folder + "/" + name, error);
-  return (is_own ? data_folder : shared_folder) + "/" + name;
+  std::string own = data_folder + "/" + name;
+  if (fs::exists(own, error)) return own;
+  if (!shared_folder.empty()) return shared_folder + "/" + name;
+  // On a volume without links, a peer that has ended the sharing has no other way to these folders.
+  const fs::path folder = fs::path(own).lexically_normal().parent_path();
+  const fs::path beside = folder.parent_path() / name;
+  return folder == OwnPartOf(folder.parent_path()) && fs::exists(beside, error) ? beside.string() : own;
 }
 
 Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& files, const std::string& folder,

@@ -19,13 +19,6 @@ using base::ErrorCode;
 using base::Result;
 using privatedata::SetPlace;
 
-namespace {
-
-// The node sets values aside under this kind and their place while the ledger has not proved them.
-constexpr char kMirroredAsideKind = 'a';
-
-}  // namespace
-
 // Applies one batch of the node to the copy. A committed set's entry goes when one of its keys is purged or expires, or
 // when the node gives up its content. So it outlasts a rejoin, after which its block may be gone.
 class TransientMirror::Follower {
@@ -76,7 +69,7 @@ class TransientMirror::Follower {
       return {};
     }
     if (kind == privatedata::kKeyKind && !value) return FollowRemovedKey(rest);
-    const bool has_waited = !value && (kind == privatedata::kImportedKind || kind == kMirroredAsideKind);
+    const bool has_waited = !value && (kind == privatedata::kImportedKind || kind == privatedata::kEarlierSetKind);
     const auto place = kind == privatedata::kHeldKind || has_waited ? privatedata::TakePlace(rest) : std::nullopt;
     if (!place) return {};
     if (kind == privatedata::kImportedKind) mirror_.unvalidated_.erase(place->block);
@@ -107,7 +100,7 @@ class TransientMirror::Follower {
     if (!waits) return std::unexpected(waits.error());
     if (*waits) return {};
     if (held) return FollowHeld(place, *held);
-    if (!HasChange(prefix_ + kMirroredAsideKind + rest, true)) {
+    if (!HasChange(prefix_ + privatedata::kEarlierSetKind + rest, true)) {
       batch_.DeleteRecord(MirrorRecord::kTrimmed, TrimmedKey(place));
     }
     return batch_.EraseCommitted(place);
@@ -228,7 +221,7 @@ Result<bool> TransientMirror::WaitsAside(const MirrorSource& source, const SetPl
       if (const auto at = lacking.find(write.key); at != lacking.end() && at->second == write.value) lacking.erase(at);
     }
   };
-  for (const char kind : {kMirroredAsideKind, privatedata::kHeldKind}) {
+  for (const char kind : {privatedata::kEarlierSetKind, privatedata::kHeldKind}) {
     const std::string prefix = channel_ + '\0' + kind + privatedata::PlaceKey(place);
     const auto scanned = source.private_data.Scan(prefix, [&](ByteView key, ByteView part) {
       if (!changes.contains(key)) take(part);
