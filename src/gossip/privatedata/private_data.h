@@ -44,6 +44,8 @@ struct PrivateDataParts {
   // retention ends; nothing is committed or fetched.
   GetCommittedChain chain = {};
   std::weak_ptr<const void>* previous_store = nullptr;  // see SetWriterParts
+  // Returns a height from which on no stored block changes a collection. If this is empty, the ledger's height counts.
+  std::function<std::uint64_t()> collections_height = {};
 };
 
 // node::ChannelPeer owns it, and calls HeightChanged as blocks are validated. The endorser calls Distribute. Private
@@ -87,7 +89,8 @@ class PrivateData {
                     .ledger = parts.ledger,
                     .index = parts.index,
                     .writer = writer_,
-                    .chain = parts.chain},
+                    .chain = parts.chain,
+                    .collections_height = parts.collections_height},
                    channel, limits),
         distributor_(environment_,
                      {.gossip = parts.gossip, .crypto = parts.crypto, .ledger = parts.ledger, .writer = writer_},

@@ -42,7 +42,7 @@ struct SetReaders {
   TransientReader pushed;
   CommittedReader committed;
   std::shared_ptr<CommittedChain> chain;  // It is null unless the store is known to be this chain's.
-  std::uint64_t stored_height = 0;        // the ledger's height when the answer was begun
+  std::uint64_t collections_height = 0;   // The newest policies are known from this height on.
   std::uint64_t waiting_from = 0;         // Sets of blocks from here on may wait for their comparison.
 };
 
@@ -88,13 +88,13 @@ class CommittedNames {
 Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, const base::Bytes& block) {
   CommittedNames names(block);
   std::optional<RightsFinder> rights;
-  if (readers.chain != nullptr) rights.emplace(*readers.chain, readers.stored_height);
+  if (readers.chain != nullptr) rights.emplace(*readers.chain, readers.collections_height);
   if (rights && !wanted.empty()) {  // All digests name one block.
     const auto checked = readers.committed.CheckPurgesHold(wanted.begin()->block);
     if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return FoundSets();
     if (!checked) return std::unexpected(checked.error());
   }
-  FoundSets found{.sets = {}, .is_final = rights && readers.chain->height() >= readers.stored_height};
+  FoundSets found{.sets = {}, .is_final = rights && readers.chain->height() >= readers.collections_height};
   for (const PrivateDataDigest& digest : wanted) {
     if (digest.block >= readers.waiting_from) found.is_final = false;
     const bool is_before_ledger = rights && digest.block < readers.chain->first_block();
@@ -184,7 +184,7 @@ class SetResponder::Impl {
     std::set<std::uint64_t> final_blocks;        // Asking again would bring no further set of these.
     ReadSets read;
     std::size_t max_bytes = 0;
-    std::uint64_t stored_height = 0;
+    std::uint64_t collections_height = 0;
     base::SteadyTime since;
     base::Handle step;
   };
@@ -270,7 +270,7 @@ void SetResponder::Impl::Begin(Id id) {
     if (answer.wanted.size() >= limits_.max_blocks && !answer.wanted.contains(digest.block)) continue;
     answer.wanted[digest.block].push_back(digest);
   }
-  answer.stored_height = parts_.ledger.height();
+  answer.collections_height = parts_.collections_height ? parts_.collections_height() : parts_.ledger.height();
   answer.since = environment_.executor.Now();
   answer.max_bytes = turns_.Reserve(id);
   answer.step = environment_.executor.After(base::Duration::zero(), [this, id] { NextBlock(id); });
@@ -302,7 +302,7 @@ void SetResponder::Impl::Find(Id id, const base::Bytes& block) {
 }
 
 SetReaders SetResponder::Impl::Readers(const Answer& answer) const {
-  return {pushed_, committed_, parts_.writer.is_confirmed() ? parts_.chain() : nullptr, answer.stored_height,
+  return {pushed_, committed_, parts_.writer.is_confirmed() ? parts_.chain() : nullptr, answer.collections_height,
           parts_.writer.waiting_from()};
 }
 

@@ -22,7 +22,8 @@ struct SetResponderParts {
   const ledger::Ledger& ledger;
   base::KeyValueIndex& index;
   SetWriter& writer;
-  GetCommittedChain chain;  // empty: nothing is judged here
+  GetCommittedChain chain;                                 // empty: nothing is judged here
+  std::function<std::uint64_t()> collections_height = {};  // PrivateDataParts describes it.
 };
 
 // The responder of one channel. Every request that has its turn gets one answer. It has the sets that are here and

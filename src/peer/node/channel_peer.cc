@@ -119,7 +119,15 @@ void ChannelPeer::OpenPrivateData() {
                                                                        collection, height, std::move(done));
               },
           .chain = follower_ ? ChainOf(*follower_, setup_.ledger) : setup_.judged,
-          .previous_store = setup_.previous_private_store},
+          .previous_store = setup_.previous_private_store,
+          .collections_height =
+              [this] {
+                // The follower knows the changes of those blocks only that were stored while it ran.
+                const bool knows_changes = follower_ && follower_->work_state() == follower::FollowerState::kCurrent &&
+                                           !follower_->is_rebuilding();
+                return knows_changes ? std::max(follower_->height(), follower_->collections_height({}))
+                                     : setup_.ledger.height();
+              }},
       setup_.name, config_.private_data, config_.private_data_limits);
   if (!follower_) return;
   follower_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
