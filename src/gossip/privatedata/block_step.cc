@@ -388,7 +388,8 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
     return is_wrong ? Receipt::kWrong : Receipt::kPartial;
   };
   if (place.block < job_.chain.first_block()) return take(SetOfSnapshot(record).set());
-  if (crypto::Sha256(rwset).view() == record.hash) {  // The usual answer needs no block.
+  // The usual answer needs no block.
+  if (crypto::Sha256(rwset).view() == record.hash && NamedKeyHashes(rwset) == record.facts.key_hashes) {
     Result<void> held = store_.Hold(place, rwset, record.facts, /*was_missing=*/true);
     if (held) held = store_.Write();
     return held ? Result<Receipt>(Receipt::kWhole) : std::unexpected(held.error());

@@ -7,6 +7,7 @@
 #include "base/error_cause.h"
 #include "privatedata/block_step.h"
 #include "privatedata/renewed_values.h"
+#include "privatedata/store_comparison.h"
 
 namespace grapevine::privatedata {
 
@@ -19,8 +20,6 @@ namespace {
 // These are the stages of GatherProgress::snapshot_key.
 constexpr ByteView kCopyingKeys = "copying";
 constexpr ByteView kKeysCopied = "copied";
-// One job compares so many purges with their blocks.
-constexpr std::size_t kMaxComparedPurges = 50;
 
 // A world state that is being rebuilt cannot tell which values later blocks renew, so expiry does not pass its height.
 Result<bool> ExpireSets(CommittedStore& store, CommittedChain& chain, RightsFinder& rights, std::uint64_t next,
@@ -45,7 +44,7 @@ struct Gatherer::Passes {
   LedgerBinding binding;
   SnapshotSets snapshot;
   std::optional<std::uint64_t> earlier_from{};  // Sets of an own earlier ledger may wait for blocks from here on.
-  std::optional<KeyPurge> compared_purge{};     // The purges up to this one were compared with their blocks.
+  std::optional<StoreComparison> comparison{};  // It begins when all blocks were looked at.
 };
 
 Gatherer::Gatherer(base::KeyValueIndex& index, const std::string& channel, std::string organization,
@@ -65,7 +64,7 @@ void Gatherer::Reload() {
   imported_from_ = 0;
   passes_->binding.Reload();
   passes_->snapshot.Restart();
-  passes_->compared_purge.reset();
+  passes_->comparison.reset();
 }
 
 GatherJob Gatherer::NewJob(CommittedChain& chain, base::WallTime now) {
@@ -244,34 +243,17 @@ Result<void> Gatherer::LookAtOlderBlocks(GatherJob& job) {
   return {};
 }
 
-// A purge may come from another chain, or from a wrong validation. The values that it removed are then missing.
 Result<void> Gatherer::FinishComparison(GatherJob& job) {
-  GatherProgress progress = *store_.progress();
+  const GatherProgress& progress = *store_.progress();
+  std::optional<StoreComparison>& comparison = passes_->comparison;
+  if (!progress.is_comparing) comparison.reset();
   if (!progress.is_comparing || job.chain.height() < progress.next) return {};
-  // Once the purges are being compared, the blocks that a wrong one has brought back need not be waited for.
-  if (progress.older < progress.older_end && !passes_->compared_purge) return {};
-  auto purges = store_.ListPurges(passes_->compared_purge, kMaxComparedPurges);
-  if (!purges) return std::unexpected(purges.error());
-  std::map<std::uint64_t, std::set<KeyPurge>> unconfirmed;
-  for (const KeyPurge& purge : *purges) {
-    const std::uint64_t number = purge.place.block;
-    if (number >= job.chain.first_block() && number < progress.next) unconfirmed[number].insert(purge);
-  }
-  for (auto& [number, left] : unconfirmed) {
-    const auto block = ReadParsed(job.chain, number);
-    if (!block) return UnlessBlockIsDamaged(block.error());
-    for (const KeyPurge& purge : FindPurges(*block)) left.erase(purge);
-    if (left.empty()) continue;
-    for (const KeyPurge& purge : left) store_.ForgetPurge(purge);
-    progress.Revisit(0);
-    if (auto written = store_.WriteProgress(progress); !written) return written;
-  }
+  if (!comparison && progress.older < progress.older_end) return {};
+  if (!comparison) comparison.emplace(index_, channel_);
+  const auto done = comparison->Continue(store_, job.chain, limits_.max_gathered_blocks);
+  if (!done) return UnlessBlockIsDamaged(done.error());
   job.gathered.more = true;
-  passes_->compared_purge = purges->empty() ? std::nullopt : std::optional(purges->back());
-  if (!purges->empty()) return {};
-  progress.is_comparing = false;
-  auto counted = store_.Recount();
-  return counted ? store_.WriteProgress(progress) : counted;
+  return {};
 }
 
 // A snapshot proves only current values. The rest of an earlier ledger's sets returns when that ledger has turned out

@@ -154,7 +154,7 @@ Result<bool> LedgerBinding::IsPartOf(CommittedChain& chain, EarlierLedger& ledge
 Result<bool> LedgerBinding::CompareLedgers(CommittedChain& chain) {
   bool has_found = false;
   for (auto& [id, known] : ledgers_) {
-    if (known.relation != Relation::kUnknown || chain.height() < known.ledger.height) continue;
+    if (known.relation != Relation::kUnknown || !chain.is_open() || chain.height() < known.ledger.height) continue;
     auto is_own = IsPartOf(chain, known.ledger);
     if (!is_own) return is_own;
     known.relation = *is_own ? Relation::kOwn : Relation::kForeign;

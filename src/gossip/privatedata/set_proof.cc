@@ -38,11 +38,13 @@ SetEntry HashEntry(const wire::Field& field) {
   return {crypto::Sha256(key).ToString(), value.empty() ? "" : crypto::Sha256(value).ToString(), is_metadata};
 }
 
-// A write that both deletes and has a value would mean different things to different readers.
+// Returns whether the entry has no bytes beyond those that its hashes cover. A policy itself is only in the block.
 bool IsPlainEntry(const wire::Field& field, const SetEntry& entry) {
   wire::FieldReader reader(field.bytes);
-  while (reader.Next()) {
-    if (reader.field().IsVarint(2) && reader.field().integer != 0 && !entry.value_hash.empty()) return false;
+  for (std::uint32_t last = 0; reader.Next(); last = reader.field().number) {
+    const wire::Field& part = reader.field();
+    const bool is_of_write = part.IsBytes(3) || (part.IsVarint(2) && (part.integer == 0 || entry.value_hash.empty()));
+    if (part.number <= last || !(part.IsBytes(1) || (is_of_write && !entry.is_metadata))) return false;
   }
   return !reader.malformed();
 }

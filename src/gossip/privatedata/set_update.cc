@@ -65,6 +65,7 @@ bool SetUpdate::LacksCurrentValue(const std::string& key, const state::KeyWrite&
 bool SetUpdate::IsWhole(const KeyTest& is_purged) {
   if (!committed_.hash.empty()) return is_exact_ || IsCommittedSet(content_, committed_, is_purged);
   NotePolicies(content_);
+  for (const std::string& hash : WrittenKeyHashes(content_)) policy_keys_.erase(hash);
   std::vector<const state::KeyWrite*> needed = committed_.writes;
   std::erase_if(needed, [&](const state::KeyWrite* write) {
     const auto key = policy_keys_.find(write->key);
@@ -86,6 +87,12 @@ void SetUpdate::IndexKeys() {
 Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   const KeyTest is_purged = store_.PurgedKeysOf(place_, error_);
   const bool has_purges = store_.HasPurges(place_);
+  // An invalid transaction can repeat the hash of another's set. Purges would not find the keys that it does not name.
+  if (is_exact_ && NamedKeyHashes(content_) != committed_.key_hashes) {
+    const std::vector<ByteView> hashes = SplitHashes(committed_.key_hashes);
+    const std::set named(hashes.begin(), hashes.end());
+    content_ = WithoutKeys(content_, [&](ByteView hash) { return !named.contains(hash); });
+  }
   if (has_purges) content_ = WithoutKeys(content_, is_purged);
   const bool is_whole = IsWhole([&](ByteView hash) { return has_purges && is_purged(hash); });
   if (!error_) return std::unexpected(error_.error());
@@ -102,11 +109,13 @@ Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   const bool is_outdated =
       missing_ && (missing_->hash != record_.hash || missing_->value_hashes != record_.value_hashes);
   const bool is_noted = !is_whole && is_wanted && (!missing_ || is_outdated);
-  if (missing_ && (is_whole || (is_outdated && !is_wanted))) store_.EndMissing(place_);
+  if (missing_ && (is_whole || store_.IsOver(record_.facts) || (is_outdated && !is_wanted))) store_.EndMissing(place_);
   if (is_noted && missing_) {
     store_.Note(place_, record_);
   } else if (is_noted) {
-    if (auto noted = store_.Miss(place_, record_); !noted) return std::unexpected(noted.error());
+    const auto is_missing = store_.Miss(place_, record_);
+    if (!is_missing) return std::unexpected(is_missing.error());
+    if (!*is_missing) return Outcome::kWhole;
   }
   if (is_held && (has_changed || is_noted)) IndexKeys();
   if (is_whole) return Outcome::kWhole;

@@ -101,6 +101,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   if (!right) return std::unexpected(right.error());
   outcome.received = std::move(*right);
   outcome.partial = gatherer_.TakePartial();
+  const bool was_comparing = store.progress() && store.progress()->is_comparing;
   auto gathered = gatherer_.Gather(*work.chain, work.now);
   if (!gathered) return std::unexpected(gathered.error());
   outcome.gathered = std::move(*gathered);
@@ -110,6 +111,9 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   auto indexing = store.UpdateIndexes(*work.chain, work.indexes.get(), work.oldest_reader);
   if (!indexing) return std::unexpected(indexing.error());
   outcome.indexing = std::move(*indexing);
+  if (was_comparing && !store.progress()->is_comparing) {
+    outcome.indexing.news.emplace_back("the private data has been compared with all blocks");
+  }
   auto reported = Report(outcome);
   return reported && store.progress() ? WriteNote(work.now) : reported;
 }

@@ -109,6 +109,8 @@ Result<PrivateStoreClaim> ReadStoreClaim(base::KeyValueIndex& index, const std::
   if (!damage) return std::unexpected(damage.error());
   const privatedata::GatherProgress progress = store.progress().value_or(privatedata::GatherProgress());
   PrivateStoreClaim claim{.gathered = progress.next};
+  // The restored ledger must have the marked block, which is ahead of the others in the middle of a job.
+  if (!progress.marked_hash.empty()) claim.gathered = std::max(claim.gathered, progress.marked_block + 1);
   std::uint64_t missing = 0;
   for (const auto& [collection, use] : store.uses()) {
     claim.held += use.held;
