@@ -423,7 +423,8 @@ bool CommittedStore::MustWriteProgress() const {
   if (!progress_) return false;
   const GatherProgress written = written_progress_.value_or(GatherProgress());
   // A later snapshot would make blocks that the stored progress lacks look unseen.
-  if (!uses_.empty() && progress_->next != written.next) return true;
+  const bool begins_again = written_progress_ && written.next == 0;
+  if ((!uses_.empty() || begins_again) && progress_->next != written.next) return true;
   return progress_->older < written.older || progress_->is_searching() != written.is_searching() ||
          progress_->next - written.next + progress_->older - written.older >= kMaxRepeated;
 }

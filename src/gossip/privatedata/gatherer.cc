@@ -44,7 +44,7 @@ struct Gatherer::Passes {
   LedgerBinding binding;
   SnapshotSets snapshot;
   std::optional<std::uint64_t> earlier_from{};  // Sets of an own earlier ledger may wait for blocks from here on.
-  std::optional<StoreComparison> comparison{};  // It begins when all blocks were looked at.
+  std::optional<StoreComparison> comparison{};  // It exists while the store is being compared.
 };
 
 Gatherer::Gatherer(base::KeyValueIndex& index, const std::string& channel, std::string organization,
@@ -232,6 +232,7 @@ Result<void> Gatherer::LookAtSnapshot(GatherJob& job) {
 Result<void> Gatherer::LookAtOlderBlocks(GatherJob& job) {
   GatherProgress progress = *store_.progress();
   if (progress.older < job.chain.first_block()) return {};
+  if (progress.is_comparing && !(passes_->comparison && passes_->comparison->has_compared_purges())) return {};
   // A world state that is being rebuilt has fewer blocks than were looked at.
   const std::uint64_t end = std::min(progress.older_end, job.chain.height());
   for (; progress.older < end && job.gathered.blocks < limits_.max_gathered_blocks; ++job.gathered.blocks) {
@@ -248,9 +249,11 @@ Result<void> Gatherer::FinishComparison(GatherJob& job) {
   std::optional<StoreComparison>& comparison = passes_->comparison;
   if (!progress.is_comparing) comparison.reset();
   if (!progress.is_comparing || job.chain.height() < progress.next) return {};
-  if (!comparison && progress.older < progress.older_end) return {};
   if (!comparison) comparison.emplace(index_, channel_);
-  const auto done = comparison->Continue(store_, job.chain, limits_.max_gathered_blocks);
+  if (comparison->has_compared_purges()) {
+    return progress.older < progress.older_end ? Result<void>() : comparison->Finish(store_, job.chain);
+  }
+  const auto done = comparison->ComparePurges(store_, job.chain, limits_.max_gathered_blocks);
   if (!done) return UnlessBlockIsDamaged(done.error());
   job.gathered.more = true;
   return {};
@@ -272,7 +275,8 @@ Result<void> Gatherer::UseEarlierSets(GatherJob& job) {
     sets += step.snapshot_keys();
     from = **block + 1;
   }
-  const auto has_foreign = from ? false : job.binding.ForgetPassedLedgers(store_);
+  const auto has_foreign =
+      from || progress.older < progress.older_end ? false : job.binding.ForgetPassedLedgers(store_);
   if (!has_foreign) return std::unexpected(has_foreign.error());
   job.gathered.has_foreign_sets = *has_foreign;
   job.gathered.more = job.gathered.more || from;

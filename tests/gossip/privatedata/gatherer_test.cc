@@ -675,6 +675,28 @@ TEST_F(GathererTest, APurgedKeyLeavesEverySetThatNamesIt) {
   EXPECT_EQ(Held(3), WriteSet(both));
 }
 
+TEST_F(GathererTest, ATransactionThatRepeatsTheHashOfASetMakesNoCopyOfIt) {
+  const std::vector<PrivateWrite> writes{{"key", "secret"}};
+  const std::vector<PrivateWrite> others{{"other", "value"}};
+  std::string repeated = PrivateTransaction("tx", {{kCollection, others}});
+  repeated.replace(repeated.find(crypto::Sha256(WriteSet(others)).view()), 32, crypto::Sha256(WriteSet(writes)).view());
+  Push("tx", WriteSet(writes));
+  chain_.AddUnsigned({PrivateTransaction("tx", {{kCollection, writes}}), repeated}, {1});
+  chain_.AddUnsigned({Purge("purge", "key")});
+  Gather();
+  EXPECT_FALSE(IsAnywhere("secret"));
+}
+
+TEST_F(GathererTest, APartOfASetCannotCarryUnprovedBytes) {
+  chain_.AddUnsigned({PrivateTransaction("tx", {{kCollection, {{"a", "A"}, {"b", "B"}}}})});
+  const MissingSet missing = Gather().missing.at(0);
+  for (const std::uint32_t field : {3U, 9U}) {
+    const std::string write = wire::FieldWriter().Bytes(1, "a").Bytes(field, "smuggled").Bytes(3, "A").Take();
+    EXPECT_FALSE(Complete(missing, wire::FieldWriter().Bytes(3, write).Take()));
+  }
+  EXPECT_FALSE(IsAnywhere("smuggled"));
+}
+
 TEST_F(GathererTest, AnInvalidTransactionPurgesNothing) {
   Push("tx", PrivateSet("price"));
   chain_.AddUnsigned({testing::TransactionWith("tx", "price")});

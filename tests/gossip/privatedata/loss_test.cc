@@ -234,8 +234,7 @@ TEST_F(LossTest, AStoreThatRelease05LeftWithAnotherChainsRecordsHeals) {
   chain_.AddUnsigned({testing::PrivateTransaction("new", {{kCollection, writes}})});
   while (chain_.height() < 5) chain_.AddUnsigned({});
   Open();
-  Work();
-  const CollectionUse use = TakeWhatIsMissing().uses.at({kChaincode, kCollection});
+  const CollectionUse use = Work().uses.at({kChaincode, kCollection});
   EXPECT_EQ(Content(), (Records{{Prefix() + kHeldKind + PlaceKey(place), given_[place]}}));
   EXPECT_TRUE(use.held == 1 && use.missing == 0);
   EXPECT_TRUE(IsAnywhere(given_.at({2, 0, kChaincode, kCollection})));
