@@ -60,7 +60,7 @@ bool SetUpdate::LacksCurrentValue(const std::string& key, const state::KeyWrite&
   return !value || !*value || crypto::Sha256((*value)->value).view() != write.value;
 }
 
-// In a snapshot, a key has the version of the transaction that set its policy last, whose set may have no value. That
+// A key of a snapshot has the version of the transaction that set its policy last, whose set may have no value. That
 // set counts as missing for as long as the key cannot be read.
 bool SetUpdate::IsWhole(const KeyTest& is_purged) {
   if (!committed_.hash.empty()) return is_exact_ || IsCommittedSet(content_, committed_, is_purged);

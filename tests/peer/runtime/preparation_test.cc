@@ -142,6 +142,15 @@ TEST_F(PreparationTest, LeavesNothingToTheStartAndChangesNothingOfTheRunningPeer
   EXPECT_EQ(Original(), original);
 }
 
+TEST_F(PreparationTest, ATakeOverDoesNotBelieveTheProgressOfAnEarlierLedger) {
+  {
+    const auto folder = DataFolder::Open(files_, to_).value();
+    ASSERT_TRUE(privatedata::CommittedStore(folder->private_data(), "mychannel").WriteProgress({.next = 100}));
+  }
+  ASSERT_TRUE(Import());
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
 TEST_F(PreparationTest, FollowsFilesThatAreBeingWritten) {
   for (const auto& [height, torn] : {std::pair(2UL, 1UL), std::pair(3UL, 100UL), std::pair(5UL, 2000UL)}) {
     SetFabricBlocks(0, height, torn);

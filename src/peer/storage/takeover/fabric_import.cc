@@ -7,7 +7,9 @@
 
 #include "ledger/chain_start.h"
 #include "os/folder_draft.h"
+#include "os/read_file.h"
 #include "privatedata/imported_sets.h"
+#include "privatedata/revisit.h"
 #include "storage/block_numbers_file.h"
 #include "storage/data_folder.h"
 #include "storage/left_out_channels.h"
@@ -101,6 +103,14 @@ class Importer {
     return ledger::WriteFileOnce(files_, folder, kPreparedNote, "0");
   }
 
+  // The progress of a private store may be that of an earlier ledger, unless a preparation of this one has made it.
+  Result<void> ForgetEarlierProgress(const std::string& channel) {
+    const auto note = ReadFile(to_.ImportFolder(channel) + "/" + kPreparedNote, "the note of a preparation");
+    if (note && *note != kForeignPrivateData) return {};
+    privatedata::CommittedStore store(to_.private_data(), channel);
+    return privatedata::RevisitBlocks(store, 0);
+  }
+
   Result<void> AddChannel(const FabricLedger& ledger, ImportedLedger& imported) {
     auto copied = UpdateChannelCopy(files_, from_.folder(), to_, ledger.channel, control_);
     if (!copied) return std::unexpected(copied.error());
@@ -109,6 +119,7 @@ class Importer {
     if (auto forgotten = ForgetPreparedPosition(ledger.channel, to_.ImportFolder(ledger.channel)); !forgotten) {
       return forgotten;
     }
+    if (auto forgotten = ForgetEarlierProgress(ledger.channel); !forgotten) return forgotten;
     const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_, /*is_new=*/true);
     if (!sets) return std::unexpected(sets.error());
     imported.private_sets = *sets;

@@ -35,9 +35,8 @@ class SetImporter {
         committed_(store, ledger.channel),
         imported_(store, ledger.channel) {}
 
-  Result<std::uint64_t> Run(bool is_new, const ForEachUncommitted& for_each) {
-    // The progress of the store may be that of another ledger than a new one.
-    const auto first = is_new ? imported_.Position() : FirstWantedBlock();
+  Result<std::uint64_t> Run(const ForEachUncommitted& for_each) {
+    const auto first = FirstWantedBlock();
     if (!first) return std::unexpected(first.error());
     auto done = ImportFrom(*first);
     if (done) done = ImportMissingBelow(*first);
@@ -154,7 +153,7 @@ class SetImporter {
 
 Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLedger& ledger,
                                         base::KeyValueIndex& store, const ImportControl& control, bool is_new) {
-  return SetImporter(from, ledger, store, control).Run(is_new, [&](const VisitPushedSet& add) {
+  return SetImporter(from, ledger, store, control).Run([&](const VisitPushedSet& add) {
     auto read = from.ForEachUncommittedSet(ledger.channel, add);
     return read && is_new ? from.ForEachMirroredSet(ledger.channel, add) : read;
   });
@@ -163,7 +162,7 @@ Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLe
 Result<std::uint64_t> ImportPrivateSetsAtJoin(const FabricFolder& from, const base::KeyValueIndex& transient_store,
                                               const FabricLedger& ledger, base::KeyValueIndex& store,
                                               const ImportControl& control) {
-  return SetImporter(from, ledger, store, control).Run(/*is_new=*/true, [&](const VisitPushedSet& add) {
+  return SetImporter(from, ledger, store, control).Run([&](const VisitPushedSet& add) {
     return ForEachTransientSet(transient_store, ledger.channel, add);
   });
 }

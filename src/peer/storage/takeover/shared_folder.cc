@@ -64,7 +64,7 @@ std::string ChaincodeFolder(const std::string& data_folder, const std::string& s
   std::string own = data_folder + "/" + name;
   if (fs::exists(own, error)) return own;
   if (!shared_folder.empty()) return shared_folder + "/" + name;
-  // On a volume without links, a peer that has ended the sharing has no other way to these folders.
+  // A peer that has ended the sharing has no other way to these folders on a volume without links.
   const fs::path folder = fs::path(own).lexically_normal().parent_path();
   const fs::path beside = folder.parent_path() / name;
   return folder == OwnPartOf(folder.parent_path()) && fs::exists(beside, error) ? beside.string() : own;
