@@ -380,7 +380,7 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
     SetUpdate update(store_, job_.chain, place, set, record);
     if (auto loaded = OfferWaiting(update, place, false); !loaded) return std::unexpected(loaded.error());
     const bool is_wrong = update.Offer(rwset).is_wrong;
-    if (!is_wrong) update.NotePolicies(rwset);
+    update.NoteClaimedPolicies(rwset);
     const auto outcome = update.Finish(/*is_wanted=*/true);
     if (!outcome) return std::unexpected(outcome.error());
     if (auto written = store_.Write(); !written) return std::unexpected(written.error());

@@ -48,29 +48,34 @@ void SetUpdate::AddProved(ByteView rwset) { content_ = MergeSets(rwset, content_
 
 void SetUpdate::NotePolicies(ByteView rwset) {
   if (!committed_.hash.empty()) return;
-  for (std::string& key : KeysWithMetadata(rwset)) policy_keys_.emplace(crypto::Sha256(key).ToString(), std::move(key));
+  for (const std::string& key : KeysWithMetadata(rwset)) policy_keys_[crypto::Sha256(key).ToString()] = {key, true};
 }
 
-bool SetUpdate::LacksCurrentValue(const std::string& key, const state::KeyWrite& write) {
-  const auto current = chain_.KeyOf(place_.chaincode, place_.collection, write.key);
-  if (current && (!*current || (*current)->value_hash != write.value)) return false;
-  const auto value = current ? CommittedValues(store_, chain_).Find(place_.chaincode, place_.collection, key)
-                             : std::unexpected(current.error());
-  if (!value) error_ = std::unexpected(value.error());
-  return !value || !*value || crypto::Sha256((*value)->value).view() != write.value;
+void SetUpdate::NoteClaimedPolicies(ByteView rwset) {
+  for (const std::string& key : KeysWithMetadata(rwset))
+    policy_keys_.emplace(crypto::Sha256(key).ToString(), PolicyKey{key});
 }
 
 // A key of a snapshot has the version of the transaction that set its policy last, whose set may have no value. That
-// set counts as missing for as long as the key cannot be read.
+// set is whole all the same if another one has the value, or if the value is no longer current.
+bool SetUpdate::IsExcused(const state::KeyWrite& write) {
+  const auto policy = policy_keys_.find(write.key);
+  if (policy == policy_keys_.end()) return false;
+  const auto current = chain_.KeyOf(place_.chaincode, place_.collection, write.key);
+  if (current && (!*current || (*current)->value_hash != write.value)) return policy->second.is_trusted;
+  const auto value = current
+                         ? CommittedValues(store_, chain_).Find(place_.chaincode, place_.collection, policy->second.key)
+                         : std::unexpected(current.error());
+  if (!value) error_ = std::unexpected(value.error());
+  return value && *value && crypto::Sha256((*value)->value).view() == write.value;
+}
+
 bool SetUpdate::IsWhole(const KeyTest& is_purged) {
   if (!committed_.hash.empty()) return is_exact_ || IsCommittedSet(content_, committed_, is_purged);
   NotePolicies(content_);
   for (const std::string& hash : WrittenKeyHashes(content_)) policy_keys_.erase(hash);
   std::vector<const state::KeyWrite*> needed = committed_.writes;
-  std::erase_if(needed, [&](const state::KeyWrite* write) {
-    const auto key = policy_keys_.find(write->key);
-    return key != policy_keys_.end() && !LacksCurrentValue(key->second, *write);
-  });
+  std::erase_if(needed, [&](const state::KeyWrite* write) { return IsExcused(*write); });
   return HasWrites(content_, needed, is_purged);
 }
 

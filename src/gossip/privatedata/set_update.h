@@ -33,6 +33,8 @@ class SetUpdate {
   void AddProved(base::ByteView rwset);
   // Reports that the transaction has set the policies that this copy names, which a snapshot cannot prove.
   void NotePolicies(base::ByteView rwset);
+  // Does the same for the word of another peer, which counts only for keys whose values are here.
+  void NoteClaimedPolicies(base::ByteView rwset);
   // Reports that the caller deletes this copy from the store. It is erased from the disk unless the store keeps it.
   void NoteDeleted(base::ByteView copy) { deleted_.push_back(copy); }
   // Returns whether there is a copy with the committed hash, so that no other one is needed.
@@ -43,9 +45,14 @@ class SetUpdate {
   base::Result<Outcome> Finish(bool is_wanted);
 
  private:
+  struct PolicyKey {
+    std::string key;
+    bool is_trusted = false;
+  };
+
   bool IsInWorldState(const SetEntry& entry);
   bool IsWhole(const KeyTest& is_purged);
-  bool LacksCurrentValue(const std::string& key, const state::KeyWrite& write);
+  bool IsExcused(const state::KeyWrite& write);
   void IndexKeys();
 
   CommittedStore& store_;
@@ -56,7 +63,7 @@ class SetUpdate {
   std::optional<std::string> held_;
   std::optional<MissingRecord> missing_;
   std::string content_;
-  std::map<std::string, std::string, std::less<>> policy_keys_;  // These keys are sorted by their hashes.
+  std::map<std::string, PolicyKey, std::less<>> policy_keys_;  // These keys are sorted by their hashes.
   bool is_exact_ = false;
   std::vector<base::ByteView> deleted_;
   base::Result<void> error_;  // A look-up that fails inside a test of keys leaves its error here.

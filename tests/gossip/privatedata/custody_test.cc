@@ -387,6 +387,8 @@ TEST(CustodyTest, ChosenSequencesBreakNoPromise) {
       "write 0 +a; members 0 3; stop 2; write 0 !a; snapshot 0; join-snapshot 2",
       // A power cut after a rejoin must not take back what the earlier ledger has committed.
       "write 2 +b; lose 1 -b; snapshot 2; join-snapshot 2; power 2 3",
+      // Another peer wrongly says that a set has only a key's policy.
+      "write 2 +y; write 1 ~c; join 2 2; snapshot 2; join-snapshot 0; write 0 -c",
       // A key is purged between two snapshots.
       "write 0 +a; snapshot 0; unjoin 1 1; check; stop 1; write 0 !a; snapshot 0; join-snapshot 1",
   };

@@ -578,6 +578,10 @@ TEST_F(SnapshotSetsTest, TheNewestTransactionMayHaveWrittenMetadataOnly) {
   EXPECT_FALSE(Complete(missing, set_with(WriteSet({{.key = "c", .value = "wrong"}}))));
   EXPECT_FALSE(Complete(missing, set_with({}))) << "the key cannot be read";
   Write("c", "written again", 9, 0);
+  EXPECT_FALSE(Complete(missing, set_with({}))) << "nothing proves that the set has no value";
+  Write("c", "three", 5, 0);
+  Import(4, WriteSet({{.key = "c", .value = "three"}}));
+  Gather();
   EXPECT_TRUE(Complete(missing, set_with({})));
   EXPECT_EQ(ListMissing().size(), 1U);
 }
