@@ -168,6 +168,7 @@ void Model::Endorse(std::size_t peer, const Transaction& transaction, bool is_ac
 
 void Model::CatchUp(std::size_t peer) {
   Folder& folder = peers[peer].folder;
+  peers[peer].may_be_behind = false;
   folder.ledger.height = height(folder.ledger.network);
   std::erase_if(folder.uncommitted, [&](const Set* set) {
     if (set->network != folder.ledger.network || set->block == kNever) return false;
@@ -191,7 +192,7 @@ void Model::CatchUp(std::size_t peer) {
 // Blocks that the peer never sees may have purged any value that the snapshot does not have.
 void Model::Rejoin(std::size_t peer, const Extent& ledger) {
   Folder& folder = peers[peer].folder;
-  if (ledger.network != folder.ledger.network || ledger.first > folder.ledger.height) {
+  if (ledger.network != folder.ledger.network || ledger.first > folder.ledger.height || peers[peer].may_be_behind) {
     const auto may_go = [&](const Entry* entry) {
       return entry->set->network == ledger.network && entry->set->block < ledger.first &&
              !IsCurrent(*entry, ledger.first);

@@ -99,6 +99,7 @@ struct PeerModel {
   Folder folder;
   bool is_running = true;
   bool is_cut_off = false;
+  bool may_be_behind = false;  // The peer has not run since a power cut, so its store may lack the last blocks.
 };
 
 // What a real peer answers, and what its disk has.

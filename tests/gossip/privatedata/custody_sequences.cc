@@ -82,7 +82,11 @@ class Player {
   void FinishKill() {
     if (!kill_) return;
     driver_->FinishKill(kill_->peer);
-    if (kill_->verb == "power") model_.peers[kill_->peer].folder.fetched.clear();
+    if (kill_->verb == "power") {
+      PeerModel& peer = model_.peers[kill_->peer];
+      peer.folder.fetched.clear();
+      peer.may_be_behind = !peer.is_running;
+    }
     kill_.reset();
   }
 
