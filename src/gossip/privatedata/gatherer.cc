@@ -168,8 +168,10 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
   if (!has_own_ledger) return std::unexpected(has_own_ledger.error());
   if (*has_own_ledger) passes_->earlier_from = 0;
   GatherJob job = NewJob(chain, now);
-  for (const auto pass : {&Gatherer::LookAtNewBlocks, &Gatherer::LookAtSnapshot, &Gatherer::LookAtOlderBlocks,
-                          &Gatherer::FinishComparison, &Gatherer::UsePassedImports, &Gatherer::UseEarlierSets}) {
+  // A comparison has work before the older blocks, and after them.
+  for (const auto pass : {&Gatherer::LookAtNewBlocks, &Gatherer::LookAtSnapshot, &Gatherer::FinishComparison,
+                          &Gatherer::LookAtOlderBlocks, &Gatherer::FinishComparison, &Gatherer::UsePassedImports,
+                          &Gatherer::UseEarlierSets}) {
     if (auto done = (this->*pass)(job); !done) return std::unexpected(done.error());
   }
   const auto more_expire = ExpireSets(store_, chain, job.rights, store_.progress()->next, limits_.max_purged);

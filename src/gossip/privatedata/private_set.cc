@@ -4,6 +4,7 @@
 #include <map>
 
 #include "crypto/hash.h"
+#include "ledger/varint.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::privatedata {
@@ -13,14 +14,7 @@ using base::ByteView;
 namespace {
 
 // Returns the key of a KVWrite or KVMetadataWrite, which begin alike.
-ByteView KeyOf(ByteView write) {
-  ByteView key;
-  wire::FieldReader reader(write);
-  while (reader.Next()) {
-    if (reader.field().IsBytes(1)) key = reader.field().bytes;
-  }
-  return key;
-}
+ByteView KeyOf(ByteView write) { return ledger::BytesField(write, 1); }
 
 std::string KeyHashOf(ByteView write) { return crypto::Sha256(KeyOf(write)).ToString(); }
 
