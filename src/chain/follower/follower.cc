@@ -77,22 +77,22 @@ void Follower::Opened(Result<OpenedState> opened) {
   builder_ = std::move(opened->builder);
   state_ = builder_->state();
   undo_log_ = {state_, opened->log};
-  wanted_limit_ = limit_ = opened->limit;
-  least_shown_ = std::min(least_shown_, limit_);
-  first_height_ = std::max(first_height_, chain_.height);
-  const bool grown = builder_->chain().height > shown_.height;
-  if (chain_.height != builder_->chain().height) codes_ = {.first_block = builder_->chain().height, .transactions = {}};
+  const bool grown = builder_->chain().height > heights_.shown();
+  if (heights_.validated() != builder_->chain().height)
+    codes_ = {.first_block = builder_->chain().height, .transactions = {}};
+  heights_.Open(builder_->chain().height, opened->limit);
   chain_ = builder_->chain();
   shown_ = {chain_, is_awaited_ ? std::move(opened->frozen) : nullptr};
-  metrics_.SetHeight(chain_.height);
+  metrics_.SetHeight(heights_.validated());
+  metrics_.SetShownHeight(heights_.shown());
   state_of_work_ = FollowerState::kCurrent;
   Measure();
   read_ahead_ =
-      std::make_unique<ReadAhead>(environment_, ledger_.reader(), config_, chain_.height, chain_.config,
+      std::make_unique<ReadAhead>(environment_, ledger_.reader(), config_, heights_.validated(), chain_.config,
                                   ReadAhead::Observers{.ready = [this] { JudgeNext(); },
                                                        .failed = [this](const base::Error& error) { Retry(error); }},
                                   builder_->trusted_height());
-  if (chain_.height < builder_->trusted_height()) {
+  if (heights_.validated() < builder_->trusted_height()) {
     environment_.log.Info("channel {}: the blocks below {} are applied with the Fabric peer's validation codes",
                           channel_, builder_->trusted_height());
   }
@@ -123,31 +123,33 @@ void Follower::TakeStoredBlock(std::uint64_t number, const Bytes& block) {
 
 std::uint64_t Follower::collections_height(const std::string& chaincode) const {
   // Any of the blocks that have waited before a restart may be such a change.
-  std::uint64_t needed = is_rebuilding() && least_shown_ < first_height_ ? first_height_ : 0;
+  std::uint64_t needed = is_rebuilding() && heights_.owed() < heights_.former() ? heights_.former() : 0;
   for (const auto& [name, after] : collections_heights_) {
     if (name == chaincode || name.empty() || chaincode.empty()) needed = std::max(needed, after);
   }
-  if (const std::uint64_t due = std::min(needed, least_shown_); due > shown_.height && needed <= chain_.height)
+  if (const std::uint64_t due = std::min(needed, heights_.owed());
+      due > heights_.shown() && needed <= heights_.validated())
     return due;
   // Any other validated change revokes nothing, so calls wait for it no longer than for any other block.
-  return needed > (fell_behind_within(JudgedChannel::kCommitWait) ? shown_.height : chain_.height) ? needed : 0;
+  return needed > (fell_behind_within(JudgedChannel::kCommitWait) ? heights_.shown() : heights_.validated()) ? needed
+                                                                                                             : 0;
 }
 
 void Follower::HoldAt(std::uint64_t height) {
-  hold_ = height;
+  heights_.HoldAt(height);
   if (read_ahead_ != nullptr) JudgeNext();
 }
 
 void Follower::JudgeNext() {
   if (judging_) return;
-  std::vector<NextBlock> blocks = read_ahead_->Take(hold_);
+  std::vector<NextBlock> blocks = read_ahead_->Take(heights_.hold());
   if (blocks.empty()) return;
   judging_ = true;
-  reach_ = blocks.back().number + 1;
+  heights_.BeginValidation(blocks.back().number + 1);
   job_ = environment_.workers.Run(
       is_near() ? base::WorkKind::kJudge : base::WorkKind::kCatchUp,
       [builder = builder_, blocks = std::move(blocks), &executor = environment_.executor,
-       steps_from = is_awaited_ ? least_shown_ : UINT64_MAX, keep = KeepUndo(),
+       steps_from = is_awaited_ ? heights_.owed() : UINT64_MAX, keep = KeepUndo(),
        validated = base::Task(lifetime_.Guard([this] { writes_since_ = environment_.executor.Now(); }))]() mutable {
         keep();
         return builder->Judge(blocks, [&] { executor.Post(std::move(validated)); }, steps_from);
@@ -159,11 +161,12 @@ void Follower::JudgeNext() {
 
 void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
   judging_ = false;
-  const std::uint64_t validated = outcome.chain.height - chain_.height;
+  const std::uint64_t validated = outcome.chain.height - heights_.validated();
   if (validated > 0) {
     failures_ = 0;
+    heights_.EndValidation(outcome.chain.height);
     chain_ = outcome.chain;
-    metrics_.SetHeight(chain_.height);
+    metrics_.SetHeight(heights_.validated());
     const base::SteadyTime now = environment_.executor.Now();
     metrics_.Judged(validated, {.judging_and_writing = now - since, .writing = now - writes_since_},
                     outcome.transactions);
@@ -173,10 +176,10 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
       if (unshown_.size() == kMaxUnshownSteps) unshown_.pop_back();
       unshown_.emplace_back(std::move(step), now);
     }
-    if (outcome.revoking_height > least_shown_) {  // A revocation waits for no private data.
-      least_shown_ = outcome.revoking_height;
+    if (outcome.revoking_height > heights_.owed()) {  // A revocation waits for no private data.
+      heights_.Owe(outcome.revoking_height);
       std::uint64_t& for_all = collections_heights_[std::string()];
-      for_all = std::max(for_all, least_shown_);
+      for_all = std::max(for_all, heights_.owed());
     }
     Show();
   }
@@ -225,7 +228,7 @@ void Follower::Indexed(const Result<IndexProgress>& progress, std::shared_ptr<co
     has_index_work_ = has_index_work_ || progress->has_more;
   } else if (progress.error().code == ErrorCode::kCorrupt) {
     return BuildAnew(progress.error().message);
-  } else if (progress.error().code == ErrorCode::kUnavailable || limit_ != kNoShownLimit) {
+  } else if (progress.error().code == ErrorCode::kUnavailable || heights_.limit() != kNoShownLimit) {
     return Retry(progress.error());
   } else {
     environment_.log.Warn("channel {}: indexes are not built or removed: {}", channel_, progress.error().message);
@@ -277,7 +280,7 @@ void Follower::Stop(const base::Error& error) {
   state_of_work_ = FollowerState::kStopped;
   reason_ =
       fmt::format("transactions cannot be validated from block {} on: {}; blocks are stored and passed on as before",
-                  chain_.height, error.message);
+                  heights_.validated(), error.message);
   metrics_.SetTrouble(true);
   environment_.log.Error("channel {}: {}", channel_, reason_);
 }
@@ -301,9 +304,8 @@ void Follower::Rebuild(const std::string& reason) {
 }
 
 void Follower::BuildAnew(const std::string& reason) {
-  first_height_ = std::max(first_height_, reach());
   // A read without a snapshot may have seen the blocks that are being written.
-  least_shown_ = std::max(least_shown_, shown_.state != nullptr ? shown_.height : reach());
+  heights_.Rebuild(shown_.state != nullptr ? heights_.shown() : reach());
   Close();
   state_of_work_ = FollowerState::kBuilding;
   reason_ = kRebuildReason + reason;
@@ -312,6 +314,7 @@ void Follower::BuildAnew(const std::string& reason) {
   shown_ = {};
   codes_ = {};
   metrics_.SetHeight(0);
+  metrics_.SetShownHeight(0);
   RemoveState(reason, 0);
 }
 
@@ -346,7 +349,7 @@ void Follower::RemoveState(const std::string& reason, std::size_t attempt) {
 
 // Stops all work. The database is released on a worker, because closing it may take long.
 void Follower::Close() {
-  reach_ = 0;
+  heights_.Close();
   read_ahead_.reset();
   stop_.request_stop();
   stop_ = {};
@@ -365,40 +368,41 @@ void Follower::Close() {
   state_ = nullptr;
 }
 
-bool Follower::is_near() const { return ledger_.height() - chain_.height <= config_.near_blocks; }
+bool Follower::is_near() const { return ledger_.height() - heights_.validated() <= config_.near_blocks; }
 
 bool Follower::fell_behind_within(base::Duration time) const {
-  return shown_.height < ledger_.height() && (!waiting_since_ || environment_.executor.Now() - *waiting_since_ < time);
+  return heights_.shown() < ledger_.height() &&
+         (!waiting_since_ || environment_.executor.Now() - *waiting_since_ < time);
 }
 
 // Switches between kCurrent and kBuilding according to the distance from the ledger's height.
 void Follower::Measure() {
-  std::erase_if(collections_heights_, [this](const auto& entry) { return entry.second <= shown_.height; });
+  std::erase_if(collections_heights_, [this](const auto& entry) { return entry.second <= heights_.shown(); });
   if (!waiting_since_) waiting_since_ = environment_.executor.Now();
-  if (shown_.height >= ledger_.height()) waiting_since_.reset();
+  if (heights_.shown() >= ledger_.height()) waiting_since_.reset();
   if (state_of_work_ == FollowerState::kCurrent && !is_near()) {
     state_of_work_ = FollowerState::kBuilding;
     behind_since_ = environment_.executor.Now();
-    behind_from_ = chain_.height;
+    behind_from_ = heights_.validated();
     environment_.log.Info("channel {}: {} blocks are to be validated, from block {} on", channel_,
-                          ledger_.height() - chain_.height, chain_.height);
+                          ledger_.height() - heights_.validated(), heights_.validated());
   } else if ((state_of_work_ != FollowerState::kCurrent || !reason_.empty()) && is_near()) {
     state_of_work_ = FollowerState::kCurrent;
     reason_.clear();
-    environment_.log.Info("channel {}: the transactions of {} blocks are validated", channel_, chain_.height);
+    environment_.log.Info("channel {}: the transactions of {} blocks are validated", channel_, heights_.validated());
   }
 }
 
 FollowerStatus Follower::status() const {
   FollowerStatus status{.state = state_of_work_,
-                        .height = chain_.height,
+                        .height = heights_.validated(),
                         .time_left = {},
                         .reason = reason_.empty() ? dispute_ : reason_,
                         .disputed = !dispute_.empty(),
                         .codes = codes_};
-  if (status.state == FollowerState::kBuilding && chain_.height > behind_from_) {
-    const auto per_block = (environment_.executor.Now() - behind_since_) / (chain_.height - behind_from_);
-    status.time_left = per_block * (ledger_.height() - chain_.height);
+  if (status.state == FollowerState::kBuilding && heights_.validated() > behind_from_) {
+    const auto per_block = (environment_.executor.Now() - behind_since_) / (heights_.validated() - behind_from_);
+    status.time_left = per_block * (ledger_.height() - heights_.validated());
   }
   return status;
 }

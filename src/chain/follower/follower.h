@@ -19,6 +19,7 @@
 #include "base/environment.h"
 #include "base/observers.h"
 #include "follower/config.h"
+#include "follower/follower_heights.h"
 #include "follower/follower_metrics.h"
 #include "follower/judged_blocks.h"
 #include "follower/read_ahead.h"
@@ -89,11 +90,11 @@ class Follower {
 
   // Returns the number of blocks that are validated, with durable results. It is 0 until the state is open, and
   // decreases only when the state is rebuilt, or is reopened while blocks wait to be shown.
-  std::uint64_t height() const { return chain_.height; }
+  std::uint64_t height() const { return heights_.validated(); }
   // Returns the number of the ledger's first block.
   std::uint64_t first_block() const { return ledger_.first_block(); }
   // Returns whether there is a validated block to read. Right after joining from a snapshot there is none.
-  bool has_block() const { return chain_.height > ledger_.first_block(); }
+  bool has_block() const { return heights_.validated() > ledger_.first_block(); }
   // These return the configuration that applies after the last validated block, and the number of the block that
   // contains it. The configuration is null until there is such a block.
   const msp::ChannelConfigPtr& config() const { return chain_.config; }
@@ -109,9 +110,11 @@ class Follower {
   FollowerState work_state() const { return state_of_work_; }
   // Returns the greatest height that applications may have seen. Any block that was stored before the start counts,
   // because an earlier process or a Fabric peer may have validated it, unless it is recorded as waiting.
-  std::uint64_t shown_height() const { return std::max(shown_.height, least_shown_); }
+  std::uint64_t shown_height() const { return std::max(heights_.shown(), heights_.owed()); }
   // Returns whether validation is on its way to the height that it may have had before a restart or rebuild.
-  bool is_rebuilding() const { return chain_.height < first_height_ && state_of_work_ != FollowerState::kStopped; }
+  bool is_rebuilding() const {
+    return heights_.validated() < heights_.former() && state_of_work_ != FollowerState::kStopped;
+  }
 
   // Lets applications see validated blocks only once `is_awaited` is false for them, or at `wait_end`. Validation
   // goes on meanwhile. Call it in the event that constructs the follower; `end` is excluded.
@@ -123,7 +126,7 @@ class Follower {
   // These return what applications see. Without ShowAfter, that is all that is validated.
   const JudgedChain& shown() const { return shown_; }
   JudgedBlocks shown_blocks() const {
-    return {ledger_.reader(), shown_.state ? shown_.state : state_, shown_.height, ledger_.first_block()};
+    return {ledger_.reader(), shown_.state ? shown_.state : state_, heights_.shown(), ledger_.first_block()};
   }
 
   // These read a validated block with this peer's validation codes and commit hash; JudgedState lists the errors.
@@ -139,7 +142,7 @@ class Follower {
         std::move(done));
   }
   // Returns a view of the blocks that are validated now, for use in worker jobs.
-  JudgedBlocks blocks() const { return {ledger_.reader(), state_, chain_.height, ledger_.first_block()}; }
+  JudgedBlocks blocks() const { return {ledger_.reader(), state_, heights_.validated(), ledger_.first_block()}; }
   // Returns the height of the ledger, or that of the ordering service if it is known and greater.
   std::uint64_t known_height() const { return std::max(ledger_.height(), ordered_height()); }
   // Returns the height of an ordering service in the same process, or 0.
@@ -156,7 +159,7 @@ class Follower {
   // continues when this is called with another height. `height` must be at least reach().
   void HoldAt(std::uint64_t height);
   // Returns the height up to which blocks are validated or being validated.
-  std::uint64_t reach() const { return std::max(reach_, chain_.height); }
+  std::uint64_t reach() const { return heights_.reach(); }
 
   // Reports that other peers have computed a different state, with an explanation for the operator. Until this is
   // called with an empty text, status() shows the dispute, and applications get nothing that depends on the blocks from
@@ -213,15 +216,14 @@ class Follower {
   std::string dispute_;
   std::uint64_t first_disputed_ = std::numeric_limits<std::uint64_t>::max();
   CodeCounts codes_;
-  JudgedChain chain_;
+  FollowerHeights heights_{ledger_.height()};
+  JudgedChain chain_;                       // This has the configuration at the validated height.
   std::shared_ptr<const OpenState> state_;  // null unless open
   std::shared_ptr<StateBuilder> builder_;   // used only by job_; null unless open
   std::unique_ptr<ReadAhead> read_ahead_;
-  base::Handle job_;         // opens, validates, indexes or removes
-  std::stop_source stop_;    // cancels opening
-  bool judging_ = false;     // job_ is writing to the state, for blocks, indexes or the limit
-  std::uint64_t reach_ = 0;  // the height after the blocks that are being validated
-  std::uint64_t hold_ = std::numeric_limits<std::uint64_t>::max();
+  base::Handle job_;               // opens, validates, indexes or removes
+  std::stop_source stop_;          // cancels opening
+  bool judging_ = false;           // job_ is writing to the state, for blocks, indexes or the limit
   base::SteadyTime writes_since_;  // when the last job finished validating and began to write
   std::size_t failures_ = 0;       // consecutive failures
   base::Handle retry_;
@@ -233,8 +235,6 @@ class Follower {
   base::Observers<> observers_;
   const msp::ChannelConfigPtr relative_;
   msp::ChannelConfigPtr stored_config_;
-  std::uint64_t first_height_ = ledger_.height();                     // Validation may have been this far before.
-  std::uint64_t least_shown_ = first_height_;                         // Applications must not see a lower height.
   std::optional<base::SteadyTime> waiting_since_;                     // empty while all stored blocks are shown
   std::map<std::string, std::uint64_t> collections_heights_;          // by chaincode
   std::shared_ptr<const std::vector<IndexedFields>> wanted_indexes_;  // null until KeepIndexes is called
@@ -242,13 +242,11 @@ class Follower {
   base::Handle index_retry_;
   IsAwaited is_awaited_;
   WaitEnd wait_end_;
-  FrozenChain shown_;
+  FrozenChain shown_;  // This has the configuration and the state at the shown height.
   std::deque<std::pair<FrozenChain, base::SteadyTime>> unshown_;  // Each step has the time of its validation.
   base::Handle show_timer_;
   std::shared_ptr<UndoLog> undo_log_;  // Only job_ uses it. It keeps the state open.
-  std::uint64_t limit_ = UINT64_MAX;   // The disk may say that no greater height was shown.
-  std::uint64_t wanted_limit_ = UINT64_MAX;
-  base::SteadyTime next_limit_{};  // No limit is written before this time.
+  base::SteadyTime next_limit_{};      // No limit is written before this time.
   base::Handle limit_retry_;
   base::Lifetime lifetime_;
 };

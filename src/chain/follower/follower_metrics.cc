@@ -9,6 +9,8 @@ FollowerMetrics::FollowerMetrics(base::Metrics& metrics, std::string channel)
       channel_(std::move(channel)),
       height_(metrics.GetGauge("grapevine_judged_height", "Blocks whose transactions are validated and durable.",
                                {{"channel", channel_}})),
+      shown_height_(
+          metrics.GetGauge("grapevine_shown_height", "Blocks that applications see.", {{"channel", channel_}})),
       trouble_(metrics.GetGauge("grapevine_judgement_trouble",
                                 "1 while stored blocks cannot be validated although they should be, else 0",
                                 {{"channel", channel_}})),
@@ -24,6 +26,7 @@ FollowerMetrics::FollowerMetrics(base::Metrics& metrics, std::string channel)
 
 FollowerMetrics::~FollowerMetrics() {
   height_.Set(0);
+  shown_height_.Set(0);
   trouble_.Set(0);
 }
 

@@ -19,6 +19,7 @@ class FollowerMetrics {
   FollowerMetrics& operator=(const FollowerMetrics&) = delete;
 
   void SetHeight(std::uint64_t height) { height_.Set(static_cast<std::int64_t>(height)); }
+  void SetShownHeight(std::uint64_t height) { shown_height_.Set(static_cast<std::int64_t>(height)); }
   void SetTrouble(bool trouble) { trouble_.Set(trouble ? 1 : 0); }
   struct Durations {
     base::Duration judging_and_writing;
@@ -42,6 +43,7 @@ class FollowerMetrics {
   base::Metrics& metrics_;
   std::string channel_;
   base::Gauge& height_;
+  base::Gauge& shown_height_;
   base::Gauge& trouble_;
   base::Histogram& duration_;
   base::Histogram& writing_duration_;

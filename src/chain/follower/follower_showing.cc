@@ -2,7 +2,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/inspection.h"
 #include "follower/follower.h"
 #include "follower/shown_limit.h"
 
@@ -23,14 +22,14 @@ void Follower::AwaitedChanged() {
 
 // Returns whether applications see more blocks than before.
 bool Follower::Show() {
-  const std::uint64_t before = shown_.height;
+  const std::uint64_t before = heights_.shown();
   const base::SteadyTime now = environment_.executor.Now();
   const FrozenChain* whole = &shown_;
   bool waits_long = false;
   show_timer_.Reset();
   for (const auto& [step, validated] : unshown_) {
     const base::SteadyTime end = wait_end_ ? wait_end_(step.height, validated) : now;
-    const bool may_wait = end > now && whole->state != nullptr && whole->height >= least_shown_;
+    const bool may_wait = end > now && whole->state != nullptr && whole->height >= heights_.owed();
     if (may_wait && whole->height < step.public_from && is_awaited_(whole->height, step.public_from)) {
       waits_long = now >= validated + kLongShowWait;
       const base::SteadyTime next = waits_long ? end : std::min(end, validated + kLongShowWait);
@@ -39,38 +38,36 @@ bool Follower::Show() {
     }
     whole = &step;
   }
-  const bool limit_holds = limit_ != kNoShownLimit && whole->height <= limit_;
-  wanted_limit_ = waits_long ? whole->height : kNoShownLimit;
-  if (limit_holds) wanted_limit_ = limit_;
-  for (const std::uint64_t end = std::min(whole->height, limit_);
+  heights_.PlanLimit(whole->height, waits_long);
+  for (const std::uint64_t end = std::min(whole->height, heights_.limit());
        !unshown_.empty() && unshown_.front().first.height <= end; unshown_.pop_front()) {
-    GRAPEVINE_INVARIANT(shown_.height < unshown_.front().first.height && end <= chain_.height);
+    heights_.Show(unshown_.front().first.height);
     shown_ = std::move(unshown_.front().first);
   }
-  if (shown_.height >= ledger_.height()) waiting_since_.reset();
+  metrics_.SetShownHeight(heights_.shown());
+  if (heights_.shown() >= ledger_.height()) waiting_since_.reset();
   WriteLimit();
-  return shown_.height > before;
+  return heights_.shown() > before;
 }
 
-// A limit applies from before it is written until its successor is durable, so no restart takes a shown block back.
 void Follower::WriteLimit() {
-  const bool is_written = wanted_limit_ == limit_ && next_limit_ == base::SteadyTime();
+  const bool is_written = heights_.wanted_limit() == heights_.limit() && next_limit_ == base::SteadyTime();
   if (is_written || judging_ || builder_ == nullptr || environment_.executor.Now() < next_limit_) return;
   judging_ = true;
-  limit_ = std::min(limit_, wanted_limit_);
+  heights_.BeginLimitWrite();
   job_ = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [log = undo_log_, keep = KeepUndo(), blocks = ledger_.reader(), limit = wanted_limit_] {
+      [log = undo_log_, keep = KeepUndo(), blocks = ledger_.reader(), limit = heights_.wanted_limit()] {
         keep();
         const base::Result<void> saved = limit == kNoShownLimit ? base::Result<void>() : log->Save();
         return std::pair(saved, saved ? WriteShownLimit(blocks, limit) : saved);
       },
-      [this, limit = wanted_limit_](const auto& outcome) {
+      [this, limit = heights_.wanted_limit()](const auto& outcome) {
         const auto& [saved, written] = outcome;
         judging_ = false;
         if (!saved) return Failed(saved.error());
         if (written) {
-          limit_ = limit;
+          heights_.EndLimitWrite(limit);
           next_limit_ = {};
         } else {
           environment_.log.Warn("channel {}: {} is not written: {}", channel_, kShownLimitNote,
@@ -86,8 +83,8 @@ void Follower::WriteLimit() {
 
 // Returns what each job that writes to the state calls first.
 std::function<void()> Follower::KeepUndo() const {
-  return [log = undo_log_, from = is_awaited_ ? std::min(shown_height(), limit_) : UINT64_MAX,
-          saves = limit_ != kNoShownLimit] { log->Keep(from, saves); };
+  return [log = undo_log_, from = is_awaited_ ? std::min(shown_height(), heights_.limit()) : UINT64_MAX,
+          saves = heights_.limit() != kNoShownLimit] { log->Keep(from, saves); };
 }
 
 }  // namespace grapevine::follower

@@ -119,7 +119,8 @@ class JudgedState : public state::StateReader {
                                                                 base::ByteView /*key*/) const {
     return std::nullopt;
   }
-  // Visits the private values that this peer holds and that are up to date, as Scan does.
+  // Visits the private values that this peer holds, as Scan does. A key whose newest value is missing has its previous
+  // one.
   using VisitPrivate = std::function<bool(base::ByteView key, base::ByteView value)>;
   virtual base::Result<void> ScanPrivate(base::ByteView /*chaincode*/, base::ByteView /*collection*/,
                                          base::ByteView /*start*/, base::ByteView /*end*/,

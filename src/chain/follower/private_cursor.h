@@ -1,4 +1,4 @@
-// Reads the values of a collection that this peer holds and that are up to date, in the order of an index.
+// Reads the values of a collection that JudgedState::ScanPrivate gives, in the order of an index.
 #pragma once
 
 #include <cstddef>

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "follower/follower_heights.h"
 #include "follower/state_folder.h"
 #include "follower/undo_log.h"
 #include "ledger/block_store.h"
@@ -18,7 +19,7 @@
 namespace grapevine::follower {
 
 inline constexpr const char* kShownLimitNote = "grapevine_shown_limit";
-inline constexpr std::uint64_t kNoShownLimit = UINT64_MAX;
+inline constexpr std::uint64_t kNoShownLimit = FollowerHeights::kUnlimited;
 
 inline base::Result<void> WriteShownLimit(const ledger::BlockReader& blocks, std::uint64_t limit) {
   return blocks.WriteNote(kShownLimitNote, limit == kNoShownLimit ? std::string() : std::to_string(limit));

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,10 +18,38 @@
 
 namespace grapevine::privatedata {
 
+class ListenerWaits;
+class Outage;
+
+struct LackingSet {
+  std::string tx_id;
+  bool leaves_gap = false;
+};
+using LackingSets = std::map<SetPlace, LackingSet>;
+
+// These peers and organisations may have missing sets.
+struct Holders {
+  std::set<wire::PkiId> endorsers;
+  std::set<std::string> organizations;
+
+  void Add(const MissingSet& set);
+};
+
+struct FetchRules {
+  StoreConfig config{};
+  // Returns whether each endorser, and a peer of each organisation, is reachable.
+  std::function<bool(const Holders&)> reaches = [](const Holders&) { return true; };
+  std::shared_ptr<ReaderHeights> readers = std::make_shared<ReaderHeights>();
+};
+
 // A block's sets belong to its fetch until they are here, or `patience` is over. What comes later is reconciled. The
 // sets of new blocks are pending: listeners of private data wait for them. Those of valid transactions are also
 // awaited: their block is not shown. The time begins anew when an awaited set of the block, or of an earlier one,
-// arrives. One executor.
+// arrives.
+//
+// A set that expires or is purged during the wait leaves a gap: the states from its block up to its removal can never
+// be whole, so these blocks are shown together. Fleeting sets, whose lifetime is within btlPullMargin, leave none,
+// because on a busy channel their gaps would never end. One executor.
 class BlockFetches {
  public:
   // One entry without a chaincode stands for all further sets of a block, until its time is over.
@@ -28,27 +57,36 @@ class BlockFetches {
 
   // `timed_out` runs in an event of its own, and may destroy this object.
   BlockFetches(base::Environment environment, const std::string& channel, base::Duration patience,
-               std::function<void()> timed_out, std::size_t max_sets = kMaxSets);
+               std::function<void()> timed_out, std::size_t max_sets = kMaxSets, FetchRules rules = {});
+  ~BlockFetches();
+  BlockFetches(const BlockFetches&) = delete;
+  BlockFetches& operator=(const BlockFetches&) = delete;
 
   // Takes note of what a job of the store has found missing, and what it has stored.
   void Update(const StoreOutcome& outcome);
   // Reports that a set is no longer missing.
   void Found(const SetPlace& place);
   // Reports that a round of asking has not brought the set. Returns whether that ends a wait.
-  bool EndRound(const MissingSet& set, bool waits_one_round);
+  bool EndRound(const MissingSet& set, const std::vector<wire::PkiId>& asked);
+  // Ends the wait for fleeting sets whose holders are unreachable. Returns whether there were any.
+  bool EndFleeting();
   // Reports that nothing is being asked for now.
   void Settled();
   // Returns the pending sets whose time has ended since the last call.
   std::vector<SetPlace> TakeOverdue() { return std::exchange(overdue_, {}); }
 
   bool Has(const SetPlace& place) const { return sets_.contains(place); }
-  bool empty() const { return sets_.empty(); }
+  // Returns whether the set belongs to a fetch, or listeners still wait for it.
+  bool IsWanted(const SetPlace& place) const;
+  bool empty() const;
   bool IsPending(std::uint64_t block) const;
   // Returns when an awaited set of a block below `end` has last arrived. Times older than `patience` may be forgotten.
   base::SteadyTime LastArrival(std::uint64_t end) const;
   // Returns the first awaited set of these transactions, both included, or null. Without `collection` any one counts.
   const SetPlace* FindAwaited(const state::Version& first, const state::Version& last,
                               const CollectionName* collection = nullptr) const;
+  // Returns the least height from this one on that is in no gap.
+  std::uint64_t SkipGap(std::uint64_t height) const;
 
  private:
   struct Fetch {
@@ -56,9 +94,13 @@ class BlockFetches {
     base::SteadyTime renewed = since;  // This is its time in oldest_first_.
     std::size_t missing = 0;
     std::size_t found = 0;
+    Holders holders{};
   };
 
-  void Add(SetPlace place, const std::string& tx_id, bool is_new, bool is_valid);
+  void Add(const MissingSet& set, bool is_new);
+  void Overtake(const OvertakenSet& set);
+  bool EndWait(const SetPlace& place);
+  void UpdateOldestWait();
   void End(std::uint64_t block);
   void NoteArrival(std::uint64_t block);
   void SetTimer();
@@ -72,14 +114,19 @@ class BlockFetches {
   base::Histogram& durations_;
   std::map<std::uint64_t, Fetch> fetches_;  // by block
   std::set<std::pair<base::SteadyTime, std::uint64_t>> oldest_first_;
-  std::map<SetPlace, std::string> sets_;                // with the ids of their transactions
+  LackingSets sets_;
   std::map<std::uint64_t, base::SteadyTime> arrivals_;  // Later blocks have later times.
   std::set<SetPlace> pending_;
+  std::set<SetPlace> fleeting_;  // These are pending too, but not in pending_.
   std::set<SetPlace> awaited_;
   std::vector<SetPlace> overdue_;
   std::size_t reconciled_ = 0;  // sets since it was told last, and their blocks
   std::optional<BlockRange> reconciled_blocks_;
   base::Handle timer_;
+  FetchRules rules_;
+  std::map<std::uint64_t, std::uint64_t> gaps_;  // The height that ends a gap maps to its first block. None overlap.
+  std::unique_ptr<ListenerWaits> listeners_;
+  std::unique_ptr<Outage> outage_;
 };
 
 }  // namespace grapevine::privatedata

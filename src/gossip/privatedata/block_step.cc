@@ -112,7 +112,8 @@ MissingSet DescribeMissing(const SetPlace& place, const MissingRecord& record, c
           .tx_id = record.tx_id,
           .hash = record.hash,
           .organizations = rights.organizations,
-          .endorsers = record.endorsers};
+          .endorsers = record.endorsers,
+          .expires_with = record.facts.expires_with};
 }
 
 // ---- Blocks of the ledger

@@ -14,8 +14,8 @@
 
 namespace grapevine::privatedata {
 
-// Returns whether the sets of `block` have expired in a chain of this height. They are then given to no peer and no
-// listener, even if the store keeps their renewed values.
+// Returns whether the sets of `block` have expired in a chain of this height. They are then given to no peer, and to no
+// listener outside an outage, even if the store keeps their renewed values.
 inline bool HasExpired(std::uint64_t block, std::uint64_t block_to_live, std::uint64_t height) {
   return block_to_live != 0 && height > block && height - block - 1 > block_to_live;
 }

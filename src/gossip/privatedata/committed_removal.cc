@@ -55,13 +55,19 @@ Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashe
                                        const FindRenewed& find_renewed) {
   const auto held = Read(place);
   if (!held) return std::unexpected(held.error());
-  const Result<SetFacts> renewed = *held ? find_renewed(place, **held) : SetFacts();
-  if (!renewed) return std::unexpected(renewed.error());
   const auto missing = FindMissing(place);
   if (!missing) return std::unexpected(missing.error());
-  if (*missing) EndMissing(place);
+  // The removal of an awaited set is recorded too, so that after a restart queries fail instead of lacking its rows.
+  const bool has_readers = *held || (*missing && (*missing)->is_awaited);
+  const Result<SetFacts> renewed =
+      has_readers ? find_renewed(place, *held ? ByteView(**held) : ByteView()) : SetFacts();
+  if (!renewed) return std::unexpected(renewed.error());
+  if (*missing) {
+    EndMissing(place);
+    overtaken_.push_back({.place = place, .whole_at = (*missing)->facts.expires_with + 1});
+  }
   std::set<ByteView> kept;
-  if (renewed->expires_with > block) {
+  if (*held && renewed->expires_with > block) {
     for (const ByteView hash : SplitHashes(renewed->key_hashes)) kept.insert(hash);
     Replace(place, *held, WithoutKeys(**held, [&](ByteView hash) { return !kept.contains(hash); }));
     Describe(place, *renewed);
@@ -111,8 +117,31 @@ Result<void> CommittedStore::Purge(const std::vector<KeyPurge>& purges) {
 }
 
 void CommittedStore::KeepForReaders(const SetPlace& place, ByteView rwset, std::uint64_t height) {
+  if (removed_ != nullptr) removed_->Keep(place, rwset, height);
+  NoteRemoval(place, height);
+}
+
+void CommittedStore::KeepExpired(const SetPlace& place, ByteView rwset, std::uint64_t height) {
+  if (removed_ != nullptr && !rwset.empty()) removed_->Keep(place, rwset, height, /*has_expired=*/true);
+  NoteRemoval(place, height);
+}
+
+Result<std::map<SetPlace, std::string>> CommittedReader::ReadExpiredInOutage(std::uint64_t block) const {
+  std::map<SetPlace, std::string> sets;
+  if (!IsInOutage(block)) return sets;
+  Result<bool> is_purged = false;
+  for (const auto& set : removed()->ExpiredIn(block)) {
+    sets[set.first] = WithoutKeys(*set.second, [&](ByteView key_hash) {
+      if (is_purged) is_purged = IsPurged(set.first, key_hash);
+      return is_purged.value_or(true);
+    });
+  }
+  if (!is_purged) return std::unexpected(is_purged.error());
+  return sets;
+}
+
+void CommittedStore::NoteRemoval(const SetPlace& place, std::uint64_t height) {
   if (removed_ == nullptr) return;
-  removed_->Keep(place, rwset, height);
   std::string key = Key(kRemovedKind, CollectionKey(CollectionOf(place)));
   std::string value = VersionKey(height, 0);
   if (index_->Get(key).value_or(std::nullopt) < value) batch_.Put(std::move(key), std::move(value));
@@ -153,6 +182,10 @@ Result<void> CommittedStore::Trim(const SetPlace& place, const KeyTest& goes, st
   const auto is_whole = *missing ? LacksOnlyPurged(place, present, (*missing)->facts) : false;
   if (!is_whole) return std::unexpected(is_whole.error());
   if (*is_whole) EndMissing(place);
+  if (*missing && readers_below > place.block + 1) {
+    overtaken_.push_back({.place = place, .whole_at = readers_below, .has_rest = !*is_whole});
+    if ((*missing)->is_awaited) NoteRemoval(place, readers_below);
+  }
   // A set without keys is held only if it is whole.
   const bool is_held = *missing ? *is_whole || !rest.empty() : held->has_value();
   Replace(place, *held, is_held ? std::optional<ByteView>(rest) : std::nullopt);
@@ -199,6 +232,10 @@ void CommittedStore::ForgetPurge(const KeyPurge& purge) {
 }
 
 Result<bool> CommittedStore::WasPurged(const SetPlace& place, ByteView key_hash) const {
+  return IsPurged(place, key_hash);
+}
+
+Result<bool> CommittedReader::IsPurged(const SetPlace& place, ByteView key_hash) const {
   const auto last = index_->Get(Key(kPurgedKind, CollectionKey(CollectionOf(place)) + std::string(key_hash)));
   if (!last) return std::unexpected(last.error());
   return *last && **last >= VersionKey(place.block, place.transaction);

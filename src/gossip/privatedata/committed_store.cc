@@ -114,7 +114,9 @@ KeyRange ContentKeys(const std::string& channel, const BlockRange& blocks) {
 
 CommittedReader CommittedReader::PinnedAt(std::uint64_t height) const {
   CommittedReader pinned = *this;
-  if (heights_ != nullptr) pinned.pin_ = heights_->Pin(height);
+  if (heights_ == nullptr) return pinned;
+  pinned.pin_ = heights_->Pin(height);
+  pinned.outage_ = heights_->outage();
   return pinned;
 }
 
@@ -213,16 +215,21 @@ Result<std::vector<SetPlace>> CommittedReader::MissingIn(std::uint64_t block) co
   return places;
 }
 
+Result<GatherProgress> CommittedReader::ReadProgress() const {
+  const auto stored = index_->Get(Key(kProgressKind, {}));
+  if (!stored) return std::unexpected(stored.error());
+  return DecodeProgress(stored->value_or(""));
+}
+
 Result<std::optional<GatherProgress>> CommittedReader::FindLoss(std::uint64_t block) const {
   const auto damage = index_->Get(base::kDamageMark);
   if (!damage) return std::unexpected(damage.error());
-  const auto stored = index_->Get(Key(kProgressKind, {}));
-  if (!stored) return std::unexpected(stored.error());
-  GatherProgress progress = DecodeProgress(stored->value_or(""));
-  if (progress.damage != damage->value_or("")) return BeingRecovered();
-  if (block >= progress.lost_to) return std::nullopt;
-  if (*damage && progress.is_searching()) return BeingRecovered();
-  return progress;
+  auto progress = ReadProgress();
+  if (!progress) return std::unexpected(progress.error());
+  if (progress->damage != damage->value_or("")) return BeingRecovered();
+  if (block >= progress->lost_to) return std::nullopt;
+  if (*damage && progress->is_searching()) return BeingRecovered();
+  return std::move(*progress);
 }
 
 Result<void> CommittedReader::CheckPurgesHold(std::uint64_t block) const {
@@ -417,6 +424,11 @@ void CommittedStore::Describe(const SetPlace& place, const SetFacts& facts) {
   if (facts.expires_with == 0) return;
   if (facts.expires_with <= expired_to_) expired_to_ = 0;
   batch_.Put(Key(kExpiryKind, ExpiryKey(facts.expires_with, place)), facts.key_hashes);
+}
+
+void CommittedStore::NoteSnapshotKey(const CollectionName& collection, const follower::HashedKey& key) {
+  batch_.Put(Key(kSnapshotKeyKind, CollectionKey(collection) + key.key_hash),
+             VersionKey(key.block, key.transaction) + key.value_hash);
 }
 
 bool CommittedStore::MustWriteProgress() const {

@@ -87,6 +87,13 @@ struct KeyPurge {
   friend auto operator<=>(const KeyPurge&, const KeyPurge&) = default;
 };
 
+// A purge or expiry has reached a missing set. The states after its block and below `whole_at` lack values for good.
+struct OvertakenSet {
+  SetPlace place;
+  std::uint64_t whole_at = 0;
+  bool has_rest = false;  // Its other keys are still missing.
+};
+
 // A range that includes both ends.
 struct BlockRange {
   std::uint64_t first = 0;
@@ -155,6 +162,10 @@ class CommittedReader {
   // Visits what is held of blocks from `first` up to `end` in their order, until `visit` returns false.
   base::Result<void> ForEachHeld(std::uint64_t first, std::uint64_t end,
                                  const std::function<bool(const SetPlace& place, base::ByteView rwset)>& visit) const;
+  // Returns whether a long wait for private data had kept this block from listeners when the reader was pinned.
+  bool IsInOutage(std::uint64_t block) const { return block >= outage_; }
+  // Returns the sets of such a block that have expired during the wait, without purged keys.
+  base::Result<std::map<SetPlace, std::string>> ReadExpiredInOutage(std::uint64_t block) const;
   // Newest blocks first, behind `after` if that is set.
   base::Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListMissing(const std::optional<SetPlace>& after,
                                                                             std::size_t max) const;
@@ -177,12 +188,14 @@ class CommittedReader {
 
  protected:
   std::string Key(char kind, base::ByteView rest) const;
+  base::Result<bool> IsPurged(const SetPlace& place, base::ByteView key_hash) const;
 
   base::KeyValueIndex* index_;
   std::string prefix_;
 
  private:
   friend class CommittedValues;
+  friend class PreviousValues;
   friend class ValueCursor;
 
   // Returns the newest sets that name a key, and the older ones that may have its value in a world state of this
@@ -190,6 +203,7 @@ class CommittedReader {
   base::Result<std::vector<state::Version>> CandidatesFor(const CollectionName& collection, base::ByteView key,
                                                           std::uint64_t height) const;
 
+  base::Result<GatherProgress> ReadProgress() const;
   // Returns the progress if sets from `block` on may be lost. Fails as CheckPurgesHold does.
   base::Result<std::optional<GatherProgress>> FindLoss(std::uint64_t block) const;
 
@@ -197,6 +211,7 @@ class CommittedReader {
 
   std::shared_ptr<ReaderHeights> heights_;
   std::shared_ptr<const void> pin_;
+  std::uint64_t outage_ = kNoOutage;
 };
 
 // The only writer. One thread at a time; every method may block on the disk. Changes are collected until Write; a crash
@@ -211,6 +226,7 @@ class CommittedStore : public CommittedReader {
   void Reload() {
     loaded_ = false;
     found_.clear();
+    overtaken_.clear();
   }
   const std::optional<GatherProgress>& progress() const { return progress_; }
   // Goes to the disk with the next change, or after some blocks.
@@ -275,11 +291,15 @@ class CommittedStore : public CommittedReader {
   base::Result<void> ContinueRemovedSets(const std::shared_ptr<RemovedSets>& removed);
   // Keeps values that are about to be removed, for the readers of world states below `height`.
   void KeepForReaders(const SetPlace& place, base::ByteView rwset, std::uint64_t height);
+  // Does the same with a set that expires, and also keeps it for the time of an outage.
+  void KeepExpired(const SetPlace& place, base::ByteView rwset, std::uint64_t height);
 
   // What was removed by purges since the last call.
   std::vector<PurgedValue> TakePurged() { return std::exchange(purged_values_, {}); }
   // Returns the sets that were missing, and have been stored or have expired since the last call.
   std::vector<SetPlace> TakeFound() { return std::exchange(found_, {}); }
+  // Returns the missing sets that a purge or expiry has reached since the last call.
+  std::vector<OvertakenSet> TakeOvertaken() { return std::exchange(overtaken_, {}); }
 
   // Returns the blocks whose content was removed since the last call; after Load, also what an earlier process has
   // left. It stays on the disk until KeyValueIndex::Compact has been there.
@@ -316,6 +336,8 @@ class CommittedStore : public CommittedReader {
   void SampleTransaction(const SetPlace& place, base::ByteView id);
   // Remembers transactions of the ledger's snapshot in the same way.
   void SampleSnapshot(std::uint64_t last_block, const std::vector<std::string>& ids);
+  // Remembers the value that a key has in the snapshot, which a query gives while later values are missing.
+  void NoteSnapshotKey(const CollectionName& collection, const follower::HashedKey& key);
 
   // The next four functions serve released programs. The peer sets aside what its ledger does not confirm.
   //
@@ -335,6 +357,7 @@ class CommittedStore : public CommittedReader {
   CollectionUse& UseOf(const SetPlace& place);
   bool MustWriteProgress() const;
   void PutProgress();
+  void NoteRemoval(const SetPlace& place, std::uint64_t height);
   base::Result<void> Write(bool sync);
   base::Result<void> RemoveAll(bool keeps_pushed);
   base::Result<void> MendHeld(const FindEnd& find_end);
@@ -356,6 +379,7 @@ class CommittedStore : public CommittedReader {
   std::vector<BlockRange> new_garbage_;
   std::vector<PurgedValue> purged_values_;
   std::vector<SetPlace> found_;
+  std::vector<OvertakenSet> overtaken_;
   std::shared_ptr<RemovedSets> removed_;
   ValueIndexes indexes_{*index_, prefix_};
 };

@@ -29,6 +29,11 @@ std::unexpected<base::Error> StoreIsOpening() {
 }  // namespace
 
 Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteView collection, ByteView key) const {
+  return FindValue(chaincode, collection, key, nullptr);
+}
+
+Result<std::optional<KeyValue>> CommittedValues::FindValue(ByteView chaincode, ByteView collection, ByteView key,
+                                                           PreviousValues* previous) const {
   const std::string key_hash = crypto::Sha256(key).ToString();
   const auto known = state_.Get(state::HashedNamespace(chaincode, collection), key_hash);
   if (!known) return std::unexpected(known.error());
@@ -62,6 +67,11 @@ Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteVi
       RemovedValues(sets_.removed(), CollectionName(chaincode, collection), height_).Find(key, (*known)->value);
   if (!removed) return std::unexpected(removed.error());
   if (*removed) return KeyValue{.value = std::move(**removed), .version = (*known)->version};
+  if (!outdated || previous == nullptr) return outdated;
+  // A sorted query reads its rows again, and must not get an invalid transaction's value in place of the previous one.
+  query::Effort unbounded;
+  value = previous->Find(key, (*known)->version, unbounded);
+  if (!value || *value) return value;
   return outdated;
 }
 
@@ -71,15 +81,29 @@ class CommittedValues::FirstValues {
   FirstValues(std::string start, ByteView end, std::size_t max_bytes)
       : start_(std::move(start)), end_(end), max_bytes_(max_bytes) {}
 
-  bool Wants(ByteView key) const { return key >= start_ && (end_.empty() || key < end_) && !values_.contains(key); }
-  void Add(const WrittenValue& write) {
-    if (!Wants(write.key)) return;
-    bytes_ += BytesOf(*values_.emplace(write.key, write.value).first);
+  // A row has no value while only other values of its key were found.
+  struct Row {
+    std::optional<std::string> value;
+    state::Version version;
+  };
+
+  bool Wants(ByteView key) const {
+    const auto row = values_.find(key);
+    return key >= start_ && (end_.empty() || key < end_) && (row == values_.end() || !row->second.value);
+  }
+  // The world state has this hash and version for the key. Returns whether the value is the current one.
+  bool Add(const WrittenValue& write, ByteView value_hash, const state::Version& version) {
+    const bool is_current = crypto::Sha256(write.value).view() == value_hash;
+    if (!Wants(write.key)) return is_current;
+    const auto [row, is_new] = values_.emplace(write.key, Row{.value = {}, .version = version});
+    if (is_new) bytes_ += BytesOf(*row);
+    if (is_current) bytes_ += row->second.value.emplace(write.value).size();
     while (bytes_ > max_bytes_ && values_.size() > 1) {
       bytes_ -= BytesOf(*values_.rbegin());
       end_ = std::move(values_.extract(std::prev(values_.end())).key());
       is_cut_ = true;
     }
+    return is_current;
   }
 
   const auto& values() const { return values_; }
@@ -87,11 +111,11 @@ class CommittedValues::FirstValues {
   std::optional<std::string> rest() const { return is_cut_ ? std::optional(end_) : std::nullopt; }
 
  private:
-  using Values = std::map<std::string, std::string, std::less<>>;
+  using Values = std::map<std::string, Row, std::less<>>;
 
   static std::size_t BytesOf(const Values::value_type& entry) {
     constexpr std::size_t kBytesOfNode = 128;
-    return kBytesOfNode + entry.first.size() + entry.second.size();
+    return kBytesOfNode + entry.first.size() + (entry.second.value ? entry.second.value->size() : 0);
   }
 
   const std::string start_;
@@ -105,17 +129,26 @@ class CommittedValues::FirstValues {
 Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
                                    const std::function<bool(ByteView, ByteView)>& visit,
                                    const ScanLimits& limits) const {
-  const CollectionName name(chaincode, collection);
-  RemovedValues removed(sets_.removed(), name, height_);
-  for (std::optional<std::string> next(start); next;) {
-    FirstValues first(std::move(*next), end, limits.max_bytes);
-    const auto is_small = FindByState(name, limits.max_keys, first);
+  return ScanRows(CollectionName(chaincode, collection), KeyRange(start, end), visit, limits, nullptr);
+}
+
+Result<void> CommittedValues::ScanRows(const CollectionName& collection, const KeyRange& range,
+                                       const std::function<bool(ByteView, ByteView)>& visit, const ScanLimits& limits,
+                                       PreviousValues* previous) const {
+  RemovedValues removed(sets_.removed(), collection, height_, sets_.outage_);
+  query::Effort unbounded;
+  for (std::optional<std::string> next = range.first; next;) {
+    FirstValues first(std::move(*next), range.second, limits.max_bytes);
+    const auto is_small = FindByState(collection, limits.max_keys, first);
     if (!is_small) return std::unexpected(is_small.error());
-    if (auto found = *is_small ? Result<void>() : FindInAllSets(name, first); !found) return found;
+    if (auto found = *is_small ? Result<void>() : FindInAllSets(collection, first); !found) return found;
     if (auto updated = removed.Update(); !updated) return updated;
-    if (auto added = AddCurrent(name, removed.values(), first); !added) return added;
-    for (const auto& [key, value] : first.values()) {
-      if (!visit(key, value)) return {};
+    if (auto added = AddCurrent(collection, removed.values(), first); !added) return added;
+    for (const auto& [key, row] : first.values()) {
+      const auto value =
+          row.value || previous == nullptr ? row.value : previous->FindRow(key, row.version, removed, unbounded);
+      if (!value) return std::unexpected(value.error());
+      if (*value && !visit(key, **value)) return {};
     }
     next = first.rest();
   }
@@ -129,7 +162,7 @@ Result<void> CommittedValues::AddCurrent(const CollectionName& collection, const
     if (!values.Wants(write.key)) continue;
     const auto known = state_.Get(hashed, crypto::Sha256(write.key).view());
     if (!known) return std::unexpected(known.error());
-    if (*known && (*known)->value == crypto::Sha256(write.value).view()) values.Add(write);
+    if (*known) values.Add(write, (*known)->value, (*known)->version);
   }
   return {};
 }
@@ -156,27 +189,27 @@ Result<bool> CommittedValues::FindByState(const CollectionName& collection, std:
                                    });
   if (!scanned) return std::unexpected(scanned.error());
   if (count > max_keys) return false;
-  const auto take = [&](const state::Version& version, std::map<std::string, std::string>& wanted) -> Result<void> {
+  const auto take = [&](const state::Version& version, const state::Version& current,
+                        std::map<std::string, std::string>& wanted) -> Result<void> {
     const auto set = ReadWrites(sets_, collection.first, collection.second, version);
     if (!set) return std::unexpected(set.error());
     if (!*set) return {};
     for (const WrittenValue& write : WrittenValuesOf(**set)) {
       const auto found = wanted.find(crypto::Sha256(write.key).ToString());
-      if (found == wanted.end() || found->second != crypto::Sha256(write.value).view()) continue;
-      wanted.erase(found);
-      values.Add(write);
+      if (found != wanted.end() && values.Add(write, found->second, current)) wanted.erase(found);
     }
     return {};
   };
   for (auto& [version, keys] : by_version) {
-    if (auto taken = take(version, keys); !taken) return std::unexpected(taken.error());
+    if (auto taken = take(version, version, keys); !taken) return std::unexpected(taken.error());
     // The remaining keys are those whose metadata was written last.
     for (auto key = keys.begin(); key != keys.end();) {
       std::map<std::string, std::string> wanted = {*key++};
       const auto transactions = sets_.TransactionsWith(collection, wanted.begin()->first);
       if (!transactions) return std::unexpected(transactions.error());
       for (auto one = transactions->rbegin(); one != transactions->rend() && !wanted.empty(); ++one) {
-        if (auto taken = take({one->first, one->second}, wanted); !taken) return std::unexpected(taken.error());
+        if (auto taken = take({one->first, one->second}, version, wanted); !taken)
+          return std::unexpected(taken.error());
       }
     }
   }
@@ -196,7 +229,9 @@ Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t 
 
 Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteView collection, ByteView key) const {
   if (!sets_) return std::nullopt;
-  return sets_->IsOpen() ? CommittedValues(*sets_, *this, height()).Find(chaincode, collection, key) : StoreIsOpening();
+  if (!sets_->IsOpen()) return StoreIsOpening();
+  PreviousValues previous(*sets_, *this, CollectionName(chaincode, collection));
+  return CommittedValues(*sets_, *this, height()).FindValue(chaincode, collection, key, &previous);
 }
 
 Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
@@ -206,8 +241,10 @@ Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, Byt
       OpenPrivate(chaincode, collection, {.columns = {}, .first = std::string(start), .end = std::string(end)});
   if (!cursor) return std::unexpected(cursor.error());
   if (*cursor == nullptr) {
-    auto scanned = CommittedValues(*sets_, *this, height()).Scan(chaincode, collection, start, end, visit);
-    return scanned ? CheckQueryIsWhole(*sets_, CollectionName(chaincode, collection)) : scanned;
+    const CollectionName name(chaincode, collection);
+    PreviousValues previous(*sets_, *this, name);
+    auto scanned = CommittedValues(*sets_, *this, height()).ScanRows(name, KeyRange(start, end), visit, {}, &previous);
+    return scanned ? CheckQueryIsWhole(*sets_, name) : scanned;
   }
   for (query::Effort unbounded;;) {
     const auto row = (*cursor)->Next(unbounded);
@@ -221,6 +258,7 @@ Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView
   if (!sets_) return nullptr;
   if (!sets_->IsOpen()) return StoreIsOpening();
   auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
+  cursor->UsePreviousValues(*this);
   const auto is_usable = cursor->Open();
   if (!is_usable) return std::unexpected(is_usable.error());
   if (auto whole = CheckQueryIsWhole(*sets_, CollectionName(chaincode, collection)); !whole)

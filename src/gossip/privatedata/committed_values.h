@@ -16,6 +16,7 @@
 
 namespace grapevine::privatedata {
 
+class PreviousValues;
 struct WrittenValue;
 
 using KeyValue = follower::PrivateValue;
@@ -50,8 +51,15 @@ class CommittedValues {
                           const ScanLimits& limits = {}) const;
 
  private:
+  friend class HeldState;
   class FirstValues;
 
+  // These work like Find and Scan, and ask `previous`, unless it is null, for keys whose newest value is missing.
+  base::Result<std::optional<KeyValue>> FindValue(base::ByteView chaincode, base::ByteView collection,
+                                                  base::ByteView key, PreviousValues* previous) const;
+  base::Result<void> ScanRows(const CollectionName& collection, const KeyRange& range,
+                              const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
+                              const ScanLimits& limits, PreviousValues* previous) const;
   // Returns false if the collection has more than `max_keys` keys.
   base::Result<bool> FindByState(const CollectionName& collection, std::size_t max_keys, FirstValues& values) const;
   base::Result<void> FindInAllSets(const CollectionName& collection, FirstValues& values) const;

@@ -22,6 +22,13 @@ struct StoreConfig {
   bool logs_purged_keys = true;
   // grapevine.compatibility: a block waits only for one short round of asking.
   bool waits_one_round = false;
+  // btlPullMargin: a block waits only for one round of asking for a set whose blockToLive is at most this.
+  std::uint64_t pull_margin_blocks = 10;
+  // skipPullingInvalidTransactionsDuringCommit: listeners wait only for one round of asking for the set of an invalid
+  // transaction, even while a member is unreachable.
+  bool skips_invalid_transactions = false;
+  // grapevine.privateData.refuseOutdatedRows: a query fails if it meets a key whose newest value is missing.
+  bool refuses_outdated_rows = false;
 };
 
 // Bounds without a key. What one sender may take of `max_bytes` and `max_waiting_bytes` is what is free then: nobody

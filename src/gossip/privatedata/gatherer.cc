@@ -27,7 +27,7 @@ Result<bool> ExpireSets(CommittedStore& store, CommittedChain& chain, RightsFind
   RenewedValues renewed(store, chain, rights);
   const std::uint64_t end = std::min(next, chain.height());
   return store.Expire(end - 1, max, [&](const SetPlace& place, ByteView rwset) {
-    store.KeepForReaders(place, rwset, renewed.state().height());
+    store.KeepExpired(place, rwset, renewed.state().height());
     return renewed.Find(place, rwset);
   });
 }
@@ -169,8 +169,8 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
   if (*has_own_ledger) passes_->earlier_from = 0;
   GatherJob job = NewJob(chain, now);
   // A comparison has work before the older blocks, and after them.
-  for (const auto pass : {&Gatherer::LookAtNewBlocks, &Gatherer::LookAtSnapshot, &Gatherer::FinishComparison,
-                          &Gatherer::LookAtOlderBlocks, &Gatherer::FinishComparison, &Gatherer::UsePassedImports,
+  for (const auto pass : {&Gatherer::LookAtNewBlocks, &Gatherer::LookAtSnapshot, &Gatherer::ContinueComparison,
+                          &Gatherer::LookAtOlderBlocks, &Gatherer::ContinueComparison, &Gatherer::UsePassedImports,
                           &Gatherer::UseEarlierSets}) {
     if (auto done = (this->*pass)(job); !done) return std::unexpected(done.error());
   }
@@ -246,7 +246,7 @@ Result<void> Gatherer::LookAtOlderBlocks(GatherJob& job) {
   return {};
 }
 
-Result<void> Gatherer::FinishComparison(GatherJob& job) {
+Result<void> Gatherer::ContinueComparison(GatherJob& job) {
   const GatherProgress& progress = *store_.progress();
   std::optional<StoreComparison>& comparison = passes_->comparison;
   if (!progress.is_comparing) comparison.reset();

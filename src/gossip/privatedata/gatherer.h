@@ -89,7 +89,7 @@ class Gatherer {
   base::Result<void> LookAtNewBlocks(GatherJob& job);
   base::Result<void> LookAtSnapshot(GatherJob& job);
   base::Result<void> LookAtOlderBlocks(GatherJob& job);
-  base::Result<void> FinishComparison(GatherJob& job);
+  base::Result<void> ContinueComparison(GatherJob& job);
   base::Result<void> UseEarlierSets(GatherJob& job);
   // Returns the next block for which imported sets wait although Gather will not come to it.
   base::Result<std::optional<std::uint64_t>> FindPassedImport(std::uint64_t height);

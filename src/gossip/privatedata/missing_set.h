@@ -36,6 +36,7 @@ struct MissingSet {
   std::vector<std::string> organizations;  // MSP ids of the collection's members
   std::vector<wire::PkiId> endorsers;      // the endorsers in these organisations, which had it first
   bool is_valid = true;                    // false if the transaction is known to be invalid
+  std::uint64_t expires_with = 0;          // The set expires with this block, or never if that is 0.
 };
 
 }  // namespace grapevine::privatedata

@@ -10,16 +10,36 @@ void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string
   companion_.emplace(
       environment_, parts.crypto, parts.index,
       [this, chain = parts.chain] { return writer_.is_confirmed() ? chain() : nullptr; }, channel);
-  collector_.emplace(
-      environment_,
-      SetCollector::Parts{parts.gossip, parts.index, writer_, parts.chain, patience, [this] { changes_.Tell(); }},
-      channel, config_, limits);
+  collector_.emplace(environment_,
+                     SetCollector::Parts{parts.gossip, parts.index, writer_, parts.chain, patience,
+                                         [this] { changes_.Tell(); }, readers_},
+                     channel, config_, limits);
+}
+
+void PrivateData::ReportOutdatedRows(const std::string& channel) {
+  base::Counter& queries = environment_.metrics.GetCounter(
+      "grapevine_private_outdated_queries",
+      "Ranges and queries that used a previous value because the newest is missing", {{"channel", channel}});
+  const auto count = lifetime_.Guard([this, &queries, channel](const SetPlace& place) {
+    queries.Add();
+    if (!outdated_limit_.Allow()) return;
+    environment_.log.Warn(
+        "channel {}: a query of collection '{}' of chaincode '{}' has used an outdated value, because private data of "
+        "block {} is missing; see `grapevine privatedata status`",
+        channel, place.collection, place.chaincode, place.block);
+  });
+  readers_->SetOutdatedRows({.are_refused = config_.refuses_outdated_rows,
+                             .report = [&executor = environment_.executor, count](SetPlace place) {
+                               executor.Post(std::bind_front(count, std::move(place)));
+                             }});
 }
 
 // A failing store would delay every block. Only the reads that need it are refused instead.
 bool PrivateData::IsAwaited(std::uint64_t first, std::uint64_t end) const {
-  return collector_ && ((gathered_to() < end && !health().is_failing()) ||
-                        collector_->fetches().FindAwaited({first, 0}, {end - 1, UINT64_MAX}) != nullptr);
+  if (!collector_) return false;
+  const BlockFetches& fetches = collector_->fetches();
+  return (gathered_to() < end && !health().is_failing()) ||
+         fetches.FindAwaited({first, 0}, {fetches.SkipGap(end) - 1, UINT64_MAX}) != nullptr;
 }
 
 base::SteadyTime PrivateData::WaitEnd(std::uint64_t end, base::SteadyTime since) const {

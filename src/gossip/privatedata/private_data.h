@@ -96,6 +96,7 @@ class PrivateData {
                      {.gossip = parts.gossip, .crypto = parts.crypto, .ledger = parts.ledger, .writer = writer_},
                      channel, config) {
     if (parts.chain) StartFetching(parts, channel, limits);
+    ReportOutdatedRows(channel);
     writer_.OnChange([this] { changes_.Tell(); });
   }
 
@@ -117,7 +118,8 @@ class PrivateData {
   bool has_slow_pushes() const { return distributor_.is_slow(); }
 
   // Returns whether applications should not see these validated blocks yet: the store is about to process one, or a
-  // valid transaction's set is being fetched. `end` is excluded. WaitEnd limits the wait.
+  // valid transaction's set is being fetched. If such a set has expired or was purged meanwhile, the blocks up to its
+  // removal count too. `end` is excluded. WaitEnd limits the wait.
   bool IsAwaited(std::uint64_t first, std::uint64_t end) const;
   base::Duration block_wait() const {
     return config_.waits_one_round ? std::min(kMaxWait, listener_wait()) : config_.pull_time;
@@ -143,7 +145,8 @@ class PrivateData {
     return config_.pull_time > base::Duration::zero() ? config_.pull_time : kDefaultListenerWait;
   }
   // Returns whether private data of a validated block is still expected: the store has not processed the block, or a
-  // set of it has been missing for less than listener_wait(). The observer of OnChange runs when that ends.
+  // set of it has been missing for less than listener_wait(). While a member is unreachable, these times add up from
+  // block to block. The observer of OnChange runs when that ends.
   bool IsPending(std::uint64_t block) const;
 
   // The next four functions serve released programs. IsAwaited replaces them.
@@ -183,6 +186,7 @@ class PrivateData {
   class ReadWait;
 
   void StartFetching(const PrivateDataParts& parts, const std::string& channel, const PrivateDataLimits& limits);
+  void ReportOutdatedRows(const std::string& channel);
   bool IsLate(const CollectionName& collection, const state::Version& first, const state::Version& last) const;
 
   const ledger::Ledger& ledger_;
@@ -199,6 +203,7 @@ class PrivateData {
   SetDistributor distributor_;
   std::optional<BlockCompanion> companion_;
   std::optional<SetCollector> collector_;
+  base::LogLimit outdated_limit_{environment_.executor, 1, std::chrono::seconds(10)};
   base::Lifetime lifetime_;
 };
 

@@ -4,12 +4,25 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <utility>
+
+#include "privatedata/missing_set.h"
 
 namespace grapevine::privatedata {
 
 class RemovedSets;
+
+inline constexpr std::uint64_t kNoOutage = UINT64_MAX;
+
+// What a query does when it meets a key whose newest value is missing.
+struct OutdatedRows {
+  bool are_refused = false;
+  // Any thread calls this once for a query that gives a previous value, with the place of the newest one.
+  std::function<void(SetPlace)> report{};
+};
 
 // One executor.
 class ReaderHeights {
@@ -18,6 +31,14 @@ class ReaderHeights {
 
   // Returns the values that the store has removed, and that these readers may need. Any thread may call it.
   const std::shared_ptr<RemovedSets>& removed() const { return removed_; }
+
+  // Set this before there are readers. Any thread may then get it.
+  void SetOutdatedRows(OutdatedRows rows) { outdated_rows_ = std::move(rows); }
+  const OutdatedRows& outdated_rows() const { return outdated_rows_; }
+
+  // This is the block at which the present outage has begun (see outage.h), or kNoOutage.
+  void SetOutage(std::uint64_t block) { outage_ = block; }
+  std::uint64_t outage() const { return outage_; }
 
   // The height counts as long as a copy of the result lives. Any thread may destroy it.
   std::shared_ptr<const void> Pin(std::uint64_t height) {
@@ -42,6 +63,8 @@ class ReaderHeights {
   }
 
   std::shared_ptr<RemovedSets> removed_;
+  OutdatedRows outdated_rows_;
+  std::uint64_t outage_ = kNoOutage;
   std::map<std::uint64_t, std::weak_ptr<const std::uint64_t>> pins_;
   std::shared_ptr<const std::uint64_t> newest_;  // Keeping it saves an allocation for each reader.
 };

@@ -4,23 +4,34 @@
 #include <iterator>
 
 #include "crypto/hash.h"
-#include "privatedata/reader_heights.h"
 
 namespace grapevine::privatedata {
 
 ReaderHeights::ReaderHeights() : removed_(std::make_shared<RemovedSets>()) {}
 
-void RemovedSets::SetOldestReader(std::uint64_t height) {
+void RemovedSets::SetOldestReader(std::uint64_t height, std::uint64_t outage) {
   queue_.Change([&](Queue& queue) {
     queue.oldest_reader = height;
     while (!queue.sets.empty() && queue.sets.front().height <= height) queue.DropFirst();
+    queue.outage = outage;
+    for (auto& all = queue.expired_at; !all.empty() && all.front().first <= std::min(height, outage); all.pop_front()) {
+      queue.expired_bytes -= kBytesOfValueRecord + all.front().second->second->size();
+      queue.expired.erase(all.front().second);
+      ++queue.expired_dropped;
+    }
   });
 }
 
-void RemovedSets::Keep(const SetPlace& place, base::ByteView rwset, std::uint64_t height) {
+void RemovedSets::Keep(const SetPlace& place, base::ByteView rwset, std::uint64_t height, bool has_expired) {
   queue_.Change([&](Queue& queue) {
+    if (height <= std::min(queue.oldest_reader, queue.outage)) return;
+    const auto content = std::make_shared<const std::string>(rwset);
+    if (has_expired && queue.expired_bytes < kMaxBytes && !queue.expired.contains(place)) {
+      queue.expired_at.emplace_back(height, queue.expired.emplace(place, content).first);
+      queue.expired_bytes += kBytesOfValueRecord + rwset.size();
+    }
     if (height <= queue.oldest_reader) return;
-    queue.sets.push_back({{place.chaincode, place.collection}, height, std::make_shared<const std::string>(rwset)});
+    queue.sets.push_back({{place.chaincode, place.collection}, height, content});
     queue.bytes += kBytesOfValueRecord + rwset.size();
     queue.needed_below = std::max(queue.needed_below, height);
     while (queue.bytes > kMaxBytes && queue.sets.size() > 1) {
@@ -28,6 +39,12 @@ void RemovedSets::Keep(const SetPlace& place, base::ByteView rwset, std::uint64_
       lost_below = std::max(lost_below, queue.sets.front().height);
       queue.DropFirst();
     }
+  });
+}
+
+RemovedSets::Sets RemovedSets::ExpiredIn(std::uint64_t block) const {
+  return queue_.Read([&](const Queue& queue) {
+    return Sets(queue.expired.lower_bound({block, 0, {}, {}}), queue.expired.lower_bound({block + 1, 0, {}, {}}));
   });
 }
 
@@ -44,8 +61,26 @@ void RemovedSets::Queue::DropFirst() {
   ++dropped;
 }
 
+void RemovedValues::UpdateExpired() {
+  std::size_t next = rwsets_.size();
+  sets_->queue_.Read([&](const RemovedSets::Queue& queue) {
+    expired_seen_ = std::max(expired_seen_, queue.expired_dropped);
+    for (; expired_seen_ - queue.expired_dropped < queue.expired_at.size(); ++expired_seen_) {
+      const auto& [height, set] = queue.expired_at[expired_seen_ - queue.expired_dropped];
+      const bool was_live = set->first.block < outage_ && height > outage_;
+      if (was_live && CollectionOf(set->first) == collection_) rwsets_.push_back(set->second);
+    }
+  });
+  for (; next < rwsets_.size(); ++next) {
+    for (const WrittenValue& write : WrittenValuesOf(*rwsets_[next])) {
+      if (!write.value.empty()) expired_keys_.insert(values_.emplace_back(write).key);
+    }
+  }
+}
+
 base::Result<void> RemovedValues::Update() {
   if (sets_ == nullptr || height_ == 0) return {};
+  if (outage_ < height_) UpdateExpired();
   std::size_t next = rwsets_.size();
   const bool is_complete = sets_->queue_.Read([&](const RemovedSets::Queue& queue) {
     if (height_ >= queue.needed_below) return true;

@@ -8,11 +8,13 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/worker_shared.h"
+#include "privatedata/reader_heights.h"
 #include "privatedata/value_entries.h"
 
 namespace grapevine::privatedata {
@@ -20,13 +22,18 @@ namespace grapevine::privatedata {
 // The store's jobs write it, and the jobs of queries read it through RemovedValues. Only workers use it.
 class RemovedSets {
  public:
-  // Beyond this size the oldest sets are dropped, and the readers that may need them get an error.
+  // Beyond this size the oldest sets are dropped, and the readers that may need them get an error. The
+  // sets that expire during an outage have the same bound, beyond which the newest are not kept.
   static constexpr std::size_t kMaxBytes = std::size_t{64} << 20;
 
-  // Drops the sets that no world state from this height on needs.
-  void SetOldestReader(std::uint64_t height);
+  // Drops the sets that no world state from this height on needs, unless they expired after the block at which an
+  // outage has begun.
+  void SetOldestReader(std::uint64_t height, std::uint64_t outage = kNoOutage);
   // Keeps values that world states below `height` may have. Call it before their removal is written.
-  void Keep(const SetPlace& place, base::ByteView rwset, std::uint64_t height);
+  void Keep(const SetPlace& place, base::ByteView rwset, std::uint64_t height, bool has_expired = false);
+  using Sets = std::map<SetPlace, std::shared_ptr<const std::string>>;
+  // Returns the expired sets of a block that are kept. They may have keys that were purged later.
+  Sets ExpiredIn(std::uint64_t block) const;
   // Reports that values are gone which world states below `height` may have. Their readers get an error.
   void SetLost(const CollectionName& collection, std::uint64_t height);
 
@@ -47,6 +54,12 @@ class RemovedSets {
     std::size_t bytes = 0;
     std::uint64_t needed_below = 0;                      // No state from this height on needs any of the sets.
     std::map<CollectionName, std::uint64_t> lost_below;  // States below these heights may need a dropped set.
+
+    std::uint64_t outage = kNoOutage;
+    Sets expired;
+    std::deque<std::pair<std::uint64_t, Sets::iterator>> expired_at;  // These are their heights, in ascending order.
+    std::uint64_t expired_dropped = 0;
+    std::size_t expired_bytes = 0;
   };
 
   base::WorkerShared<Queue> queue_;
@@ -56,9 +69,11 @@ class RemovedSets {
 // first and this object second, so that it finds a value that is being removed. One thread at a time.
 class RemovedValues {
  public:
-  // `sets` is borrowed. There are no values if it is null, or `height` is 0.
-  RemovedValues(const RemovedSets* sets, CollectionName collection, std::uint64_t height)
-      : sets_(sets), collection_(std::move(collection)), height_(height) {}
+  // `sets` is borrowed. There are no values if it is null, or `height` is 0. The values from before the
+  // block `outage` that have expired since are included.
+  RemovedValues(const RemovedSets* sets, CollectionName collection, std::uint64_t height,
+                std::uint64_t outage = kNoOutage)
+      : sets_(sets), collection_(std::move(collection)), height_(height), outage_(outage) {}
 
   // Appends the newly removed values to values(). Fails with kUnavailable if some are lost.
   base::Result<void> Update();
@@ -66,12 +81,19 @@ class RemovedValues {
   const std::vector<WrittenValue>& values() const { return values_; }
   // Calls Update, and returns the key's value with this hash if it was removed.
   base::Result<std::optional<std::string>> Find(base::ByteView key, base::ByteView value_hash);
+  // Returns whether the key had a value when the outage began, which has expired. Call Update first.
+  bool HasExpiredInOutage(base::ByteView key) const { return expired_keys_.contains(key); }
 
  private:
+  void UpdateExpired();
+
   const RemovedSets* sets_;
   CollectionName collection_;
   std::uint64_t height_;
+  std::uint64_t outage_;
   std::uint64_t seen_ = 0;
+  std::uint64_t expired_seen_ = 0;
+  std::set<base::ByteView> expired_keys_;
   std::vector<std::shared_ptr<const std::string>> rwsets_;  // These own the bytes of the values.
   std::vector<WrittenValue> values_;
 };

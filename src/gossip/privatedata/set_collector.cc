@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "validation/chaincode_definitions.h"
-
 namespace grapevine::privatedata {
 
 namespace {
@@ -31,11 +29,8 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
       config_(config),
       limits_(limits),
       reader_(parts_.index, channel),
-      fetches_(environment_, channel, parts_.patience,
-               [this, changed = parts_.changed] {
-                 parts_.writer.EndWaits(fetches_.TakeOverdue());
-                 changed();
-               }),
+      fetches_(environment_, channel, parts_.patience, [this] { EndWaits(); }, BlockFetches::kMaxSets,
+               {.config = config, .reaches = std::bind_front(&SetCollector::Reaches, this), .readers = parts_.readers}),
       list_durations_(environment_.metrics.GetTimeHistogram("gossip_privdata_list_missing_duration",
                                                             "Seconds to list the missing private data of a block",
                                                             {{"channel", channel}})),
@@ -85,10 +80,29 @@ void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId
   const auto first = new_sets_.extract(set.place);
   const bool is_quick = first && !asked.empty() && environment_.executor.Now() - first.mapped() < kFirstPause;
   if (fetches_.Has(set.place)) RetrySoon(set, is_quick ? kCommitPause : kFirstPause);
-  // Chaincodes run by the hashes of approvals, so only the queries of administrators need their values.
-  const bool waits_one_round = config_.waits_one_round || set.place.chaincode == validation::kLifecycleNamespace;
-  const auto changed = parts_.changed;  // The callback may destroy this object.
-  if ((!is_quick && fetches_.EndRound(set, waits_one_round)) || first) changed();
+  if ((!is_quick && fetches_.EndRound(set, asked)) || first) EndWaits();
+}
+
+// The callback may destroy this object.
+void SetCollector::EndWaits() {
+  parts_.writer.EndWaits(fetches_.TakeOverdue());
+  const auto changed = parts_.changed;
+  changed();
+}
+
+// A member that has just returned counts only once it was asked again. Without a threshold no member is waited for.
+bool SetCollector::Reaches(const Holders& holders) const {
+  if (config_.pull_time <= base::Duration::zero()) return true;
+  Holders left = holders;
+  left.endorsers.erase(parts_.gossip.Self().pki_id);
+  left.organizations.erase(parts_.gossip.organization());
+  const std::set<wire::PkiId> reachable = requester_.FindReachable();
+  for (const channel::ChannelMember& member : parts_.gossip.PeersOfChannel(channel_)) {
+    if (!members_.contains(member.peer.pki_id) || !reachable.contains(member.peer.pki_id)) continue;
+    left.endorsers.erase(member.peer.pki_id);
+    left.organizations.erase(member.peer.organization);
+  }
+  return left.endorsers.empty() && left.organizations.empty();
 }
 
 // Clients wait for the data of new blocks, so its retries do not depend on the rounds, whose pauses may be long.
@@ -104,7 +118,7 @@ void SetCollector::RetrySoon(const MissingSet& set, base::Duration pause) {
 }
 
 void SetCollector::AskAgain(std::vector<MissingSet> sets) {
-  if (!config_.reconciles) std::erase_if(sets, [&](const MissingSet& set) { return !fetches_.Has(set.place); });
+  if (!config_.reconciles) std::erase_if(sets, [&](const MissingSet& set) { return !fetches_.IsWanted(set.place); });
   if (is_owed_round_) {
     for (const MissingSet& set : sets) new_sets_.emplace(set.place, environment_.executor.Now());
   }
@@ -149,6 +163,7 @@ bool SetCollector::HasNewMember() {
 void SetCollector::Look() {
   const base::SteadyTime now = environment_.executor.Now();
   if (HasNewMember()) owes_round_ = true;
+  if (fetches_.EndFleeting()) ended_ = environment_.executor.After({}, [this] { EndWaits(); });
   if (!last_ && owes_round_) {
     due_ = now;
     is_in_vain_ = false;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -37,6 +38,7 @@ class SetCollector {
     GetCommittedChain chain;
     base::Duration patience;        // See BlockFetches.
     std::function<void()> changed;  // It runs when a wait ends without its data, and may destroy the collector.
+    std::shared_ptr<ReaderHeights> readers;
   };
   SetCollector(const base::Environment& environment, Parts parts, const std::string& channel, StoreConfig config,
                PrivateDataLimits limits);
@@ -65,6 +67,8 @@ class SetCollector {
   void BeginRound(base::SteadyTime now);
   void Listed(base::Result<std::vector<MissingSet>> sets);
   bool HasNewMember();
+  bool Reaches(const Holders& holders) const;
+  void EndWaits();
 
   base::Environment environment_;
   Parts parts_;
@@ -96,6 +100,7 @@ class SetCollector {
   base::SteadyTime page_since_;
   std::optional<SetPlace> last_;  // the end of the previous page
   base::Handle step_;
+  base::Handle ended_;
 };
 
 }  // namespace grapevine::privatedata

@@ -34,6 +34,7 @@ inline constexpr char kSampleKind = 'w';     // bit width of a block's number ->
 inline constexpr char kRemovedKind = 'z';    // collection -> height: states below it may have values that are removed
 inline constexpr char kProofKind = 'e';      // place, hash of a key -> hash of its value in the snapshot
 
+inline constexpr char kSnapshotKeyKind = 'f';    // collection, hash of a key -> its version and hash in the snapshot
 inline constexpr char kEarlierSetKind = 'a';     // place, id of an earlier ledger -> private read-write set
 inline constexpr char kEarlierLedgerKind = 'b';  // id -> EarlierLedger
 

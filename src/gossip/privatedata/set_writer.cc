@@ -143,6 +143,7 @@ void SetWriter::Work() {
   if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
   if (work->chain != nullptr) work->overdue.swap(overdue_);
   work->removed = parts_.readers->removed();
+  work->outage = parts_.readers->outage();
   work->indexes = indexes_;
   more_to_gather_ = false;
   work->loss_is_final = std::exchange(loss_is_final_, false) || !config_.reconciles;

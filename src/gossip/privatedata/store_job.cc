@@ -83,7 +83,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   outcome.gathered.more = !*is_confirmed;
   if (!*is_confirmed) return {};
   if (auto continued = store.ContinueRemovedSets(work.removed); !continued) return continued;
-  if (work.removed != nullptr) work.removed->SetOldestReader(work.oldest_reader);
+  if (work.removed != nullptr) work.removed->SetOldestReader(work.oldest_reader, work.outage);
   if (!noted_) ReadNote();
   const auto is_ready = gatherer_.NoticeLoss(*work.chain, *noted_, work.now);
   if (!is_ready) return std::unexpected(is_ready.error());
@@ -133,6 +133,7 @@ Result<void> PrivateStore::Report(StoreOutcome& outcome) {
   outcome.garbage = store.TakeGarbage();
   outcome.purged_values = store.TakePurged();
   outcome.found = store.TakeFound();
+  outcome.overtaken = store.TakeOvertaken();
   if (!std::exchange(has_listed_missing_, true)) {
     auto listed = store.ListMissing(std::nullopt, kMaxListedMissing);
     if (!listed) return std::unexpected(listed.error());

@@ -37,6 +37,7 @@ struct StoreWork {
   std::uint64_t oldest_reader = 0;                                  // No query reads a world state below this height.
   std::shared_ptr<RemovedSets> removed{};                           // It is null if there are no queries.
   std::vector<SetPlace> overdue{};                                  // These sets are no longer awaited.
+  std::uint64_t outage = kNoOutage;                                 // See ReaderHeights::outage.
 };
 
 // Private data that was here and is being looked for.
@@ -69,6 +70,7 @@ struct StoreOutcome {
   std::vector<SetPlace> partial{};  // Only a part of these received sets came, and nothing wrong.
   // Once the ledger has confirmed the store, this is the lowest block whose sets may wait for their comparison.
   std::optional<std::uint64_t> waiting_from{};
+  std::vector<OvertakenSet> overtaken{};
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.

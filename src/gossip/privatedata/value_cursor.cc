@@ -37,7 +37,7 @@ ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedStat
       fields_(query::FieldsOfStoredIndex(range.columns)),
       first_(ValueEntryStart(prefix_, range.first)),
       end_(index_.is_by_key() && range.end.empty() ? prefix_ + '\xff' : ValueEntryStart(prefix_, range.end)),
-      removed_(sets.removed(), index_.collection, state.height()) {
+      removed_(sets.removed(), index_.collection, state.height(), sets.outage_) {
   if (fields_) collator_.emplace();
 }
 
@@ -126,6 +126,7 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
     }
     Candidate candidate = std::move(candidates_.front());
     candidates_.pop_front();
+    if (outdated_rows_.contains(candidate.key)) continue;
     auto value = ValueOf(candidate.key, part);
     if (!value) return std::unexpected(value.error());
     if (!*value) continue;
@@ -133,6 +134,7 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
       part.Spend((*value)->size());
       if (query::SortKeyOf(query::Document(candidate.key, **value), *fields_, *collator_) != candidate.sort_key)
         continue;
+      if (is_outdated_) outdated_rows_.insert(candidate.key);
     }
     return Row{
         .key = std::move(candidate.key), .value = std::move(**value), .is_cut = query::IsCut(candidate.sort_key)};
@@ -170,6 +172,7 @@ Result<std::vector<std::vector<std::string>>> ValueCursor::ListIndexes() const {
 
 Result<std::optional<std::string>> ValueCursor::ValueOf(const std::string& key, query::Effort& part) {
   part.Spend(kStepsOfPrivateRecord);
+  is_outdated_ = false;
   const auto key_hash = crypto::Sha256(key);
   const auto known = state_.Get(hashed_namespace_, key_hash.view());
   if (!known) return std::unexpected(known.error());
@@ -185,18 +188,22 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(const std::string& key, 
   if (!value || *value) return value;
   if (auto whole = CheckQueryIsWhole(sets_, index_.collection); !whole) return std::unexpected(whole.error());
   part.Spend(removed_.values().size());
-  return removed_.Find(key, (*known)->value);
+  value = removed_.Find(key, (*known)->value);
+  if (!value || *value || !previous_) return value;
+  is_outdated_ = true;
+  return previous_->FindRow(key, (*known)->version, removed_, part);
 }
 
 Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& version, const std::string& key,
                                                           ByteView value_hash, query::Effort& part) {
   if (set_version_ != version) {
     auto set = sets_.Read({version.block, version.transaction, index_.collection.first, index_.collection.second});
-    if (!set) return set;
+    part.Spend(kStepsOfPrivateRecord);
+    if (!set || !*set) return set;
     set_version_ = version;
-    set_ = std::move(*set).value_or("");
+    set_ = std::move(**set);
     set_writes_ = WrittenValuesOf(set_);
-    part.Spend(kStepsOfPrivateRecord + set_.size() / kSetBytesPerStep);
+    part.Spend(set_.size() / kSetBytesPerStep);
   }
   part.Spend(set_writes_.size());
   for (const WrittenValue& write : set_writes_) {

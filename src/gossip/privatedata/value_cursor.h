@@ -6,12 +6,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "follower/judged_state.h"
 #include "follower/private_cursor.h"
 #include "privatedata/committed_store.h"
+#include "privatedata/previous_values.h"
 #include "privatedata/removed_sets.h"
 #include "privatedata/value_entries.h"
 #include "query/find.h"
@@ -32,6 +34,8 @@ class ValueCursor final : public follower::PrivateCursor {
   ValueCursor(const ValueCursor&) = delete;
   ValueCursor& operator=(const ValueCursor&) = delete;
 
+  // Lets keys whose newest value is missing have their previous one. `blocks` is the state, with its ledger.
+  void UsePreviousValues(const follower::JudgedBlocks& blocks) { previous_.emplace(sets_, blocks, index_.collection); }
   // Call this first. Returns false if the index cannot answer for this state.
   base::Result<bool> Open();
 
@@ -73,6 +77,10 @@ class ValueCursor final : public follower::PrivateCursor {
   RemovedValues removed_;
   std::size_t removed_seen_ = 0;
   std::map<std::string, Candidate> removed_entries_;  // These stand in for the entries that the store has deleted.
+  std::optional<PreviousValues> previous_;
+  bool is_outdated_ = false;  // The last call of ValueOf has returned a previous value.
+  // The newest values of these rows may arrive during the query, at a later place in an index of fields.
+  std::set<std::string> outdated_rows_;
   // Neighbouring keys often come from one transaction, so the last set is kept.
   std::optional<state::Version> set_version_;
   std::string set_;

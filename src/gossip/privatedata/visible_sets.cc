@@ -17,8 +17,8 @@ namespace {
 // Remembers the verdict on each collection of the block.
 class Visibility {
  public:
-  Visibility(CommittedChain& chain, std::uint64_t block, const IsMemberBy& is_member)
-      : chain_(chain), block_(block), is_member_(is_member) {}
+  Visibility(CommittedChain& chain, std::uint64_t block, const IsMemberBy& is_member, bool is_in_outage)
+      : chain_(chain), block_(block), is_member_(is_member), is_in_outage_(is_in_outage) {}
 
   Result<bool> IsVisible(const SetPlace& place) {
     const CollectionName name(place.chaincode, place.collection);
@@ -26,7 +26,7 @@ class Visibility {
     const auto package = chain_.CollectionsFor(place.chaincode, block_);
     if (!package) return std::unexpected(package.error());
     const auto terms = FindCollection(*package, place.collection);
-    const bool visible = terms && !HasExpired(block_, terms->block_to_live, chain_.height()) &&
+    const bool visible = terms && (is_in_outage_ || !HasExpired(block_, terms->block_to_live, chain_.height())) &&
                          (!terms->member_only_read || is_member_(terms->member_policy));
     return known_.emplace(name, visible).first->second;
   }
@@ -35,6 +35,7 @@ class Visibility {
   CommittedChain& chain_;
   std::uint64_t block_;
   const IsMemberBy& is_member_;
+  bool is_in_outage_;
   std::map<CollectionName, bool> known_;
 };
 
@@ -51,17 +52,20 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
 Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChain& chain, std::uint64_t block,
                                     const IsMemberBy& is_member) {
   if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
+  std::map<SetPlace, std::string> held;
+  const auto visited = reader.ForEachHeld(
+      block, block + 1, [&](const SetPlace& place, base::ByteView rwset) { return held.emplace(place, rwset).second; });
+  // The store is read first, so that a set is found although it is just expiring.
+  auto all = visited ? reader.ReadExpiredInOutage(block) : std::unexpected(visited.error());
+  if (!all) return std::unexpected(all.error());
+  all->merge(held);
   std::map<std::uint64_t, ::rwset::TxPvtReadWriteSet> transactions;
-  Visibility visibility(chain, block, is_member);
-  Result<void> read;
-  const auto visited = reader.ForEachHeld(block, block + 1, [&](const SetPlace& place, base::ByteView rwset) {
+  Visibility visibility(chain, block, is_member, reader.IsInOutage(block));
+  for (auto& [place, rwset] : *all) {
     const auto visible = visibility.IsVisible(place);
-    if (!visible) read = std::unexpected(visible.error());
-    if (visible && *visible) AddSet(place, std::string(rwset), transactions[place.transaction]);
-    return visible.has_value();
-  });
-  if (!visited) return std::unexpected(visited.error());
-  if (!read) return std::unexpected(read.error());
+    if (!visible) return std::unexpected(visible.error());
+    if (*visible) AddSet(place, std::move(rwset), transactions[place.transaction]);
+  }
   // Another thread may have recovered the store since the first check.
   if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
   VisibleSets sets;

@@ -42,10 +42,6 @@ void WarnOfLosses(const ConfigValues& values, ConfigReading& reading) {
     warn("peer.gossip.pvtData.reconcileSleepInterval",
          "has no effect: the pauses between requests for missing private data grow from 1 s to 1 min", "remove it");
   }
-  if (data.skip_pulling_invalid_transactions) {
-    warn("peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit",
-         "has no effect: private data of invalid transactions is requested too", "remove it");
-  }
 }
 
 }  // namespace grapevine::config

@@ -27,8 +27,7 @@ using delivery::DelivererPolicy;
 using election::ElectionConfig;
 using statetransfer::StateTransferConfig;
 
-// Private data settings under Fabric's names. The margin, the batch, the interval and invalid transactions have no
-// effect.
+// Private data settings under Fabric's names. The batch and the interval have no effect.
 struct PrivateDataConfig {
   base::Duration pull_retry_threshold{};
   std::uint64_t transient_store_blocks = 20000;
@@ -40,7 +39,8 @@ struct PrivateDataConfig {
   bool skip_pulling_invalid_transactions = false;
   std::uint64_t implicit_required_peers = 0;
   std::uint64_t implicit_max_peers = 1;
-  bool logs_purged_keys = true;  // ledger.pvtdataStore.purgedKeyAuditLogging
+  bool logs_purged_keys = true;        // ledger.pvtdataStore.purgedKeyAuditLogging
+  bool refuses_outdated_rows = false;  // grapevine.privateData.refuseOutdatedRows
 
   friend bool operator==(const PrivateDataConfig&, const PrivateDataConfig&) = default;
 };

@@ -28,8 +28,9 @@ constexpr Excuse kChaincodeIsDown = "kill-chaincode";
 constexpr Excuse kDefinitionsDiffer = "upgrade";
 constexpr Excuse kValueIsGivenUp = "long-partition";
 constexpr Excuse kValueIsOlderThanMember = "admission";
-// No peer can fetch a value that all have removed. The comparison has neither purges nor expiry.
+// No peer can fetch a value that all have removed, and Fabric asks for none whose lifetime is within btlPullMargin.
 constexpr Excuse kValueWasRemoved = "not compared";
+constexpr std::uint64_t kPullMarginBlocks = 10;
 
 // A run that is not strict allows this long for a new definition to become known.
 constexpr base::Duration kLenientAnnouncementTime = 15s;
@@ -333,7 +334,9 @@ Excuse Excuses::ForPrivateCall(const ClientCall& call, std::uint64_t shown) cons
       }
       if (receivers < history_.acknowledgements) return kAcknowledgementIsMissing;
     }
-    if (call.operation.is_range()) continue;
+    // A range fails where a read does if the previous value has expired. Fabric's answers, at an older height.
+    const bool may_be_expired = history_.block_to_live > 0 && call.status.message.contains("this peer lacks a value");
+    if (call.operation.is_range() && !may_be_expired) continue;
     for (std::uint64_t height = shown; !excuse && height <= model_.HeightAt(call.ended); ++height) {
       model_.Execute(call.operation, height, [&](const std::string& key, const LedgerModel::Change& change) {
         if (!excuse) excuse = ForMissingValue(executor, key, change, call.period());
@@ -354,8 +357,15 @@ Excuse Excuses::ForMissingValue(const std::string& peer, const std::string& key,
   }
   const base::Duration ordered = history_.blocks[change.origin_block].time;
   const base::Duration fetched = FetchTime(peer, *change.origin, ordered);
-  if (is_removed && (fetched > ordered || MayAwaitPrivateData(peer, {ordered, ordered}))) return kValueWasRemoved;
   const Period given_up{ordered + history_.peers.at(peer).pull_retry_threshold, fetched + kSpreadTime};
+  const bool is_fleeting = history_.block_to_live > 0 && history_.block_to_live <= kPullMarginBlocks;
+  if (is_fleeting && fetched > ordered && call.from <= given_up.until) return kValueWasRemoved;
+  // Before the threshold a peer shows no state with a removed value, unless a policy has renewed it or the peer
+  // restarts.
+  const bool may_be_shown = is_fleeting || call.until >= given_up.from || change.version.block > change.origin_block ||
+                            MayBeDown(peer, {ordered, call.until});
+  if (is_removed && may_be_shown && (fetched > ordered || MayAwaitPrivateData(peer, {ordered, ordered})))
+    return kValueWasRemoved;
   return fetched > ordered && given_up.from <= given_up.until && call.Overlaps(given_up) ? kValueIsGivenUp : Excuse();
 }
 

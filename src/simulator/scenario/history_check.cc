@@ -82,16 +82,31 @@ class HistoryCheck {
            fmt::format("it fits no height; {} gives {}", shown, model_.Execute(call.operation, shown)));
   }
 
-  // A private range omits the values that its peer could not get. Fabric's returns older ones, if it has any.
+  bool MayLack(const ClientCall& call, const std::string& key, const LedgerModel::Change& change) const {
+    const std::string& peer = call.executors.front();
+    return excuses_.ForMissingValue(peer, key, change, call.period()) ||
+           (!history_.is_strict && !needs_.MustHold(peer, key, change, call.period()));
+  }
+
+  // If its peer could not get a key's newest value, a private range has a previous one, as Fabric's has. It omits the
+  // key only if the peer may lack those too.
   bool Matches(const ClientCall& call, std::uint64_t height) const {
     if (call.method == Method::kHeight) return call.height == height;
+    std::string result = call.result;
     const auto sees = [&](const std::string& key, const LedgerModel::Change& change) {
-      if (!call.operation.is_range() || !IsPrivateKey(key) || call.result.contains(key + "=")) return true;
-      const std::string& peer = call.executors.front();
-      return !excuses_.ForMissingValue(peer, key, change, call.period()) &&
-             (history_.is_strict || needs_.MustHold(peer, key, change, call.period()));
+      const std::string row = RowText(key, change.value);
+      if (!call.operation.is_range() || !IsPrivateKey(key) || !MayLack(call, key, change)) return true;
+      bool has_previous = false;
+      for (const LedgerModel::Change* previous : model_.PreviousValues(key, change, height)) {
+        const std::string outdated = RowText(key, previous->value);
+        if (result.contains(outdated)) result.replace(result.find(outdated), outdated.size(), row);
+        const bool is_removed = model_.IsRemoved(key, *previous, model_.HeightAt(call.ended));
+        has_previous = has_previous || (!is_removed && !MayLack(call, key, *previous));
+      }
+      return has_previous || result.contains(row);
     };
-    return call.result == model_.Execute(call.operation, height, sees);
+    const std::string expected = model_.Execute(call.operation, height, sees);
+    return result == expected;
   }
 
   // The first endorser executes before the others, and a repeated proposal after the abandoned one.

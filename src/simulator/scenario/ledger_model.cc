@@ -86,6 +86,20 @@ bool LedgerModel::IsRemoved(const std::string& key, const Change& change, std::u
   });
 }
 
+std::vector<const LedgerModel::Change*> LedgerModel::PreviousValues(const std::string& key, const Change& change,
+                                                                    std::uint64_t height) const {
+  std::vector<const Change*> previous;
+  for (const Change& earlier : ChangesOf(key)) {
+    if (earlier.origin == change.origin) break;
+    if (earlier.value.empty()) {
+      previous.clear();
+    } else if (history_.block_to_live == 0 || earlier.version.block + history_.block_to_live + 1 >= height) {
+      previous.push_back(&earlier);
+    }
+  }
+  return previous;
+}
+
 const LedgerModel::Change* LedgerModel::Find(const std::string& key, std::uint64_t height) const {
   const std::vector<Change>& changes = ChangesOf(key);
   const auto later = std::ranges::partition_point(changes, [&](const Change& c) { return c.version.block < height; });

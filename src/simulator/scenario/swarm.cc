@@ -220,7 +220,7 @@ class Swarm {
         fmt::format("applications:\n  calls: [{}]\n  every: {}s\n", fmt::join(calls, ", "), organizations_.size());
     const Words members = DrawSomeOrganizations(3);
     text += fmt::format("  collection: [{}]\n", fmt::join(members, ", "));
-    text += fmt::format("  blockToLive: {}\n", OneOf({0, 3, 10}));
+    text += fmt::format("  blockToLive: {}\n", OneOf({0, 3, 11, 25}));
     const int pushes = OneOf({0, 1, 3});
     text += fmt::format("  maxPeerCount: {}\n", pushes);
     const bool has_receiver = pushes > 0 && (members.size() > 1 || Has(peers_, "peer1." + members.front()));

@@ -116,6 +116,7 @@ class PrivateQueryTest : public ::testing::Test {
   void Commit(const Values& values, Fate fate = Fate::kValid, std::uint64_t expires_with = 0) {
     std::vector<state::BlockChanges> block(1);
     block[0].number = height_;
+    block[0].codes = std::string(1, fate == Fate::kInvalid ? '\x0b' : '\0');
     for (const auto& [key, value] : fate == Fate::kInvalid ? Values() : values) {
       block[0].updates["cc"].collections["own"][crypto::Sha256(key).ToString()] = {
           .version = {height_, 0}, .value = value.empty() ? "" : crypto::Sha256(value).ToString(), .metadata = {}};
@@ -362,6 +363,30 @@ TEST_F(PrivateQueryTest, AnEarlierSetAnswersForAMissingOneWithTheSameValue) {
     store_.Expire(10, 100).value();
     EXPECT_EQ(Entries() + Entries(privatedata::kPrunedKind), 0U);
   }
+}
+
+TEST_F(PrivateQueryTest, AKeyWithAMissingValueHasItsLastValidOneOnce) {
+  Fill(0, 40, "ann");
+  Settle();
+  const char* const sorted = R"({"selector":{"owner":{"$gt":""}},"sort":["owner"]})";
+  const auto ask = [&] { return Ask(std::make_shared<privatedata::HeldState>(Freeze(), reader_), sorted, 100); };
+  const Rows before = ask();
+  for (int i = 0; i < 35; ++i) Commit({{"k0000", R"({"owner":"invalid"})"}}, Fate::kInvalid);
+  const Values late = {{"k0000", R"({"owner":"tom"})"}};
+  store_.Describe({height_, 0, "cc", "own"}, {.key_hashes = crypto::Sha256("k0000").ToString()});
+  Commit(late, Fate::kMissing);
+  Settle();
+  for (const char* text : {"", R"({"selector":{"owner":"ann"}})", sorted})
+    EXPECT_EQ(AskBothWays(Freeze(), text, 100), 40U);
+  EXPECT_EQ(ask(), before);
+
+  const privatedata::HeldState state(Freeze(), reader_);
+  const auto cursor = state.OpenPrivate("cc", "own", {.columns = {"owner"}, .first = {}, .end = "\xff"}).value();
+  int rows = 0;
+  for (query::Effort effort; cursor->Next(effort).value();) {
+    if (++rows == 1) Hold(height_ - 1, late);
+  }
+  EXPECT_EQ(rows, 40);
 }
 
 TEST_F(PrivateQueryTest, TenTimesTheVersionsOfAKeyWithAMissingSetCostNoMoreRecords) {

@@ -86,6 +86,34 @@ TEST_F(PrivateBookkeepingTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout
   EXPECT_TRUE(fetches.empty());
 }
 
+TEST_F(PrivateBookkeepingTest, ListenersWaitForEachBlockOnlyWhileAHolderIsUnreachable) {
+  bool reaches = true;
+  BlockFetches fetches(host_.environment(), "a", 10s, [] {}, BlockFetches::kMaxSets,
+                       {.reaches = [&](const Holders&) { return reaches; }});
+  const auto pending_after = [&](base::Duration time) {
+    world_.scheduler().RunFor(time);
+    std::string blocks;
+    for (std::uint64_t block = 1; block <= 4; ++block) blocks += fetches.IsPending(block) ? std::to_string(block) : "";
+    return blocks;
+  };
+  StoreOutcome outcome;
+  outcome.gathered = {.missing = {MissingAt(At(1)), MissingAt(At(2)), MissingAt(At(3)), MissingAt(At(4))},
+                      .new_missing = 4};
+  fetches.Update(outcome);
+  EXPECT_EQ(pending_after(11s), "");
+  reaches = false;
+  fetches.Update(outcome);
+  EXPECT_EQ(pending_after(11s), "234");
+  EXPECT_EQ(fetches.FindAwaited({}, {5, 0}), nullptr);
+  EXPECT_FALSE(fetches.EndRound(MissingAt(At(4)), {}));
+  EXPECT_EQ(pending_after(10s), "34");
+  reaches = true;
+  EXPECT_TRUE(fetches.EndRound(MissingAt(At(4)), {}));
+  EXPECT_EQ(pending_after(0s), "3");
+  EXPECT_EQ(pending_after(10s), "");
+  EXPECT_TRUE(fetches.empty());
+}
+
 TEST_F(PrivateBookkeepingTest, CarriedSetsAreBoundedAndGiveTheirRoomBack) {
   CarriedSets carried(host_.executor(), 600, 10s);
   const auto add = [&](std::uint64_t block, std::string payload = "set") {

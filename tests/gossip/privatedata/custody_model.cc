@@ -152,6 +152,28 @@ std::vector<const Entry*> Model::Needed(std::size_t peer, const Set& set) const 
   return needed;
 }
 
+// Returns the values that a key has had since its last deletion and the snapshot, newest first, without expired ones.
+std::vector<const Entry*> Model::ValuesOf(char key, const Extent& ledger) const {
+  std::vector<const Entry*> values;
+  const std::vector<Block>& chain = chains_[ledger.network];
+  const std::uint64_t first = std::max<std::uint64_t>(ledger.first, 1);
+  if (chain[first - 1].state.contains(key)) values.push_back(chain[first - 1].state.at(key).value);
+  for (std::uint64_t block = first; block < ledger.height; ++block) {
+    for (const Transaction& transaction : chain[block].transactions) {
+      for (const Set* set : transaction.sets) {
+        const auto entry = std::ranges::find(set->entries, key, &Entry::key);
+        if (!transaction.is_valid || entry == set->entries.end() || (*entry)->action == Action::kSetPolicy) continue;
+        values.insert(values.begin(), *entry);
+        if ((*entry)->action != Action::kPut) values.clear();
+      }
+    }
+  }
+  std::erase_if(values, [&](const Entry* entry) {
+    return HasExpiredAt(*entry->set, std::max(entry->set->block, entry->renewed), ledger.height);
+  });
+  return values;
+}
+
 // ---- What the peers were given
 
 bool Model::IsUpToDate(std::size_t peer) const {
@@ -228,10 +250,25 @@ std::string Model::CheckAlways(std::size_t peer, const Observation& seen) const 
   }
   const Extent& ledger = peers[peer].folder.ledger;
   const auto& state = chains_[ledger.network][ledger.height - 1].state;
-  for (const auto* values : {&seen.reads, &seen.rows}) {
-    for (const auto& [key, value] : *values) {
-      if (state.contains(key) && state.at(key).value->value == value) continue;
-      return Broken("1, a chaincode reads a value that is not current", peer, {key});
+  for (const auto& [key, value] : seen.reads) {
+    if (state.contains(key) && state.at(key).value->value == value) continue;
+    return Broken("1, a chaincode reads a value that is not current", peer, {key});
+  }
+  for (const auto& [key, value] : seen.rows) {
+    if (std::ranges::count(ValuesOf(key, ledger), value, &Entry::value) > 0) continue;
+    return Broken("6, a range has a value that is gone or was never valid", peer, {key});
+  }
+  return {};
+}
+
+// A former member cannot know what has become of a key.
+std::string Model::CheckRows(std::size_t peer, const Observation& seen) const {
+  const Extent& ledger = peers[peer].folder.ledger;
+  if ((chains_[ledger.network].back().members >> peer & 1) == 0) return {};
+  for (const char key : kKeys) {
+    for (const Entry* entry : ValuesOf(key, ledger)) {
+      if (HasValue(seen.rows, *entry)) break;
+      if (HasEntry(seen.to_peers, *entry)) return Broken("6, a range lacks the last held value", peer, NameOf(*entry));
     }
   }
   return {};
@@ -345,6 +382,7 @@ std::string Model::CheckSettled(const Observations& seen) {
     for (const Set& set : sets_) {
       if (auto broken = CheckArrival(peer, set, seen); !broken.empty()) return broken;
     }
+    if (auto broken = CheckRows(peer, seen[peer]); !broken.empty()) return broken;
     if (auto broken = CheckMissing(peer, seen[peer]); !broken.empty()) return broken;
   }
   for (std::size_t peer = 0; peer < kPeers; ++peer) {

@@ -1,4 +1,4 @@
-// The specification of stored private data. From the chain, and from what each peer was given, it derives five
+// The specification of stored private data. From the chain, and from what each peer was given, it derives six
 // promises:
 //
 // 1. A value that the peer gives out is proved by this ledger's chain.
@@ -6,6 +6,7 @@
 // 3. An only copy survives everything but its purge, its expiry, and a command that says it deletes.
 // 4. What the peer has deleted leaves the disk.
 // 5. What the peer reports as missing is what is missing.
+// 6. A range has the last value that the peer holds of each key, unless that was deleted, purged or has expired.
 //
 // It uses no code of the peer.
 #pragma once
@@ -143,6 +144,8 @@ class Model {
   bool IsEntitled(std::size_t peer, const Set& set) const;
   bool IsUpToDate(std::size_t peer) const;
   std::vector<const Entry*> Needed(std::size_t peer, const Set& set) const;
+  std::vector<const Entry*> ValuesOf(char key, const Extent& ledger) const;
+  std::string CheckRows(std::size_t peer, const Observation& seen) const;
   std::string CheckProved(std::size_t peer, const Place& place, std::string rest) const;
   std::string CheckRemoved(std::size_t peer, const Entry& entry, const Observation& seen) const;
   std::string CheckKept(std::size_t peer, const Entry& entry, const Observation& seen) const;

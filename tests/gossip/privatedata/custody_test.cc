@@ -395,6 +395,16 @@ TEST(CustodyTest, ChosenSequencesBreakNoPromise) {
   for (const char* sequence : kSequences) EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
 }
 
+TEST(CustodyTest, RangesHavePreviousValues) {
+  for (const char* sequence : {
+           "write 0 +a+b+c+x; invalid 0 +a+d; lose 0 +a-b!c+d+x; lose 0 +a+b+c; check; blocks 0 2",
+           "write 0 +a+b; write 0 ~a-b; snapshot 0; join-snapshot 0; lose 0 +a+b",
+           "write 0 +a; members 0; write 0 -a; write 0 +a",
+       }) {
+    EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
+  }
+}
+
 TEST(CustodyTest, RandomSequencesBreakNoPromise) {
   PlaySeeds(MakeSimulatedPeers, testing::Seeds(testing::Quick() ? 2 : 10));
 }

@@ -123,6 +123,7 @@ const std::vector<Row> kRows = {
     {'b', 'S', "peer.gossip.pvtData.reconciliationEnabled", "true"},
     {'b', 'S', "ledger.pvtdataStore.purgedKeyAuditLogging", "true"},
     {'b', 'R', "peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", "false"},
+    {'b', 'R', "grapevine.privateData.refuseOutdatedRows", "false"},
     {'i', 'R', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount", "0"},
     {'i', 'S', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.maxPeerCount", "1"},
     {'b', 'S', "peer.deliveryclient.blockGossipEnabled", "true"},
@@ -537,13 +538,13 @@ TEST(ConfigReaderTest, DockersLimitsMayBeLargeOrNegativeAndAnUnreadableOneIsOnly
 TEST(ConfigReaderTest, KeysOfAbsentPartsAreListedOnce) {
   const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
                                                    {"PEER.PROFILE.ENABLED", "false"},
-                                                   {"peer.gossip.pvtData.btlPullMargin", "5"},
+                                                   {"peer.gossip.pvtData.reconcileBatchSize", "10"},
                                                    {"ledger.state.couchDBConfig.username", "z"},
                                                    {"peer.validatorPoolSize", "0"}});
   ASSERT_EQ(reading.findings.size(), 1u);
   EXPECT_EQ(reading.findings[0].severity, Severity::kNote);
   EXPECT_EQ(ToString(reading.findings[0]),
-            "not applicable = ledger.state.couchDBConfig, peer.gossip.pvtData.btlPullMargin, peer.profile, "
+            "not applicable = ledger.state.couchDBConfig, peer.gossip.pvtData.reconcileBatchSize, peer.profile, "
             "peer.validatorPoolSize: have no effect here, and ignoring them allows nothing more and changes no result; "
             "remove them if you like");
   for (const NotApplicablePart& part : NotApplicableParts()) {

@@ -237,7 +237,7 @@ TEST(ConfigSourceTest, TheSampleFileOfMainGivesTheDocumentedValues) {
   EXPECT_EQ(KeysOf(reading.findings),
             (std::vector<std::string>{"note peer.gossip.skipBlockVerification",
                                       "note peer.gossip.maxConnectionAttempts", "note not applicable"}));
-  EXPECT_THAT(reading.findings[2].value, ::testing::HasSubstr("peer.client, peer.gossip.pvtData.btlPullMargin, "));
+  EXPECT_THAT(reading.findings[2].value, ::testing::HasSubstr("peer.client, peer.gossip.pvtData.reconcileBatchSize, "));
   EXPECT_EQ(KeysOf(Check(reading.configuration)), (std::vector<std::string>{"warning peer.address"}));
 }
 
@@ -469,10 +469,9 @@ peer:
   expected.chaincode.address = "af:1";
   EXPECT_EQ(reading.configuration, expected);
   EXPECT_EQ(KeysOf(reading.findings),
-            (std::vector<std::string>{
-                "note peer.gossip.maxConnectionAttempts", "warning peer.gossip.pvtData.reconcileBatchSize",
-                "warning peer.gossip.pvtData.reconcileSleepInterval",
-                "warning peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", "note not applicable"}));
+            (std::vector<std::string>{"note peer.gossip.maxConnectionAttempts",
+                                      "warning peer.gossip.pvtData.reconcileBatchSize",
+                                      "warning peer.gossip.pvtData.reconcileSleepInterval", "note not applicable"}));
 }
 
 TEST(ConfigSourceTest, YamlFormsBecomeFlatText) {

@@ -29,7 +29,7 @@ TEST(WholeStates, TheWaitsOfManyBlocksOverlap) {
   EXPECT_EQ(node.Ask({"range", "read:key"}), "1 rows, old");
   node.RunFor(11s);
   EXPECT_EQ(node.channel().follower()->shown_height(), node.height());
-  EXPECT_EQ(node.Ask({"range", "read:key"}), "0 rows, error");
+  EXPECT_EQ(node.Ask({"range", "read:key"}), "1 rows, error");
 }
 
 TEST(WholeStates, AWaitingPeerGivesTheDataOfLaterBlocks) {

@@ -156,13 +156,15 @@ class ServingNode {
     std::vector<std::string> sets;  // that it has received
   };
 
-  explicit ServingNode(base::Duration pull_retry_threshold = 60s) {
+  explicit ServingNode(base::Duration pull_retry_threshold = 60s)
+      : ServingNode(privatedata::StoreConfig{.pull_time = pull_retry_threshold}) {}
+  explicit ServingNode(const privatedata::StoreConfig& private_data) {
     const base::Handle genesis = ledger_->Commit(base::Bytes(blocks.genesis()), [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger_->height() == 1; }));
     NodeConfig config;
     config.gossip.membership.endpoint = host.endpoint();
     config.listing = {.endpoint = host.endpoint(), .always = true};
-    config.channel.private_data.pull_time = pull_retry_threshold;
+    config.channel.private_data = private_data;
     node_.emplace(host.environment(),
                   NodeParts{.transport = host.transport(),
                             .server = host.server(),

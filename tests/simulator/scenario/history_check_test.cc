@@ -125,6 +125,22 @@ TEST_F(HistoryCheckTest, APrivateRowMayBeAbsentOnlyIfItsEndorserIsFaulty) {
   EXPECT_EQ(Broken(), "unprovokedFailures;");
 }
 
+TEST_F(HistoryCheckTest, AMissingPrivateValueIsReplacedByThePreviousOne) {
+  const std::string writes =
+      DescribeWrites({{"p0", crypto::Sha256("-8").ToString()}, {"p1", crypto::Sha256("8").ToString()}});
+  ClientCall& later = Add(Method::kEndorse, 29s, {Function::kTransfer, "p0", "p1", 1}, writes);
+  later.executors = {"b"};
+  later.transaction = "later";
+  history_.blocks.push_back({30s, {"later"}});
+  history_.listeners["A"].events.push_back({"a", 35s, 3, "later"});
+  ListPrivate("p0=-7;p1=8;", "p0=-7;p1=8;");
+  EXPECT_EQ(Broken(), "wrongAnswers;");
+  history_.faults.push_back({"b", 30s, 100s, false});
+  EXPECT_EQ(Broken(), "");
+  ListPrivate("p1=8;", "p1=8;");
+  EXPECT_EQ(Broken(), "wrongAnswers;");
+}
+
 TEST_F(HistoryCheckTest, FindsPrivateDataThatExpiresEarly) {
   history_.block_to_live = 1;
   history_.blocks.push_back({30s, {}});

@@ -75,7 +75,8 @@ void HeldPrivateBlocks::Look(std::uint64_t id) {
   reading.job = environment_.workers.Run(
       base::WorkKind::kQuery,
       [request = reading.request, config = follower_.stored_config() ? follower_.stored_config() : follower_.config(),
-       reader = data_.reader(), chain = chain_(), block = reading.block]() -> Result<VisibleSets> {
+       reader = data_.reader().PinnedAt(follower_.shown().height), chain = chain_(),
+       block = reading.block]() -> Result<VisibleSets> {
         if (config == nullptr || chain == nullptr) {
           return base::Fail(base::ErrorCode::kUnavailable, "the world state is not open");
         }

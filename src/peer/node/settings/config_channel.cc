@@ -20,6 +20,9 @@ ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration) {
   config.private_data.waits_one_round = !configuration.compatibility.empty();
   config.private_data.reconciles = configuration.private_data.reconciliation_enabled;
   config.private_data.logs_purged_keys = configuration.private_data.logs_purged_keys;
+  config.private_data.pull_margin_blocks = configuration.private_data.btl_pull_margin_blocks;
+  config.private_data.skips_invalid_transactions = configuration.private_data.skip_pulling_invalid_transactions;
+  config.private_data.refuses_outdated_rows = configuration.private_data.refuses_outdated_rows;
   if (configuration.validation.state_database == "CouchDB") config.follower.database = state::StateDatabase::kCouchDb;
   config.agreement.database = config.follower.database;
   // Fabric's producers wait while more than twice the buffer is held; here they wait for numbers beyond the window.

@@ -1,0 +1,159 @@
+// What queries, listeners and operators get while the holders of new private data are unreachable.
+#include <gtest/gtest.h>
+
+#include "node/private_data_node.h"
+
+namespace grapevine::node {
+namespace {
+
+// With this margin, the peer waits for the values of the collection "brief" as for any others.
+struct OutageNode : PrivateDataNode {
+  explicit OutageNode(const std::string& name, const privatedata::StoreConfig& config = {.pull_margin_blocks = 2})
+      : PrivateDataNode(name, config) {}
+
+  // Orders blocks that rewrite two keys, one each second, and returns their pushes.
+  std::vector<wire::PrivateDataMessage> Rewrite(int count) {
+    std::vector<wire::PrivateDataMessage> pushes;
+    for (int i = 1; i <= count; ++i) {
+      pushes.push_back(Order({{"a", std::to_string(i)}, {"b", std::to_string(i)}}));
+      RunFor(1s);
+    }
+    return pushes;
+  }
+  Call Listen(std::uint64_t block) { return Deliver(services::kPrivateBlocks, block, own.users[1]); }
+  std::uint64_t Metric(const std::string& name) {
+    return static_cast<std::uint64_t>(host.metrics().Snapshot().at(name + "{channel=\"" + kChannel + "\"}"));
+  }
+};
+
+TEST(PrivateOutage, TheBlocksOfValuesThatExpireDuringTheWaitAreShownTogether) {
+  OutageNode node("brief");
+  node.Write({{"a", "0"}, {"b", "0"}});
+  const std::uint64_t whole = node.height();
+  const auto pushes = node.Rewrite(7);
+  for (const auto& push : pushes) {
+    EXPECT_EQ(node.Ask({"range", "read:a"}), "2 rows, 0");
+    EXPECT_EQ(node.Metric("grapevine_shown_height"), whole);
+    node.Push(push);
+  }
+  EXPECT_EQ(node.Ask({"range", "read:a"}), "2 rows, 7");
+  EXPECT_EQ(node.Metric("grapevine_shown_height"), node.height());
+}
+
+TEST(PrivateOutage, AWholeOrPartialPurgeLeavesAGap) {
+  for (const bool is_partial : {false, true}) {
+    OutageNode node(testing::kCollection);
+    node.Write({{"a", "0"}, {"b", "0"}});
+    const auto first = is_partial ? node.Order({{"a", "1"}, {"b", "1"}}) : node.Order({{"a", "1"}});
+    const auto second = node.Order({{"b", "2"}});
+    node.Purge("a");
+    node.Push(first);
+    EXPECT_EQ(node.Ask({"range", "read:a"}), "2 rows, 0");
+    node.Push(second);
+    EXPECT_EQ(node.Ask({"range", "read:b"}), "1 rows, 2");
+  }
+}
+
+TEST(PrivateOutage, ARemovalDoesNotRestartTheTimeout) {
+  OutageNode node(testing::kCollection);
+  node.Order({{"a", "1"}});
+  node.Order({{"b", "1"}});
+  node.RunFor(50s);
+  node.Purge("a");
+  node.RunFor(11s);
+  EXPECT_FALSE(node.channel().is_held_for_private_data());
+}
+
+TEST(PrivateOutage, AfterARestartAListInAGapFails) {
+  OutageNode node("brief");
+  const auto pushes = node.Rewrite(6);
+  node.Rejoin();
+  node.RunFor(2s);
+  EXPECT_EQ(node.Ask({"range"}), "error");
+  for (const auto& push : pushes) node.Push(push);
+  EXPECT_EQ(node.Ask({"range"}), "2 rows");
+}
+
+TEST(PrivateOutage, ALifetimeWithinTheMarginDelaysItsBlockBriefly) {
+  OutageNode node("brief", {.pull_margin_blocks = 3});
+  node.Order({{"a", "1"}});
+  const auto listener = node.Listen(node.height() - 1);
+  node.RunFor(2s);
+  EXPECT_TRUE(node.channel().is_held_for_private_data());
+  node.RunFor(3s);
+  EXPECT_FALSE(node.channel().is_held_for_private_data());
+  EXPECT_FALSE(listener().messages.empty());
+}
+
+TEST(PrivateOutage, OutdatedRowsAreCountedOrRefused) {
+  for (const bool refuses : {false, true}) {
+    OutageNode node(testing::kCollection, {.refuses_outdated_rows = refuses});
+    node.Write({{"a", "0"}, {"b", "0"}, {"zz", "0"}});
+    node.Order({{"new", "1"}, {"zz", "1"}});
+    node.RunFor(61s);
+    EXPECT_EQ(node.Ask({"range"}), "2 rows") << "the range ends before zz";
+    const auto pushes = node.Rewrite(2);
+    node.RunFor(61s);
+    EXPECT_EQ(node.Ask({"range"}), refuses ? "error" : "2 rows");
+    node.Push(pushes.back());
+    EXPECT_EQ(node.Ask({"range"}), "2 rows");
+    EXPECT_EQ(node.Metric("grapevine_private_outdated_queries"), refuses ? 0U : 1U);
+  }
+}
+
+TEST(PrivateOutage, AListFailsWhileFabricWouldStillHaveAnExpiredRow) {
+  OutageNode node("brief");
+  node.Write({{"a", "expires"}, {"b", "0"}});
+  node.Rewrite(6);
+  node.RunFor(100s);
+  ASSERT_FALSE(node.channel().is_held_for_private_data());
+  EXPECT_FALSE(node.IsStored("expires"));
+  EXPECT_EQ(node.Ask({"range"}), "error");
+  node.RunFor(200s);
+  EXPECT_EQ(node.Ask({"range"}), "0 rows");
+}
+
+TEST(PrivateOutage, ARenewedValueIsThePreviousOneUntilItExpires) {
+  OutageNode node("brief", {.pull_time = 0s});
+  node.Write({{"a", "0"}});
+  node.AddBlocks(2);
+  node.Write({}, {"a"});
+  node.AddBlocks(1);
+  node.Order({{"a", "1"}});
+  node.RunFor(6s);
+  EXPECT_EQ(node.Ask({"range", "read:a"}), "1 rows, error");
+  node.AddBlocks(2);
+  EXPECT_EQ(node.Ask({"range", "read:a"}), "0 rows, error");
+}
+
+TEST(PrivateOutage, OnlyListenersWaitForASecondTimeout) {
+  OutageNode node(testing::kCollection);
+  const auto pushes = node.Rewrite(2);
+  const auto listener = node.Listen(node.height() - 1);
+  node.RunFor(100s);
+  EXPECT_FALSE(node.channel().is_held_for_private_data());
+  EXPECT_TRUE(listener().messages.empty());
+  node.Push(pushes.back());
+  EXPECT_TRUE(listener().messages.at(0).contains(pushes.back().rwset.ToString()));
+}
+
+TEST(PrivateOutage, AListenerGetsWhatExpiredWhileItWaitedButNothingPurged) {
+  OutageNode node("brief");
+  node.Rewrite(1);
+  node.Write({{"c", "kept value"}, {"d", "purged value"}});
+  const std::uint64_t block = node.height() - 1;
+  const auto listener = node.Listen(block);
+  const auto pushes = node.Rewrite(5);
+  node.Purge("d");
+  ASSERT_FALSE(node.IsStored("kept value"));
+  for (const auto& push : pushes) node.Push(push);
+  EXPECT_TRUE(listener().messages.at(0).contains("kept value"));
+  EXPECT_FALSE(listener().messages.at(0).contains("purged value"));
+  node.RunFor(11s);
+  const auto later = node.Listen(block);
+  node.RunFor(1s);
+  EXPECT_FALSE(later().messages.at(0).contains("kept value"));
+}
+
+}  // namespace
+}  // namespace grapevine::node
