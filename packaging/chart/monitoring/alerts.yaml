@@ -104,7 +104,7 @@ groups:
       - alert: GrapevineBlocksWaitForPrivateData
         # Applications do not see what was validated 15 seconds ago.
         expr: grapevine_shown_height < grapevine_judged_height offset 15s and grapevine_shown_height < grapevine_judged_height
-        for: 1m
+        for: 15s
         labels: {severity: warning}
         annotations:
           summary: "The applications of {{ $labels.instance }} see the blocks of {{ $labels.channel }} late, because private data does not arrive."

@@ -122,6 +122,14 @@ class RichRows final : public RowSource {
   };
   using Visit = std::function<bool(ByteView key, ByteView value, const state::Version& version, ByteView metadata)>;
 
+  // A private key's newest value may arrive, or its previous one expire, between ranking a row and reading it.
+  struct Ranked : Place {
+    std::size_t private_hash = 0;
+  };
+  std::size_t HashIfPrivate(ByteView value) const {
+    return query_.collection.empty() ? 0 : std::hash<ByteView>()(value);
+  }
+
   bool is_over() const { return is_scanned_ && ranked_taken_ == ranked_.size(); }
   bool has_room() const { return !part_.is_exhausted() && rows_.size() < rows_ahead_; }
   bool is_reading() const { return !is_scanned_ && !is_group_over_; }
@@ -234,10 +242,10 @@ class RichRows final : public RowSource {
       auto group = query::SortKeyOf(document, source_.stand_in->group_fields, find_.collator());
       is_group_over_ = group != group_;
       group_ = std::move(group);
-      if (is_group_over_) first_of_group_ = std::exchange(place, std::nullopt);
+      if (is_group_over_ && place) first_of_group_ = Ranked{*std::exchange(place, std::nullopt), HashIfPrivate(value)};
     }
     if (!place) return {};
-    if (is_ranked_) return Rank(std::move(*place));
+    if (is_ranked_) return Rank({std::move(*place), HashIfPrivate(value)});
     if (!IsSkipped(*place)) {
       rows_.push_back({.place = std::move(*place), .version = version, .value = find_.Extract(document, value)});
     }
@@ -253,7 +261,7 @@ class RichRows final : public RowSource {
   }
 
   // Keeps the first ones of all that were seen; the last of them is at the front.
-  Result<void> Rank(Place place) {
+  Result<void> Rank(Ranked place) {
     const auto is_before = IsBefore();
     if (ranked_.size() == max_ranked_) {
       if (!is_before(place, ranked_.front())) return {};
@@ -293,9 +301,10 @@ class RichRows final : public RowSource {
   // Reads the values of the ranked rows only now, because there may be many.
   Result<void> ReadRanked() {
     while (ranked_taken_ < ranked_.size() && has_room()) {
-      Place& place = ranked_[ranked_taken_++];
+      Ranked& ranked = ranked_[ranked_taken_++];
+      Place& place = ranked;
       if (IsSkipped(place)) continue;
-      auto row = Read(place.id);
+      auto row = query_.collection.empty() ? Read(place.id) : ReadPrivate(ranked);
       if (!row) return std::unexpected(row.error());
       const Document document(place.id, row->value);
       part_.Spend(kStepsOfKey + row->value.size());
@@ -308,17 +317,29 @@ class RichRows final : public RowSource {
   }
 
   Result<Row> Read(const std::string& key) const {
-    const StateSnapshot& state = simulation_.state();
-    if (query_.collection.empty()) {
-      auto stored = state.Get(query_.chaincode, key);
-      if (!stored) return std::unexpected(stored.error());
-      if (*stored) return Row{.place = {}, .version = (*stored)->version, .value = std::move((*stored)->value)};
-    } else {
-      auto held = state.ReadPrivate(query_.chaincode, query_.collection, key);
-      if (!held) return std::unexpected(held.error());
-      if (*held) return Row{.place = {}, .version = {}, .value = std::move((*held)->value)};
-    }
+    auto stored = simulation_.state().Get(query_.chaincode, key);
+    if (!stored) return std::unexpected(stored.error());
+    if (*stored) return Row{.place = {}, .version = (*stored)->version, .value = std::move((*stored)->value)};
     return Fail(ErrorCode::kCorrupt, "the key '{}' was in the state, and is not any more", key);
+  }
+
+  Result<Row> ReadPrivate(const Ranked& row) const {
+    const StateSnapshot& state = simulation_.state();
+    auto held = state.ReadPrivate(query_.chaincode, query_.collection, row.id);
+    if (!held) return std::unexpected(held.error());
+    std::string value = *held ? std::move((*held)->value) : std::string();
+    // Only a scan passes over the values of invalid transactions when the newest value is missing.
+    if (HashIfPrivate(value) != row.private_hash) {
+      const auto scanned =
+          state.ScanPrivate(query_.chaincode, query_.collection, row.id, row.id + '\0', [&](ByteView, ByteView found) {
+            value = found;
+            return false;
+          });
+      if (!scanned) return std::unexpected(scanned.error());
+    }
+    if (HashIfPrivate(value) == row.private_hash) return Row{.place = {}, .version = {}, .value = std::move(value)};
+    return Fail(ErrorCode::kUnavailable, "private data of collection '{}' has changed during the query: try again",
+                query_.collection);
   }
 
   bool IsSkipped(const Place& place) {
@@ -345,14 +366,14 @@ class RichRows final : public RowSource {
   std::string end_;
   bool is_scanned_ = false;
   query::Effort part_{kStepsOfPart};  // the work since others last had their turn
-  std::vector<Place> ranked_;         // a heap until all are seen, then put in order from the end
+  std::vector<Ranked> ranked_;        // a heap until all are seen, then put in order from the end
   std::size_t in_heap_ = 0;
   std::size_t ranked_bytes_ = 0;
   std::size_t ranked_taken_ = 0;
   // A stand-in's rows are ranked group by group. The first one of a group waits until the previous group is given out.
   std::optional<std::string> group_;
   bool is_group_over_ = false;
-  std::optional<Place> first_of_group_;
+  std::optional<Ranked> first_of_group_;
   std::deque<Row> rows_;  // found, and not given out yet
   std::uint64_t to_skip_;
   std::uint64_t found_ = 0;

@@ -29,11 +29,6 @@ std::unexpected<base::Error> StoreIsOpening() {
 }  // namespace
 
 Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteView collection, ByteView key) const {
-  return FindValue(chaincode, collection, key, nullptr);
-}
-
-Result<std::optional<KeyValue>> CommittedValues::FindValue(ByteView chaincode, ByteView collection, ByteView key,
-                                                           PreviousValues* previous) const {
   const std::string key_hash = crypto::Sha256(key).ToString();
   const auto known = state_.Get(state::HashedNamespace(chaincode, collection), key_hash);
   if (!known) return std::unexpected(known.error());
@@ -67,11 +62,6 @@ Result<std::optional<KeyValue>> CommittedValues::FindValue(ByteView chaincode, B
       RemovedValues(sets_.removed(), CollectionName(chaincode, collection), height_).Find(key, (*known)->value);
   if (!removed) return std::unexpected(removed.error());
   if (*removed) return KeyValue{.value = std::move(**removed), .version = (*known)->version};
-  if (!outdated || previous == nullptr) return outdated;
-  // A sorted query reads its rows again, and must not get an invalid transaction's value in place of the previous one.
-  query::Effort unbounded;
-  value = previous->Find(key, (*known)->version, unbounded);
-  if (!value || *value) return value;
   return outdated;
 }
 
@@ -229,9 +219,7 @@ Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t 
 
 Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteView collection, ByteView key) const {
   if (!sets_) return std::nullopt;
-  if (!sets_->IsOpen()) return StoreIsOpening();
-  PreviousValues previous(*sets_, *this, CollectionName(chaincode, collection));
-  return CommittedValues(*sets_, *this, height()).FindValue(chaincode, collection, key, &previous);
+  return sets_->IsOpen() ? CommittedValues(*sets_, *this, height()).Find(chaincode, collection, key) : StoreIsOpening();
 }
 
 Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, ByteView start, ByteView end,

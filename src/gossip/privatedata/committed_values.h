@@ -54,9 +54,7 @@ class CommittedValues {
   friend class HeldState;
   class FirstValues;
 
-  // These work like Find and Scan, and ask `previous`, unless it is null, for keys whose newest value is missing.
-  base::Result<std::optional<KeyValue>> FindValue(base::ByteView chaincode, base::ByteView collection,
-                                                  base::ByteView key, PreviousValues* previous) const;
+  // Works like Scan, and asks `previous`, unless it is null, for the keys whose newest value is missing.
   base::Result<void> ScanRows(const CollectionName& collection, const KeyRange& range,
                               const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
                               const ScanLimits& limits, PreviousValues* previous) const;

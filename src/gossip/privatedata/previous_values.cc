@@ -23,22 +23,23 @@ constexpr std::size_t kVersionsAtOnce = 32;
 
 }  // namespace
 
+std::unexpected<base::Error> PreviousValues::Refuse(std::uint64_t block) const {
+  return base::Fail(base::ErrorCode::kUnavailable,
+                    "private data matching public hash version is not available: this peer lacks a value of "
+                    "collection '{}' from block {}; try again, or ask another peer",
+                    collection_.second, block);
+}
+
 Result<std::optional<std::string>> PreviousValues::FindRow(ByteView key, const state::Version& current,
                                                            const RemovedValues& removed, query::Effort& effort) {
   // Chaincodes could not be launched if one missing approval made the list of approvals fail.
   if (collection_.first == validation::kLifecycleNamespace) return std::nullopt;
-  const auto refuse = [&] {
-    return base::Fail(base::ErrorCode::kUnavailable,
-                      "private data matching public hash version is not available: this peer lacks a value of "
-                      "collection '{}' from block {}; try again, or ask another peer",
-                      collection_.second, current.block);
-  };
   const OutdatedRows* const rules = sets_.heights_ == nullptr ? nullptr : &sets_.heights_->outdated_rows();
-  if (rules != nullptr && rules->are_refused) return refuse();
+  if (rules != nullptr && rules->are_refused) return Refuse(current.block);
   auto previous = Find(key, current, effort);
   if (!previous) return std::unexpected(previous.error());
   if (!*previous) {
-    if (removed.HasExpiredInOutage(key)) return refuse();
+    if (removed.HasExpiredInOutage(key)) return Refuse(current.block);
     return std::nullopt;
   }
   if (rules != nullptr && rules->report && !std::exchange(is_reported_, true)) {
@@ -72,7 +73,8 @@ Result<std::optional<PrivateValue>> PreviousValues::Find(ByteView key, const sta
   // A former member has no records of the later transactions, which may have deleted the key.
   if (versions && (versions->empty() || versions->front() != current)) return std::nullopt;
   Result<bool> goes_on = true;
-  for (std::size_t i = 1; i < kMaxVersions && goes_on.value_or(false); ++i) {
+  for (std::size_t i = 1; goes_on.value_or(false); ++i) {
+    if (i > kMaxVersions) return Refuse(current.block);
     if (i % kVersionsAtOnce == 0) versions = ListVersions(search.key_hash, versions->back());
     if (!versions) return std::unexpected(versions.error());
     if (i % kVersionsAtOnce == versions->size()) break;
@@ -89,14 +91,13 @@ Result<std::optional<PrivateValue>> PreviousValues::Find(ByteView key, const sta
 Result<bool> PreviousValues::LookAt(const state::Version& version, Search& search) {
   const auto changes = ChangesAt(version, search.effort);
   if (!changes) return std::unexpected(changes.error());
-  const auto change = (*changes)->keys.find(search.key_hash);
-  if (change == (*changes)->keys.end()) return true;
-  if (change->second == Change::kDelete) return false;
+  if (!(*changes)->is_valid) return true;
+  if ((*changes)->deletions.contains(search.key_hash)) return false;
   if (const auto value = (*changes)->values.find(search.key_hash); value != (*changes)->values.end()) {
     search.found = PrivateValue{.value = value->second, .version = version};
     return false;
   }
-  search.renewed = change->second == Change::kPolicy ? std::max(search.renewed, version.block) : 0;
+  search.renewed = (*changes)->policies.contains(search.key_hash) ? std::max(search.renewed, version.block) : 0;
   return true;
 }
 
@@ -123,10 +124,8 @@ Result<const PreviousValues::Changes*> PreviousValues::ChangesAt(const state::Ve
   const auto bytes = ReadChanges(version, changes);
   if (!bytes) return std::unexpected(bytes.error());
   effort.Spend(*bytes);
-  if (cached_bytes_ > kMaxCachedChangeBytes) {
-    cache_.clear();
-    cached_bytes_ = 0;
-  }
+  if (beyond_bound_) cache_.erase(*beyond_bound_);
+  if (cached_bytes_ > kMaxCachedChangeBytes) beyond_bound_ = version;
   cached_bytes_ += *bytes;
   return &cache_.emplace(version, std::move(changes)).first->second;
 }
@@ -137,25 +136,26 @@ Result<std::size_t> PreviousValues::ReadChanges(const state::Version& version, C
   if (has_block) {
     const auto verdict = state_.state()->VerdictOf(version.block);
     if (!verdict) return std::unexpected(verdict.error());
-    const bool is_valid = *verdict && version.transaction < (*verdict)->codes.size() &&
-                          (*verdict)->codes[version.transaction] == static_cast<char>(validation::Code::kValid);
-    if (!is_valid) return kBytesOfValueRecord;
+    changes.is_valid = *verdict && version.transaction < (*verdict)->codes.size() &&
+                       (*verdict)->codes[version.transaction] == static_cast<char>(validation::Code::kValid);
+    if (!changes.is_valid) return kBytesOfValueRecord;
   }
   const SetPlace place{version.block, version.transaction, collection_.first, collection_.second};
   const auto missing = sets_.FindMissing(place);
   const auto held = missing ? sets_.Read(place) : std::unexpected(missing.error());
   if (!held) return std::unexpected(held.error());
   const ByteView rwset = *held ? ByteView(**held) : ByteView();
-  for (const std::string& key : KeysWithMetadata(rwset)) changes.keys[crypto::Sha256(key).ToString()] = Change::kPolicy;
+  for (const std::string& key : KeysWithMetadata(rwset)) changes.policies.insert(crypto::Sha256(key).ToString());
   for (const WrittenValue& write : WrittenValuesOf(rwset)) {
     const std::string hash = crypto::Sha256(write.key).ToString();
-    changes.keys[hash] = write.value.empty() ? Change::kDelete : Change::kWrite;
+    if (write.value.empty()) changes.deletions.insert(hash);
     changes.values[hash] = write.value;
   }
   if (has_block && (*missing || !*held)) {
     if (auto read = ReadHashes(version, changes); !read) return std::unexpected(read.error());
   }
-  return rwset.size() + kBytesOfValueRecord * (1 + changes.keys.size());
+  return rwset.size() +
+         kBytesOfValueRecord * (1 + changes.values.size() + changes.deletions.size() + changes.policies.size());
 }
 
 // Only its block tells which keys a missing set deletes.
@@ -165,15 +165,17 @@ Result<void> PreviousValues::ReadHashes(const state::Version& version, Changes& 
   const validation::Transaction transaction = validation::ParseTransaction(*envelope);
   for (const CommittedSet& set : FindCommittedSets(transaction)) {
     if (set.chaincode != collection_.first || set.collection != collection_.second) continue;
-    for (const ByteView hash : SplitHashes(set.key_hashes)) changes.keys.emplace(hash, Change::kPolicy);
+    for (const ByteView hash : SplitHashes(set.key_hashes)) changes.policies.emplace(hash);
     for (const state::KeyWrite* write : set.writes) {
-      changes.keys[std::string(write->key)] = write->is_delete || write->is_purge ? Change::kDelete : Change::kWrite;
+      changes.policies.erase(std::string(write->key));
+      if (write->is_delete || write->is_purge) changes.deletions.emplace(write->key);
     }
   }
   return {};
 }
 
-// Returns whether a value has not expired, and the store knows all transactions since. The arguments are blocks.
+// Returns whether a value has not expired. Fails while the store may not know all transactions since. The arguments are
+// blocks.
 Result<bool> PreviousValues::IsUsable(std::uint64_t written, std::uint64_t renewed, std::uint64_t replaced) {
   if (!block_to_live_) {
     const auto package = state_.CollectionsFor(collection_.first, replaced);
@@ -184,7 +186,9 @@ Result<bool> PreviousValues::IsUsable(std::uint64_t written, std::uint64_t renew
   if (HasExpired(std::max(written, renewed), *block_to_live_, state_.height())) return false;
   const auto progress = sets_.ReadProgress();
   if (!progress) return std::unexpected(progress.error());
-  return progress->is_comparing || std::max(progress->older, written) >= std::min(progress->older_end, replaced);
+  const bool is_known = std::max(progress->older, written) >= std::min(progress->older_end, replaced);
+  if (!is_known && !progress->is_comparing) return Refuse(replaced);
+  return true;
 }
 
 }  // namespace grapevine::privatedata

@@ -4,8 +4,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,25 +23,23 @@ namespace grapevine::privatedata {
 // of the store and the ledger.
 class PreviousValues {
  public:
-  // The search for a key's previous value passes at most so many later transactions.
+  // A query fails if a key has more transactions after its previous value.
   static constexpr std::size_t kMaxVersions = 100'000;
 
   PreviousValues(const CommittedReader& sets, const follower::JudgedBlocks& state, CollectionName collection)
       : sets_(sets), state_(state), collection_(std::move(collection)) {}
 
-  // Returns the key's value from before `current`, which is its version in the world state.
-  base::Result<std::optional<follower::PrivateValue>> Find(base::ByteView key, const state::Version& current,
-                                                           query::Effort& effort);
   // Returns the value for the key's row, and reports the query as outdated. Fails with kUnavailable if the peer refuses
   // outdated rows, or if the previous value has expired during an outage.
   base::Result<std::optional<std::string>> FindRow(base::ByteView key, const state::Version& current,
                                                    const RemovedValues& removed, query::Effort& effort);
 
  private:
-  enum class Change : std::uint8_t { kPolicy, kWrite, kDelete };
-  // What a transaction has done, by the hashes of its keys. Both maps are empty if it is invalid.
+  // What a transaction has done, by the hashes of its keys. It has written a missing value to any other of its keys.
   struct Changes {
-    std::map<std::string, Change> keys;
+    bool is_valid = false;
+    std::set<std::string, std::less<>> deletions;
+    std::set<std::string, std::less<>> policies;  // These keys got nothing but a policy.
     std::map<std::string, std::string> values;
   };
 
@@ -50,6 +50,10 @@ class PreviousValues {
     std::optional<follower::PrivateValue> found{};
   };
 
+  // Returns the key's value from before `current`, which is its version in the world state.
+  base::Result<std::optional<follower::PrivateValue>> Find(base::ByteView key, const state::Version& current,
+                                                           query::Effort& effort);
+  std::unexpected<base::Error> Refuse(std::uint64_t block) const;
   base::Result<std::vector<state::Version>> ListVersions(const std::string& key_hash, const state::Version& end) const;
   // These look at the next older transaction of the key, and return whether the search goes on.
   base::Result<bool> LookAt(const state::Version& version, Search& search);
@@ -63,6 +67,7 @@ class PreviousValues {
   const follower::JudgedBlocks& state_;
   const CollectionName collection_;
   std::map<state::Version, Changes> cache_;
+  std::optional<state::Version> beyond_bound_;  // This entry is replaced by the next one.
   std::size_t cached_bytes_ = 0;
   std::optional<std::uint64_t> block_to_live_;
   bool is_reported_ = false;

@@ -43,8 +43,11 @@ bool PrivateData::IsAwaited(std::uint64_t first, std::uint64_t end) const {
 }
 
 base::SteadyTime PrivateData::WaitEnd(std::uint64_t end, base::SteadyTime since) const {
-  if (collector_ && !config_.waits_one_round) since = std::max(since, collector_->fetches().LastArrival(end));
-  return since + block_wait();
+  if (!collector_ || config_.waits_one_round) return since + block_wait();
+  const BlockFetches& fetches = collector_->fetches();
+  since = std::max(since, fetches.LastArrival(end));
+  // Data of the later blocks of a gap adds at most one threshold, because a slow link could extend the gap for ever.
+  return std::clamp(fetches.LastArrival(fetches.SkipGap(end)), since, since + block_wait()) + block_wait();
 }
 
 bool PrivateData::IsPending(std::uint64_t block) const {

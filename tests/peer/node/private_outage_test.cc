@@ -20,7 +20,7 @@ struct OutageNode : PrivateDataNode {
     }
     return pushes;
   }
-  Call Listen(std::uint64_t block) { return Deliver(services::kPrivateBlocks, block, own.users[1]); }
+  Call Listen(std::uint64_t block) { return Deliver(services::kPrivateBlocks, block, own.users[1], /*count=*/2); }
   std::uint64_t Metric(const std::string& name) {
     return static_cast<std::uint64_t>(host.metrics().Snapshot().at(name + "{channel=\"" + kChannel + "\"}"));
   }
@@ -40,6 +40,19 @@ TEST(PrivateOutage, TheBlocksOfValuesThatExpireDuringTheWaitAreShownTogether) {
   EXPECT_EQ(node.Metric("grapevine_shown_height"), node.height());
 }
 
+TEST(PrivateOutage, ArrivalsProlongTheWaitOfAGapByOneThresholdAtMost) {
+  OutageNode node("brief");
+  node.Write({{"a", "0"}});
+  const auto pushes = node.Rewrite(5);
+  for (const std::size_t arriving : {1U, 2U}) {
+    node.RunFor(50s);
+    EXPECT_EQ(node.Ask({"read:a"}), "0");
+    node.Push(pushes[arriving]);
+  }
+  node.RunFor(20s);
+  EXPECT_NE(node.Ask({"read:a"}), "0");
+}
+
 TEST(PrivateOutage, AWholeOrPartialPurgeLeavesAGap) {
   for (const bool is_partial : {false, true}) {
     OutageNode node(testing::kCollection);
@@ -48,6 +61,7 @@ TEST(PrivateOutage, AWholeOrPartialPurgeLeavesAGap) {
     const auto second = node.Order({{"b", "2"}});
     node.Purge("a");
     node.Push(first);
+    node.RunFor(2s);
     EXPECT_EQ(node.Ask({"range", "read:a"}), "2 rows, 0");
     node.Push(second);
     EXPECT_EQ(node.Ask({"range", "read:b"}), "1 rows, 2");
@@ -129,30 +143,30 @@ TEST(PrivateOutage, ARenewedValueIsThePreviousOneUntilItExpires) {
 TEST(PrivateOutage, OnlyListenersWaitForASecondTimeout) {
   OutageNode node(testing::kCollection);
   const auto pushes = node.Rewrite(2);
-  const auto listener = node.Listen(node.height() - 1);
+  const auto listener = node.Listen(node.height() - 2);
   node.RunFor(100s);
   EXPECT_FALSE(node.channel().is_held_for_private_data());
-  EXPECT_TRUE(listener().messages.empty());
+  EXPECT_EQ(listener().messages.size(), 1U);
   node.Push(pushes.back());
-  EXPECT_TRUE(listener().messages.at(0).contains(pushes.back().rwset.ToString()));
+  EXPECT_TRUE(listener().messages.at(1).contains(pushes.back().rwset.ToString()));
 }
 
 TEST(PrivateOutage, AListenerGetsWhatExpiredWhileItWaitedButNothingPurged) {
   OutageNode node("brief");
   node.Rewrite(1);
   node.Write({{"c", "kept value"}, {"d", "purged value"}});
-  const std::uint64_t block = node.height() - 1;
+  const std::uint64_t block = node.height() - 2;
   const auto listener = node.Listen(block);
   const auto pushes = node.Rewrite(5);
   node.Purge("d");
   ASSERT_FALSE(node.IsStored("kept value"));
   for (const auto& push : pushes) node.Push(push);
-  EXPECT_TRUE(listener().messages.at(0).contains("kept value"));
-  EXPECT_FALSE(listener().messages.at(0).contains("purged value"));
+  EXPECT_TRUE(listener().messages.at(1).contains("kept value"));
+  EXPECT_FALSE(listener().messages.at(1).contains("purged value"));
   node.RunFor(11s);
   const auto later = node.Listen(block);
   node.RunFor(1s);
-  EXPECT_FALSE(later().messages.at(0).contains("kept value"));
+  EXPECT_FALSE(later().messages.at(1).contains("kept value"));
 }
 
 }  // namespace

@@ -268,10 +268,10 @@ class ServingNode {
         }));
     return [reply, pending] { return *reply; };
   }
-  Call Deliver(const std::string& method, std::uint64_t block, const testnet::Member& client) {
-    const auto payload = delivery::SeekPayload(delivery::From(delivery::Specified(block), delivery::Specified(block)),
-                                               client.SerializedIdentity(), host.executor().WallNow(),
-                                               connection_->peer().local_certificate);
+  Call Deliver(const std::string& method, std::uint64_t block, const testnet::Member& client, std::uint64_t count = 1) {
+    const auto payload = delivery::SeekPayload(
+        delivery::From(delivery::Specified(block), delivery::Specified(block + count - 1)), client.SerializedIdentity(),
+        host.executor().WallNow(), connection_->peer().local_certificate);
     return Stream(method, services::SignedRequest(payload, client).ToString());
   }
   // Signs a request of the gateway whose wrapper has the request in field 1 and the signature in field 2.
