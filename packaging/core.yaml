@@ -3,6 +3,10 @@
 #   tls/   server.crt, server.key, and ca.crt: the CAs of its organisation's TLS certificates
 # The user grapevine must be able to read them. `grapevine node check` says what is missing.
 # All keys of Fabric's core.yaml may be added.
+
+# The release that these settings were written for. Omitted keys have its defaults: see docs/reference/levels.md.
+grapevine.compatibility: "0.6"
+
 peer:
   id: grapevine0.org1.example.com                       # (!)
   localMspId: Org1MSP                                   # (!)
@@ -19,23 +23,24 @@ peer:
   gossip:
     bootstrap: [peer0.org1.example.com:7051]            # (!) a few peers of its own organisation
     externalEndpoint: grapevine0.org1.example.com:7051  # (!) where other organisations and applications reach it
-    useLeaderElection: false                            # With these two, the peer pulls its own blocks from the orderers.
-    orgLeader: true
+    useLeaderElection: false                            # With true, an elected peer pulls the blocks and pushes them.
     sendBuffSize: 200
     state: {enabled: true}
     pvtData: {pullRetryThreshold: 60s, pushAckTimeout: 3s, reconciliationEnabled: true}
   deliveryclient:
-    blockGossipEnabled: false                           # Followers and elections need true: see docs/protocol/mixed.md#settings
+    # addressOverrides: [{from: "orderer.example.com:7050", to: "other.example.com:7050", caCertsFile: tls/orderer-ca.pem}]
 
-# (!) Uncomment these limits if the channel's other peers have those of Fabric's sample file or image. Otherwise this peer
-# silently ends queries at 10,000 rows, and has shorter timeouts: see docs/operate/joining.md#limits.
+# The level has these limits, as Fabric's sample file does. All peers of a channel need the same query limit.
 #ledger.state.totalQueryLimit: 100000
 #peer.gateway.endorsementTimeout: 30s
 #peer.gateway.broadcastTimeout: 30s
 #chaincode.startuptimeout: 300s
 
 grapevine:
-  leaderVariables: true                                 # Setting CORE_PEER_GOSSIP_USELEADERELECTION also switches block gossip on.
+  leaderVariables: true                                 # CORE_PEER_GOSSIP_ORGLEADER=false also chooses elections.
+  withoutElection:                                      # Fabric's keys of these names override them.
+    orgLeader: true                                     # The peer pulls its own blocks from the orderers.
+    blockGossipEnabled: false                           # Followers need true: see docs/operate/beside-fabric.md#gossip-settings
 
 operations:
   listenAddress: 127.0.0.1:9443                         # /healthz, /troubles, /metrics

@@ -20,11 +20,8 @@ data:
   CORE_PEER_GOSSIP_USELEADERELECTION: "false"
   CORE_PEER_GOSSIP_ORGLEADER: "true"
   CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED: "false"
-  # These are the limits of Fabric's sample file: see docs/operate/joining.md#limits.
-  CORE_LEDGER_STATE_TOTALQUERYLIMIT: "100000"
-  CORE_PEER_GATEWAY_ENDORSEMENTTIMEOUT: 30s
-  CORE_PEER_GATEWAY_BROADCASTTIMEOUT: 30s
-  CORE_CHAINCODE_STARTUPTIMEOUT: 300s
+  # The release that these settings were written for, which has the limits of Fabric's sample file (docs/reference/levels.md).
+  CORE_GRAPEVINE_COMPATIBILITY: "0.6"
 ---
 # Roles of the organisation's members, as the config.yaml of its MSP folders has them.
 apiVersion: v1

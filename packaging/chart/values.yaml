@@ -29,16 +29,17 @@ orderers:
 # ConfigMaps and Secrets with blocks and packages. For example: [{configMap: blocks}, {secret: packages}]
 files: []
 
-# The organisation's peers outside of this release. Beside them, set config.peer.deliveryclient.blockGossipEnabled: to false,
-# unless they depend on this release for blocks (docs/protocol/mixed.md#settings).
+# The organisation's peers outside of this release. If they depend on it for blocks, set
+# config.peer.deliveryclient.blockGossipEnabled: true (docs/operate/beside-fabric.md#gossip-settings).
 bootstrap: []
 
 # Keys of core.yaml, which replace the chart's. For example: {ledger: {state: {stateDatabase: CouchDB}}}
-# Set ledger.state.totalQueryLimit to the value of the channel's other peers (docs/operate/joining.md#limits).
+# Begin your own values with {grapevine: {compatibility: "0.6"}} (docs/reference/levels.md). The chart has no default
+# level, because an upgrade would raise it.
 config: {}
 # Further variables of the peers, as in a container's `env`.
 env: []
-# The chart cannot read these variables, so set elections, draining and the TLS of operations in the other values.
+# The chart cannot read these variables, so set the level, elections, draining and the TLS of operations in the other values.
 envFrom: []
 
 # The config.yaml of the organisation's MSP folders.
@@ -52,7 +53,7 @@ mspConfig:
 
 # The image of packaging/Containerfile. The pull policy applies to chaincodes, too.
 image:
-  repository: ""  # empty: the released image, or `grapevine` with a tag or in a chart from the sources or a package
+  repository: ""  # empty: the released image, or `grapevine` with a tag but no level, or in a chart from the sources or a package
   tag: ""         # empty: the chart's version, except as in docs/operate/kubernetes.md#the-image
   pullPolicy: IfNotPresent
   pullSecrets: []

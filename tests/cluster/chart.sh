@@ -109,6 +109,23 @@ has image.repository=own 'image: own:latest'
 for tag in latest mybuild "$version"; do has "image.tag=$tag" "image: grapevine:$tag"; done
 for value in pullPolicy={Never,Always} 'pullSecrets[0]=a'; do has "image.$value" 'image: grapevine:latest'; done
 
+# Only levels from 0.6 on change what the chart gives.
+level=config.grapevine.compatibility
+has "$level=0.6,image.tag=mybuild" 'image: registry.example.com/grapevine:mybuild' 'blockGossipEnabled: false'
+has "$level=0.6,image.repository=own" "image: own:$version"
+has "$level=0.6,image.pullPolicy=Always,$election.value=T" "image: registry.example.com/grapevine:$version" 'blockGossipEnabled: true'
+has 'env[0].name=CORE_GRAPEVINE_COMPATIBILITY,env[0].value=0.6' 'blockGossipEnabled: false'
+for value in 0.3 0.5 null; do
+  has "$level=$value,image.tag=mybuild" 'image: grapevine:mybuild'
+  lacks "$level=$value" blockGossipEnabled
+done
+for value in 0.1 9.9; do refuses "$level=$value" 'accepts 0.2, 0.3, 0.4, 0.5, 0.6'; done
+core_file() { render "$1" | sed -n '/org1-0.yaml: |/,/org1-1.yaml: |/s/^    //p'; }
+recorded=$source/tests/releases/configurations/chart-0.5.yaml
+core_file image.tag= | diff "$recorded" - || fail "values without a level get other settings than with the chart of 0.5"
+core_file "$level=0.6" | grep -vE 'compatibility: "0.6"|deliveryclient:|blockGossipEnabled: false' | diff "$recorded" - ||
+  fail "the level changes more in the chart's file than block gossip"
+
 # A template of the test passes a StatefulSet with two ready pods to the chart's check.
 echo 'allReady: "{{ include "grapevine.allReady" .Values.config }}"' >"$chart/templates/ready.yaml"
 all_ready() { # all_ready UPDATE_REVISION CURRENT_PODS UPDATED_PODS ANSWER

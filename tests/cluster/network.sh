@@ -21,7 +21,7 @@ make_peer_image() {
   for name in sh mkdir mv cp; do add_program "$work/root" "$(command -v "$name")" "$name"; done
   mkdir -p "$work/root"/{etc/grapevine,var/lib/grapevine}
   echo 'hosts: files dns' >"$work/root/etc/nsswitch.conf"
-  sed /externalEndpoint/d packaging/core.yaml >"$work/root/etc/grapevine/core.yaml"
+  sed /externalEndpoint/d "$source/tests/releases/configurations/debian-0.2.yaml" >"$work/root/etc/grapevine/core.yaml"
   import_image "$work/root" "$2" '{"User": "705:705", "WorkingDir": "/var/lib/grapevine", "Cmd": ["grapevine", "node", "start"],
     "Env": ["PATH=/usr/local/bin", "FABRIC_CFG_PATH=/etc/grapevine", "CORE_OPERATIONS_LISTENADDRESS=0.0.0.0:9443"]}'
 }
@@ -30,6 +30,7 @@ make_images() {
   make_peer_image "$grapevine" "grapevine:$version"
   make_peer_image "$GRAPEVINE_0_3" grapevine:latest
   make_peer_image "$GRAPEVINE_0_4" earlier:latest
+  make_peer_image "$GRAPEVINE_0_5" previous:0.5.0
   jlink -J-XX:TieredStopAtLevel=1 --add-modules java.logging,java.management,java.naming,jdk.unsupported --output "$work/root/java"
   add_libraries "$work/root" "$work"/root/java/{bin/java,lib/server/libjvm.so}
   install -d -m 1777 "$work/root/tmp"

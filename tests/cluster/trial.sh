@@ -32,6 +32,7 @@ try_manifest() {
     quietly kubectl apply -f -
   join grapevine-0
   await_ready grapevine-0
+  has_setting grapevine-0 'ledger.state.totalQueryLimit = 100000 (level 0.6)'
   quietly kubectl delete statefulset/grapevine --cascade=foreground
   echo "pass: the peer of kubernetes.yaml becomes ready when it has joined"
 }
@@ -73,6 +74,34 @@ END
   act_as_administrator org2
   CORE_PEER_ADDRESS=earlier-0:7051 upgrade_release earlier "$GRAPEVINE_0_4" --values=earlier.yaml
   echo "pass: a release of 0.4's chart upgrades with its values, volume and package id, without the right to read pods"
+}
+
+# has_setting POD LINE
+has_setting() {
+  local settings
+  settings=$(kubectl exec "$1" -- grapevine node check --settings) || true # The running peer has the ports.
+  grep -qxF "$2" <<<"$settings" || fail "$1 lacks '$2': $settings"
+}
+
+# The release takes over the volume that adopt_claim has left.
+upgrade_from_0_5() {
+  local files values=(--values earlier.yaml --set-json 'chaincodes=[]' --set storage.existingClaim=ledgers-earlier-0)
+  quietly kubectl wait --timeout 5m --for delete pod/adopted-0
+  quietly helm install previous "$work/0.5/packaging/chart" "${values[@]}" --set image.repository=previous
+  await_program previous "$GRAPEVINE_0_5"
+  files=$(kubectl get configmap previous -o jsonpath='{.data}')
+  values+=(--set image.repository=grapevine)
+  quietly helm upgrade previous packaging/chart "${values[@]}"
+  await_program previous "$grapevine"
+  [ "$(kubectl get configmap previous -o jsonpath='{.data}')" = "$files" ] || fail "the upgrade has changed the settings"
+  has_setting previous-0 'ledger.state.totalQueryLimit = 10000 (default)'
+  values+=(--set config.grapevine.compatibility=0.6)
+  quietly helm upgrade previous packaging/chart "${values[@]}"
+  await_program previous "$grapevine"
+  has_setting previous-0 'ledger.state.totalQueryLimit = 100000 (level 0.6)'
+  diff -B <(helm get manifest previous) <(helm template previous packaging/chart "${values[@]}") || fail "helm template gives other objects"
+  quietly helm uninstall previous
+  echo "pass: a release of 0.5's chart keeps its settings until its values name a level, and then equals what helm template gives"
 }
 
 adopt_claim() {
@@ -121,8 +150,8 @@ first_transaction() {
   make_peer_secret peer0 org1 0
   make_peer_secret peer1 org1 1
   page_block 'A first transaction' yaml | sed -e "/TLS CA/{r /dev/fd/4" -e 'd}' >org1.yaml 4< <(sed '/-----/d; s/^/    /' orderer-ca.pem)
-  sed -i '/^  peer:$/a\    gossip: {useLeaderElection: true, orgLeader: false}' org1.yaml
-  grep -q useLeaderElection org1.yaml || fail "the manual's values have no config.peer"
+  sed -i '/^config:$/a\  peer: {gossip: {useLeaderElection: true, orgLeader: false}}' org1.yaml
+  grep -q useLeaderElection org1.yaml || fail "the manual's values have no config"
   cat >>org1.yaml <<END
 image: {pullPolicy: Never}
 resources: {requests: {cpu: 100m}}
@@ -261,8 +290,7 @@ maintain_volumes() {
 # sync_as_gitops OPTION...
 sync_as_gitops() {
   run_page GitOps
-  helm template org1 packaging/chart -f org1.yaml --set "image.tag=$version" \
-    --set config.peer.deliveryclient.blockGossipEnabled=false "$@" | quietly kubectl apply -f -
+  helm template org1 packaging/chart -f org1.yaml "$@" | quietly kubectl apply -f -
 }
 
 revert_update() {
@@ -290,6 +318,7 @@ try_lookups
 try_manifest
 upgrade_from_0_4
 adopt_claim
+upgrade_from_0_5
 upgrade_from_0_3
 first_transaction
 move_chaincode_into_pods

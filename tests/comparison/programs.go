@@ -88,11 +88,10 @@ func programAndFile(p plan.Plan, peer plan.Peer, side string) (program, text str
 		"/opt/hyperledger/ccaas_builder", inCheckout("tests/interop/network/builders/ccaas")).Replace(string(content)), err
 }
 
-// renderChart returns the core.yaml of a release that sets only the required values.
+// renderChart returns the core.yaml of a release that sets only the required values and the level.
 func renderChart() (string, error) {
 	manifests, err := outputOf(exec.Command("helm", "template", "org", inCheckout(string(plan.Chart)),
-		// Without a cluster the chart assumes an earlier release. The last value is what `helm install` chooses.
-		"--set", "mspId=Org1MSP,peers[0].secret=peer0,config.peer.deliveryclient.blockGossipEnabled=false"))
+		"--set", "mspId=Org1MSP,peers[0].secret=peer0,config.grapevine.compatibility=0.6"))
 	for documents := yaml.NewDecoder(strings.NewReader(manifests)); err == nil; {
 		var object struct{ Data map[string]string }
 		err = documents.Decode(&object)

@@ -36,6 +36,12 @@ for release in 0.2 0.3; do
   equals "$release" "$release/dev.files" /cacerts/
 done
 
+# A release accepts its own number as a level, and names the accepted ones for any other.
+own=$("$grapevine" version | grep -oP '^grapevine \K\d+\.\d+')
+CORE_GRAPEVINE_COMPATIBILITY=$own "$grapevine" dev --help > /dev/null || status=1
+CORE_GRAPEVINE_COMPATIBILITY=0.1 "$grapevine" dev --help 2> "$work/said" && status=1
+grep "accepts 0.2, .*$own" "$work/said" || status=1
+
 # Up to 0.4, a script could set a development network's log levels under any host name, and a web page could change channels.
 # shellcheck disable=SC2016
 TMPDIR=$work CORE_GRAPEVINE_COMPATIBILITY=0.4 PROGRAM=$grapevine "$grapevine" dev --port 0 --orgs 1 --run '

@@ -41,14 +41,34 @@ With --create-namespace there is no namespace yet, but a cluster still answers w
 {{- end }}
 
 {{/*
+Gives "true" if the values name level 0.6 or a later one (docs/reference/levels.md). Such values were not written for an
+earlier chart, so the image and the settings do not depend on what runs. As in the peer, a variable overrides the key.
+*/}}
+{{- define "grapevine.hasLevel" -}}
+{{- $earlier := list "0.2" "0.3" "0.4" "0.5" }}
+{{- $later := list "0.6" }}
+{{- $level := toJson .Values.config | lower | regexFind `[".]compatibility":[^,}]*` | splitList ":" | last | trimAll `" ` }}
+{{- range .Values.env }}
+  {{- if eq .name "CORE_GRAPEVINE_COMPATIBILITY" }}{{ $level = .value | default "" | trim | trimAll `"'` | default $level }}{{ end }}
+{{- end }}
+{{- if has $level $later }}true
+{{- else if not (or (has $level $earlier) (has $level (list "" "null")) (contains "$(" $level)) }}
+  {{- fail (printf "grapevine.compatibility is %s, but this chart accepts %s. Write the level in quotes, or YAML reads it as a number" $level (concat $earlier $later | join ", ")) }}
+{{- end }}
+{{- end }}
+
+{{/*
 Gives the peers' image. The default tag is the chart's version, but a release that runs `latest` keeps it, because its
 repository may have no other tag. Without a cluster, the chart assumes such a release unless it names a registry and the
 values leave `image` alone. A tag without a repository belongs to `grapevine`, as in earlier charts.
+Values with a level have none of these exceptions.
 */}}
 {{- define "grapevine.image" -}}
 {{- $repository := .Values.image.repository | default "grapevine" }}
 {{- $image := printf "%s:%s" (.Values.image.repository | default .Chart.Annotations.repository) .Chart.AppVersion }}
-{{- if .Values.image.tag }}
+{{- if include "grapevine.hasLevel" . }}
+  {{- $image = printf "%s:%v" (.Values.image.repository | default .Chart.Annotations.repository) (.Values.image.tag | default .Chart.AppVersion) }}
+{{- else if .Values.image.tag }}
   {{- $image = printf "%s:%v" $repository .Values.image.tag }}
 {{- else }}
   {{- $name := include "grapevine.name" . }}
@@ -115,6 +135,7 @@ chaincodes:
 Gives the chart's value of blockGossipEnabled (docs/protocol/mixed.md#settings), which is true only with elections. It gives
 nothing if `config` has the key, or if the running release lacks it: that release pushes, and other peers may depend on it.
 `helm template` cannot see what runs, so it assumes such a release: the values need not name its followers.
+With a level, only the values count.
 */}}
 {{- define "grapevine.pushes" -}}
 {{- $config := toJson .Values.config | lower }}
@@ -123,8 +144,10 @@ nothing if `config` has the key, or if the running release lacks it: that releas
   {{- if eq .name "CORE_PEER_GOSSIP_USELEADERELECTION" }}{{ $elects = hasKey . "valueFrom" | or .value | default $elects }}{{ end }}
 {{- end }}
 {{- $running := dict }}
-{{- if .Release.IsUpgrade }}{{ $running = lookup "v1" "ConfigMap" .Release.Namespace (include "grapevine.name" .) }}{{ end }}
-{{- if not (include "grapevine.seesCluster" .) }}{{ $running = dict "data" dict }}{{ end }}
+{{- if not (include "grapevine.hasLevel" .) }}
+  {{- if .Release.IsUpgrade }}{{ $running = lookup "v1" "ConfigMap" .Release.Namespace (include "grapevine.name" .) }}{{ end }}
+  {{- if not (include "grapevine.seesCluster" .) }}{{ $running = dict "data" dict }}{{ end }}
+{{- end }}
 {{- if not (contains "blockgossipenabled" $config) }}
   {{- if has (toString $elects | trim | lower) (list "true" "t" "1") }}true
   {{- else if or (not $running) (toJson $running.data | lower | contains "blockgossipenabled") }}false

@@ -58,6 +58,7 @@ struct EndorserContext {
   mutable std::map<std::string, base::LogLimit> scan_warnings{};           // by chaincode
   mutable std::unordered_map<std::string_view, ProposalRun*> executing{};  // by transaction id, which the run owns
   mutable std::map<std::string, std::uint64_t> overdue_heights{};  // by channel; an evaluation has waited in vain
+  mutable std::map<std::string, base::LogLimit> cut_warnings{};    // by chaincode
 
   Channel* Find(const std::string& channel) const {
     const auto found = channels.find(channel);

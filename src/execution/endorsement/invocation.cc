@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <utility>
@@ -23,6 +24,8 @@ namespace {
 
 // The log names a chaincode whose queries have no index at most once in this time.
 constexpr base::Duration kScanWarningInterval = std::chrono::minutes(1);
+// The log names a chaincode whose queries end at the limit at most once in this time.
+constexpr base::Duration kCutWarningInterval = std::chrono::minutes(1);
 
 // Adds a request to the record, and returns a responder that adds the answer, too.
 chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, const std::string& chaincode,
@@ -39,10 +42,26 @@ chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, co
   };
 }
 
-// Adds to the record what the answers do not tell the chaincode.
-void RecordQueryFaults(Execution* record, const StateRequests& requests, std::size_t total_limit) {
-  if (record == nullptr) return;
-  if (requests.has_reached_query_limit()) record->reached_query_limit = total_limit;
+// Tells the operator of queries that the limit has ended, because the answers do not tell the chaincode. Reading on to
+// see whether rows are missing would change the signed result.
+void ReportCutQueries(const EndorserContext& context, const Scope& scope, StateRequests& requests) {
+  const std::uint32_t count = requests.TakeCutQueries();
+  if (count == 0) return;
+  const std::size_t rows = context.config.total_query_limit;
+  if (scope.record != nullptr) scope.record->reached_query_limit = rows;
+  const std::string& channel = scope.config->channel_id();
+  const std::string& chaincode = requests.chaincode();
+  context.environment.metrics
+      .GetCounter("grapevine_queries_cut", "Queries that ended at the limit of rows",
+                  {{"channel", channel}, {"chaincode", chaincode}})
+      .Add(count);
+  const auto limit = context.cut_warnings.try_emplace(chaincode, context.environment.executor, 1U, kCutWarningInterval);
+  if (!limit.first->second.Allow()) return;
+  context.environment.log.Warn(
+      "a query of chaincode {} in channel {} has ended at the {} rows of ledger.state.totalQueryLimit, and any further "
+      "rows are missing without an error: read fewer rows, or raise the limit on all peers "
+      "(docs/operate/query-limit.md)",
+      chaincode, channel, rows);
 }
 
 std::size_t CostOfRequest(const Request& request) {
@@ -115,7 +134,7 @@ class RequestAnswer {
     }
     request_ = {};
     context_.values.Update(std::exchange(requests_->forms(), {}));
-    RecordQueryFaults(scope_->record.get(), *requests_, context_.config.total_query_limit);
+    ReportCutQueries(context_, *scope_, *requests_);
     auto respond = std::move(respond_);  // may destroy this object
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
   }
@@ -271,7 +290,7 @@ base::Handle Invocation::AnswerInTurn(const Request& request, chaincode::Respond
   if (scope_->jobs.is_idle() && requests_->IsQuick(request)) {
     auto answer = requests_->Answer(request);  // never in parts
     ChargeAnswer(*scope_, answer);
-    RecordQueryFaults(scope_->record.get(), *requests_, context_.config.total_query_limit);
+    ReportCutQueries(context_, *scope_, *requests_);
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     return {};
   }

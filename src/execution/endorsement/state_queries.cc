@@ -293,7 +293,7 @@ Result<QueryAnswer> StateQueries::Open(std::unique_ptr<RowSource> rows) {
 
 Result<QueryAnswer> StateQueries::OpenPage(std::unique_ptr<RowSource> rows, std::int32_t size) {
   const std::size_t limit = size > 0 ? std::min(total_limit_, static_cast<std::size_t>(size)) : total_limit_;
-  return Add({.rows = std::move(rows), .limit = limit, .is_page = true});
+  return Add({.rows = std::move(rows), .limit = limit, .is_page = true, .has_own_limit = std::cmp_equal(size, limit)});
 }
 
 Result<QueryAnswer> StateQueries::Add(Query query) {
@@ -328,7 +328,7 @@ Result<QueryAnswer> StateQueries::Answer(const std::string& id) {
     return std::unexpected(filled.error());
   }
   if (!*filled) return std::nullopt;
-  if (!query.ahead && query.taken == total_limit_) has_reached_limit_ = true;
+  if (!query.ahead && !query.has_own_limit && query.taken == total_limit_) ++cut_queries_;
   if (!query.ahead) return LastAnswer(id, std::move(queries_.extract(id).mapped()));
   std::string answer = std::exchange(query.answer, {}).Integer(2, 1).Bytes(3, id).Take();
   query.count = 0;

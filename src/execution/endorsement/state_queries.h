@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/result.h"
 #include "endorsement/simulation.h"
@@ -90,8 +91,9 @@ class StateQueries {
   std::string Close(const std::string& id);
 
   std::size_t total_limit() const { return total_limit_; }
-  // Tells whether a query has ended because it had `total_limit` rows.
-  bool has_reached_limit() const { return has_reached_limit_; }
+  // Returns how many queries have ended at `total_limit` rows since the last call. A full page of the size that the
+  // chaincode asked for does not count.
+  std::uint32_t TakeCutQueries() { return std::exchange(cut_queries_, 0); }
 
  private:
   static constexpr std::size_t kRowsOfAnswer = 100;
@@ -100,6 +102,7 @@ class StateQueries {
     std::unique_ptr<RowSource> rows;
     std::size_t limit = 0;
     bool is_page = false;
+    bool has_own_limit = false;  // The chaincode has asked for `limit` rows.
     std::size_t taken = 0;
     wire::FieldWriter answer{};          // the next protos.QueryResponse, so far with its rows only
     std::size_t count = 0;               // their number
@@ -117,7 +120,7 @@ class StateQueries {
 
   const std::size_t total_limit_;
   const std::size_t max_answer_bytes_;
-  bool has_reached_limit_ = false;
+  std::uint32_t cut_queries_ = 0;
   std::uint64_t last_id_ = 0;
   std::string current_;  // the query that is being answered
   std::map<std::string, Query> queries_;

@@ -264,13 +264,10 @@ class Checker {
     }
     const bool depends_on_others = election.use_leader_election || !election.org_leader;
     if (!configuration_.deliver.block_gossip_enabled && depends_on_others) {
-      const std::string rule =
-          "without peer.gossip.orgLeader and peer.gossip.state.enabled, peers that do not lead never get blocks";
-      const std::string remedy = "set one of the three to true";
-      // An elected leader would push nothing, and the organisation's other peers would starve. A static non-leader may
-      // have leaders with another setting, and its own is of no consequence.
-      constexpr std::string_view kKey = "peer.deliveryclient.blockGossipEnabled";
-      Add(election.use_leader_election ? Severity::kError : Severity::kWarning, kKey, ValueOf(kKey), rule, remedy);
+      // Fabric's peer starts with these settings, and they work for an organisation's only peer if it elects itself.
+      Warn(kBlockGossipKey,
+           "without peer.gossip.orgLeader and peer.gossip.state.enabled, peers that do not lead never get blocks",
+           "set one of the three to true");
     } else if (election.use_leader_election) {
       // This works as long as no peer misses many blocks.
       Warn("peer.gossip.state.enabled",

@@ -173,7 +173,7 @@ struct Configuration {
   std::uint64_t container_memory_bytes = 0;       // no key: `node start` sets it to the control groups' limit
   base::Duration drain_delay = 0s;                // grapevine.drain.delay
   base::Duration drain_timeout = 5s;              // grapevine.drain.timeout
-  std::string compatibility{};                    // grapevine.compatibility: "0.2", "0.3", "0.4" or empty
+  std::string compatibility{};                    // grapevine.compatibility: a release, as "0.6"; empty: "0.5"
   BlockFilesConfig blocks{};
 
   std::vector<DeclaredChannel> declared_channels{};

@@ -9,6 +9,8 @@
 
 #include "config/declared.h"
 #include "config/key_group.h"
+#include "config/levels.h"
+#include "config/siblings.h"
 #include "config/value.h"
 
 namespace grapevine::config {
@@ -63,6 +65,11 @@ constexpr ConfigKey Path(ConfigKey key) {
 constexpr ConfigKey OneOf(ConfigKey key, Choices choices) {
   key.choices = choices;
   return key;
+}
+
+// Such a key has no member in Configuration, and decides how other keys are read.
+constexpr ConfigKey Boolean(ConfigKey key) {
+  return OneOf(key, {{"true", "false"}, "is neither true nor false", true});
 }
 
 // ReadSystemSwitches reads such a key.
@@ -138,23 +145,28 @@ constexpr ConfigKey kKeys[] = {
      "how long a stopping peer is unready but accepts connections, so that load balancers notice"},
     {"grapevine.drain.timeout", kWhenAbsent, "node", &At<&C::drain_timeout>,
      "how long a stopping peer then waits for running calls"},
-    OneOf({"grapevine.compatibility", kRaw, "node", &At<&C::compatibility>,
-           "where the behaviour of releases differs, as in logger names and buckets, follow this one"},
-          {{"0.2", "0.3", "0.4"}, "names no earlier release", true}),
-    OneOf({"grapevine.emptyVariablesClear",
-           kIgnored,
-           "node",
-           {},
-           "an empty environment variable removes the file's value, as in Fabric 3; otherwise it sets nothing, as in "
-           "Fabric 2"},
-          {{"true", "false"}, "is neither true nor false", true}),
-    OneOf({"grapevine.leaderVariables",
-           kIgnored,
-           "node",
-           {},
-           "a variable for useLeaderElection, or for a false orgLeader, gives these keys and blockGossipEnabled the "
-           "defaults true, false and true"},
-          {{"true", "false"}, "is neither true nor false", true}),
+    WithDefault({kLevelKey, kRaw, "node", &At<&C::compatibility>,
+                 "the level: the release that the settings were written for, whose defaults apply"},
+                "0.5", nullptr),
+    Boolean({"grapevine.emptyVariablesClear",
+             kIgnored,
+             "node",
+             {},
+             "an empty environment variable removes the file's value, as in Fabric 3; otherwise it sets nothing, as in "
+             "Fabric 2"}),
+    Boolean(
+        {"grapevine.leaderVariables",
+         kIgnored,
+         "node",
+         {},
+         "a variable for a true useLeaderElection or a false orgLeader implies the other one; up to level 0.5 a false "
+         "useLeaderElection also implies a false orgLeader, and each of them a true blockGossipEnabled"}),
+    Boolean({kLeaderWithoutElectionKey, kRaw, "node", {}, "the default of peer.gossip.orgLeader without elections"}),
+    Boolean({kPushWithoutElectionKey,
+             kRaw,
+             "node",
+             {},
+             "the default of peer.deliveryclient.blockGossipEnabled without elections"}),
     // Addresses and transport.
     {"peer.address", kRaw, "node", &At<&C::address>,
      "where other peers of the organisation reach this one; for 0.0.0.0 the host is detected, as in Fabric"},
@@ -530,6 +542,16 @@ constexpr ConfigKey kKeys[] = {
           &At<&C::operations, &O::tls, &T::client_root_ca_files>, "CAs of the certificates of those clients"}),
     {"grapevine.operations.trustAllHosts", kRaw, "operations", &At<&C::operations, &O::trust_all_hosts>,
      "without operations.tls, /logspec and the page of the network are served to other machines, too"},
+    {kLoggerNamesKey, kRaw, "operations", &At<&C::operations, &O::former_logger_names>,
+     "log as 0.2 did: the loggers are `node` and those below `gossip`, and `Committed block` lacks "
+     "block_and_pvtdata_commit"},
+    OneOf({kBucketsKey,
+           kRaw,
+           "operations",
+           {},
+           "buckets of the four `ledger_*_time` histograms: Fabric's, Prometheus' default ones, or both; none: both, "
+           "but Fabric's under the name `peer`"},
+          {{"fabric", "prometheus", "both"}, "names no set of buckets", true}),
     OneOf({"metrics.provider", kRaw, "operations", &At<&C::operations, &O::metrics_provider>,
            "how metrics are exported: not at all, at /metrics, or to a statsd server"},
           {{"disabled", "prometheus", "statsd"}, "is not offered", false}),
@@ -678,6 +700,7 @@ std::string KindOf(const ConfigKey& key) {
       "list of name, path, propagateEnvironment",
       "64-bit integer"};
   if (!DeclaredFields(key.name).empty()) return fmt::format("list of {}", DeclaredFields(key.name));
+  if (key.name == kLevelKey) return ListLevels();
   const auto& [first, second, third] = key.choices.values;
   if (!third.empty()) return fmt::format("{}, {} or {}", first, second, third);
   if (!second.empty()) return fmt::format("{} or {}", first, second);

@@ -16,8 +16,12 @@
 #include "base/ascii.h"
 #include "config/declared.h"
 #include "config/edit_distance.h"
+#include "config/effective.h"
 #include "config/handlers.h"
+#include "config/key_group.h"
+#include "config/levels.h"
 #include "config/losses.h"
+#include "config/siblings.h"
 #include "config/system_switches.h"
 #include "config/value.h"
 
@@ -94,12 +98,15 @@ std::vector<std::string> SplitWords(std::string_view text) {
 
 class Reader {
  public:
-  explicit Reader(const ConfigValues& values) : values_(values) {}
+  // `defaults` may be null.
+  Reader(const ConfigValues& values, EffectiveSettings* defaults)
+      : values_(values), defaults_(defaults), level_(LevelOf(TextOf(values, kLevelKey))) {}
 
   ConfigReading Run() {
     for (const ConfigKey& key : ConfigKeys()) Read(key);
     ReadHandlers(values_, reading_);
     ReadSystemSwitches(values_, reading_);
+    reading_.configuration.operations.ledger_buckets = ParseLedgerBuckets(TextOf(values_, kBucketsKey));
     ReadStreamLimit();
     ReadKeyIds();
     ReadLogOptions();
@@ -154,9 +161,19 @@ class Reader {
     std::visit([&](auto place) { Store(key, text, place); }, key.place);
   }
 
+  bool IsLevel(const ConfigKey& key, const std::string& text) {
+    const auto level = ParseLevel(text);
+    if (level) return true;
+    Refuse(key, text, level.error().message,
+           "write one of these, in quotes in YAML; a later level needs a later program");
+    return false;
+  }
+
   // True as well if the key is no choice.
   bool IsChoice(const ConfigKey& key, const std::string& text) {
+    if (key.name == kLevelKey) return IsLevel(key, text);
     const auto& choices = key.choices.values;
+    if (choices.front() == "true" && ParseBoolean(text)) return true;
     if (choices.front().empty() || std::ranges::find(choices, text) != choices.end()) return true;
     const std::string remedy = fmt::format("set it to {}", KindOf(key));
     if (key.choices.others_are_errors) {
@@ -367,21 +384,37 @@ class Reader {
 
   // Each log driver of Docker has options of its own.
   void ReadLogOptions() {
-    constexpr std::string_view kOptions = "vm.docker.hostConfig.LogConfig.Config.";
     for (const auto& [name, text] : values_) {
-      if (!IsSame(std::string_view(name).substr(0, kOptions.size()), kOptions)) continue;
+      if (!IsInGroup(name, kLogOptionsGroup) || name.size() == kLogOptionsGroup.size()) continue;
       known_.insert(name);
-      reading_.configuration.docker.host.log_options[base::ToLower(name.substr(kOptions.size()))] = text;
+      reading_.configuration.docker.host.log_options[base::ToLower(name.substr(kLogOptionsGroup.size() + 1))] = text;
     }
   }
 
   void TakeDefault(const ConfigKey& key) {
     if (key.otherwise.apply != nullptr) key.otherwise.apply(reading_.configuration);
+    const EffectiveSetting chosen = ChooseDefault(key.name);
+    if (!chosen.value.empty()) std::visit([&](auto place) { Store(key, chosen.value, place); }, key.place);
+    if (defaults_ != nullptr) defaults_->insert_or_assign(std::string(key.name), chosen);
+  }
+
+  // The value is empty for the default of the key table. Any other is valid, so Store does not call back.
+  EffectiveSetting ChooseDefault(std::string_view key) const {
+    const bool elects = reading_.configuration.election.use_leader_election;
+    if (!elects && (key == kStaticLeaderKey || key == kBlockGossipKey)) {
+      const char* const other = key == kStaticLeaderKey ? kLeaderWithoutElectionKey : kPushWithoutElectionKey;
+      if (const std::string_view text = TextOf(values_, other); ParseBoolean(text)) return {std::string(text), other};
+    }
+    std::string_view value = FindLevelDefault(level_, key);
+    if (value.empty()) return {"", "default"};
+    if (value == kOnlyWithElections) value = elects ? "true" : "false";
+    if (value == kOnlyWithoutElections) value = elects ? "false" : "true";
+    return {std::string(value), fmt::format("level {}", NameOf(level_))};
   }
 
   // Fabric's sample file and its code differ in this one, and nobody notices.
   void Unset(const ConfigKey& key) {
-    if (key.name != "peer.gossip.sendBuffSize") return;
+    if (key.name != "peer.gossip.sendBuffSize" || !FindLevelDefault(level_, key.name).empty()) return;
     Add(Severity::kWarning, key.name, "",
         "only 20 messages wait per connection, not the 200 of Fabric's sample file, and further ones are dropped",
         "set it to 200");
@@ -432,6 +465,8 @@ class Reader {
   }
 
   const ConfigValues& values_;
+  EffectiveSettings* const defaults_;
+  const Level level_;
   std::set<std::string_view> known_;           // keys of values_ that the table has
   std::set<std::string_view> not_applicable_;  // the keys and parts without effect that values_ has
   std::set<std::string_view> replaced_;        // what was said about such parts
@@ -440,6 +475,10 @@ class Reader {
 
 }  // namespace
 
-ConfigReading ReadConfiguration(const ConfigValues& values) { return Reader(values).Run(); }
+ConfigReading ReadConfiguration(const ConfigValues& values) { return Reader(values, nullptr).Run(); }
+
+ConfigReading ReadWithDefaults(const ConfigValues& values, EffectiveSettings& defaults) {
+  return Reader(values, &defaults).Run();
+}
 
 }  // namespace grapevine::config

@@ -191,6 +191,9 @@ struct StatsdConfig {
   friend bool operator==(const StatsdConfig&, const StatsdConfig&) = default;
 };
 
+// The buckets of the four histograms ledger_*_time. With kUnset, the level and the program's name decide.
+enum class LedgerBuckets : std::uint8_t { kUnset, kBoth, kFabric, kPrometheus };
+
 // operations.*, metrics.*
 struct OperationsConfig {
   base::Endpoint listen_address;  // empty: no operations endpoint
@@ -198,6 +201,8 @@ struct OperationsConfig {
   std::string metrics_provider = "disabled";  // prometheus, statsd, or disabled
   StatsdConfig statsd;
   bool trust_all_hosts = false;  // without TLS, other machines may use /logspec and the page, too
+  LedgerBuckets ledger_buckets = LedgerBuckets::kUnset;
+  bool former_logger_names = false;  // grapevine.logging.formerNames
 
   friend bool operator==(const OperationsConfig&, const OperationsConfig&) = default;
 };

@@ -2,17 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "config/value.h"
+#include "config/key_group.h"
+#include "config/levels.h"
 
 namespace grapevine::config {
-namespace {
-
-bool HasBoolean(const ConfigValues& values, std::string_view key, bool wanted) {
-  const auto found = values.find(key);
-  return found != values.end() && ParseBoolean(found->second).value_or(!wanted) == wanted;
-}
-
-}  // namespace
 
 ConfigFindings FindSiblingHazards(const Configuration& configuration) {
   ConfigFindings findings;
@@ -55,9 +48,21 @@ ConfigFindings FindSiblingHazards(const Configuration& configuration, const Conf
 void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values) {
   if (!HasBoolean(values, "grapevine.leaderVariables", true)) return;
   if (!variables.contains(kElectionKey) && !HasBoolean(variables, kStaticLeaderKey, false)) return;
+  const bool pushes = Keeps(TextOf(values, kLevelKey), FormerRule::kLeaderVariablesPush);
+  if (!pushes && HasBoolean(variables, kElectionKey, false)) return;
   if (!variables.contains(kElectionKey)) values[kElectionKey] = "true";
   if (!variables.contains(kStaticLeaderKey)) values[kStaticLeaderKey] = "false";
-  if (!variables.contains(kBlockGossipKey)) values[kBlockGossipKey] = "true";
+  if (pushes && !variables.contains(kBlockGossipKey)) values[kBlockGossipKey] = "true";
+}
+
+void PushForElectionVariables(const ConfigValues& variables, ConfigValues& values, ConfigFindings& findings) {
+  if (!HasBoolean(variables, kElectionKey, true) || variables.contains(kBlockGossipKey)) return;
+  if (!HasBoolean(values, kBlockGossipKey, false) || HasBoolean(values, "peer.gossip.state.enabled", true)) return;
+  values[kBlockGossipKey] = "true";
+  findings.push_back({Severity::kWarning, kBlockGossipKey, "false",
+                      "counts as true, as in Fabric 2.5's file, because a variable chooses elections and the followers "
+                      "would get no blocks",
+                      "set CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED to true or false"});
 }
 
 }  // namespace grapevine::config

@@ -12,6 +12,9 @@ namespace grapevine::config {
 inline constexpr const char* kElectionKey = "peer.gossip.useLeaderElection";
 inline constexpr const char* kStaticLeaderKey = "peer.gossip.orgLeader";
 inline constexpr const char* kBlockGossipKey = "peer.deliveryclient.blockGossipEnabled";
+// The packaged file has these two, so that a script can append the keys above, or edit these lines.
+inline constexpr const char* kLeaderWithoutElectionKey = "grapevine.withoutElection.orgLeader";
+inline constexpr const char* kPushWithoutElectionKey = "grapevine.withoutElection.blockGossipEnabled";
 inline constexpr const char* kRescueKey = "grapevine.gossip.rescue";
 inline constexpr std::string_view kSiblingsPage = "docs/protocol/mixed.md#settings";
 
@@ -24,5 +27,9 @@ ConfigFindings FindSiblingHazards(const Configuration& configuration, const Conf
 // Applies grapevine.leaderVariables to `values`, which already include `variables`. The packaged file of earlier
 // releases had elections and block gossip, and the variables of existing containers rely on that.
 void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values);
+
+// Switches block gossip on, with a warning, if variables choose elections and the file would leave the followers
+// without any source of blocks. Such variables were written for Fabric 2, whose file has block gossip.
+void PushForElectionVariables(const ConfigValues& variables, ConfigValues& values, ConfigFindings& findings);
 
 }  // namespace grapevine::config

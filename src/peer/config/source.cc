@@ -12,7 +12,10 @@
 #include "base/text.h"
 #include "base/yaml.h"
 #include "config/declared.h"
+#include "config/effective.h"
+#include "config/key_group.h"
 #include "config/keys.h"
+#include "config/levels.h"
 #include "config/siblings.h"
 #include "config/system_switches.h"
 #include "config/value.h"
@@ -89,7 +92,8 @@ class Flattener {
     if (!wire::IsUtf8(text))
       return Fail(ErrorCode::kInvalid, "line {}: {} is not UTF-8; save the file as that", line, key);
     if (values_.size() == kMaxKeys) return Fail(ErrorCode::kInvalid, "line {}: more than {} keys", line, kMaxKeys);
-    if (!values_.emplace(key, text).second) {
+    // The packaged file begins with a level, and install scripts for earlier releases append their own.
+    if (!values_.insert_or_assign(key, text).second && FindConfigKey(key) != FindConfigKey(kLevelKey)) {
       return Fail(ErrorCode::kInvalid, "line {}: {} appears twice; remove one of them", line, key);
     }
     return {};
@@ -113,7 +117,7 @@ void Remove(const ConfigKey& key, ConfigValues& values) {
 void TakeEmpty(const std::vector<const ConfigKey*>& keys, ConfigValues& values, ConfigFindings& findings) {
   const auto choice = values.find("grapevine.emptyVariablesClear");
   const bool is_chosen = choice != values.end();
-  const bool clears = is_chosen && choice->second == "true";
+  const bool clears = is_chosen && HasBoolean(values, choice->first, true);
   for (const ConfigKey* key : keys) {
     ConfigValues cleared = values;
     Remove(*key, cleared);
@@ -219,20 +223,30 @@ std::map<std::string, std::string> ReadEnvironmentFile(std::string_view text) {
   return variables;
 }
 
-ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>& environment, ConfigValues& values) {
+std::string KeyOfVariable(std::string_view name) {
   static constexpr std::string_view kPrefix = "CORE_";
+  if (!name.starts_with(kPrefix)) return {};
+  name.remove_prefix(kPrefix.size());
+  std::string key(name);
+  std::ranges::replace(key, '_', '.');
+  if (const std::size_t dots = key.find(".."); dots != std::string::npos) key[dots + 1] = '_';  // as in _lifecycle
+  if (IsInGroup(key, kLogOptionsGroup)) {  // Docker's options have hyphens, as in max-size.
+    for (std::size_t i = kLogOptionsGroup.size() + 1; i < key.size(); ++i) key[i] = name[i] == '_' ? '-' : name[i];
+  }
+  const ConfigKey* const known = FindConfigKey(key);
+  return known != nullptr ? std::string(known->name) : key;
+}
+
+ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>& environment, ConfigValues& values) {
   ConfigFindings findings;
   std::string trimmed;
   ConfigValues variables;
   std::vector<const ConfigKey*> empty;
   const bool has_allow_list = std::ranges::any_of(values, EnablesSystemChaincode);
   for (const auto& [name, text] : environment) {
-    if (!name.starts_with(kPrefix)) continue;
-    std::string key = name.substr(kPrefix.size());
-    std::ranges::replace(key, '_', '.');
-    if (const std::size_t dots = key.find(".."); dots != std::string::npos) key[dots + 1] = '_';  // as in _lifecycle
+    const std::string key = KeyOfVariable(name);
+    if (key.empty()) continue;
     const ConfigKey* known = FindConfigKey(key);
-    if (known != nullptr) key = known->name;  // the usual spelling
     const std::string clean = CleanVariable(text);
     if (clean.empty()) {
       if (known != nullptr) empty.push_back(known);
@@ -247,6 +261,7 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
   if (!has_allow_list) DropEnablingVariables(values, findings);
   CompleteLeaderVariables(variables, values);
   TakeEmpty(empty, values, findings);
+  PushForElectionVariables(variables, values, findings);
   if (!trimmed.empty()) {
     findings.push_back({Severity::kNote, "environment", trimmed,
                         "had blanks or carriage returns around their values, which are left out",

@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "config/key_group.h"
+#include "config/levels.h"
 #include "config/value.h"
 
 namespace grapevine::config {
@@ -35,8 +36,7 @@ bool EnablesSystemChaincode(const ConfigValues::value_type& entry) {
 }
 
 void DropEnablingVariables(ConfigValues& values, ConfigFindings& findings) {
-  const auto release = values.find("grapevine.compatibility");
-  if (release != values.end() && release->second == "0.3") return;
+  if (Keeps(TextOf(values, kLevelKey), FormerRule::kVariablesDisableOthers)) return;
   if (std::ranges::none_of(values, EnablesSystemChaincode)) return;
   for (const ConfigKey& key : ConfigKeys()) {
     const auto found = values.find(key.name);

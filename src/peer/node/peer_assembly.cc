@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "config/levels.h"
 #include "endorsement/admission.h"
 #include "node/serving/drain.h"
 #include "node/serving/peer_readiness.h"
@@ -141,8 +142,10 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
                     .opens_ledgers = [this] { return opens_ledgers(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_->processors);
   base::Duration& patience = more.chaincode_support.endorsing.evaluation_patience;
-  if (configuration.compatibility != "0.2") patience = endorsement::EndorserConfig::kNoPatience;
-  if (configuration.compatibility == "0.3") patience = kPatienceOfRelease03;
+  if (!config::Keeps(configuration.compatibility, config::FormerRule::kEvaluationsWait))
+    patience = endorsement::EndorserConfig::kNoPatience;
+  if (config::Keeps(configuration.compatibility, config::FormerRule::kEvaluationsWaitBriefly))
+    patience = kPatienceOfRelease03;
   const MemoryBudget memory(configuration);
   more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
   delivery::DeliverServiceConfig events{

@@ -23,6 +23,7 @@
 #include "operations/log_spec.h"
 #include "os/read_file.h"
 #include "rpc/proxy.h"
+#include "runtime/setting_inputs.h"
 #include "storage/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
@@ -179,6 +180,22 @@ void ChooseDataFolder(config::Configuration& configuration) {
   configuration.data_folder = subfolder;
 }
 
+base::Result<config::SettingInputs> ReadSettingInputs(const std::string& file, const ProcessEnvironment& process) {
+  const auto text = ReadFile(file, "the configuration");
+  if (!text) return std::unexpected(text.error());
+  auto values = config::ReadCoreYaml(*text);
+  if (!values) return base::Wrap(values.error(), "'{}'", file);
+  config::SettingInputs inputs{.file = std::move(*values), .environment = process};
+  std::error_code error;
+  if (fs::equivalent(fs::absolute(file, error).parent_path(), kServiceFolder, error)) {
+    // Commands see the variables that the service sees.
+    if (const auto variables = ReadFile(kServiceVariables, "the service's variables")) {
+      inputs.environment.merge(config::ReadEnvironmentFile(*variables));
+    }
+  }
+  return inputs;
+}
+
 }  // namespace
 
 ProcessEnvironment ReadProcessEnvironment() {
@@ -198,11 +215,16 @@ std::string ReadVariable(const ProcessEnvironment& environment, const std::strin
 }
 
 base::Result<LoadedConfiguration> LoadConfiguration(const std::string& path, const ProcessEnvironment& process) {
+  config::SettingInputs unused;
+  return LoadWithInputs(path, process, unused);
+}
+
+base::Result<LoadedConfiguration> LoadWithInputs(const std::string& path, const ProcessEnvironment& process,
+                                                 config::SettingInputs& used) {
   LoadedConfiguration loaded{.path = path, .reading = {}};
-  ProcessEnvironment environment = process;
   std::error_code error;
   if (path.empty()) {
-    auto found = FindFile(environment);
+    auto found = FindFile(process);
     if (!found) return std::unexpected(found.error());
     loaded.path = std::move(*found);
   } else if (fs::is_directory(path, error)) {
@@ -210,22 +232,17 @@ base::Result<LoadedConfiguration> LoadConfiguration(const std::string& path, con
     if (loaded.path.empty()) loaded.path = (fs::path(path) / kFileNames.front()).string();
   }
   const fs::path folder = fs::absolute(loaded.path, error).parent_path();
-  if (fs::equivalent(folder, kServiceFolder, error)) {  // commands see what the service sees
-    if (const auto variables = ReadFile(kServiceVariables, "the service's variables")) {
-      environment.merge(config::ReadEnvironmentFile(*variables));
-    }
-  }
-  const auto text = ReadFile(loaded.path, "the configuration");
-  if (!text) return std::unexpected(text.error());
-  auto values = config::ReadCoreYaml(*text);
-  if (!values) return base::Wrap(values.error(), "'{}'", loaded.path);
-  const char* const other_kind = KindOfOtherFile(*values);
-  const std::string others = NamesOfOthers(*values);
+  auto inputs = ReadSettingInputs(loaded.path, process);
+  if (!inputs) return std::unexpected(inputs.error());
+  used = *inputs;
+  auto& [values, environment] = *inputs;
+  const char* const other_kind = KindOfOtherFile(values);
+  const std::string others = NamesOfOthers(values);
   if (other_kind != nullptr) {
-    std::erase_if(*values, [](const auto& entry) { return config::FindConfigKey(entry.first) == nullptr; });
+    std::erase_if(values, [](const auto& entry) { return config::FindConfigKey(entry.first) == nullptr; });
   }
-  config::ConfigFindings variables = config::OverrideFromEnvironment(environment, *values);
-  if (const std::string all = NamesOfOthers(*values); !all.empty() || (other_kind != nullptr && values->empty())) {
+  config::ConfigFindings variables = config::OverrideFromEnvironment(environment, values);
+  if (const std::string all = NamesOfOthers(values); !all.empty() || (other_kind != nullptr && values.empty())) {
     return base::Fail(
         ErrorCode::kInvalid, "'{}' is not a configuration of a peer: it has no key below 'peer', but {}{}", loaded.path,
         others.empty() ? all : others, other_kind != nullptr ? fmt::format(", as {} has", other_kind) : "");
@@ -236,11 +253,11 @@ base::Result<LoadedConfiguration> LoadConfiguration(const std::string& path, con
          fmt::format("has the keys of {}, not a peer's, so the variables must say everything", other_kind),
          "put a peer's core.yaml in its place"});
   }
-  loaded.reading = config::ReadConfiguration(*values);
+  loaded.reading = config::ReadConfiguration(values);
   loaded.reading.findings.insert(loaded.reading.findings.end(), variables.begin(), variables.end());
   config::ResolvePaths(folder.string(), loaded.reading.configuration);
   ChooseDataFolder(loaded.reading.configuration);
-  DetectAddress(*values, loaded.reading);
+  DetectAddress(values, loaded.reading);
   ReadProxy(environment, loaded.reading);
   ReadServiceValues(environment, loaded.reading);
   ReadGoVariables(environment, loaded.reading);

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "config/levels.h"
 #include "node/channels/declarations.h"
 #include "node/serving/peer_readiness.h"
 #include "runtime/needs_check.h"
@@ -57,7 +58,7 @@ std::vector<FailedCheck> CheckReadiness(Peer& peer) {
 std::vector<FailedCheck> CheckHealth(Peer& peer) {
   if (!peer.running()) return CheckLiveness(peer);
   // Up to release 0.4, rescued siblings and unmet needs were no troubles. The status names them in any case.
-  const bool has_new_troubles = peer.configuration().compatibility.empty();
+  const bool has_new_troubles = !config::Keeps(peer.configuration().compatibility, config::FormerRule::kFewerTroubles);
   std::vector<FailedCheck> failed;
   if (peer.declarations() != nullptr) failed = peer.declarations()->Troubles();
   for (FailedCheck& trouble : peer.StoreTroubles()) failed.push_back(std::move(trouble));
@@ -124,10 +125,11 @@ void ShowTroubles(Peer& peer) {
 
 OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program) {
   const auto network = std::make_shared<NetworkWatch>(loop, peer, log, program.version);
-  const std::string& release = peer.configuration().compatibility;
-  base::TimeBuckets buckets = base::TimeBuckets::kBoth;
-  if (release == "0.3" || !program.fabric_release.empty()) buckets = base::TimeBuckets::kLedger;
-  if (release == "0.2") buckets = base::TimeBuckets::kUsual;
+  const config::LedgerBuckets chosen = config::LedgerBucketsOf(peer.configuration());
+  base::TimeBuckets buckets = program.fabric_release.empty() ? base::TimeBuckets::kBoth : base::TimeBuckets::kLedger;
+  if (chosen == config::LedgerBuckets::kBoth) buckets = base::TimeBuckets::kBoth;
+  if (chosen == config::LedgerBuckets::kFabric) buckets = base::TimeBuckets::kLedger;
+  if (chosen == config::LedgerBuckets::kPrometheus) buckets = base::TimeBuckets::kUsual;
   return {.metrics = peer.metrics(),
           .show_metrics = peer.configuration().operations.metrics_provider == "prometheus",
           .log = log,

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "config/levels.h"
 #include "database/storage_memory.h"
 #include "launching/service_package.h"
 #include "msp/endorsing_signer.h"
@@ -348,7 +349,8 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
   membership.endpoint = endpoint_;
   membership.last_incarnation = last_incarnation;
   config.listing = {.endpoint = external_endpoint_, .always = configuration_.always_listed};
-  config.listing.serves_without_end = !configuration_.compatibility.empty();
+  config.listing.serves_without_end =
+      config::Keeps(configuration_.compatibility, config::FormerRule::kReadyWithoutChainEnd);
   config.channel = node::ToChannelPeerConfig(configuration_);
   node::ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
   config.channel.orderer_overrides = files_.overrides;

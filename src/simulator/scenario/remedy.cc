@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/levels.h"
 #include "config/siblings.h"
 #include "scenario/machines.h"
 #include "scenario/run.h"
@@ -47,6 +48,8 @@ Deviations FindDeviations(const Scenario& scenario) {
     const auto compare = [&](std::optional<std::size_t> peer, const config::ConfigValues& core) {
       const config::Configuration given = config::ReadConfiguration(core).configuration;
       for (const config::ConfigKey& key : config::ConfigKeys()) {
+        // From 0.5 on, a level only chooses defaults, and each of those is compared by itself.
+        if (key.name == config::kLevelKey && config::LevelOf(given.compatibility) >= config::kUnsetLevel) continue;
         Deviation one{i, peer, key.name, FormatValue(key, given), FormatValue(key, recommended)};
         if (one.value != one.recommended && IsModelled(scenario, key.name)) found.push_back(std::move(one));
       }
@@ -55,6 +58,12 @@ Deviations FindDeviations(const Scenario& scenario) {
     for (const auto& [peer, core] : organization.peer_core) compare(peer, core);
   }
   return found;
+}
+
+// A peer starts with such settings, but they are never good advice.
+bool ElectsWithoutSupply(const config::ConfigValues& core) {
+  const config::Configuration read = config::ReadConfiguration(core).configuration;
+  return read.election.use_leader_election && !read.deliver.block_gossip_enabled && !read.state.enabled;
 }
 
 class RemedySearch {
@@ -94,7 +103,7 @@ class RemedySearch {
     };
     for (const Deviation& one : corrected) core_of(one).insert_or_assign(std::string(one.key), one.recommended);
     for (const Deviation& one : corrected) {
-      if (config::HasError(CheckCore(core_of(one)))) return false;
+      if (config::HasError(CheckCore(core_of(one))) || ElectsWithoutSupply(core_of(one))) return false;
     }
     ++runs_;
     const Outcome outcome = Run(changed, seed_, {.stop = stop_});

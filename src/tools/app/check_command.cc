@@ -12,6 +12,7 @@
 
 #include "client/printable.h"
 #include "config/check.h"
+#include "config/levels.h"
 #include "config/value.h"
 #include "os/event_loop.h"
 #include "os/folder_owner.h"
@@ -22,6 +23,7 @@
 #include "runtime/key_exchange_check.h"
 #include "runtime/needs_check.h"
 #include "runtime/peer_check.h"
+#include "runtime/setting_inputs.h"
 #include "storage/disk_space.h"
 #include "storage/takeover/take_over_check.h"
 
@@ -40,7 +42,12 @@ std::string Counted(std::size_t count, const char* what) {
   return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
 }
 
-void PrintText(const std::string& path, const ConfigFindings& findings, std::ostream& out) {
+void PrintText(const std::string& path, const config::EffectiveSettings& settings, const ConfigFindings& findings,
+               std::ostream& out) {
+  for (const auto& [key, setting] : settings) {
+    out << Printable(fmt::format("{} = {} ({})", key, setting.value.empty() ? "none" : setting.value, setting.source))
+        << "\n";
+  }
   for (const ConfigFinding& finding : findings) {
     out << fmt::format("{:7} {}\n", ToString(finding.severity), ToString(finding));
   }
@@ -49,7 +56,8 @@ void PrintText(const std::string& path, const ConfigFindings& findings, std::ost
                      Counted(Count(findings, Severity::kNote), "note"));
 }
 
-void PrintJson(const std::string& path, const ConfigFindings& findings, std::ostream& out) {
+void PrintJson(const std::string& path, const config::EffectiveSettings& settings, const ConfigFindings& findings,
+               std::ostream& out) {
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
   for (const ConfigFinding& finding : findings) {
     list.push_back({{"severity", ToString(finding.severity)},
@@ -58,11 +66,14 @@ void PrintJson(const std::string& path, const ConfigFindings& findings, std::ost
                     {"rule", finding.rule},
                     {"remedy", finding.remedy}});
   }
-  const nlohmann::ordered_json object = {{"file", path},
-                                         {"errors", Count(findings, Severity::kError)},
-                                         {"warnings", Count(findings, Severity::kWarning)},
-                                         {"notes", Count(findings, Severity::kNote)},
-                                         {"findings", std::move(list)}};
+  nlohmann::ordered_json object = {{"file", path},
+                                   {"errors", Count(findings, Severity::kError)},
+                                   {"warnings", Count(findings, Severity::kWarning)},
+                                   {"notes", Count(findings, Severity::kNote)},
+                                   {"findings", std::move(list)}};
+  for (const auto& [key, setting] : settings) {
+    object["settings"][key] = {{"value", setting.value}, {"source", setting.source}};
+  }
   // Values are the user's bytes, which need not be text.
   out << object.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) << "\n";
 }
@@ -119,13 +130,18 @@ ConfigFindings CheckBootstrapNames(const config::Configuration& configuration, r
 }  // namespace
 
 int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& err) {
-  const auto loaded = runtime::LoadConfiguration(options.config, options.environment);
+  config::SettingInputs inputs;
+  const auto loaded = runtime::LoadWithInputs(options.config, options.environment, inputs);
   if (!loaded) {
     err << "Error: " << loaded.error().message << "\n";
     return 1;
   }
   ConfigFindings findings = loaded->reading.findings;
   const config::Configuration& configuration = loaded->reading.configuration;
+  const bool has_wrong_level = std::ranges::any_of(findings, [](const ConfigFinding& finding) {
+    return finding.key == config::kLevelKey && finding.severity == Severity::kError;
+  });
+  if (!has_wrong_level) std::ranges::move(config::AdviseOnLevel(inputs), std::back_inserter(findings));
   runtime::EventLoop loop;
   std::ranges::move(CheckAsOwner(*loaded, loop.WallNow()), std::back_inserter(findings));
   std::ranges::move(config::Advise(configuration), std::back_inserter(findings));
@@ -138,7 +154,8 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   }
   std::ranges::move(runtime::CheckCompression(files, configuration), std::back_inserter(findings));
   runtime::SortBySeverity(findings);
-  (options.json ? PrintJson : PrintText)(loaded->path, findings, out);
+  const auto settings = options.shows_settings ? config::ListEffectiveSettings(inputs) : config::EffectiveSettings();
+  (options.json ? PrintJson : PrintText)(loaded->path, settings, findings, out);
   return config::HasError(findings) ? 1 : 0;
 }
 

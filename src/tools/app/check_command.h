@@ -11,6 +11,7 @@ struct CheckOptions {
   std::string config;  // a file, or its folder; empty: as runtime::LoadConfiguration finds it
   bool json = false;   // one JSON object
   std::map<std::string, std::string> environment;  // the process's variables
+  bool shows_settings = false;                     // Each effective value is printed, with its source.
 };
 
 // Prints the findings, errors first, each with key, value, what is wrong and what would be right. Returns the exit

@@ -241,6 +241,7 @@ void AddCheck(CLI::App& node, CommandContext& context) {
   const auto options = std::make_shared<CheckOptions>();
   check->add_option("--config", options->config, "core.yaml (default: as for node start)")->type_name("FILE");
   check->add_flag("--json", options->json, "Print JSON");
+  check->add_flag("--settings", options->shows_settings, "Also print each effective value with its source");
   check->callback([&context, options] {
     options->environment = runtime::ReadProcessEnvironment();
     context.status = RunNodeCheck(*options, context.out, context.err);

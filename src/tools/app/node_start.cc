@@ -21,6 +21,7 @@
 #include "app/command_line.h"
 #include "client/printable.h"
 #include "config/check.h"
+#include "config/levels.h"
 #include "database/storage_memory.h"
 #include "database/storage_trimmer.h"
 #include "host/admin_report.h"
@@ -150,9 +151,10 @@ class NodeProcess {
 
  private:
   runtime::ProgramVersion Program() const {
+    const bool has_own_version = config::Keeps(configuration_.compatibility, config::FormerRule::kOwnVersion);
     return {.version = options_.version,
             .commit = options_.commit,
-            .fabric_release = configuration_.compatibility == "0.2" ? "" : options_.fabric_release};
+            .fabric_release = has_own_version ? "" : options_.fabric_release};
   }
 
   Result<void> ReadConfiguration() {
@@ -161,10 +163,8 @@ class NodeProcess {
     auto loaded = runtime::LoadConfiguration(options_.config, environment);
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
-    if (configuration_.compatibility == "0.2") {
-      sink_.UseFormerLoggerNames();
-      out_.UsePlainText();
-    }
+    if (configuration_.operations.former_logger_names) sink_.UseFormerLoggerNames();
+    if (config::Keeps(configuration_.compatibility, config::FormerRule::kPlainStartLine)) out_.UsePlainText();
     workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));
     configuration_.container_memory_bytes = runtime::ReadMemoryLimit().value_or(0);
     runtime::StorageMemory::SetMegabytes(node::MemoryBudget(configuration_).storage_megabytes());

@@ -12,6 +12,7 @@
 
 #include "app/subcommands.h"
 #include "client/printable.h"
+#include "config/levels.h"
 #include "database/storage_memory.h"
 #include "operations/log_output.h"
 #include "os/event_loop.h"
@@ -141,7 +142,8 @@ class PrepareProcess {
     for (const node::UnmetNeed& need : round.unmet) {
       const std::string line = fmt::format("{}: {}", need.channel, Printable(need.ToString()));
       ShowIfNew(line, line);
-      if (need.is_certain && !follows_ && configuration_.compatibility.empty()) {
+      if (need.is_certain && !follows_ &&
+          !config::Keeps(configuration_.compatibility, config::FormerRule::kFewerTroubles)) {
         result = base::Fail(base::ErrorCode::kInvalid, "this peer lacks what channel {} needs", need.channel);
       }
     }

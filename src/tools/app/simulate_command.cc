@@ -126,7 +126,7 @@ void PrintLibrary(std::ostream& out) {
 
 // Only in release 0.4 did the bound of `missing` also apply to peers that are cut from some machines.
 void BoundCutPeersAsRelease04(scenario::Scenario& read) {
-  if (runtime::ReadVariable(runtime::ReadProcessEnvironment(), kCompatibilityVariable) != "0.4") return;
+  if (!KeepsRule(config::FormerRule::kMissingBoundsCutPeers)) return;
   const auto missing = std::ranges::find(read.expectations, "missing", &scenario::Expectation::figure);
   if (missing != read.expectations.end()) read.ExpectByDefault({"cutMissing", missing->most});
 }
@@ -159,7 +159,7 @@ class Simulation {
       report.scenario = scenario_of(failed->seed);
       Explain(*failed, report);
     }
-    if (is_swarm && !BehavesAsRelease04OrEarlier())
+    if (is_swarm && !KeepsRule(config::FormerRule::kNoRecoveryCoverage))
       report.unreached = scenario::Summarize(report.outcomes).FindUnreached();
     report.verdict = scenario::ReachVerdict(
         report.scenario, report.outcomes,

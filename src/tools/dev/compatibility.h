@@ -1,20 +1,25 @@
-// The setting grapevine.compatibility for a development network, which takes it from the environment.
+// The setting grapevine.compatibility for commands without a core.yaml, which take it from the environment.
 #pragma once
 
+#include <string>
+
+#include "config/levels.h"
+#include "config/value.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {
 
-inline constexpr const char* kCompatibilityVariable = "CORE_GRAPEVINE_COMPATIBILITY";
+inline constexpr const char* kLoggerNamesVariable = "CORE_GRAPEVINE_LOGGING_FORMERNAMES";
 
-// Returns whether the user has asked for the behaviour of release 0.2.
-inline bool BehavesAsRelease02() {
-  return runtime::ReadVariable(runtime::ReadProcessEnvironment(), kCompatibilityVariable) == "0.2";
+inline std::string ReadLevelVariable() {
+  return runtime::ReadVariable(runtime::ReadProcessEnvironment(), config::kLevelVariable);
 }
 
-// Returns whether the user has asked for the behaviour of release 0.4 or an earlier one.
-inline bool BehavesAsRelease04OrEarlier() {
-  return !runtime::ReadVariable(runtime::ReadProcessEnvironment(), kCompatibilityVariable).empty();
+inline bool KeepsRule(config::FormerRule rule) { return config::Keeps(ReadLevelVariable(), rule); }
+
+inline bool UsesFormerLoggerNames() {
+  return config::ParseBoolean(runtime::ReadVariable(runtime::ReadProcessEnvironment(), kLoggerNamesVariable))
+      .value_or(config::FindLevelDefault(config::LevelOf(ReadLevelVariable()), config::kLoggerNamesKey) == "true");
 }
 
 }  // namespace grapevine::app

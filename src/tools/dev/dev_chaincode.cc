@@ -168,8 +168,9 @@ void DevChaincode::BeginBuild() {
   built_.reset();
   if (is_running_) {
     slow_build_ = world_.waiter.loop().After(kSlowBuild, [this] {
-      world_.Say(fmt::format("Building chaincode {} ({}); {}", name(), NameChanges(),
-                             BehavesAsRelease04OrEarlier() ? "the old code answers meanwhile" : "calls wait for it"));
+      world_.Say(fmt::format(
+          "Building chaincode {} ({}); {}", name(), NameChanges(),
+          KeepsRule(config::FormerRule::kOldCodeDuringBuild) ? "the old code answers meanwhile" : "calls wait for it"));
     });
   }
   base::Program compile{

@@ -60,6 +60,7 @@ peer:
     pvtData:
       pushAckTimeout: 30s
       implicitCollectionDisseminationPolicy: {{requiredPeerCount: 0, maxPeerCount: {other_peers}}}
+  gateway: {{endorsementTimeout: 30s, broadcastTimeout: 30s, dialTimeout: 2m}}
   deliveryclient:
     connTimeout: 30s
 chaincode:

@@ -58,7 +58,7 @@ void AddEnrolledNames(const DevOrganization& planned, const testnet::Organizatio
       !made.nodes.empty() && std::ranges::count(made.nodes, testnet::Role::kPeer, &testnet::Member::role) == 0;
   if (!only_orders) files["msp/tlscacerts/ca.crt"] = made.tls_ca.certificate;
   const std::string root = fmt::format("msp/cacerts/localhost-{}{}", planned.ca->port, EnrolledRootSuffix(*planned.ca));
-  const bool has_second_root = !BehavesAsRelease02();  // Scripts for 0.2 may expect one file in cacerts.
+  const bool has_second_root = !KeepsRule(config::FormerRule::kOneRootFile);
   if (has_second_root) files[root] = made.ca.certificate;
   for (const testnet::Member& user : made.users) {
     if (has_second_root) files["users/" + user.name + "/" + root] = made.ca.certificate;

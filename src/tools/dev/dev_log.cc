@@ -35,7 +35,7 @@ DevLog::DevLog(const std::string& path, runtime::LogSpec spec, Listener listener
   std::error_code ignored;
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
   file_.open(path);
-  if (BehavesAsRelease02()) output_.UseFormerLoggerNames();
+  if (UsesFormerLoggerNames()) output_.UseFormerLoggerNames();
 }
 
 bool DevLog::Enabled(base::LogLevel level, std::string_view logger) const {

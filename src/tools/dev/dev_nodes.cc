@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "client/printable.h"
-#include "dev/compatibility.h"
+#include "config/levels.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/control/proposal_guard.h"
 #include "dev/dev_addresses.h"
@@ -35,7 +35,8 @@ constexpr base::Duration kDevTimeWindow = std::chrono::years(200);
 auto PeerVariables() {
   auto variables = runtime::ReadProcessEnvironment();
   std::erase_if(variables, [](const auto& variable) {
-    return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT" && variable.first != kCompatibilityVariable;
+    return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT" && variable.first != config::kLevelVariable &&
+           variable.first != "CORE_GRAPEVINE_METRICS_LEDGERBUCKETS";
   });
   return variables;
 }
@@ -153,6 +154,8 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   configuration.chaincode.service_values = ServiceValuesOf(planned, world_.plan.organization(planned.msp_id));
   configuration.authentication_time_window = kDevTimeWindow;
   configuration.has_time_window_check = false;
+  configuration.gateway_endorsement_timeout =
+      std::max(configuration.gateway_endorsement_timeout, configuration.chaincode.execute_timeout);
   if (options_.is_debugging) {
     configuration.chaincode.execute_timeout = configuration.gateway_endorsement_timeout = kDebuggingTimeout;
   }

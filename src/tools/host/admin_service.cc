@@ -17,6 +17,7 @@
 #include "host/admin_report.h"
 #include "host/private_data_report.h"
 #include "host/relay_report.h"
+#include "host/stalled_siblings.h"
 #include "host/state_report.h"
 #include "host/transaction_report.h"
 #include "msp/block.h"
@@ -141,6 +142,12 @@ void AdminService::Status(const CallPtr& call) {
   status["version"] = version_;
   status["pid"] = getpid();
   if (!renewal_failure_.empty()) status["renewalFailure"] = renewal_failure_;
+  if (stalled_ != nullptr) {
+    for (json& channel : status["channels"]) {
+      for (const std::string& line : stalled_->Warnings(channel.value("channel", "")))
+        channel["warnings"].push_back(line);
+    }
+  }
   Answer(*call, status);
 }
 

@@ -21,6 +21,8 @@ class GrpcServer;
 
 namespace grapevine::app {
 
+class StalledSiblings;
+
 // One executor, the loop's; destroying it ends it. The operating system controls access: only the node's user and root
 // can connect.
 class AdminService {
@@ -31,6 +33,8 @@ class AdminService {
                                                             const std::string& socket, std::string version);
   // What became of the last attempt to take up renewed files: the status tells of a failure until one succeeds.
   void SetRenewal(const base::Result<void>& taken);
+  // Adds the warnings of `siblings` to the status. It is borrowed and must outlive this service.
+  void ShowStalled(const StalledSiblings& siblings) { stalled_ = &siblings; }
   ~AdminService();
   AdminService(const AdminService&) = delete;
   AdminService& operator=(const AdminService&) = delete;
@@ -73,6 +77,7 @@ class AdminService {
   std::map<std::uint64_t, base::Handle> reads_;
   std::uint64_t next_read_ = 0;
   std::stop_source stop_;  // cancels long jobs, so that shutdown need not wait for them
+  const StalledSiblings* stalled_ = nullptr;
   base::Lifetime lifetime_;
 };
 

@@ -30,6 +30,8 @@ Result<std::unique_ptr<HostedPeer>> HostedPeer::Open(runtime::PeerHost host, run
   auto peer = runtime::Peer::Open(host, std::move(options));
   if (!peer) return std::unexpected(peer.error());
   hosted->peer_ = std::move(*peer);
+  hosted->stalled_ = std::make_unique<StalledSiblings>(host.loop, *hosted->peer_,
+                                                       base::Logger(&hosted->services_.log, "gossip.service"));
   return hosted;
 }
 
@@ -63,6 +65,7 @@ Result<void> HostedPeer::ListenForAdmin(const std::string& socket) {
   }
   if (!admin) return std::unexpected(admin.error());
   admin_ = std::move(*admin);
+  admin_->ShowStalled(*stalled_);
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "host/admin_service.h"
+#include "host/stalled_siblings.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer.h"
 
@@ -51,6 +52,7 @@ class HostedPeer {
   const Services services_;
   runtime::TlsMaterial operations_tls_;
   std::unique_ptr<runtime::Peer> peer_;
+  std::unique_ptr<StalledSiblings> stalled_;
   base::Handle moved_socket_;  // removes the folder of a socket that has moved
   std::unique_ptr<AdminService> admin_;
   std::unique_ptr<runtime::OperationsServer> operations_;

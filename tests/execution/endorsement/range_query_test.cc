@@ -77,10 +77,11 @@ TEST_F(RangeQueryTest, OnlyAQueryThatEndsAtTheTotalLimitIsNoted) {
   const auto from = [&](std::size_t key) {
     return RangeOf(simulation_, state::StateDatabase::kLevelDb, "cc", KeyAt(key), "");
   };
-  ASSERT_TRUE(limited.Open(from(5)) && limited.OpenPage(from(0), 3));
-  EXPECT_FALSE(limited.has_reached_limit());
-  ASSERT_TRUE(limited.Open(from(0)));
-  EXPECT_TRUE(limited.has_reached_limit());
+  ASSERT_TRUE(limited.Open(from(5)) && limited.OpenPage(from(0), 3) && limited.OpenPage(from(0), 5));
+  EXPECT_EQ(limited.TakeCutQueries(), 0U);
+  ASSERT_TRUE(limited.Open(from(0)) && limited.OpenPage(from(0), 6));
+  EXPECT_EQ(limited.TakeCutQueries(), 2U);
+  EXPECT_EQ(limited.TakeCutQueries(), 0U);
 }
 
 TEST_F(RangeQueryTest, GivesEachRowOnceWhereverTheRangeEnds) {

@@ -39,6 +39,12 @@ TEST_P(ReplayTest, AnswersAsRecorded) {
       EXPECT_EQ(network.Replay(recorded), "") << "the second time in the case " << recorded.name;
     }
   }
+  const bool has_low_limit = family.Setting("ledger.state.totalQueryLimit").has_value();
+  EXPECT_EQ(!network.world().log.With("ledger.state.totalQueryLimit").empty(), has_low_limit);
+  const auto is_cut_count = [](const auto& series) {
+    return series.first.starts_with("grapevine_queries_cut{") && series.second > 0;
+  };
+  EXPECT_EQ(std::ranges::any_of(network.world().metrics.Snapshot(), is_cut_count), has_low_limit);
 }
 
 TEST_P(ReplayTest, AnEvaluationGetsTheRecordedResponseWithoutAnEndorsement) {

@@ -150,7 +150,7 @@ TEST(ConfigCheckTest, SomebodyBringsBlocksToPeersThatDoNotLead) {
       "peer.deliveryclient.blockGossipEnabled = false: without peer.gossip.orgLeader and peer.gossip.state.enabled, "
       "peers "
       "that do not lead never get blocks; set one of the three to true";
-  EXPECT_EQ(roles(true, false, false, false), Lines{"error: " + line});
+  EXPECT_EQ(roles(true, false, false, false), Lines{"warning: " + line});
   EXPECT_EQ(roles(false, false, false, false), Lines{"warning: " + line});
   EXPECT_EQ(roles(false, true, false, false), Lines());
   EXPECT_EQ(roles(true, false, true, false), Lines());

@@ -235,6 +235,15 @@ TEST(FabricKeysTest, TheGatewaysLimitOnlyRaisesThatOfEventStreams) {
   EXPECT_EQ(ReadSettings("peer.limits.concurrency.gatewayService: 0").configuration.limits.gateway_streams, 0U);
 }
 
+TEST(FabricKeysTest, Level06HasEachLimitAndTimeoutOfTheSample) {
+  const Configuration sample = ReadConfiguration(FabricSample()).configuration;
+  const Configuration level = ReadSettings("grapevine.compatibility: 0.6").configuration;
+  for (const ConfigKey& key : ConfigKeys()) {
+    if (KindOf(key) != "duration" && KindOf(key) != "integer") continue;
+    EXPECT_EQ(FormatValue(key, level), FormatValue(key, sample)) << key.name;
+  }
+}
+
 TEST(FabricKeysTest, TheFilesOfEarlierReleasesServeEverything) {
   for (const auto& file :
        std::filesystem::directory_iterator(testing::SourceFolder() / "tests/releases/configurations")) {

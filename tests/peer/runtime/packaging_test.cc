@@ -1,16 +1,25 @@
 // The examples in packaging/ are well-formed, and every key and variable in them is one that the node reads.
+// Each way of installing gives the same peer, and an upgrade changes no setting.
 #include <gtest/gtest.h>
 #include <yaml-cpp/yaml.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <map>
+#include <sstream>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "config/check.h"
+#include "config/effective.h"
+#include "config/levels.h"
 #include "config/siblings.h"
 #include "config/source.h"
 #include "runtime/configuration_file.h"
 #include "support/paths.h"
+#include "support/whole_file.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -99,7 +108,7 @@ TEST(PackagingTest, VariablesForTheFileOfEarlierReleasesKeepTheirElection) {
   EXPECT_FALSE(read({follows}, "peer/core.yaml").configuration.election.use_leader_election);
   const ProcessEnvironment::value_type silent = {"CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED", "false"};
   EXPECT_FALSE(read({elects, silent}).configuration.deliver.block_gossip_enabled);
-  EXPECT_TRUE(read({{follows.first, "true"}, {elects.first, "false"}}).configuration.deliver.block_gossip_enabled);
+  EXPECT_FALSE(read({{follows.first, "true"}, {elects.first, "false"}}).configuration.deliver.block_gossip_enabled);
   ExpectNoFinding({{follows.first, "true"}, silent});
 }
 
@@ -107,6 +116,145 @@ TEST(PackagingTest, VariablesForTheFileOfEarlierReleasesKeepTheirElection) {
 TEST(PackagingTest, TheConfigurationLacksNothingThatTheCheckAdvises) {
   const auto loaded = LoadConfiguration(kPackaging / "core.yaml", {});
   EXPECT_EQ(config::Advise(loaded.value().reading.configuration), config::ConfigFindings());
+}
+
+std::string SourceText(const std::string& path) { return testing::WholeFile(testing::SourceFolder() / path); }
+
+std::string ReleasedFile(const std::string& name) { return SourceText("tests/releases/configurations/" + name); }
+
+std::string FirstYamlBlock(const std::string& page) {
+  constexpr std::string_view kFence = "```yaml\n";
+  const std::string text = SourceText(page);
+  const std::size_t begin = text.find(kFence) + kFence.size();
+  return text.substr(begin, text.find("```", begin) - begin);
+}
+
+ProcessEnvironment VariablesInYaml(const std::string& text) {
+  ProcessEnvironment variables;
+  for (const YAML::Node& document : YAML::LoadAll(text)) CollectVariables(document, variables);
+  return variables;
+}
+
+config::EffectiveSettings InstalledSettings(const std::string& file, const ProcessEnvironment& variables = {}) {
+  return config::ListEffectiveSettings({config::ReadCoreYaml(file).value(), variables});
+}
+
+// `intended` has the beginnings of the keys that may differ.
+void ExpectAsPackage(const char* way, const config::EffectiveSettings& settings,
+                     std::vector<std::string_view> intended) {
+  // These are names and addresses, and keys whose whole effect shows in other keys.
+  intended.insert(intended.end(), {"peer.id", "peer.localMspId", "peer.address", "peer.gossip.bootstrap",
+                                   "peer.gossip.endpoint", "peer.gossip.externalEndpoint", "operations.listenAddress",
+                                   "grapevine.leaderVariables", "grapevine.withoutElection."});
+  static const config::EffectiveSettings kPackage = InstalledSettings(SourceText("packaging/core.yaml"));
+  for (const auto& entry : kPackage) {
+    const std::string& key = entry.first;
+    if (std::ranges::any_of(intended, [&](std::string_view start) { return key.starts_with(start); })) continue;
+    if (config::FindConfigKey(key)->is_path) continue;
+    EXPECT_EQ(settings.at(key).value, entry.second.value) << way << ": " << key;
+  }
+}
+
+// package_test.sh and cluster/chart.sh check that the image and the chart have the recorded files.
+TEST(InstallationsTest, EachDocumentedWayGivesTheSamePeer) {
+  const auto archive = InstalledSettings(FirstYamlBlock("docs/operate/joining.md"));
+  EXPECT_EQ(archive.at(config::kLevelKey).value, config::NameOf(config::kNewestLevel));
+  ExpectAsPackage("archive", archive, {});
+  for (const char* example : {"packaging/compose.yaml", "packaging/kubernetes.yaml"}) {
+    ExpectAsPackage(example, InstalledSettings(ReleasedFile("debian-0.2.yaml"), VariablesInYaml(SourceText(example))),
+                    {});
+  }
+  const std::string values = YAML::Dump(YAML::Load(FirstYamlBlock("docs/operate/kubernetes.md"))["config"]);
+  ExpectAsPackage("chart", InstalledSettings(ReleasedFile("chart-0.5.yaml") + values), {"grapevine.drain."});
+  // This image has the values of Fabric's.
+  ExpectAsPackage("grapevine-peer",
+                  InstalledSettings(SourceText("packaging/peer/core.yaml"),
+                                    VariablesInYaml(FirstYamlBlock("docs/operate/image.md"))),
+                  {"vm.", "peer.networkId", "chaincode.externalBuilders", "chaincode.runtimeParams.use",
+                   "peer.tls.enabled", "metrics.provider", "peer.gossip.state.enabled", "peer.localMspType"});
+}
+
+TEST(InstallationsTest, AnUpgradeChangesNoSetting) {
+  std::map<std::string, std::map<std::string, std::string>> records;  // by the file and its variables, then by key
+  std::istringstream lines(SourceText("tests/releases/effective.txt"));
+  for (std::string line, heading; std::getline(lines, line);) {
+    if (line.starts_with("== ")) {
+      heading = line.substr(3);
+    } else if (!line.starts_with('#')) {
+      records[heading][line.substr(0, line.find('='))] = line.substr(line.find('=') + 1);
+    }
+  }
+  const auto defaults = records.at("");
+  for (auto& [heading, expected] : records) {
+    std::istringstream words(heading);
+    std::string file;
+    words >> file;
+    ProcessEnvironment variables;
+    for (std::string word; words >> word;) variables.merge(config::ReadEnvironmentFile(word));
+    // An upgrade replaces the file of an image.
+    std::string text = SourceText("packaging/peer/core.yaml");
+    if (file != "grapevine-peer") text = file.empty() ? "" : ReleasedFile(file);
+    auto values = config::ReadCoreYaml(text).value();
+    config::OverrideFromEnvironment(variables, values);
+    const config::Configuration configuration = config::ReadConfiguration(values).configuration;
+    expected.insert(defaults.begin(), defaults.end());
+    for (const auto& [key, value] : expected) {
+      EXPECT_EQ(config::FormatValue(*config::FindConfigKey(key), configuration), value) << heading << ": " << key;
+    }
+  }
+}
+
+// Returns the values of useLeaderElection, orgLeader and blockGossipEnabled.
+std::string InstalledRole(const std::string& file, const ProcessEnvironment& variables = {}) {
+  const auto settings = InstalledSettings(file, variables);
+  return settings.at(config::kElectionKey).value + " " + settings.at(config::kStaticLeaderKey).value + " " +
+         settings.at(config::kBlockGossipKey).value;
+}
+
+TEST(InstallationsTest, TheEditsOfEarlierInstallScriptsStillWin) {
+  const std::string file = SourceText("packaging/core.yaml");
+  const auto edited = [&](const std::string& from, const std::string& to) {
+    return std::string(file).replace(file.find(from), from.size(), to);
+  };
+  EXPECT_EQ(InstalledRole(edited("useLeaderElection: false", "useLeaderElection: true")), "true false true");
+  EXPECT_EQ(InstalledRole(edited("orgLeader: true", "orgLeader: false")), "false false false");
+  EXPECT_EQ(InstalledRole(edited("blockGossipEnabled: false", "blockGossipEnabled: true")), "false true true");
+  EXPECT_EQ(InstalledRole(file + "peer.deliveryclient.blockGossipEnabled: true"), "false true true");
+  EXPECT_EQ(InstalledRole(file + "peer.deliveryclient.blockGossipEnabled: false",
+                          {{"CORE_PEER_GOSSIP_USELEADERELECTION", "true"}}),
+            "true false false");
+  for (const std::string& older : {file + "grapevine.compatibility: 0.3", file + "grapevine:\n  compatibility: 0.3",
+                                   edited("\ngrapevine:", "\ngrapevine:\n  compatibility: 0.3")}) {
+    EXPECT_EQ(InstalledSettings(older).at(config::kLevelKey).value, "0.3");
+    EXPECT_EQ(InstalledRole(older), "false true false");
+  }
+}
+
+TEST(InstallationsTest, EachKeyThatAnEarlierFileLackedCanBeAppended) {
+  const auto file = config::ReadCoreYaml(SourceText("packaging/core.yaml")).value();
+  for (const char* name : {"debian-0.2.yaml", "debian-0.5.yaml"}) {
+    const auto earlier = config::ReadCoreYaml(ReleasedFile(name)).value();
+    for (const auto& [key, text] : file) {
+      // The level may be repeated, and no release both knew and lacked the other keys.
+      if (key == config::kLevelKey || key == "grapevine.leaderVariables" ||
+          key.starts_with("grapevine.withoutElection."))
+        continue;
+      EXPECT_TRUE(earlier.contains(key)) << name << ": " << key;
+    }
+  }
+}
+
+TEST(InstallationsTest, TheImageForFabricsPlaceStartsWithElections) {
+  ProcessEnvironment variables = {{"CORE_PEER_GOSSIP_USELEADERELECTION", "true"},
+                                  {"CORE_PEER_GOSSIP_ORGLEADER", "false"}};
+  for (const bool pushes : {true, false}) {
+    if (!pushes) variables["CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED"] = "false";
+    const auto reading = LoadConfiguration(kPackaging / "peer/core.yaml", variables).value().reading;
+    EXPECT_FALSE(config::HasError(config::Check(reading.configuration)));
+    EXPECT_EQ(reading.configuration.deliver.block_gossip_enabled, pushes);
+    EXPECT_EQ(std::ranges::count(reading.findings, config::kBlockGossipKey, &config::ConfigFinding::key),
+              pushes ? 1 : 0);
+  }
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ peer:
     key: {file: tls/server.key}
     rootcert: {file: tls/ca.crt}
   profile: {enabled: false}
-grapevine: {admin: {socket: /tmp/admin.sock}}
+grapevine: {compatibility: "0.6", admin: {socket: /tmp/admin.sock}}
 vm: {endpoint: "unix:///no/docker.sock"}
 )";
   const std::string port = std::to_string(test::FreePort());
@@ -119,6 +119,20 @@ TEST(CheckCommandTest, PrintsJson) {
                                                  {"rule", "is a kind of MSP that is not supported"},
                                                  {"remedy", "set it to bccsp"}}));
   EXPECT_EQ(run.status, 1);
+}
+
+TEST(CheckCommandTest, ShowsTheSettingsAndWhatTheNewestLevelWouldChange) {
+  const PeerFolder folder;
+  folder.Write("core.yaml", File());
+  CheckOptions options{
+      .config = folder.path(), .environment = {{"CORE_GRAPEVINE_COMPATIBILITY", "0.5"}}, .shows_settings = true};
+  const CheckRun run(options);
+  EXPECT_TRUE(run.out.contains("\nledger.state.totalQueryLimit = 10000 (default)\n")) << run.out;
+  EXPECT_TRUE(run.out.contains("ledger.state.totalQueryLimit from 10000 to 100000")) << run.out;
+  EXPECT_EQ(run.status, 0);
+  options.json = true;
+  EXPECT_EQ(nlohmann::json::parse(CheckRun(options).out)["settings"]["grapevine.compatibility"],
+            (nlohmann::json{{"value", "0.5"}, {"source", "variable"}}));
 }
 
 TEST(CheckCommandTest, AMissingFileIsNamed) {

@@ -12,7 +12,7 @@
 
 #include "app/judging_peer.h"
 #include "client/printable.h"
-#include "dev/compatibility.h"
+#include "config/levels.h"
 #include "host/state_report.h"
 
 namespace grapevine::app {
@@ -66,9 +66,9 @@ TEST_F(LedgerViewsTest, ADefinitionKeepsTheFieldsOfRelease04) {
   EXPECT_THAT(decoded.at("summary").dump(), HasSubstr(", sequence "));
   EXPECT_EQ(decoded.at("arguments").size(), 1U);
 
-  setenv(kCompatibilityVariable, "0.4", 1);
+  setenv(config::kLevelVariable, "0.4", 1);
   const json raw = Ask(ViewTransaction, commit);
-  unsetenv(kCompatibilityVariable);
+  unsetenv(config::kLevelVariable);
   EXPECT_EQ(raw.at("arguments"), decoded.at("arguments"));
   EXPECT_NE(raw.at("summary"), decoded.at("summary"));
   EXPECT_THAT(raw.at("writes").dump(), HasSubstr("ChaincodeDefinition"));

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "app/judging_peer.h"
+#include "host/stalled_siblings.h"
 
 namespace grapevine::app {
 namespace {
@@ -19,12 +20,15 @@ class SiblingWarningsTest : public JudgingPeer {
     auto other = world_.Options(0, 1, "sibling");
     other.configuration.gossip.bootstrap = {peer_->endpoint()};
     other.hooks.node_config = [is_fabric](node::NodeConfig& config) { config.gossip.models_fabric = is_fabric; };
-    const auto sibling = world_.Start(std::move(other));
+    other.configuration.state.enabled = false;
+    sibling_ = world_.Start(std::move(other));
     EXPECT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
-    EXPECT_TRUE(world_.Join(*sibling, world_.blocks.genesis()));
+    EXPECT_TRUE(world_.Join(*sibling_, world_.blocks.genesis()));
     EXPECT_TRUE(world_.AdvanceUntil([&] { return !peer_->node()->gossip().PeersOfChannel("mychannel").empty(); }));
     return Run({"node", "status"}).out;
   }
+
+  std::unique_ptr<runtime::Peer> sibling_;
 };
 
 TEST_F(SiblingWarningsTest, ALeaderThatPushesNamesTheFabricPeerAndTheKey) {
@@ -38,6 +42,22 @@ TEST_F(SiblingWarningsTest, ALeaderThatDoesNotPushHasNone) {
 
 TEST_F(SiblingWarningsTest, GrapevinesPeersCauseNone) {
   EXPECT_FALSE(StatusBesideSibling(/*pushes=*/true, /*is_fabric=*/false).contains("strand"));
+}
+
+TEST_F(SiblingWarningsTest, AFollowerWithoutBlocksIsNamedWithTheKeyUntilItHasThem) {
+  StatusBesideSibling(/*pushes=*/false, /*is_fabric=*/true);
+  test::WarningsKept log;
+  StalledSiblings stalled(world_.manual_time, *peer_, base::Logger(&log, "test"));
+  admin_->ShowStalled(stalled);
+  const std::string block = world_.blocks.Next();
+  world_.Offer(*peer_, 1, block);
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return !log.lines.empty(); }));
+  const auto names_key = ::testing::ContainsRegex("stays at height 1.*peer.deliveryclient.blockGossipEnabled");
+  EXPECT_THAT(Run({"node", "status"}).out, names_key);
+  world_.Offer(*sibling_, 1, block);
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return stalled.Warnings("mychannel").empty(); }));
+  EXPECT_THAT(log.lines, ::testing::ElementsAre(names_key));
+  admin_.reset();
 }
 
 }  // namespace

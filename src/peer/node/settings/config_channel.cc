@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "config/levels.h"
 #include "node/applications/chaincode_support.h"
 #include "node/channel_peer.h"
 
@@ -17,7 +18,8 @@ ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration) {
   config.private_data.retention_blocks = configuration.private_data.transient_store_blocks;
   config.private_data.push_ack_timeout = configuration.private_data.push_ack_timeout;
   config.private_data.pull_time = configuration.private_data.pull_retry_threshold;
-  config.private_data.waits_one_round = !configuration.compatibility.empty();
+  config.private_data.waits_one_round =
+      config::Keeps(configuration.compatibility, config::FormerRule::kOneRoundForPrivateData);
   config.private_data.reconciles = configuration.private_data.reconciliation_enabled;
   config.private_data.logs_purged_keys = configuration.private_data.logs_purged_keys;
   if (configuration.validation.state_database == "CouchDB") config.follower.database = state::StateDatabase::kCouchDb;

@@ -1,6 +1,7 @@
 #include "node/settings/config_gossip.h"
 
 #include "channel/gossip_service.h"
+#include "config/levels.h"
 
 namespace grapevine::node {
 namespace {
@@ -43,7 +44,8 @@ channel::GossipConfig ToGossipConfig(const Configuration& configuration) {
   channel::GossipConfig config;
   FillComm(keys, config.comm);
   FillMembership(keys, config.membership);
-  config.membership.keeps_default_pace = configuration.compatibility != "0.2" && configuration.compatibility != "0.3";
+  config.membership.keeps_default_pace =
+      !config::Keeps(configuration.compatibility, config::FormerRule::kSlowHeartbeats);
   config.emitter.propagate_iterations = keys.propagate_iterations;
   config.emitter.max_burst_size = keys.max_burst_messages;
   config.emitter.max_burst_latency = keys.max_burst_latency;

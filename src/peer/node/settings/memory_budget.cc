@@ -1,5 +1,7 @@
 #include "node/settings/memory_budget.h"
 
+#include "config/levels.h"
+
 namespace grapevine::node {
 
 namespace {
@@ -18,7 +20,8 @@ std::size_t TotalBudget(const config::Configuration& configuration) {
 MemoryBudget::MemoryBudget(const config::Configuration& configuration)
     : total_(TotalBudget(configuration)),
       storage_megabytes_(configuration.storage_megabytes),
-      largest_request_(configuration.compatibility == "0.3" ? requests() : total_ / 4) {
+      largest_request_(config::Keeps(configuration.compatibility, config::FormerRule::kSmallerRequests) ? requests()
+                                                                                                        : total_ / 4) {
   if (storage_megabytes_ == config::Configuration().storage_megabytes) {
     storage_megabytes_ = std::clamp<std::uint64_t>(total_ / 8 >> 20, 1, storage_megabytes_);
   }

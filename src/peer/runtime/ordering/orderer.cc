@@ -3,6 +3,7 @@
 #include <random>
 #include <utility>
 
+#include "config/levels.h"
 #include "msp/signer.h"
 #include "rpc/socket.h"
 #include "runtime/configuration_file.h"
@@ -94,7 +95,8 @@ Result<void> Orderer::ListenForAdmins() {
                 address);
   }
   // Up to release 0.4, requests from web pages were served like any other.
-  const bool ignores_origin = !ReadVariable(ReadProcessEnvironment(), "CORE_GRAPEVINE_COMPATIBILITY").empty();
+  const bool ignores_origin = config::Keeps(ReadVariable(ReadProcessEnvironment(), config::kLevelVariable),
+                                            config::FormerRule::kOrdererIgnoresOrigin);
   auto admin = HttpServer::Listen(host_.loop,
                                   {.listen_address = address,
                                    .identity = is_secure ? tls_ : nullptr,

@@ -363,7 +363,7 @@ void Checker::AwaitChecks() {
 }
 
 int Checker::Summarize(bool is_strict, const std::vector<std::string>& more_kinds) {
-  std::vector<std::string> kinds = StrictKinds(BehavesAsRelease02());
+  std::vector<std::string> kinds = StrictKinds(KeepsRule(config::FormerRule::kFewerStrictKinds));
   kinds.insert(kinds.end(), more_kinds.begin(), more_kinds.end());
   if (std::ranges::count(more_kinds, std::string(kAllKinds)) > 0) kinds = WarningKinds();
   const Findings& findings = reporter_.findings();

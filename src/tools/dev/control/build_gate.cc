@@ -44,7 +44,7 @@ void BuildGate::Admit(const base::Bytes& signed_proposal, Decided decided) {
   if (!proposal || !validation::FindSystemName(proposal->chaincode).name.empty() ||
       std::ranges::any_of(exempt_, exempts))
     return decided({});
-  if (!waits || BehavesAsRelease04OrEarlier()) return decided(Decide(proposal->chaincode));
+  if (!waits || KeepsRule(config::FormerRule::kOldCodeDuringBuild)) return decided(Decide(proposal->chaincode));
   if (waiting_.size() == kMaxWaiting)
     return decided({base::StatusCode::kUnavailable, "too many calls wait for a chaincode's build: try again", {}});
   const bool is_unbuilt = std::ranges::any_of(chaincodes_, &DevChaincode::has_changed);

@@ -250,7 +250,7 @@ void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRou
 
 void GuardLogSpec(const DevWorld& world, const PageAccess& access, runtime::OperationsSources& sources) {
   // Up to release 0.4 the route had only the rules of any peer.
-  if (BehavesAsRelease04OrEarlier()) return;
+  if (KeepsRule(config::FormerRule::kOpenLogSpec)) return;
   const auto handler = std::make_shared<runtime::OperationsHandler>(world.waiter.loop(), sources);
   sources.routes["PUT /logspec"] = [&world, access, handler](HttpRequest request, RespondToPage respond) {
     // Scripts may reach a peer by its name in /etc/hosts. Browsers may not, and they send Origin with every PUT.

@@ -85,7 +85,7 @@ json TransactionDescriber::Summarize(const validation::Transaction& transaction,
     summary += ShownValue(arguments[i], max_bytes);
   }
   const json definition = DecodeDefinition(transaction);
-  const bool has_title = !definition.is_null() && !BehavesAsRelease04OrEarlier();
+  const bool has_title = !definition.is_null() && !KeepsRule(config::FormerRule::kEscapedDefinitions);
   row["summary"] = has_title ? ShownValue(DefinitionTitle(definition), max_bytes) : summary;
   if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
     row["eventName"] = ShownValue(event->name, max_bytes);
@@ -251,7 +251,7 @@ const std::string& TransactionDescriber::NameOf(ByteView identity) {
 }
 
 std::string TransactionDescriber::Shown(ByteView value, bool is_protobuf) const {
-  if (is_protobuf && !BehavesAsRelease04OrEarlier()) return UndecodedText(value);
+  if (is_protobuf && !KeepsRule(config::FormerRule::kEscapedDefinitions)) return UndecodedText(value);
   return ShownValue(value, ledger_.bounds.detail_value_bytes);
 }
 
