@@ -51,6 +51,12 @@ TMPDIR=$work CORE_GRAPEVINE_COMPATIBILITY=0.4 PROGRAM=$grapevine "$grapevine" de
   curl -sS --noproxy "*" --cacert "$ORDERER_CA" --cert "${key%key}crt" --key "$key" -X DELETE -H "Origin: http://localhost" \
     -w " %{http_code}" "https://$ORDERER_ADMIN_ADDRESS/participation/v1/channels/absent" | grep " 404$"' || status=1
 
+# A development network has the limits and timeouts of a new installation. The check fails because the peer has its ports.
+TMPDIR=$work "$grapevine" dev --port 0 --orgs 1 --run "'$grapevine' node check --settings > '$work/settings'; true" > /dev/null || status=1
+for setting in 'totalQueryLimit = 100000' {endorsement,broadcast}'Timeout = 30s' 'dialTimeout = 2m' 'startuptimeout = 5m'; do
+  grep -F ".$setting (" "$work/settings" || { echo "a development network lacks $setting" >&2; status=1; }
+done
+
 # Only in 0.4, a scenario failed for a peer that had lost the orderers for good.
 echo '{organizations: {org1: 1}, blocks: 9, events: [{at: 1500ms, cut: org1, from: orderers}]}' > "$work/cut.yaml"
 CORE_GRAPEVINE_COMPATIBILITY=0.3 "$grapevine" simulate "$work/cut.yaml" > "$work/said" || status=1

@@ -57,6 +57,7 @@ void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values
 
 void PushForElectionVariables(const ConfigValues& variables, ConfigValues& values, ConfigFindings& findings) {
   if (!HasBoolean(variables, kElectionKey, true) || variables.contains(kBlockGossipKey)) return;
+  if (HasBoolean(values, kStaticLeaderKey, true)) return;  // Check refuses this contradiction.
   if (!HasBoolean(values, kBlockGossipKey, false) || HasBoolean(values, "peer.gossip.state.enabled", true)) return;
   values[kBlockGossipKey] = "true";
   findings.push_back({Severity::kWarning, kBlockGossipKey, "false",
