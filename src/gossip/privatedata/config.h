@@ -20,7 +20,7 @@ struct StoreConfig {
   bool reconciles = true;
   // ledger.pvtdataStore.purgedKeyAuditLogging: the log names each value that a purge removes.
   bool logs_purged_keys = true;
-  // At levels up to 0.4, a block waits only for one short round of asking.
+  // grapevine.compatibility: a block waits only for one short round of asking.
   bool waits_one_round = false;
 };
 

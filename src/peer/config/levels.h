@@ -40,7 +40,7 @@ struct LevelRange {
 inline constexpr std::string_view kOnlyWithElections = "true only with elections";
 inline constexpr std::string_view kOnlyWithoutElections = "true only without elections";
 
-// At other levels, the key has the default of ConfigKeys().
+// The key has the default of ConfigKeys() at all other levels.
 struct LevelDefault {
   std::string_view key;
   LevelRange levels;

@@ -48,7 +48,7 @@ Deviations FindDeviations(const Scenario& scenario) {
     const auto compare = [&](std::optional<std::size_t> peer, const config::ConfigValues& core) {
       const config::Configuration given = config::ReadConfiguration(core).configuration;
       for (const config::ConfigKey& key : config::ConfigKeys()) {
-        // From 0.5 on, a level only chooses defaults, and each of those is compared by itself.
+        // A level from 0.5 on only chooses defaults, and each of those is compared by itself.
         if (key.name == config::kLevelKey && config::LevelOf(given.compatibility) >= config::kUnsetLevel) continue;
         Deviation one{i, peer, key.name, FormatValue(key, given), FormatValue(key, recommended)};
         if (one.value != one.recommended && IsModelled(scenario, key.name)) found.push_back(std::move(one));

@@ -14,7 +14,7 @@ constexpr base::Duration kSiblingSampleInterval = std::chrono::seconds(10);
 // These samples span 30 s, in which a follower with state transfer would have asked for blocks several times.
 constexpr std::uint64_t kSamplesOfStall = 4;
 
-// With BFT ordering no peer pushes, whatever the key says.
+// No peer pushes with BFT ordering, whatever the key says.
 bool CouldPushIn(runtime::Peer& peer, const std::string& name) {
   const node::ChannelPeer* const channel = peer.node() != nullptr ? peer.node()->FindChannel(name) : nullptr;
   const auto current = peer.FindConfig(name);
