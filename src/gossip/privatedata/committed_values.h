@@ -16,6 +16,7 @@
 
 namespace grapevine::privatedata {
 
+class PreviousValues;
 struct WrittenValue;
 
 using KeyValue = follower::PrivateValue;
@@ -50,8 +51,13 @@ class CommittedValues {
                           const ScanLimits& limits = {}) const;
 
  private:
+  friend class HeldState;
   class FirstValues;
 
+  // Works like Scan, and asks `previous`, unless it is null, for the keys whose newest value is missing.
+  base::Result<void> ScanRows(const CollectionName& collection, const KeyRange& range,
+                              const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
+                              const ScanLimits& limits, PreviousValues* previous) const;
   // Returns false if the collection has more than `max_keys` keys.
   base::Result<bool> FindByState(const CollectionName& collection, std::size_t max_keys, FirstValues& values) const;
   base::Result<void> FindInAllSets(const CollectionName& collection, FirstValues& values) const;

@@ -156,13 +156,15 @@ class ServingNode {
     std::vector<std::string> sets;  // that it has received
   };
 
-  explicit ServingNode(base::Duration pull_retry_threshold = 60s) {
+  explicit ServingNode(base::Duration pull_retry_threshold = 60s)
+      : ServingNode(privatedata::StoreConfig{.pull_time = pull_retry_threshold}) {}
+  explicit ServingNode(const privatedata::StoreConfig& private_data) {
     const base::Handle genesis = ledger_->Commit(base::Bytes(blocks.genesis()), [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger_->height() == 1; }));
     NodeConfig config;
     config.gossip.membership.endpoint = host.endpoint();
     config.listing = {.endpoint = host.endpoint(), .always = true};
-    config.channel.private_data.pull_time = pull_retry_threshold;
+    config.channel.private_data = private_data;
     node_.emplace(host.environment(),
                   NodeParts{.transport = host.transport(),
                             .server = host.server(),
@@ -266,10 +268,10 @@ class ServingNode {
         }));
     return [reply, pending] { return *reply; };
   }
-  Call Deliver(const std::string& method, std::uint64_t block, const testnet::Member& client) {
-    const auto payload = delivery::SeekPayload(delivery::From(delivery::Specified(block), delivery::Specified(block)),
-                                               client.SerializedIdentity(), host.executor().WallNow(),
-                                               connection_->peer().local_certificate);
+  Call Deliver(const std::string& method, std::uint64_t block, const testnet::Member& client, std::uint64_t count = 1) {
+    const auto payload = delivery::SeekPayload(
+        delivery::From(delivery::Specified(block), delivery::Specified(block + count - 1)), client.SerializedIdentity(),
+        host.executor().WallNow(), connection_->peer().local_certificate);
     return Stream(method, services::SignedRequest(payload, client).ToString());
   }
   // Signs a request of the gateway whose wrapper has the request in field 1 and the signature in field 2.
