@@ -36,6 +36,12 @@ for release in 0.2 0.3; do
   equals "$release" "$release/dev.files" /cacerts/
 done
 
+# A release accepts its own number as a level, and names the accepted ones for any other.
+own=$("$grapevine" version | grep -oP '^grapevine \K\d+\.\d+')
+CORE_GRAPEVINE_COMPATIBILITY=$own "$grapevine" dev --help > /dev/null || status=1
+CORE_GRAPEVINE_COMPATIBILITY=0.1 "$grapevine" dev --help 2> "$work/said" && status=1
+grep "accepts 0.2, .*$own" "$work/said" || status=1
+
 # Up to 0.4, a script could set a development network's log levels under any host name, and a web page could change channels.
 # shellcheck disable=SC2016
 TMPDIR=$work CORE_GRAPEVINE_COMPATIBILITY=0.4 PROGRAM=$grapevine "$grapevine" dev --port 0 --orgs 1 --run '
@@ -44,6 +50,12 @@ TMPDIR=$work CORE_GRAPEVINE_COMPATIBILITY=0.4 PROGRAM=$grapevine "$grapevine" de
   key=$(find "$GRAPEVINE_DEV" -path "*/orderers/*/tls/server.key")
   curl -sS --noproxy "*" --cacert "$ORDERER_CA" --cert "${key%key}crt" --key "$key" -X DELETE -H "Origin: http://localhost" \
     -w " %{http_code}" "https://$ORDERER_ADMIN_ADDRESS/participation/v1/channels/absent" | grep " 404$"' || status=1
+
+# A development network has the limits and timeouts of a new installation. The check fails because the peer has its ports.
+TMPDIR=$work "$grapevine" dev --port 0 --orgs 1 --run "'$grapevine' node check --settings > '$work/settings'; true" > /dev/null || status=1
+for setting in 'totalQueryLimit = 100000' {endorsement,broadcast}'Timeout = 30s' 'dialTimeout = 2m' 'startuptimeout = 5m'; do
+  grep -F ".$setting (" "$work/settings" || { echo "a development network lacks $setting" >&2; status=1; }
+done
 
 # Only in 0.4, a scenario failed for a peer that had lost the orderers for good.
 echo '{organizations: {org1: 1}, blocks: 9, events: [{at: 1500ms, cut: org1, from: orderers}]}' > "$work/cut.yaml"
