@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -15,13 +16,15 @@ import (
 const (
 	// A client uses a pair of its accounts again after as many rounds as it has accounts.
 	accountsPerClient = 8
+	// In so many rounds a client makes one single offer, and may purge it.
+	purgeCycle = 4
 	// A peer is stranded if its listener has got no block for this time.
 	strandedAfter = 65 * time.Second
 )
 
 // A bank has a client at each peer, makes the same calls on every side, and records what the clients see.
 type bank struct {
-	peers   []plan.Peer
+	plan    plan.Plan
 	clients map[plan.Peer]*peerClient
 	clock   clock
 	calls   sync.WaitGroup
@@ -30,11 +33,13 @@ type bank struct {
 	history     history.History
 	shown       map[plan.Peer]uint64
 	writesNotes bool
+	isPurging   bool
 	isStopped   bool
 }
 
 func newBank(p plan.Plan) *bank {
-	b := &bank{peers: p.Peers, clients: map[plan.Peer]*peerClient{}, shown: map[plan.Peer]uint64{}, clock: newClock()}
+	b := &bank{plan: p, clients: map[plan.Peer]*peerClient{}, shown: map[plan.Peer]uint64{}, clock: newClock()}
+	b.history.Lifetime = p.Lifetime
 	for i := range accountsPerClient * len(p.Peers) {
 		b.history.Accounts = append(b.history.Accounts, fmt.Sprintf("a%02d", i))
 	}
@@ -50,7 +55,7 @@ func (b *bank) locked(action func()) {
 // open connects the clients, and opens the accounts as soon as every gateway knows enough endorsers.
 func (b *bank) open(folder string, ports links) (err error) {
 	arguments := client.WithArguments(append([]string{collectionName(0)}, b.history.Accounts...)...)
-	for _, peer := range b.peers {
+	for _, peer := range b.plan.Peers {
 		if b.clients[peer], err = connect(folder, peer, ports[peer.String()]); err != nil {
 			return err
 		}
@@ -65,13 +70,13 @@ func (b *bank) open(folder string, ports links) (err error) {
 			return fmt.Errorf("%v does not endorse: %w", peer, err)
 		}
 	}
-	b.history.Opening, _, err = b.clients[b.peers[0]].submit("open", arguments)
+	b.history.Opening, _, err = b.clients[b.plan.Peers[0]].submit("open", arguments)
 	return err
 }
 
 func (b *bank) start() {
 	b.locked(func() { b.clock = newClock() })
-	for _, peer := range b.peers {
+	for _, peer := range b.plan.Peers {
 		b.listen(peer)
 	}
 	go func() {
@@ -91,6 +96,12 @@ func (b *bank) listen(peer plan.Peer) {
 			b.shown[peer] = max(b.shown[peer], block.Number)
 		})
 	})
+	go b.clients[peer].followPrivateBlocks(func(block history.PrivateBlock) {
+		b.locked(func() {
+			block.At = b.clock.now()
+			listener.PrivateBlocks = append(listener.PrivateBlocks, block)
+		})
+	})
 	go b.clients[peer].followEvents(func(block uint64, transaction string) {
 		b.locked(func() {
 			listener.Events = append(listener.Events, history.Event{At: b.clock.now(), Transaction: transaction})
@@ -99,29 +110,70 @@ func (b *bank) listen(peer plan.Peer) {
 	})
 }
 
-// startRound waits for no earlier call, so that a slow side gets as many as a fast one. All writes of a round begin
-// together, and usually cost only one block.
+// startRound waits for no earlier call, so that a slow side gets as many as a fast one. The calls begin at random
+// moments, which are the same on every side.
 func (b *bank) startRound(round int) (isRunning bool) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
-	accounts := b.history.Accounts
 	for i, listener := range b.history.Listeners {
-		if listener.IsRemoved || b.isStopped {
-			continue
-		}
-		peer, first := listener.Peer, i*accountsPerClient+round/2*2%accountsPerClient
-		b.startCall(history.Call{Peer: peer, Action: history.List})
-		b.startCall(history.Call{Peer: peer, Action: history.List, IsPrivate: true})
-		b.startCall(history.Call{Peer: peer, Action: history.Read, IsPrivate: true, Account: accounts[(7*round+i)%len(accounts)]})
-		if b.writesNotes {
-			b.startCall(history.Call{Peer: peer, Action: history.Note, Account: accounts[first]})
-		} else {
-			b.startCall(history.Call{Peer: peer, Action: history.Transfer, IsPrivate: (round+i)%2 == 0,
-				Account: accounts[first], Recipient: accounts[first+1], Amount: round + 1})
+		random := rand.New(rand.NewPCG(b.plan.Seed, uint64(round*len(b.plan.Peers)+i)))
+		for _, call := range b.callsOf(i, round) {
+			call.Peer = listener.Peer
+			delay := time.Duration(random.Int64N(int64(history.Round)))
+			go func() {
+				pause(delay)
+				b.locked(func() {
+					if !listener.IsRemoved && !b.isStopped {
+						b.startCall(call)
+					}
+				})
+			}()
 		}
 	}
 	return !b.isStopped
 }
+
+// callsOf returns the calls of one client in one round. It needs the mutex.
+func (b *bank) callsOf(i, round int) []history.Call {
+	accounts, first := b.history.Accounts, i*accountsPerClient+round/2*2%accountsPerClient
+	calls := []history.Call{
+		{Action: history.List},
+		{Action: history.List, IsPrivate: true},
+		{Action: history.Read, IsPrivate: true, Account: accounts[(7*round+i)%len(accounts)]},
+	}
+	if b.writesNotes {
+		return append(calls, history.Call{Action: history.Note, Account: accounts[first]})
+	}
+	isWriter := !b.plan.HasOneWriter || b.plan.Peers[i].Organisation == 2
+	// Two rounds in a row use the same pair of accounts, once in private and once in public.
+	if isPrivate := (round+i)%2 == 0; isWriter || !isPrivate {
+		calls = append(calls, history.Call{Action: history.Transfer, IsPrivate: isPrivate,
+			Account: accounts[first], Recipient: accounts[first+1], Amount: round + 1})
+	}
+	if b.plan.Lifetime > 0 {
+		calls = append(calls, history.Call{Action: history.ListOffers, IsPrivate: true})
+		if isWriter {
+			calls = append(calls, b.offerOf(i, round))
+		}
+	}
+	return calls
+}
+
+// offerOf renews a client's standing offer, so that it never expires. A single offer shares its set with a renewal.
+func (b *bank) offerOf(i, round int) history.Call {
+	call := history.Call{Action: history.Offer, IsPrivate: true, Account: fmt.Sprint("standing", i), Amount: round + 1}
+	single := fmt.Sprintf("single%d-%d", i, round/purgeCycle)
+	if round%purgeCycle == 0 {
+		call.Recipient = single
+	} else if round%purgeCycle == purgeCycle-1 && b.isPurging {
+		call.Action, call.Account = history.Purge, single
+	}
+	return call
+}
+
+// setPurging confines purges to faults. A Fabric peer that is behind waits for each set that a purge has trimmed, so
+// steady purges could keep it behind for good.
+func (b *bank) setPurging(isPurging bool) { b.locked(func() { b.isPurging = isPurging }) }
 
 // startCall needs the mutex.
 func (b *bank) startCall(call history.Call) {
@@ -158,8 +210,7 @@ func (b *bank) leave(peers []plan.Peer) {
 	pause(history.SlowCall)
 }
 
-func (b *bank) awaitHealing(limit time.Duration) bool {
-	since := b.clock.now()
+func (b *bank) awaitHealing(since, limit time.Duration) bool {
 	return poll(limit, func() (isHealed bool) {
 		b.locked(func() { isHealed = b.history.IsHealed(since, b.clock.now()) })
 		return isHealed

@@ -44,7 +44,7 @@ func (a accounts) execute(function string, arguments []string) (answer []byte, e
 			err = errors.Join(err, a.put(name, 0), accounts{a.stub, ""}.put(name, 0))
 		}
 		return nil, err
-	case "list":
+	case "list", "offers":
 		return a.list()
 	case "read":
 		return a.get(arguments[0])
@@ -53,6 +53,14 @@ func (a accounts) execute(function string, arguments []string) (answer []byte, e
 	case "transfer":
 		amount, err := strconv.Atoi(arguments[2])
 		return nil, errors.Join(err, a.add(arguments[0], -amount), a.add(arguments[1], amount), a.stub.SetEvent(function, nil))
+	case "offer":
+		amount, err := strconv.Atoi(arguments[2])
+		if arguments[1] != "" {
+			err = errors.Join(err, a.put(arguments[1], amount))
+		}
+		return nil, errors.Join(err, a.put(arguments[0], amount))
+	case "purge":
+		return nil, a.stub.PurgePrivateData(a.collection, arguments[0])
 	case "audit":
 		// This function is slow, and panics if a read fails, as some of Fabric's samples do.
 		pause(auditDelay)

@@ -38,6 +38,14 @@ const functions = {
     await add(stub, collection, to, Number(amount));
     stub.setEvent('transfer', Buffer.alloc(0));
   },
+  offers: (stub, collection) => functions.list(stub, collection),
+  async offer(stub, collection, standing, single, amount) {
+    if (single) await put(stub, collection, single, amount);
+    await put(stub, collection, standing, amount);
+  },
+  async purge(stub, collection, name) {
+    await stub.purgePrivateData(collection, name);
+  },
   async audit(stub, collection, name) {
     await timers.setTimeout(auditDelayMilliseconds);
     return get(stub, collection, name).catch(() => process.exit(2));

@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"comparison/history"
@@ -70,17 +72,20 @@ func (c *peerClient) perform(call history.Call) history.Call {
 	collection, options := "", []client.ProposalOption{}
 	if call.Action == history.Note {
 		collection, options = "_implicit_org_"+c.mspID, append(options, client.WithEndorsingOrganizations(c.mspID))
+	} else if call.Action == history.Offer || call.Action == history.Purge || call.Action == history.ListOffers {
+		collection = offersCollection
 	} else if call.IsPrivate {
 		collection = collectionName(0)
 	}
-	if call.Action == history.Transfer && call.IsPrivate {
+	isQuery := call.Action == history.List || call.Action == history.Read || call.Action == history.ListOffers
+	if !isQuery && call.IsPrivate {
 		// Applications pass private values as transient data, which limits the endorsers that a gateway may choose.
 		options = append(options, client.WithTransient(map[string][]byte{"purpose": []byte("rent")}))
 	}
 	options = append(options, client.WithArguments(collection, call.Account, call.Recipient, fmt.Sprint(call.Amount)))
 	var answer []byte
 	var err error
-	if call.Action == history.List || call.Action == history.Read {
+	if isQuery {
 		answer, err = c.contract.Evaluate(string(call.Action), options...)
 	} else {
 		call.Transaction, call.Status, err = c.submit(string(call.Action), options...)
@@ -100,15 +105,15 @@ func (c *peerClient) submit(function string, options ...client.ProposalOption) (
 	id = proposal.TransactionID()
 	transaction, err := proposal.Endorse()
 	if err != nil {
-		return id, result, err
+		return id, result, fmt.Errorf("endorse: %w", err)
 	}
 	commit, err := transaction.Submit()
 	if err != nil {
-		return id, result, err
+		return id, result, fmt.Errorf("submit: %w", err)
 	}
 	committed, err := commit.Status()
 	if err != nil {
-		return id, result, err
+		return id, result, fmt.Errorf("commit status: %w", err)
 	}
 	return id, history.Status{Block: committed.BlockNumber, Code: int32(committed.Code)}, nil
 }
@@ -147,6 +152,21 @@ func (c *peerClient) followBlocks(take func(history.Block)) {
 			}
 			take(block)
 			next = block.Number + 1
+		}
+	}
+}
+
+// followPrivateBlocks is like followBlocks, for blocks with their private data.
+func (c *peerClient) followPrivateBlocks(take func(history.PrivateBlock)) {
+	for next := uint64(0); ; pause(reconnectDelay) {
+		blocks, err := c.network.BlockAndPrivateDataEvents(context.Background(), client.WithStartBlock(next))
+		if err != nil {
+			continue
+		}
+		for each := range blocks {
+			number := each.GetBlock().GetHeader().GetNumber()
+			take(history.PrivateBlock{Number: number, Sets: slices.Sorted(maps.Keys(each.GetPrivateDataMap()))})
+			next = number + 1
 		}
 	}
 }

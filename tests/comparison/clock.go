@@ -1,10 +1,6 @@
 package main
 
-import (
-	"time"
-
-	"comparison/history"
-)
+import "time"
 
 // Only this file reads the time or lets it pass.
 
@@ -15,11 +11,6 @@ type clock struct{ start time.Time }
 func newClock() clock { return clock{time.Now()} }
 
 func (c clock) now() time.Duration { return time.Since(c.start) }
-
-// awaitPhase waits until the given fraction of a round of calls has passed.
-func (c clock) awaitPhase(fraction float64) {
-	pause(history.Round - (c.now()-time.Duration(fraction*float64(history.Round)))%history.Round)
-}
 
 // pause is for a time that is part of what is tested, such as the duration of a fault.
 func pause(duration time.Duration) { <-time.After(duration) }

@@ -6,11 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 )
 
 // links has the port of each peer and orderer, and disturbs the traffic between them in the kernel. All have the same
-// address, so each peer runs with its port as its group ID, which becomes the mark of the connections that it opens.
+// address, so each runs with its port as its group ID, which becomes the mark of the connections that it opens.
 // The connections of clients and chaincodes are never disturbed.
 type links map[string]string
 
@@ -42,26 +41,31 @@ func (l links) rules(chain string, senders, receivers []string, action string) s
 		chain, l.set(senders), l.set(receivers), action)
 }
 
-func keepRules(duration time.Duration, rules ...string) error {
+func keepRules(hold func(), rules ...string) error {
 	if err := run("nft", rules...); err != nil {
 		return err
 	}
-	pause(duration)
+	hold()
 	return run("nft", "flush chain ip links sending; flush chain ip links receiving")
 }
 
 // cut loses all packets, so that neither end is told.
-func (l links) cut(these, those []string, duration time.Duration) error {
-	return keepRules(duration, l.rules("receiving", these, those, "drop"), l.rules("receiving", those, these, "drop"))
+func (l links) cut(these, those []string, hold func()) error {
+	return keepRules(hold, l.rules("receiving", these, those, "drop"), l.rules("receiving", those, these, "drop"))
+}
+
+// isolate cuts machines off from all peers and orderers.
+func (l links) isolate(machines []string, hold func()) error {
+	return l.cut(machines, slices.Collect(maps.Keys(l)), hold)
 }
 
 // refuse resets each connection with its next packet, and refuses new ones.
-func (l links) refuse(callers, servers []string, duration time.Duration) error {
-	return keepRules(duration, l.rules("receiving", callers, servers, "reject with tcp reset"))
+func (l links) refuse(callers, servers []string, hold func()) error {
+	return keepRules(hold, l.rules("receiving", callers, servers, "reject with tcp reset"))
 }
 
 // slowDown puts peers behind one line, which has the given rate in each direction.
-func (l links) slowDown(peers []string, kilobits int, duration time.Duration) error {
+func (l links) slowDown(peers []string, kilobits int, hold func()) error {
 	tc := func(format string, values ...any) error {
 		return run("tc", strings.Fields(fmt.Sprintf(format, values...))...)
 	}
@@ -74,7 +78,7 @@ func (l links) slowDown(peers []string, kilobits int, duration time.Duration) er
 		return err
 	}
 	all := slices.Collect(maps.Keys(l))
-	err = keepRules(duration, l.rules("sending", peers, all, `meta priority set "1:1"`),
+	err = keepRules(hold, l.rules("sending", peers, all, `meta priority set "1:1"`),
 		l.rules("sending", all, peers, `meta priority set "1:2"`))
 	return errors.Join(err, tc("qdisc del dev lo root"))
 }

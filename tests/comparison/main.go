@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	errMissedGoal = errors.New("a goal is missed")
+	errMissedGoal = errors.New("a goal or a target is missed")
 	errSkipped    = errors.New("skipped")
 )
 
@@ -47,17 +47,21 @@ func main() {
 
 func compare() error {
 	seeds := flag.String("seeds", "1", "the seeds, as in 7 or 1-20,31")
-	faults := flag.String("faults", "", "faults that replace the seed's, as in partition,kill:peer0.org2")
+	suite := flag.String("suite", string(plan.General), "what the seeds draw: general, spares or partitions")
+	count := flag.Int("count", 10, "how many faults each seed draws")
+	onlyFabric3 := flag.Bool("fabric3", false, "use Fabric 3 where a seed draws Fabric 2")
+	faults := flag.String("faults", "", "faults that replace the seed's, as in partition,kill:peer0.org2,freeze-orderer:leader@20s")
 	results := flag.String("results", inCheckout("build/comparison"), "the folder for histories and logs")
 	jobs := flag.Int("jobs", 1, "how many seeds run at once")
-	once := flag.Bool("once", false, "run the control only once, so that no noise is allowed for")
+	once := flag.Bool("once", false, "run the control only once, which is cheaper but needs more faults to show a surplus")
 	printsPlan := flag.Bool("plan", false, "print the plans, and run nothing")
 	sumsUp := flag.Bool("sum", false, "sum up the stored results of the seeds, and run nothing")
 	flag.Parse()
-	if flag.NArg() > 0 || *jobs < 1 {
-		return errors.New("only options are allowed, and --jobs must be positive; see --help")
+	if flag.NArg() > 0 || *jobs < 1 || *count < 1 {
+		return errors.New("only options are allowed, and --jobs and --count must be positive; see --help")
 	}
-	plans, planErr := drawPlans(*seeds, *faults)
+	plans, planErr := drawPlans(*seeds, plan.Options{Suite: plan.Suite(*suite), Count: *count, OnlyFabric3: *onlyFabric3,
+		Faults: strings.Fields(strings.ReplaceAll(*faults, ",", " "))})
 	folder, folderErr := filepath.Abs(*results)
 	if err := errors.Join(planErr, folderErr); err != nil {
 		return err
@@ -87,7 +91,7 @@ func compare() error {
 	return c.report(plans)
 }
 
-func drawPlans(seeds, faults string) (plans []plan.Plan, err error) {
+func drawPlans(seeds string, options plan.Options) (plans []plan.Plan, err error) {
 	drawn := map[uint64]bool{}
 	for _, part := range strings.Split(seeds, ",") {
 		limits := strings.SplitN(part, "-", 2)
@@ -97,7 +101,7 @@ func drawPlans(seeds, faults string) (plans []plan.Plan, err error) {
 			return nil, fmt.Errorf("%q is neither a seed nor a range such as 1-20", part)
 		}
 		for seed := first; seed <= last; seed++ {
-			p, err := plan.Draw(seed, strings.Fields(strings.ReplaceAll(faults, ",", " "))...)
+			p, err := plan.Draw(seed, options)
 			if err != nil {
 				return nil, err
 			}

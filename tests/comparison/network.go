@@ -27,10 +27,19 @@ func names(peers []plan.Peer) (all []string) {
 }
 
 func (n network) environment() []string {
+	digit := map[bool]string{false: "0", true: "1"}
 	return append(os.Environ(), "FABRIC_NET_DIR="+n.folder, "FABRIC_NET_CC=0", "MTLS=0", "LEADER=election", "DEV_ORDERER=",
 		"FABRIC_NET_PEERS="+strings.Join(names(n.plan.Peers), " "), fmt.Sprint("FABRIC_NET_IDS=", len(n.plan.Peers)),
-		"BFT="+map[bool]string{false: "0", true: "1"}[n.plan.HasBFT],
+		"BFT="+digit[n.plan.HasBFT], "RAFT_CLUSTER="+digit[n.plan.HasRaftCluster()], "APP_CAPABILITY=V2_5", "TZ=UTC",
 		"LOGSPEC=info:comm.grpc.server,endorser,orderer.consensus.smartbft=warn")
+}
+
+// serviceIndex says which of its organisation's chaincode processes a peer uses.
+func (n network) serviceIndex(peer plan.Peer) int {
+	if n.plan.HasSpares {
+		return peer.Index
+	}
+	return 0
 }
 
 // ask runs a function of network.sh, and returns what it prints.
@@ -62,6 +71,12 @@ func (n network) start() (ports links, err error) {
 			return nil, err
 		}
 	}
+	for _, orderer := range n.plan.Orderers() {
+		line := fmt.Sprintf(`set -- setpriv --regid %s --clear-groups "$@"`, ports[orderer])
+		if err := writeFile(filepath.Join(n.folder, "settings", orderer), line); err != nil {
+			return nil, err
+		}
+	}
 	if err := errors.Join(os.Symlink("../crypto", n.folder+"/crypto"), ports.markConnections()); err != nil {
 		return nil, err
 	}
@@ -79,6 +94,7 @@ func (n network) writeSettings(peer plan.Peer, ports links) error {
 	lines := []string{
 		fmt.Sprintf("set -- setpriv --regid %s --clear-groups %q node start", ports[peer.String()], program),
 		fmt.Sprintf("export FABRIC_CFG_PATH=%q", folder),
+		fmt.Sprintf(`export CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG='{"index":"%d"}'`, n.serviceIndex(peer)),
 		"unset CORE_PEER_GOSSIP_PVTDATA_RECONCILESLEEPINTERVAL",
 	}
 	if len(n.plan.PeersOf(peer.Organisation)) == 1 {

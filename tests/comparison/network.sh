@@ -67,6 +67,16 @@ commit() {
   send_definition peer0.org1 commit --sequence "$1" "${endorsers[@]}"
 }
 
+# Waits until no orderer is behind, and all peers know each other.
+await_spares() {
+  local name newest
+  newest=$(for name in $ORDERERS; do set_orderer "$name" && metric "$ORDERER_OPS" ledger_blockchain_height; done | sort -n | tail -1)
+  for name in $ORDERERS; do
+    set_orderer "$name" && POLL_INTERVAL=1 poll 90 metric_reaches "$ORDERER_OPS" ledger_blockchain_height "$newest" || return
+  done
+  wait_view "$PEERS"
+}
+
 change_batch_size() {
   "$HERE/config-update.sh" orderer '.channel_group.groups.Orderer.values.BatchSize.value.max_message_count += 1'
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -19,14 +20,14 @@ import (
 	"comparison/verdict"
 )
 
-// A comparison keeps the plan of a seed in RESULTS/SEED, and each side's history and logs in a folder below that.
+// A comparison keeps the plan of a seed in RESULTS/SUITE-SEED, and each side's history and logs in a folder below that.
 type comparison struct {
 	results string
 	sides   []string
 }
 
 func (c comparison) folderOf(p plan.Plan) string {
-	return filepath.Join(c.results, fmt.Sprint("seed-", p.Seed))
+	return filepath.Join(c.results, fmt.Sprintf("%s-%d", p.Suite, p.Seed))
 }
 
 func (c comparison) runSeeds(plans []plan.Plan, jobs int) error {
@@ -80,13 +81,11 @@ func (c comparison) runSeed(p plan.Plan) (err error) {
 
 // conduct starts the calls, and then each fault, on all sides at the same moment. It returns early if a side has ended.
 func conduct(p plan.Plan, sides []*sideProcess) {
-	rounds := newClock()
 	takeStep(sides)
 	for _, fault := range p.Faults {
 		if !areReady(sides) {
 			return
 		}
-		rounds.awaitPhase(fault.Phase)
 		takeStep(sides)
 		log.Printf("seed %d: %v", p.Seed, fault)
 	}
@@ -148,8 +147,15 @@ func (c comparison) report(plans []plan.Plan) (err error) {
 	if len(plans) > 1 {
 		fmt.Printf("All %d seeds\n\n%s\n", len(plans), verdict.TableOfKinds(all))
 	}
-	var missed error
-	for _, goal := range verdict.Goals(all) {
+	fmt.Print("No worse than the control\n\n")
+	missedGoal := printGoals(verdict.Goals(all))
+	fmt.Print("\nTargets\n\n")
+	missedTarget := printGoals(verdict.Targets(all[0].Suite, all))
+	return errors.Join(err, cmp.Or(missedGoal, missedTarget))
+}
+
+func printGoals(goals []verdict.Goal) (missed error) {
+	for _, goal := range goals {
 		result := "pass"
 		if len(goal.Breaches) > 0 {
 			result, missed = "FAIL", errMissedGoal
@@ -159,7 +165,7 @@ func (c comparison) report(plans []plan.Plan) (err error) {
 			fmt.Println("  *", breach)
 		}
 	}
-	return errors.Join(err, missed)
+	return missed
 }
 
 // reportSeed returns both rows and an error if the seed has ended early.

@@ -13,8 +13,10 @@ import (
 )
 
 const (
-	// The patience for healing outlasts the samples' pullRetryThreshold and one reconnectInterval.
-	patience = 90 * time.Second
+	// The patience for healing outlasts the samples' pullRetryThreshold, one reconnectInterval and one reconciliation.
+	patience = 150 * time.Second
+	// A recovered server has this time to get calls again, before it is needed as the spare of another.
+	spareRest = 10 * time.Second
 	// A Fabric peer waits for that threshold at each block whose private data is lost, such as its own approvals.
 	patienceAfterRepair = 4 * time.Minute
 )
@@ -25,6 +27,8 @@ type side struct {
 	links      links
 	deployment deployment
 	bank       *bank
+
+	failedFollowers int
 }
 
 func runSide(folder string) error {
@@ -40,6 +44,8 @@ func runSide(folder string) error {
 	err := s.start()
 	if err == nil {
 		err = s.followPlan()
+		changes, logErr := s.leaderChanges()
+		s.bank.history.LeaderChanges, err = changes, errors.Join(err, logErr)
 	}
 	return s.bank.save(folder+"/history.json", err)
 }
@@ -48,7 +54,7 @@ func (s *side) start() (err error) {
 	if s.links, err = s.network.start(); err != nil {
 		return err
 	}
-	if err := s.define(s.deployment.approveUpgrade, 0); err != nil {
+	if err := s.define(s.deployment.approveUpgrade); err != nil {
 		return err
 	}
 	return s.bank.open(s.folder, s.links)
@@ -65,7 +71,7 @@ func (s *side) followPlan() error {
 	}
 	s.bank.start()
 	defer s.bank.stop()
-	if !s.bank.awaitHealing(patience) {
+	if !s.bank.awaitHealing(s.bank.clock.now(), patience) {
 		return errors.New("calls fail before the first fault")
 	}
 	for i, fault := range s.plan.Faults {
@@ -85,22 +91,44 @@ func (s *side) followPlan() error {
 }
 
 func (s *side) goThrough(fault plan.Fault) (isHealed bool, err error) {
-	episode := history.Episode{Start: s.bank.clock.now()}
-	err = s.inject(fault)
+	now := s.bank.clock.now()
+	episode := history.Episode{Start: now, Struck: now, FailedPeers: fault.FailedPeers()}
+	s.bank.setPurging(true)
+	err = s.inject(fault, &episode)
+	s.bank.setPurging(false)
 	episode.End = s.bank.clock.now()
-	if isHealed = s.bank.awaitHealing(patience); !isHealed {
+	if isHealed = s.awaitHealing(fault); !isHealed {
 		episode.GaveUp, episode.Stranded = s.bank.clock.now(), s.bank.strandedPeers()
 	}
 	s.bank.locked(func() { s.bank.history.Episodes = append(s.bank.history.Episodes, episode) })
 	return isHealed, err
 }
 
+// awaitHealing also waits for what successful calls do not show, so that the next fault is the only one.
+func (s *side) awaitHealing(fault plan.Fault) bool {
+	since := s.bank.clock.now()
+	if !s.bank.awaitHealing(since, patience) {
+		return false
+	}
+	if fault.Kind == plan.LongPartition {
+		// A missing value fails only the calls that read it, so all accounts must have had their turn.
+		pause(accountsPerClient * history.Round)
+	}
+	if s.plan.HasSpares && fault.Kind != plan.Removal {
+		if s.do("await_spares") != nil {
+			return false
+		}
+		pause(since + spareRest - s.bank.clock.now())
+	}
+	return s.bank.awaitHealing(since, patience)
+}
+
 // repair does what an operator would try, so that the next fault is not blamed for this one.
 func (s *side) repair() error {
-	if err := s.restart(names(s.plan.Peers), "-TERM", 0); err != nil {
+	if err := s.restart(names(s.plan.Peers), "-TERM", func() {}); err != nil {
 		return err
 	}
-	if !s.bank.awaitHealing(patienceAfterRepair) {
+	if !s.bank.awaitHealing(s.bank.clock.now(), patienceAfterRepair) {
 		return errors.New("calls still fail after a restart of all peers")
 	}
 	return nil

@@ -17,6 +17,12 @@ type Mistake struct {
 	Evidence   string
 }
 
+// A peer gives these kinds of wrong answer if it lists a key's previous value in the place of a missing one.
+const (
+	StalePrivateList = "stale private list"
+	MixedPrivateList = "mixed private list"
+)
+
 type account struct {
 	name      string
 	isPrivate bool
@@ -24,16 +30,18 @@ type account struct {
 
 // A chain is the result of replaying the valid transactions.
 type chain struct {
-	accounts []string
-	blocks   []Block
-	states   []map[account]int // These are the balances after each block.
-	statuses map[string]Status
-	events   []string
+	accounts  []string
+	blocks    []Block
+	states    []map[account]int // These are the balances after each block.
+	statuses  map[string]Status
+	events    []string
+	writes    map[string]*Call // The key is the transaction's ID.
+	firstSeen []Time           // Some listener had each block by this time.
+	offers    offers
 }
 
-// Mistakes compares all answers with the longest sequence of blocks that a listener has got.
-func (h *History) Mistakes() (mistakes []Mistake) {
-	chain := h.replay()
+// mistakes compares all answers with the longest sequence of blocks that a listener has got.
+func (h *History) mistakes(chain chain) (mistakes []Mistake) {
 	for _, call := range h.Calls {
 		if call.Error != "" || call.End == 0 {
 			continue
@@ -51,16 +59,15 @@ func (h *History) Mistakes() (mistakes []Mistake) {
 }
 
 func (h *History) replay() chain {
-	c := chain{accounts: h.Accounts, statuses: map[string]Status{}}
+	c := chain{accounts: h.Accounts, statuses: map[string]Status{}, writes: map[string]*Call{}, offers: offers{}}
 	for _, listener := range h.Listeners {
 		if inOrder := listener.blocksInOrder(); len(inOrder) > len(c.blocks) {
 			c.blocks = inOrder
 		}
 	}
-	transfers := map[string]*Call{}
 	for _, call := range h.Calls {
-		if call.Action == Transfer && call.Transaction != "" {
-			transfers[call.Transaction] = call
+		if call.Transaction != "" {
+			c.writes[call.Transaction] = call
 		}
 	}
 	state := map[account]int{}
@@ -74,15 +81,30 @@ func (h *History) replay() chain {
 				for _, name := range h.Accounts {
 					state[account{name, false}], state[account{name, true}] = 0, 0
 				}
-			} else if call := transfers[transaction.ID]; call != nil && transaction.Code == valid {
+			} else if call := c.writes[transaction.ID]; call != nil && transaction.Code == valid {
+				if call.Action != Transfer {
+					c.offers.apply(call, block.Number, h.Lifetime)
+					continue
+				}
 				state[account{call.Account, call.IsPrivate}] -= call.Amount
 				state[account{call.Recipient, call.IsPrivate}] += call.Amount
 				c.events = append(c.events, transaction.ID)
 			}
 		}
 		c.states = append(c.states, maps.Clone(state))
+		c.firstSeen = append(c.firstSeen, h.firstSeen(block))
 	}
 	return c
+}
+
+func (h *History) firstSeen(block Block) Time {
+	at := block.At
+	for _, listener := range h.Listeners {
+		if block.Number < uint64(len(listener.Blocks)) {
+			at = min(at, listener.Blocks[block.Number].At)
+		}
+	}
+	return at
 }
 
 func (l *Listener) blocksInOrder() []Block {
@@ -102,19 +124,25 @@ func (c chain) checkCall(call *Call) (kind, evidence string) {
 		}
 		return "", ""
 	}
+	if call.Action == ListOffers {
+		return c.offers.check(call)
+	}
 	// Nearly every answer is of the shown block or the next, so the search begins there.
 	shown := min(call.Shown, uint64(len(c.states)))
 	isAnswer := func(state map[account]int) bool { return call.Answer == c.answer(call, state) }
 	if slices.ContainsFunc(c.states[shown:], isAnswer) {
 		return "", ""
 	}
+	if rows := len(strings.Fields(call.Answer)); call.Action == List && rows < len(c.accounts) {
+		return "short " + call.Name(), fmt.Sprintf("%d of %d rows", rows, len(c.accounts))
+	}
 	for number, state := range slices.Backward(c.states[:shown]) {
 		if isAnswer(state) {
 			return "stale " + call.Name(), fmt.Sprintf("block %d, after block %d was reported", number, call.Shown)
 		}
 	}
-	if rows := len(strings.Fields(call.Answer)); call.Action == List && rows < len(c.accounts) {
-		return "short " + call.Name(), fmt.Sprintf("%d of %d rows", rows, len(c.accounts))
+	if call.Action == List && call.IsPrivate && c.hasOnlyFormerBalances(call) {
+		return MixedPrivateList, fmt.Sprintf("the rows of %q are of different blocks", call.Answer)
 	}
 	return "wrong " + call.Name(), fmt.Sprintf("no block has %q", call.Answer)
 }
@@ -140,14 +168,19 @@ func (c chain) checkListener(l *Listener, end Time) (at Time, kind, evidence str
 			return block.At, "wrong block", fmt.Sprintf("block %d is out of order, or differs between peers", block.Number)
 		}
 	}
+	for i, block := range l.PrivateBlocks {
+		if block.Number != uint64(i) {
+			return block.At, "wrong private block", fmt.Sprintf("block %d is out of order", block.Number)
+		}
+	}
 	for i, event := range l.Events {
 		if i >= len(c.events) || event.Transaction != c.events[i] {
 			return event.At, "wrong event", fmt.Sprintf("event %d is of transaction %s", i, event.Transaction)
 		}
 	}
-	if len(l.Events) < len(c.events) && !l.IsRemoved {
+	if len(l.Events) < len(c.events) {
 		next := int(c.statuses[c.events[len(l.Events)]].Block)
-		if next < len(l.Blocks) && l.Blocks[next].At+SlowCall <= end {
+		if l.isOverdue(next, end) {
 			return l.Blocks[next].At, "missing event", fmt.Sprintf("none since block %d", next)
 		}
 	}

@@ -17,7 +17,11 @@ const (
 // Figures say what faults have cost the clients.
 type Figures struct {
 	Calls, Failed      int
+	FailedAtHealthy    int
 	FailedAtNeighbours int
+	LateFailures       []*Call
+	Pause              Time // A healthy peer was behind another for at most so long.
+	Accounts, Offers   Gaps
 	Outage             Time // A call at some peer failed or was slow for so long.
 	Recovery           Time // The outage ended so long after the fault.
 	Unhealed, Crashes  int
@@ -29,6 +33,11 @@ func (f *Figures) Add(other Figures) {
 	f.Calls += other.Calls
 	f.Failed += other.Failed
 	f.FailedAtNeighbours += other.FailedAtNeighbours
+	f.FailedAtHealthy += other.FailedAtHealthy
+	f.LateFailures = append(f.LateFailures, other.LateFailures...)
+	f.Pause = max(f.Pause, other.Pause)
+	f.Accounts.add(other.Accounts)
+	f.Offers.add(other.Offers)
 	f.Outage += other.Outage
 	f.Recovery += other.Recovery
 	f.Unhealed += other.Unhealed
@@ -48,12 +57,19 @@ func (h *History) Figures() []Figures {
 			calls[i] = append(calls[i], call)
 		}
 	}
+	chain := h.replay()
 	var all []Figures
 	for i, episode := range h.Episodes {
-		all = append(all, episode.measure(calls[i]))
+		all = append(all, h.measure(episode, calls[i], chain))
+	}
+	for block, at := range chain.firstSeen {
+		// A block that is under way when a peer fails belongs to that fault.
+		if i := h.episodeOf(at, at+Round); i >= 0 {
+			all[i].Pause = max(all[i].Pause, h.pauseAt(block, h.Episodes[i]))
+		}
 	}
 	// Calls may fail while the network forms, but a wrong answer or a crash counts even then.
-	for _, mistake := range h.Mistakes() {
+	for _, mistake := range h.mistakes(chain) {
 		all[max(0, h.episodeOf(mistake.Start, mistake.End))].Add(Figures{Mistakes: []Mistake{mistake}})
 	}
 	for _, at := range h.Crashes {
@@ -72,7 +88,7 @@ func (h *History) episodeOf(start, end Time) int {
 	return -1
 }
 
-func (e Episode) measure(calls []*Call) Figures {
+func (h *History) measure(e Episode, calls []*Call, chain chain) Figures {
 	figures := Figures{Stranded: e.Stranded}
 	disturbed := map[Time]bool{}
 	for _, call := range calls {
@@ -80,11 +96,19 @@ func (e Episode) measure(calls []*Call) Figures {
 			continue
 		}
 		figures.Calls++
+		chain.countList(call, e.Start, &figures)
+		chain.countSets(call, h, &figures)
+		if h.isLateFailure(call, e) {
+			figures.LateFailures = append(figures.LateFailures, call)
+		}
 		from, to := call.Start, call.End
 		if call.HasFailed() {
 			// A failed call stands for the round of which it is the middle.
 			from, to = call.Start-Round/2, call.Start+Round/2
 			figures.Failed++
+			if e.isHealthy(call.Peer) {
+				figures.FailedAtHealthy++
+			}
 			if !call.Peer.IsTested {
 				figures.FailedAtNeighbours++
 			}
@@ -104,7 +128,11 @@ func (e Episode) measure(calls []*Call) Figures {
 }
 
 // IsHealed says whether all calls have succeeded for some rounds, after the given time and after the last trouble.
+// The listeners for private data must have caught up too.
 func (h *History) IsHealed(since, now Time) bool {
+	if slices.ContainsFunc(h.Listeners, func(l *Listener) bool { return l.isOverdue(len(l.PrivateBlocks), now) }) {
+		return false
+	}
 	for _, call := range h.Calls {
 		isShort := call.End > 0 && call.Action == List && len(strings.Fields(call.Answer)) < len(h.Accounts)
 		if call.HasFailed() || isShort || call.End-call.Start >= SlowCall {

@@ -11,7 +11,7 @@ import (
 type Time = time.Duration
 
 const (
-	// Round is the time between two calls of a client that are alike.
+	// In each Round, a client makes each of its calls once, at a random moment.
 	Round = 2 * time.Second
 	// SlowCall is the duration from which a successful call counts as an outage.
 	SlowCall = 5 * time.Second
@@ -25,6 +25,10 @@ const (
 	Transfer Action = "transfer"
 	// A Note is a write that needs only one organisation. It changes no account.
 	Note Action = "note"
+	// An Offer sets Account, and any Recipient, to Amount in the collection that expires. It reads nothing.
+	Offer      Action = "offer"
+	Purge      Action = "purge"
+	ListOffers Action = "offers"
 )
 
 type Call struct {
@@ -77,28 +81,47 @@ type Event struct {
 	Transaction string
 }
 
+// A PrivateBlock says which of its transactions came with private data, by their positions.
+type PrivateBlock struct {
+	At     Time
+	Number uint64
+	Sets   []uint64
+}
+
 // A Listener has followed one peer from block 0 on, and has resumed from its checkpoints.
 type Listener struct {
-	Peer      plan.Peer
-	Blocks    []Block
-	Events    []Event
-	IsRemoved bool
+	Peer          plan.Peer
+	Blocks        []Block
+	PrivateBlocks []PrivateBlock
+	Events        []Event
+	IsRemoved     bool
 }
 
 // An Episode is one fault, and the time until the next.
 type Episode struct {
-	Start, End Time // These are the limits of the fault itself.
-	GaveUp     Time // Calls still failed at this time, or it is 0.
-	Stranded   []plan.Peer
+	Start, End    Time // These are the limits of the fault itself.
+	Struck        Time // The fault was in effect by this time.
+	FailedPeers   []plan.Peer
+	FailedOrderer string
+	GaveUp        Time // Calls still failed at this time, or it is 0.
+	Stranded      []plan.Peer
+}
+
+// A LeaderChange says which orderer one of Raft's orderers takes for the leader from now on, if any.
+type LeaderChange struct {
+	At              Time
+	Orderer, Leader string
 }
 
 type History struct {
-	Accounts  []string // They are sorted, and exist both in public and in private.
-	Opening   string   // This transaction has opened them with a balance of 0.
-	Calls     []*Call
-	Listeners []*Listener
-	Episodes  []Episode
-	Crashes   []Time // A chaincode has ended by itself at these times.
-	End       Time
-	Error     string // The run has ended early for this reason.
+	Accounts      []string // They are sorted, and exist both in public and in private.
+	Opening       string   // This transaction has opened them with a balance of 0.
+	Lifetime      int      // This is the blockToLive of the offers.
+	LeaderChanges []LeaderChange
+	Calls         []*Call
+	Listeners     []*Listener
+	Episodes      []Episode
+	Crashes       []Time // A chaincode has ended by itself at these times.
+	End           Time
+	Error         string // The run has ended early for this reason.
 }

@@ -16,6 +16,7 @@ const (
 	KillAll          Kind = "kill-all"
 	Restart          Kind = "restart"
 	Freeze           Kind = "freeze"
+	Isolate          Kind = "isolate"
 	LostVolume       Kind = "lost-volume"
 	Partition        Kind = "partition"
 	SlowLink         Kind = "slow-link"
@@ -23,6 +24,7 @@ const (
 	LongOrdererLoss  Kind = "long-orderer-loss"
 	KillOrderer      Kind = "kill-orderer"
 	FreezeOrderer    Kind = "freeze-orderer"
+	IsolateOrderer   Kind = "isolate-orderer"
 	MissedDeadlines  Kind = "missed-deadlines"
 	KillChaincode    Kind = "kill-chaincode"
 	FreezeChaincode  Kind = "freeze-chaincode"
@@ -34,7 +36,14 @@ const (
 	Admission        Kind = "admission"
 )
 
-const drawnFaults = 10
+// Raft's leader differs between the sides, so faults name the orderers of a cluster by their roles.
+const (
+	Leader   = "leader"
+	Follower = "follower"
+)
+
+// After a partition of this length and one reconnectInterval, the samples' pullRetryThreshold has passed.
+const maxPartitionSeconds = 35
 
 type target int
 
@@ -58,27 +67,28 @@ var drawnShapes = []shape{
 	{Kill, onePeer, 1, 30},
 	{KillAll, allPeers, 1, 3},
 	{Restart, onePeer, 0, 0},
-	{Freeze, onePeer, 6, 15},
+	{Freeze, onePeer, 6, 30},
+	{Isolate, onePeer, 6, 30},
 	{LostVolume, onePeer, 0, 0},
-	{Partition, channel, 10, 35},
+	{Partition, channel, 10, maxPartitionSeconds},
+	{LongPartition, channel, 90, 130},
 	{SlowLink, onePeer, 10, 20},
 	{ShortOrdererLoss, onePeer, 5, 8},
 	{LongOrdererLoss, onePeer, 45, 50},
-	{KillOrderer, oneOrderer, 1, 5},
-	{FreezeOrderer, oneOrderer, 6, 12},
+	{KillOrderer, oneOrderer, 1, 15},
+	{FreezeOrderer, oneOrderer, 6, 30},
+	{IsolateOrderer, oneOrderer, 6, 30},
 	{MissedDeadlines, onePeer, 4, 6},
 	{KillChaincode, onePeer, 1, 4},
 	{FreezeChaincode, onePeer, 4, 8},
 	{Upgrade, channel, 0, 0},
 	{Collections, channel, 0, 0},
 	{Configuration, channel, 0, 0},
-	{Removal, testedPeers, 0, 0},
 }
 
-// These faults run only if they are chosen. They leave peers without private values, so Fabric answers wrongly too.
-// The partition outlasts the samples' pullRetryThreshold long enough for clients to read a missing value.
+// These faults run only if they are named.
 var chosenShapes = []shape{
-	{LongPartition, channel, 95, 100},
+	{Removal, testedPeers, 0, 0},
 	{Admission, channel, 16, 20},
 }
 
@@ -96,24 +106,20 @@ type Fault struct {
 	Peers    []Peer
 	Orderer  string
 	Duration time.Duration
-	Phase    float64 // The fault begins after this fraction of a round of calls.
-	Kilobits int     // This is the rate of a slow link in each direction, per second.
+	Kilobits int // This is the rate of a slow link in each direction, per second.
 }
 
-func (p Plan) drawKinds(random *rand.Rand) (names []string) {
-	for _, i := range random.Perm(len(drawnShapes)) {
-		if shapes[i].kind != Removal && len(names) < drawnFaults {
-			names = append(names, string(shapes[i].kind))
-		}
+// FailedPeers returns the peers that are down or reach no orderer, so that no program can serve all their calls.
+func (f Fault) FailedPeers() []Peer {
+	switch f.Kind {
+	case Kill, KillAll, Restart, Freeze, Isolate, LostVolume, ShortOrdererLoss, LongOrdererLoss, Removal:
+		return f.Peers
 	}
-	if len(p.Neighbours()) == 0 {
-		return names
-	}
-	// A restart would mend a Fabric peer whose delivery we have disturbed, so this loss comes just before the removal.
-	return append(names, string(ShortOrdererLoss)+":fabric", string(Removal))
+	return nil
 }
 
 func (p Plan) drawFault(random *rand.Rand, name string) (Fault, error) {
+	name, duration, hasDuration := strings.Cut(name, "@")
 	kind, place, hasPlace := strings.Cut(name, ":")
 	index := slices.Index(Kinds(), Kind(kind))
 	if index < 0 {
@@ -121,7 +127,13 @@ func (p Plan) drawFault(random *rand.Rand, name string) (Fault, error) {
 	}
 	shape := shapes[index]
 	tenths := 10*shape.minSeconds + random.IntN(10*(shape.maxSeconds-shape.minSeconds)+1)
-	fault := Fault{Kind: shape.kind, Duration: time.Duration(tenths) * time.Second / 10, Phase: random.Float64()}
+	fault := Fault{Kind: shape.kind, Duration: time.Duration(tenths) * time.Second / 10}
+	if hasDuration {
+		var err error
+		if fault.Duration, err = time.ParseDuration(duration); err != nil || fault.Duration <= 0 || shape.maxSeconds == 0 {
+			return fault, fmt.Errorf("%s takes no duration, or %q is none such as 20s", kind, duration)
+		}
+	}
 	switch shape.target {
 	case onePeer:
 		fault.Peers = []Peer{pick(random, p.Peers...)}
@@ -131,8 +143,13 @@ func (p Plan) drawFault(random *rand.Rand, name string) (Fault, error) {
 		fault.Peers = p.Tested()
 	case oneOrderer:
 		fault.Orderer = pick(random, p.Orderers()...)
+		if p.HasRaftCluster() {
+			fault.Orderer = pick(random, Leader, Follower, Follower)
+		}
 	}
-	if hasPlace {
+	if shape.target == oneOrderer && p.HasRaftCluster() && (place == Leader || place == Follower) {
+		fault.Orderer = place
+	} else if hasPlace {
 		fault.Peers = p.peersThat(func(peer Peer) bool { return place == peer.String() || place == "fabric" && !peer.IsTested })
 		if shape.target != onePeer || len(fault.Peers) == 0 {
 			return fault, fmt.Errorf("%s takes no peer, or seed %d has no peer %q", kind, p.Seed, place)

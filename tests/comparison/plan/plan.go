@@ -3,6 +3,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -23,10 +24,13 @@ const (
 var files = []File{Sample2, Sample3, Package, Image, Chart}
 
 // A layout has a letter for each peer of the two organisations: G for Grapevine, and F for Fabric.
-var layouts = [][2]string{
-	{"G", "G"}, {"GG", "G"}, {"GG", "GG"},
-	{"F", "G"}, {"FG", "F"}, {"FG", "G"}, {"GF", "G"}, {"FG", "GF"}, {"FFG", "F"}, {"FGG", "G"},
-}
+var (
+	smallLayouts = [][2]string{{"G", "G"}, {"GG", "G"}, {"F", "G"}, {"FG", "F"}, {"FG", "G"}, {"GF", "G"}, {"FFG", "F"}, {"FGG", "G"}}
+	spareLayouts = [][2]string{{"GG", "GG"}, {"GG", "GG"}, {"FG", "GF"}, {"FF", "GG"}}
+)
+
+// These values of blockToLive lie above btlPullMargin, and below the number of blocks in a pullRetryThreshold.
+var lifetimes = []int{15, 20, 40}
 
 type Peer struct {
 	Organisation, Index int
@@ -38,50 +42,65 @@ func (p Peer) String() string { return fmt.Sprintf("peer%d.org%d", p.Index, p.Or
 
 type Plan struct {
 	Seed          uint64
+	Suite         Suite
 	Peers         []Peer
 	File          File
-	FabricVersion int // This is the major version of Fabric's peers.
+	FabricVersion int  // This is the major version of Fabric's peers.
+	HasSpares     bool // Any one peer, orderer or chaincode process may fail.
 	HasBFT        bool
 	HasElection   bool // Variables switch on elections, block gossip and state transfer at all peers.
 	Shim          string
-	RequiredPeers int // These two belong to the collection.
+	RequiredPeers int // These two belong to the collections.
 	MaxPeers      int
+	Lifetime      int  // This is the blockToLive of the offers. If it is 0, there are none.
+	HasOneWriter  bool // Only the second organisation writes private data.
 	Faults        []Fault
 }
 
-// Draw returns the plan of a seed. Any chosen faults, written as KIND or KIND:PEER, replace the seed's.
-func Draw(seed uint64, chosen ...string) (Plan, error) {
+// Options say what is not left to the seed.
+type Options struct {
+	Suite       Suite
+	Count       int      // So many faults are drawn.
+	Faults      []string // These replace the drawn ones, and are written as KIND[:PLACE][@DURATION].
+	OnlyFabric3 bool
+}
+
+// Draw returns the plan of a seed.
+func Draw(seed uint64, options Options) (Plan, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
-	p := Plan{Seed: seed, File: files[seed%uint64(len(files))], FabricVersion: 3}
-	for organisation, letters := range pick(random, layouts...) {
-		for index, letter := range letters {
-			p.Peers = append(p.Peers, Peer{organisation + 1, index, letter == 'G'})
+	p := Plan{Seed: seed, Suite: options.Suite, File: Sample3, FabricVersion: 3, Shim: "Go"}
+	draw, isKnown := suites[p.Suite]
+	if !isKnown {
+		return p, fmt.Errorf("there is no suite %q; choose from %v", p.Suite, slices.Sorted(maps.Keys(suites)))
+	}
+	names := draw(&p, random, options.Count)
+	if len(options.Faults) > 0 {
+		names = options.Faults
+	}
+	if options.OnlyFabric3 {
+		if p.FabricVersion = 3; p.File == Sample2 {
+			p.File = Sample3
 		}
 	}
-	if p.File == Sample2 || p.File != Sample3 && random.IntN(4) == 0 {
-		p.FabricVersion = 2
-	}
-	// Fabric 2 has no BFT, and Fabric 3 does not gossip the blocks of BFT orderers.
-	p.HasBFT = p.FabricVersion == 3 && random.IntN(4) == 0
-	p.HasElection = !p.HasBFT && len(p.Peers) > 2 && random.IntN(3) == 0
-	p.Shim = pick(random, "Go", "Go", "Go", "Node.js")
-	others := len(p.Peers) - 1
-	p.RequiredPeers = pick(random, 0, 0, 1, others)
-	p.MaxPeers = pick(random, max(1, p.RequiredPeers), others)
-	if len(chosen) == 0 {
-		chosen = p.drawKinds(random)
-	}
-	for i, name := range chosen {
+	for i, name := range names {
 		fault, err := p.drawFault(random, name)
 		if err != nil {
 			return p, err
 		}
-		if fault.Kind == Removal && i != len(chosen)-1 {
+		if fault.Kind == Removal && i != len(names)-1 {
 			return p, fmt.Errorf("%s must be the last fault", Removal)
 		}
 		p.Faults = append(p.Faults, fault)
 	}
 	return p, nil
+}
+
+func (p *Plan) place(layout [2]string) {
+	for organisation, letters := range layout {
+		for index, letter := range letters {
+			p.Peers = append(p.Peers, Peer{organisation + 1, index, letter == 'G'})
+		}
+	}
 }
 
 func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
@@ -99,10 +118,15 @@ func (p Plan) PeersOf(organisation int) []Peer {
 	return p.peersThat(func(peer Peer) bool { return peer.Organisation == organisation })
 }
 
+func (p Plan) HasRaftCluster() bool { return p.HasSpares && !p.HasBFT }
+
 // Orderers returns the names that the scripts of the network use.
 func (p Plan) Orderers() []string {
 	if p.HasBFT {
 		return []string{"orderer1", "orderer2", "orderer3", "orderer4"}
+	}
+	if p.HasRaftCluster() {
+		return []string{"orderer1", "orderer2", "orderer3"}
 	}
 	return []string{"orderer"}
 }
@@ -114,6 +138,15 @@ func (p Plan) String() string {
 		map[bool]string{false: "Raft", true: "BFT"}[p.HasBFT],
 		p.Shim + " chaincode",
 		fmt.Sprintf("private data for %d to %d peers", p.RequiredPeers, p.MaxPeers)}
+	if p.HasSpares {
+		parts = append(parts, "spares")
+	}
+	if p.Lifetime > 0 {
+		parts = append(parts, fmt.Sprintf("offers for %d blocks", p.Lifetime))
+	}
+	if p.HasOneWriter {
+		parts = append(parts, "only org2 writes private data")
+	}
 	if p.HasElection {
 		parts = append(parts, "elections")
 	}

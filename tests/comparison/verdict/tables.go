@@ -2,6 +2,8 @@ package verdict
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -9,17 +11,37 @@ import (
 	"comparison/plan"
 )
 
-var columns = []struct {
+type column struct {
 	title string
-	value measure
-}{
-	{"calls", func(f history.Figures) float64 { return float64(f.Calls) }},
-	{"wrong answers", func(f history.Figures) float64 { return float64(len(f.Mistakes)) }},
-	{"failed calls", failed},
-	{"at Fabric's peers", failedAtNeighbours},
-	{"outage, s", func(f history.Figures) float64 { return f.Outage.Seconds() }},
-	{"recovery, s", recovery},
-	{"not healed", func(f history.Figures) float64 { return float64(f.Unhealed) }},
+	count count
+}
+
+var (
+	calls              = column{"calls", func(f history.Figures) int { return f.Calls }}
+	wrong              = column{"wrong answers", func(f history.Figures) int { return len(f.Mistakes) }}
+	failedAtHealthy    = column{"failed at healthy peers", func(f history.Figures) int { return f.FailedAtHealthy }}
+	failedAtFailed     = column{"failed at failed peers", func(f history.Figures) int { return f.Failed - f.FailedAtHealthy }}
+	failedAtNeighbours = column{"failed at Fabric's peers", func(f history.Figures) int { return f.FailedAtNeighbours }}
+	late               = column{"late failures", func(f history.Figures) int { return len(f.LateFailures) }}
+	pause              = column{"longest pause, ms", func(f history.Figures) int { return int(f.Pause.Milliseconds()) }}
+	outage             = column{"outage, s", func(f history.Figures) int { return int(math.Round(f.Outage.Seconds())) }}
+	recovery           = column{"recovery, s", func(f history.Figures) int { return int(math.Round(f.Recovery.Seconds())) }}
+	unhealed           = column{"not healed", func(f history.Figures) int { return f.Unhealed }}
+	lists              = column{"private lists", func(f history.Figures) int { return f.Accounts.Lists + f.Offers.Lists }}
+	sets               = column{"sets", func(f history.Figures) int { return f.Accounts.Sets + f.Offers.Sets }}
+
+	gaps = []column{
+		{"short lists of accounts", func(f history.Figures) int { return f.Accounts.ShortLists }},
+		{"short lists of offers", func(f history.Figures) int { return f.Offers.ShortLists }},
+		{"missed sets of accounts", func(f history.Figures) int { return f.Accounts.MissedSets }},
+		{"missed sets of offers", func(f history.Figures) int { return f.Offers.MissedSets }},
+	}
+)
+
+var columns = map[plan.Suite][]column{
+	plan.General:    slices.Concat([]column{calls, wrong, failedAtHealthy, failedAtFailed, failedAtNeighbours, outage, recovery, unhealed}, gaps),
+	plan.Spares:     {calls, wrong, failedAtHealthy, late, pause, failedAtFailed, recovery, unhealed},
+	plan.Partitions: slices.Concat([]column{lists, sets}, gaps, []column{wrong, failedAtHealthy, recovery, unhealed}),
 }
 
 // TableOfFaults returns Markdown with a line for each fault.
@@ -47,12 +69,12 @@ func table(lines []string, rows []Row) string {
 		return ""
 	}
 	head := "| " + strings.Join(Sides[:len(rows[0].Sides)], " / ")
-	for _, column := range columns {
+	for _, column := range columns[rows[0].Suite] {
 		head += "\t| " + column.title
 	}
 	var text strings.Builder
 	aligned := tabwriter.NewWriter(&text, 0, 0, 1, ' ', 0)
-	fmt.Fprintf(aligned, "%s\t| noise\t|\n%s|\n", head, strings.Repeat("|---\t", len(columns)+2))
+	fmt.Fprintf(aligned, "%s\t|\n%s|\n", head, strings.Repeat("|---\t", len(columns[rows[0].Suite])+1))
 	fmt.Fprint(aligned, strings.Join(lines, ""), line(fmt.Sprintf("all (%d)", len(rows)), rows...))
 	aligned.Flush()
 	return text.String()
@@ -66,13 +88,12 @@ func line(title string, rows ...Row) string {
 		}
 	}
 	text := "| " + title
-	for _, column := range columns {
+	for _, column := range columns[rows[0].Suite] {
 		var values []string
 		for _, sum := range sums {
-			values = append(values, fmt.Sprintf("%.0f", column.value(sum)))
+			values = append(values, fmt.Sprint(column.count(sum)))
 		}
 		text += "\t| " + strings.Join(values, " / ")
 	}
-	_, _, noise := compare(rows, failed)
-	return fmt.Sprintf("%s\t| %g\t|\n", text, noise)
+	return text + "\t|\n"
 }

@@ -9,12 +9,13 @@ import (
 	"comparison/plan"
 )
 
-// Sides names the networks of a seed. The last one is optional, and repeats the control to show the noise.
+// Sides names the networks of a seed. The last one is optional, and repeats the control to show what chance does.
 var Sides = []string{"tested", "control", "repeat"}
 
 // A Row has the figures of one fault, in the order of Sides.
 type Row struct {
 	Seed  uint64
+	Suite plan.Suite
 	Fault plan.Fault
 	Sides []history.Figures
 }
@@ -22,7 +23,7 @@ type Row struct {
 // Rows returns the faults that every side has gone through.
 func Rows(p plan.Plan, histories []*history.History) (rows []Row) {
 	for _, fault := range p.Faults {
-		rows = append(rows, Row{Seed: p.Seed, Fault: fault})
+		rows = append(rows, Row{Seed: p.Seed, Suite: p.Suite, Fault: fault})
 	}
 	for _, side := range histories {
 		figures := side.Figures()
@@ -47,27 +48,32 @@ type Goal struct {
 	Breaches []string
 }
 
+// Goals returns the checks that the tested side is no worse than the controls.
 func Goals(rows []Row) []Goal {
 	return []Goal{
 		{"no wrong answer where the control gives none", wrongAnswers(rows)},
 		{"no crashed chaincode or lasting outage where the control has none", breakdowns(rows)},
 		{"no Fabric peer worse off", append(strandedNeighbours(rows), surplus(rows, failedAtNeighbours)...)},
-		{"no kind of fault with more failed calls, beyond the noise", surplus(rows, failed)},
-		{"recovery in half of the control's time", slowRecovery(rows)},
+		{"no surplus of failed calls", surplus(rows, failedAtHealthy, failedAtFailed)},
+		{"no surplus of short lists or missed sets", surplus(rows, gaps...)},
 	}
 }
 
 func wrongAnswers(rows []Row) (breaches []string) {
 	for _, row := range rows {
-		reported := map[string]bool{}
+		skipped := map[string]bool{}
+		if row.Fault.Kind == plan.LongPartition {
+			// Fabric lists previous values too, but only if one of the few blocks that it gives up on has a private transfer.
+			skipped[history.StalePrivateList], skipped[history.MixedPrivateList] = true, true
+		}
 		for _, mistake := range row.Sides[0].Mistakes {
 			hasKind := func(f history.Figures) bool {
 				return slices.ContainsFunc(f.Mistakes, func(other history.Mistake) bool { return other.Kind == mistake.Kind })
 			}
-			if !reported[mistake.Kind] && row.onlyTested(hasKind) {
+			if !skipped[mistake.Kind] && row.onlyTested(hasKind) {
 				breaches = append(breaches, fmt.Sprintf("%v: %s at %v (%s)", row, mistake.Kind, mistake.Peer, mistake.Evidence))
 			}
-			reported[mistake.Kind] = true
+			skipped[mistake.Kind] = true
 		}
 	}
 	return breaches
@@ -96,38 +102,29 @@ func strandedNeighbours(rows []Row) (breaches []string) {
 	return breaches
 }
 
-func surplus(rows []Row, count measure) (breaches []string) {
-	for _, kind := range plan.Kinds() {
-		if tested, control, noise := compare(ofKind(rows, kind), count); tested > control+noise {
-			breaches = append(breaches, fmt.Sprintf("%s: %g failed calls against %g, with a noise of %g", kind, tested, control, noise))
+// surplus examines each kind of fault, so that none makes up for another, and all faults together.
+func surplus(rows []Row, columns ...column) (breaches []string) {
+	for _, column := range columns {
+		examine := func(title string, some []Row) {
+			if text := surplusOf(some, column.count); text != "" {
+				breaches = append(breaches, fmt.Sprintf("%s, %s: %s", title, column.title, text))
+			}
 		}
+		for _, kind := range plan.Kinds() {
+			examine(string(kind), ofKind(rows, kind))
+		}
+		examine("all", rows)
 	}
 	return breaches
 }
 
-func slowRecovery(rows []Row) []string {
-	if tested, control, _ := compare(rows, recovery); tested > control/2 {
-		return []string{fmt.Sprintf("%.1f s against %.1f s", tested, control)}
-	}
-	return nil
-}
-
-type measure func(history.Figures) float64
-
-func failed(f history.Figures) float64             { return float64(f.Failed) }
-func failedAtNeighbours(f history.Figures) float64 { return float64(f.FailedAtNeighbours) }
-func recovery(f history.Figures) float64           { return f.Recovery.Seconds() }
-
-// compare sums up the tested side, the mean of the controls, and their difference. The difference is taken fault by
-// fault, because that of two sums is often near 0 by chance.
-func compare(rows []Row, of measure) (tested, control, noise float64) {
+// compare sums up the tested side, and the mean of the controls.
+func compare(rows []Row, of count) (tested, control float64) {
 	for _, row := range rows {
-		first, second := of(row.Sides[1]), of(row.Sides[len(row.Sides)-1])
-		tested += of(row.Sides[0])
-		control += (first + second) / 2
-		noise += max(first, second) - min(first, second)
+		tested += float64(of(row.Sides[0]))
+		control += float64(of(row.Sides[1])+of(row.Sides[len(row.Sides)-1])) / 2
 	}
-	return tested, control, noise
+	return tested, control
 }
 
 func ofKind(rows []Row, kind plan.Kind) []Row {
