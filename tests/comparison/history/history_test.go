@@ -25,14 +25,15 @@ func example() *History {
 	for range 2 {
 		h.Listeners = append(h.Listeners, &Listener{Events: []Event{{0, "private"}, {0, "public"}}, Blocks: []Block{
 			{0, 0, nil}, {0, 1, []Transaction{{"open", valid}}}, {0, 2, []Transaction{{"private", valid}}},
-			{0, 3, []Transaction{{"public", valid}, {"invalid", conflict}}}}})
+			{0, 3, []Transaction{{"public", valid}, {"invalid", conflict}}}},
+			PrivateBlocks: []PrivateBlock{{0, 0, nil}, {0, 1, nil}, {0, 2, []uint64{0}}, {0, 3, nil}}})
 	}
 	return h
 }
 
 func kindsOfMistakes(h *History) string {
 	var kinds []string
-	for _, mistake := range h.Mistakes() {
+	for _, mistake := range h.mistakes(h.replay()) {
 		kinds = append(kinds, mistake.Kind)
 	}
 	return strings.Join(kinds, ", ")
@@ -48,6 +49,10 @@ func TestAnswersMustFitABlock(t *testing.T) {
 		{Action: List, Answer: "a=-7 b=0"}:                           "wrong list",
 		{Action: List, IsPrivate: true, Answer: "a=-5 b=5"}:          "",
 		{Action: List, IsPrivate: true, Answer: "a=-5"}:              "short private list",
+		{Action: List, IsPrivate: true, Answer: "", Shown: 1}:        "short private list",
+		{Action: List, IsPrivate: true, Answer: "a=0 b=0", Shown: 2}: StalePrivateList,
+		{Action: List, IsPrivate: true, Answer: "a=-5 b=0"}:          MixedPrivateList,
+		{Action: List, IsPrivate: true, Answer: "a=-5 b=7"}:          "wrong private list",
 		{Action: List, IsPrivate: true, Error: "down", Shown: 3}:     "",
 		{Action: Read, IsPrivate: true, Account: "b", Answer: "5"}:   "",
 		{Action: Read, IsPrivate: true, Account: "b", Answer: "7"}:   "wrong private read",
@@ -74,6 +79,7 @@ func TestListenersGetEverythingOnce(t *testing.T) {
 		{func(l *Listener) { l.Events = l.Events[1:] }, "wrong event"},
 		{func(l *Listener) { l.Events = append(l.Events, l.Events[1]) }, "wrong event"},
 		{func(l *Listener) { l.Blocks = append(l.Blocks, l.Blocks[3]) }, "wrong block"},
+		{func(l *Listener) { l.PrivateBlocks = l.PrivateBlocks[1:] }, "wrong private block"},
 		{func(l *Listener) { l.Blocks[3].Transactions[1].Code = valid }, "wrong block"},
 	} {
 		h := example()
@@ -86,7 +92,7 @@ func TestListenersGetEverythingOnce(t *testing.T) {
 
 func TestEachFaultPaysForItsOwnCalls(t *testing.T) {
 	h := example()
-	h.Episodes = []Episode{{Start: 10 * s, End: 15 * s}, {Start: 30 * s, End: 32 * s}, {Start: 50 * s, End: 51 * s, GaveUp: 55 * s}}
+	h.Episodes = []Episode{{Start: 10 * s, End: 15 * s, FailedPeers: []plan.Peer{{}}}, {Start: 30 * s, End: 32 * s}, {Start: 50 * s, End: 51 * s, GaveUp: 55 * s}}
 	h.Crashes = []Time{31 * s}
 	h.Calls = append(h.Calls,
 		&Call{Start: 18 * s, End: 18 * s, Error: "refused", Peer: plan.Peer{IsTested: true}},
@@ -95,7 +101,7 @@ func TestEachFaultPaysForItsOwnCalls(t *testing.T) {
 		&Call{Start: 29 * s, End: 39 * s, Action: List},
 		&Call{Start: 56 * s, End: 56 * s, Error: "fails during the repair"})
 	want := []Figures{
-		{Calls: 3, Failed: 2, FailedAtNeighbours: 1, Outage: Round, Recovery: 4 * s},
+		{Calls: 3, Failed: 2, FailedAtHealthy: 1, LateFailures: h.Calls[3:4], FailedAtNeighbours: 1, Outage: Round, Recovery: 4 * s},
 		{Calls: 1, Outage: 10 * s, Recovery: 7 * s, Crashes: 1},
 		{Recovery: 4 * s, Unhealed: 1},
 	}
@@ -118,5 +124,31 @@ func TestHealingNeedsQuietRounds(t *testing.T) {
 		if h.IsHealed(10*s, 20*s) != want {
 			t.Errorf("%+v: want %v", call, want)
 		}
+	}
+}
+
+func TestLateFailuresNeedALeaderAndTimeToReact(t *testing.T) {
+	h := &History{LeaderChanges: []LeaderChange{{0, "a", "a"}, {0, "b", "a"}, {0, "c", "a"}, {16 * s, "b", ""}, {18 * s, "b", "b"}, {19 * s, "c", "b"}}}
+	for _, each := range []struct {
+		failed string
+		start  Time
+		want   bool
+	}{
+		{"c", 12 * s, false}, {"c", 13 * s, true}, {"a", 13 * s, false}, {"a", 17 * s, false}, {"", 18 * s, false}, {"a", 19 * s, true},
+	} {
+		if h.isLateFailure(&Call{Start: each.start, Error: "late"}, Episode{Struck: 10 * s, FailedOrderer: each.failed}) != each.want {
+			t.Errorf("%+v", each)
+		}
+	}
+}
+
+func TestOnlyHealthyPeersPause(t *testing.T) {
+	h := example()
+	h.Episodes = []Episode{{Start: 10 * s}}
+	h.Listeners[0].Blocks[3].At, h.Listeners[1].Blocks[3].At, h.Listeners[1].Peer.Index = 11*s, 18*s, 1
+	healthy := h.Figures()[0].Pause
+	h.Episodes[0].FailedPeers = []plan.Peer{{Index: 1}}
+	if failed := h.Figures()[0].Pause; healthy != 7*s || failed != 0 {
+		t.Errorf("the pauses are %v and %v", healthy, failed)
 	}
 }
