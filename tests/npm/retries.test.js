@@ -1,11 +1,11 @@
-// Runs the module of docs/develop/retries.md with Fabric's client, over connections that lose answers.
+// Runs the module of docs/develop/retries.md with Fabric's client, over connections that lose answers and transactions.
 'use strict';
 const assert = require('node:assert/strict');
 const { createPrivateKey } = require('node:crypto');
 const fs = require('node:fs');
 const { after, before, describe, it } = require('node:test');
 const { Client, Metadata, credentials, status } = require('@grpc/grpc-js');
-const { connect, signers } = require('@hyperledger/fabric-gateway');
+const { StatusCode, connect, signers } = require('@hyperledger/fabric-gateway');
 const { start } = require('grapevine');
 const { folderWith, probe } = require('./support');
 
@@ -26,12 +26,19 @@ describe("the manual's retry loop", () => {
     return network?.stop();
   });
 
-  // Every call reaches the peer. If `fault` then returns a gRPC code for its method, that error replaces the answer.
-  function gatewayWith(fault) {
-    const makeUnaryRequest = (path, ...rest) => client.makeUnaryRequest(path, ...rest.slice(0, -1), async (error, answer) => {
-      const code = await fault(path.split('/').at(-1));
-      rest.at(-1)(code ? Object.assign(new Error('lost'), { code, metadata: new Metadata() }) : error, answer);
-    });
+  const errorWith = (code) => Object.assign(new Error('lost'), { code, metadata: new Metadata() });
+
+  // A call reaches the peer unless `standIn` returns a gRPC code for its method. If `fault` then returns one, that error
+  // replaces the answer.
+  function gatewayWith(fault, standIn = () => undefined) {
+    const makeUnaryRequest = (path, ...rest) => {
+      const method = path.split('/').at(-1), reply = rest.pop(), early = standIn(method);
+      if (early !== undefined) return reply(early ? errorWith(early) : null, {});
+      return client.makeUnaryRequest(path, ...rest, async (error, answer) => {
+        const code = await fault(method, answer);
+        reply(code ? errorWith(code) : error, answer);
+      });
+    };
     const identity = { mspId: user.mspId, credentials: Buffer.from(user.certificate) };
     return connect({ client: { makeUnaryRequest }, identity, signer: signers.newPrivateKeySigner(createPrivateKey(user.privateKey)) });
   }
@@ -57,6 +64,42 @@ describe("the manual's retry loop", () => {
       assert.equal(await valueOf(step), 1);
     });
   }
+
+  // This gateway accepts the first copies without passing them on. Until it passes one on, the status times out.
+  const losing = (copies) => gatewayWith(() => status.OK, (method) => {
+    if (method === 'Submit' && copies-- > 0) return status.OK;
+    return method === 'CommitStatus' && copies >= 0 ? status.DEADLINE_EXCEEDED : undefined;
+  });
+
+  it('writes once if the orderers lose the accepted transaction twice', async () => {
+    await increment([losing(2)], 'lost');
+    assert.equal(await valueOf('lost'), 1);
+  });
+
+  it('sends a lost transaction again although the other peer is down', async () => {
+    await increment([losing(1), gatewayWith(() => status.OK, () => status.UNAVAILABLE)], 'alone');
+    assert.equal(await valueOf('alone'), 1);
+  });
+
+  it('gets the status although the second copy is refused', async () => {
+    const slow = gatewayWith((method) => method === 'CommitStatus' && status.DEADLINE_EXCEEDED);
+    await increment([slow, gatewayWith(() => status.OK, (method) => (method === 'Submit' ? status.ABORTED : undefined))], 'refused');
+    assert.equal(await valueOf('refused'), 1);
+  });
+
+  it('sends no copy because a peer is overloaded', async () => {
+    const called = [];
+    const overloaded = gatewayWith((method) => method === 'CommitStatus' && status.RESOURCE_EXHAUSTED);
+    await increment([overloaded, gatewayWith((method) => void called.push(method))], 'overloaded');
+    assert.deepEqual(called, ['CommitStatus']);
+  });
+
+  it("leaves the outcome open if it gets a later copy's status", async () => {
+    const gateway = gatewayWith((method, answer) => {
+      if (method === 'CommitStatus') answer.setResult(StatusCode.DUPLICATE_TXID);
+    });
+    await assert.rejects(increment([gateway], 'copy'), /unknown/);
+  });
 
   it('endorses again after a read conflict', async () => {
     let endorsements = 0;
