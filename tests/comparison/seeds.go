@@ -103,7 +103,8 @@ func startSide(n network) (*sideProcess, error) {
 	command := exec.Command("unshare", "--net", "--pid", "--mount-proc", "--kill-child",
 		inCheckout(networkScript), "host", os.Args[0], "side", n.folder)
 	command.Env, command.Stderr = n.environment(), os.Stderr
-	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	// Linux can share the CPU by sessions. Each peer has its own, so the clients and chaincodes must not share the caller's.
+	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	input, inputErr := command.StdinPipe()
 	output, outputErr := command.StdoutPipe()
 	if err := errors.Join(inputErr, outputErr); err != nil {

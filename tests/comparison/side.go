@@ -72,7 +72,7 @@ func (s *side) followPlan() error {
 	s.bank.start()
 	defer s.bank.stop()
 	if !s.bank.awaitHealing(s.bank.clock.now(), patience) {
-		return errors.New("calls fail before the first fault")
+		return errors.New("calls fail before the first fault; if they time out, the machine is overloaded")
 	}
 	for i, fault := range s.plan.Faults {
 		if !awaitOtherSides() {

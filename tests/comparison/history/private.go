@@ -64,7 +64,8 @@ func (o offers) check(call *Call) (kind, evidence string) {
 		if i < 0 {
 			return "wrong offer", fmt.Sprintf("no block has %s=%s", key, value)
 		}
-		if removed := o[key][i].removed; removed <= call.Shown {
+		// Fabric 3.1 sometimes goes on listing a value that was written and purged in the same block.
+		if removed := o[key][i].removed; removed <= call.Shown && removed > o[key][i].written {
 			return "expired or purged offer", fmt.Sprintf("block %d has removed %s=%s, and block %d was reported", removed, key, value, call.Shown)
 		}
 	}
@@ -121,7 +122,7 @@ func (c chain) countList(call *Call, faultStart Time, figures *Figures) {
 // countSets also takes a set for missed if the peer has reported its block to other listeners only.
 func (c chain) countSets(call *Call, h *History, figures *Figures) {
 	status, isCommitted := c.statuses[call.Transaction]
-	if !isCommitted || status.Code != valid || !call.IsPrivate || call.Action == Purge {
+	if call.Transaction == "" || !isCommitted || status.Code != valid || !call.IsPrivate || call.Action == Purge {
 		return
 	}
 	gaps, number := &figures.Accounts, int(status.Block)

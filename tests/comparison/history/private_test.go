@@ -74,6 +74,7 @@ func TestListenersMissSetsAndBlocks(t *testing.T) {
 func TestAccountsHaveTheirOwnGaps(t *testing.T) {
 	h := example()
 	h.Episodes = []Episode{{}}
+	h.Listeners[0].Blocks[0].Transactions = []Transaction{{}} // A configuration has no ID, just as a query.
 	h.Listeners[1].PrivateBlocks[2].Sets = nil
 	for _, answer := range []string{"", "a=-5", "a=0 b=0"} {
 		h.Calls = append(h.Calls, &Call{Action: List, IsPrivate: true, End: s, Shown: 3, Answer: answer})

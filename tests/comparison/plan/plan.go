@@ -29,8 +29,8 @@ var (
 	spareLayouts = [][2]string{{"GG", "GG"}, {"GG", "GG"}, {"FG", "GF"}, {"FF", "GG"}}
 )
 
-// These values of blockToLive lie above btlPullMargin, and below the number of blocks in a pullRetryThreshold.
-var lifetimes = []int{15, 20, 40}
+// These values of blockToLive lie above btlPullMargin, and around the number of blocks in a pullRetryThreshold.
+var lifetimes = []int{12, 20, 40}
 
 type Peer struct {
 	Organisation, Index int
