@@ -67,14 +67,15 @@ commit() {
   send_definition peer0.org1 commit --sequence "$1" "${endorsers[@]}"
 }
 
-# Waits until no orderer is behind, and all peers know each other.
+# Waits until all peers know each other, and no Raft orderer is behind. A BFT orderer can stay behind for good.
 await_spares() {
   local name newest
+  wait_view "$PEERS" || return
+  [ "$BFT" = 0 ] || return 0
   newest=$(for name in $ORDERERS; do set_orderer "$name" && metric "$ORDERER_OPS" ledger_blockchain_height; done | sort -n | tail -1)
   for name in $ORDERERS; do
     set_orderer "$name" && POLL_INTERVAL=1 poll 90 metric_reaches "$ORDERER_OPS" ledger_blockchain_height "$newest" || return
   done
-  wait_view "$PEERS"
 }
 
 change_batch_size() {

@@ -18,6 +18,7 @@ const (
 type Figures struct {
 	Calls, Failed      int
 	FailedAtHealthy    int
+	FailedLeaderless   int // These are among the calls at healthy peers.
 	FailedAtNeighbours int
 	LateFailures       []*Call
 	Pause              Time // A healthy peer was behind another for at most so long.
@@ -34,6 +35,7 @@ func (f *Figures) Add(other Figures) {
 	f.Failed += other.Failed
 	f.FailedAtNeighbours += other.FailedAtNeighbours
 	f.FailedAtHealthy += other.FailedAtHealthy
+	f.FailedLeaderless += other.FailedLeaderless
 	f.LateFailures = append(f.LateFailures, other.LateFailures...)
 	f.Pause = max(f.Pause, other.Pause)
 	f.Accounts.add(other.Accounts)
@@ -108,6 +110,9 @@ func (h *History) measure(e Episode, calls []*Call, chain chain) Figures {
 			figures.Failed++
 			if e.isHealthy(call.Peer) {
 				figures.FailedAtHealthy++
+				if !h.hasLeader(call.Start, e) {
+					figures.FailedLeaderless++
+				}
 			}
 			if !call.Peer.IsTested {
 				figures.FailedAtNeighbours++

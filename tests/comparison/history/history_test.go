@@ -128,13 +128,14 @@ func TestHealingNeedsQuietRounds(t *testing.T) {
 }
 
 func TestLateFailuresNeedALeaderAndTimeToReact(t *testing.T) {
-	h := &History{LeaderChanges: []LeaderChange{{0, "a", "a"}, {0, "b", "a"}, {0, "c", "a"}, {16 * s, "b", ""}, {18 * s, "b", "b"}, {19 * s, "c", "b"}}}
+	h := &History{LeaderChanges: []LeaderChange{{0, "a", "a"}, {0, "b", "a"}, {0, "c", "a"}, {19 * s, "b", ""}, {20 * s, "b", "b"}, {21 * s, "c", "b"}}}
 	for _, each := range []struct {
 		failed string
 		start  Time
 		want   bool
 	}{
-		{"c", 12 * s, false}, {"c", 13 * s, true}, {"a", 13 * s, false}, {"a", 17 * s, false}, {"", 18 * s, false}, {"a", 19 * s, true},
+		{"c", 12 * s, false}, {"c", 13 * s, true}, {"a", 13 * s, false}, {"c", 14 * s, false}, {"c", 19 * s, false},
+		{"", 20 * s, false}, {"a", 21 * s, true},
 	} {
 		if h.isLateFailure(&Call{Start: each.start, Error: "late"}, Episode{Struck: 10 * s, FailedOrderer: each.failed}) != each.want {
 			t.Errorf("%+v", each)

@@ -10,6 +10,9 @@ import (
 // ReactionTime is the time that a peer has to notice a fault, and to turn to a spare.
 const ReactionTime = 2 * time.Second
 
+// An orderer gives up its leader when that has been silent for at least this time.
+const electionTimeout = 5 * time.Second
+
 func (e Episode) isHealthy(peer plan.Peer) bool { return !slices.Contains(e.FailedPeers, peer) }
 
 // isLateFailure says whether a spare could have saved a failed call.
@@ -21,8 +24,13 @@ func (h *History) isLateFailure(call *Call, e Episode) bool {
 func (h *History) hasLeader(at Time, e Episode) bool {
 	latest := map[string]LeaderChange{}
 	for _, change := range h.LeaderChanges {
-		if change.At <= at && change.Orderer != e.FailedOrderer {
+		if change.Orderer == e.FailedOrderer {
+			continue
+		}
+		if change.At <= at {
 			latest[change.Orderer] = change
+		} else if change.Leader == "" && change.At <= at+electionTimeout {
+			return false
 		}
 	}
 	leaders := map[string]bool{}

@@ -42,6 +42,8 @@ const (
 	Follower = "follower"
 )
 
+var raftRoles = []string{Leader, Follower, Follower}
+
 // After a partition of this length and one reconnectInterval, the samples' pullRetryThreshold has passed.
 const maxPartitionSeconds = 35
 
@@ -144,7 +146,7 @@ func (p Plan) drawFault(random *rand.Rand, name string) (Fault, error) {
 	case oneOrderer:
 		fault.Orderer = pick(random, p.Orderers()...)
 		if p.HasRaftCluster() {
-			fault.Orderer = pick(random, Leader, Follower, Follower)
+			fault.Orderer = pick(random, raftRoles...)
 		}
 	}
 	if shape.target == oneOrderer && p.HasRaftCluster() && (place == Leader || place == Follower) {

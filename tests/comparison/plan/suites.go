@@ -60,8 +60,14 @@ func drawSpares(p *Plan, random *rand.Rand, count int) (names []string) {
 	p.place([2]string{"GG", "GG"})
 	p.addSpares(random)
 	seconds := spread(random, minSeconds, maxSeconds, count)
+	roles := deal(random, raftRoles, count)
 	for i, kind := range deal(random, []Kind{Freeze, Kill, Isolate, FreezeOrderer, KillOrderer, IsolateOrderer}, count) {
-		names = append(names, fmt.Sprintf("%s@%ds", kind, seconds[i]))
+		name := string(kind)
+		// An election costs more calls than all other faults, so the leader's share is not left to chance.
+		if kind == FreezeOrderer || kind == KillOrderer || kind == IsolateOrderer {
+			name, roles = name+":"+roles[0], roles[1:]
+		}
+		names = append(names, fmt.Sprintf("%s@%ds", name, seconds[i]))
 	}
 	return names
 }

@@ -22,6 +22,7 @@ var (
 	failedAtHealthy    = column{"failed at healthy peers", func(f history.Figures) int { return f.FailedAtHealthy }}
 	failedAtFailed     = column{"failed at failed peers", func(f history.Figures) int { return f.Failed - f.FailedAtHealthy }}
 	failedAtNeighbours = column{"failed at Fabric's peers", func(f history.Figures) int { return f.FailedAtNeighbours }}
+	leaderless         = column{"of those without a leader", func(f history.Figures) int { return f.FailedLeaderless }}
 	late               = column{"late failures", func(f history.Figures) int { return len(f.LateFailures) }}
 	pause              = column{"longest pause, ms", func(f history.Figures) int { return int(f.Pause.Milliseconds()) }}
 	outage             = column{"outage, s", func(f history.Figures) int { return int(math.Round(f.Outage.Seconds())) }}
@@ -40,7 +41,7 @@ var (
 
 var columns = map[plan.Suite][]column{
 	plan.General:    slices.Concat([]column{calls, wrong, failedAtHealthy, failedAtFailed, failedAtNeighbours, outage, recovery, unhealed}, gaps),
-	plan.Spares:     {calls, wrong, failedAtHealthy, late, pause, failedAtFailed, recovery, unhealed},
+	plan.Spares:     {calls, wrong, failedAtHealthy, leaderless, late, pause, failedAtFailed, recovery, unhealed},
 	plan.Partitions: slices.Concat([]column{lists, sets}, gaps, []column{wrong, failedAtHealthy, recovery, unhealed}),
 }
 
