@@ -67,6 +67,17 @@ commit() {
   send_definition peer0.org1 commit --sequence "$1" "${endorsers[@]}"
 }
 
+# Waits until all peers know each other, and no Raft orderer is behind. A BFT orderer can stay behind for good.
+await_spares() {
+  local name newest
+  wait_view "$PEERS" || return
+  [ "$BFT" = 0 ] || return 0
+  newest=$(for name in $ORDERERS; do set_orderer "$name" && metric "$ORDERER_OPS" ledger_blockchain_height; done | sort -n | tail -1)
+  for name in $ORDERERS; do
+    set_orderer "$name" && POLL_INTERVAL=1 poll 90 metric_reaches "$ORDERER_OPS" ledger_blockchain_height "$newest" || return
+  done
+}
+
 change_batch_size() {
   "$HERE/config-update.sh" orderer '.channel_group.groups.Orderer.values.BatchSize.value.max_message_count += 1'
 }
