@@ -26,11 +26,11 @@ add_executable(mixed_study mixed_study.cc)
 target_link_libraries(mixed_study PRIVATE grapevine_testing)
 
 # The transport beside the gRPC C++ library, where that is installed, and gossip handshakes.
-pkg_check_modules(GRPCPP QUIET IMPORTED_TARGET grpc++)
-if(GRPCPP_FOUND AND TARGET grapevine_rpc)
+include(GrapevineGrpc)
+if(TARGET grapevine_grpc AND TARGET grapevine_rpc)
   file(GLOB comm_bench_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/comm_bench*.cc)
   add_executable(comm_bench ${comm_bench_sources})
   set_target_properties(comm_bench PROPERTIES UNITY_BUILD OFF)  # each transport has a ClientStream and a ServerStream
   target_link_libraries(comm_bench PRIVATE grapevine_comm grapevine_rpc grapevine_runtime grapevine_testnet
-                        PkgConfig::GRPCPP fmt::fmt nlohmann_json::nlohmann_json Threads::Threads grapevine_paths)
+                        grapevine_grpc fmt::fmt nlohmann_json::nlohmann_json Threads::Threads grapevine_paths)
 endif()

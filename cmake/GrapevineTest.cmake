@@ -16,6 +16,38 @@ if(GRAPEVINE_JOIN_TESTS)
   endforeach()
 endif()
 
+# Every test runs through scripts/timed.sh, because ctest measures no CPU time. CMake keeps its own command as _add_test.
+if(PROJECT_IS_TOP_LEVEL)
+  function(add_test)
+    cmake_parse_arguments(PARSE_ARGV 0 ARG "" "NAME" "COMMAND")
+    list(GET ARG_COMMAND 0 program)
+    if(TARGET ${program})
+      string(REGEX REPLACE "^([^;]+)(.*)" "$<TARGET_FILE:\\1>\\2" ARG_COMMAND "${ARG_COMMAND}")
+    endif()
+    _add_test(NAME ${ARG_NAME} ${ARG_UNPARSED_ARGUMENTS} COMMAND ${PROJECT_SOURCE_DIR}/scripts/timed.sh ${ARG_NAME} ${ARG_COMMAND})
+  endfunction()
+endif()
+
+# The folders in GRAPEVINE_EXTENDED_FOLDERS are left to the sanitizers as a whole.
+set(GRAPEVINE_ALL_FOLDERS OFF)
+if(GRAPEVINE_EXTENDED_TESTS AND NOT GRAPEVINE_LEAVE_TO_ASAN)
+  set(GRAPEVINE_ALL_FOLDERS ON)
+endif()
+
+# grapevine_leave_to_asan(TEST... TARGETS ...): the preset asan runs these extended tests, so CI does not repeat them without
+# sanitizers. TARGETS are what only they need.
+function(grapevine_leave_to_asan)
+  cmake_parse_arguments(ARG "" "" "TARGETS" ${ARGN})
+  if(ARG_TARGETS AND GRAPEVINE_LEAVE_TO_ASAN)
+    set_target_properties(${ARG_TARGETS} PROPERTIES EXCLUDE_FROM_ALL ON)
+  endif()
+  foreach(test ${ARG_UNPARSED_ARGUMENTS})
+    if(TEST ${test})
+      set_property(TEST ${test} APPEND PROPERTY LABELS left-to-asan)
+    endif()
+  endforeach()
+endfunction()
+
 # grapevine_extended(TEST... TARGETS ...): these tests are slow or need further programs, and run only with
 # GRAPEVINE_EXTENDED_TESTS. TARGETS are what only they need.
 function(grapevine_extended)
@@ -38,6 +70,7 @@ endfunction()
 # are files of other folders, without the group. With GRAPEVINE_JOIN_TESTS, ctest runs all_tests, and NAME_test is built only on request.
 # The cases that match EXTENDED form the extended test NAME-extended. Those that match BASIC form the basic test NAME-basic,
 # and all others are extended. FILE is the folder's only test with threads.
+# ThreadSanitizer leaves out NAME-extended, so its cases must use threads in no other way than the remaining ones.
 # The cases that match IO_THREADS run a second time, as the extended test NAME-io-threads, with GRAPEVINE_TEST_IO_THREADS set.
 # A folder that matches GRAPEVINE_EXTENDED_FOLDERS is extended as a whole, and is not compiled for the basic tests.
 function(grapevine_test name)
@@ -65,7 +98,7 @@ function(grapevine_test name)
   if(GRAPEVINE_JOIN_TESTS)  # Folders that are left out count too, so that adding them changes no other unit's flags.
     target_link_libraries(all_tests PRIVATE ${ARG_DEPENDS} ${ARG_LIBRARIES})
   endif()
-  if(NOT GRAPEVINE_EXTENDED_TESTS AND name MATCHES "^(${GRAPEVINE_EXTENDED_FOLDERS})$")
+  if(NOT GRAPEVINE_ALL_FOLDERS AND name MATCHES "^(${GRAPEVINE_EXTENDED_FOLDERS})$")
     return()
   endif()
   add_executable(${name}_test ${sources})
@@ -84,10 +117,12 @@ function(grapevine_test name)
     set_tests_properties(${name}-io-threads PROPERTIES LABELS "${ARG_LABELS}" ENVIRONMENT GRAPEVINE_TEST_IO_THREADS=1)
     grapevine_extended(${name}-io-threads)
   endif()
-  if(ARG_EXTENDED)
+  if(ARG_EXTENDED AND NOT GRAPEVINE_SANITIZE STREQUAL "thread")
     add_test(NAME ${name}-extended COMMAND ${command} --gtest_filter=${ARG_EXTENDED})
     set_tests_properties(${name}-extended PROPERTIES LABELS "${ARG_LABELS}")
     grapevine_extended(${name}-extended)
+  endif()
+  if(ARG_EXTENDED)
     list(APPEND command --gtest_filter=-${ARG_EXTENDED})
   endif()
   if(ARG_BASIC)

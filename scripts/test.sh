@@ -3,6 +3,7 @@
 #   scripts/test.sh                 the basic tests: gossip and the peer (tests/README.md); it reuses what scripts/demo.sh has compiled
 #   scripts/test.sh --extended      all tests; some need a browser, PostgreSQL, SoftHSM or Go
 #   scripts/test.sh --only-extended all but the basic tests
+#   scripts/test.sh --beside-asan   of those, the ones that CI does not leave to the preset asan
 #   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug
 #   scripts/test.sh --all           the builds test, optimised, asan and tsan
 #   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
@@ -15,12 +16,14 @@ presets=()
 repeat=0
 kills=0
 extended=OFF
+leave_to_asan=OFF
 selection=()
 while [ $# -gt 0 ]; do
   case $1 in
     --all) presets=(test optimised asan tsan) ;;
     --extended) extended=ON ;;
     --only-extended) extended=ON selection=(--label-regex extended) ;;
+    --beside-asan) extended=ON leave_to_asan=ON selection=(--label-regex extended --label-exclude left-to-asan) ;;
     --repeat) repeat=${2:?--repeat needs a number}; shift ;;
     --kill) kills=${2:?--kill needs a number}; shift ;;
     --seed) export GRAPEVINE_SEED=${2:?--seed needs a number}; shift ;;
@@ -46,8 +49,12 @@ export TSAN_OPTIONS="halt_on_error=1 die_after_fork=0"
 # run_tests PRESET [CTEST_OPTION...]: runs the tests once. Half of them wait for sockets and processes, so more run than there are cores.
 run_tests() {
   local megabytes_of_test=1000
+  local -x GRAPEVINE_TIMES=$root/$builds/$1/times.txt
+  : >"$GRAPEVINE_TIMES"
   ctest --test-dir "$builds/$1" --output-on-failure --no-tests=error -j "$(jobs_that_fit $megabytes_of_test $(($(nproc) + 1)))" --timeout 900 \
     --output-junit "$root/$builds/$1/results.xml" "${selection[@]}" "${@:2}"
+  say "CPU seconds of each test"
+  awk '{ print $1 "=" $2 + $3; all += $2 + $3 } END { print "all=" all }' "$GRAPEVINE_TIMES" | sort -t= -k2nr | xargs -n 6 >&2
 }
 
 # repeat_tests PRESET: runs the tests $repeat times, and stops after a round with a failure. Those with the label
@@ -63,7 +70,7 @@ repeat_tests() {
 }
 
 for preset in "${presets[@]}"; do
-  build "$preset" -DGRAPEVINE_EXTENDED_TESTS=$extended
+  build "$preset" -DGRAPEVINE_EXTENDED_TESTS=$extended -DGRAPEVINE_LEAVE_TO_ASAN=$leave_to_asan
   say "testing $preset"
   export GRAPEVINE_SKIPS=$root/$builds/$preset/skipped.txt
   : >"$GRAPEVINE_SKIPS"

@@ -79,7 +79,7 @@ grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LAB
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*"
   IO_THREADS "-*/cpp:Crossing*:*SessionTest.*:GoCertificates.*")
-grapevine_test(runtime DEPENDS runtime embedding simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback EXTENDED "GoLevelDbTest.*")
+grapevine_test(runtime DEPENDS runtime embedding simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc privatedata/custody_model.cc privatedata/custody_sequences.cc LIBRARIES ${GRAPEVINE_YAML} leveldb::leveldb PkgConfig::ROCKSDB PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback EXTENDED "GoLevelDbTest.*:*.ASetMayBeAsLargeAsAMessage")
 if(TEST runtime)
   set_tests_properties(runtime PROPERTIES COST 20)  # The longest test starts first.
 endif()
@@ -104,7 +104,7 @@ target_link_libraries(grapevine_couchdb_answers PUBLIC grapevine_simulation grap
 target_include_directories(grapevine_couchdb_answers PUBLIC ${GRAPEVINE_TEST_ROOTS})
 add_executable(couchdb_answers chain/couchdb/program/couchdb_answers.cc execution/endorsement/recorded_channel.cc)
 target_link_libraries(couchdb_answers PRIVATE grapevine_couchdb_answers)
-if(GRAPEVINE_EXTENDED_TESTS)  # Otherwise all_tests would need that library.
+if(GRAPEVINE_ALL_FOLDERS)  # Otherwise all_tests would need that library.
   grapevine_test(couchdb DEPENDS couchdb_answers SOURCES endorsement/recorded_channel.cc LABELS unit)
 endif()
 if(TARGET couchdb_test)
@@ -121,6 +121,7 @@ if(TARGET ca_test)
   add_test(NAME ca_answers COMMAND ca_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/ca)
   set_tests_properties(ca_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 129 as recorded, 0 without Fabric's flaw, 0 different")
   grapevine_extended(ca_answers TARGETS ca_answers)
+  grapevine_leave_to_asan(ca_answers TARGETS ca_answers)
 endif()
 if(GRAPEVINE_JOIN_LIBRARIES AND NOT GRAPEVINE_SANITIZE AND TEST scenario-1 AND TEST privatedata)  # These are slow without optimisation; `optimised` tries all seeds.
   set_property(TEST scenario-basic scenario-1 scenario-2 privatedata APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
@@ -131,6 +132,7 @@ if(GRAPEVINE_JOIN_TESTS)
   grapevine_join_tests(rest "[a-z]+")
 endif()
 grapevine_extended(follower ordering ca testnet)  # These are slow until gossip is optimised.
+grapevine_leave_to_asan(follower ordering ca testnet scenario-1 scenario-2 msp-extended crypto-without-ifma)
 if(GRAPEVINE_EXTENDED_TESTS AND TEST rpc)
   add_subdirectory(oracles)
 endif()

@@ -18,6 +18,8 @@ jobs:
         include:
           - name: optimised
             command: .ci/run optimised
+          - name: sweeps
+            command: .ci/run sweeps
           - name: fuzzing
             command: scripts/fuzz.sh
           - name: tests-with-new-seeds

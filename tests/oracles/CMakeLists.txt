@@ -6,10 +6,10 @@ set(CMAKE_CXX_FLAGS_DEBUG "")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "")
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/bin)
 
-pkg_check_modules(GRPCPP QUIET IMPORTED_TARGET grpc++)
-if(GRPCPP_FOUND)
+include(GrapevineGrpc)
+if(TARGET grapevine_grpc)
   add_executable(grpc_cpp_oracle cpp/main.cc cpp/server.cc cpp/client.cc)
-  target_link_libraries(grpc_cpp_oracle PRIVATE PkgConfig::GRPCPP nlohmann_json::nlohmann_json Threads::Threads)
+  target_link_libraries(grpc_cpp_oracle PRIVATE grapevine_grpc nlohmann_json::nlohmann_json Threads::Threads)
 endif()
 
 find_program(GO go)

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "simulation/node_network.h"
+#include "support/seeds.h"
 
 namespace grapevine {
 namespace {
@@ -46,7 +47,7 @@ TEST(IdleScenario, AYearChangesNothing) {
     metrics.push_back(network.peer(i).host().metrics().Snapshot().size());
   }
 
-  network.RunFor(12 * kMonth);
+  network.RunFor((testing::Quick() ? 1 : 12) * kMonth);
   EXPECT_EQ(network.Leaders(0), leaders);
   EXPECT_EQ(network.orderer(0).requests().size(), requests) << "the streams of the first month";
   EXPECT_LE(network.world().scheduler().pending(), pending + 10);

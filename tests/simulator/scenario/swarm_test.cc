@@ -51,7 +51,7 @@ TEST(Swarm, ConsortiaAreWellAfterAnyFaults) {
 
 // Whatever the seed is: a network that can be, and the same one again.
 TEST(Swarm, DrawsScenarios) {
-  for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
+  for (std::uint64_t seed = 1; seed <= (testing::Quick() ? 400U : 2000U); ++seed) {
     const std::string text = DrawSwarm(seed);
     const auto scenario = ReadScenario(text, "swarm");
     ASSERT_TRUE(scenario) << "seed " << seed << ": " << scenario.error().message << "\n" << text;

@@ -11,3 +11,4 @@ set_source_files_properties(lanes.cc PROPERTIES COMPILE_OPTIONS "-O1;-Wno-psabi"
 add_test(NAME crypto-emulated-lanes COMMAND emulated_lanes_test --gtest_brief=1)
 set_tests_properties(crypto-emulated-lanes PROPERTIES LABELS unit ENVIRONMENT "GRAPEVINE_IFMA=1;GRAPEVINE_QUICK=1")
 grapevine_extended(crypto-emulated-lanes TARGETS emulated_lanes_test)
+grapevine_leave_to_asan(crypto-emulated-lanes TARGETS emulated_lanes_test)
