@@ -121,6 +121,7 @@ mapfile -t joined < <(current_units -path '*/joined/*.cc')
 mapfile -t together < <(current_units -name 'unity_*_cxx.cxx')
 units=()
 for file in "${files[@]}"; do
+  [[ $file != scripts/mutants/* ]] || continue # CMake does not build these, and CI lacks the headers of LLVM.
   has_new_code "$file" || continue
   if [[ $file == *.h ]]; then # A header is checked through its own source, or through another that includes it.
     header=$(include_name "$file") file=${file%.h}.cc
