@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,6 +57,7 @@ class ElectorTest : public ::testing::Test, public ElectorHost {
   std::vector<std::string> TakeLog() { return std::exchange(log_, {}); }
 
   std::map<int, std::uint64_t> view_;  // heights by number
+  std::set<int> fabric_;
   bool organization_is_alive_ = false;
   std::uint64_t own_height_ = 1;
   bool reachable_ = true;
@@ -65,7 +67,7 @@ class ElectorTest : public ::testing::Test, public ElectorHost {
  private:
   std::vector<Candidate> View() const override {
     std::vector<Candidate> view;
-    for (const auto& [number, height] : view_) view.push_back({Peer(number), height});
+    for (const auto& [number, height] : view_) view.push_back({Peer(number), height, fabric_.contains(number)});
     return view;
   }
   bool OrganizationIsAlive() const override { return organization_is_alive_ || !view_.empty(); }

@@ -103,6 +103,42 @@ TEST(LeaderElection, AStandByPeerNeverLeads) {
   EXPECT_EQ(network.election(0)->leader(), wire::PkiId());
 }
 
+TEST(LeaderElection, AProgramChoosesLeadersOnlyWhereNoneAreElected) {
+  for (const bool is_elected : {false, true}) {
+    ElectionNetwork network(kSeed, Options({1}, {.use_leader_election = is_elected}));
+    network.StartAll();
+    for (const bool leads : {false, true, true, false, true}) {
+      network.election(0)->SetStaticLeader(leads);
+      EXPECT_EQ(network.election(0)->is_leader(), leads && !is_elected);
+    }
+    network.RunFor(1ms);
+    EXPECT_EQ(network.changes().size(), is_elected ? 0U : 3U);
+    network.EndElection(0);
+    EXPECT_EQ(Gauge(network, 0), 0);
+  }
+}
+
+TEST(LeaderElection, OnlyALivingPeerOfTheOwnOrganisationDelaysTheFirstLeader) {
+  ElectionNetwork network(kSeed, Options({1, 2}));
+  network.Start(0);
+  network.Start(1);
+  network.gossip().peer(2).Start();  // It does not join the channel.
+  network.RunFor(7s);
+  EXPECT_EQ(network.Leaders(), std::vector<std::size_t>{0});
+  network.RunFor(9s);
+  EXPECT_EQ(network.Leaders(), (std::vector<std::size_t>{0, 1}));
+}
+
+TEST(LeaderElection, AnOfferMovesTheLeadership) {
+  ElectionNetwork network(kSeed, Options({2}));
+  const std::size_t leader = StartAndElect(network);
+  ASSERT_TRUE(network.election(leader)->OfferLeadership());
+  network.RunFor(1s);
+  EXPECT_TRUE(network.election(1 - leader)->is_leader_offering());
+  network.RunFor(11s);
+  EXPECT_EQ(network.Leaders(), std::vector<std::size_t>{1 - leader});
+}
+
 // Dynamic: one leader per organisation; the gauge is 1 there and 0 elsewhere.
 TEST(LeaderElection, EachOrganisationElectsOneLeader) {
   ElectionNetwork network(kSeed, Options({3, 3}));
