@@ -8,17 +8,19 @@ SAMPLE_SETTINGS=(CORE_PEER_GOSSIP_USELEADERELECTION=false CORE_PEER_GOSSIP_ORGLE
 case_mixed() {
   local name node siblings=(peer{0..9}.org1)
   have_cc || { row mixed "" "not checked" "needs chaincode"; return; }
-  # Fabric's peers log the blocks that push brings. A pull could overtake a push, so they make none.
-  for name in "${siblings[@]}"; do
-    set_up "$name" FABRIC_LOGGING_SPEC=info:gossip.channel=debug CORE_PEER_GOSSIP_PULLINTERVAL=1h CORE_PEER_GOSSIP_PUBLISHCERTPERIOD=1h
-  done
   FABRIC_NET_IDS=10 fresh_network || return
   cut_blocks 1
+  # A standby needs a smaller PKI-ID than the leader's. So the smallest leads first, and Grapevine later takes its place.
+  node=$(for name in "${siblings[@]}"; do echo "$(sibling_id "$name") $name"; done | LC_ALL=C sort | sed -n '1s/.* //p')
+  for name in "${siblings[@]:0:2}"; do stop_one "$name"; done
+  start_sibling "$node" "$node"
+  until_true 60 leads "$node" > /dev/null
   # Newcomers wait until they have heard the leader, so that no other peer opens a stream from the orderer.
-  for name in "${siblings[@]:2}"; do CORE_PEER_GOSSIP_ELECTION_MEMBERSHIPSAMPLEINTERVAL=30s start "$name" && join "$name"; done
-  report mixed "ten Fabric peers have one leader" until_true 180 mix_is_settled "${siblings[@]}"
+  for name in "${siblings[@]}"; do
+    [ "$name" = "$node" ] || CORE_PEER_GOSSIP_ELECTION_MEMBERSHIPSAMPLEINTERVAL=30s start_sibling "$name" "$node"
+  done
+  report mixed "ten Fabric peers have one leader" both until_true 180 mix_is_settled "${siblings[@]}" -- leads "$node"
   report mixed "control: their push misses peers" push_misses -gt 0 "${siblings[@]}"
-  node=$(leaders "${siblings[@]}")
   report mixed "control: their leader is killed, and blocks stop" gap_after_kill -gt 3000 "${siblings[@]}"
 
   rm -rf "${DATA:?}/$node"
@@ -26,9 +28,8 @@ case_mixed() {
   start_node "$node"
   report mixed "a Grapevine peer takes its place, and a Fabric peer leads" \
     both until_true 180 mix_is_settled "${siblings[@]}" -- not leads "$node"
-  report mixed "push misses fewer peers" push_misses -lt "$(cat "$WORK/missed")" "${siblings[@]}"
-  # The standby takes over only with a smaller PKI-ID than the leader's. Fabric's election takes up to 25 s.
-  report mixed "the leader is killed, and blocks go on" gap_after_kill -le 25000 "${siblings[@]}"
+  report mixed "push misses at most a third as often" push_misses -le $(($(cat "$WORK/missed") / 3)) "${siblings[@]}"
+  report mixed "the leader is killed, and blocks go on" gap_after_kill -le 3000 "${siblings[@]}"
 
   for name in "${siblings[@]}"; do stop_one "$name"; done
   mapfile -t siblings < <(printf '%s\n' "${siblings[@]}" | grep -vx "$node")
@@ -37,6 +38,14 @@ case_mixed() {
   rm "$WORK/nodes"
 }
 
+sibling_id() { { printf Org1MSP && cat "$(peer_dir "$1")"/msp/signcerts/*; } | sha256sum; } # sibling_id NAME: its PKI-ID
+start_sibling() { # start_sibling NAME BOOTSTRAP_PEER
+  # Fabric's peers log the blocks that push brings. A pull could overtake a push, so they make none.
+  set_up "$1" FABRIC_LOGGING_SPEC=info:gossip.channel=debug CORE_PEER_GOSSIP_PULLINTERVAL=1h CORE_PEER_GOSSIP_PUBLISHCERTPERIOD=1h \
+    "CORE_PEER_GOSSIP_BOOTSTRAP=127.0.0.1:$(port_of "$2")"
+  start "$1" || return
+  [[ " $FABRIC_NET_PEERS " == *" $1 "* ]] || join "$1"
+}
 mix_height() { metric "$(ops "$1")" ledger_blockchain_height; }
 all_reach() { local name; for name in "${@:2}"; do metric_reaches "$(ops "$name")" ledger_blockchain_height "$1" || return; done; }
 mix_is_settled() {
@@ -51,8 +60,8 @@ order_blocks() { # order_blocks COUNT: two a second; returns when the other orga
 blocks_in_time() { # blocks_in_time NAME: counts those from push, and those that a former leader has from the orderer
   log_of "$1" | grep -aE '(HandleMessage|AddToMsgStore).*Adding .* to the block puller' | grep -ao 'seq: [0-9]*' | sort -u | wc -l
 }
-push_misses() { # push_misses COMPARISON NUMBER NAME...
-  local name missed=0 deliveries=0
+push_misses() { # push_misses COMPARISON MISSES_PER_MILLION NAME...
+  local name rate missed=0 deliveries=0
   mark
   order_blocks $MIXED_BLOCKS && poll 90 all_reach "$(mix_height peer0.org2)" "${@:3}" || return
   for name in "${@:3}"; do
@@ -61,8 +70,9 @@ push_misses() { # push_misses COMPARISON NUMBER NAME...
     missed=$((missed + MIXED_BLOCKS - $(blocks_in_time "$name")))
   done
   echo "$missed of $deliveries deliveries missed"
-  echo $missed > "$WORK/missed"
-  test $missed "$1" "$2"
+  rate=$((missed * 1000000 / deliveries))
+  echo $rate > "$WORK/missed"
+  test $rate "$1" "$2"
 }
 gap_after_kill() { # gap_after_kill COMPARISON MILLISECONDS NAME...
   local leader rest began took
