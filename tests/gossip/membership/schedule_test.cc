@@ -2,6 +2,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -123,6 +125,7 @@ TEST_F(MemberScheduleTest, AFabricPeersRequestGetsAFreshAliveMessageAtABoundedRa
   EXPECT_EQ(sequence_after(1s, kRoutineNonce), first);
   EXPECT_EQ(sequence_after(0s, kFreshAnswerNonce), first + 1);
   EXPECT_EQ(sequence_after(5s, kRoutineNonce), first + 2);
+  EXPECT_EQ(sequence_after(1s, kUrgentNonce), first + 3);
 }
 
 TEST_F(MemberScheduleTest, AHiddenPeerTellsAForeignOneNothingWhateverIsStored) {
@@ -143,6 +146,87 @@ TEST_F(MemberScheduleTest, DamagedStoredMembersAreIgnored) {
   DiscoveryNode& node = AddNode("node", kOrg1, {.stored_members = EncodeStoredMembers({{"other:7051", true}}) + "x"});
   Run(20s);
   EXPECT_EQ(HintAttempts(node), 0U);
+}
+
+TEST_F(MemberScheduleTest, OnlyAPeerWithAShortTimeoutAsksForFreshAnswers) {
+  for (const auto timeout : {24s, 25s}) {
+    const std::string name = std::to_string(timeout.count());
+    Stranger& member = AddStranger("member" + name);
+    Introduce(member, AddNode("node" + name, kOrg1, {.alive_expiration = timeout}));
+    Run(20s);
+    std::set<std::uint64_t> nonces;
+    for (const auto& request : member.Received<wire::MembershipRequest>()) nonces.insert(request->message().nonce);
+    EXPECT_EQ(nonces, (std::set{kRoutineNonce, timeout < 25s ? kUrgentNonce : kRoutineNonce}));
+  }
+}
+
+TEST_F(MemberScheduleTest, OnlyAConsortiumForwardsAForeignPeersIntroduction) {
+  DiscoveryNode& node = AddNode("node", kOrg1, {.external_endpoint = "node:7051", .alive_expiration = 5min});
+  const auto is_forwarded = [&](const char* organization, bool is_relayed = false) {
+    Stranger& peer = AddStranger("peer" + std::to_string(strangers_.size()), organization);
+    const auto alive =
+        peer.Alive({.time = {StartedAgo(node, 0s), 1}, .external = peer.node.host.endpoint(), .embed_identity = true});
+    if (is_relayed) {
+      strangers_.front()->Send(node, Stranger::Response({alive}));
+    } else {
+      peer.Send(node, Stranger::Request(alive));
+    }
+    Run(6s);
+    EXPECT_TRUE(node.IsAlive(peer.pki_id()));
+    return std::ranges::count(node.emissions, peer.pki_id(), &gossip::Emission::originator) > 0;
+  };
+  for (int foreign = 0; foreign < 5; ++foreign) EXPECT_EQ(is_forwarded(kOrg2), foreign > 3) << foreign;
+  EXPECT_FALSE(is_forwarded(kOrg1));
+  EXPECT_FALSE(is_forwarded(kOrg2, /*is_relayed=*/true));
+}
+
+TEST_F(MemberScheduleTest, AConsortiumContactsTheUnknownLivingAuthorsOfAResponse) {
+  DiscoveryNode& node = AddNode("node", kOrg1, {.external_endpoint = "node:7051"});
+  DiscoveryNode& author = AddNode("author");
+  Stranger& sibling = AddStranger("sibling");
+  const auto response =
+      Stranger::Response({sibling.AliveOf(author.mapper.own_identity(), {.time = {1, 1}, .internal = "author:7051"})},
+                         {sibling.AliveOf(authority_.Issue(kOrg1, "dead"), {.time = {1, 1}, .internal = "dead:7051"})});
+  sibling.Send(node, response);
+  Stranger& foreign = JoinConsortium(node);
+  foreign.Send(node, response);  // Its word on an internal endpoint does not count.
+  Run(6s);
+  EXPECT_EQ(HintAttempts(node), 0U);
+  sibling.Send(node, response);
+  Run(10s);
+  EXPECT_TRUE(node.IsAlive(author.pki_id()));
+  EXPECT_EQ(node.Counter("gossip_membership_hints", {{"result", "answered"}}), 1U);
+  EXPECT_EQ(HintAttempts(node), 1U);
+}
+
+TEST_F(MemberScheduleTest, AForgottenMemberIsFoundAfterALongPartition) {
+  DiscoveryNode& node = AddNode("node");
+  AddNode("other", kOrg1, {.bootstrap = {"node:7051"}});
+  Stranger& lost = AddStranger("lost");
+  Introduce(lost, node);
+  lost.node.host.SetListening(false);
+  Run(20min);
+  ASSERT_FALSE(node.discovery.Lookup(lost.pki_id()));
+  lost.received.clear();
+  lost.node.host.SetListening(true);
+  Run(35s);
+  EXPECT_FALSE(lost.Received<wire::MembershipRequest>().empty());
+}
+
+TEST_F(MemberScheduleTest, AStoredMemberIsContactedOnceAndOneThatIsGivenUpLeavesTheFile) {
+  AddNode("other");
+  const auto text = std::make_shared<std::string>(EncodeStoredMembers({{"other:7051", true}, {"gone:7051", true}}));
+  DiscoveryNode& node = AddNode(
+      "node", kOrg1, {.store_members = [text](std::string now) { *text = std::move(now); }, .stored_members = *text});
+  Run(6min);
+  EXPECT_EQ(node.Counter("gossip_membership_hints", {{"result", "answered"}}), 1U);
+  EXPECT_EQ(DecodeStoredMembers(*text).value(), (StoredMembers{{"other:7051", true}}));
+}
+
+TEST(StoredMembersText, HasOnlyShortPrintableEndpointsWithAPort) {
+  for (const char* endpoint : {"peer", "a b:1", "a\t:1", "a\x7f:1"}) EXPECT_FALSE(IsUsableHint(endpoint)) << endpoint;
+  EXPECT_TRUE(IsUsableHint(std::string(253, 'x') + ":65535"));
+  EXPECT_FALSE(IsUsableHint(std::string(300, 'x') + ":1"));
 }
 
 std::string WithMembersHeading(const std::string& lines) {
@@ -166,6 +250,7 @@ TEST(StoredMembersText, IsBoundedWhateverItsLinesSay) {
   std::string many;
   for (std::size_t i = 0; i <= kMaxStoredMembers; ++i) many += "own peer:" + std::to_string(i) + "\n";
   EXPECT_FALSE(DecodeStoredMembers(WithMembersHeading(many)));
+  EXPECT_FALSE(DecodeStoredMembers(WithMembersHeading("other peer:1\n")));
   const std::vector<std::string> pieces = {"own ", "foreign ", "a:1", "\n", " ", {'\0'}, std::string(200, 'x')};
   base::Random random(1);
   for (int i = 0; i < 2000; ++i) {
