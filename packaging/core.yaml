@@ -23,12 +23,13 @@ peer:
   gossip:
     bootstrap: [peer0.org1.example.com:7051]            # (!) a few peers of its own organisation
     externalEndpoint: grapevine0.org1.example.com:7051  # (!) where other organisations and applications reach it
-    useLeaderElection: false                            # With true, an elected peer pulls the blocks and pushes them.
+    useLeaderElection: false                            # With these two, the peer pulls its own blocks from the orderers.
+    orgLeader: true
     sendBuffSize: 200
     state: {enabled: true}
     pvtData: {pullRetryThreshold: 60s, pushAckTimeout: 3s, reconciliationEnabled: true}
   deliveryclient:
-    # addressOverrides: [{from: "orderer.example.com:7050", to: "other.example.com:7050", caCertsFile: tls/orderer-ca.pem}]
+    blockGossipEnabled: false                           # Followers and elections need true: see docs/operate/beside-fabric.md#gossip-settings
 
 # The level has these limits, as Fabric's sample file does. All peers of a channel need the same query limit.
 #ledger.state.totalQueryLimit: 100000
@@ -37,10 +38,7 @@ peer:
 #chaincode.startuptimeout: 300s
 
 grapevine:
-  leaderVariables: true                                 # CORE_PEER_GOSSIP_ORGLEADER=false also chooses elections.
-  withoutElection:                                      # Fabric's keys of these names override them.
-    orgLeader: true                                     # The peer pulls its own blocks from the orderers.
-    blockGossipEnabled: false                           # Followers need true: see docs/operate/beside-fabric.md#gossip-settings
+  leaderVariables: true                                 # One variable or key is enough to choose elections.
 
 operations:
   listenAddress: 127.0.0.1:9443                         # /healthz, /troubles, /metrics

@@ -11,7 +11,7 @@ namespace grapevine::config {
 
 struct EffectiveSetting {
   std::string value;   // A secret is kHiddenValue.
-  std::string source;  // This is "variable", "other variables", "file", "level 0.6", "default", or another key.
+  std::string source;  // This is "variable", "other variables", "file", "level 0.6" or "default".
 };
 using EffectiveSettings = std::map<std::string, EffectiveSetting>;  // by key
 

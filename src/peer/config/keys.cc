@@ -10,7 +10,6 @@
 #include "config/declared.h"
 #include "config/key_group.h"
 #include "config/levels.h"
-#include "config/siblings.h"
 #include "config/value.h"
 
 namespace grapevine::config {
@@ -154,19 +153,12 @@ constexpr ConfigKey kKeys[] = {
              {},
              "an empty environment variable removes the file's value, as in Fabric 3; otherwise it sets nothing, as in "
              "Fabric 2"}),
-    Boolean(
-        {"grapevine.leaderVariables",
-         kIgnored,
-         "node",
-         {},
-         "a variable for a true useLeaderElection or a false orgLeader implies the other one; up to level 0.5 a false "
-         "useLeaderElection also implies a false orgLeader, and each of them a true blockGossipEnabled"}),
-    Boolean({kLeaderWithoutElectionKey, kRaw, "node", {}, "the default of peer.gossip.orgLeader without elections"}),
-    Boolean({kPushWithoutElectionKey,
-             kRaw,
+    Boolean({"grapevine.leaderVariables",
+             kIgnored,
              "node",
              {},
-             "the default of peer.deliveryclient.blockGossipEnabled without elections"}),
+             "a variable for a true useLeaderElection or a false orgLeader gives these keys and blockGossipEnabled the "
+             "defaults true, false and true; so does a file with both keys true from level 0.6 on"}),
     // Addresses and transport.
     {"peer.address", kRaw, "node", &At<&C::address>,
      "where other peers of the organisation reach this one; for 0.0.0.0 the host is detected, as in Fabric"},

@@ -39,7 +39,8 @@ constexpr LevelDefault kLevelDefaults[] = {
 };
 
 constexpr LevelRule kLevelRules[] = {
-    {FormerRule::kLeaderVariablesPush, kUpTo05, "grapevine.leaderVariables also switches block gossip on"},
+    {FormerRule::kLeaderVariablesPush, kUpTo05,
+     "grapevine.leaderVariables also applies to a variable for a false useLeaderElection"},
     {FormerRule::kOneRoundForPrivateData, kUpTo04,
      "a block waits for its private data for one round of asking, whatever pullRetryThreshold says",
      "private queries can lack rows in a short outage"},

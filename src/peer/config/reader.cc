@@ -21,7 +21,6 @@
 #include "config/key_group.h"
 #include "config/levels.h"
 #include "config/losses.h"
-#include "config/siblings.h"
 #include "config/system_switches.h"
 #include "config/value.h"
 
@@ -401,10 +400,6 @@ class Reader {
   // The value is empty for the default of the key table. Any other is valid, so Store does not call back.
   EffectiveSetting ChooseDefault(std::string_view key) const {
     const bool elects = reading_.configuration.election.use_leader_election;
-    if (!elects && (key == kStaticLeaderKey || key == kBlockGossipKey)) {
-      const char* const other = key == kStaticLeaderKey ? kLeaderWithoutElectionKey : kPushWithoutElectionKey;
-      if (const std::string_view text = TextOf(values_, other); ParseBoolean(text)) return {std::string(text), other};
-    }
     std::string_view value = FindLevelDefault(level_, key);
     if (value.empty()) return {"", "default"};
     if (value == kOnlyWithElections) value = elects ? "true" : "false";

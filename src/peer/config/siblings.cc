@@ -47,12 +47,16 @@ ConfigFindings FindSiblingHazards(const Configuration& configuration, const Conf
 
 void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values) {
   if (!HasBoolean(values, "grapevine.leaderVariables", true)) return;
-  if (!variables.contains(kElectionKey) && !HasBoolean(variables, kStaticLeaderKey, false)) return;
-  const bool pushes = Keeps(TextOf(values, kLevelKey), FormerRule::kLeaderVariablesPush);
-  if (!pushes && HasBoolean(variables, kElectionKey, false)) return;
+  bool applies = variables.contains(kElectionKey) || HasBoolean(variables, kStaticLeaderKey, false);
+  if (!Keeps(TextOf(values, kLevelKey), FormerRule::kLeaderVariablesPush)) {
+    // An install script for 0.4 switches on elections without knowing that the file names a static leader.
+    const bool is_edited = HasBoolean(values, kElectionKey, true) && HasBoolean(values, kStaticLeaderKey, true);
+    applies = (applies || is_edited) && !HasBoolean(variables, kElectionKey, false);
+  }
+  if (!applies) return;
   if (!variables.contains(kElectionKey)) values[kElectionKey] = "true";
   if (!variables.contains(kStaticLeaderKey)) values[kStaticLeaderKey] = "false";
-  if (pushes && !variables.contains(kBlockGossipKey)) values[kBlockGossipKey] = "true";
+  if (!variables.contains(kBlockGossipKey)) values[kBlockGossipKey] = "true";
 }
 
 void PushForElectionVariables(const ConfigValues& variables, ConfigValues& values, ConfigFindings& findings) {

@@ -12,9 +12,6 @@ namespace grapevine::config {
 inline constexpr const char* kElectionKey = "peer.gossip.useLeaderElection";
 inline constexpr const char* kStaticLeaderKey = "peer.gossip.orgLeader";
 inline constexpr const char* kBlockGossipKey = "peer.deliveryclient.blockGossipEnabled";
-// The packaged file has these two, so that a script can append the keys above, or edit these lines.
-inline constexpr const char* kLeaderWithoutElectionKey = "grapevine.withoutElection.orgLeader";
-inline constexpr const char* kPushWithoutElectionKey = "grapevine.withoutElection.blockGossipEnabled";
 inline constexpr const char* kRescueKey = "grapevine.gossip.rescue";
 inline constexpr std::string_view kSiblingsPage = "docs/protocol/mixed.md#settings";
 

@@ -92,10 +92,20 @@ class Flattener {
     if (!wire::IsUtf8(text))
       return Fail(ErrorCode::kInvalid, "line {}: {} is not UTF-8; save the file as that", line, key);
     if (values_.size() == kMaxKeys) return Fail(ErrorCode::kInvalid, "line {}: more than {} keys", line, kMaxKeys);
-    // The packaged file begins with a level, and install scripts for earlier releases append their own.
-    if (!values_.insert_or_assign(key, text).second && FindConfigKey(key) != FindConfigKey(kLevelKey)) {
+    const auto [entry, is_new] = values_.emplace(key, text);
+    if (is_new) return {};
+    if (FindConfigKey(key) == FindConfigKey(kBlockGossipKey)) {  // Install scripts for 0.4 append this key.
+      entry->second = text;
+      return {};
+    }
+    if (FindConfigKey(key) != FindConfigKey(kLevelKey)) {
       return Fail(ErrorCode::kInvalid, "line {}: {} appears twice; remove one of them", line, key);
     }
+    // The packaged file has a level, and install scripts for earlier releases add their own before or after it.
+    // An unknown level stays, so that the reader refuses it.
+    const auto present = ParseLevel(Trim(entry->second));
+    const auto added = ParseLevel(Trim(text));
+    if (present && (!added || *added < *present)) entry->second = text;
     return {};
   }
 

@@ -158,8 +158,6 @@ const std::set<std::string> kOthers = {
     "grapevine.admin.socket",
     "grapevine.emptyVariablesClear",
     "grapevine.leaderVariables",
-    "grapevine.withoutElection.orgLeader",
-    "grapevine.withoutElection.blockGossipEnabled",
     "grapevine.metrics.ledgerBuckets",
     "peer.address",
     "peer.listenAddress",

@@ -143,9 +143,9 @@ config::EffectiveSettings InstalledSettings(const std::string& file, const Proce
 void ExpectAsPackage(const char* way, const config::EffectiveSettings& settings,
                      std::vector<std::string_view> intended) {
   // These are names and addresses, and keys whose whole effect shows in other keys.
-  intended.insert(intended.end(), {"peer.id", "peer.localMspId", "peer.address", "peer.gossip.bootstrap",
-                                   "peer.gossip.endpoint", "peer.gossip.externalEndpoint", "operations.listenAddress",
-                                   "grapevine.leaderVariables", "grapevine.withoutElection."});
+  intended.insert(intended.end(),
+                  {"peer.id", "peer.localMspId", "peer.address", "peer.gossip.bootstrap", "peer.gossip.endpoint",
+                   "peer.gossip.externalEndpoint", "operations.listenAddress", "grapevine.leaderVariables"});
   static const config::EffectiveSettings kPackage = InstalledSettings(SourceText("packaging/core.yaml"));
   for (const auto& entry : kPackage) {
     const std::string& key = entry.first;
@@ -220,11 +220,11 @@ TEST(InstallationsTest, TheEditsOfEarlierInstallScriptsStillWin) {
   EXPECT_EQ(InstalledRole(edited("orgLeader: true", "orgLeader: false")), "false false false");
   EXPECT_EQ(InstalledRole(edited("blockGossipEnabled: false", "blockGossipEnabled: true")), "false true true");
   EXPECT_EQ(InstalledRole(file + "peer.deliveryclient.blockGossipEnabled: true"), "false true true");
-  EXPECT_EQ(InstalledRole(file + "peer.deliveryclient.blockGossipEnabled: false",
-                          {{"CORE_PEER_GOSSIP_USELEADERELECTION", "true"}}),
-            "true false false");
-  for (const std::string& older : {file + "grapevine.compatibility: 0.3", file + "grapevine:\n  compatibility: 0.3",
-                                   edited("\ngrapevine:", "\ngrapevine:\n  compatibility: 0.3")}) {
+  EXPECT_EQ(InstalledRole(file, {{"CORE_PEER_GOSSIP_USELEADERELECTION", "true"}}), "true false true");
+  EXPECT_EQ(InstalledRole(file, {{"CORE_PEER_GOSSIP_USELEADERELECTION", "false"}}), "false true false");
+  for (const std::string& older :
+       {file + "grapevine.compatibility: 0.3", "grapevine.compatibility: 0.3\n" + file,
+        file + "grapevine:\n  compatibility: 0.3", edited("\ngrapevine:", "\ngrapevine:\n  compatibility: 0.3")}) {
     EXPECT_EQ(InstalledSettings(older).at(config::kLevelKey).value, "0.3");
     EXPECT_EQ(InstalledRole(older), "false true false");
   }
@@ -235,10 +235,8 @@ TEST(InstallationsTest, EachKeyThatAnEarlierFileLackedCanBeAppended) {
   for (const char* name : {"debian-0.2.yaml", "debian-0.5.yaml"}) {
     const auto earlier = config::ReadCoreYaml(ReleasedFile(name)).value();
     for (const auto& [key, text] : file) {
-      // The level may be repeated, and no release both knew and lacked the other keys.
-      if (key == config::kLevelKey || key == "grapevine.leaderVariables" ||
-          key.starts_with("grapevine.withoutElection."))
-        continue;
+      // Two keys may be repeated, and no release both knew and lacked the third.
+      if (key == config::kLevelKey || key == "grapevine.leaderVariables" || key == config::kBlockGossipKey) continue;
       EXPECT_TRUE(earlier.contains(key)) << name << ": " << key;
     }
   }
