@@ -12,13 +12,6 @@
 
 namespace grapevine::base {
 
-// One connection, shared by the calls that use it. `end` is set once it has closed.
-struct ClientChannel::Link {
-  std::unique_ptr<Connection> connection;
-  bool is_used = false;
-  std::optional<Status> end{};
-};
-
 // Holds the state of a call that lasts across its attempts. If a stream outlives its channel, it gets no more
 // callbacks.
 class ClientChannel::Call {
@@ -28,6 +21,7 @@ class ClientChannel::Call {
     if (options.timeout > Duration::zero()) deadline_ = channel.executor_.Now() + options.timeout;
     channel.idle_.Reset();
     channel.calls_.emplace(id_, this);
+    channel.NoteRequest();
   }
   virtual ~Call() {
     if (channel_ == nullptr) return;
@@ -196,6 +190,7 @@ class ClientChannel::StreamingCall final : public ChannelStream, public Call, pr
   }
 
   void OnMessage(Bytes message) override {
+    channel_->NoteAnswer();
     if (can_repeat_) Commit();
     handler_->OnMessage(std::move(message));
   }
@@ -250,6 +245,7 @@ class ClientChannel::SingleCall final : public Call {
   // for the next event therefore tells a broken connection from a server that answered UNAVAILABLE.
   void Answered(UnaryResult result) {
     if (IsUnseen(result.status)) return Repeat(result.status);
+    if (IsServersAnswer(result.status)) channel_->NoteAnswer();
     is_over_ = true;
     if (result.status.code != StatusCode::kUnavailable) return Complete(std::move(result));
     timer_ = channel_->executor_.After({}, [this, status = std::move(result.status)] {
@@ -319,7 +315,7 @@ Handle ClientChannel::Unary(std::string_view method, Bytes request, CallOptions 
 
 void ClientChannel::Close(const Error& reason) {
   current_.reset();
-  if (options_.on_unreachable) options_.on_unreachable();
+  NoteUnreachable();
   for (const auto& [id, call] : calls_) call->Abort(reason);
 }
 
@@ -339,13 +335,18 @@ void ClientChannel::DialFailed(const Error& error) {
       connection ? Use(std::move(*connection)) : long_dial_.reset();
     });
   }
-  if (options_.on_unreachable) options_.on_unreachable();
+  NoteUnreachable();
   for (const auto& [id, call] : calls_) {
     if (call->needs_connection()) call->Abort(error);
   }
 }
 
 void ClientChannel::Use(std::unique_ptr<Connection> connection) {
+  Adopt(std::move(connection));
+  CloseWhenIdle();
+}
+
+void ClientChannel::Adopt(std::unique_ptr<Connection> connection) {
   const auto ended = std::pair(std::exchange(dialling_, std::nullopt), std::exchange(long_dial_, std::nullopt));
   peer_ = connection->peer();
   current_ = std::make_shared<Link>(Link{.connection = std::move(connection)});
@@ -356,18 +357,18 @@ void ClientChannel::Use(std::unique_ptr<Connection> connection) {
     link->end = status;
     if (link != current_) return;
     current_.reset();
-    if (options_.on_unreachable) options_.on_unreachable();
+    NoteUnreachable();
   });
   for (const auto& [id, call] : calls_) {
     if (call->needs_connection()) call->Start();
   }
-  CloseWhenIdle();
 }
 
 void ClientChannel::CloseWhenIdle() {
   if (!calls_.empty() || options_.idle_timeout <= Duration::zero()) return;
   idle_ = executor_.After(options_.idle_timeout, [this] {
     current_.reset();
+    probing_.reset();
     const auto on_idle = options_.on_idle;  // The callback may destroy the channel, so call a copy.
     if (on_idle) on_idle();
   });

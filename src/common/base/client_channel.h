@@ -13,6 +13,7 @@
 #include "base/executor.h"
 #include "base/handle.h"
 #include "base/result.h"
+#include "base/silence.h"
 #include "base/transport.h"
 
 namespace grapevine::base {
@@ -35,6 +36,8 @@ struct ClientChannelOptions {
   std::function<void()> on_unreachable{};
   // This optional callback runs when the idle timeout has expired. It may destroy the channel.
   std::function<void()> on_idle{};
+  // If this is set, a server that owes an answer is probed until it answers, or until the idle timeout. See IsSilent.
+  bool probes = false;
 };
 
 // A stream that was opened on a ClientChannel. The caller owns it. It may outlive the channel, but gets no more
@@ -79,6 +82,10 @@ class ClientChannel final : public Connection {
   // Closes all connections. Open and waiting calls fail with `reason`. A later call dials again.
   void Close(const Error& reason);
   bool is_connected() const { return current_ != nullptr; }
+  // Returns whether other servers are the better choice. It needs ClientChannelOptions::probes.
+  bool IsSilent() const { return probing_ != nullptr && probing_->silence.IsSilent(executor_.Now()); }
+  // Also probes a server that owes no answer, from the next call on, so that no call has to find a fault.
+  void ProbeBetweenCalls() { probes_between_calls_ = true; }
 
   // Returns the other end of the newest connection.
   const PeerInfo& peer() const override { return peer_; }
@@ -89,7 +96,22 @@ class ClientChannel final : public Connection {
   void OnClosed(std::move_only_function<void(const Status&)> /*closed*/) override {}
 
  private:
-  struct Link;
+  // One connection, shared by the calls that use it. `end` is set once it has closed.
+  struct Link {
+    std::unique_ptr<Connection> connection;
+    bool is_used = false;
+    std::optional<Status> end{};
+    std::optional<Handle> probe{};
+  };
+  struct Probing {
+    Silence silence;
+    SteadyTime heard{};
+    SteadyTime not_before{};
+    SteadyTime scheduled = SteadyTime::max();
+    Handle timer;
+    SteadyTime next_dial{};
+    std::optional<Handle> dial;
+  };
   class Call;
   class StreamingCall;
   class SingleCall;
@@ -97,7 +119,18 @@ class ClientChannel final : public Connection {
   void StartDial();
   void DialFailed(const Error& error);
   void Use(std::unique_ptr<Connection> connection);
+  // Works like Use, but does not postpone the idle timeout.
+  void Adopt(std::unique_ptr<Connection> connection);
   void CloseWhenIdle();
+
+  // These are defined in client_channel_probes.cc.
+  void NoteRequest();
+  void NoteAnswer();
+  void NoteUnreachable();
+  SteadyTime NextProbeTime() const;
+  void ScheduleProbe();
+  void Probe();
+  void DialForProbe();
 
   Executor& executor_;
   Dial dial_;
@@ -108,6 +141,8 @@ class ClientChannel final : public Connection {
   std::optional<Handle> dialling_;
   std::optional<Handle> long_dial_;
   Handle idle_;
+  std::unique_ptr<Probing> probing_;  // It exists from a call until the idle timeout.
+  bool probes_between_calls_ = false;
   std::uint64_t next_id_ = 0;
   std::map<std::uint64_t, Call*> calls_;  // oldest first
   std::map<std::uint64_t, std::unique_ptr<SingleCall>> single_calls_;

@@ -1,10 +1,10 @@
 #include "privatedata/set_distributor.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "comm/ack_summary.h"
+#include "privatedata/push_receivers.h"
 
 namespace grapevine::privatedata {
 
@@ -13,29 +13,10 @@ using base::Result;
 
 namespace {
 
-// A node that has just joined a channel may need this long to meet its members.
-constexpr base::Duration kMeetingOthers = std::chrono::seconds(15);
 constexpr base::Duration kNextLook = std::chrono::milliseconds(200);
 // A push is slow once it has used one of so many parts of its timeout. That is remembered for a while.
 constexpr int kPartsOfPushTimeout = 10;
 constexpr base::Duration kSlowPushMemory = std::chrono::seconds(15);
-
-// `count` of them by lot: first one of each organisation, then any.
-std::vector<const channel::ChannelMember*> ChooseReceivers(base::Random& random,
-                                                           std::vector<const channel::ChannelMember*> candidates,
-                                                           std::size_t count) {
-  random.Shuffle(candidates);
-  std::set<base::ByteView> organizations;
-  std::vector<const channel::ChannelMember*> chosen;
-  std::vector<const channel::ChannelMember*> others;
-  for (const channel::ChannelMember* member : candidates) {
-    if (chosen.size() == count) break;
-    (organizations.insert(member->peer.organization).second ? chosen : others).push_back(member);
-  }
-  std::ranges::move(others, std::back_inserter(chosen));
-  chosen.resize(std::min(chosen.size(), count));
-  return chosen;
-}
 
 wire::PkiId AccountOf(const char* kind, const std::string& name) {
   return name.empty() ? wire::PkiId() : *wire::PkiId::From(crypto::Sha256(kind + name).view());
@@ -53,7 +34,9 @@ SetDistributor::SetDistributor(const base::Environment& environment, Parts parts
                                                             "Seconds to disseminate private data at endorsement",
                                                             {{"channel", channel_}})),
       log_limit_(environment_.executor, 1, std::chrono::seconds(10)),
-      since_(environment_.executor.Now()) {}
+      receivers_(std::make_unique<PushReceivers>(environment_.executor, environment_.random, parts_.gossip.comm())) {}
+
+SetDistributor::~SetDistributor() = default;
 
 base::Handle SetDistributor::Distribute(std::string tx_id, std::uint64_t height, std::vector<EndorsedSet> sets,
                                         Done done) {
@@ -83,7 +66,7 @@ void SetDistributor::FindMembers(std::uint64_t id) {
     }
     const std::size_t needed = std::max(share.terms.required_peers, share.terms.max_peers);
     share.drawn = distribution.verifies_all || candidates.size() <= needed ? 0 : needed;
-    if (share.drawn > 0) candidates = ChooseReceivers(environment_.random, std::move(candidates), needed);
+    if (share.drawn > 0) candidates = receivers_->Choose(std::move(candidates), needed);
     for (const channel::ChannelMember* peer : candidates) Judge(id, i, *peer);
   }
   if (distribution.awaited == 0) Send(id);
@@ -116,6 +99,7 @@ std::vector<const channel::ChannelMember*> SetDistributor::Share::Eligible(
 
 void SetDistributor::Send(std::uint64_t id) {
   Distribution& distribution = distributions_.at(id);
+  if (distribution.asks_spares) return PushToSpares(id);
   const auto peers = parts_.gossip.PeersOfChannel(channel_);  // some may have gone since they were judged
   const auto lacks_drawn = [&](const Share& share) { return share.Eligible(peers).size() < share.drawn; };
   if (std::ranges::any_of(distribution.shares, lacks_drawn)) {
@@ -123,7 +107,8 @@ void SetDistributor::Send(std::uint64_t id) {
     return FindMembers(id);
   }
   if (auto planned = Plan(distribution, peers); !planned) {
-    if (planned.error().code != ErrorCode::kUnavailable || !MayStillMeetOthers()) return End(id, std::move(planned));
+    if (planned.error().code != ErrorCode::kUnavailable || !receivers_->MayMeetOthers(kNextLook))
+      return End(id, std::move(planned));
     distribution.steps.push_back(environment_.executor.After(kNextLook, [this, id] { FindMembers(id); }));
     return;
   }
@@ -135,14 +120,30 @@ void SetDistributor::Send(std::uint64_t id) {
 }
 
 void SetDistributor::PushAll(std::uint64_t id) {
-  const Distribution& distribution = distributions_.at(id);
+  Distribution& distribution = distributions_.at(id);
   for (std::size_t i = 0; i < distribution.shares.size(); ++i) {
-    if (!distribution.shares[i].receivers.empty()) Push(id, i);
+    Share& share = distribution.shares[i];
+    share.missing = share.required();
+    if (!share.receivers.empty()) Push(id, i, share.receivers);
   }
 }
 
-bool SetDistributor::MayStillMeetOthers() const {
-  return environment_.executor.Now() + kNextLook < since_ + kMeetingOthers;
+// Gossip has no cheap probe, so a push may be the first to meet a silent peer. That must not fail the endorsement.
+void SetDistributor::PushToSpares(std::uint64_t id) {
+  Distribution& distribution = distributions_.at(id);
+  const auto peers = parts_.gossip.PeersOfChannel(channel_);
+  for (std::size_t i = 0; i < distribution.shares.size(); ++i) {
+    Share& share = distribution.shares[i];
+    for (const comm::RemotePeer& asked : share.receivers) share.members.erase(*asked.pki_id);
+    std::vector<comm::RemotePeer> spares;
+    for (const auto* chosen : receivers_->Choose(share.Eligible(peers), share.missing)) {
+      spares.push_back(chosen->peer.remote());
+    }
+    if (spares.size() < share.missing) break;
+    if (!spares.empty()) Push(id, i, spares);
+  }
+  ++distribution.awaited;
+  StepEnded(id);
 }
 
 // Plans everything before anything is sent, so that data that cannot be endorsed reaches no peer.
@@ -157,7 +158,7 @@ Result<void> SetDistributor::Plan(Distribution& distribution, const std::vector<
                         share.set.chaincode, share.set.collection, share.terms.required_peers, eligible.size());
     }
     share.receivers.clear();
-    for (const auto* chosen : ChooseReceivers(environment_.random, std::move(eligible), share.terms.max_peers)) {
+    for (const auto* chosen : receivers_->Choose(std::move(eligible), share.terms.max_peers)) {
       share.receivers.push_back(chosen->peer.remote());
     }
     bytes += share.set.rwset.size() + share.set.collection_config.size();
@@ -166,7 +167,7 @@ Result<void> SetDistributor::Plan(Distribution& distribution, const std::vector<
   return base::Fail(ErrorCode::kExhausted, "too much private data waits for this peer's disk");
 }
 
-void SetDistributor::Push(std::uint64_t id, std::size_t index) {
+void SetDistributor::Push(std::uint64_t id, std::size_t index, const std::vector<comm::RemotePeer>& receivers) {
   Distribution& distribution = distributions_.at(id);
   const Share& share = distribution.shares[index];
   wire::PrivateDataMessage push{.collection = share.set.collection,
@@ -175,11 +176,11 @@ void SetDistributor::Push(std::uint64_t id, std::size_t index) {
                                 .rwset = share.set.rwset,
                                 .simulation_height = distribution.height,
                                 .collection_configs = share.set.collection_config};
+  for (const comm::RemotePeer& receiver : receivers) receivers_->Pushed(*receiver.pki_id);
   ++distribution.awaited;
   distribution.steps.push_back(parts_.gossip.comm().SendWithAck(
-      wire::NewMessage(std::move(push), channel_), config_.push_ack_timeout, std::max<std::size_t>(share.required(), 1),
-      share.receivers,
-      [this, id, index, since = environment_.executor.Now()](const std::vector<comm::AckResult>& results) {
+      wire::NewMessage(std::move(push), channel_), config_.push_ack_timeout, std::max<std::size_t>(share.missing, 1),
+      receivers, [this, id, index, since = environment_.executor.Now()](const std::vector<comm::AckResult>& results) {
         send_durations_.Observe(environment_.executor.Now() - since);
         Pushed(id, index, results);
       }));
@@ -191,14 +192,17 @@ void SetDistributor::Push(std::uint64_t id, std::size_t index) {
 
 void SetDistributor::Pushed(std::uint64_t id, std::size_t index, const std::vector<comm::AckResult>& results) {
   Distribution& distribution = distributions_.at(id);
-  const Share& share = distribution.shares[index];
+  Share& share = distribution.shares[index];
   const auto [acknowledged, refusals] = comm::AckSummary(results);
-  const std::size_t required = share.required();
-  distribution.failed += required - std::min(required, acknowledged);
+  const std::size_t required = share.missing;
+  share.missing -= std::min(required, acknowledged);
+  share.has_unanswered = std::ranges::any_of(results, [](const comm::AckResult& result) {
+    return !result.outcome && result.outcome.error().code != ErrorCode::kDenied;
+  });
   if (acknowledged < std::max<std::size_t>(required, 1) && log_limit_.Allow()) {
     environment_.log.Warn(
         "channel {}: private data of chaincode {} and collection {} was taken by {} of {} peers, {} must have it{}",
-        channel_, share.set.chaincode, share.set.collection, acknowledged, share.receivers.size(), required, refusals);
+        channel_, share.set.chaincode, share.set.collection, acknowledged, results.size(), required, refusals);
   }
   StepEnded(id);
 }
@@ -229,11 +233,21 @@ void SetDistributor::StepEnded(std::uint64_t id) {
   if (--distribution.awaited > 0) return;
   if (std::exchange(distribution.pushes_wait, false) && distribution.kept) PushAll(id);
   if (distribution.awaited > 0) return;
-  if (distribution.failed > 0) {
-    std::size_t plans = 0;
-    for (const Share& share : distribution.shares) plans += share.receivers.size();
+  std::size_t failed = 0;
+  std::size_t plans = 0;
+  bool may_ask_spares = distribution.kept && !distribution.asks_spares;
+  for (const Share& share : distribution.shares) {
+    failed += share.missing;
+    plans += share.receivers.size();
+    if (share.missing > 0 && !share.has_unanswered) may_ask_spares = false;
+  }
+  if (failed > 0 && may_ask_spares) {
+    distribution.asks_spares = distribution.verifies_all = true;
+    return FindMembers(id);
+  }
+  if (failed > 0) {
     return End(id, base::Fail(ErrorCode::kUnavailable, "Failed disseminating {} out of {} private dissemination plans",
-                              distribution.failed, plans));
+                              failed, plans));
   }
   if (distribution.kept) return End(id, {});
   // What the disk says names paths: that is for the own log only.

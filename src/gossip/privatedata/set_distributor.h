@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +22,8 @@
 
 namespace grapevine::privatedata {
 
+class PushReceivers;
+
 // What a transaction writes to one collection.
 struct EndorsedSet {
   std::string chaincode;
@@ -33,7 +36,8 @@ struct EndorsedSet {
 };
 
 // Distributes the private data of one channel. Each set goes to as many members as its collection says: by lot, but
-// first to one of each organisation. One executor; destroying it gives up what is under way.
+// first to one of each organisation, and last to silent peers. If required acknowledgements do not come, other members
+// are asked once. One executor; destroying it gives up what is under way.
 class SetDistributor {
  public:
   // Borrowed; must outlive the distributor.
@@ -46,6 +50,7 @@ class SetDistributor {
   using Done = std::move_only_function<void(base::Result<void>)>;
 
   SetDistributor(const base::Environment& environment, Parts parts, std::string channel, StoreConfig config);
+  ~SetDistributor();
   SetDistributor(const SetDistributor&) = delete;
   SetDistributor& operator=(const SetDistributor&) = delete;
 
@@ -64,7 +69,9 @@ class SetDistributor {
     CollectionTerms terms{};
     std::set<wire::PkiId> members{};  // the peers that the collection admits
     std::vector<comm::RemotePeer> receivers{};
-    std::size_t drawn = 0;  // So many peers were chosen for verification; 0: all were verified.
+    std::size_t drawn = 0;        // So many peers were chosen for verification; 0: all were verified.
+    std::size_t missing = 0;      // required acknowledgements that have not come
+    bool has_unanswered = false;  // A receiver has neither acknowledged nor refused.
 
     // Returns the peers that are among `members`.
     std::vector<const channel::ChannelMember*> Eligible(const std::vector<channel::ChannelMember>& peers) const;
@@ -78,19 +85,19 @@ class SetDistributor {
     Done done;
     std::vector<base::Handle> steps;
     std::size_t awaited = 0;  // steps that have not ended
-    std::size_t failed = 0;   // acknowledgements that are missing
     base::Result<void> kept;
     bool pushes_wait = false;  // until the sets are kept here
     bool verifies_all = false;
+    bool asks_spares = false;
   };
 
   void FindMembers(std::uint64_t id);
   void Judge(std::uint64_t id, std::size_t index, const channel::ChannelMember& member);
   void Send(std::uint64_t id);
-  bool MayStillMeetOthers() const;
   base::Result<void> Plan(Distribution& distribution, const std::vector<channel::ChannelMember>& peers);
   void PushAll(std::uint64_t id);
-  void Push(std::uint64_t id, std::size_t index);
+  void PushToSpares(std::uint64_t id);
+  void Push(std::uint64_t id, std::size_t index, const std::vector<comm::RemotePeer>& receivers);
   void Pushed(std::uint64_t id, std::size_t index, const std::vector<comm::AckResult>& results);
   void Keep(std::uint64_t id, std::size_t index);
   void StepEnded(std::uint64_t id);
@@ -102,7 +109,7 @@ class SetDistributor {
   StoreConfig config_;
   base::Histogram& send_durations_;
   base::LogLimit log_limit_;
-  const base::SteadyTime since_;
+  std::unique_ptr<PushReceivers> receivers_;
   base::SteadyTime slow_until_{};
   std::map<std::uint64_t, Distribution> distributions_;
   std::uint64_t next_ = 1;

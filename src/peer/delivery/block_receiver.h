@@ -38,6 +38,7 @@ class BlockReceiver final : public OrdererStreamUser {
   // Whether the orderer may send: not while the sink has no room.
   bool reading() const { return reading_; }
   base::StreamProgress progress() const { return stream_->progress(); }
+  const OrdererStream& stream() const { return *stream_; }
 
  private:
   // A block without verdict.

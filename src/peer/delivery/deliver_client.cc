@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "delivery/backoff.h"
@@ -9,6 +10,7 @@
 #include "delivery/header_watch.h"
 #include "delivery/orderer_endpoints.h"
 #include "delivery/outage_log.h"
+#include "delivery/silent_source_watch.h"
 #include "delivery/source_watch.h"
 
 namespace grapevine::delivery {
@@ -67,7 +69,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   }
 
   void SetPeersHeight(std::uint64_t height) {
-    peers_height_ = height;
+    if (std::exchange(peers_height_, height) < height && silence_) silence_->LookSoon();
     if (!pause_ || std::max(height, blocks_.next()) <= pause_->next_block) return;
     const base::Duration lasted = executor().Now() - pause_->since;
     if (lasted < kPauseWhileBehind) return;
@@ -78,6 +80,8 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   }
 
   base::StreamProgress progress() const { return receiver_ ? receiver_->progress() : base::StreamProgress(); }
+
+  bool is_refused() const { return !refusing_.empty() && refusing_.size() == addresses_.size(); }
 
   DeliverState state() const {
     const bool connected = receiver_ != nullptr && receiver_->connected();
@@ -143,6 +147,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
 
   void Disconnect() {
     lasting_.Reset();
+    silence_.reset();
     source_.reset();
     receiver_.reset();
   }
@@ -167,18 +172,20 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   }
 
   void WatchSource() {
-    source_.emplace(
-        SourceWatch::Parts{
-            .context = context_,
-            .blocks = blocks_,
-            .receiver = *receiver_,
-            .addresses = addresses_,
-            .schedule = trials_,
-            .known_height = [this] { return std::max({peers_height_, blocks_.next(), OrderersHeight()}); },
-            .outrun = [this](std::size_t rival, const std::string& reason) { ChangeSource(rival, reason); }},
-        SourceWatch::Options{.source = current_,
-                             .censorship_timeout = byzantine() ? std::optional(CensorshipTimeout()) : std::nullopt,
-                             .watches_backlog = options_.gives_up});
+    const SourceWatch::Parts parts{
+        .context = context_,
+        .blocks = blocks_,
+        .receiver = *receiver_,
+        .addresses = addresses_,
+        .schedule = trials_,
+        .known_height = [this] { return std::max({peers_height_, blocks_.next(), OrderersHeight()}); },
+        .outrun = [this](std::size_t rival, const std::string& reason) { ChangeSource(rival, reason); }};
+    const SourceWatch::Options options{
+        .source = current_,
+        .censorship_timeout = byzantine() ? std::optional(CensorshipTimeout()) : std::nullopt,
+        .watches_backlog = options_.gives_up};
+    source_.emplace(parts, options);
+    if (addresses_.size() > 1) silence_.emplace(parts, options);
   }
 
   void ChangeSource(std::size_t rival, const std::string& reason) {
@@ -206,6 +213,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     Disconnect();
     if (watch_ != nullptr) watch_->Rest();
     ++failures_;
+    if (failure.is_forbidden) refusing_.insert(current_);
     Record(failure);
     outages_.Failed(last_failure_);
     if (failure.terminal && options_.gives_up) return End({base::ErrorCode::kUnavailable, last_failure_});
@@ -221,6 +229,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
 
   void ForgetFailures() {
     failures_ = 0;
+    refusing_.clear();
     early_attempts_ = 0;
     paused_ = base::Duration::zero();
   }
@@ -311,6 +320,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   base::Duration paused_{};            // the sum of the pauses after these failures
   base::SteadyTime heard_;             // when the connection was made, or last delivered a block
   std::string last_failure_;
+  std::set<std::size_t> refusing_;  // the indices of the orderers that have answered FORBIDDEN
   std::optional<Pause> pause_;
   std::uint64_t early_attempts_ = 0;  // Attempts that cut a pause short do not lengthen later pauses.
   std::uint64_t peers_height_ = 0;
@@ -318,7 +328,8 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
 
   std::unique_ptr<HeaderWatch> watch_;  // null unless the service is BFT
   std::unique_ptr<BlockReceiver> receiver_;
-  std::optional<SourceWatch> source_;  // while the receiver is connected
+  std::optional<SourceWatch> source_;         // while the receiver is connected
+  std::optional<SilentSourceWatch> silence_;  // likewise, if there is another orderer
   base::Handle next_step_;
   base::Handle refresh_;
   base::Handle lasting_;  // fires after kLastingConnection
@@ -336,6 +347,8 @@ void DeliverClient::SetSources(OrdererSources sources) { impl_->SetSources(std::
 void DeliverClient::SetPeersHeight(std::uint64_t height) { impl_->SetPeersHeight(height); }
 
 base::StreamProgress DeliverClient::progress() const { return impl_->progress(); }
+
+bool DeliverClient::is_refused() const { return impl_->is_refused(); }
 
 DeliverState DeliverClient::state() const { return impl_->state(); }
 

@@ -86,6 +86,8 @@ class DeliverClient {
   void SetPeersHeight(std::uint64_t height);
 
   DeliverState state() const;
+  // Returns whether every orderer has answered FORBIDDEN since the last block or lasting connection.
+  bool is_refused() const;
   // Returns the progress of the block stream, or zeros if there is none.
   base::StreamProgress progress() const;
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/client_channel.h"
+#include "base/silence.h"
 #include "base/utc_time.h"
 #include "common/common.pb.h"
 #include "delivery/deliver_messages.h"
@@ -82,12 +83,21 @@ void OrdererStream::Read() {
   }
 }
 
+base::Handle OrdererStream::Probe(std::move_only_function<void(bool)> done) const {
+  return connection_->Unary(base::kProbeMethod, {}, {.metadata = {}, .timeout = base::kProbeTimeout},
+                            [done = std::move(done)](const base::UnaryResult& result) mutable {
+                              done(base::IsServersAnswer(result.status));
+                            });
+}
+
 void OrdererStream::OnMessage(base::Bytes message) {
   auto response = ParseDeliverResponse(message);
   if (!response) return Fail({"malformed", response.error().message});
   if (!response->block) {
-    return Fail({"status", "it ended the delivery with status " + StatusName(response->status) +
-                               Explain(response->status, context_.environment.executor.WallNow())});
+    return Fail({.reason = "status",
+                 .message = "it ended the delivery with status " + StatusName(response->status) +
+                            Explain(response->status, context_.environment.executor.WallNow()),
+                 .is_forbidden = response->status == common::FORBIDDEN});
   }
   msp::Block block(std::move(*response->block));
   if (!block.view()) return Fail({"malformed", block.view().error().message});

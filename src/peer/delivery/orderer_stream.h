@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -18,7 +19,8 @@ namespace grapevine::delivery {
 struct DeliverFailure {
   const char* reason = "";  // label of a counter
   std::string message;
-  bool terminal = false;  // trying again is of no use
+  bool terminal = false;      // trying again is of no use
+  bool is_forbidden = false;  // The orderer does not let this peer read the channel.
 };
 
 // What is the same for every stream of a client. References are borrowed and must outlive the streams.
@@ -69,6 +71,9 @@ class OrdererStream final : private base::StreamHandler {
   // The request has been sent, and the stream has not failed.
   bool open() const { return stream_ != nullptr; }
   base::StreamProgress progress() const { return open() ? stream_->progress() : base::StreamProgress(); }
+  // Checks whether the orderer still answers on the stream's connection. The stream must be open. `done` does not run
+  // after the stream has failed, or the handle is destroyed.
+  base::Handle Probe(std::move_only_function<void(bool is_answered)> done) const;
 
  private:
   void Connected(base::Result<std::unique_ptr<base::Connection>> connection);

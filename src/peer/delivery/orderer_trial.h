@@ -23,6 +23,7 @@ class OrdererTrial final : public OrdererStreamUser {
                std::uint64_t first);
 
   std::uint64_t first() const { return first_; }
+  bool has_delivered() const { return has_delivered_; }
   // Returns nothing while the trial runs, and zeros if the orderer has failed.
   const std::optional<Result>& result() const { return result_; }
 

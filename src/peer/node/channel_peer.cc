@@ -271,7 +271,8 @@ Supply ChannelPeer::LookAtSupply() {
 
 // Explains why no blocks can arrive, if waiting will not help. Orderers or peers that are merely down do not count.
 std::string ChannelPeer::FindObstacle() const {
-  if (is_supplied()) return {};
+  const bool is_refused = deliver_ != nullptr && deliver_->is_refused();
+  if (is_supplied() && !is_refused) return {};
   const std::string& organization = parts_.gossip.Self().organization;
   const channel::Channel* channel = parts_.gossip.FindChannel(setup_.name);
   const bool is_member = channel != nullptr && channel->IsOrgInChannel(organization);
@@ -282,7 +283,11 @@ std::string ChannelPeer::FindObstacle() const {
       return "the channel's configuration names no orderer; leave the channel and join it by the newest configuration "
              "block (peer channel fetch config)";
     }
-    if (is_member) return {};
+    if (is_member && is_refused) {
+      return "every orderer refuses this peer with FORBIDDEN; check whether its certificate is revoked or has expired, "
+             "and whether the channel's newest configuration lets its organisation read";
+    }
+    if (is_member || is_supplied()) return {};
     return not_member +
            ", and the ordering service gives no later one; if its addresses have changed, declare them in "
            "grapevine.channels; otherwise have the organisation added, or leave the channel";

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/client_host.h"
+#include "base/silence.h"
 #include "rpc/io_threads.h"
 #include "rpc/late_timeout.h"
 #include "rpc/method_table.h"
@@ -281,7 +282,9 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
                                  [this](std::shared_ptr<StreamCore> request) {
                                    const auto keep = shared_from_this();
                                    if (watched_ && watched_(request->method())) last_watched_call_ = loop_.Now();
-                                   if (!methods_.Dispatch(std::move(request))) metrics_->Refused("unknown_method");
+                                   const bool is_probe = request->method() == base::kProbeMethod;
+                                   if (!methods_.Dispatch(std::move(request)) && !is_probe)
+                                     metrics_->Refused("unknown_method");
                                  },
                              .closed = [this, id](const Error& error) { Closed(id, error); },
                              .slowed = [this, id] { Slowed(id); }});

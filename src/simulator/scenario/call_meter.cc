@@ -11,6 +11,7 @@
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
 #include "scenario/settings.h"
+#include "scenario/spares.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -163,7 +164,9 @@ bool CallMeter::is_over() const { return clients_.empty() || Now() - last_busy_ 
 const std::vector<BrokenGuarantee>& CallMeter::Check() {
   for (auto& [channel, history] : histories_) {
     history.end = Now();
-    for (BrokenGuarantee& broken : CheckHistory(history)) {
+    std::vector<BrokenGuarantee> found = CheckHistory(history);
+    std::ranges::move(CheckSpares(stage_.scenario(), history), std::back_inserter(found));
+    for (BrokenGuarantee& broken : found) {
       broken.text = channel + ": " + broken.text;
       broken_.push_back(std::move(broken));
     }

@@ -13,6 +13,7 @@
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
 #include "scenario/mix.h"
+#include "scenario/spares.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -390,6 +391,6 @@ class Swarm {
 
 }  // namespace
 
-std::string DrawSwarm(std::uint64_t seed) { return Swarm(seed).Draw(); }
+std::string DrawSwarm(std::uint64_t seed) { return IsSpareSeed(seed) ? DrawSpares(seed) : Swarm(seed).Draw(); }
 
 }  // namespace grapevine::scenario

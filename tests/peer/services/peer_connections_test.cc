@@ -36,7 +36,7 @@ struct ConnectedWorld {
   base::Handle serving;
   PeerConnections peers{own.environment(),
                         own.transport(),
-                        {.dial_timeout = 3s, .idle_timeout = 5min, .avoid_time = 10s, .long_dial_timeout = 30s},
+                        {.dial_timeout = 3s, .idle_timeout = 5min, .check_interval = 10s, .long_dial_timeout = 30s},
                         [this](const std::string& organization, const base::PeerInfo&) -> base::Result<void> {
                           if (organization == trusted) return {};
                           return base::Fail(base::ErrorCode::kDenied, "not of {}", organization);

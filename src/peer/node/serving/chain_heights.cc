@@ -108,6 +108,14 @@ void ChainHeights::UpdateSibling(std::uint64_t stored, std::uint64_t validated, 
   }
 }
 
+// The sighting outlasts the sibling's membership, because a peer that knows of a revocation stops talking to this one.
+void ChainHeights::UpdateRefusal(bool is_refused, std::uint64_t stored, const PeerHeights& peers) {
+  if (refused_ && (!is_refused || stored >= refused_->height)) refused_.reset();
+  if (!refused_ && is_refused && peers.serving_sibling > stored) refused_ = Sighting{stored + 1, executor_.Now()};
+}
+
+bool ChainHeights::is_left_behind() const { return refused_ && executor_.Now() - refused_->since >= kClaimPatience; }
+
 void ChainHeights::AskIfDue(std::uint64_t stored) {
   if (executor_.Now() < next_query_) return;
   next_query_ = base::SteadyTime::max();

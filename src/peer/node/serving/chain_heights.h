@@ -49,7 +49,11 @@ class ChainHeights {
   ChainHeights& operator=(const ChainHeights&) = delete;
 
   void Update(std::uint64_t stored, std::uint64_t validated, const PeerHeights& peers);
+  // `is_refused` says whether every orderer refuses this peer.
+  void UpdateRefusal(bool is_refused, std::uint64_t stored, const PeerHeights& peers);
 
+  // Returns whether the orderers have refused this peer a block that a serving sibling has, and it has not arrived.
+  bool is_left_behind() const;
   // Returns the chain's height by the orderers, or else by established peers. It is 0 while neither has answered.
   std::uint64_t end() const { return end_; }
   // Returns whether this peer has stored a recent end(), which then no longer changes.
@@ -94,6 +98,7 @@ class ChainHeights {
   bool is_refuted_ = false;      // The orderers have answered with less than that claim.
   std::deque<Sighting> lacked_;  // the siblings' heights above this peer's, in rising order
   base::Handle query_;
+  std::optional<Sighting> refused_;  // the next height, if a sibling has reached it while this peer is refused
 };
 
 }  // namespace grapevine::node

@@ -14,7 +14,7 @@ enum class Standing : std::uint8_t {
   kEndorsed,
   kAsked,     // and has not answered yet
   kNew,       // can be asked
-  kDoubtful,  // not asked either, and recently unreachable
+  kDoubtful,  // not asked either, and silent or unreachable
   kFailed,
 };
 

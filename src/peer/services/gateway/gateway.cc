@@ -37,7 +37,7 @@ class Gateway::Impl {
                  .peers = PeerConnections(environment, parts.transport,
                                           {.dial_timeout = config.dial_timeout,
                                            .idle_timeout = config.idle_timeout,
-                                           .avoid_time = config.avoid_time,
+                                           .check_interval = config.avoid_time,
                                            .long_dial_timeout = config.long_dial_timeout},
                                           [this](const std::string& organization, const base::PeerInfo& peer) {
                                             return CheckPeer(organization, peer);

@@ -41,7 +41,7 @@ struct GatewayConfig {
   base::Duration finish_timeout = 30s;     // a client's time to take its answer
   base::Duration dial_timeout = 3s;        // to another peer
   base::Duration idle_timeout = 5min;      // then the connection to it is closed
-  base::Duration avoid_time = 10s;         // others come first after a peer could not be reached
+  base::Duration avoid_time = 10s;         // a sibling submits for so long after the orderers have failed
   base::Duration state_wait = 2s;          // a peer's time to commit what a client here has been told
   // peer.gateway.endorsementTimeout: for one endorser to answer; then another one is asked. Not for this peer itself.
   base::Duration endorsement_timeout = 30s;

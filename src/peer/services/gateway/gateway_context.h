@@ -56,8 +56,6 @@ struct GatewayChannel {
   endorsement::KnownCreators clients{};       // clients that were allowed to wait or listen
   base::SteadyTime orderers_avoided_until{};  // others come first, since they did not answer
   std::optional<PeerAddress> submitter{};     // the sibling that submitted the last transaction, unless this peer did
-  base::SteadyTime next_orderer_probe{};
-  base::Handle orderer_probe{};
 };
 
 // Waits for a commit count towards the limit of a Fabric peer's gateway, which is 500 calls by default.

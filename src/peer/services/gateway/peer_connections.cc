@@ -20,8 +20,11 @@ class PeerConnections::Peer {
                  {.dial_timeout = owner.config_.dial_timeout,
                   .long_dial_timeout = owner.config_.long_dial_timeout,
                   .idle_timeout = owner.config_.idle_timeout,
-                  .on_unreachable = [this] { Avoid(); },
-                  .on_idle = [this] { const auto idle = owner_.peers_.extract(address_); }}) {}
+                  .on_unreachable = [this] { has_warned_ = false; },
+                  .on_idle = [this] { const auto idle = owner_.peers_.extract(address_); },
+                  .probes = true}) {
+    channel_.ProbeBetweenCalls();
+  }
 
   base::Handle Call(Request request, std::move_only_function<void(Answer)> done) {
     CheckAgain();
@@ -37,7 +40,7 @@ class PeerConnections::Peer {
                         });
   }
 
-  bool IsAvoided() const { return executor().Now() < avoided_until_; }
+  bool IsAvoided() const { return channel_.IsSilent(); }
 
  private:
   base::Executor& executor() const { return owner_.environment_.executor; }
@@ -51,29 +54,22 @@ class PeerConnections::Peer {
             return done(std::unexpected(std::move(trusted.error())));
           }
           checked_at_ = executor().Now();
-          avoided_until_ = {};
           has_warned_ = false;
           done(std::move(connection));
         });
   }
 
   void CheckAgain() {
-    if (!channel_.is_connected() || executor().Now() < checked_at_ + owner_.config_.avoid_time) return;
+    if (!channel_.is_connected() || executor().Now() < checked_at_ + owner_.config_.check_interval) return;
     checked_at_ = executor().Now();
     if (const auto trusted = owner_.check_(address_.organization, channel_.peer()); !trusted) {
       channel_.Close(trusted.error());
     }
   }
 
-  void Avoid() {
-    avoided_until_ = executor().Now() + owner_.config_.avoid_time;
-    has_warned_ = false;
-  }
-
   PeerConnections& owner_;
   const PeerAddress address_;
   base::SteadyTime checked_at_{};
-  base::SteadyTime avoided_until_{};
   bool has_warned_ = false;  // of the last failure, which may concern many calls
   base::ClientChannel channel_;
 };

@@ -16,7 +16,7 @@ namespace grapevine::services {
 struct PeerConnectionsConfig {
   base::Duration dial_timeout;
   base::Duration idle_timeout;
-  base::Duration avoid_time;
+  base::Duration check_interval;       // A connection that is in use is checked again after this time.
   base::Duration long_dial_timeout{};  // see GatewayConfig
 };
 
@@ -54,7 +54,7 @@ class PeerConnections {
   using Answer = base::Result<base::UnaryResult>;
   // `done` runs once, as an event of its own. Destroying the handle gives up.
   base::Handle Call(const PeerAddress& address, Request request, std::move_only_function<void(Answer)> done);
-  // It could not be reached a short time ago, or went away: others are the better choice.
+  // Returns whether the peer is silent or unreachable, so that others are the better choice.
   bool IsAvoided(const PeerAddress& address) const;
 
  private:

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -21,7 +22,7 @@ using base::StatusCode;
 
 namespace {
 
-// An ordering service that did not answer is not the first choice for so long, or until it can be dialled again.
+// An ordering service to which an upload did not advance is not the first choice for so long.
 constexpr base::Duration kOrderersAvoided = std::chrono::minutes(5);
 
 bool IsAnsweredHereOnly(const std::string& chaincode) {
@@ -113,7 +114,6 @@ void RelayedCall::ChoosePeers() {
     may_answer_ = context_.queries != nullptr && (has_it || is_guess_);
   } else {
     may_answer_ = !method_.has_proposal && context_.orderers != nullptr && channel_->find_orderers;
-    if (may_answer_ && !IsBestHere()) ProbeOrderers();
   }
 }
 
@@ -139,7 +139,10 @@ std::vector<RankedPeer> RelayedCall::FindPeers(std::size_t max) const {
 
 bool RelayedCall::IsBestHere() const {
   if (peers_.empty()) return true;
-  if (!method_.has_proposal) return context_.environment.executor.Now() >= channel_->orderers_avoided_until;
+  if (!method_.has_proposal) {
+    return peers_.back().is_avoided || (context_.environment.executor.Now() >= channel_->orderers_avoided_until &&
+                                        !AllOrderers(&OrdererLinks::IsSilent));
+  }
   // Heights decide only within the organisation, because other organisations hold other private data.
   const RankedPeer& best = peers_.back();
   return IsAnsweredHereOnly(request_.chaincode) || !IsOwn(best) || !RunsChaincode(best, request_.chaincode) ||
@@ -161,21 +164,11 @@ void RelayedCall::AskOrderers() {
 
 void RelayedCall::AvoidOrderers(base::Duration at_least) {
   const base::SteadyTime now = context_.environment.executor.Now();
-  channel_->orderer_probe.Reset();
-  channel_->orderers_avoided_until = now + kOrderersAvoided;
-  channel_->next_orderer_probe = std::max(channel_->next_orderer_probe, now + at_least);
+  channel_->orderers_avoided_until = std::max(channel_->orderers_avoided_until, now + at_least);
 }
 
-// Submissions through a sibling fail when that peer does, so the detour ends when an orderer is back.
-void RelayedCall::ProbeOrderers() {
-  const base::SteadyTime now = context_.environment.executor.Now();
-  if (now < channel_->next_orderer_probe) return;
-  channel_->next_orderer_probe = now + context_.config.dial_timeout;
-  auto orderers = channel_->find_orderers().orderers;
-  if (orderers.empty()) return;
-  context_.environment.random.Shuffle(orderers);
-  channel_->orderer_probe =
-      context_.orderers->Probe(orderers.front(), [channel = channel_] { channel->orderers_avoided_until = {}; });
+bool RelayedCall::AllOrderers(bool (OrdererLinks::*has)(const delivery::OrdererAddress&) const) const {
+  return std::ranges::all_of(channel_->find_orderers().orderers, std::bind_front(has, context_.orderers.get()));
 }
 
 void RelayedCall::WatchUpload() {
@@ -188,9 +181,9 @@ void RelayedCall::WatchUpload() {
 // still be cancelled, or it could be ordered twice.
 void RelayedCall::UploadIsLate() {
   if (submission_->is_connecting()) return WatchUpload();  // the dial has a timeout of its own
-  AvoidOrderers(context_.config.avoid_time);
+  if (AllOrderers(&OrdererLinks::IsDistrusted)) AvoidOrderers(context_.config.avoid_time);
   if (submission_->sent() >= envelope_.size()) return WatchUpload();
-  AvoidOrderers(kOrderersAvoided);  // A dial would not show that uploads advance again.
+  AvoidOrderers(kOrderersAvoided);  // A probe would not show that uploads advance again.
   may_answer_ = true;               // after the other peers, without a time limit
   TakeOrderersAnswer(base::Fail(base::ErrorCode::kTimeout, "the upload does not advance"));
 }
@@ -199,7 +192,6 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
   pending_.Reset();
   if (answer && answer->status == common::SUCCESS) {
     channel_->orderers_avoided_until = {};
-    channel_->next_orderer_probe = {};
     channel_->submitter.reset();
     return call_.Finish({});
   }

@@ -82,7 +82,8 @@ class RelayedCall final : public GatewayTask {
   void AskHere();
   void AskOrderers();
   void AvoidOrderers(base::Duration at_least);
-  void ProbeOrderers();
+  // Returns whether every orderer of the channel has the property.
+  bool AllOrderers(bool (OrdererLinks::*has)(const delivery::OrdererAddress&) const) const;
   void WatchUpload();
   void UploadIsLate();
   void TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer);

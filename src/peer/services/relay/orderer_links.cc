@@ -36,7 +36,11 @@ class OrdererLinks::Link {
   Link(OrdererLinks& links, const delivery::OrdererAddress& address);
 
   Upload Send(base::Bytes envelope, Done<BroadcastAnswer> done);
-  bool IsDistrusted() const { return failed_ && executor().Now() - *failed_ < links_.config_.distrust; }
+  base::ClientChannel& channel() { return channel_; }
+  bool IsDistrusted() const {
+    const base::SteadyTime now = executor().Now();
+    return channel_.IsSilent() || (envelopes_.IsSilent(now) && (unanswered_bytes_ > 0 || now < distrusted_until_));
+  }
 
  private:
   friend class OrdererLinks::Exchange;
@@ -54,7 +58,8 @@ class OrdererLinks::Link {
   void ServeWaiting();
 
   OrdererLinks& links_;
-  std::optional<base::SteadyTime> failed_;
+  base::Silence envelopes_;  // An orderer that is cut off from its cluster answers probes, but may hold envelopes.
+  base::SteadyTime distrusted_until_{};
   base::ClientChannel channel_;
   std::uint64_t next_id_ = 0;
   std::size_t unanswered_bytes_ = 0;
@@ -70,9 +75,13 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
  public:
   Exchange(Link& link, std::uint64_t id, base::Bytes envelope, Done<BroadcastAnswer> done)
       : link_(link), id_(id), done_(std::move(done)), stream_(link.channel_.OpenStream(kOrdererBroadcast, {})) {
+    if (link.unanswered_bytes_ == 0 && !link.IsDistrusted()) link.envelopes_.Heard();
+    link.envelopes_.Asked(link.executor().Now());
     link.unanswered_bytes_ += envelope.size();
     unanswered_ = base::Handle(link.lifetime_.Guard([&link, bytes = envelope.size()] {
       link.unanswered_bytes_ -= bytes;
+      const base::SteadyTime now = link.executor().Now();
+      if (link.envelopes_.IsSilent(now)) link.distrusted_until_ = now + link.links_.config_.distrust;
       link.ServeWaitingSoon();
     }));
     stream_->SetHandler(*this);
@@ -87,7 +96,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
   std::uint64_t sent() const { return stream_->progress().sent; }
 
   void OnMessage(base::Bytes message) override {
-    link_.failed_.reset();
+    link_.envelopes_.Heard();
     unanswered_.Reset();
     if (auto done = std::exchange(done_, nullptr)) done(ParseAnswer(message, stream_->peer()));
   }
@@ -97,7 +106,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
   void OnEnd(const base::Status& status) override {
     auto done = std::exchange(done_, nullptr);
     if (done == nullptr) return Forget();
-    link_.failed_ = link_.executor().Now();
+    link_.envelopes_.Lost(link_.executor().Now());
     base::Error reason = stream_->failure().value_or(base::Error{
         ErrorCode::kUnavailable,
         fmt::format("it ended the stream without an answer: {} {}", ToString(status.code), status.message)});
@@ -138,7 +147,7 @@ OrdererLinks::Link::Link(OrdererLinks& links, const delivery::OrdererAddress& ad
                {.dial_timeout = links.config_.dial_timeout,
                 .long_dial_timeout = links.config_.long_dial_timeout,
                 .idle_timeout = links.config_.idle_timeout,
-                .on_unreachable = [this] { failed_ = executor().Now(); }}) {}
+                .probes = true}) {}
 
 OrdererLinks::Upload OrdererLinks::Link::Send(base::Bytes envelope, Done<BroadcastAnswer> done) {
   const std::uint64_t id = next_id_++;
@@ -190,9 +199,13 @@ base::Handle OrdererLinks::Send(const delivery::OrdererAddress& address, base::B
 
 OrdererLinks::Upload OrdererLinks::StartUpload(const delivery::OrdererAddress& address, base::Bytes envelope,
                                                Done<BroadcastAnswer> done) {
+  return LinkTo(address).Send(std::move(envelope), std::move(done));
+}
+
+OrdererLinks::Link& OrdererLinks::LinkTo(const delivery::OrdererAddress& address) {
   std::unique_ptr<Link>& link = links_[{address.endpoint, address.tls_authorities}];
   if (link == nullptr) link = std::make_unique<Link>(*this, address);
-  return link->Send(std::move(envelope), std::move(done));
+  return *link;
 }
 
 base::Handle OrdererLinks::Probe(const delivery::OrdererAddress& address, base::Task reached) {
@@ -201,6 +214,13 @@ base::Handle OrdererLinks::Probe(const delivery::OrdererAddress& address, base::
       [reached = std::move(reached)](const Result<std::unique_ptr<base::Connection>>& connection) mutable {
         if (connection) reached();
       });
+}
+
+void OrdererLinks::Watch(const delivery::OrdererAddress& address) { LinkTo(address).channel().ProbeBetweenCalls(); }
+
+bool OrdererLinks::IsSilent(const delivery::OrdererAddress& address) const {
+  const auto found = links_.find({address.endpoint, address.tls_authorities});
+  return found != links_.end() && found->second->channel().IsSilent();
 }
 
 bool OrdererLinks::IsDistrusted(const delivery::OrdererAddress& address) const {

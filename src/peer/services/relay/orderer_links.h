@@ -22,7 +22,7 @@ struct OrdererLinksConfig {
   base::Duration answer_timeout = std::chrono::seconds(10);
   // A connection that no envelope has used for so long is closed.
   base::Duration idle_timeout = std::chrono::minutes(5);
-  // An orderer that could not be reached, or did not answer, is the last choice for so long.
+  // An orderer that has left an envelope unanswered comes after the others for so long, even if it answers probes.
   base::Duration distrust = std::chrono::seconds(10);
   // An orderer whose dial has timed out gets so long to connect, for later envelopes.
   base::Duration long_dial_timeout{};
@@ -56,13 +56,19 @@ class OrdererLinks {
   Upload StartUpload(const delivery::OrdererAddress& address, base::Bytes envelope, Done<BroadcastAnswer> done);
   // Calls `reached` if a new connection to the orderer can be made. Destroying the handle suppresses it.
   base::Handle Probe(const delivery::OrdererAddress& address, base::Task reached);
-  // Whether the last attempt has failed a short time ago.
+  // Probes the orderer between envelopes too, while its connection is open. That pays if another one can replace it.
+  void Watch(const delivery::OrdererAddress& address);
+  // Returns whether the orderer is unreachable, or has answered neither envelopes nor probes for a second.
+  bool IsSilent(const delivery::OrdererAddress& address) const;
+  // Returns whether the orderer is silent, or has left an envelope unanswered a short time ago.
   bool IsDistrusted(const delivery::OrdererAddress& address) const;
 
  private:
   class Link;
   class Exchange;
   using Key = std::pair<base::Endpoint, std::vector<std::string>>;  // with the authorities
+
+  Link& LinkTo(const delivery::OrdererAddress& address);
 
   base::Environment environment_;
   delivery::Dialer& dialer_;

@@ -53,7 +53,6 @@ Submission::Submission(const base::Environment& environment, OrdererLinks& links
   } else if (service.is_byzantine) {
     SendToAll();
   } else {
-    std::ranges::partition(orderers_, [&](const auto& orderer) { return !links_.IsDistrusted(orderer); });
     SendToNext();
   }
 }
@@ -72,7 +71,12 @@ base::Handle Submission::Send(const delivery::OrdererAddress& orderer, Done<Broa
 
 void Submission::SendToNext() {
   if (asked_ == orderers_.size()) return GiveUp();
+  const auto distrusted =
+      std::ranges::partition(orderers_.begin() + static_cast<std::ptrdiff_t>(asked_), orderers_.end(),
+                             [&](const auto& one) { return !links_.IsDistrusted(one); });
+  std::ranges::partition(distrusted, [&](const auto& one) { return !links_.IsSilent(one); });
   const delivery::OrdererAddress& orderer = orderers_[asked_++];
+  if (orderers_.size() > 1) links_.Watch(orderer);
   pending_ =
       Send(orderer, [this, &orderer](Result<BroadcastAnswer> answer) { TakeAnswer(orderer, std::move(answer)); });
 }
