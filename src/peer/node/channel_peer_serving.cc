@@ -90,9 +90,6 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
                      .is_new_ledger = is_new_ledger_.value_or(true) && !FindBlockSources().empty(),
                      .awaits_private_data = is_held_for_private_data(),
                      .knows_chaincodes = support == nullptr || support->Find(setup_.name) != nullptr};
-  if (facts.exclusion.empty() && heights_->is_left_behind()) {
-    facts.exclusion = "every orderer refuses this peer, and another peer of its organisation has more blocks";
-  }
   // Blocks after the chain's end do not count, because under load some set is always being fetched.
   facts.fetches_private_data = facts.is_new_ledger && follower_ && private_data_ &&
                                private_data_->HasUnasked(std::min(follower_->shown().height, heights_->end()));

@@ -181,6 +181,7 @@ class SimulatedExecutor final : public base::Executor {
   void SetWallOffset(base::Duration offset) { wall_offset_ = offset; }
   // Pauses the executor. What becomes due meanwhile runs at Resume, in its order.
   void Pause() { paused_ = true; }
+  bool is_paused() const { return paused_; }
   void Resume();
   // The process is gone: everything pending is dropped and nothing is accepted any more.
   void Crash();

@@ -155,6 +155,11 @@ void SimulatedTransport::Connected(std::uint64_t id) {
     TryLater(id, reason);
     return;
   }
+  if (target->executor().is_paused()) {  // Only a running process completes a handshake.
+    constexpr base::Duration kNextLookAtPaused = std::chrono::milliseconds(100);
+    dials_.at(id).attempt = host_.executor().After(kNextLookAtPaused, [this, id] { Connected(id); });
+    return;
+  }
   auto dial = dials_.extract(id);
   dial.mapped().done(std::make_unique<ClientConnection>(SimulatedConnection::Establish(network_, host_, *target)));
 }

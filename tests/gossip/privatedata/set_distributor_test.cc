@@ -263,6 +263,26 @@ TEST_F(SetDistributorTest, ASilentPeerCostsTheTimeoutAtMost) {
   SetReachable(1, true);
 }
 
+TEST_F(SetDistributorTest, ASilentPeerIsReplacedByAMemberAndThenGoesLast) {
+  Build({3, 1});
+  const auto count_slow = [&] {
+    int slow = 0;
+    for (int i = 0; i < 12; ++i) {
+      EXPECT_EQ(Distribute(std::to_string(transactions_++), {.members = {kOrg1}, .required = 1, .max = 1}), kNone);
+      if (took_ > 1s) ++slow;
+    }
+    return slow;
+  };
+  network_->peer(1).host().executor().Pause();
+  network_->RunFor(100ms);
+  EXPECT_EQ(count_slow(), 1);
+  EXPECT_EQ(Kept(), (std::vector<std::uint64_t>{12, 0, 12, 0}));
+  network_->peer(1).host().executor().Resume();
+  network_->RunFor(1s);
+  EXPECT_EQ(count_slow(), 0);
+  EXPECT_GT(Kept()[1], 1U);
+}
+
 TEST_F(SetDistributorTest, WhatCannotBeKeptHereIsNotEndorsed) {
   Build({2, 1});
   RefuseNext(0);

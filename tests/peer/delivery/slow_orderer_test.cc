@@ -110,7 +110,44 @@ TEST_F(SlowOrdererTest, ASilentOrdererIsLeftWhenPeersAreAhead) {
   chain.Order(5, 100);
   EXPECT_FALSE(CompletesWithin(2min));
   client->SetPeersHeight(chain.height());
-  EXPECT_TRUE(CompletesWithin(40s));
+  EXPECT_TRUE(CompletesWithin(2s));
+}
+
+TEST_F(SlowOrdererTest, AFrozenByzantineSourceIsLeftWithoutAnAccusation) {
+  hosts[Connect("BFT", 4)]->executor().Pause();
+  chain.Order(5, 100);
+  EXPECT_TRUE(CompletesWithin(3s));
+  EXPECT_EQ(Failures("censorship"), 0U);
+}
+
+TEST_F(SlowOrdererTest, AFrozenSourceIsLeftAlthoughNoPeerIsAhead) {
+  hosts[Connect("etcdraft", 3)]->executor().Pause();
+  RunFor(20s);
+  chain.Order(5, 100);
+  EXPECT_TRUE(CompletesWithin(3s));
+}
+
+TEST_F(SlowOrdererTest, ALineOf64KilobitsIsNoSilence) {
+  world.network().AddSite({&host}, {.download = 8000, .upload = 8000, .latency = 50ms});
+  Connect("etcdraft", 3);
+  chain.Order(4, 50'000);
+  client->SetPeersHeight(chain.height());
+  EXPECT_TRUE(CompletesWithin(29s));
+  EXPECT_EQ(client->state().last_failure, "");
+}
+
+TEST_F(SlowOrdererTest, APeerIsRefusedOnlyIfEveryOrdererSaysSo) {
+  for (int i = 0; i < 3; ++i) AddOrderer();
+  for (const auto& orderer : orderers) orderer->Behave({.status = DeliverStatus::kForbidden});
+  orderers[0]->Behave({.status = DeliverStatus::kServiceUnavailable});
+  chain.Order();
+  Start();
+  const auto is_refused = [&] { return client->is_refused(); };
+  EXPECT_FALSE(RunUntil(is_refused, 5s));
+  orderers[0]->Behave({.status = DeliverStatus::kForbidden});
+  EXPECT_TRUE(RunUntil(is_refused, 1min));
+  orderers[0]->Behave({});
+  EXPECT_TRUE(RunUntil([&] { return Complete() && !is_refused(); }, 5min));
 }
 
 TEST_F(SlowOrdererTest, AFalseHeightAccusesNoOrderer) {

@@ -61,6 +61,20 @@ TEST_F(ServingRuleTest, ANewLedgerServesOnlyAtTheEndThatTheChainHasByThen) {
   EXPECT_EQ(queries_, 2);
 }
 
+TEST_F(ServingRuleTest, ARefusedPeerLeavesServiceOnlyBehindASibling) {
+  ASSERT_EQ(After(5s), "serving");
+  LoseOrderers();
+  const auto refuse = [&] { heights_.UpdateRefusal(true, facts_.stored, peers_); };
+  peers_ = {.greatest = 150, .second_greatest = 150, .sibling = 100, .serving_sibling = 100};
+  EXPECT_EQ(After(5min, refuse), "serving") << "its whole organisation is refused";
+  peers_.serving_sibling = 101;
+  EXPECT_EQ(After(3s, refuse), "stalled");
+  peers_ = {};
+  EXPECT_EQ(After(5min, refuse), "stalled") << "the sibling no longer talks to it";
+  Reach(101);
+  EXPECT_EQ(After(1s, refuse), "serving");
+}
+
 TEST_F(ServingRuleTest, WithoutOrderersANewLedgerNeedsAnEstablishedPeer) {
   LoseOrderers();
   EXPECT_EQ(After(10min), "connecting");

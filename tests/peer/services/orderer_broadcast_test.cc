@@ -62,22 +62,38 @@ TEST(OrdererBroadcast, TheNextOrdererIsAskedAfterAFailure) {
   EXPECT_EQ(world.orderers[2]->envelopes.size(), 10U);
 }
 
-// While an orderer is down it costs one envelope some time, not each.
+// While an orderer is down it delays only the envelopes of one second.
 TEST(OrdererBroadcast, WhoHasFailedIsTheLastChoiceForAWhile) {
   RelayWorld world;
   world.orderer_hosts[0]->Crash(simulation::CrashKind::kMachine);
-  int attempts = 0;
-  world.dialer.Observe([&](const delivery::OrdererAddress& address) {
-    if (address == world.orderers[0]->address()) ++attempts;
-  });
+  std::vector<int> delayed;
   std::vector<std::unique_ptr<Sender>> senders;
   for (int i = 0; i < 40; ++i) {
     senders.push_back(world.Send(world.Envelope(world.user)));
-    world.Run(200ms);
+    world.Run(500ms);
+    if (senders.back()->heard().empty()) delayed.push_back(i);
   }
   world.Run();
   for (const auto& sender : senders) EXPECT_THAT(sender->heard(), ElementsAre("SUCCESS"));
-  EXPECT_EQ(attempts, 1);
+  ASSERT_FALSE(delayed.empty());
+  EXPECT_LE(delayed.back() - delayed.front(), 2);
+}
+
+// The orderers answer probes, and every client gives up after 2 s.
+TEST(OrdererBroadcast, AnOrdererThatHoldsEnvelopesGoesLastUnlessAllDo) {
+  RelayWorld world;
+  const auto send = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      const auto sender = world.Send(world.Envelope(world.user));
+      world.Run(2s);
+    }
+  };
+  for (const auto& orderer : world.orderers) orderer->is_silent = true;
+  send(3);
+  for (const auto& orderer : world.orderers) EXPECT_EQ(orderer->envelopes.size(), 1U);
+  send(21);
+  for (const auto& orderer : world.orderers) EXPECT_THAT(orderer->envelopes.size(), Gt(3U));
+  EXPECT_EQ(world.Taken(), 24U);
 }
 
 TEST(OrdererBroadcast, ARefusalIsFinal) {

@@ -112,6 +112,7 @@ TEST(PeerConnections, ADialThatHasTimedOutGoesOnForLaterCalls) {
   EXPECT_EQ(world.Ask(), "");
   world.world.scheduler().RunFor(20s);
   world.world.network().SetDefaultLink({.latency_min = 400ms, .latency_max = 400ms});
+  world.world.scheduler().RunFor(2s);  // A probe may still be on its way at the former latency.
   EXPECT_EQ(world.Ask(), "answered") << "a new connection would take 2.4 s";
 }
 

@@ -41,6 +41,9 @@ ServingStatus ServingRule::FindState(base::SteadyTime now, const ServingFacts& f
   const bool is_on_its_way = !has_served_ && !IsStuck(now);
   const ServingState behind = is_on_its_way ? ServingState::kCatchingUp : ServingState::kStalled;
   if (!facts.exclusion.empty()) return {behind, facts.exclusion};
+  if (heights_.is_left_behind()) {
+    return {behind, "every orderer refuses this peer, and another peer of its organisation has more blocks"};
+  }
   // The stricter limit for a return keeps a peer with a steady delay from alternating between the states.
   if (heights_.behind_for() >= (state_ == ServingState::kStalled ? config_.stuck_after / 2 : config_.stuck_after)) {
     return {behind, DescribeHeights(facts) + ", and this peer does not keep up with others of its organisation"};
