@@ -63,7 +63,8 @@ void ClientChannel::Probe() {
   probing_->not_before = now + kProbeAfterCall;
   // After a partition, a new connection works long before TCP retransmits on the old one. While calls are open, the
   // probe may only be waiting behind their data.
-  if (current_ == nullptr || (calls_.empty() && now - probing_->silence.since() >= kProbeTimeout)) DialForProbe();
+  const bool is_overdue = calls_.empty() && now - probing_->silence.since() >= kProbeTimeout;
+  if (current_ == nullptr || (current_->probe && is_overdue)) DialForProbe();
   if (current_ == nullptr || current_->probe) return;
   const auto answered = [this, link = current_.get(), now](const UnaryResult& result) {
     const std::shared_ptr<Link> current = current_;  // The connection must outlive the probe's handle.

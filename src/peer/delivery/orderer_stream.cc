@@ -83,10 +83,11 @@ void OrdererStream::Read() {
   }
 }
 
+// A proxy's error counts as an answer, because a proxy that has lost the orderer also ends the stream.
 base::Handle OrdererStream::Probe(std::move_only_function<void(bool)> done) const {
   return connection_->Unary(base::kProbeMethod, {}, {.metadata = {}, .timeout = base::kProbeTimeout},
                             [done = std::move(done)](const base::UnaryResult& result) mutable {
-                              done(base::IsServersAnswer(result.status));
+                              done(result.status.code != base::StatusCode::kDeadlineExceeded);
                             });
 }
 

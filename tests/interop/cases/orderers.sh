@@ -11,8 +11,8 @@ case_orderers() {
   report 41 "a node pulls from a SmartBFT service" both load 20 -- same_chains 30 $node $PEERS
   report 41 "the orderer it reads from is killed" loses_source $node kill
   report 41 "the orderer it reads from is frozen" loses_source $node freeze
-  report 41 "status shows the suspicion meanwhile" shown "without block"
-  report 41 "one line in the log for each of these outages, and one for its end" until_true 10 outage_lines $node
+  report 41 "the log says that it is silent" logged $node "leaving the orderer .*it is silent"
+  report 41 "one line in the log for the killed orderer, and one for its end" until_true 10 outage_lines $node
   report 41 "equal chains" same_chains 60 $node $PEERS
 }
 
@@ -22,12 +22,10 @@ takes_part() { local number; number=$(ordered); (set_orderer "$1"; [ "$(ordered)
 rejoins() { takes_part "$1" || { load 1 > /dev/null; return 1; }; }
 has() { [ "$(metric "$(ops "$1")" ledger_blockchain_height)" -gt "$2" ] 2> /dev/null; } # has NODE NUMBER
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN {printf "%.1f", to - from}'; }
-has_left() { # has_left NODE ORDERER: for another one; keeps what the status has shown before
+has_left() { # has_left NODE ORDERER: for another one
   local source
   source=$(source_of "$1")
-  [ -n "$source" ] && [ "$source" != "$2" ] && return
-  gv "$1" node status >> "$WORK/status"
-  return 1
+  [ -n "$source" ] && [ "$source" != "$2" ]
 }
 # loses_source NODE HARM: kills or freezes its orderer, sends transactions through another one, and restarts the first.
 loses_source() {
@@ -56,8 +54,7 @@ loses_source() {
   { "$INTEROP/network/orderer.sh" start "$lost" && POLL_INTERVAL=3 poll 60 rejoins "$lost"; } || { echo "$lost does not come back"; status=1; }
   return $status
 }
-shown() { grep -m1 -o "pulls from .*$1.*have it)" "$WORK/status"; }
 outage_lines() {
   logged "$1" "no blocks from the ordering service|receiving blocks again"
-  [ "$(grep -c "no blocks from" "$WORK/logged")" = 2 ] && [ "$(grep -c "receiving blocks again" "$WORK/logged")" = 2 ]
+  [ "$(grep -c "no blocks from" "$WORK/logged")" = 1 ] && [ "$(grep -c "receiving blocks again" "$WORK/logged")" = 1 ]
 }
