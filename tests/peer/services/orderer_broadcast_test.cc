@@ -89,11 +89,14 @@ TEST(OrdererBroadcast, AnOrdererThatHoldsEnvelopesGoesLastUnlessAllDo) {
     }
   };
   for (const auto& orderer : world.orderers) orderer->is_silent = true;
-  send(3);
-  for (const auto& orderer : world.orderers) EXPECT_EQ(orderer->envelopes.size(), 1U);
+  for (std::size_t round = 1; round <= 8; ++round) {
+    send(3);
+    for (const auto& orderer : world.orderers) EXPECT_EQ(orderer->envelopes.size(), round);
+    world.Run(10s);
+  }
   send(21);
-  for (const auto& orderer : world.orderers) EXPECT_THAT(orderer->envelopes.size(), Gt(3U));
-  EXPECT_EQ(world.Taken(), 24U);
+  for (const auto& orderer : world.orderers) EXPECT_THAT(orderer->envelopes.size(), Gt(10U));
+  EXPECT_EQ(world.Taken(), 45U);
 }
 
 TEST(OrdererBroadcast, ARefusalIsFinal) {
