@@ -77,6 +77,8 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
     // A wait for private data is no lag: a sibling that is ahead without giving the data has an incomplete state.
     const std::uint64_t validated = std::max(follower_->shown_height(), follower_->height());
     heights_->Update(setup_.ledger.height(), validated, peers);
+    heights_->UpdateRefusal(deliver_ && deliver_->is_refused(), setup_.ledger.height(), peers);
+    if (deliver_) deliver_->SetPeersHeight(peers.greatest);
   }
   const ChaincodeSupport* const support = parts_.services != nullptr ? parts_.services->chaincodes() : nullptr;
   ServingFacts facts{.refusal = follower_ ? FindRefusingState(*follower_) : ServingState::kStopped,

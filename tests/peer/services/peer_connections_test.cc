@@ -36,7 +36,7 @@ struct ConnectedWorld {
   base::Handle serving;
   PeerConnections peers{own.environment(),
                         own.transport(),
-                        {.dial_timeout = 3s, .idle_timeout = 5min, .avoid_time = 10s, .long_dial_timeout = 30s},
+                        {.dial_timeout = 3s, .idle_timeout = 5min, .check_interval = 10s, .long_dial_timeout = 30s},
                         [this](const std::string& organization, const base::PeerInfo&) -> base::Result<void> {
                           if (organization == trusted) return {};
                           return base::Fail(base::ErrorCode::kDenied, "not of {}", organization);
@@ -112,6 +112,7 @@ TEST(PeerConnections, ADialThatHasTimedOutGoesOnForLaterCalls) {
   EXPECT_EQ(world.Ask(), "");
   world.world.scheduler().RunFor(20s);
   world.world.network().SetDefaultLink({.latency_min = 400ms, .latency_max = 400ms});
+  world.world.scheduler().RunFor(2s);  // A probe may still be on its way at the former latency.
   EXPECT_EQ(world.Ask(), "answered") << "a new connection would take 2.4 s";
 }
 
