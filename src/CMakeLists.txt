@@ -61,8 +61,8 @@ if(PROJECT_IS_TOP_LEVEL)
   file(READ tools/dev/sources/node_build.cjs NODE_BUILD_SCRIPT)
   configure_file(tools/dev/builder_script.cc.in ${CMAKE_BINARY_DIR}/builder_script.cc @ONLY)
   target_sources(grapevine_dev PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
-  grapevine_page(grapevine_dev tools/dev/page/browser elements.mjs visit.mjs known_calls.mjs chain.mjs keys.mjs query.mjs
-                 call_form.mjs channel.mjs calls.mjs activity.mjs main.mjs)
+  grapevine_page(grapevine_dev tools/dev/page/browser elements.mjs values.mjs visit.mjs known_calls.mjs chain.mjs keys.mjs
+                 query.mjs call_form.mjs channel.mjs calls.mjs activity.mjs main.mjs)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/dev/check/clock.sh tools/dev/check/conditions.cjs
                tools/dev/check/imports.cjs tools/dev/check/errors.cjs)
   file(READ tools/dev/check/errors.cjs ERRORS_SCRIPT)

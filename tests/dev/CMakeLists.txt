@@ -1,5 +1,6 @@
 # `grapevine dev` as developers use it, with a chaincode and the official gateway client from npm.
-add_test(NAME dev COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dev_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+add_test(NAME dev COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dev_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR}
+         $<TARGET_FILE:store_chaincode>)
 set_tests_properties(dev PROPERTIES LABELS loopback TIMEOUT 1800 COST 30)
 add_test(NAME dev-earlier-folder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/earlier_folder_test.sh $<TARGET_FILE:grapevine>
          $<TARGET_FILE:store_chaincode> ${PROJECT_SOURCE_DIR}/tests/data)

@@ -84,6 +84,24 @@ expect '^$' compile node
 put node/package.json '{"packageManager": "pnpm@9.0.0", "dependencies": {"library": "workspace:*"}}'
 expect 'pnpm was called' compile node
 
+echo "Node.js: loaded output whose source is gone is named and stays, with a source map and without"
+put stale/package.json '{"main": "dist/index.js", "scripts": {"build": "tsc"}}'
+put stale/tsconfig.json '{"compilerOptions": {"outDir": "dist"}}'
+put stale/node_modules/.bin/tsc '#!/bin/sh'
+chmod +x stale/node_modules/.bin/tsc
+put stale/dist/index.js 'require("./plain");' 'require("./mapped");'
+put stale/dist/mapped.js '//# sourceMappingURL=mapped.js.map'
+put stale/dist/mapped.js.map '{"sources": ["../other/mapped.ts"]}'
+for file in dist/plain.js dist/unused.js src/index.ts src/plain.ts other/mapped.ts; do put "stale/$file"; done
+compile stale
+expect '^0$' grep -c stale-output out/findings
+rm stale/src/plain.ts stale/other/mapped.ts
+compile stale
+for name in plain mapped; do
+  expect "^stale-output it runs dist/$name.js" cat out/findings
+  test -f "stale/dist/$name.js"
+done
+
 echo "Node.js: a package has the language of its type, and npm installs it without devDependencies"
 put packed/src/package.json '{"packageManager": "yarn@1.0.0", "scripts": {"start": "echo has node_modules/*"},' \
   '"dependencies": {"needed": "file:needed"}, "devDependencies": {"tool": "file:tool"}}'

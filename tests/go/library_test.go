@@ -70,6 +70,25 @@ channels: [{name: first, members: [Org1MSP]}, {name: second}]`)
 		contains(t, grapevinetest.Message(create(network.User("alice", grapevinetest.Attr("ward", "a=b")), "lost")), "only a notary")
 		contains(t, grapevinetest.Message(create(network.User("Admin"), "lost")), "only a notary")
 	})
+	t.Run("state is loaded and read, also private state", func(t *testing.T) {
+		contract, prices := network.User("User1").Contract("assets"), grapevinetest.InCollection("prices")
+		network.LoadState("assets", map[string]any{"old": map[string]string{"owner": "Tom"}, grapevinetest.CompositeKey("a", "b"): []byte{255}})
+		_, err := contract.SubmitTransaction("Transfer", "old", "Ann")
+		succeed(t, err)
+		state := network.ReadState("assets", grapevinetest.InChannel("second"))
+		contains(t, string(state["old"]), `{"owner":"Ann","since":"2`)
+		contains(t, string(state["\x00a\x00b\x00"]), "\xff")
+		network.LoadStateFile("assets", write(t, filepath.Join(t.TempDir(), "prices.json"), `{"old": 250, "gone": 1}`), prices)
+		network.LoadState("assets", map[string]any{"gone": nil, "text": "7"}, prices)
+		contains(t, fmt.Sprintf("%s", network.ReadState("assets", prices)), "map[old:250 text:7]")
+	})
+	t.Run("a message has the network's remedy", func(t *testing.T) {
+		contract := network.User("User1").Channel("first").GetContract("assets")
+		for _, call := range []func(string, ...string) ([]byte, error){contract.SubmitTransaction, contract.EvaluateTransaction} {
+			_, err := call("Read", "old")
+			contains(t, grapevinetest.Message(err), "\nremedy: ")
+		}
+	})
 	t.Run("a revert undoes transactions, and the zero time ends SetTime", func(t *testing.T) {
 		user, empty := network.User("bob", notary), network.Snapshot()
 		for _, timestamp := range []time.Time{time.Unix(0, 0), {}} {

@@ -4,7 +4,7 @@ const assert = require('node:assert/strict');
 const { EventEmitter, once } = require('node:events');
 const fs = require('node:fs');
 const { after, before, describe, it } = require('node:test');
-const { start } = require('grapevine');
+const { compositeKey, message, start } = require('grapevine');
 const { folderWith, networkFolders, probe } = require('./support');
 
 const ask = async (contract, ...call) => JSON.parse(Buffer.from(await contract.evaluateTransaction(...call)).toString());
@@ -36,6 +36,27 @@ describe('a network', () => {
     assert.equal((await callerOf(bob)).mspId, 'Org2MSP');
     assert.equal((await callerOf(admin)).mspId, 'Org1MSP');
     assert.deepEqual([(await network.user()).name, bob.channel().getName()], ['User1', 'first']);
+  });
+
+  it('loads and reads state, also private state', async () => {
+    const index = compositeKey('owner', ['1']);
+    await network.loadState('probe', { counter: 41, record: { a: 1 }, large: 2n ** 70n, [index]: Uint8Array.of(255, 0).subarray(1) });
+    await contract.submitTransaction('Increment', 'counter');
+    const state = await network.readState('probe');
+    assert.deepEqual(['counter', 'record', 'large', '\x00owner\x001\x00'].map((key) => String(state.get(key))), ['42', '{"a":1}', String(2n ** 70n), '\0']);
+    const own = { collection: '_implicit_org_Org2MSP' };
+    await network.loadState('probe', state, own);
+    await network.loadState('probe', `${folderWith({ 'keys.json': '{"counter": null}' })}/keys.json`);
+    assert.equal(await ask(contract, 'Has', 'counter'), false);
+    assert.deepEqual(await network.readState('probe', own), state);
+    await assert.rejects(network.loadState('probe', { forgotten: undefined }), /entry 1 \('forgotten'\)/);
+  });
+
+  it("explains an error, which stays Fabric's", async () => {
+    const error = await contract.submitTransaction('Find').catch((thrown) => thrown);
+    assert.match(error.message, /see attached details for more info$/);
+    assert.match(message(error), /\nOrg1MSP: .*not supported for leveldb[^]*\nremedy: .*--couchdb/);
+    assert.match(await contract.evaluateTransaction('Find').catch(message), /--couchdb/);
   });
 
   it('reverts to any snapshot, more than once', async () => {

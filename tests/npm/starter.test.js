@@ -16,4 +16,8 @@ test('the npm command writes a project whose test passes, and whose errors name 
   const line = fs.readFileSync(`${cwd}/assets/src/index.ts`, 'utf8').split('\n').findIndex((text) => text.includes('does not own')) + 1;
   assert.ok(stdout.includes(`/assets/src/index.ts:${line}:`), stdout);
   assert.ok(require(`${cwd}/assets/package-lock.json`).packages['node_modules/grapevine-fabric'].link, 'the library came from a registry');
+
+  fs.appendFileSync(`${cwd}/assets/src/index.ts`, "export const wrong: number = 'text';\n");
+  assert.notEqual(spawnSync('npm', ['run', 'build'], { cwd: `${cwd}/assets` }).status, 0);
+  assert.ok(!fs.existsSync(`${cwd}/assets/dist`), 'a build with a type error has left output');
 });

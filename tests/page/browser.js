@@ -87,6 +87,16 @@ class Browser extends EventEmitter {
     return this.run((wanted, label) => [...globalThis.document.querySelectorAll(wanted)].find((one) => one.textContent.includes(label)).click(), selector, text);
   }
 
+  // Opens a view by way of its tab.
+  async view(title) {
+    const tabs = { Calls: ['Calls', 'New call'], State: ['Keys', 'Query'], Channel: ['Chaincodes', 'Members', 'Network'] };
+    if (!(await this.shows('#views', /^/)).includes(title)) {
+      await this.click('#tabs a', Object.keys(tabs).find((tab) => tabs[tab].includes(title)) ?? 'Ledger');
+      await this.shows('#views', new RegExp(title));
+    }
+    return this.click('#views a', title);
+  }
+
   // Fills a field or a choice, and confirms it.
   async enter(selector, value) {
     await this.settled();

@@ -39,7 +39,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
   const browser = await Browser.start(path.join(folder, 'browser'));
   t.after(() => browser.stop());
   await browser.open(network.page);
-  await browser.shows('#tabs [aria-current]', /New call/);
+  await browser.shows('#views [aria-current]', /New call/);
   const ids = await fill(network.variables, 'lots', LOTS / 10, (i) => ({ args: ['Import', `part${i}`], writes: Object.fromEntries(Array.from({ length: 10 }, (_, j) => lot(i * 10 + j))) }));
   await browser.open(`${network.page}/#transactions?id=${ids.at(-1)}`);
   await browser.shows('#detail', /^lots Import/, 300_000);
@@ -47,8 +47,8 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
   const query = (text, ...options) => JSON.parse(network.run('state', 'query', 'lots', text, '--json', ...options));
   const type = (name, ...values) => browser.run((wanted, texts) => globalThis.document.getElementsByName(wanted).forEach((one, i) => { one.value = texts[i]; }), name, values);
   const tab = async (title, selector, pattern) => {
-    await browser.click('#tabs a', title);
-    await browser.shows('#tabs [aria-current]', new RegExp(title));
+    await browser.view(title);
+    await browser.shows('#views [aria-current]', new RegExp(title));
     await browser.settled();
     await browser.shows(selector, pattern);
   };
@@ -60,7 +60,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
   const fitsScreens = async (name) => {
     for (const [width, height] of [[390, 800], [1100, 560]]) {
       await browser.send('Emulation.setDeviceMetricsOverride', { width, height, deviceScaleFactor: 1, mobile: false });
-      assert.ok(await browser.run(() => [...globalThis.document.querySelectorAll('html, #tools, #detail')].every((one) => one.scrollWidth <= one.clientWidth)), `${name} at ${width}`);
+      assert.ok(await browser.run(() => [...globalThis.document.querySelectorAll('html, #tabs, #views, #tools, #detail')].every((one) => one.scrollWidth <= one.clientWidth)), `${name} at ${width}`);
       assert.ok(await browser.run(() => globalThis.document.querySelector('.bar').getBoundingClientRect().bottom < 120), `the header of ${name} at ${width}`);
       if (process.env.SCREENSHOTS) fs.writeFileSync(`${process.env.SCREENSHOTS}/${name}-${width}.png`, (await browser.send('Page.captureScreenshot')).data, 'base64');
     }
@@ -176,6 +176,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     network.run('chaincode', 'query', 'lots', 'Count', '{"selector":{"kg":5}}');
     await browser.shows('#detail', /"fields":\["kg"\].*\[query-without-index\].*121 documents read; index: none/);
     await fitsScreens('calls');
+    await tab('Chaincodes', '#list', /Indexes farms on farm/);
   });
 
   await t.test('an open form shows a failed build, keeps its input, and follows the next build', async () => {
@@ -203,7 +204,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     assert.match(await ask(`${origin}/ledger/overview.json${search}`, { Host: 'foreign.example.com' }), /^403 /);
     assert.match(await ask(`${origin}/ledger/send.json${search}`, {}, callOf()), /^404 /);
     await browser.open(explorer.page);
-    await browser.shows('#tabs', /^Overview Transactions Keys Query Events Blocks Chaincodes Members$/);
+    await browser.shows('#tabs', /^Ledger State Channel$/);
     for (const [title, pattern] of [['Overview', /lots 13 0/], ['Transactions', /Import\(part0\).*Written lot7/], ['Blocks', /0 configuration .*Data hash/], ['Events', /Created lot7/],
       ['Keys', /lot049 .*History, newest first .*Import/], ['Chaincodes', /lots Version .*Approved by Org1MSP/], ['Members', /Org1MSP Anchor peers localhost.*Live peers localhost:\d+, height [1-9].*Orderers localhost/]]) {
       await tab(title, 'main', pattern);
@@ -247,7 +248,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     assert.equal(await ask(`${exposed.page}/transactions.json`), '200 null');
     await browser.open(`${exposed.page}/${search}`);
     await tab('Members', '#list', /Live peers 127.0.0.2:\d+, height [1-9]/); // With TLS, discovery needs a client certificate.
-    await Promise.all([once(browser, 'Page.loadEventFired'), browser.click('#tabs a', 'Network')]);
+    await Promise.all([once(browser, 'Page.loadEventFired'), browser.view('Network')]);
     await browser.shows('header', /knows of its network Ledger and calls/);
   });
 });

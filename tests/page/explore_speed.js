@@ -41,7 +41,7 @@ async function measureFar(name, browser, env, clock) {
   const explorer = await startExplorer(grapevine, ['--address', link.address], env);
   try {
     for (const [title, open, pattern, goal] of [['first page', () => browser.open(explorer.page), /Data hash/, GOAL.farPage],
-      ['events', () => browser.click('#tabs a', 'Events'), /Created asset0/, GOAL.farEvents]]) {
+      ['events', () => browser.view('Events'), /Created asset0/, GOAL.farEvents]]) {
       const before = { ...link, time: await clock() };
       await open();
       await browser.shows('main[aria-busy=false]', pattern, 300_000);
@@ -71,7 +71,7 @@ async function measure(name, browser, env, lastId) {
     await browser.shows('#list', /\d+ transaction/);
     const milliseconds = await clock() - begin;
     for (const [tab, pattern] of [['Transactions', /Written asset/], ['Events', /Created asset/], ['Chaincodes', /bench Version/], ['Members', /Org1MSP Anchor/]]) {
-      await browser.click('#tabs a', tab);
+      await browser.view(tab);
       await browser.shows('main', pattern);
     }
     await browser.enter('#search input', lastId);

@@ -98,7 +98,7 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
   });
 
   await t.test('pages of transactions can be bookmarked, and Back leads back', async () => {
-    await browser.click('#tabs a', 'Transactions');
+    await browser.view('Transactions');
     await browser.shows('#detail', /^store put Outcome valid .*Written colour green/);
     await browser.click('#pages a', 'Older');
     await browser.shows('#list', /Create\(car0\).*configuration/);
@@ -161,12 +161,12 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
     assert.doesNotMatch(await browser.shows('#detail', /Chaincode store .*Policy OR\('Org1MSP.peer', ?'Org2MSP.peer'\) Collections prices .*'Org2MSP.member'/), /\\u00|0x/);
     network.run('dev', 'user', 'add', 'alice');
     network.run('dev', 'user', 'revoke', 'alice');
-    await browser.click('#tabs a', 'Transactions');
+    await browser.view('Transactions');
     await browser.shows('#detail', /^configuration .*Signed by Org1MSP .*Admin.*revocation_list \+ /);
   });
 
   await t.test('what users wrote stays text', async () => {
-    await browser.click('#tabs a', 'Events');
+    await browser.view('Events');
     assert.doesNotMatch(await browser.shows('#list', /<img src=x/), /Unsent/);
     await browser.shows('#detail', /Written <img src=x/);
     await browser.click('#detail a', '<img');
@@ -181,6 +181,18 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
     await browser.shows('#detail', /^price1 .*Collection prices .* 4711 History, newest first .*store putpvt.* 4711/);
     await browser.click('#detail .change a', 'Block');
     await browser.shows('#detail', /Written store, collection prices price1 4711/);
+  });
+
+  await t.test('writes and histories mark the changed fields, as text', async () => {
+    invoke('store', 'put', 'record', '{"same":1,"n":12345678901234567890,"gone":true,"in":{"list":[1]}}');
+    const id = invoke('store', 'put', 'record', '{"n":12345678901234567891,"same":1,"in":{"list":[1,"<b>"]}}');
+    const changes = /\} \u2212 n: 12345678901234567890 \+ n: 12345678901234567891 \u2212 gone: true \+ in\.list\[1\]: "<b>" [A-Z]/;
+    await browser.open(`${network.page}/#transactions?id=${id}`);
+    await browser.shows('#detail', changes);
+    await browser.click('#detail a', 'record');
+    await browser.shows('#detail', new RegExp(`History.*${changes.source}`));
+    await browser.view('Chaincodes');
+    await browser.shows('#list', /Collections prices for Org2MSP Values stay for ever/);
   });
 
   await t.test('an open page follows new transactions and a restore', async () => {
@@ -203,7 +215,7 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
   });
 
   await t.test('the page of the network is one click away', async () => {
-    await Promise.all([once(browser, 'Page.loadEventFired'), browser.click('#tabs a', 'Network')]);
+    await Promise.all([once(browser, 'Page.loadEventFired'), browser.view('Network')]);
     await browser.shows('header', /knows of its network Ledger and calls/);
     assert.match(await get('network.json', { Host: 'proxy.example.com' }), /^200 /);
     assert.deepEqual(browser.problems, []);

@@ -44,13 +44,15 @@ func (r *running) connect(to node) (connection *grpc.ClientConn, err error) {
 // changed and signed again on its way. The transaction's id does not depend on the time.
 type timedConnection struct {
 	grpc.ClientConnInterface
-	time *atomic.Pointer[time.Time]
-	sign identity.Sign
+	time    *atomic.Pointer[time.Time]
+	sign    identity.Sign
+	network *process
 }
 
 type proposalRequest interface {
 	proto.Message
 	GetProposedTransaction() *peer.SignedProposal
+	GetTransactionId() string
 }
 
 func (c timedConnection) Invoke(ctx context.Context, method string, request, reply any, options ...grpc.CallOption) error {
@@ -62,7 +64,11 @@ func (c timedConnection) Invoke(ctx context.Context, method string, request, rep
 		}
 		request = changed
 	}
-	return c.ClientConnInterface.Invoke(ctx, method, request, reply, options...)
+	err := c.ClientConnInterface.Invoke(ctx, method, request, reply, options...)
+	if proposal, ok := request.(proposalRequest); ok && err != nil {
+		return &failedCall{err, proposal.GetTransactionId(), c.network}
+	}
+	return err
 }
 
 func (c timedConnection) stamp(signed *peer.SignedProposal, timestamp time.Time) (err error) {

@@ -110,7 +110,7 @@ func (n *Network) With(t testing.TB) *Network { return &Network{t, n.running} }
 func (n *Network) Folder() string { return n.process.folder }
 
 // Run runs grapevine with these arguments against this network, and returns its standard output.
-func (n *Network) Run(args ...string) (string, error) { return n.process.run(args...) }
+func (n *Network) Run(args ...string) (string, error) { return n.process.run(nil, args...) }
 
 func (n *Network) dev(args ...string) []byte {
 	n.t.Helper()

@@ -139,11 +139,12 @@ func (p *process) stop() error {
 }
 
 // run runs the program against this network, and returns its standard output.
-func (p *process) run(args ...string) (string, error) {
+func (p *process) run(input io.Reader, args ...string) (string, error) {
 	command := exec.Command(p.program, args...)
 	// The variables of Fabric's command line would lead the program to another peer.
 	command.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "CORE_PEER_") })
 	command.Env = append(command.Env, "GRAPEVINE_DEV="+p.folder)
+	command.Stdin = input
 	var problem strings.Builder
 	command.Stderr = &problem
 	output, err := command.Output()

@@ -8,8 +8,6 @@ import (
 
 	"github.com/hyperledger/fabric-gateway/pkg/client"
 	"github.com/hyperledger/fabric-gateway/pkg/identity"
-	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
-	"google.golang.org/grpc/status"
 )
 
 // A User is an identity of one of the network's organisations.
@@ -95,22 +93,7 @@ func (u *User) Channel(name string) *client.Network {
 	n.must(err)
 	connection, err := n.connect(peer)
 	n.must(err)
-	connected, err := client.Connect(id, client.WithSign(sign), client.WithClientConnection(timedConnection{connection, &n.time, sign}))
+	connected, err := client.Connect(id, client.WithSign(sign), client.WithClientConnection(timedConnection{connection, &n.time, sign, n.process}))
 	n.must(err)
 	return connected.GetNetwork(name)
-}
-
-// Message returns the text of an error together with what the peers have answered, which has the chaincode's own
-// message. Fabric's client keeps that in the error's details. The text is empty if there is no error.
-func Message(err error) string {
-	if err == nil {
-		return ""
-	}
-	text := err.Error()
-	for _, detail := range status.Convert(err).Details() {
-		if answer, ok := detail.(*gateway.ErrorDetail); ok {
-			text += "\n" + answer.GetMspId() + ": " + answer.GetMessage()
-		}
-	}
-	return text
 }

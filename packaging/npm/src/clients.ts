@@ -1,7 +1,8 @@
 // Connects Fabric's gateway client to the peers of a network, with one gRPC connection to each.
 import { createPrivateKey } from 'node:crypto';
 import * as grpc from '@grpc/grpc-js';
-import { connect, type Contract, type Network as Channel, signers } from '@hyperledger/fabric-gateway';
+import { connect, type Contract, type Network as Channel, type Proposal, signers } from '@hyperledger/fabric-gateway';
+import { failedCalls } from './errors';
 import type { Layout, Peer } from './layout';
 import { checkOptions } from './options';
 
@@ -47,7 +48,7 @@ export class Clients {
   private readonly connections = new Map<string, grpc.Client>();
   private isClosed = false;
 
-  constructor(private readonly layout: Layout) {}
+  constructor(private readonly layout: Layout, private readonly describeCall: (id: string) => string) {}
 
   user(mspId: string, name: string): User {
     const { certificate, key } = this.layout.credentials(mspId, name);
@@ -62,7 +63,7 @@ export class Clients {
       const made = channel(options.channel ?? this.layout.channelFor(mspId, chaincode)).getContract(chaincode, options.contract);
       // All methods that submit or evaluate call this one.
       const newProposal = made.newProposal.bind(made);
-      made.newProposal = (...args) => withDate(this.time, () => newProposal(...args));
+      made.newProposal = (...args) => this.noteFailures(withDate(this.time, () => newProposal(...args)));
       return made;
     };
     return { name, mspId, certificate: certificate.toString(), privateKey: key.toString(), contract, channel };
@@ -71,6 +72,17 @@ export class Clients {
   close(): void {
     this.isClosed = true;
     for (const client of this.connections.values()) client.close();
+  }
+
+  private noteFailures(proposal: Proposal): Proposal {
+    const note = (error: object) => {
+      failedCalls.set(error, () => this.describeCall(proposal.getTransactionId()));
+      throw error;
+    };
+    const [evaluate, endorse] = [proposal.evaluate.bind(proposal), proposal.endorse.bind(proposal)];
+    proposal.evaluate = (options) => evaluate(options).catch(note);
+    proposal.endorse = (options) => endorse(options).catch(note);
+    return proposal;
   }
 
   private connection(peer: Peer): grpc.Client {

@@ -4,8 +4,10 @@ import { argumentsOf, type StartOptions } from './options';
 import { NetworkProcess } from './process';
 
 export type { ContractOptions, User } from './clients';
+export { message } from './errors';
 export type { Block, Network, Snapshot, UserOptions } from './network';
 export type { ChaincodeOptions, FindingKind, StartOptions } from './options';
+export { compositeKey, type StateOptions, type StateValues } from './state';
 
 /**
  * Starts a network with ports and a temporary folder of its own. Resolves when its chaincodes run, and rejects with the

@@ -3,6 +3,7 @@ import { Clients, type User } from './clients';
 import { Layout } from './layout';
 import { checkOptions } from './options';
 import type { NetworkProcess } from './process';
+import { decodeState, encodeState, type StateOptions, type StateValues } from './state';
 
 export interface UserOptions {
   /** Org1, Org2, ... or an MSP id. The default is the first organisation. */
@@ -42,7 +43,7 @@ export class Network {
     this.folder = process.folder;
     this.#process = process;
     this.#layout = new Layout(process.folder);
-    this.#clients = new Clients(this.#layout);
+    this.#clients = new Clients(this.#layout, (id) => process.describeCall(id));
   }
 
   /**
@@ -70,6 +71,19 @@ export class Network {
       if (typeof user?.mspId !== 'string') throw new TypeError("revoke() takes the awaited result of this network's user()");
       await this.#process.run(['dev', 'user', 'revoke', `--org=${user.mspId}`, '--', user.name]);
     });
+  }
+
+  /** Commits these values, or those of a file for `grapevine state load`, without calling the chaincode. Other keys stay. */
+  async loadState(chaincode: string, values: StateValues | string, options: StateOptions = {}): Promise<void> {
+    const [file, input] = typeof values === 'string' ? [values, ''] : ['-', encodeState(values)];
+    const args = ['state', 'load', ...this.#stateFlags('loadState()', options), '--', chaincode, file];
+    await this.#inTurn(() => this.#process.run(args, {}, input));
+  }
+
+  /** Returns all keys of the chaincode or of one collection, with their values. */
+  async readState(chaincode: string, options: StateOptions = {}): Promise<Map<string, Buffer>> {
+    const args = ['state', 'list', '--json', ...this.#stateFlags('readState()', options), '--', chaincode];
+    return decodeState(await this.#inTurn(() => this.#process.run(args)));
   }
 
   /** Saves the ledgers, the private data and what the certificate authorities have registered. */
@@ -133,6 +147,11 @@ export class Network {
     const result = this.#lastCommand.then(command);
     this.#lastCommand = result.catch(() => undefined);
     return result;
+  }
+
+  #stateFlags(method: string, options: StateOptions): string[] {
+    checkOptions(method, options, ['channel', 'collection']);
+    return Object.entries({ ...options, folder: this.folder }).filter(([, value]) => value).map(([name, value]) => `--${name}=${value}`);
   }
 
   async #cutBlocks(command: string): Promise<Block[]> {

@@ -5,7 +5,7 @@ export type FindingKind =
   | 'package' | 'sort-without-index' | 'not-deterministic' | 'read-after-write' | 'private-data-in-block' | 'dropped-write' | 'dropped-event'
   | 'late-request' | 'ignored-limit' | 'cut-query' | 'query-from-memory' | 'hot-key' | 'phantom-read' | 'unrepeated-query'
   | 'reads-clock' | 'reads-random' | 'opens-connection' | 'missing-file' | 'ignored-error' | 'fails-at-one-peer' | 'stuck'
-  | 'returned-error' | 'shared-field' | 'outdated-lock' | 'jar-name' | 'query-without-index';
+  | 'returned-error' | 'shared-field' | 'outdated-lock' | 'jar-name' | 'stale-output' | 'query-without-index';
 
 export interface ChaincodeOptions {
   /** A folder with a chaincode in Go, JavaScript, TypeScript or Java, or a program. */

@@ -1,5 +1,5 @@
 // The process of `grapevine dev` and its temporary folder. Neither outlives this process, however that ends.
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, realpathSync, rmSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -10,6 +10,7 @@ import { findProgram } from './program';
 
 // An error quotes at most this many of the network's last lines.
 const MAX_QUOTED_LINES = 60;
+const DESCRIBE_TIMEOUT = 30_000; // milliseconds
 
 // This shell runs the network and then removes its folder, which is $0. Descriptor 3 is a pipe from Node.js that carries
 // nothing: when it closes, the network is ended, even while it still builds a chaincode.
@@ -88,15 +89,20 @@ export class NetworkProcess {
   }
 
   /** Runs the program with these arguments, and resolves to its standard output. */
-  async run(args: string[], variables: Record<string, string> = {}): Promise<string> {
+  async run(args: string[], variables: Record<string, string> = {}, input = ''): Promise<string> {
     if (!this.isRunning) throw this.failure('has stopped', await this.endedWhileAlive());
     const env = { ...process.env, ...variables, GRAPEVINE_DEV: this.folder };
     return new Promise((resolve, reject) => {
       execFile(this.program, args, { cwd: this.cwd, env, maxBuffer: Infinity }, (error, output, errors) => {
         if (error) reject(new Error(`grapevine ${args.join(' ')}: ${(errors + output).trim() || error.message}`));
         else resolve(output);
-      }).stdin?.end();
+      }).stdin?.on('error', () => undefined).end(input); // A command that fails early does not read its input.
     });
+  }
+
+  /** Returns the output of `grapevine tx --json`. It blocks, because assertions cannot wait for a promise. */
+  describeCall(id: string): string {
+    return execFileSync(this.program, ['tx', id, '--json', `--folder=${this.folder}`], { env: process.env, stdio: 'pipe', encoding: 'utf8', timeout: DESCRIBE_TIMEOUT });
   }
 
   /** Resolves when the process and its folder are gone, and rejects if the network has ended with a failure. */

@@ -92,7 +92,10 @@ std::string MakeEnvelope(const common::ChannelHeader& channel_header, const comm
 }
 
 std::string MakeTransaction(const Network& network, const TransactionRequest& request) {
-  const common::SignatureHeader creator = MakeSignatureHeader(network, *request.client, request.nonce_label);
+  return MakeTransaction(MakeSignatureHeader(network, *request.client, request.nonce_label), request);
+}
+
+std::string MakeTransaction(const common::SignatureHeader& creator, const TransactionRequest& request) {
   common::ChannelHeader channel = MakeChannelHeader(common::ENDORSER_TRANSACTION, request.channel, request.time);
   channel.set_tx_id(MakeTransactionId(creator.nonce(), creator.creator()));
   protos::ChaincodeHeaderExtension extension;

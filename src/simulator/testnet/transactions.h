@@ -35,6 +35,8 @@ struct TransactionRequest {
 
 // A serialised common.Envelope: ENDORSER_TRANSACTION.
 std::string MakeTransaction(const Network& network, const TransactionRequest& request);
+// Does the same with the caller's own nonce, in place of `nonce_label`.
+std::string MakeTransaction(const common::SignatureHeader& creator, const TransactionRequest& request);
 
 // 24 bytes that follow from the network's seed and the label.
 std::string MakeNonce(const Network& network, std::string_view label);

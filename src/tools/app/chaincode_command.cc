@@ -14,6 +14,8 @@
 #include "client/chaincode_status.h"
 #include "client/printable.h"
 #include "client/unknown_outcome.h"
+#include "dev/calls/remedies.h"
+#include "dev/dev_protocol.h"
 #include "dev/running_networks.h"
 #include "host/admin_protocol.h"
 #include "host/moved_socket.h"
@@ -67,6 +69,11 @@ Result<ChaincodeRequest> CompleteRequest(const ChaincodeOptions& options) {
     request.time = *time;
   }
   for (const std::string& pair : options.transient) {
+    if (pair.starts_with('{') && json::accept(pair)) {
+      return Fail(ErrorCode::kInvalid,
+                  "--transient takes KEY=VALUE or KEY=@FILE, without base64; `grapevine peer chaincode` takes Fabric's "
+                  "JSON object");
+    }
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos) return Fail(ErrorCode::kInvalid, "--transient takes KEY=VALUE or KEY=@FILE");
     Result<std::string> value = pair.substr(equals + 1);
@@ -146,14 +153,36 @@ Result<void> ShowTransactionOutcome(const ChaincodeCaller& caller) {
               validation::DescribeOutcome(code));
 }
 
-// Returns what BuildGate says of the chaincodes, if the peer is in a development network.
-json ReadDevBuilds(const ClientArguments& client, const ChosenClient& chosen) {
+// Returns the development network that has the chosen peer, if there is one.
+std::optional<DevLayout> FindCalledNetwork(const ClientArguments& client, const ChosenClient& chosen) {
   const auto network = FindRunningNetwork(client.folder);
   const auto is_called = [&](const DevNode& peer) {
     return network->plan.Address(peer.port) == chosen.profile.address;
   };
-  if (!network || std::ranges::none_of(network->plan.peers, is_called)) return json::object();
-  const json builds = json::parse(runtime::ReadFile(network->layout.builds(), "builds").value_or(""), nullptr, false);
+  if (!network || std::ranges::none_of(network->plan.peers, is_called)) return std::nullopt;
+  return network->layout;
+}
+
+// Prints the warnings that the network's terminal has for a call, and adds its explanations to an error.
+void ExplainDevCall(const DevLayout& network, const std::string& id, Result<void>& outcome, std::ostream& err) {
+  json call = json::parse(CallRunningNetwork(network.root, kDevFindCall, id).value_or(""), nullptr, false);
+  if (!call.is_object()) return;
+  for (const std::string& warning : call.value("warnings", std::vector<std::string>()))
+    fmt::print(err, "Warning: {}\n", warning);
+  if (outcome) return;
+  std::string& message = outcome.error().message;
+  // The client can learn of an invalid transaction before the network's log of calls does.
+  if (call["state"] == "submitted") call["remedy"] = FindRemedy(message);
+  for (const char* name : {"panic", "cause", "remedy"}) {
+    const std::string text = call.value(name, "");
+    if (!text.empty()) message += fmt::format("\n  {}: {}", name, text);
+  }
+}
+
+// Returns what BuildGate says of the chaincodes.
+json ReadDevBuilds(const std::optional<DevLayout>& network) {
+  if (!network) return json::object();
+  const json builds = json::parse(runtime::ReadFile(network->builds(), "builds").value_or(""), nullptr, false);
   return builds.is_object() ? builds : json::object();
 }
 
@@ -166,7 +195,7 @@ Result<void> ShowChaincodeStatus(const ChaincodeCaller& caller) {
   }
   auto status = DescribeChaincodeStatus(caller.peer, caller.request.channel, caller.request.chaincode, executed);
   if (!status) return std::unexpected(status.error());
-  const json builds = ReadDevBuilds(caller.options.client, caller.chosen);
+  const json builds = ReadDevBuilds(FindCalledNetwork(caller.options.client, caller.chosen));
   for (json& one : (*status)["chaincodes"]) {
     if (const auto build = builds.find(one.value("name", "")); build != builds.end()) one["build"] = *build;
   }
@@ -196,9 +225,12 @@ Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction acti
     if (!channel) return std::unexpected(channel.error());
     request->channel = *channel;
   }
+  const auto network = options.function.empty() ? std::nullopt : FindCalledNetwork(client, *chosen);
+  if (network && action == &InvokeChaincode) NameGuessedNetwork(client.folder, context.err);
   Result<void> done = action(
       {.peer = **peer, .chosen = *chosen, .options = options, .request = std::move(*request), .context = context});
-  const json builds = options.function.empty() ? json::object() : ReadDevBuilds(client, *chosen);
+  if (network && !(*peer)->last_id().empty()) ExplainDevCall(*network, (*peer)->last_id(), done, context.err);
+  const json builds = ReadDevBuilds(network);
   for (const auto& [name, build] : builds.items()) {
     const std::string message = build.value("message", "");
     if (message.empty() || (!done && done.error().message.contains(message))) continue;

@@ -51,10 +51,11 @@ Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out)
 }
 
 Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, const std::string& request,
-                            std::ostream& out) {
+                            const CommandContext& context) {
+  NameGuessedNetwork(arguments.options.wishes.folder, context.err);
   const auto answer = CallRunningNetwork(arguments.options.wishes.folder, method, request);
   if (!answer) return std::unexpected(answer.error());
-  out << *answer;
+  context.out << *answer;
   return {};
 }
 
@@ -148,11 +149,23 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
           ->excludes(msp_ids);
   CLI::Option* const couchdb =
       dev.add_flag("--couchdb", options.wishes.wants_couchdb, "Answer rich queries, as peers with CouchDB do");
-  dev.add_option("--state", options.wishes.snapshot, "Begin with the state and organisations of a real channel")
+  dev.add_option("--state", options.wishes.snapshot, "Begin with the state of a real channel")
       ->type_name("SNAPSHOT")
       ->excludes(organizations, msp_ids, couchdb);
   dev.add_option("--block-time", arguments.block_time, "Let blocks wait for more transactions, as Fabric's do (2s)")
       ->type_name("DURATION");
+}
+
+void GroupNetworkOptions(CLI::App& dev) {
+  const auto group = [&dev](const char* title, std::initializer_list<const char*> names) {
+    for (const char* name : names) dev.get_option(name)->group(title);
+  };
+  group("Chaincodes", {"--chaincode", "--policy", "--collections", "--init-required", "--service", "--no-stale-code"});
+  group("Debugging", {"--debug", "--debug-port"});
+  group("Tests and checks", {"--run", "--no-variables", "--coverage", "--check", "--strict", "--fail-on", "--accept"});
+  group("Network", {"--file", "--channel", "--org", "--orgs", "--couchdb", "--block-time"});
+  group("Data", {"--folder", "--fresh", "--state"});
+  group("Addresses", {"--port", "--listen", "--host"});
 }
 
 CLI::App* AddDevSubcommand(CLI::App& dev, DevArguments& arguments, const char* name, const char* text) {
@@ -212,7 +225,7 @@ void AddDevUserCommand(CLI::App& dev, const std::shared_ptr<DevArguments>& argum
     context.OnRun(*entry.first, [&context, arguments, method = entry.second]() -> Result<void> {
       const auto encoded = EncodeUserRequest(arguments->user);
       if (!encoded) return std::unexpected(encoded.error());
-      return CallDevNetwork(*arguments, method, *encoded, context.out);
+      return CallDevNetwork(*arguments, method, *encoded, context);
     });
   }
 }
@@ -223,6 +236,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const dev = app.add_subcommand("dev", "Run a whole network for developing chaincodes and applications");
   const auto arguments = std::make_shared<DevArguments>();
   AddNetworkOptions(*dev, *arguments);
+  GroupNetworkOptions(*dev);
   AddDevNewCommand(*dev, context);
   project::AddInitCommand(*dev, context);
   dev->require_subcommand(0, 1);
@@ -255,7 +269,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
     command->add_option("NAME", arguments->state, "Name of the state")->required();
     command->footer(fmt::format("Example:\n  grapevine dev {} before-each-test", command->get_name()));
     context.OnRun(*command, [&context, arguments, method = is_save ? kDevSave : kDevRestore] {
-      return CallDevNetwork(*arguments, method, arguments->state, context.out);
+      return CallDevNetwork(*arguments, method, arguments->state, context);
     });
   }
 }

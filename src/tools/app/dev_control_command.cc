@@ -118,6 +118,18 @@ Result<void> StopDevNetworks(const DevControlOptions& options, std::ostream& out
   return outcome;
 }
 
+// Works like CommandContext::OnRun, for a command that changes a network.
+DevControlOptions& OnDevChange(CLI::App& command, CommandContext& context,
+                               Result<void> (*run)(const DevControlOptions&, std::ostream&),
+                               NetworkStage stage = NetworkStage::kReady) {
+  const auto options = std::make_shared<DevControlOptions>();
+  context.OnRun(command, [&context, options, run, stage] {
+    if (!options->is_for_all) NameGuessedNetwork(options->folder, context.err, stage);
+    return run(*options, context.out);
+  });
+  return *options;
+}
+
 }  // namespace
 
 CLI::Option* AddDevFolderOption(CLI::App& command, std::string& folder) {
@@ -135,13 +147,13 @@ void AddDevControlCommands(CLI::App& dev, CommandContext& context) {
       "  grapevine dev cut\n"
       "  grapevine dev release";
   CLI::App& hold = *dev.add_subcommand("hold", "Accept transactions, but put them into no block until `cut`");
-  AddDevFolderOption(hold, context.OnRun(hold, &HoldDevBlocks).folder);
+  AddDevFolderOption(hold, OnDevChange(hold, context, &HoldDevBlocks).folder);
   hold.footer(kConflict);
 
   for (const bool is_cut : {true, false}) {
     CLI::App& command = is_cut ? *dev.add_subcommand("cut", "Commit the transactions that wait, in one block")
                                : *dev.add_subcommand("release", "Cut a block, and hold no further ones");
-    DevControlOptions& options = context.OnRun(command, is_cut ? &CutDevBlocks : &ReleaseDevBlocks);
+    DevControlOptions& options = OnDevChange(command, context, is_cut ? &CutDevBlocks : &ReleaseDevBlocks);
     AddDevFolderOption(command, options.folder);
     command.add_flag("--json", options.wants_json, "Print JSON");
     command.footer(kConflict);
@@ -152,7 +164,7 @@ void AddDevControlCommands(CLI::App& dev, CommandContext& context) {
   list.footer("Example:\n  grapevine dev list --json");
 
   CLI::App& stop = *dev.add_subcommand("stop", "End a running network, and wait until its ports are free");
-  DevControlOptions& options = context.OnRun(stop, &StopDevNetworks);
+  DevControlOptions& options = OnDevChange(stop, context, &StopDevNetworks, NetworkStage::kStartingOrReady);
   CLI::Option* const folder = AddDevFolderOption(stop, options.folder);
   stop.add_flag("--all", options.is_for_all, "End all networks of this user, also those that are starting")
       ->excludes(folder);

@@ -1,8 +1,14 @@
-// `grapevine state get`, `list` and `query`.
+// `grapevine state get`, `list`, `query` and `load`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <fstream>
+#include <iostream>
 #include <limits>
 #include <nlohmann/json.hpp>
 
@@ -11,6 +17,9 @@
 #include "base/base64.h"
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
+#include "dev/control/state_file.h"
+#include "dev/dev_protocol.h"
+#include "dev/running_networks.h"
 #include "host/admin_protocol.h"
 
 namespace grapevine::app {
@@ -26,7 +35,58 @@ struct StateOptions {
   bool history = false;
   std::string start;
   std::optional<std::size_t> limit;
+  std::string collection;
+  std::string file;
 };
+
+// Fails unless the options and variables choose a peer of a development network. `feature` is what needs that.
+Result<void> RequireDevPeer(const StateOptions& options, const LedgerSource& source, const char* feature) {
+  if (!source.planned_channels().empty()) return {};
+  const auto network = FindRunningNetwork(options.target.folder);
+  if (network) {
+    const auto organization = FindDevOrganization(network->plan, options.target.organization);
+    if (!organization) return std::unexpected(organization.error());
+  }
+  return base::Fail(
+      base::ErrorCode::kInvalid, "{} works only in a development network: {}", feature,
+      network ? "name it with --folder, and leave out the options that name a peer or user" : network.error().message);
+}
+
+Result<NodeTarget> ChooseStateTarget(const StateOptions& options, LedgerSource& source) {
+  const auto allowed = options.collection.empty() ? Result<void>() : RequireDevPeer(options, source, "--collection");
+  return allowed ? source.WithChannel() : std::unexpected(allowed.error());
+}
+
+Result<json> AskDevNetwork(const StateOptions& options, const char* method, const std::string& request) {
+  const auto answer = CallRunningNetwork(options.target.folder, method, request);
+  if (!answer) return std::unexpected(answer.error());
+  json parsed = json::parse(*answer, nullptr, false);
+  if (!parsed.is_object()) return base::Fail(base::ErrorCode::kInvalid, "the network's answer cannot be read");
+  return parsed;
+}
+
+Result<json> AskForPrivateKeys(const StateOptions& options, json request) {
+  request.update({{"collection", options.collection}, {"organization", options.target.organization}});
+  return AskDevNetwork(options, kDevPrivateKeys, CompactJson(request));
+}
+
+Result<json> AskForPrivateKey(const StateOptions& options, const std::string& channel, const std::string& key) {
+  const std::string& chaincode = options.target.chaincode;
+  auto part = AskForPrivateKeys(options, {{"channel", channel}, {"chaincode", chaincode}, {"prefix", key}});
+  if (!part) return part;
+  json first = (*part)["keys"][0];
+  if (first["key"] != key) {
+    return base::Fail(base::ErrorCode::kNotFound, "the peer holds no key '{}' in collection {} of chaincode {}",
+                      Printable(options.key), options.collection, chaincode);
+  }
+  first.update({{"channel", channel}, {"chaincode", chaincode}, {"collection", options.collection}, {"exists", true}});
+  return first;
+}
+
+CLI::Option* AddCollectionOption(CLI::App& command, StateOptions& options) {
+  return command.add_option("--collection", options.collection, "A private data collection, in a development network")
+      ->type_name("NAME");
+}
 
 std::string ValueOf(const json& entry) {
   if (entry.contains("value")) return Printable(entry.value("value", ""));
@@ -63,12 +123,14 @@ Result<void> Get(const StateOptions& options, std::ostream& out) {
   const auto key = ParseTypedKey(options.key);
   if (!key) return std::unexpected(key.error());
   LedgerSource source(options.target);
-  const auto target = source.WithChannel();
+  const auto target = ChooseStateTarget(options, source);
   if (!target) return std::unexpected(target.error());
   const json request = {
       {"channel", target->channel}, {"chaincode", target->chaincode}, {"key", *key}, {"history", options.history}};
   const auto print = [&](const json& state) { PrintKey(state, out); };
-  return PrintAnswer(*target, source.Call(kAdminState, request), out, print, PrintableJson);
+  const auto answer =
+      options.collection.empty() ? source.Call(kAdminState, request) : AskForPrivateKey(options, target->channel, *key);
+  return PrintAnswer(*target, answer, out, print, PrintableJson);
 }
 
 void PrintStateEntry(const json& entry, std::ostream& out) {
@@ -85,14 +147,15 @@ Result<void> ListState(const StateOptions& options, CommandContext& context) {
   const auto start = prefix ? ParseTypedKey(options.start) : prefix;
   if (!start) return std::unexpected(start.error());
   LedgerSource source(options.target);
-  const auto target = source.WithChannel();
+  const auto target = ChooseStateTarget(options, source);
   if (!target) return std::unexpected(target.error());
   json all = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"keys", json::array()}};
   json request = {
       {"channel", target->channel}, {"chaincode", target->chaincode}, {"prefix", *prefix}, {"start", *start}};
+  if (!options.collection.empty()) all["collection"] = options.collection;
   std::size_t left = options.limit.value_or(source.is_remote() ? kRemoteKeyLimit : SIZE_MAX);
   while (out.flush() && !all.contains("next") && !request["start"].is_null()) {
-    auto part = source.Call(kAdminKeys, request);
+    auto part = options.collection.empty() ? source.Call(kAdminKeys, request) : AskForPrivateKeys(options, request);
     if (!part) return std::unexpected(part.error());
     for (json& entry : (*part)["keys"]) {
       if (left-- == 0) {
@@ -120,11 +183,67 @@ void AddStateList(CLI::App& state, CommandContext& context) {
   list->add_option("PREFIX", options.key, "Only keys that begin so, written as for `state get`");
   list->add_option("--limit", options.limit, "Stop after this many keys (default: 10000 over the network, else all)");
   list->add_option("--start", options.start, "Continue with this key")->type_name("KEY");
+  AddCollectionOption(*list, options);
   list->footer(
-      "Each line has a key, a tab and the beginning of the value; --json has whole values. Private data is not shown.\n"
+      "Each line has a key, a tab and the beginning of the value; --json has whole values.\n"
       "Examples:\n"
       "  grapevine state list basic\n"
       "  grapevine state list -c mychannel basic '\\0owner~asset\\0Tom\\0' --json");
+}
+
+// Standard input may be a socket, which /dev/stdin cannot open.
+Result<std::string> ReadStateFile(const std::string& path) {
+  std::ifstream file;
+  if (path != "-") file.open(path, std::ios::binary);
+  std::istream& input = path == "-" ? std::cin : file;
+  std::string text;
+  for (std::array<char, BUFSIZ> part{}; input && text.size() <= kMaxStateFileBytes;)
+    text.append(part.data(), static_cast<std::size_t>(input.read(part.data(), part.size()).gcount()));
+  if (text.size() > kMaxStateFileBytes)
+    return base::Fail(base::ErrorCode::kInvalid, "it has more than {} MB: divide it", kMaxStateFileBytes >> 20);
+  if (!input.eof()) return base::Fail(base::ErrorCode::kIo, "{}", std::strerror(errno));
+  return text;
+}
+
+Result<void> LoadStateFile(const StateOptions& options, CommandContext& context) {
+  LedgerSource source(options.target);
+  if (auto allowed = RequireDevPeer(options, source, "`state load`"); !allowed) return allowed;
+  const auto target = source.WithChannel();
+  if (!target) return std::unexpected(target.error());
+  NameGuessedNetwork(target->folder, context.err);
+  const json head = {
+      {"channel", target->channel}, {"chaincode", target->chaincode}, {"collection", options.collection}};
+  const auto text = ReadStateFile(options.file);
+  const auto answer =
+      text ? AskDevNetwork(options, kDevLoadState, CompactJson(head) + '\n' + *text) : std::unexpected(text.error());
+  if (!answer) return base::Wrap(answer.error(), "{}", options.file == "-" ? "standard input" : options.file);
+  return PrintAnswer(*target, answer, context.out, [&](const json& loaded) {
+    fmt::print(context.out, "Keys of {}: {} written, {} deleted{}\n", target->chaincode, loaded.value("written", 0),
+               loaded.value("deleted", 0), loaded.contains("block") ? ", in block " + loaded["block"].dump() : "");
+  });
+}
+
+void AddStateLoad(CLI::App& state, CommandContext& context) {
+  CLI::App* load = state.add_subcommand("load", "Write the keys of a JSON file, in a development network");
+  const auto options = std::make_shared<StateOptions>();
+  context.OnRun(*load, [options, &context] { return LoadStateFile(*options, context); });
+  AddLedgerOptions(*load, options->target);
+  // The options that name other peers are hidden, and get a refusal with its reason.
+  for (CLI::Option* option : load->get_options()) {
+    if (!option->check_lname("folder") && !option->check_lname("json") && !option->check_lname("help"))
+      option->group("");
+  }
+  AddChannelOption(*load, options->target);
+  load->add_option("CHAINCODE", options->target.chaincode, "Name of the chaincode")->required();
+  load->add_option("FILE", options->file,
+                   "An object of keys and values, or what `state list --json` prints; - is standard input")
+      ->required();
+  AddCollectionOption(*load, *options);
+  load->footer(
+      "A string is stored as its text, null deletes the key, and other values are stored as JSON. Other keys stay.\n"
+      "Examples:\n"
+      "  grapevine state load basic assets.json\n"
+      R"(  echo '{"asset1": 250}' | grapevine state load basic - --collection prices)");
 }
 
 struct StateQueryOptions {
@@ -210,15 +329,17 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
   get->add_option("CHAINCODE", options.target.chaincode, "Name of the chaincode")->required();
   get->add_option("KEY", options.key, "Key; \\0 in it stands for a zero byte, and \\\\ for a backslash")->required();
   get->add_flag("--history", options.history, "All values that it had, with their transactions");
+  AddCollectionOption(*get, options)->excludes("--history");
   get->footer(
       "A composite key begins with \\0, and \\0 ends its type and each of its parts.\n"
-      "A value that is not text is shown in base64. Private data is not shown.\n"
+      "A value that is not text is shown in base64.\n"
       "Examples:\n"
       "  grapevine state get -c mychannel basic asset1\n"
       "  grapevine state get -c mychannel basic asset1 --history --json\n"
       "  grapevine state get -c mychannel basic '\\0owner~asset\\0Tom\\0asset1\\0'");
   AddStateList(*state, context);
   AddStateQuery(*state, context);
+  AddStateLoad(*state, context);
 }
 
 }  // namespace grapevine::app

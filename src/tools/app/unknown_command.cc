@@ -34,9 +34,34 @@ void FindNamesakes(const CLI::App& command, const std::string& typed, const std:
   }
 }
 
+// Explains the words that other tools have for a development network, or returns null.
+const char* SuggestDevCommand(const std::string& word) {
+  if (word == "start" || word == "up" || word == "run") return "`grapevine dev` itself starts the network";
+  if (word == "reset" || word == "clean" || word == "prune") return "`grapevine dev --fresh` begins a new chain";
+  if (word == "deploy" || word == "deployCC") return "`grapevine dev --chaincode NAME=PATH` deploys a chaincode";
+  if (word == "status") return "did you mean `grapevine dev list` or `grapevine chaincode status`?";
+  return word == "down" ? "did you mean `grapevine dev stop`?" : nullptr;
+}
+
+// Recognises a call with the options of Fabric's `peer chaincode`.
+std::string DescribeFabricCall(const std::string& typed, const std::vector<std::string>& arguments) {
+  const auto is_fabrics = [](const std::string& word) {
+    const std::string name = word.starts_with("--") ? word.substr(0, word.find('=')) : word;
+    return name == "-n" || name == "--name" || name == "--ctor";
+  };
+  if (typed != "grapevine chaincode invoke" && typed != "grapevine chaincode query") return {};
+  const auto end = std::ranges::find(arguments, "--");
+  const auto found = std::find_if(arguments.begin(), end, is_fabrics);
+  if (found == end) return {};
+  return fmt::format(
+      "there is no option {}; put -- before arguments that look like one. This command takes CHAINCODE FUNCTION ARGUMENT..., and `grapevine peer chaincode {}` takes Fabric's options",
+      Printable(*found), arguments[1]);
+}
+
 // `word` stands behind `typed`, where one of `names` belongs.
 std::string SuggestCommand(const CLI::App& app, const std::string& typed, const std::string& word,
                            const std::vector<std::string>& names) {
+  if (const char* const hint = typed == "grapevine dev" ? SuggestDevCommand(word) : nullptr) return hint;
   std::vector<std::string> meant;
   FindNamesakes(app, app.get_name(), word, meant);
   if (meant.empty() && std::ranges::find(kLifecycleWords, word) != kLifecycleWords.end()) {
@@ -54,7 +79,8 @@ std::string SuggestCommand(const CLI::App& app, const std::string& typed, const 
 std::string DescribeUnknownCommand(const CLI::App& app, const std::vector<std::string>& arguments) {
   const CLI::App* command = &app;
   std::string typed = app.get_name();
-  for (auto word = arguments.begin(); command->get_require_subcommand_min() > 0; ++word) {
+  for (auto word = arguments.begin(); command->get_require_subcommand_min() > 0 || typed == "grapevine dev"; ++word) {
+    if (word == arguments.end() && command->get_require_subcommand_min() == 0) break;
     const std::vector<const CLI::App*> below = CommandsBelow(*command);
     std::vector<std::string> names;
     for (const CLI::App* one : below) names.push_back(one->get_name());
@@ -68,7 +94,7 @@ std::string DescribeUnknownCommand(const CLI::App& app, const std::vector<std::s
     command = *found;
     typed += " " + *word;
   }
-  return {};
+  return DescribeFabricCall(typed, arguments);
 }
 
 }  // namespace grapevine::app

@@ -28,8 +28,15 @@ json DescribeTerms(const ChaincodeTerms& terms) {
                     {"policy", policy.has_signature_policy() ? PolicyText(policy.signature_policy())
                                                              : policy.channel_config_policy_reference()},
                     {"collections", json::array()}};
-  for (const auto& collection : collections.config())
-    described["collections"].push_back(collection.static_collection_config().name());
+  for (const auto& collection : collections.config()) {
+    const protos::StaticCollectionConfig& config = collection.static_collection_config();
+    described["collections"].push_back(config.name());
+    described["collectionDetails"].push_back({{"name", config.name()},
+                                              {"policy", PolicyText(config.member_orgs_policy().signature_policy())},
+                                              {"blockToLive", config.block_to_live()},
+                                              {"memberOnlyRead", config.member_only_read()},
+                                              {"memberOnlyWrite", config.member_only_write()}});
+  }
   return described;
 }
 

@@ -204,6 +204,7 @@ Result<std::string> PeerClient::Evaluate(const ChaincodeRequest& request) {
   ::gateway::EvaluateRequest evaluate;
   auto id = user_.MakeProposal(request, connection_->certificate_hash(), *evaluate.mutable_proposed_transaction());
   if (!id) return id;
+  last_id_ = *id;
   evaluate.set_transaction_id(*id);
   evaluate.set_channel_id(request.channel);
   evaluate.mutable_target_organizations()->Add(request.organizations.begin(), request.organizations.end());
@@ -275,6 +276,7 @@ Result<SubmittedTransaction> PeerClient::SubmitWithoutWaiting(
   ::gateway::EndorseRequest endorse;
   const auto id = user_.MakeProposal(request, connection_->certificate_hash(), *endorse.mutable_proposed_transaction());
   if (!id) return std::unexpected(id.error());
+  last_id_ = *id;
   endorse.set_transaction_id(*id);
   endorse.set_channel_id(request.channel);
   endorse.mutable_endorsing_organizations()->Add(request.organizations.begin(), request.organizations.end());

@@ -82,6 +82,8 @@ class PeerClient {
   // Returns the live peers of a channel that this peer's discovery service shows to the user, sorted.
   base::Result<std::vector<DiscoveredPeer>> DiscoverPeers(const std::string& channel);
 
+  // Returns the transaction id of the last request for the gateway, even if that has failed.
+  const std::string& last_id() const { return last_id_; }
   const ClientProfile& profile() const { return profile_; }
   const ClientUser& user() const { return user_; }
   ClientConnection& connection() { return *connection_; }
@@ -97,6 +99,7 @@ class PeerClient {
   const ClientProfile profile_;
   const ClientUser user_;
   const std::unique_ptr<ClientConnection> connection_;
+  std::string last_id_;
 };
 
 }  // namespace grapevine::app

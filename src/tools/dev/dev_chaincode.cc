@@ -12,8 +12,10 @@
 #include "client/printable.h"
 #include "dev/chaincode_choice.h"
 #include "dev/compatibility.h"
+#include "dev/control/direct_state.h"
 #include "dev/dev_files.h"
 #include "dev/dev_package.h"
+#include "endorsement/definition_check.h"
 #include "os/read_file.h"
 #include "runtime/configuration_file.h"
 
@@ -46,6 +48,25 @@ std::string EarlierPolicyFile(const DevLayout& layout, const DevDefinition& plan
 
 bool AreEqual(const ChaincodeTerms& one, const ChaincodeTerms& other) {
   return one.SerializeAsString() == other.SerializeAsString();
+}
+
+// Returns why the channel would not replace the committed collections, with the remedy, or an empty text.
+Result<std::string> FindCollectionsRefusal(const DevWorld& world, const DevNodes& nodes, const DevDefinition& planned,
+                                           const std::string& collections) {
+  const auto committed = ReadCommittedCollections(world, nodes, planned.channel, planned.name);
+  if (!committed && committed.error().code == ErrorCode::kNotFound) return "";
+  if (!committed) return std::unexpected(committed.error());
+  if (committed->SerializeAsString() == collections) return "";
+  protos::CollectionConfigPackage proposed;
+  proposed.ParseFromString(collections);
+  if (const auto stay = endorsement::CheckCollectionsStay(proposed, *committed); !stay) {
+    return stay.error().message + "; Fabric neither removes a collection nor changes its blockToLive" +
+           (world.plan.snapshot_hash.empty() ? ", but --fresh begins a new chain" : "");
+  }
+  const auto config = nodes.peer(nodes.PeersIn(planned.channel).front()).FindConfig(planned.channel);
+  const auto valid =
+      config ? endorsement::CheckDefinition(planned.name, "1", proposed, config->msp_manager()) : Result<void>();
+  return valid ? "" : valid.error().message;
 }
 
 }  // namespace
@@ -308,7 +329,7 @@ Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
   if (auto kept = *imposed ? PutFile(file, earlier) : Result<void>(); !kept) return std::unexpected(kept.error());
   terms.set_validation_parameter(imposed->value_or(earlier));
   if (!planned.version.empty()) terms.set_version(planned.version);
-  if (definition.collections) terms.set_collections(*definition.collections);
+  if (definition.collections && definition.refusal.empty()) terms.set_collections(*definition.collections);
   if (planned.is_init_required || world_.plan.snapshot_hash.empty()) terms.set_init_required(planned.is_init_required);
   if (!committed || !AreEqual(terms, committed->terms)) terms.set_sequence(terms.sequence() + 1);
   return terms;
@@ -382,6 +403,24 @@ Result<void> DevChaincode::DefineIn(Definition& definition, DevNodes& nodes, con
   }
   std::error_code ignored;  // a file that stays has the policy that is in force now
   if (is_managed() && !planned.policy) std::filesystem::remove(EarlierPolicyFile(world_.layout, planned), ignored);
+  return {};
+}
+
+Result<void> DevChaincode::CheckCollections(const DevNodes& nodes, bool is_strict) {
+  for (Definition& definition : definitions_) {
+    const DevDefinition& planned = *definition.planned;
+    const auto refusal = definition.collections
+                             ? FindCollectionsRefusal(world_, nodes, planned, *definition.collections)
+                             : std::string();
+    if (!refusal) return std::unexpected(refusal.error());
+    if (is_strict && !refusal->empty()) {
+      return Fail(ErrorCode::kInvalid, "chaincode {} cannot be defined in channel {}: {}", name(), planned.channel,
+                  *refusal);
+    }
+    if (std::exchange(definition.refusal, *refusal) == *refusal || refusal->empty()) continue;
+    world_.Say(fmt::format("Warning: chaincode {} in channel {} keeps the collections of its earlier definition: {}",
+                           name(), planned.channel, *refusal));
+  }
   return {};
 }
 

@@ -60,6 +60,9 @@ class DevChaincode {
   void Conclude(const base::Result<void>& outcome, const DevNodes& nodes, bool stops_stale);
   // Tells the terminal what has become of a change, and which code answers.
   void Report(const base::Result<void>& outcome);
+  // Finds out whether the channels would accept its collections in the place of committed ones. If not, that is an
+  // error with `is_strict`. Otherwise it warns, and Define keeps the committed ones.
+  base::Result<void> CheckCollections(const DevNodes& nodes, bool is_strict);
   // Installs, approves and commits what is not so already. What the plan leaves open is as the channel had it before
   // the network changed it.
   base::Result<void> Define(DevNodes& nodes, const DevAdministrators& administrators);
@@ -74,6 +77,7 @@ class DevChaincode {
     std::optional<std::string> collections{};  // as of the last build that succeeded
     std::string version{};                     // in the channel
     bool is_noted = false;                     // whether the terminal has been told what is unexpected in it
+    std::string refusal{};                     // It says why the channel refuses `collections`.
   };
 
   const DevDefinition& first() const { return *definitions_.front().planned; }

@@ -130,6 +130,7 @@ Result<void> DevNetwork::StartNodes() {
   if (done && !setup_.is_continued) done = BeginChannels();
   genesis_blocks_.clear();
   if (done) done = nodes_->AwaitReady(false);
+  if (done && !setup_.is_continued) done = SkipInheritedFirstCalls(world_, *nodes_);
   if (setup_.is_kept) throwaway_.reset();
   if (!done && setup_.is_continued && done.error().code != ErrorCode::kIo) {
     return Fail(done.error().code, "{}; the logs are in '{}/logs', and --fresh begins a new chain",
@@ -140,16 +141,19 @@ Result<void> DevNetwork::StartNodes() {
 
 Result<void> DevNetwork::BeginChannels() {
   const std::string& snapshot = options_.wishes.snapshot;
-  const std::string adopted = snapshot.empty() ? "" : setup_.layout.nodes() + "/snapshot";
+  const std::string adopted = setup_.layout.nodes() + "/snapshot";
   for (auto& [channel, block] : genesis_blocks_) {
-    auto first =
-        adopted.empty() ? Result<std::string>(block) : AdoptSnapshot(files_, snapshot, adopted, channel, block);
+    auto first = channel != setup_.snapshot_channel ? Result<std::string>(block)
+                                                    : AdoptSnapshot(files_, snapshot, adopted, channel, block);
     if (!first) return std::unexpected(first.error());
     block = std::move(*first);
     if (auto put = PutFile(setup_.layout.FirstBlock(channel), block); !put) return put;
   }
-  const Result<void> done = nodes_->Join(genesis_blocks_, adopted);
-  return done && !adopted.empty() ? runtime::RemoveFolder(adopted) : done;
+  if (const auto first = genesis_blocks_.extract(setup_.snapshot_channel)) {
+    if (auto joined = nodes_->Join({{first.key(), first.mapped()}}, adopted); !joined) return joined;
+    if (auto removed = runtime::RemoveFolder(adopted); !removed) return removed;
+  }
+  return nodes_->Join(genesis_blocks_, "");
 }
 
 Result<void> DevNetwork::StartChaincodes() {
@@ -208,6 +212,7 @@ Result<void> DevNetwork::DefineChaincodes(const DevChaincode* only) {
   };
   for (DevChaincode& chaincode : chaincodes_) {
     if (only != nullptr && only != &chaincode) continue;
+    if (auto checked = chaincode.CheckCollections(*nodes_, needs_all_collections()); !checked) return checked;
     if (auto defined = chaincode.Define(*nodes_, administrators); !defined) return defined;
   }
   return nodes_->AwaitReady(true);
@@ -264,6 +269,7 @@ void DevNetwork::RebuildChanged() {
       continue;
     }
     if (checker_) checker_->NoteEdit(chaincode.name());
+    if (done) done = chaincode.CheckCollections(*nodes_, needs_all_collections());
     if (done) done = chaincode.Relaunch(*nodes_);
     if (done) CheckFromNowOn(chaincode);
     if (done) done = DefineChaincodes(&chaincode);

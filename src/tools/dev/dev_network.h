@@ -55,6 +55,7 @@ class DevNetwork {
 
   const DevSetup& setup() const { return setup_; }
   const DevWorld& world() const { return world_; }
+  DevNodes& nodes() { return *nodes_; }
   const DevNodes& nodes() const { return *nodes_; }
   const std::list<DevChaincode>& chaincodes() const { return chaincodes_; }
 
@@ -101,6 +102,8 @@ class DevNetwork {
   void CheckPackage(const DevChaincode& chaincode);
   void CheckFromNowOn(const DevChaincode& chaincode);
   base::Result<void> ChangeData(bool replaces_chains, const std::function<base::Result<void>()>& change);
+  // With --run or --state, refused collections are an error, because they predict a refused upgrade.
+  bool needs_all_collections() const { return options_.needs_all_chaincodes || !setup_.plan.snapshot_hash.empty(); }
   SavedStates states() const { return {setup_.layout, setup_.plan}; }
 
   // The order of the members matters: they are created in this order and destroyed in the reverse one.

@@ -12,6 +12,10 @@ inline constexpr const char* kDevFindCall = "/grapevine.Dev/FindCall";
 // The request of these two is the result of EncodeUserRequest.
 inline constexpr const char* kDevAddUser = "/grapevine.Dev/AddUser";
 inline constexpr const char* kDevRevokeUser = "/grapevine.Dev/RevokeUser";
+// The request is a line {"channel", "chaincode", "collection"} and then the file. LoadDevState describes the answer.
+inline constexpr const char* kDevLoadState = "/grapevine.Dev/LoadState";
+// It works like kAdminKeys, and the request also has "collection" and "organization".
+inline constexpr const char* kDevPrivateKeys = "/grapevine.Dev/PrivateKeys";
 // The following requests are empty.
 inline constexpr const char* kDevHold = "/grapevine.Dev/Hold";
 // These two answer when the blocks are committed: {"blocks": [{"channel": "trade", "number": 7, "transactions": 2}]}.

@@ -116,7 +116,8 @@ class DevProcess {
         ControlSocket::Listen(**network, {.is_quiet = command_line_.has_value(), .stop = [this] { EndBy(SIGTERM); }});
     if (!control) return std::unexpected(control.error());
     const DevSetup& setup = (*network)->setup();
-    if (auto published = setup.entry->PublishStart(setup.layout.root); !published) return published;
+    if (auto published = setup.entry->PublishStart(setup.layout.root, command_line_.has_value()); !published)
+      return published;
     if (auto launched = (*network)->Launch(); !launched) return launched;
     network_ = std::move(*network);
     control_ = std::move(*control);

@@ -96,10 +96,10 @@ Result<std::string> ReadYamlFile(const std::string& path, const std::string& pur
 }
 
 Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSetup& setup) {
-  if (!wishes.channels.empty() || !wishes.msp_ids.empty() || wishes.organizations || !wishes.snapshot.empty()) {
+  if (!wishes.channels.empty() || !wishes.msp_ids.empty() || wishes.organizations) {
     return Fail(ErrorCode::kInvalid,
-                "'{}' says which organisations and channels the network has: edit it, and leave --org, --orgs, "
-                "--channel and --state out; or start in another folder",
+                "'{}' says which organisations and channels the network has: edit it, and leave --org, --orgs "
+                "and --channel out; or start in another folder",
                 file);
   }
   const auto text = ReadYamlFile(file, "the network's description");
@@ -176,6 +176,36 @@ Result<void> PlanByFlags(base::FileSystem& files, const DevWishes& wishes, const
   setup.plan = TestNetworkPlan(msp_ids, channels);
   setup.plan.has_couchdb_rules = model->has_couchdb_rules;
   setup.plan.snapshot_hash = model->snapshot_hash;
+  if (!wishes.snapshot.empty()) setup.snapshot_channel = channels.front();
+  return {};
+}
+
+// The project's file gives the names and users, and a snapshot the state of one channel. A chain that began with a
+// snapshot goes on without --state.
+Result<void> AddSnapshotToProject(base::FileSystem& files, const DevWishes& wishes,
+                                  const std::optional<DevPlan>& stored, DevSetup& setup) {
+  DevPlan& plan = setup.plan;
+  const auto real = wishes.snapshot.empty() ? stored.value_or(DevPlan()) : PlanForSnapshot(files, wishes.snapshot);
+  if (!real) return std::unexpected(real.error());
+  if (real->snapshot_hash.empty()) return {};
+  plan.snapshot_hash = real->snapshot_hash;
+  if (std::exchange(plan.has_couchdb_rules, real->has_couchdb_rules) && !real->has_couchdb_rules)
+    setup.warnings.emplace_back("the snapshot is from a peer without CouchDB, so this network answers no rich queries");
+  if (wishes.snapshot.empty()) return {};
+  const DevChannel& origin = real->channels.front();
+  const auto channel = plan.channels.size() == 1 ? plan.channels.begin()
+                                                 : std::ranges::find(plan.channels, origin.name, &DevChannel::name);
+  if (channel == plan.channels.end()) {
+    return Fail(ErrorCode::kInvalid, "--state: the snapshot is of channel {}: add that to the project's `channels`",
+                origin.name);
+  }
+  setup.snapshot_channel = channel->name;
+  for (const std::string& msp_id : origin.members) {
+    if (std::ranges::count(channel->members, msp_id) > 0) continue;
+    setup.warnings.push_back(fmt::format(
+        "channel {} lacks {}, which the snapshot's policies and collections may need: add it to the project's file",
+        channel->name, msp_id));
+  }
   return {};
 }
 
@@ -188,9 +218,10 @@ Result<void> ContinueChain(const DevPlan& stored, const DevWishes& wishes, DevSe
                 "the chain in '{}' was made with other settings ({}; see '{}'): {} to go on with it, or add --fresh to "
                 "begin a new one",
                 setup.layout.root, difference, setup.layout.plan_file(),
-                stored.hosts != plan.hosts ? "give --host and --listen as before"
-                : setup.layout.is_project  ? "take the change back, and give --port as before,"
-                                           : "leave --channel, --org, --orgs, --port, --couchdb and --state out");
+                stored.hosts != plan.hosts                   ? "give --host and --listen as before"
+                : stored.snapshot_hash != plan.snapshot_hash ? "leave --state out"
+                : setup.layout.is_project                    ? "take the change back, and give --port as before,"
+                                          : "leave --channel, --org, --orgs, --port, --couchdb and --state out");
   }
   if (std::exchange(plan.configtx_hash, stored.configtx_hash) != stored.configtx_hash) {
     setup.warnings.emplace_back(
@@ -210,6 +241,7 @@ Result<void> SettlePlan(base::FileSystem& files, const DevWishes& wishes, const 
   setup.plan.has_couchdb_rules = setup.plan.has_couchdb_rules || wishes.wants_couchdb;
   if (done) done = ChooseAddresses(wishes.listen_address, wishes.hosts, setup.plan);
   if (done) done = CompleteChannels(setup.configtx, setup.plan);
+  if (done && !file.empty()) done = AddSnapshotToProject(files, wishes, *stored, setup);
   if (done) done = ChooseChaincodes(wishes.chaincodes, setup.plan);
   if (done && wishes.first_port) done = AssignPorts(*wishes.first_port, setup.plan);
   return done && *stored ? ContinueChain(**stored, wishes, setup) : done;

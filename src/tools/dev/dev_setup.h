@@ -40,8 +40,9 @@ struct DevSetup {
   DevPlan plan;  // complete; the paths that it only reads are absolute
   DevLayout layout;
   project::Configtx configtx;
-  bool is_kept = false;       // the folder stays when the network ends
-  bool is_continued = false;  // the nodes have the channels already
+  bool is_kept = false;          // the folder stays when the network ends
+  bool is_continued = false;     // the nodes have the channels already
+  std::string snapshot_channel;  // This channel gets the state of --state.
   std::vector<std::string> warnings;
   std::unique_ptr<NetworkEntry> entry;  // `dev stop` waits for its end, which follows that of the ports and the lock
   std::unique_ptr<PortReservation> ports;

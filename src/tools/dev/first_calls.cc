@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "dev/control/direct_state.h"
 #include "dev/dev_files.h"
 #include "os/read_file.h"
 #include "validation/validation_code.h"
@@ -29,10 +30,25 @@ Result<void> SubmitFirstCall(const DevWorld& world, const DevDefinition& chainco
                     validation::CodeName(static_cast<std::uint8_t>(committed->code)));
 }
 
+// The file has the number of calls that were made.
+std::string FirstCallsFile(const DevWorld& world, const DevDefinition& chaincode) {
+  return fmt::format("{}/{}/{}.calls", world.layout.definitions(), chaincode.channel, chaincode.name);
+}
+
 }  // namespace
 
+Result<void> SkipInheritedFirstCalls(const DevWorld& world, const DevNodes& nodes) {
+  for (const DevDefinition& chaincode : world.plan.chaincodes) {
+    if (chaincode.calls.empty() || !ReadCommittedCollections(world, nodes, chaincode.channel, chaincode.name)) continue;
+    world.Say(fmt::format("The snapshot has chaincode {} already, so its first calls are left out", chaincode.name));
+    if (auto put = PutFile(FirstCallsFile(world, chaincode), fmt::format("{}\n", chaincode.calls.size())); !put)
+      return put;
+  }
+  return {};
+}
+
 Result<void> MakeFirstCalls(const DevWorld& world, DevNodes& nodes, const DevDefinition& chaincode) {
-  const std::string file = fmt::format("{}/{}/{}.calls", world.layout.definitions(), chaincode.channel, chaincode.name);
+  const std::string file = FirstCallsFile(world, chaincode);
   const std::string text = runtime::ReadFile(file, "the number of first calls").value_or("0");
   std::size_t made = 0;
   std::from_chars(text.data(), text.data() + text.size(), made);

@@ -11,4 +11,8 @@ namespace grapevine::app {
 // during which the process is killed. Precondition: the chaincode runs.
 base::Result<void> MakeFirstCalls(const DevWorld& world, DevNodes& nodes, const DevDefinition& chaincode);
 
+// Counts the calls as made for the chaincodes that a new chain has from a snapshot, because they could overwrite its
+// data.
+base::Result<void> SkipInheritedFirstCalls(const DevWorld& world, const DevNodes& nodes);
+
 }  // namespace grapevine::app

@@ -16,10 +16,12 @@
 #include <cstring>
 #include <filesystem>
 #include <limits>
+#include <ostream>
 #include <tuple>
 #include <vector>
 
 #include "base/ascii.h"
+#include "client/printable.h"
 #include "dev/dev_files.h"
 #include "dev/dev_protocol.h"
 #include "dev/stored_plan.h"
@@ -40,7 +42,8 @@ constexpr char kFolderFile[] = "/folder";
 constexpr char kStartingFile[] = "/starting";  // It names the folder, too, but from the beginning.
 constexpr char kProcessFile[] = "/process";
 constexpr char kOriginFile[] = "/origin";
-constexpr int kMaxEntriesOfPort = 1000;  // networks in namespaces of their own can have equal ports
+constexpr char kCommandFile[] = "/command";  // It exists for a network of --run.
+constexpr int kMaxEntriesOfPort = 1000;      // networks in namespaces of their own can have equal ports
 constexpr base::Duration kStopTimeout = std::chrono::minutes(1);
 constexpr base::Duration kBetweenLockAttempts = std::chrono::milliseconds(5);  // flock has no timeout
 
@@ -95,6 +98,7 @@ std::vector<RunningNetwork> ListRunning(const std::string& entries, NetworkStage
                        .socket = entry + kControlSocket,
                        .process = process.value_or(0),
                        .is_ready = is_ready,
+                       .runs_command = access((entry + kCommandFile).c_str(), F_OK) == 0,
                        .origin = runtime::ReadFile(entry + kOriginFile, "an entry").value_or("")});
   }
   std::ranges::sort(running, {}, [](const RunningNetwork& network) { return network.layout.root; });
@@ -172,8 +176,9 @@ NetworkEntry::~NetworkEntry() {
 
 std::string NetworkEntry::socket() const { return path_ + kControlSocket; }
 
-Result<void> NetworkEntry::PublishStart(const std::string& folder) const {
-  const auto put = PutFile(path_ + kOriginFile, FullPath("."));
+Result<void> NetworkEntry::PublishStart(const std::string& folder, bool runs_command) const {
+  auto put = PutFile(path_ + kOriginFile, FullPath("."));
+  if (put && runs_command) put = PutFile(path_ + kCommandFile, "");
   return put ? PutFile(path_ + kStartingFile, folder) : put;
 }
 
@@ -209,11 +214,14 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
   if (!entries) return std::unexpected(entries.error());
   if (const char* const named = std::getenv("GRAPEVINE_DEV"); folder.empty() && named != nullptr) folder = named;
   const std::string wanted = FullPath(folder.empty() ? "." : folder);
-  const auto nearness = [&](const RunningNetwork& network) {
+  const auto depth = [&](const RunningNetwork& network) {
     const auto above = [&](const std::string& path) {
       return (wanted + "/").starts_with(path + "/") ? path.size() : 0;
     };
-    return std::tuple(std::max(above(network.layout.root), above(network.origin)), network.layout.root == wanted,
+    return std::max(above(network.layout.root), above(network.origin));
+  };
+  const auto nearness = [&](const RunningNetwork& network) {
+    return std::tuple(depth(network), network.layout.root == wanted, !network.runs_command,
                       network.is_ready || stage != NetworkStage::kReady);
   };
   std::vector<RunningNetwork> running = ListRunning(*entries, NetworkStage::kStartingOrReady);
@@ -222,7 +230,9 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
     return Fail(ErrorCode::kNotFound, "no development network runs{}: start one with `grapevine dev`",
                 folder.empty() ? "" : " in '" + wanted + "'");
   }
-  const RunningNetwork& nearest = *std::ranges::max_element(running, {}, nearness);
+  RunningNetwork& nearest = *std::ranges::max_element(running, {}, nearness);
+  nearest.is_guessed = folder.empty() && (depth(nearest) == 0 || nearest.runs_command ||
+                                          std::ranges::count(running, depth(nearest), depth) > 1);
   if (!nearest.is_ready && stage == NetworkStage::kReady) {
     return Fail(ErrorCode::kNotFound, "the development network in '{}' is still starting: wait until it is ready",
                 nearest.layout.root);
@@ -233,6 +243,14 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
     folders.push_back(one.layout.root + (one.origin.empty() ? "" : " (started in " + one.origin + ")"));
   return Fail(ErrorCode::kInvalid, "several development networks run; name one with --folder or GRAPEVINE_DEV: {}",
               fmt::join(folders, ", "));
+}
+
+void NameGuessedNetwork(const std::string& folder, std::ostream& err, NetworkStage stage) {
+  const auto network = FindRunningNetwork(folder, stage);
+  if (!network || !network->is_guessed) return;
+  err << fmt::format("Using the network that {} has started in {}\n",
+                     network->runs_command ? "a test or --run" : "`grapevine dev`",
+                     Printable(network->origin.empty() ? network->layout.root : network->origin));
 }
 
 Result<std::string> CallRunningNetwork(const std::string& folder, const char* method, const std::string& request) {

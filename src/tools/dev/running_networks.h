@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <iosfwd>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,8 +26,8 @@ class NetworkEntry {
 
   const std::string& path() const { return path_; }
   std::string socket() const;
-  // Lets `dev stop` find the network before it is ready.
-  base::Result<void> PublishStart(const std::string& folder) const;
+  // Lets `dev stop` find the network before it is ready. `runs_command` stands for --run.
+  base::Result<void> PublishStart(const std::string& folder, bool runs_command) const;
   // Lets all commands find the network, whose files are in `folder`.
   base::Result<void> Publish(const std::string& folder) const;
   // Has this group of processes ended, too, if this process is killed. A child may call it between fork and exec.
@@ -45,10 +46,12 @@ class NetworkEntry {
 struct RunningNetwork {
   DevLayout layout;
   DevPlan plan;
-  std::string socket;    // takes the calls of dev_protocol.h
-  pid_t process = 0;     // a network of an earlier release does not tell it
-  bool is_ready = true;  // if not, the plan is empty, and the network can only be stopped
-  std::string origin{};  // the working folder in which it was started, if it tells that
+  std::string socket;         // takes the calls of dev_protocol.h
+  pid_t process = 0;          // a network of an earlier release does not tell it
+  bool is_ready = true;       // if not, the plan is empty, and the network can only be stopped
+  bool runs_command = false;  // It was started with --run, as the networks of tests are.
+  bool is_guessed = false;    // FindRunningNetwork has chosen it, although the user may mean another one.
+  std::string origin{};       // the working folder in which it was started, if it tells that
 };
 
 enum class NetworkStage { kReady, kStartingOrReady };
@@ -62,9 +65,12 @@ std::string FindAdminSocket(const RunningNetwork& network, const std::string& pe
 base::Result<std::vector<RunningNetwork>> ListRunningNetworks(NetworkStage stage = NetworkStage::kReady);
 
 // Returns the network in `folder`; if that is empty, the one that GRAPEVINE_DEV names, else the one that runs or was
-// started in the working folder or nearest above it, else the only one. kNotFound if there is none, kInvalid if there
-// are several to choose from.
+// started in the working folder or nearest above it, else the only one. In a tie, networks of --run lose, because their
+// own commands have GRAPEVINE_DEV. kNotFound if there is none, kInvalid if there are several to choose from.
 base::Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage = NetworkStage::kReady);
+
+// Writes a line with the project of that network, if it is guessed. Commands call this before they change a network.
+void NameGuessedNetwork(const std::string& folder, std::ostream& err, NetworkStage stage = NetworkStage::kReady);
 
 // Makes a call of dev_protocol.h at the network that FindRunningNetwork finds, and returns the answer.
 base::Result<std::string> CallRunningNetwork(const std::string& folder, const char* method, const std::string& request);

@@ -45,7 +45,7 @@ std::string ReadGoFlags(const runtime::ProcessEnvironment& environment) {
   return variable("GOFLAGS", stored);
 }
 
-std::vector<std::string> CommandEnvironment(const DevVariables& variables) {
+std::vector<std::string> CommandEnvironment(const DevVariables& variables, const NetworkEntry& entry) {
   runtime::ProcessEnvironment environment = runtime::ReadProcessEnvironment();
   for (const auto& [name, value] : variables) environment[name] = value;
   // Go's test cache knows nothing of chaincodes, and any -count turns it off. A later one of the user's wins.
@@ -56,6 +56,11 @@ std::vector<std::string> CommandEnvironment(const DevVariables& variables) {
   // A folder that the user has in PATH keeps its place, or /usr/bin would hide the user's own tools.
   const std::string folder = program.parent_path().string();
   if (!error && !(":" + path + ":").contains(":" + folder + ":")) path = folder + ":" + path;
+  // The program's file may have another name, or another version may come first. If no link can be made, PATH decides.
+  const std::string links = entry.path() + "/path";
+  if (!error && std::filesystem::create_directory(links, error))
+    std::filesystem::create_symlink(program, links + "/grapevine", error);
+  if (!error) path = links + ":" + path;
   std::vector<std::string> assignments;
   for (const auto& [name, value] : environment) assignments.push_back(name + "=" + value);
   return assignments;
@@ -86,7 +91,7 @@ Result<std::unique_ptr<UserCommand>> UserCommand::Start(base::IoLoop& loop, cons
                                                         const DevVariables& variables, const NetworkEntry& entry) {
   std::array<std::string, 3> words = {"sh", "-c", line};
   const std::array<char*, 4> arguments = {words[0].data(), words[1].data(), words[2].data(), nullptr};
-  std::vector<std::string> assignments = CommandEnvironment(variables);
+  std::vector<std::string> assignments = CommandEnvironment(variables, entry);
   std::vector<char*> environment;
   for (std::string& assignment : assignments) environment.push_back(assignment.data());
   environment.push_back(nullptr);

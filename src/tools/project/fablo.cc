@@ -21,6 +21,7 @@ namespace {
 constexpr std::size_t kFirstFabloPort = 7020;
 constexpr std::size_t kFabloPortsPerOrganization = 20;
 constexpr std::size_t kFabloOrdererOffset = 10;
+constexpr std::size_t kFirstFabloRestPort = 8800;
 constexpr std::size_t kMaxFabloName = 253;
 
 std::string NameAt(const YamlNode& map, const char* key, const std::string& absent = "") {
@@ -59,6 +60,7 @@ class FabloReader {
     if (std::ranges::any_of(root["hooks"].Entries(), [](const YamlNode& hook) { return !hook.text.empty(); })) {
       network_.notes.emplace_back("GAP: Fablo's hooks are not run, and what they change is missing here.");
     }
+    NoteTools(root["global"]["tools"], nullptr);
     return std::move(network_);
   }
 
@@ -102,7 +104,31 @@ class FabloReader {
     }
     const YamlNode& anchors = peer["anchorPeerInstances"];
     anchors_[organization.msp_id] = anchors ? std::min<std::size_t>(anchors.Number(kMaxFoundCount), peers) : peers;
+    NoteTools(node["tools"], &organization);
     network_.organizations.push_back(std::move(organization));
+  }
+
+  // `owner` is the organisation that is being read, or null for the tools of the whole network.
+  void NoteTools(const YamlNode& tools, const FoundOrganization* owner) {
+    if (tools["explorer"].Flag()) {
+      network_.notes.push_back(
+          fmt::format("GAP: Fablo's Explorer for {} is not started; `grapevine dev` has its own web UI.",
+                      owner == nullptr ? "the network" : owner->name));
+    }
+    if (owner == nullptr || !tools["fabloRest"].Flag()) return;
+    const char* const secure = network_.has_tls ? "s" : "";
+    std::string note = fmt::format(
+        "TODO: Fablo REST for {} is not started. If the application calls it, run it yourself with PORT={} MSP_ID={} "
+        "FABRIC_CA_URL=http{}://localhost:{} FABRIC_CA_NAME={} AS_LOCALHOST=true",
+        owner->name, kFirstFabloRestPort + network_.organizations.size(), owner->msp_id, secure, owner->ca->port,
+        owner->ca->name);
+    if (!owner->peers.empty()) {
+      const FoundNode& peer = owner->peers.front();
+      note += fmt::format(" DISCOVERY_URLS=grpc{}://localhost:{}", secure, peer.port);
+      if (network_.has_tls)
+        note += fmt::format(" DISCOVERY_TLS_CA_CERT_FILES={}/peers/{}/tls/ca.crt", owner->folder, peer.name);
+    }
+    network_.notes.push_back(std::move(note));
   }
 
   const FoundOrganization& Named(const YamlNode& name) const {
@@ -153,6 +179,9 @@ class FabloReader {
     if (const std::string& folder = node["directory"].Text(); !folder.empty()) {
       chaincode.path = (std::filesystem::path(network_.root) / folder / "").lexically_normal().parent_path().string();
       if (chaincode.path.empty()) chaincode.path = ".";
+    } else if (const std::string& mounted = node["chaincodeMountPath"].Text(); !mounted.empty()) {
+      chaincode.notes.push_back(
+          fmt::format("TODO: Fablo mounts {} into this chaincode's image. Add that folder as its path.", mounted));
     } else {
       chaincode.notes.emplace_back(
           "TODO: Fablo starts this chaincode from an image. Add its path, or start it yourself.");

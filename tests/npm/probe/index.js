@@ -26,6 +26,10 @@ class Probe extends Contract {
     return value;
   }
 
+  async Find(ctx) {
+    await ctx.stub.getQueryResult('{"selector":{}}');
+  }
+
   async Time(ctx) {
     return ctx.stub.getDateTimestamp().getTime();
   }

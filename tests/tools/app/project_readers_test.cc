@@ -76,5 +76,11 @@ TEST(ProjectLimits, ANetworkAboveTheLimitsIsRefusedByItsReader) {
   EXPECT_THAT(peers(3), HasSubstr("more than 200 peers"));
 }
 
+TEST(FabloToolsTest, ToolsThatAreNotStartedAreNamed) {
+  const auto network = ReadFablo(R"(global: {tools: {explorer: true}}
+orgs: [{organization: {name: Mill, domain: mill.test}, peer: {instances: 1}, tools: {fabloRest: true}}])", "f.yaml");
+  EXPECT_THAT(network.value().notes, ::testing::ElementsAre(HasSubstr("PORT=8800 MSP_ID=MillMSP"), HasSubstr("Explorer")));
+}
+
 }  // namespace
 }  // namespace grapevine::app::project

@@ -2,7 +2,7 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { after, before, beforeEach, describe, it } = require('node:test');
-const { start } = require('grapevine-fabric');
+const { message, start } = require('grapevine-fabric');
 
 describe('a bicycle', () => {
   let network, alice, withBicycle;
@@ -33,7 +33,7 @@ describe('a bicycle', () => {
     it(`cannot be taken by ${who}`, async () => {
       const assets = await assetsOf(name, { role }, org);
       await assert.rejects(assets.submitTransaction('Transfer', 'bicycle', `${org}/${name}`), (error) =>
-        error.details.some(({ message }) => message.includes(`${org}/${name} does not own bicycle`)));
+        message(error).includes(`${org}/${name} does not own bicycle`));
       assert.equal(await owner(), 'Org1MSP/alice');
     });
   }

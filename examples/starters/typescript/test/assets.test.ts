@@ -1,7 +1,7 @@
 // The test starts a network of its own, and gives each case the same ledger.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { type Network, type Snapshot, start, type User } from 'grapevine-fabric';
+import { message, type Network, type Snapshot, start, type User } from 'grapevine-fabric';
 
 describe('a bicycle', () => {
   let network: Network;
@@ -34,8 +34,8 @@ describe('a bicycle', () => {
   ]) {
     it(`cannot be taken by ${who}`, async () => {
       const assets = await assetsOf(name, { role }, org);
-      await assert.rejects(assets.submitTransaction('Transfer', 'bicycle', `${org}/${name}`), (error: { details: { message: string }[] }) =>
-        error.details.some(({ message }) => message.includes(`${org}/${name} does not own bicycle`)));
+      await assert.rejects(assets.submitTransaction('Transfer', 'bicycle', `${org}/${name}`), (error) =>
+        message(error).includes(`${org}/${name} does not own bicycle`));
       assert.equal(await owner(), 'Org1MSP/alice');
     });
   }

@@ -18,7 +18,7 @@ constexpr std::array kFindingNames = {
     "late-request", "ignored-limit", "cut-query", "query-without-index", "query-from-memory", "reads-clock",
     "reads-random", "opens-connection", "missing-file", "ignored-error", "fails-at-one-peer", "returned-error",
     "shared-field", "stuck", "hot-key", "phantom-read", "unrepeated-query", "outdated-lock", "jar-name",
-    "not-deterministic"};
+    "stale-output", "not-deterministic"};
 // clang-format on
 static_assert(kFindingNames.size() == std::to_underlying(FindingKind::kNotDeterministic) + 1);
 
@@ -82,11 +82,11 @@ std::vector<std::string> Findings::SetPackageProblems(const std::string& chainco
   return problems;
 }
 
-std::vector<std::string> Findings::PackageLines() const {
+std::vector<std::string> Findings::PackageLines(bool are_refused) const {
   std::vector<std::string> lines;
   for (const auto& [key, problems] : package_problems_) {
     const auto& [chaincode, kind] = key;
-    if (IsAccepted(kind, chaincode, "")) continue;
+    if (IsRefusedByFabric(kind) != are_refused || IsAccepted(kind, chaincode, "")) continue;
     for (const std::string& problem : problems)
       lines.push_back(fmt::format("chaincode {}: {} [{}]", chaincode, problem, NameOfFinding(kind)));
   }
@@ -122,12 +122,15 @@ std::string Findings::Lines() const {
   };
   std::string packages;
   for (const std::string& line : PackageLines()) packages += "  " + line + "\n";
+  std::string builds;
+  for (const std::string& line : PackageLines(false)) builds += "  " + line + "\n";
   std::size_t accepted = 0;
   for (const auto& [key, problems] : package_problems_)
     accepted += IsAccepted(key.second, key.first, "") ? problems.size() : 0;
   for (const auto& [key, unused] : entries_)
     accepted += IsAccepted(std::get<0>(key), std::get<1>(key), std::get<2>(key)) ? 1 : 0;
   return section("Fabric would refuse:\n", packages + LinesOf(kPackage, kSortWithoutIndex)) +
+         section("Builds with warnings:\n", builds) +
          section("Calls with warnings:\n", LinesOf(kReadAfterWrite, kStuck)) +
          section("Transactions that may conflict in production:\n", LinesOf(kHotKey, kUnrepeatedQuery)) +
          (accepted == 0 ? "" : fmt::format("Accepted findings: {}\n", accepted));

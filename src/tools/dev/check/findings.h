@@ -44,10 +44,12 @@ enum class FindingKind : std::uint8_t {
   kUnrepeatedQuery,
   kOutdatedLock,
   kJarName,
+  kStaleOutput,
   kNotDeterministic,
 };
 // The builder finds these problems of a package. They fail a run only on request, because releases did not find them.
-inline constexpr FindingKind kBuildKinds[] = {FindingKind::kOutdatedLock, FindingKind::kJarName};
+inline constexpr FindingKind kBuildKinds[] = {FindingKind::kOutdatedLock, FindingKind::kJarName,
+                                              FindingKind::kStaleOutput};
 inline constexpr char kAllKinds[] = "all";  // a value of --fail-on
 
 // The texts are printable.
@@ -60,6 +62,8 @@ struct Finding {
   std::string access{};  // It leads to the line, as Conditions::traced_access, and is never shown.
 };
 
+// Tells whether a problem of a package makes Fabric refuse it.
+inline bool IsRefusedByFabric(FindingKind kind) { return kind != FindingKind::kStaleOutput; }
 // Returns the name under which a kind is shown and accepted.
 const char* NameOfFinding(FindingKind kind);
 // Checks an entry of `accept`, which is KIND, KIND:FUNCTION or KIND:FILE:LINE. The error lists the kinds.
@@ -81,8 +85,8 @@ class Findings {
   // Replaces what is known about a chaincode's package. Returns the problems that are new and not accepted.
   std::vector<std::string> SetPackageProblems(const std::string& chaincode, std::vector<std::string> problems,
                                               FindingKind kind = FindingKind::kPackage);
-  // Returns a line for each problem of a package that is not accepted.
-  std::vector<std::string> PackageLines() const;
+  // Returns a line for each problem of a package that is not accepted: for those that Fabric refuses, or the others.
+  std::vector<std::string> PackageLines(bool are_refused = true) const;
 
   // Accepted findings do not count in these two.
   bool has_refusals() const;

@@ -220,7 +220,7 @@ std::vector<std::string> FindPackageProblems(const BuiltChaincode& chaincode, co
 std::vector<std::string> ReadBuildProblems(const BuiltChaincode& chaincode, const std::string& kind) {
   std::vector<std::string> problems;
   for (const std::string& text : ListedAs(chaincode.output + "/findings", kind + " ")) {
-    if (!chaincode.is_service && problems.size() < kMaxPackageProblems) problems.push_back(Printable(text));
+    if (problems.size() < kMaxPackageProblems) problems.push_back(Printable(text));
   }
   return problems;
 }

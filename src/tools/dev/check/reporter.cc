@@ -33,11 +33,15 @@ void Reporter::Report(const CallName& call, const std::optional<Finding>& findin
 void Reporter::CheckPackage(const std::string& name, const BuiltChaincode& chaincode) {
   const auto report = [&](FindingKind kind, std::vector<std::string> problems) {
     for (const std::string& problem : findings_.SetPackageProblems(name, std::move(problems), kind)) {
-      world_.Say(fmt::format("Warning: Fabric would refuse chaincode {}: {} [{}]", name, problem, NameOfFinding(kind)));
+      world_.Say(fmt::format("Warning: {}chaincode {}: {} [{}]", IsRefusedByFabric(kind) ? "Fabric would refuse " : "",
+                             name, problem, NameOfFinding(kind)));
     }
   };
   report(FindingKind::kPackage, FindPackageProblems(chaincode, world_.layout.own()));
-  for (const FindingKind kind : kBuildKinds) report(kind, ReadBuildProblems(chaincode, NameOfFinding(kind)));
+  for (const FindingKind kind : kBuildKinds) {
+    const bool is_exempt = chaincode.is_service && IsRefusedByFabric(kind);  // Fabric does not build a service.
+    report(kind, is_exempt ? std::vector<std::string>() : ReadBuildProblems(chaincode, NameOfFinding(kind)));
+  }
   calls_.SetRefusals(findings_.PackageLines());
 }
 

@@ -8,6 +8,7 @@
 #include "base/error_cause.h"
 #include "client/printable.h"
 #include "dev/control/cut_blocks.h"
+#include "dev/control/direct_state.h"
 #include "dev/dev_protocol.h"
 
 namespace grapevine::app {
@@ -34,6 +35,13 @@ std::string DescribeHeights(const DevNetwork& network) {
   return fmt::format("{}", fmt::join(heights, ", "));
 }
 
+// Returns a function that gives the texts of a JSON object by name. Any other member counts as empty.
+auto TextsOfRequest(const std::string& request) {
+  return [parsed = nlohmann::json::parse(request, nullptr, false)](const char* name) {
+    return parsed.contains(name) && parsed[name].is_string() ? parsed[name].get<std::string>() : std::string();
+  };
+}
+
 }  // namespace
 
 base::Error WithDiskRemedy(base::Error error) {
@@ -57,6 +65,8 @@ ControlSocket::ControlSocket(DevNetwork& network, Options options, std::unique_p
   Queue(kDevSave, &ControlSocket::Save);
   Queue(kDevRestore, &ControlSocket::Restore);
   Queue(kDevRevokeUser, &ControlSocket::RevokeUser);
+  Queue(kDevLoadState, &ControlSocket::LoadState);
+  Queue(kDevPrivateKeys, &ControlSocket::ListPrivateKeys);
   Queue(kDevHold, &ControlSocket::Hold);
   Queue(kDevCut, &ControlSocket::Cut);
   Queue(kDevRelease, &ControlSocket::Release);
@@ -101,6 +111,25 @@ Result<std::string> ControlSocket::Save(const std::string& name) {
 Result<std::string> ControlSocket::Restore(const std::string& name) {
   if (auto restored = network_.Restore(name); !restored) return std::unexpected(restored.error());
   return Tell(fmt::format("Restored '{}' at height {}", name, DescribeHeights(network_)));
+}
+
+Result<std::string> ControlSocket::LoadState(const std::string& request) {
+  const std::size_t line_end = request.find('\n');
+  const auto text = TextsOfRequest(request.substr(0, line_end));
+  const auto entries = ParseStateFile(request.substr(line_end + 1), text("collection"));
+  if (!entries) return std::unexpected(entries.error());
+  const auto loaded = LoadDevState(network_.world(), network_.nodes(), text("channel"), text("chaincode"), *entries);
+  if (!loaded) return std::unexpected(loaded.error());
+  return CompactJson(*loaded);
+}
+
+Result<std::string> ControlSocket::ListPrivateKeys(const std::string& request) {
+  const auto text = TextsOfRequest(request);
+  const auto keys = DescribePrivateKeys(network_.world(), network_.nodes(),
+                                        {text("channel"), text("chaincode"), text("prefix"), text("start")},
+                                        text("collection"), text("organization"));
+  if (!keys) return std::unexpected(keys.error());
+  return CompactJson(*keys);
 }
 
 Result<std::string> ControlSocket::Hold(const std::string& /*request*/) {

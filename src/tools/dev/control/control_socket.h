@@ -41,6 +41,8 @@ class ControlSocket {
   base::Result<std::string> RevokeUser(const std::string& encoded);
   base::Result<std::string> Save(const std::string& name);
   base::Result<std::string> Restore(const std::string& name);
+  base::Result<std::string> LoadState(const std::string& request);
+  base::Result<std::string> ListPrivateKeys(const std::string& request);
   base::Result<std::string> Hold(const std::string& request);
   base::Result<std::string> Cut(const std::string& request);
   base::Result<std::string> Release(const std::string& request);

@@ -112,6 +112,21 @@ base::Handle AnswerView(const LedgerPageSources& page, const LedgerView& view, c
       std::move(respond));
 }
 
+// The answer has no rows if the peer keeps no indexes for the chaincode.
+Result<json> DescribePackageIndexes(const LedgerPageSources& page, const HttpRequest& request) {
+  const auto peer = ChooseBrowsedPeer(page, request);
+  if (!peer) return std::unexpected(peer.error());
+  const auto indexes = peer->peer->chaincodes()->FindIndexes(EntryOrEmpty(request.arguments, "channel"),
+                                                             EntryOrEmpty(request.arguments, "chaincode"));
+  if (indexes == nullptr) return json::object();
+  json rows = json::array();
+  for (const auto& [collection, list] : *indexes) {
+    for (const query::Index& index : list)
+      rows.push_back({{"name", index.name}, {"fields", index.columns}, {"collection", collection}});
+  }
+  return json{{"rows", rows}};
+}
+
 // Answers {"next": the cursor for "since", "behind": false, "transactions": absent if "since" is that cursor}, or null.
 base::Handle AnswerNewest(const LedgerPageSources& page, const HttpRequest& request, RespondToPage respond) {
   const follower::Follower* follower = nullptr;
@@ -292,6 +307,8 @@ void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& o
   }
   routes.AddImmediate("overview",
                       [page](const HttpRequest& request) { return PageAnswer(DescribeOverview(*page, request)); });
+  routes.AddImmediate(
+      "indexes", [page](const HttpRequest& request) { return PageAnswer(DescribePackageIndexes(*page, request)); });
   routes.AddImmediate("calls", [page](const HttpRequest& request) {
     return PageResponse(page->calls.List(EntryOrEmpty(request.arguments, "since")));
   });

@@ -16,6 +16,7 @@
 #include "msp/serialized_identity.h"
 #include "state/read_check.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/key_change.h"
 
 namespace grapevine::app {
 
@@ -48,6 +49,11 @@ std::optional<ByteView> FindMissedWrite(const state::NamespaceSet& set, state::V
     if (range.summary || (row == range.rows.end() ? !write.is_delete : row->version < place)) return write.key;
   }
   return {};
+}
+
+// Tells whether the page can get the value as a whole JSON object or array.
+bool IsComparedByFields(ByteView value, const LedgerViewBounds& bounds) {
+  return (value.starts_with('{') || value.starts_with('[')) && value.size() <= bounds.detail_value_bytes;
 }
 
 }  // namespace
@@ -186,12 +192,36 @@ void TransactionDescriber::ExplainPhantom(ByteView chaincode, const state::Range
 void TransactionDescriber::AddWrites(const state::NamespaceSet& set) {
   for (const state::KeyWrite& write : set.writes) {
     if (!Takes("writes")) continue;
-    AddRow("writes", set.name, {}, LinkToKey(write.key, ledger_.bounds),
-           write.is_delete ? "deleted" : Shown(write.value, set.name == validation::kLifecycleNamespace));
+    json& row = AddRow("writes", set.name, {}, LinkToKey(write.key, ledger_.bounds),
+                       write.is_delete ? "deleted" : Shown(write.value, set.name == validation::kLifecycleNamespace));
+    if (IsComparedByFields(write.value, ledger_.bounds)) AddEarlierValue(set, write.key, row);
   }
   for (const state::MetadataWrite& write : set.metadata_writes) {
     if (Takes("writes")) AddRow("writes", set.name, {}, LinkToKey(write.key, ledger_.bounds), PolicyOfKey(write));
   }
+}
+
+// Adds the value that the transaction has read, or else the one before it in the key's history.
+void TransactionDescriber::AddEarlierValue(const state::NamespaceSet& set, ByteView key, json& row) {
+  constexpr std::size_t kMaxComparedWrites = 20;
+  if (++compared_writes_ > kMaxComparedWrites || compared_bytes_ >= ledger_.bounds.read_bytes) return;
+  std::optional<state::Version> earlier;
+  if (const auto read = std::ranges::find(set.reads, key, &state::KeyRead::key); read != set.reads.end()) {
+    earlier = read->version;
+  } else if (ledger_.local() != nullptr && ledger_.local()->state() != nullptr) {
+    // If the history cannot be read, the write is shown without its changes.
+    static_cast<void>(ledger_.local()->state()->HistoryFrom(set.name, key, place_, [&](const state::Version& version) {
+      if (version < place_) earlier = version;
+      return !earlier;
+    }));
+  }
+  if (!earlier || ledger_.PausesAt(earlier->block)) return;
+  const auto block = BrowsedBlock::Read(ledger_.blocks, earlier->block);
+  if (!block || earlier->transaction >= block->view.transactions.size()) return;
+  compared_bytes_ += block->bytes.size();
+  const auto change =
+      validation::FindKeyChange(block->view.transactions[earlier->transaction], set.name, key, *earlier);
+  if (change.value) row["before"] = Shown(*change.value);
 }
 
 void TransactionDescriber::AddCollection(ByteView chaincode, const state::CollectionSet& collection, bool is_routine) {
@@ -214,7 +244,12 @@ void TransactionDescriber::AddCollection(ByteView chaincode, const state::Collec
                            ? Shown(*held->value, chaincode == validation::kLifecycleNamespace)
                            : HashText(write.value);
     if (write.is_purge || write.is_delete) text = write.is_purge ? "purged" : "deleted";
-    AddRow("writes", chaincode, collection.name, name_of(write.key, held), text);
+    json& row = AddRow("writes", chaincode, collection.name, name_of(write.key, held), text);
+    if (!IsComparedByFields(text, ledger_.bounds) || private_.is_exhausted()) continue;
+    const auto read = std::ranges::find(collection.reads, write.key, &state::KeyRead::key);
+    if (read == collection.reads.end() || !read->version) continue;
+    const auto* const earlier = private_.Find(chaincode, collection.name, *read->version, write.key);
+    if (earlier != nullptr && earlier->value) row["before"] = Shown(*earlier->value);
   }
 }
 

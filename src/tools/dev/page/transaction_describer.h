@@ -34,6 +34,7 @@ class TransactionDescriber {
  private:
   void AddReads(const state::NamespaceSet& set, bool is_routine);
   void AddWrites(const state::NamespaceSet& set);
+  void AddEarlierValue(const state::NamespaceSet& set, base::ByteView key, nlohmann::json& row);
   void AddCollection(base::ByteView chaincode, const state::CollectionSet& collection, bool is_routine);
   std::optional<state::Version> FindLaterChange(base::ByteView chaincode, const state::KeyRead& read);
   void ExplainPhantom(base::ByteView chaincode, const state::RangeQuery& range, nlohmann::json& row);
@@ -53,6 +54,8 @@ class TransactionDescriber {
   std::size_t searched_transactions_ = 0;
   std::size_t searched_bytes_ = 0;
   std::size_t searched_blocks_ = 0;
+  std::size_t compared_writes_ = 0;
+  std::size_t compared_bytes_ = 0;
   state::Version place_;
   std::uint8_t code_ = 0;
   nlohmann::json described_;

@@ -66,6 +66,7 @@ interface Access {
   chaincode?: string;
   collection?: string;
   version?: string; // the place of the value that was read
+  before?: string; // the value that a write replaces
   stale?: boolean;
   changedBy?: string; // the place of the transaction that made it stale
 }
@@ -166,7 +167,10 @@ interface Call extends CallRow {
 type QueryPlan = { index?: string; scan: boolean; documentsRead: number };
 type QueryPart = QueryPlan & { entries: KeyRow[]; keepsIndexes: boolean; suggestedIndex?: string; sortLacksIndex?: boolean; bookmark?: string };
 
-type Definition = { name: string; committed: { version: string; sequence: number; policy: string; collections: string[]; approvals: Record<string, boolean> } };
+type Collection = { name: string; policy: string; blockToLive: number; memberOnlyRead: boolean; memberOnlyWrite: boolean };
+/** There are no rows if the peer keeps no indexes for the chaincode. */
+type Indexes = { rows?: { name: string; fields: string[]; collection: string }[] };
+type Definition = { name: string; committed: { version: string; sequence: number; policy: string; collectionDetails?: Collection[]; approvals: Record<string, boolean> } };
 type Members = { consensus: string; discoveryError?: string; rows: { mspId: string; peers?: { endpoint: string; height: number }[]; anchors?: string[]; orderers?: string[] }[] };
 type Users = { users: { name: string; mspId: string; domain: string }[]; peers: Record<string, string> };
 

@@ -39,6 +39,7 @@ export async function readCall(number) {
  */
 export function callDetails(visit, [call, transaction], result) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, call.chaincode);
+  const written = (/** @type {Access} */ one) => access({...one, before: call.reads?.find(({place, key}) => place === one.place && key === one.key)?.text});
   return [make('h2', {}, callText(call)), facts([
     ['Outcome', stateText(call), call.error, call.panic && span('bad', call.panic), ...(transaction?.reasons.slice(1) ?? [])],
     ...findingFacts(call),
@@ -48,7 +49,7 @@ export function callDetails(visit, [call, transaction], result) {
     ['Again', !call.detailsDropped && link(visit.address('call', {channel: call.channel, chaincode: call.chaincode, repeat: call.number}), 'Repeat, or copy as a command')],
     ['Rich queries', ...(call.queries ?? []).map((plan) => `${counted(plan.documentsRead, 'document')} read; index: ${indexText(plan)}`)],
     ['Read', ...(call.reads ?? []).map(access)],
-    [call.state === 'valid' ? 'Written' : ['endorsed', 'submitted'].includes(call.state) ? 'To be written' : 'Not written', ...(call.writes ?? []).map(access)],
+    [call.state === 'valid' ? 'Written' : ['endorsed', 'submitted'].includes(call.state) ? 'To be written' : 'Not written', ...(call.writes ?? []).map(written)],
     ['Response', !result && call.response && code(call.response)],
     ['Event', call.event && code(call.event)],
     // The network has escaped the colours and the tabs.

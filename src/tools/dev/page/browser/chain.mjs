@@ -1,6 +1,7 @@
 // The views of transactions, events and blocks.
 import {choice, code, count, counted, facts, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {callOf, findingFacts} from './known_calls.mjs';
+import {changedValue, changeLines} from './values.mjs';
 import {PAGE_ROWS, routeAddress} from './visit.mjs';
 
 /** @type {(row: {block: number, transaction: number}) => string} */
@@ -26,7 +27,7 @@ export function accessText(visit, access, called) {
   const {place, chaincode, collection, link: key, version, changedBy} = access;
   return span('', place !== called && span('muted', `${place} `),
     key === undefined || !visit.hasState ? keyText(access.key) : link(visit.address('keys', {chaincode, collection, key}), keyText(access.key)), ' ',
-    version === undefined ? code(access.text) : span('muted', 'as of ', placeLink(visit, version)),
+    version === undefined ? span('', ...changedValue(access.text, access.before)) : span('muted', 'as of ', placeLink(visit, version)),
     changedBy !== undefined && span('', ', ', span('bad', 'changed by '), placeLink(visit, changedBy)));
 }
 
@@ -52,8 +53,7 @@ function systemFacts({definition, update}) {
 /** @type {(transaction: Transaction) => HTMLElement[]} */
 const configurationChanges = ({update}) => (!update?.changes.length ? [] : [
   make('h3', {}, counted(update.changes.length, 'change'), Boolean(update.leftOut) && `, and ${update.leftOut} that are left out`),
-  ...update.changes.map(({path, removed, added}) => make('div', {className: 'change'}, path,
-    ...removed.map((text) => make('del', {}, code(`\u2212 ${text}`))), ...added.map((text) => make('ins', {}, code(`+ ${text}`)))))]);
+  ...update.changes.map(({path, removed, added}) => make('div', {className: 'change'}, path, ...changeLines(removed, added)))]);
 
 /** @type {(visit: Visit, transaction: Transaction) => Content[]} */
 function transactionDetails(visit, transaction) {

@@ -1,13 +1,31 @@
 // The views of a channel's chaincodes and members.
-import {code, count, facts, make, note} from './elements.mjs';
+import {code, count, counted, facts, make, note, span} from './elements.mjs';
+
+/** @type {(collection: Collection) => HTMLElement} */
+function collectionSummary({name, policy, blockToLive, memberOnlyRead, memberOnlyWrite}) {
+  const members = new Set([...policy.matchAll(/'([^']*)\.\w+'/g)].map(([, mspId]) => mspId));
+  const limited = [memberOnlyRead && 'read', memberOnlyWrite && 'write'].filter(Boolean).join(' and ');
+  return span('', span('key', name), ' for ', make('span', {title: policy}, [...members].join(', ') || policy),
+    make('div', {className: 'muted'}, `Values stay for ${blockToLive === 0 ? 'ever' : counted(blockToLive, 'block')}.`, limited && ` Only members ${limited}.`));
+}
+
+/** @type {(indexes: Indexes | undefined) => Content[]} */
+function indexSummaries(indexes) {
+  if (indexes === undefined) return [];
+  if (!indexes.rows?.length) return [indexes.rows ? 'none' : 'none; they need --couchdb, and the chaincode at this peer'];
+  return indexes.rows.map(({name, fields, collection}) => span('', span('key', name), ' on ', code(fields.join(', ')), collection && ` in ${collection}`));
+}
 
 /** @param {Visit} visit */
 export async function showDefinitions(visit) {
   for (const region of /** @type {const} */ (['tools', 'pages', 'detail'])) visit.fill(region, null, () => []);
   const {chaincodes} = /** @type {{chaincodes: Definition[]}} */ (await visit.ask('definitions', {}));
-  visit.fill('list', chaincodes, () => [chaincodes.length === 0 && note('This channel has no chaincode.'),
-    ...chaincodes.map(({name, committed: {version, sequence, policy, collections, approvals}}) => make('article', {}, make('h2', {}, name), facts([
-      ['Version', `${version}, sequence ${sequence}`], ['Policy', code(policy)], ['Collections', ...collections],
+  /** @type {Indexes[]} A peer does not list its indexes over the network. */
+  const indexes = visit.overview.explorer ? [] : await Promise.all(chaincodes.map(({name}) => visit.ask('indexes', {chaincode: name})));
+  visit.fill('list', [chaincodes, indexes], () => [chaincodes.length === 0 && note('This channel has no chaincode.'),
+    ...chaincodes.map(({name, committed: {version, sequence, policy, collectionDetails = [], approvals}}, i) => make('article', {}, make('h2', {}, name), facts([
+      ['Version', `${version}, sequence ${sequence}`], ['Policy', code(policy)],
+      ['Collections', ...collectionDetails.map(collectionSummary)], ['Indexes', ...indexSummaries(indexes[i])],
       ['Approved by', Object.keys(approvals).filter((mspId) => approvals[mspId]).join(', ')]])))]);
 }
 

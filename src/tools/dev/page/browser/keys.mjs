@@ -2,6 +2,7 @@
 import {callText, naming, placeLink} from './chain.mjs';
 import {choice, code, count, facts, indented, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {calls} from './known_calls.mjs';
+import {changedValue} from './values.mjs';
 
 const MIN_ID_CHARACTERS = 8; // The terminal shows so many.
 
@@ -19,10 +20,10 @@ async function showKey(visit, chaincode, key) {
       ['Version', details.version === undefined ? 'the key does not exist' : placeLink(visit, details.version)]]),
     details.value !== undefined && make('pre', {tabIndex: 0}, indented(details.value)),
     rows.length > 0 && make('h3', {}, `History, ${isOldestFirst ? 'oldest' : 'newest'} first`),
-    ...rows.map((row) => make('div', {className: 'change'},
+    ...rows.map((row, i) => make('div', {className: 'change'},
       link(visit.address('transactions', naming(row)), `Block ${row.block}`), ' ', callText(row),
       span('muted', ` \u00b7 ${shortUser(row.creator)} \u00b7 ${timeText(row.time)}`),
-      row.value === undefined ? make('div', {className: 'warning'}, 'deleted') : code(row.value))),
+      ...(row.value === undefined ? [make('div', {className: 'warning'}, 'deleted')] : changedValue(row.value, rows[isOldestFirst ? i - 1 : i + 1]?.value)))),
     details.historyError && note(details.historyError),
     visit.overview.explorer && changes !== undefined && details.next === undefined && note('A peer gives at most the newest 1,000 changes.'),
     details.first > 0 && details.next === undefined && note(`The ledger begins with block ${count(details.first)}, after a snapshot.`),

@@ -29,6 +29,9 @@ const views = new Map([
   ['search', {title: 'Search', show: showSearch}],
 ]);
 
+// A tab opens the first of its views.
+const TABS = {Calls: ['calls', 'call'], Ledger: ['transactions', 'events', 'blocks', 'overview'], State: ['keys', 'query'], Channel: ['chaincodes', 'members']};
+
 const panels = /** @type {HTMLElement} */ (document.querySelector('main'));
 const searchField = /** @type {HTMLInputElement} */ (byId('search').querySelector('input'));
 
@@ -70,11 +73,16 @@ function showHead(visit) {
   const failures = [...calls.values()].filter(hasFailed).length;
   const warnings = [...calls.values()].reduce((sum, call) => sum + (call.warnings?.length ?? 0), 0);
   document.title = `${views.get(view)?.title} \u2013 ${channel} \u2013 Grapevine`;
-  fillRegion('tabs', [view, channel, query.peer, failures, warnings], () => [
-    ...[...views].filter(([name]) => name !== 'search' && isOffered(visit, name)).map(([name, {title}]) => make('a', {href: visit.address(name), ariaCurrent: name === view ? 'page' : null},
-      title, name === 'calls' && failures > 0 && span('bad', `${count(failures)} failed`),
-      name === 'calls' && warnings > 0 && span('warning', counted(warnings, 'warning')))),
-    !visit.overview.explorer && link(`network${location.search}`, 'Network')]);
+  const offered = Object.entries(TABS).filter(([, [first]]) => isOffered(visit, first));
+  const siblings = Object.values(TABS).find((names) => names.includes(view)) ?? [];
+  fillRegion('tabs', [view, channel, query.peer, failures, warnings], () => offered.map(([title, names]) =>
+    make('a', {href: visit.address(names[0]), ariaCurrent: names === siblings ? 'true' : null}, title,
+      names === TABS.Calls && failures > 0 && span('bad', `${count(failures)} failed`),
+      names === TABS.Calls && warnings > 0 && span('warning', counted(warnings, 'warning')))));
+  const chaincode = siblings === TABS.State ? query.chaincode : undefined;
+  fillRegion('views', [view, channel, query.peer, chaincode], () => [
+    ...siblings.map((name) => make('a', {href: visit.address(name, {chaincode}), ariaCurrent: name === view ? 'page' : null}, views.get(name)?.title)),
+    siblings === TABS.Channel && !visit.overview.explorer && link(`network${location.search}`, 'Network')]);
   fillRegion('choices', [view, channel, query, channels, peers.map(({name}) => name)], () => [
     choice('Channel', optionsOf(channels), channel, (value) => visit.address(view === 'calls' || view === 'search' ? 'transactions' : view, {channel: value})),
     peers.length > 1 && choice('Peer', optionsOf(peers.map(({name}) => name)), peer.name, (value) => visit.with({peer: value}))]);
@@ -103,11 +111,10 @@ async function refresh(isNavigation) {
   // The address keeps the choice, so that the first call does not take the form away.
   if (visit.view !== view) history.replaceState(null, '', visit.with({}));
   showHead(visit);
-  if (isNavigation) document.querySelector('#tabs [aria-current]')?.scrollIntoView({block: 'nearest', inline: 'center'});
   if (visit.view === 'call') void updateOutcome();
   panels.dataset.view = visit.view;
   const period = visit.view === 'members' && Math.floor(performance.now() / MEMBERS_INTERVAL);
-  const data = JSON.stringify(views.get(visit.view)?.ignoresBlocks ? [overview.generation, period, visit.view === 'call' && visit.builds] : [visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
+  const data = JSON.stringify(views.get(visit.view)?.ignoresBlocks ? [overview.generation, period, ['call', 'chaincodes'].includes(visit.view) && visit.builds] : [visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
   if (current && !current.isOver && !current.hasError && data === currentData) return;
   currentData = data;
   if (current) current.isOver = true;

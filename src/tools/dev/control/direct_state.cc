@@ -1,0 +1,291 @@
+#include "dev/control/direct_state.h"
+
+#include <algorithm>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "chaincode/definition.h"
+#include "client/printable.h"
+#include "crypto/hash.h"
+#include "dev/control/cut_blocks.h"
+#include "dev/dev_authorities.h"
+#include "endorsement/collections.h"
+#include "endorsement/read_write_set_builder.h"
+#include "endorsement/stored_values.h"
+#include "host/transaction_report.h"
+#include "node/channel_peer.h"
+#include "privatedata/collection_policy.h"
+#include "privatedata/committed_values.h"
+#include "state/couch_rules.h"
+#include "testnet/transactions.h"
+#include "validation/chaincode_definitions.h"
+#include "validation/validation_code.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+using nlohmann::json;
+
+namespace {
+
+constexpr base::Duration kLoadStepTimeout = std::chrono::minutes(5);
+constexpr std::size_t kLoadNonceBytes = 24;
+// The terminal and the web UI show this in the place of a function.
+constexpr char kLoadFunction[] = "grapevine:LoadState";
+
+// A chaincode in a channel, which need not be one of the plan.
+struct StateOwner {
+  std::string channel;
+  std::string chaincode;
+  std::vector<std::size_t> peers{};  // There is at least one.
+  protos::CollectionConfigPackage collections{};
+};
+
+struct CollectionHolders {
+  std::string config;                // This package lets a peer keep a set without sending it to others.
+  std::vector<std::size_t> peers{};  // There is at least one.
+};
+
+Result<StateOwner> FindStateOwner(const DevWorld& world, const DevNodes& nodes, const std::string& channel,
+                                  const std::string& name) {
+  StateOwner owner{channel, name};
+  if (std::ranges::count(world.plan.channels, channel, &DevChannel::name) > 0) {
+    owner.peers = nodes.PeersIn(channel);
+  } else {
+    for (std::size_t i = 0; i < world.plan.peers.size(); ++i) owner.peers.push_back(i);
+  }
+  std::erase_if(owner.peers, [&](std::size_t i) { return nodes.FindFollower(i, channel) == nullptr; });
+  if (owner.peers.empty()) return Fail(ErrorCode::kNotFound, "no peer is in channel '{}'", Printable(channel));
+  const follower::JudgedBlocks blocks = nodes.FindFollower(owner.peers.front(), channel)->blocks();
+  const auto read = [&](const std::string& key) {
+    return endorsement::ValueOf(blocks.Get(validation::kLifecycleNamespace, key));
+  };
+  const auto defined = blocks.Get(validation::kLifecycleNamespace, "namespaces/metadata/" + name);
+  if (!defined) return std::unexpected(defined.error());
+  if (!*defined)
+    return Fail(ErrorCode::kNotFound, "no chaincode '{}' is defined in channel '{}'", Printable(name), channel);
+  auto collections = chaincode::ReadCollections(read, name);
+  if (!collections) return std::unexpected(collections.error());
+  owner.collections = std::move(*collections);
+  return owner;
+}
+
+Result<CollectionHolders> FindCollectionHolders(const DevWorld& world, const StateOwner& owner,
+                                                const std::string& name) {
+  protos::CollectionConfigPackage package;
+  protos::StaticCollectionConfig& config = *package.add_config()->mutable_static_collection_config();
+  if (name.starts_with(validation::kImplicitCollectionPrefix))
+    config = endorsement::ImplicitCollection(name.substr(validation::kImplicitCollectionPrefix.size()), "", {});
+  for (const protos::CollectionConfig& one : owner.collections.config()) {
+    if (one.static_collection_config().name() == name) config = one.static_collection_config();
+  }
+  config.set_required_peer_count(0);
+  config.set_maximum_peer_count(0);
+  CollectionHolders holders{package.SerializeAsString(), owner.peers};
+  const auto terms = privatedata::ReadCollection(holders.config, name);
+  if (!terms) {
+    return Fail(ErrorCode::kNotFound, "chaincode {} has no collection '{}': `grapevine chaincode status` lists them",
+                owner.chaincode, Printable(name));
+  }
+  std::erase_if(holders.peers, [&](std::size_t i) { return !terms->IsMember(world.plan.peers[i].msp_id); });
+  if (!holders.peers.empty()) return holders;
+  return Fail(ErrorCode::kNotFound, "no member of collection '{}' has a peer in the channel", Printable(name));
+}
+
+// A peer can leave the channel whenever the loop runs, so the result must not be kept.
+Result<node::ChannelPeer*> FindServingChannel(const DevNodes& nodes, std::size_t peer, const std::string& channel) {
+  if (nodes.FindFollower(peer, channel) != nullptr) {
+    node::ChannelPeer* const joined = nodes.peer(peer).node()->FindChannel(channel);
+    if (joined->private_data() != nullptr) return joined;
+  }
+  return Fail(ErrorCode::kUnavailable, "a peer no longer serves channel {}", channel);
+}
+
+// The steps of one load, in their order.
+class StateLoad {
+ public:
+  StateLoad(const DevWorld& world, DevNodes& nodes, StateOwner owner)
+      : world_(world),
+        nodes_(nodes),
+        owner_(std::move(owner)),
+        client_(world.keys.organizations.at(world.plan.peers[owner_.peers.front()].msp_id).admin()) {
+    creator_.set_creator(client_.SerializedIdentity().ToString());
+    creator_.set_nonce(DeviceRandomBytes(kLoadNonceBytes));
+  }
+
+  std::string id() const { return testnet::MakeTransactionId(creator_.nonce(), creator_.creator()); }
+
+  Result<void> Add(const StateFileEntry& entry) {
+    if (world_.plan.has_couchdb_rules) {
+      if (auto suits = state::CheckCouchDb(entry.key, entry.value); !suits) return suits;
+    }
+    if (entry.collection.empty()) {
+      writes_.Write(owner_.chaincode, entry.key, entry.value);
+      return {};
+    }
+    if (!holders_.contains(entry.collection)) {
+      auto holders = FindCollectionHolders(world_, owner_, entry.collection);
+      if (!holders) return std::unexpected(holders.error());
+      holders_.emplace(entry.collection, std::move(*holders));
+    }
+    writes_.WritePrivate(owner_.chaincode, entry.collection, entry.key, entry.value, false);
+    return {};
+  }
+
+  // Returns the number of the block.
+  Result<std::uint64_t> Commit() {
+    auto sets = writes_.Build();
+    for (const endorsement::PrivateSet& set : sets.private_sets) {
+      if (auto kept = GiveToMembers(set); !kept) return base::Wrap(kept.error(), "collection {}", set.collection);
+    }
+    if (auto ordered = Order(std::move(sets.results)); !ordered) return std::unexpected(ordered.error());
+    if (auto committed = AwaitCommits(world_, nodes_); !committed)
+      return base::Wrap(committed.error(), "transaction {} is ordered", id());
+    const auto joined = FindServingChannel(nodes_, owner_.peers.front(), owner_.channel);
+    if (!joined) return std::unexpected(joined.error());
+    const follower::JudgedBlocks blocks = (*joined)->follower()->blocks();
+    const auto place = blocks.FindValidated(id());
+    const auto block = place ? BrowsedBlock::Read(blocks, place->block) : std::unexpected(place.error());
+    if (!block) return base::Wrap(block.error(), "transaction {} is ordered", id());
+    const std::uint8_t code = block->code(place->index);
+    if (code == 0) return place->block;
+    return Fail(ErrorCode::kInvalid, "transaction {} is invalid although all peers have signed it, {}: {}", id(),
+                validation::CodeName(code), validation::DescribeOutcome(code));
+  }
+
+ private:
+  Result<void> GiveToMembers(const endorsement::PrivateSet& set) {
+    const CollectionHolders& holders = holders_.at(set.collection);
+    const privatedata::EndorsedSet endorsed{set.chaincode, set.collection, base::Bytes(set.rwset),
+                                            base::Bytes(holders.config)};
+    for (const std::size_t i : holders.peers) {
+      const auto joined = FindServingChannel(nodes_, i, owner_.channel);
+      if (!joined) return std::unexpected(joined.error());
+      const auto keep = [&](auto done) {
+        return (*joined)->private_data()->Distribute(id(), nodes_.height(owner_.channel), {endorsed}, std::move(done));
+      };
+      if (auto kept = world_.waiter.For<void>(keep, kLoadStepTimeout, world_.plan.peers[i].name); !kept) return kept;
+    }
+    return {};
+  }
+
+  Result<void> Order(std::string results) {
+    testnet::TransactionRequest request{
+        .channel = owner_.channel,
+        .time = world_.waiter.loop().WallNow(),
+        .client = &client_,
+        .endorsers = {},
+        .nonce_label = {},
+        .invocation = {.chaincode = owner_.chaincode, .arguments = {kLoadFunction}, .results = std::move(results)}};
+    for (const std::size_t i : owner_.peers) request.endorsers.push_back(&world_.keys.Of(world_.plan.peers[i]));
+    auto message = ordering::ParseMessage(testnet::MakeTransaction(creator_, request));
+    if (!message) return Fail(ErrorCode::kInternal, "{}", message.error().info);
+    ordering::Chain* const chain = nodes_.orderer()->FindChain(owner_.channel);
+    if (chain == nullptr) return Fail(ErrorCode::kUnavailable, "the orderer has left channel {}", owner_.channel);
+    const base::Handle hurry = nodes_.Hurry();
+    const auto order = [&](auto done) {
+      chain->Order(std::move(*message), std::move(done));
+      return base::Handle();
+    };
+    const auto answer = world_.waiter.For<ordering::Answer>(order, kLoadStepTimeout, "the orderer");
+    if (!answer) return std::unexpected(answer.error());
+    if (answer->ok()) return {};
+    return Fail(ErrorCode::kInvalid, "the orderer refuses the transaction: {}{}", answer->info,
+                answer->info.contains("bytes") ? "; divide the file" : "");
+  }
+
+  const DevWorld& world_;
+  DevNodes& nodes_;
+  const StateOwner owner_;
+  const testnet::Member& client_;
+  common::SignatureHeader creator_;
+  endorsement::ReadWriteSetBuilder writes_;
+  std::map<std::string, CollectionHolders> holders_;
+};
+
+Result<json> ScanPrivateKeys(const follower::JudgedState& held, const KeysQuestion& question,
+                             const std::string& collection) {
+  json answer = {{"keys", json::array()}};
+  json& keys = answer["keys"];
+  std::size_t bytes = 0;
+  const auto add = [&](base::ByteView key, base::ByteView value) {
+    if (!key.starts_with(question.prefix)) return false;
+    if (keys.size() >= question.max_keys || bytes >= question.max_bytes) {
+      answer["next"] = key;
+      return false;
+    }
+    AddBytes(value, "value", keys.emplace_back(json{{"key", key}}));
+    bytes += key.size() + value.size();
+    return true;
+  };
+  const auto scanned =
+      held.ScanPrivate(question.chaincode, collection, std::max(question.prefix, question.start), {}, add);
+  if (!scanned) return std::unexpected(scanned.error());
+  for (json& entry : keys) {
+    const auto hashed =
+        held.Get(state::HashedNamespace(question.chaincode, collection), crypto::Sha256(entry.value("key", "")).view());
+    if (!hashed) return std::unexpected(hashed.error());
+    if (!*hashed) continue;
+    entry["block"] = (*hashed)->version.block;
+    entry["transaction"] = (*hashed)->version.transaction;
+  }
+  return answer;
+}
+
+}  // namespace
+
+Result<json> LoadDevState(const DevWorld& world, DevNodes& nodes, const std::string& channel,
+                          const std::string& chaincode, const std::vector<StateFileEntry>& entries) {
+  auto owner = FindStateOwner(world, nodes, channel, chaincode);
+  if (!owner) return std::unexpected(owner.error());
+  StateLoad load(world, nodes, std::move(*owner));
+  std::size_t deleted = 0;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (auto added = load.Add(entries[i]); !added)
+      return base::Wrap(added.error(), "{}", NameStateEntry(i, entries[i].key));
+    if (entries[i].value.empty()) ++deleted;
+  }
+  json answer = {{"written", entries.size() - deleted}, {"deleted", deleted}};
+  if (entries.empty()) return answer;
+  const auto block = load.Commit();
+  if (!block) return std::unexpected(block.error());
+  answer["id"] = load.id();
+  answer["block"] = *block;
+  return answer;
+}
+
+Result<json> DescribePrivateKeys(const DevWorld& world, const DevNodes& nodes, const KeysQuestion& question,
+                                 const std::string& collection, const std::string& organization) {
+  // A client may have learnt of a commit from another peer.
+  if (auto committed = AwaitCommits(world, nodes); !committed) return std::unexpected(committed.error());
+  const auto owner = FindStateOwner(world, nodes, question.channel, question.chaincode);
+  auto holders = owner ? FindCollectionHolders(world, *owner, collection) : std::unexpected(owner.error());
+  if (!holders) return std::unexpected(holders.error());
+  if (!organization.empty()) {
+    const auto named = FindDevOrganization(world.plan, organization);
+    if (!named) return std::unexpected(named.error());
+    std::erase_if(holders->peers, [&](std::size_t i) { return world.plan.peers[i].msp_id != (*named)->msp_id; });
+    if (holders->peers.empty())
+      return Fail(ErrorCode::kNotFound, "no peer of {} is a member of collection {}", (*named)->msp_id, collection);
+  }
+  const auto joined = FindServingChannel(nodes, holders->peers.front(), question.channel);
+  if (!joined) return std::unexpected(joined.error());
+  const follower::Follower& follower = *(*joined)->follower();
+  const auto sets = (*joined)->private_data()->reader().PinnedAt(follower.shown().height);
+  const auto held = privatedata::HeldState(follower.shown_blocks(), sets).Freeze();
+  if (!held) return std::unexpected(held.error());
+  return ScanPrivateKeys(**held, question, collection);
+}
+
+Result<protos::CollectionConfigPackage> ReadCommittedCollections(const DevWorld& world, const DevNodes& nodes,
+                                                                 const std::string& channel,
+                                                                 const std::string& chaincode) {
+  auto owner = FindStateOwner(world, nodes, channel, chaincode);
+  if (!owner) return std::unexpected(owner.error());
+  return std::move(owner->collections);
+}
+
+}  // namespace grapevine::app

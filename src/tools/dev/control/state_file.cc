@@ -1,0 +1,188 @@
+#include "dev/control/state_file.h"
+
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <unordered_set>
+#include <utility>
+
+#include "base/base64.h"
+#include "base/text.h"
+#include "client/printable.h"
+#include "dev/calls/shown_text.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+constexpr std::size_t kShownEntryBytes = 200;
+
+struct StateFileMember {
+  std::string name;
+  std::string text;  // This is the content of a string, or else JSON without blanks.
+  bool is_string = false;
+};
+using StateFileObject = std::vector<StateFileMember>;
+
+// Splits a file into the members of its object, and those of the objects in its list "keys". Their values become text
+// at once, because a parsed value would round large numbers and reorder its members.
+class StateFileSplitter final : public nlohmann::json_sax<nlohmann::json> {
+ public:
+  StateFileObject top;
+  std::vector<StateFileObject> listed;
+  bool has_list = false;
+  std::string error;
+
+  bool null() override { return Add("null"); }
+  bool boolean(bool value) override { return Add(value ? "true" : "false"); }
+  bool number_integer(number_integer_t value) override { return Add(value == 0 ? "-0" : std::to_string(value)); }
+  bool number_unsigned(number_unsigned_t value) override { return Add(std::to_string(value)); }
+  bool number_float(number_float_t /*value*/, const std::string& text) override { return Add(text); }
+  bool binary(binary_t& /*value*/) override { return false; }
+  bool string(std::string& text) override { return depth_ > 0 ? Add(CompactJson(text)) : Add(text, true); }
+  bool key(std::string& name) override {
+    if (depth_ > 0) return Add(CompactJson(name) + ':');
+    members().push_back({.name = name, .text = {}});
+    return true;
+  }
+  bool start_object(std::size_t /*size*/) override {
+    if (place_ == Place::kOutside) return MoveTo(Place::kTop);
+    if (place_ != Place::kList) return Open("{");
+    listed.emplace_back();
+    return MoveTo(Place::kEntry);
+  }
+  bool start_array(std::size_t /*size*/) override {
+    if (place_ != Place::kTop || depth_ > 0 || top.back().name != "keys") return Open("[");
+    top.pop_back();
+    has_list = true;
+    return MoveTo(Place::kList);
+  }
+  bool end_object() override {
+    return depth_ > 0 ? Close('}') : MoveTo(place_ == Place::kEntry ? Place::kList : Place::kOutside);
+  }
+  bool end_array() override { return depth_ > 0 ? Close(']') : MoveTo(Place::kTop); }
+  bool parse_error(std::size_t /*position*/, const std::string& /*token*/,
+                   const nlohmann::json::exception& cause) override {
+    const std::string_view text = cause.what();
+    error = "it is not valid JSON: " + Printable(text.substr(text.find(' ') + 1, kShownEntryBytes));
+    return false;
+  }
+
+ private:
+  enum class Place : std::uint8_t { kOutside, kTop, kList, kEntry };
+
+  StateFileObject& members() { return place_ == Place::kEntry ? listed.back() : top; }
+  bool MoveTo(Place place) {
+    place_ = place;
+    return true;
+  }
+  bool Open(const char* bracket) {
+    ++depth_;
+    return Add(bracket);
+  }
+  bool Close(char bracket) {
+    --depth_;
+    members().back().text += bracket;
+    return true;
+  }
+  bool Add(const std::string& token, bool is_string = false) {
+    if (place_ == Place::kOutside) error = R"(it must be an object such as {"asset1": {"owner": "Tom"}})";
+    if (place_ == Place::kList)
+      error = fmt::format(R"(entry {} of "keys" must be an object with "key" and "value")", listed.size() + 1);
+    if (!error.empty()) return false;
+    StateFileMember& member = members().back();
+    if (!member.text.empty() && !std::string_view("{[:").contains(member.text.back())) member.text += ',';
+    member.text += token;
+    member.is_string = is_string;
+    return true;
+  }
+
+  Place place_ = Place::kOutside;
+  std::size_t depth_ = 0;  // It counts the open brackets of a member's value.
+};
+
+Result<void> TakeStateValue(StateFileMember& member, StateFileEntry& entry) {
+  if (member.text.empty()) return Fail(ErrorCode::kInvalid, "Fabric stores no empty value; null deletes a key");
+  if (member.is_string || member.text != "null") entry.value = std::move(member.text);
+  return {};
+}
+
+Result<void> ReadListedEntry(StateFileObject& members, StateFileEntry& entry) {
+  std::vector<StateFileMember*> values;
+  for (const StateFileMember& member : members) {
+    if (member.name == "key") entry.key = member.text;
+  }
+  for (StateFileMember& member : members) {
+    const std::string& name = member.name;
+    if (name == "block" || name == "transaction") continue;
+    if (name == "value" || name == "valueBase64") {
+      values.push_back(&member);
+    } else if (name == "collection") {
+      entry.collection = member.text;
+    } else if (name != "key") {
+      return Fail(ErrorCode::kInvalid, "'{}' is none of key, value, valueBase64 and collection",
+                  ShownValue(name, kShownEntryBytes));
+    }
+    if (name != "value" && !member.is_string) return Fail(ErrorCode::kInvalid, "'{}' must be a string", name);
+  }
+  if (values.size() != 1) return Fail(ErrorCode::kInvalid, "it needs either 'value' or 'valueBase64'");
+  StateFileMember& value = *values.front();
+  if (value.name == "valueBase64") {
+    auto bytes = base::DecodeBase64(value.text);
+    if (!bytes) return Fail(ErrorCode::kInvalid, "'valueBase64' is not base64");
+    value.text = std::move(*bytes);
+  }
+  return TakeStateValue(value, entry);
+}
+
+Result<void> ReadPlainEntry(StateFileMember& member, StateFileEntry& entry) {
+  entry.key = std::move(member.name);
+  if (entry.key.starts_with("\\0"))
+    return Fail(ErrorCode::kInvalid, R"(in JSON, the zero bytes of a composite key are written \u0000)");
+  return TakeStateValue(member, entry);
+}
+
+// Checks the members beside the list, and returns the collection that they name.
+Result<std::string> ReadListHead(const StateFileObject& members) {
+  std::string collection;
+  for (const auto& [name, text, is_string] : members) {
+    if (name == "collection") collection = text;
+    if (is_string && (name == "collection" || name == "channel" || name == "chaincode" || name == "next")) continue;
+    return Fail(ErrorCode::kInvalid, R"('{}' cannot stand beside the list "keys": put all keys into that list)",
+                ShownValue(name, kShownEntryBytes));
+  }
+  return collection;
+}
+
+}  // namespace
+
+std::string NameStateEntry(std::size_t index, std::string_view key) {
+  return fmt::format("entry {} ('{}')", index + 1, ShownKey(key, kShownEntryBytes));
+}
+
+Result<std::vector<StateFileEntry>> ParseStateFile(std::string text, const std::string& collection) {
+  text = base::DecodeText(std::move(text));
+  // The parser would take a zero byte for the end of the file.
+  if (text.contains('\0')) return Fail(ErrorCode::kInvalid, "it has zero bytes: save it as JSON in UTF-8");
+  StateFileSplitter file;
+  if (!nlohmann::json::sax_parse(text, &file)) return Fail(ErrorCode::kInvalid, "{}", file.error);
+  const auto own_collection = file.has_list ? ReadListHead(file.top) : std::string();
+  if (!own_collection) return std::unexpected(own_collection.error());
+  std::vector<StateFileEntry> entries(file.has_list ? file.listed.size() : file.top.size(),
+                                      {.collection = collection.empty() ? *own_collection : collection});
+  std::unordered_set<std::string> seen(entries.size());
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    StateFileEntry& entry = entries[i];
+    Result<void> read = file.has_list ? ReadListedEntry(file.listed[i], entry) : ReadPlainEntry(file.top[i], entry);
+    if (read && entry.key.empty()) read = Fail(ErrorCode::kInvalid, "it needs a key that is not empty");
+    if (read && !seen.insert(entry.collection + '\0' + entry.key).second)
+      read = Fail(ErrorCode::kInvalid, "an earlier entry has the same key: remove one of them");
+    if (!read) return base::Wrap(read.error(), "{}", NameStateEntry(i, entry.key));
+  }
+  return entries;
+}
+
+}  // namespace grapevine::app

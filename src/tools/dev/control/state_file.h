@@ -1,0 +1,31 @@
+// Reads the files of `grapevine state load` (docs/develop/testing.md#setting-state). Pure functions.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+namespace grapevine::app {
+
+// A file becomes one transaction, and must fit into a gRPC message of 100 MB.
+inline constexpr std::size_t kMaxStateFileBytes = std::size_t{64} << 20;
+
+struct StateFileEntry {
+  std::string collection{};  // It is empty for a public key.
+  std::string key{};
+  std::string value{};  // An empty value deletes the key.
+
+  friend bool operator==(const StateFileEntry&, const StateFileEntry&) = default;
+};
+
+// Takes what `state list --json` prints, or an object of keys and values. Entries without a collection get
+// `collection`, or else the one that the list names. kInvalid names the entry or the line.
+base::Result<std::vector<StateFileEntry>> ParseStateFile(std::string text, const std::string& collection);
+
+// Returns "entry 3 ('asset7')" for the index 2.
+std::string NameStateEntry(std::size_t index, std::string_view key);
+
+}  // namespace grapevine::app

@@ -1,0 +1,60 @@
+// The files of `grapevine state load`; tests/dev/state.test.js loads them into a network.
+#include "dev/control/state_file.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace grapevine::app {
+namespace {
+
+using StateFileEntries = std::vector<StateFileEntry>;
+
+TEST(StateFileTest, ValuesKeepTheirDigitsAndOrderInEveryEncoding) {
+  const std::string text =
+      "{\"a\": {\"z\": [123456789012345678901234567890, 1.10, -0, 0, {}],\r\n \"keys\": [\"[\\n\", null]},\r\n"
+      " \"b\": \"null\", \"c\": null, \"keys\": 1E+2}\r\n";
+  std::string wide = "\xff\xfe";
+  for (const char letter : text) wide += {letter, '\0'};
+  const StateFileEntries expected = {
+      {"", "a", R"({"z":[123456789012345678901234567890,1.10,-0,0,{}],"keys":["[\n",null]})"},
+      {"", "b", "null"}, {"", "c", ""}, {"", "keys", "1E+2"}};
+  for (const std::string& file : {text, "\xef\xbb\xbf" + text, wide}) EXPECT_EQ(ParseStateFile(file, "").value(), expected);
+}
+
+TEST(StateFileTest, AnEntrysCollectionGoesBeforeTheOptionAndThatBeforeTheLists) {
+  const std::string text = R"({"keys": [{"block": 1, "key": "a", "valueBase64": "/w=="},
+      {"key": "a", "value": [1], "collection": "own"}], "collection": "listed", "channel": "c"})";
+  EXPECT_EQ(ParseStateFile(text, "").value(), (StateFileEntries{{"listed", "a", "\xff"}, {"own", "a", "[1]"}}));
+  EXPECT_EQ(ParseStateFile(text, "named").value(), (StateFileEntries{{"named", "a", "\xff"}, {"own", "a", "[1]"}}));
+}
+
+TEST(StateFileTest, AnErrorNamesTheEntryOrTheLine) {
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"", "not valid JSON"},
+      {"[]", "must be an object"},
+      {"{\"a\": 1,\n}", "line 2"},
+      {"{}{}", "line 1"},
+      {"{\"a\":" + std::string(100'000, '['), "not valid JSON"},
+      {std::string("{}\0{", 4), "zero bytes"},
+      {R"({"a": 1, "a": 2})", "entry 2 ('a'): an earlier entry"},
+      {R"({"a": ""})", "entry 1 ('a'): Fabric stores no empty value"},
+      {R"({"\\0a\\0": 1})", "composite key"},
+      {R"({"keys": ["a"]})", "entry 1 of"},
+      {R"({"keys": [], "b": 1})", "'b' cannot stand beside"},
+      {R"({"keys": [{"value": 1}]})", "needs a key"},
+      {R"({"keys": [{"key": 1, "value": 1}]})", "'key' must be a string"},
+      {R"({"keys": [{"key": "a"}]})", "needs either"},
+      {R"({"keys": [{"colection": "c", "key": "a", "value": 1}]})", "('a'): 'colection' is none of"},
+      {R"({"keys": [{"key": "a", "valueBase64": "?"}]})", "not base64"}};
+  for (const auto& [text, problem] : cases) {
+    const auto parsed = ParseStateFile(text, "");
+    EXPECT_THAT(parsed ? "no error" : parsed.error().message, ::testing::HasSubstr(problem));
+  }
+}
+
+}  // namespace
+}  // namespace grapevine::app
