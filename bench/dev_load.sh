@@ -8,7 +8,8 @@ if [ "${1:-}" != --inside ]; then
   export SCRIPT KEYS=${2:-10000} COLLECTION=${3:-}
   trap 'rm -rf "$WORK"' EXIT
   cd "$WORK"
-  "$program" dev --port 0 --chaincode small= --chaincode large= --chaincode copy= --run "exec \"\$SCRIPT\" --inside"
+  "$program" dev --port 0 --chaincode small= --chaincode large= --chaincode copy= --run "exec \"\$SCRIPT\" --inside" 2>terminal ||
+    { tail -n 5 terminal >&2; exit 1; }
   exit
 fi
 

@@ -231,7 +231,7 @@ void AddStateLoad(CLI::App& state, CommandContext& context) {
   // The options that name other peers are hidden, and get a refusal with its reason.
   for (CLI::Option* option : load->get_options()) {
     if (!option->check_lname("folder") && !option->check_lname("json") && !option->check_lname("help"))
-      option->group("");
+      load->get_option("--folder")->remove_excludes(option->group(""));
   }
   AddChannelOption(*load, options->target);
   load->add_option("CHAINCODE", options->target.chaincode, "Name of the chaincode")->required();

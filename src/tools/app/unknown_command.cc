@@ -54,7 +54,8 @@ std::string DescribeFabricCall(const std::string& typed, const std::vector<std::
   const auto found = std::find_if(arguments.begin(), end, is_fabrics);
   if (found == end) return {};
   return fmt::format(
-      "there is no option {}; put -- before arguments that look like one. This command takes CHAINCODE FUNCTION ARGUMENT..., and `grapevine peer chaincode {}` takes Fabric's options",
+      "there is no option {}; put -- before arguments that look like one. This command takes CHAINCODE FUNCTION "
+      "ARGUMENT..., and `grapevine peer chaincode {}` takes Fabric's options",
       Printable(*found), arguments[1]);
 }
 

@@ -292,7 +292,8 @@ TEST(CheckFindings, ANewerKindHasTheStatusOfItsConsequenceOnlyOnRequest) {
   EXPECT_EQ(summary.Status(findings, true, {"jar-name"}), 0);
   EXPECT_EQ(summary.Status(findings, true, {"outdated-lock"}), kRefusedStatus);
   findings.SetPackageProblems("cc", {"it runs a.js"}, FindingKind::kStaleOutput);
-  EXPECT_THAT(findings.Lines(), ::testing::HasSubstr("Builds with warnings:\n  chaincode cc: it runs a.js [stale-output]"));
+  EXPECT_THAT(findings.Lines(),
+              ::testing::HasSubstr("Builds with warnings:\n  chaincode cc: it runs a.js [stale-output]"));
   EXPECT_EQ(summary.Status(findings, true, StrictKinds()), 0);
   EXPECT_EQ(summary.Status(findings, true, {"stale-output"}), kRefusedStatus);
 }

@@ -78,8 +78,10 @@ TEST(ProjectLimits, ANetworkAboveTheLimitsIsRefusedByItsReader) {
 
 TEST(FabloToolsTest, ToolsThatAreNotStartedAreNamed) {
   const auto network = ReadFablo(R"(global: {tools: {explorer: true}}
-orgs: [{organization: {name: Mill, domain: mill.test}, peer: {instances: 1}, tools: {fabloRest: true}}])", "f.yaml");
-  EXPECT_THAT(network.value().notes, ::testing::ElementsAre(HasSubstr("PORT=8800 MSP_ID=MillMSP"), HasSubstr("Explorer")));
+orgs: [{organization: {name: Mill, domain: mill.test}, peer: {instances: 1}, tools: {fabloRest: true}}])",
+                                 "f.yaml");
+  EXPECT_THAT(network.value().notes,
+              ::testing::ElementsAre(HasSubstr("PORT=8800 MSP_ID=MillMSP"), HasSubstr("Explorer")));
 }
 
 }  // namespace

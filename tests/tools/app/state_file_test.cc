@@ -21,8 +21,11 @@ TEST(StateFileTest, ValuesKeepTheirDigitsAndOrderInEveryEncoding) {
   for (const char letter : text) wide += {letter, '\0'};
   const StateFileEntries expected = {
       {"", "a", R"({"z":[123456789012345678901234567890,1.10,-0,0,{}],"keys":["[\n",null]})"},
-      {"", "b", "null"}, {"", "c", ""}, {"", "keys", "1E+2"}};
-  for (const std::string& file : {text, "\xef\xbb\xbf" + text, wide}) EXPECT_EQ(ParseStateFile(file, "").value(), expected);
+      {"", "b", "null"},
+      {"", "c", ""},
+      {"", "keys", "1E+2"}};
+  for (const std::string& file : {text, "\xef\xbb\xbf" + text, wide})
+    EXPECT_EQ(ParseStateFile(file, "").value(), expected);
 }
 
 TEST(StateFileTest, AnEntrysCollectionGoesBeforeTheOptionAndThatBeforeTheLists) {

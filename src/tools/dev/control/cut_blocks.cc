@@ -1,7 +1,6 @@
 #include "dev/control/cut_blocks.h"
 
 #include <algorithm>
-#include <chrono>
 
 #include "follower/follower.h"
 
@@ -10,8 +9,6 @@ namespace grapevine::app {
 using base::Result;
 
 namespace {
-
-constexpr base::Duration kCommitTimeout = std::chrono::seconds(60);
 
 // An administrator may have added channels that the plan does not have.
 bool IsPeerBehind(const DevWorld& world, const DevNodes& nodes, std::size_t index, const std::string& channel,
@@ -45,7 +42,7 @@ Result<std::vector<CutBlock>> CutBlocks(const DevWorld& world, const DevNodes& n
   return blocks;
 }
 
-Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes) {
+Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes, base::Duration limit) {
   for (const std::string& channel : nodes.orderer()->Channels()) {
     const ordering::Chain* const chain = nodes.orderer()->FindChain(channel);
     const std::uint64_t height = chain == nullptr ? 0 : chain->cut_height();
@@ -55,7 +52,7 @@ Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes) {
       const std::string what =
           fmt::format("{} to commit block {} of channel {}", world.plan.peers[i].name, height - 1, channel);
       const base::Handle notes = NoteWhileWaiting(world.waiter.loop(), [&] { world.Say("Waiting for " + what); });
-      if (auto waited = world.waiter.Until(is_done, kCommitTimeout, what); !waited) return waited;
+      if (auto waited = world.waiter.Until(is_done, limit, what); !waited) return waited;
     }
   }
   return {};

@@ -1,6 +1,7 @@
 // Cuts the blocks of a development network on demand. The functions block while they run the waiter's loop.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -9,6 +10,8 @@
 #include "dev/dev_nodes.h"
 
 namespace grapevine::app {
+
+inline constexpr base::Duration kDevCommitTimeout = std::chrono::seconds(60);
 
 struct CutBlock {
   std::string channel;
@@ -23,6 +26,6 @@ std::size_t CountWaitingTransactions(const DevNodes& nodes);
 base::Result<std::vector<CutBlock>> CutBlocks(const DevWorld& world, const DevNodes& nodes);
 
 // Waits until the peers have committed all blocks that are cut now. A peer that cannot go on is not waited for.
-base::Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes);
+base::Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes, base::Duration limit = kDevCommitTimeout);
 
 }  // namespace grapevine::app

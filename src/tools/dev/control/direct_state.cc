@@ -104,7 +104,7 @@ Result<node::ChannelPeer*> FindServingChannel(const DevNodes& nodes, std::size_t
   return Fail(ErrorCode::kUnavailable, "a peer no longer serves channel {}", channel);
 }
 
-// The steps of one load, in their order.
+// Collects and checks the writes of one load, and then commits them.
 class StateLoad {
  public:
   StateLoad(const DevWorld& world, DevNodes& nodes, StateOwner owner)
@@ -142,7 +142,7 @@ class StateLoad {
       if (auto kept = GiveToMembers(set); !kept) return base::Wrap(kept.error(), "collection {}", set.collection);
     }
     if (auto ordered = Order(std::move(sets.results)); !ordered) return std::unexpected(ordered.error());
-    if (auto committed = AwaitCommits(world_, nodes_); !committed)
+    if (auto committed = AwaitCommits(world_, nodes_, kLoadStepTimeout); !committed)
       return base::Wrap(committed.error(), "transaction {} is ordered", id());
     const auto joined = FindServingChannel(nodes_, owner_.peers.front(), owner_.channel);
     if (!joined) return std::unexpected(joined.error());

@@ -38,6 +38,7 @@ class StateFileSplitter final : public nlohmann::json_sax<nlohmann::json> {
 
   bool null() override { return Add("null"); }
   bool boolean(bool value) override { return Add(value ? "true" : "false"); }
+  // The parser calls this only for a number with a minus sign.
   bool number_integer(number_integer_t value) override { return Add(value == 0 ? "-0" : std::to_string(value)); }
   bool number_unsigned(number_unsigned_t value) override { return Add(std::to_string(value)); }
   bool number_float(number_float_t /*value*/, const std::string& text) override { return Add(text); }
