@@ -58,7 +58,7 @@ test('the page shows what the terminal knows', { timeout: 900_000 }, async (t) =
     invoke('Crash');
     await searchFor('Crash  failed');
     await browser.shows('#detail', /^cc Crash Outcome failed .*panic: runtime error.* Output <b>about to crash<\/b> .*main\.go:\d+/);
-    await browser.shows('#tabs', /^Overview Calls ?\d+ failed ?\d+ warnings/);
+    await browser.shows('#tabs', /^Calls ?\d+ failed ?\d+ warnings/);
   });
 
   await t.test('what Fabric would refuse is shown until it is corrected', async () => {
