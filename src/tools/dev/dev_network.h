@@ -102,7 +102,7 @@ class DevNetwork {
   void CheckPackage(const DevChaincode& chaincode);
   void CheckFromNowOn(const DevChaincode& chaincode);
   base::Result<void> ChangeData(bool replaces_chains, const std::function<base::Result<void>()>& change);
-  // With --run or --state, refused collections are an error, because they predict a refused upgrade.
+  // Refused collections are an error with --run or --state, because they predict a refused upgrade.
   bool needs_all_collections() const { return options_.needs_all_chaincodes || !setup_.plan.snapshot_hash.empty(); }
   SavedStates states() const { return {setup_.layout, setup_.plan}; }
 
