@@ -162,6 +162,7 @@ bool BlockFetches::EndRound(const MissingSet& set, const std::vector<wire::PkiId
 }
 
 bool BlockFetches::EndFleeting() {
+  if (rules_.config.waits_one_round) return false;  // Only listeners wait that long, as in earlier releases.
   const std::size_t before = fleeting_.size();
   for (auto set = fleeting_.begin(); set != fleeting_.end();) {
     const Fetch& fetch = fetches_.at(set->block);
