@@ -102,13 +102,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks more private data of {{ $labels.channel }} than an hour ago."
       - alert: GrapevineBlocksWaitForPrivateData
-        # Applications do not see what was validated 15 seconds ago.
-        expr: grapevine_shown_height < grapevine_judged_height offset 15s and grapevine_shown_height < grapevine_judged_height
+        # Applications do not see what was validated 15 seconds ago, or listeners still wait for an older block.
+        expr: grapevine_shown_height < grapevine_judged_height offset 15s and grapevine_shown_height < grapevine_judged_height or grapevine_private_listener_wait_block > 0
         for: 15s
         labels: {severity: warning}
         annotations:
           summary: "The applications of {{ $labels.instance }} see the blocks of {{ $labels.channel }} late, because private data does not arrive."
-          description: "`grapevine node status` names the data, and `grapevine peers` the peers that are reachable."
+          description: "`grapevine privatedata status` names the data, and `grapevine peers` the peers that are reachable."
       - alert: GrapevinePrivateAnswersOutdated
         expr: increase(grapevine_private_outdated_queries[10m]) > 0
         labels: {severity: warning}

@@ -50,18 +50,25 @@ BlockFetches::BlockFetches(base::Environment environment, const std::string& cha
                                                    UpdateOldestWait();
                                                    tell();
                                                  })),
-      outage_(std::make_unique<Outage>(environment_.executor, rules_.readers)) {}
+      outage_(std::make_unique<Outage>(environment_.executor, rules_.readers)),
+      listener_gauge_(environment_.metrics.GetGauge(
+          "grapevine_private_listener_wait_block",
+          "The shown block at which listeners for private data still wait, or 0", {{"channel", channel}})) {}
 
-BlockFetches::~BlockFetches() = default;
+BlockFetches::~BlockFetches() { listener_gauge_.Set(0); }
 
 void BlockFetches::Update(const StoreOutcome& outcome) {
   for (std::size_t i = 0; const MissingSet& set : outcome.gathered.missing) {
     Add(set, i++ < outcome.gathered.new_missing);
   }
+  listener_wait_ = outcome.listener_wait.value_or(listener_wait_);
+  LackingSets for_listeners;
   for (const auto& [place, record] : outcome.listed_missing) {
     // The wait begins anew, because a peer that is down or cannot store fetches nothing.
     if (record.is_awaited) Add(DescribeMissing(place, record, {}), /*is_new=*/true);
+    if (!Has(place) && place.block >= listener_wait_) for_listeners.emplace(place, LackingSet{record.tx_id});
   }
+  listeners_->Resume(std::move(for_listeners));
   for (const OvertakenSet& set : outcome.overtaken) Overtake(set);
   for (const SetPlace& place : outcome.found) {
     listeners_->Remove(place);
@@ -94,6 +101,7 @@ void BlockFetches::Overtake(const OvertakenSet& set) {
   // A removal is no arrival, so it must not restart the timeout.
   if (!set.has_rest) awaited_.erase(set.place);
   if (lacking == sets.end() || !lacking->second.leaves_gap) return;
+  listeners_->NoteRemoved(set.place.block);
   std::uint64_t first = set.place.block;
   std::uint64_t end = set.whole_at;
   for (auto gap = gaps_.upper_bound(first); gap != gaps_.end() && gap->second < end; gap = gaps_.erase(gap)) {
@@ -110,9 +118,12 @@ std::uint64_t BlockFetches::SkipGap(std::uint64_t height) const {
 
 // A gap is forgotten once no block before its end waits.
 void BlockFetches::UpdateOldestWait() {
-  std::uint64_t oldest = pending_.empty() ? kNoOutage : pending_.begin()->block;
-  if (!listeners_->sets().empty()) oldest = std::min(oldest, listeners_->sets().begin()->first.block);
+  const std::uint64_t listened = listeners_->sets().empty() ? kNoOutage : listeners_->sets().begin()->first.block;
+  if (std::exchange(listener_wait_, listened) != listened) rules_.readers->SetListenerWait(listened);
+  listener_gauge_.Set(listened == kNoOutage ? 0 : static_cast<std::int64_t>(listened));
+  const std::uint64_t oldest = pending_.empty() ? listened : std::min(listened, pending_.begin()->block);
   gaps_.erase(gaps_.begin(), gaps_.upper_bound(awaited_.empty() ? oldest : std::min(oldest, awaited_.begin()->block)));
+  listeners_->ForgetRemoved(gaps_.empty() ? kNoOutage : gaps_.begin()->second);
   const auto fetch = fetches_.find(oldest);
   base::Duration age = oldest == kNoOutage ? base::Duration::zero() : patience_;
   if (fetch != fetches_.end()) age = environment_.executor.Now() - fetch->second.since;

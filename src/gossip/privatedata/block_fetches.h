@@ -127,6 +127,8 @@ class BlockFetches {
   std::map<std::uint64_t, std::uint64_t> gaps_;  // The height that ends a gap maps to its first block. None overlap.
   std::unique_ptr<ListenerWaits> listeners_;
   std::unique_ptr<Outage> outage_;
+  std::uint64_t listener_wait_ = kNoOutage;  // The store has this block, or gets it with its next job.
+  base::Gauge& listener_gauge_;
 };
 
 }  // namespace grapevine::privatedata

@@ -255,6 +255,9 @@ class CommittedStore : public CommittedReader {
   void Describe(const SetPlace& place, const SetFacts& facts);
   // Clears MissingRecord::is_awaited of the sets that are still missing, and writes.
   base::Result<void> EndWaits(const std::vector<SetPlace>& places);
+  // These keep, across a restart, the first block for which only listeners still wait, or kNoOutage.
+  void NoteListenerWait(std::uint64_t block);
+  base::Result<std::uint64_t> ReadListenerWait() const;
   base::Result<void> Write() { return Write(false); }
   // A crash loses nothing any more that was written until now, the progress included.
   base::Result<void> Sync();

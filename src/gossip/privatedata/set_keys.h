@@ -35,6 +35,7 @@ inline constexpr char kRemovedKind = 'z';    // collection -> height: states bel
 inline constexpr char kProofKind = 'e';      // place, hash of a key -> hash of its value in the snapshot
 
 inline constexpr char kSnapshotKeyKind = 'f';    // collection, hash of a key -> its version and hash in the snapshot
+inline constexpr char kListenerKind = 'l';       // -> the first block for which only listeners still wait
 inline constexpr char kEarlierSetKind = 'a';     // place, id of an earlier ledger -> private read-write set
 inline constexpr char kEarlierLedgerKind = 'b';  // id -> EarlierLedger
 

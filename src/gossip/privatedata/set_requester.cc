@@ -286,6 +286,11 @@ void SetRequester::Unanswered(const wire::PkiId& peer) {
   if (transfers_.IsSending(peer)) budget_ = gossip::RequestBudget(1);  // the sets are far larger than expected
   for (const WantedPtr& wanted : request.sets) {
     wanted->late_until = std::max(wanted->late_until, now + limits_.late_answer_timeout);
+    // A member that lacked the set a moment ago may have fetched it from the peer that this one cannot reach.
+    for (const wire::PkiId& other : wanted->late.empty() ? wanted->asked.All() : std::vector<wire::PkiId>()) {
+      if (AskedPeer& asked = *wanted->asked.Find(other); !asked.gave && asked.again == 0)
+        asked.again = limits_.max_request_sets;
+    }
     wanted->late.push_back(peer);
   }
   Release(request, peer, true);

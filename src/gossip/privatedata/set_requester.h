@@ -33,8 +33,8 @@ struct ReceivedSet {
 // Several peers are asked at a time, those first that can have a set: its endorsers, then members of the collection
 // whose ledger has the block, then the others. A peer that does not give a set costs one round trip, a silent one a
 // second; what it gives later is taken as long as the set is wanted. An answer that is arriving is waited for. Nobody
-// is asked twice for the same set, unless the answer may have been too large for it. Internal to the library. One
-// executor; destroying it stops it, also in a callback.
+// is asked twice for the same set, unless the answer may have been too large for it, or another peer has turned out to
+// be silent. Internal to the library. One executor; destroying it stops it, also in a callback.
 class SetRequester {
  public:
   struct Observers {

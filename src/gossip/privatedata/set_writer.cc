@@ -142,6 +142,7 @@ void SetWriter::Work() {
   if (parts_.chain) work->chain = parts_.chain();
   if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
   if (work->chain != nullptr) work->overdue.swap(overdue_);
+  if (work->chain != nullptr) work->listener_wait = parts_.readers->TakeListenerWait();
   work->removed = parts_.readers->removed();
   work->outage = parts_.readers->outage();
   work->indexes = indexes_;

@@ -89,6 +89,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   if (!is_ready) return std::unexpected(is_ready.error());
   if (!*is_ready) return {};
   if (work.garbage_is_gone) store.GarbageIsGone();
+  if (work.listener_wait) store.NoteListenerWait(*work.listener_wait);
   if (auto ended = store.EndWaits(work.overdue); !ended) return ended;
   Gathered late;  // what the blocks of late pushes say
   for (const PushedSet& set : work.pushed) {
@@ -138,6 +139,9 @@ Result<void> PrivateStore::Report(StoreOutcome& outcome) {
     auto listed = store.ListMissing(std::nullopt, kMaxListedMissing);
     if (!listed) return std::unexpected(listed.error());
     outcome.listed_missing = std::move(*listed);
+    const auto listener_wait = store.ReadListenerWait();
+    if (!listener_wait) return std::unexpected(listener_wait.error());
+    outcome.listener_wait = *listener_wait;
   }
   if (!store.progress()) return {};
   const GatherProgress& progress = *store.progress();

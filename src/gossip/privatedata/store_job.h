@@ -38,6 +38,7 @@ struct StoreWork {
   std::shared_ptr<RemovedSets> removed{};                           // It is null if there are no queries.
   std::vector<SetPlace> overdue{};                                  // These sets are no longer awaited.
   std::uint64_t outage = kNoOutage;                                 // See ReaderHeights::outage.
+  std::optional<std::uint64_t> listener_wait{};                     // See CommittedStore::NoteListenerWait.
 };
 
 // Private data that was here and is being looked for.
@@ -71,6 +72,7 @@ struct StoreOutcome {
   // Once the ledger has confirmed the store, this is the lowest block whose sets may wait for their comparison.
   std::optional<std::uint64_t> waiting_from{};
   std::vector<OvertakenSet> overtaken{};
+  std::optional<std::uint64_t> listener_wait{};  // It comes with `listed_missing`.
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.

@@ -123,7 +123,7 @@ TEST(PrivateOutage, AListFailsWhileFabricWouldStillHaveAnExpiredRow) {
   ASSERT_FALSE(node.channel().is_held_for_private_data());
   EXPECT_FALSE(node.IsStored("expires"));
   EXPECT_EQ(node.Ask({"range"}), "error");
-  node.RunFor(200s);
+  node.RunFor(300s);
   EXPECT_EQ(node.Ask({"range"}), "0 rows");
 }
 
@@ -149,6 +149,23 @@ TEST(PrivateOutage, OnlyListenersWaitForASecondTimeout) {
   EXPECT_EQ(listener().messages.size(), 1U);
   node.Push(pushes.back());
   EXPECT_TRUE(listener().messages.at(1).contains(pushes.back().rwset.ToString()));
+}
+
+TEST(PrivateOutage, TheWaitOfListenersOutlastsARestartAndCountsPurgedBlocks) {
+  OutageNode node(testing::kCollection);
+  node.Order({{"purged", "1"}});
+  const std::uint64_t block = node.height();
+  const auto late = node.Order({{"a", "late value"}});
+  node.Purge("purged");
+  node.RunFor(70s);
+  node.Rejoin();
+  const auto listener = node.Listen(block);
+  node.RunFor(50s);
+  EXPECT_FALSE(node.channel().is_held_for_private_data());
+  EXPECT_EQ(node.Metric("grapevine_private_listener_wait_block"), block);
+  node.Push(late);
+  EXPECT_TRUE(listener().messages.at(0).contains("late value"));
+  EXPECT_EQ(node.Metric("grapevine_private_listener_wait_block"), 0U);
 }
 
 TEST(PrivateOutage, AListenerGetsWhatExpiredWhileItWaitedButNothingPurged) {
