@@ -67,6 +67,16 @@ TEST_F(SetRequesterTest, ASilentPeerCostsASecondAndIsNotAskedBeforeOthersAgain) 
   EXPECT_EQ(AskAndWait({Missing("next", {Id(0)})}), kRoundTrip);
 }
 
+TEST_F(SetRequesterTest, AMemberIsAskedAgainWhenAnotherIsSilent) {
+  Build(2);
+  giver(0).play = [&](const PlayedGiver::Request& request) {
+    Requests() < 3 ? PlayedGiver::Refuse(request) : PlayedGiver::GiveAll(request);
+  };
+  giver(1).play = PlayedGiver::BeSilent;
+  EXPECT_EQ(AskAndWait({Missing("tx", {Id(0)})}), 1s + 2 * kRoundTrip);
+  EXPECT_EQ(found().at("tx"), Id(0));
+}
+
 TEST_F(SetRequesterTest, WhatComesLateIsTaken) {
   Build(1);
   giver(0).play = [&](const PlayedGiver::Request& request) {
