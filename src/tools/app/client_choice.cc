@@ -235,6 +235,9 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
     if (chosen.profile.msp_folder.empty()) chosen.profile.msp_folder = variables.msp_folder;
   }
   if (chosen.profile.address.empty()) {
+    if (arguments.config.empty() && FindRunningNetwork(arguments.folder, NetworkStage::kStartingOrReady)) {
+      if (const auto ready = FindRunningNetwork(arguments.folder); !ready) return std::unexpected(ready.error());
+    }
     return Fail(ErrorCode::kNotFound,
                 "which peer? Start a network with `grapevine dev`, or name a peer's core.yaml with --config, or a peer "
                 "with --address, --profile or CORE_PEER_ADDRESS");

@@ -21,7 +21,8 @@ struct KnownError {
 };
 
 constexpr std::string_view kDefineCollection =
-    "define the collection in collections_config.json in the chaincode's folder, or name a file with --collections";
+    "define the collection in collections_config.json in the chaincode's folder, or name a file with --collections; "
+    "if the network has warned that it keeps earlier collections, start it with --fresh";
 constexpr std::string_view kAddChaincode =
     "check the chaincode's name and channel, or start the network with --chaincode NAME[@CHANNEL]=PATH";
 constexpr std::string_view kAddChannel = "check the channel's name, or start the network with --channel NAME";

@@ -122,7 +122,8 @@ Result<void> ReadListedEntry(StateFileObject& members, StateFileEntry& entry) {
     if (name == "value" || name == "valueBase64") {
       values.push_back(&member);
     } else if (name == "collection") {
-      entry.collection = member.text;
+      // An empty name must not make a value of --collection public.
+      if (!member.text.empty()) entry.collection = member.text;
     } else if (name != "key") {
       return Fail(ErrorCode::kInvalid, "'{}' is none of key, value, valueBase64 and collection",
                   ShownValue(name, kShownEntryBytes));
