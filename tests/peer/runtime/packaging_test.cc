@@ -146,8 +146,8 @@ void ExpectAsPackage(const char* way, const config::EffectiveSettings& settings,
   intended.insert(intended.end(),
                   {"peer.id", "peer.localMspId", "peer.address", "peer.gossip.bootstrap", "peer.gossip.endpoint",
                    "peer.gossip.externalEndpoint", "operations.listenAddress", "grapevine.leaderVariables"});
-  static const config::EffectiveSettings kPackage = InstalledSettings(SourceText("packaging/core.yaml"));
-  for (const auto& entry : kPackage) {
+  static const config::EffectiveSettings kDebianSettings = InstalledSettings(SourceText("packaging/core.yaml"));
+  for (const auto& entry : kDebianSettings) {
     const std::string& key = entry.first;
     if (std::ranges::any_of(intended, [&](std::string_view start) { return key.starts_with(start); })) continue;
     if (config::FindConfigKey(key)->is_path) continue;
