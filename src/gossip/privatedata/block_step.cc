@@ -160,7 +160,7 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
                        .endorsers = {},
                        .facts = {.key_hashes = set.key_hashes, .expires_with = rights->ExpiresWith(place.block)},
                        .since = job_.now};
-  const bool is_new = place.block >= progress.next;
+  const bool is_new = place.block >= std::max(progress.next, job_.trusted_height);
   const bool is_over = store_.IsOver(record.facts);
   const bool is_wanted = !is_over && rights->IsMember(job_.organization);
   const bool has_copy = pushed->content || imported_.contains(place) || earlier_.contains(place);
@@ -378,26 +378,29 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
   if (!*missing) return Receipt::kWhole;
   MissingRecord& record = **missing;
   const auto take = [&](const CommittedSet& set) -> Result<Receipt> {
+    if (auto written = store_.Write(); !written) return std::unexpected(written.error());
     SetUpdate update(store_, job_.chain, place, set, record);
     if (auto loaded = OfferWaiting(update, place, false); !loaded) return std::unexpected(loaded.error());
     const bool is_wrong = update.Offer(rwset).is_wrong;
     update.NoteClaimedPolicies(rwset);
     const auto outcome = update.Finish(/*is_wanted=*/true);
     if (!outcome) return std::unexpected(outcome.error());
-    if (auto written = store_.Write(); !written) return std::unexpected(written.error());
     if (*outcome == SetUpdate::Outcome::kWhole) return Receipt::kWhole;
     return is_wrong ? Receipt::kWrong : Receipt::kPartial;
   };
   if (place.block < job_.chain.first_block()) return take(SetOfSnapshot(record).set());
   // The usual answer needs no block.
   if (crypto::Sha256(rwset).view() == record.hash && NamedKeyHashes(rwset) == record.facts.key_hashes) {
-    Result<void> held = store_.Hold(place, rwset, record.facts, /*was_missing=*/true);
-    if (held) held = store_.Write();
+    const Result<void> held = store_.Hold(place, rwset, record.facts, /*was_missing=*/true);
     return held ? Result<Receipt>(Receipt::kWhole) : std::unexpected(held.error());
   }
   if (place.block >= job_.chain.height()) return Receipt::kPartial;  // The world state is being rebuilt.
-  const auto block = ReadParsed(job_.chain, place.block);
-  if (!block) return std::unexpected(block.error());
+  std::optional<validation::ParsedBlock>& block = job_.received_block;
+  if (!block || block->number() != place.block) {
+    auto read = ReadParsed(job_.chain, place.block);
+    if (!read) return std::unexpected(read.error());
+    block = std::move(*read);
+  }
   if (place.transaction >= block->transactions.size()) return Receipt::kWrong;
   for (const CommittedSet& set : FindCommittedSets(block->transactions[place.transaction])) {
     if (set.chaincode == place.chaincode && set.collection == place.collection) return take(set);

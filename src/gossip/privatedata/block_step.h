@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -34,10 +35,12 @@ struct GatherJob {
   base::WallTime now;
   RightsFinder rights{chain};
   Gathered gathered{};
+  std::uint64_t trusted_height = 0;  // A Fabric peer has committed the blocks below it, and has done their waiting.
+  std::optional<validation::ParsedBlock> received_block{};  // Received sets of one block follow each other.
 };
 
-// Each object serves one call. Every call writes its changes, and may be repeated with the same outcome. Calls block
-// on the disk, and return the errors of the store and of the chain.
+// Each object serves one call. Every call but Receive writes its changes, and may be repeated with the same outcome.
+// Calls block on the disk, and return the errors of the store and of the chain.
 class BlockStep {
  public:
   explicit BlockStep(GatherJob& job) : job_(job), store_(job.store) {}
@@ -51,7 +54,7 @@ class BlockStep {
   std::size_t snapshot_keys() const { return snapshot_keys_; }
 
   enum class Receipt : std::uint8_t { kWhole, kPartial, kWrong };
-  // Takes the proved keys of a copy that another peer has sent.
+  // Takes the proved keys of a copy that another peer has sent. The caller must write the store's batch.
   base::Result<Receipt> Receive(const SetPlace& place, base::ByteView rwset);
   // Commits the pushed sets whose transactions are in the snapshot, if the world state tells their places.
   base::Result<void> UsePushedBeforeSnapshot();

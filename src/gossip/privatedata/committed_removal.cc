@@ -1,4 +1,5 @@
 // This part of CommittedStore applies expiry and purges.
+#include <algorithm>
 #include <utility>
 
 #include "privatedata/committed_store.h"
@@ -36,6 +37,7 @@ Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max, const 
     return !more;
   });
   if (!scanned) return std::unexpected(scanned.error());
+  const Removal earlier = removal_;
   std::set<SetPlace> places;  // After a repair, a set with renewed values has two entries.
   for (const auto& [key, key_hashes] : entries) {
     ByteView rest = ByteView(key).substr(prefix.size());
@@ -47,6 +49,7 @@ Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max, const 
     if (auto done = ExpireSet(*place, key_hashes, block, find_renewed); !done) return std::unexpected(done.error());
   }
   if (auto written = Write(); !written) return std::unexpected(written.error());
+  if (!entries.empty()) removal_ = std::max(earlier, Removal::kExpiry);
   if (!more) expired_to_ = block;
   return more;
 }
@@ -89,6 +92,7 @@ Result<void> CommittedStore::Purge(const CollectionName& collection, ByteView ke
 // The marks are written first. A set keeps its records of the keys until it is trimmed, so a crash loses no purge.
 Result<void> CommittedStore::Purge(const std::vector<KeyPurge>& purges) {
   if (purges.empty()) return {};
+  removal_ = Removal::kPurge;
   std::map<SetPlace, std::set<ByteView>> sets;
   for (const KeyPurge& purge : purges) {
     const SetPlace& at = purge.place;

@@ -278,6 +278,7 @@ Result<void> CommittedStore::Load() {
   }
   new_garbage_.clear();
   if (garbage_) new_garbage_.push_back(*garbage_);
+  if (garbage_) removal_ = Removal::kPurge;  // The cause is not stored.
   written_progress_ = progress_;
   const std::string prefix = Key(kUseKind, {});
   bool good = true;
@@ -326,6 +327,7 @@ std::optional<BlockRange> CommittedStore::TakeGarbage() {
 }
 
 void CommittedStore::LeaveGarbage(std::uint64_t block) {
+  removal_ = std::max(removal_, Removal::kOther);
   if (new_garbage_.empty() || new_garbage_.back().last != block) new_garbage_.push_back({block, block});
   const BlockRange all = BlockRange::Around(garbage_, {block, block});
   if (garbage_ == all) return;
@@ -364,6 +366,10 @@ void CommittedStore::Replace(const SetPlace& place, std::optional<ByteView> befo
     indexes_.Add(place, added, batch_);
   }
   batch_.Put(key, std::string(*after));
+}
+
+void CommittedStore::CopyValues(const SetPlace& place, ByteView rwset) {
+  if (rwset.size() > kMaxUncopiedSetBytes) indexes_.Add(place, rwset, batch_);
 }
 
 void CommittedStore::EndMissing(const SetPlace& place) {

@@ -61,6 +61,10 @@ struct GatherProgress {
 
   // Returns whether the store has not yet found out which sets it has lost.
   bool is_searching() const { return lost_to > 0 && older < older_end; }
+  // Returns whether the store's sets of this block are all that the peer has of it, and were compared with it.
+  bool HasSettled(std::uint64_t block) const {
+    return !is_comparing && block < next && (block < older || block >= older_end);
+  }
   // Has the blocks from `first` on looked at again.
   void Revisit(std::uint64_t first) {
     if (older >= older_end || first <= older) {
@@ -105,6 +109,9 @@ struct BlockRange {
   }
   friend bool operator==(const BlockRange&, const BlockRange&) = default;
 };
+
+// Says why content was removed, in ascending order of urgency.
+enum class Removal : std::uint8_t { kNone, kExpiry, kOther, kPurge };
 
 // What outlives the block in which a set was committed.
 struct SetFacts {
@@ -172,6 +179,9 @@ class CommittedReader {
   // Returns the places of the missing sets of one block.
   base::Result<std::vector<SetPlace>> MissingIn(std::uint64_t block) const;
 
+  // Returns the progress that has reached the disk.
+  base::Result<GatherProgress> ReadProgress() const;
+
   // Damage may bring purged values back, until the blocks are processed again. Fails with kUnavailable if that may
   // concern sets from `block` on. Call it before reading sets that leave this peer.
   base::Result<void> CheckPurgesHold(std::uint64_t block) const;
@@ -203,7 +213,6 @@ class CommittedReader {
   base::Result<std::vector<state::Version>> CandidatesFor(const CollectionName& collection, base::ByteView key,
                                                           std::uint64_t height) const;
 
-  base::Result<GatherProgress> ReadProgress() const;
   // Returns the progress if sets from `block` on may be lost. Fails as CheckPurgesHold does.
   base::Result<std::optional<GatherProgress>> FindLoss(std::uint64_t block) const;
 
@@ -251,6 +260,8 @@ class CommittedStore : public CommittedReader {
   void EndMissing(const SetPlace& place);
   // Changes the held set, which is `before`. Every change of one goes through here, and what it loses is erased.
   void Replace(const SetPlace& place, std::optional<base::ByteView> before, std::optional<base::ByteView> after);
+  // Gives the index its copies of a held set's values, which releases up to 0.5 did not write.
+  void CopyValues(const SetPlace& place, base::ByteView rwset);
   // Indexes a set, so that it is found when it expires or one of its keys is purged.
   void Describe(const SetPlace& place, const SetFacts& facts);
   // Clears MissingRecord::is_awaited of the sets that are still missing, and writes.
@@ -309,6 +320,8 @@ class CommittedStore : public CommittedReader {
   std::optional<BlockRange> TakeGarbage();
   // Returns the ranges that the next result of TakeGarbage spans.
   const std::vector<BlockRange>& garbage_ranges() const { return new_garbage_; }
+  // Returns the most urgent cause of the removals since the last call.
+  Removal TakeRemoval() { return std::exchange(removal_, Removal::kNone); }
   // Others have removed content of the block from the same index.
   void LeaveGarbage(std::uint64_t block);
   // All that TakeGarbage has told of has left the disk.
@@ -380,6 +393,7 @@ class CommittedStore : public CommittedReader {
   std::uint64_t expired_to_ = 0;       // nothing is left that goes with blocks up to this one
   std::optional<BlockRange> garbage_;  // the range that the index records
   std::vector<BlockRange> new_garbage_;
+  Removal removal_ = Removal::kNone;
   std::vector<PurgedValue> purged_values_;
   std::vector<SetPlace> found_;
   std::vector<OvertakenSet> overtaken_;

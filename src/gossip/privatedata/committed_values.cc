@@ -35,6 +35,13 @@ Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteVi
   if (!*known) return std::nullopt;
   // Nothing: the transaction says nothing of the value, or its set is not here.
   const auto find = [&](const state::Version& version) -> Result<std::optional<KeyValue>> {
+    auto copy =
+        ReadCopiedValue(*sets_.index_, sets_.prefix_,
+                        {version.block, version.transaction, std::string(chaincode), std::string(collection)}, key);
+    if (!copy) return std::unexpected(copy.error());
+    if (*copy && crypto::Sha256(**copy).view() == (*known)->value) {
+      return KeyValue{.value = std::move(**copy), .version = (*known)->version};
+    }
     const auto set = ReadWrites(sets_, chaincode, collection, version);
     if (!set) return std::unexpected(set.error());
     if (!*set) return std::nullopt;

@@ -44,8 +44,7 @@ std::vector<KeyRange> JoinNearEntries(const base::KeyValueIndex& index, const In
   return joined;
 }
 
-// Returns whether a copy of the store has more to erase.
-base::Result<bool> Compact(base::KeyValueIndex& index, const std::string& channel,
+base::Result<void> Compact(base::KeyValueIndex& index, const std::string& channel,
                            const std::vector<BlockRange>& blocks, const IndexGarbage& entries, bool is_small) {
   const ImportedSets imported(index, channel);
   const EarlierSets earlier(index, channel);
@@ -62,10 +61,20 @@ base::Result<bool> Compact(base::KeyValueIndex& index, const std::string& channe
     ranges.assign(1, all);
   }
   for (const auto& [first, end] : ranges) {
-    if (auto compacted = index.Compact(first, end); !compacted) return std::unexpected(compacted.error());
+    if (auto compacted = index.Compact(first, end); !compacted) return compacted;
   }
+  return {};
+}
+
+// Erases a part of the store's copy, and returns how many parts are left in this round. Under steady expiry the copy
+// always has more, so only the count ends a round.
+base::Result<std::uint64_t> ErasePartOfCopy(base::KeyValueIndex& index, bool begins_round, std::uint64_t parts_left) {
   auto* const copied = dynamic_cast<CopiedIndex*>(&index);
-  return copied != nullptr ? copied->EraseNextPart() : false;
+  if (copied != nullptr && begins_round) parts_left = copied->CountParts();
+  if (copied == nullptr || parts_left == 0) return 0;
+  const auto has_more = copied->EraseNextPart();
+  if (!has_more) return std::unexpected(has_more.error());
+  return *has_more ? parts_left - 1 : 0;
 }
 
 }  // namespace
@@ -73,14 +82,17 @@ base::Result<bool> Compact(base::KeyValueIndex& index, const std::string& channe
 base::Result<void> CompactRemoved(base::KeyValueIndex& index, const std::string& channel,
                                   std::vector<BlockRange> blocks, std::uint64_t max_gap, const IndexGarbage& entries) {
   const auto compacted = Compact(index, channel, JoinNearRanges(std::move(blocks), max_gap), entries, false);
-  return compacted ? base::Result<void>() : std::unexpected(compacted.error());
+  const auto erased = compacted ? ErasePartOfCopy(index, true, 0) : std::unexpected(compacted.error());
+  return erased ? base::Result<void>() : std::unexpected(erased.error());
 }
 
-Compaction::Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel)
+Compaction::Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel,
+                       base::Duration expired_within)
     : environment_(std::move(environment)),
       index_(index),
       channel_(std::move(channel)),
-      copy_has_more_(dynamic_cast<CopiedIndex*>(&index) != nullptr) {
+      expired_delay_(std::max(expired_within, kLongPause) - kLongPause),
+      is_copy_due_(dynamic_cast<CopiedIndex*>(&index) != nullptr) {
   Schedule();
 }
 
@@ -98,28 +110,55 @@ void Compaction::RemovedEntries(const IndexGarbage& entries) {
   Schedule();
 }
 
+void Compaction::Add(Removal cause, const std::vector<BlockRange>& blocks, const IndexGarbage& entries) {
+  if (cause != Removal::kExpiry) {
+    garbage_.insert(garbage_.end(), blocks.begin(), blocks.end());
+    RemovedEntries(entries);
+    if (cause == Removal::kPurge && expired_) EraseExpired();
+    return;
+  }
+  if (!expired_) expired_ = Expired{.timer = environment_.executor.After(expired_delay_, [this] { EraseExpired(); })};
+  expired_->blocks.insert(expired_->blocks.end(), blocks.begin(), blocks.end());
+  for (std::uint64_t gap = 1; expired_->blocks.size() > IndexGarbage::kMaxRanges; gap *= 2) {
+    expired_->blocks = JoinNearRanges(std::move(expired_->blocks), gap);
+  }
+  expired_->entries.Add(entries);
+}
+
+void Compaction::EraseExpired() {
+  garbage_.insert(garbage_.end(), expired_->blocks.begin(), expired_->blocks.end());
+  is_copy_due_ = true;
+  RemovedEntries(expired_->entries);
+  expired_.reset();
+}
+
 void Compaction::Schedule() {
-  if ((is_done() && !copy_has_more_) || std::exchange(pending_, true)) return;
+  if ((!is_due() && !is_copy_due_ && copy_parts_left_ == 0) || std::exchange(pending_, true)) return;
   step_ = environment_.executor.After(pause_, [this] { Work(); });
 }
 
 void Compaction::Work() {
-  is_compacting_ = !is_done();
+  is_compacting_ = is_due();
+  // Expired content that shares its job with other removals is in the copy, too.
+  const bool begins_round = std::exchange(is_copy_due_, false) || (is_due() && !expired_);
   const std::vector<BlockRange> blocks = JoinNearRanges(std::exchange(garbage_, {}), max_gap_);
   const IndexGarbage entries = std::exchange(entries_, {});
   step_ = environment_.workers.Run(
       base::WorkKind::kErase,
-      [index = &index_, channel = channel_, blocks, entries, is_small = max_gap_ == kAnyGap] {
-        return Compact(*index, channel, blocks, entries, is_small);
+      [index = &index_, channel = channel_, blocks, entries, is_small = max_gap_ == kAnyGap, begins_round,
+       left = copy_parts_left_] {
+        const auto compacted = Compact(*index, channel, blocks, entries, is_small);
+        return compacted ? ErasePartOfCopy(*index, begins_round, left) : std::unexpected(compacted.error());
       },
-      [this, blocks, entries, since = environment_.executor.Now()](const base::Result<bool>& has_more) {
+      [this, blocks, entries, since = environment_.executor.Now()](const base::Result<std::uint64_t>& parts_left) {
         const base::Duration work = environment_.executor.Now() - since;
         pending_ = false;
         is_compacting_ = false;
-        copy_has_more_ = has_more.value_or(true);
-        const int pauses = copy_has_more_ ? kPausesPerWorkOnCopy : kPausesPerWork;
+        copy_parts_left_ = parts_left.value_or(1);
+        const int pauses = copy_parts_left_ > 0 ? kPausesPerWorkOnCopy : kPausesPerWork;
         pause_ = std::clamp(pauses * work, kMinPause, std::max(kLongPause, work));
-        if (!has_more.has_value()) {
+        if (!parts_left.has_value()) {
+          is_copy_due_ = true;
           garbage_.insert(garbage_.end(), blocks.begin(), blocks.end());
           entries_.Add(entries);
         }

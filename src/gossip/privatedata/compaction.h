@@ -22,7 +22,9 @@ base::Result<void> CompactRemoved(base::KeyValueIndex& index, const std::string&
 // and takes at most half of the time. One executor; the index must outlive the workers' jobs.
 class Compaction {
  public:
-  Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel);
+  // Content that has expired is erased within about `expired_within`, and all other content within about a minute.
+  Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel,
+             base::Duration expired_within = {});
 
   // The store has so many bytes in so many blocks. Removals that are far apart in a large store are compacted
   // separately.
@@ -31,10 +33,20 @@ class Compaction {
   void Removed(const BlockRange& blocks);
   // Entries in these ranges of the indexes were deleted.
   void RemovedEntries(const IndexGarbage& entries);
+  // Reports both with their cause. A purge also erases what has expired, because that may have values of its key.
+  void Add(Removal cause, const std::vector<BlockRange>& blocks, const IndexGarbage& entries);
   // Nothing that was removed is on the disk, except in a copy that remembers it by itself.
-  bool is_done() const { return garbage_.empty() && entries_.ranges.empty() && !is_compacting_; }
+  bool is_done() const { return !is_due() && !expired_ && !is_compacting_; }
 
  private:
+  struct Expired {
+    std::vector<BlockRange> blocks{};
+    IndexGarbage entries{};
+    base::Handle timer{};
+  };
+
+  bool is_due() const { return !garbage_.empty() || !entries_.ranges.empty(); }
+  void EraseExpired();
   void Schedule();
   void Work();
 
@@ -46,7 +58,10 @@ class Compaction {
   IndexGarbage entries_;
   bool pending_ = false;
   bool is_compacting_ = false;
-  bool copy_has_more_ = false;
+  base::Duration expired_delay_;
+  std::optional<Expired> expired_;  // This content is not due yet.
+  bool is_copy_due_ = false;        // The next pass begins a round through the copy.
+  std::uint64_t copy_parts_left_ = 0;
   base::Duration pause_ = std::chrono::seconds(10);
   base::Handle step_;
 };

@@ -29,6 +29,8 @@ struct StoreConfig {
   bool skips_invalid_transactions = false;
   // grapevine.privateData.refuseOutdatedRows: a query fails if it meets a key whose newest value is missing.
   bool refuses_outdated_rows = false;
+  // grapevine.privateData.eraseExpiredWithin: expired values leave the disk within about this time.
+  base::Duration erase_expired_within = std::chrono::minutes(1);
 };
 
 // Bounds without a key. What one sender may take of `max_bytes` and `max_waiting_bytes` is what is free then: nobody

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <utility>
 
 #include "base/error_cause.h"
+#include "follower/trusted_blocks.h"
 #include "privatedata/block_step.h"
 #include "privatedata/renewed_values.h"
 #include "privatedata/store_comparison.h"
@@ -43,6 +45,8 @@ Result<void> UnlessBlockIsDamaged(const base::Error& error) {
 struct Gatherer::Passes {
   LedgerBinding binding;
   SnapshotSets snapshot;
+  std::optional<ledger::BlockReader> blocks;
+  std::optional<std::uint64_t> trusted_height{};
   std::optional<std::uint64_t> earlier_from{};  // Sets of an own earlier ledger may wait for blocks from here on.
   std::optional<StoreComparison> comparison{};  // It exists while the store is being compared.
 };
@@ -55,8 +59,9 @@ Gatherer::Gatherer(base::KeyValueIndex& index, const std::string& channel, std::
       limits_(limits),
       index_(index),
       channel_(channel),
-      passes_(std::make_shared<Passes>(
-          Passes{.binding = {{index, channel}, std::move(blocks)}, .snapshot = {index, channel, organization_}})) {}
+      passes_(std::make_shared<Passes>(Passes{.binding = {{index, channel}, blocks},
+                                              .snapshot = {index, channel, organization_},
+                                              .blocks = std::move(blocks)})) {}
 
 void Gatherer::Reload() {
   store_.Reload();
@@ -185,6 +190,11 @@ Result<void> Gatherer::LookAtNewBlocks(GatherJob& job) {
   const std::uint64_t left = job.chain.height() - std::min(job.chain.height(), progress.next);
   const std::uint64_t end =
       progress.next + std::min<std::uint64_t>(left, IsRestoringSnapshot() ? 0 : limits_.max_gathered_blocks);
+  if (passes_->blocks && !passes_->trusted_height) {
+    // An error costs only a needless wait.
+    passes_->trusted_height = follower::ReadTrustedHeight(*passes_->blocks).value_or(0);
+  }
+  job.trusted_height = passes_->trusted_height.value_or(0);
   if (auto marked = job.binding.Mark(job.chain, end, progress); !marked) return marked;
   for (store_.SetProgress(progress); progress.next < end; store_.SetProgress(progress)) {
     BlockStep step(job);
@@ -325,12 +335,17 @@ Result<std::vector<bool>> Gatherer::Complete(CommittedChain& chain, std::span<co
   GatherJob job = NewJob(chain, {});
   std::vector<bool> right;
   partial_.clear();
+  std::set<SetPlace> places;
   for (const ReceivedSet& set : sets) {
+    // A second copy of a set must find the first one.
+    const auto written = places.insert(set.wanted.place).second ? Result<void>() : store_.Write();
+    if (!written) return std::unexpected(written.error());
     const auto receipt = BlockStep(job).Receive(set.wanted.place, set.rwset);
     if (!receipt) return std::unexpected(receipt.error());
     right.push_back(*receipt == BlockStep::Receipt::kWhole);
     if (*receipt == BlockStep::Receipt::kPartial) partial_.push_back(set.wanted.place);
   }
+  if (auto written = sets.empty() ? Result<void>() : store_.Write(); !written) return std::unexpected(written.error());
   return right;
 }
 

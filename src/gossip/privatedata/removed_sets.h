@@ -96,6 +96,7 @@ class RemovedValues {
   std::set<base::ByteView> expired_keys_;
   std::vector<std::shared_ptr<const std::string>> rwsets_;  // These own the bytes of the values.
   std::vector<WrittenValue> values_;
+  std::multimap<base::ByteView, base::ByteView> by_key_;  // It has the first values, as far as Find has needed them.
 };
 
 }  // namespace grapevine::privatedata

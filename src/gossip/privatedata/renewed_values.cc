@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "crypto/hash.h"
-#include "msp/block.h"
 #include "privatedata/value_entries.h"
 
 namespace grapevine::privatedata {
@@ -39,10 +38,9 @@ const std::set<std::string>& RenewedValues::WrittenAt(const SetPlace& place) {
     for (const std::string& key_hash : WrittenKeyHashes(*rwset)) keys.insert(key_hash);
     return keys;
   }
-  const base::Bytes block = state().Read(place.block).value_or(base::Bytes());
-  const auto view = msp::ParseBlock(block);
-  if (!view || place.transaction >= view->transactions.size()) return keys;
-  const validation::Transaction transaction = validation::ParseTransaction(view->transactions[place.transaction]);
+  const auto envelope = state().ReadEnvelope({.block = place.block, .index = place.transaction});
+  if (!envelope) return keys;
+  const validation::Transaction transaction = validation::ParseTransaction(*envelope);
   for (const CommittedSet& set : FindCommittedSets(transaction)) {
     if (set.chaincode != place.chaincode || set.collection != place.collection) continue;
     for (const state::KeyWrite* write : set.writes) keys.emplace(write->key);

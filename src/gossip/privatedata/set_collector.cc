@@ -39,8 +39,8 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
       requester_(
           environment_, parts_.gossip, channel, limits,
           {.received = [this](std::vector<ReceivedSet> sets, auto done) { Received(std::move(sets), std::move(done)); },
-           .not_found = [this](const MissingSet& set,
-                               const std::vector<wire::PkiId>& asked) { NotFound(set, asked); }}),
+           .not_found = [this](const MissingSet& set, const std::vector<wire::PkiId>& asked) { NotFound(set, asked); },
+           .is_awaited = [this](const SetPlace& place) { return fetches_.IsPending(place.block); }}),
       pause_(kFirstPause) {
   parts_.writer.OnOutcome([this](const StoreOutcome& outcome) { Update(outcome); });
   if (config_.reconciles) Wait();  // something may be missing since an earlier time
@@ -62,9 +62,7 @@ bool SetCollector::HasUnasked(std::uint64_t height) const {
 }
 
 void SetCollector::Ask(std::vector<MissingSet> sets) {
-  const std::size_t room = limits_.max_wanted - std::min(limits_.max_wanted, requester_.size());
-  owes_round_ = owes_round_ || sets.size() > room;
-  sets.resize(std::min(sets.size(), room));
+  if (requester_.KeepWhatFits(sets)) owes_round_ = true;
   is_in_vain_ = false;
   if (!config_.reconciles && config_.pull_time <= base::Duration::zero()) return;
   for (const MissingSet& set : sets) new_sets_.emplace(set.place, environment_.executor.Now());
@@ -112,7 +110,7 @@ void SetCollector::RetrySoon(const MissingSet& set, base::Duration pause) {
   retry_ = environment_.executor.After(pause, [this] {
     std::vector<MissingSet> sets = std::exchange(to_retry_, {});
     std::erase_if(sets, [&](const MissingSet& missing) { return !fetches_.Has(missing.place); });
-    sets.resize(std::min(sets.size(), limits_.max_wanted - std::min(limits_.max_wanted, requester_.size())));
+    requester_.KeepWhatFits(sets);
     requester_.Ask(std::move(sets));
   });
 }

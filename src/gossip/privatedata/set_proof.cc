@@ -92,14 +92,33 @@ std::string MergeSets(ByteView first, ByteView second) {
   return merged;
 }
 
+// One set is usually a part of the other, in the same order. So a walk through both leaves few entries to search for.
 std::string SubtractSet(ByteView first, ByteView second) {
-  std::set<ByteView> others;
-  for (const wire::Field& field : EntryFieldsOf(second)) others.insert(field.raw);
-  std::string rest;
+  const std::vector<wire::Field> others = EntryFieldsOf(second);
+  std::vector<ByteView> unmatched;
+  auto other = others.begin();
   for (const wire::Field& field : EntryFieldsOf(first)) {
-    if (!others.contains(field.raw)) rest += field.raw;
+    while (other != others.end() && other->raw != field.raw && NameOfEntry(*other) < NameOfEntry(field)) ++other;
+    if (other != others.end() && other->raw == field.raw) {
+      ++other;
+    } else {
+      unmatched.push_back(field.raw);
+    }
+  }
+  std::set<ByteView> lacking(unmatched.begin(), unmatched.end());
+  for (const wire::Field& field : others) lacking.erase(field.raw);
+  std::string rest;
+  for (const ByteView entry : unmatched) {
+    if (lacking.contains(entry)) rest += entry;
   }
   return rest;
+}
+
+bool HasKeys(ByteView rwset) {
+  for (wire::FieldReader reader(rwset); reader.Next();) {
+    if (reader.field().IsBytes(kWritesField) || reader.field().IsBytes(kMetadataWritesField)) return true;
+  }
+  return false;
 }
 
 std::vector<std::string> KeysWithMetadata(ByteView rwset) {

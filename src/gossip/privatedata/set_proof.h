@@ -50,4 +50,7 @@ std::vector<std::string> KeysWithMetadata(base::ByteView rwset);
 base::Result<std::string> WithoutPossiblyPurged(CommittedChain& chain, const SetPlace& place, base::ByteView rwset,
                                                 std::uint64_t unseen);
 
+// Returns whether the set writes a value or metadata.
+bool HasKeys(base::ByteView rwset);
+
 }  // namespace grapevine::privatedata

@@ -14,6 +14,9 @@ namespace {
 constexpr base::Duration kBudgetLifetime = std::chrono::minutes(1);
 // Sets from state responses wait this long for their blocks to be validated.
 constexpr base::Duration kCarriedLifetime = std::chrono::minutes(2);
+// An awaited set cannot overtake an answer on its way. So the backlog gets only this part of the budget, for
+// kBudgetLifetime after such a set.
+constexpr std::size_t kBacklogShare = 4;
 
 std::uint64_t BytesReceivedFrom(const comm::Comm& comm, const wire::PkiId& peer) {
   return comm.Peer(peer).value_or(comm::PeerState()).received_bytes;
@@ -66,6 +69,15 @@ SetRequester::~SetRequester() = default;
 
 // ---- What is wanted
 
+bool SetRequester::KeepWhatFits(std::vector<MissingSet>& sets) const {
+  std::size_t awaited = awaited_;
+  std::size_t all = wanted_.size();
+  return std::erase_if(sets, [&](const MissingSet& set) {
+           ++all;
+           return (observers_.is_awaited(set.place) ? ++awaited : all) > limits_.max_wanted;
+         }) > 0;
+}
+
 void SetRequester::Ask(std::vector<MissingSet> sets) {
   if (wanted_.empty() && environment_.executor.Now() - last_request_ > kBudgetLifetime) {
     budget_ = gossip::RequestBudget(limits_.first_sets_in_flight);
@@ -76,6 +88,11 @@ void SetRequester::Ask(std::vector<MissingSet> sets) {
     if (!added) continue;
     entry->second = std::make_shared<Wanted>(Wanted{.set = std::move(set), .since = environment_.executor.Now()});
     const WantedPtr& wanted = entry->second;
+    wanted->is_backlog = !observers_.is_awaited(entry->first);
+    if (!wanted->is_backlog) {
+      ++awaited_;
+      backlog_yields_until_ = wanted->since + kBudgetLifetime;
+    }
     const auto given = carried_->Take(entry->first);
     if (!given) {
       waiting_.insert(wanted);
@@ -94,6 +111,7 @@ void SetRequester::Ask(std::vector<MissingSet> sets) {
 
 void SetRequester::Remove(const WantedPtr& wanted) {
   wanted->over = true;
+  if (!wanted->is_backlog) --awaited_;
   wanted->end.Reset();
   waiting_.erase(wanted);
   wanted_.erase(wanted->set.place);
@@ -151,10 +169,10 @@ bool SetRequester::IsArriving(Wanted& wanted) {
   return waits;
 }
 
-// Returns how many more sets may be asked for.
-std::size_t SetRequester::Room() const {
+// Returns how many more sets may be asked for within one of `share` parts of the budget.
+std::size_t SetRequester::Room(std::size_t share) const {
   if (transfers_.WantsChallenger()) return 1;
-  std::size_t room = budget_.items();
+  std::size_t room = (budget_.items() + share - 1) / share;
   for (const auto& [peer, request] : requests_) room -= std::min(room, request.sets.size());
   return room;
 }
@@ -176,9 +194,12 @@ void SetRequester::Step() {
     late = std::min(late, now + limits_.request_timeout);
     return true;
   };
-  std::size_t room = Room();
-  for (auto next = waiting_.begin(); next != waiting_.end() && room > 0 && givers_.HasRoom();) {
+  std::size_t room = Room(1);
+  const std::size_t backlog_room = Room(now < backlog_yields_until_ ? kBacklogShare : 1);
+  for (auto next = waiting_.begin(); next != waiting_.end() && givers_.HasRoom();) {
     const WantedPtr wanted = *next;
+    if (wanted->is_backlog) room = std::min(room, backlog_room);
+    if (room == 0) break;
     if (IsArriving(*wanted)) {
       late = std::min(late, now + limits_.request_timeout);
       --room;

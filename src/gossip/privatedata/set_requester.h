@@ -46,6 +46,8 @@ class SetRequester {
     // Everybody who can have this set and answers has been asked in vain; nobody, if nobody is there. It is not asked
     // for any more.
     std::function<void(const MissingSet& set, const std::vector<wire::PkiId>& asked)> not_found;
+    // Returns whether applications wait for a set. The other sets are the backlog, which goes last.
+    std::function<bool(const SetPlace& place)> is_awaited = [](const SetPlace&) { return true; };
   };
 
   SetRequester(base::Environment environment, channel::GossipService& gossip, std::string channel,
@@ -56,8 +58,11 @@ class SetRequester {
 
   // Each set ends with success or with `not_found`. One that is being asked for already is ignored.
   void Ask(std::vector<MissingSet> sets);
-  // The number of sets that are being asked for; the caller of Ask keeps it below PrivateDataLimits::max_wanted.
+  // The number of sets that are being asked for.
   std::size_t size() const { return wanted_.size(); }
+  // Removes the sets beyond PrivateDataLimits::max_wanted, and returns whether there were any. The backlog takes no
+  // room from awaited sets.
+  bool KeepWhatFits(std::vector<MissingSet>& sets) const;
   // Returns the members of the channel, without those that seem to be cut off.
   std::set<wire::PkiId> FindReachable() const;
   // Repeats the requests that a peer has not answered, because it is reachable again.
@@ -69,6 +74,7 @@ class SetRequester {
   struct Wanted {
     MissingSet set;
     base::SteadyTime since;
+    bool is_backlog = false;
     PeersAsked asked{};
     std::size_t pending = 0;          // requests and verdicts that it waits for; 0: it is in waiting_, or ends
     base::SteadyTime late_until{};    // a silent peer may still answer
@@ -78,8 +84,10 @@ class SetRequester {
     base::Handle end{};               // the event that tells that it is not found
   };
   using WantedPtr = std::shared_ptr<Wanted>;  // never null
-  struct InChainOrder {
-    bool operator()(const WantedPtr& a, const WantedPtr& b) const { return a->set.place < b->set.place; }
+  struct AwaitedFirst {
+    bool operator()(const WantedPtr& a, const WantedPtr& b) const {
+      return a->is_backlog == b->is_backlog ? a->set.place < b->set.place : b->is_backlog;
+    }
   };
   struct Request {
     std::uint64_t nonce = 0;
@@ -97,7 +105,7 @@ class SetRequester {
   void StepSoon();
   void Step();
   bool IsArriving(Wanted& wanted);
-  std::size_t Room() const;
+  std::size_t Room(std::size_t share) const;
   void Send(const wire::PkiId& peer, std::vector<WantedPtr> sets);
   void NotFound(const SetPlace& place);
   void Remove(const WantedPtr& wanted);
@@ -125,8 +133,10 @@ class SetRequester {
   gossip::TransferWatch transfers_;
   gossip::RequestBudget budget_;
   base::SteadyTime last_request_{};
+  base::SteadyTime backlog_yields_until_{};
+  std::size_t awaited_ = 0;  // So many wanted sets are not backlog.
   std::map<SetPlace, WantedPtr> wanted_;
-  std::set<WantedPtr, InChainOrder> waiting_;  // the sets still to be asked for
+  std::set<WantedPtr, AwaitedFirst> waiting_;  // the sets still to be asked for
   std::map<wire::PkiId, Request> requests_;
   std::map<std::uint64_t, Answer> unjudged_;
   std::size_t unjudged_bytes_ = 0;  // their total size

@@ -40,7 +40,8 @@ class SetResponder {
 
  private:
   class Impl;
-  std::unique_ptr<Impl> impl_;
+  std::unique_ptr<Impl> recent_;
+  std::unique_ptr<Impl> backlog_;
 };
 
 }  // namespace grapevine::privatedata

@@ -40,7 +40,7 @@ SetWriter::SetWriter(base::Environment environment, SetWriterParts parts, const 
                                                              "Seconds to purge the transient store after a commit",
                                                              {{"channel", channel}})),
       health_(environment_, channel),
-      compaction_(environment_, parts_.index, channel),
+      compaction_(environment_, parts_.index, channel, config.erase_expired_within),
       height_(parts_.height),
       checked_to_(parts_.height) {
   Begin();
@@ -225,8 +225,7 @@ void SetWriter::Worked(StoreOutcome outcome) {
   more_to_gather_ =
       more_to_gather_ || outcome.gathered.more || outcome.indexing.has_more || (!outcome.health && parts_.chain);
   for (const std::string& news : outcome.indexing.news) environment_.log.Info("channel {}: {}", channel_, news);
-  compaction_.RemovedEntries(outcome.index_garbage);
-  for (const BlockRange& range : outcome.garbage_ranges) compaction_.Removed(range);
+  compaction_.Add(outcome.removal, outcome.garbage_ranges, outcome.index_garbage);
   WorkIfNeeded();  // first: what waits has waited long enough
   const auto alive = lifetime_.Watch();
   for (std::size_t i = 0; i < job.pushed.size() && !alive.expired(); ++i) job.pushed[i](outcome.pushed[i]);

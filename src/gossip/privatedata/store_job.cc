@@ -132,6 +132,7 @@ Result<void> PrivateStore::Report(StoreOutcome& outcome) {
   outcome.uses = store.uses();
   outcome.garbage_ranges = store.garbage_ranges();
   outcome.garbage = store.TakeGarbage();
+  outcome.removal = store.TakeRemoval();
   outcome.purged_values = store.TakePurged();
   outcome.found = store.TakeFound();
   outcome.overtaken = store.TakeOvertaken();
@@ -186,8 +187,10 @@ StoreOutcome PrivateStore::Do(const StoreWork& work) {
   const auto has_garbage = purged ? pushed_.TakeGarbage(work.garbage_is_gone) : purged;
   if (!has_garbage && outcome.health) outcome.health = std::unexpected(has_garbage.error());
   // The erasure of any block includes the pushed sets.
-  if (has_garbage.value_or(false))
+  if (has_garbage.value_or(false)) {
     outcome.garbage = BlockRange::Around(outcome.garbage, outcome.garbage_ranges.emplace_back());
+    outcome.removal = std::max(outcome.removal, Removal::kOther);
+  }
   if (gatherer_.is_confirmed()) outcome.waiting_from = gatherer_.waiting_from();
   outcome.more_to_purge = purged.value_or(false);
   outcome.pushed_use = pushed_.use();

@@ -73,6 +73,7 @@ struct StoreOutcome {
   std::optional<std::uint64_t> waiting_from{};
   std::vector<OvertakenSet> overtaken{};
   std::optional<std::uint64_t> listener_wait{};  // It comes with `listed_missing`.
+  Removal removal = Removal::kNone;              // This is the most urgent cause of the garbage.
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.

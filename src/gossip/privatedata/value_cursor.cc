@@ -69,11 +69,14 @@ Result<bool> ValueCursor::ReadEntries() {
   const auto take = [&](ByteView entry, ByteView value) {
     if (entry >= end_) return false;
     const auto text = TextOfValueEntry(entry.substr(prefix_.size()));
-    const auto length = ledger::ByteReader(value).Varint();
+    ledger::ByteReader content(value);
+    const auto length = content.Varint();
     is_damaged = !text || !length || *length > text->size();
     if (is_damaged) return false;
     Candidate candidate{.sort_key = text->substr(0, *length), .key = text->substr(*length)};
     if (candidates_.empty() || candidates_.back() != candidate) candidates_.push_back(std::move(candidate));
+    if (!content.rest().empty()) candidates_.back().has_copy = true;
+    if (!fields_ && value.size() <= kMaxUncopiedSetBytes) candidates_.back().copy = content.rest();
     return --left > 0;
   };
   const ByteView common(first_.begin(), std::ranges::mismatch(first_, end_).in1);
@@ -127,7 +130,7 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
     Candidate candidate = std::move(candidates_.front());
     candidates_.pop_front();
     if (outdated_rows_.contains(candidate.key)) continue;
-    auto value = ValueOf(candidate.key, part);
+    auto value = ValueOf(candidate, part);
     if (!value) return std::unexpected(value.error());
     if (!*value) continue;
     if (fields_) {
@@ -170,34 +173,44 @@ Result<std::vector<std::vector<std::string>>> ValueCursor::ListIndexes() const {
   return columns;
 }
 
-Result<std::optional<std::string>> ValueCursor::ValueOf(const std::string& key, query::Effort& part) {
+Result<std::optional<std::string>> ValueCursor::ValueOf(Candidate& candidate, query::Effort& part) {
+  const std::string& key = candidate.key;
   part.Spend(kStepsOfPrivateRecord);
   is_outdated_ = false;
   const auto key_hash = crypto::Sha256(key);
   const auto known = state_.Get(hashed_namespace_, key_hash.view());
   if (!known) return std::unexpected(known.error());
   if (!*known) return std::nullopt;
-  auto value = FindInSet((*known)->version, key, (*known)->value, part);
+  part.Spend(candidate.copy.size() / kSetBytesPerStep);
+  if (!candidate.copy.empty() && crypto::Sha256(candidate.copy).view() == (*known)->value)
+    return std::move(candidate.copy);
+  auto value = FindInSet((*known)->version, candidate, (*known)->value, part);
   if (!value || *value) return value;
   // The last transaction wrote only metadata, or its set is missing.
   const auto versions = sets_.CandidatesFor(index_.collection, key, state_.height());
   if (!versions) return std::unexpected(versions.error());
   for (auto version = versions->begin(); version != versions->end() && value && !*value; ++version) {
-    value = FindInSet(*version, key, (*known)->value, part);
+    value = FindInSet(*version, candidate, (*known)->value, part);
   }
   if (!value || *value) return value;
   if (auto whole = CheckQueryIsWhole(sets_, index_.collection); !whole) return std::unexpected(whole.error());
-  part.Spend(removed_.values().size());
   value = removed_.Find(key, (*known)->value);
   if (!value || *value || !previous_) return value;
   is_outdated_ = true;
   return previous_->FindRow(key, (*known)->version, removed_, part);
 }
 
-Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& version, const std::string& key,
+Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& version, const Candidate& candidate,
                                                           ByteView value_hash, query::Effort& part) {
+  const SetPlace place{version.block, version.transaction, index_.collection.first, index_.collection.second};
+  if (candidate.has_copy) {
+    auto copy = ReadCopiedValue(*sets_.index_, sets_.prefix_, place, candidate.key);
+    if (!copy) return copy;
+    part.Spend(kStepsOfPrivateRecord + (*copy ? (*copy)->size() / kSetBytesPerStep : 0));
+    if (*copy && crypto::Sha256(**copy).view() == value_hash) return copy;
+  }
   if (set_version_ != version) {
-    auto set = sets_.Read({version.block, version.transaction, index_.collection.first, index_.collection.second});
+    auto set = sets_.Read(place);
     part.Spend(kStepsOfPrivateRecord);
     if (!set || !*set) return set;
     set_version_ = version;
@@ -207,7 +220,7 @@ Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& 
   }
   part.Spend(set_writes_.size());
   for (const WrittenValue& write : set_writes_) {
-    if (write.key == key && crypto::Sha256(write.value).view() == value_hash) return std::string(write.value);
+    if (write.key == candidate.key && crypto::Sha256(write.value).view() == value_hash) return std::string(write.value);
   }
   return std::nullopt;
 }

@@ -51,15 +51,19 @@ class ValueCursor final : public follower::PrivateCursor {
   struct Candidate {
     std::string sort_key;
     std::string key;
+    bool has_copy = false;  // The index by key has a copy of one of the key's values.
+    std::string copy{};     // This is such a copy, if it is small and has come with the entry.
 
-    friend bool operator==(const Candidate&, const Candidate&) = default;
+    friend bool operator==(const Candidate& a, const Candidate& b) {
+      return a.sort_key == b.sort_key && a.key == b.key;
+    }
   };
 
   base::Result<bool> ReadEntries();
   base::Result<void> AddRemoved(const std::string& first, const std::string& end);
   base::Result<bool> IsIndexUsable() const;
-  base::Result<std::optional<std::string>> ValueOf(const std::string& key, query::Effort& part);
-  base::Result<std::optional<std::string>> FindInSet(const state::Version& version, const std::string& key,
+  base::Result<std::optional<std::string>> ValueOf(Candidate& candidate, query::Effort& part);
+  base::Result<std::optional<std::string>> FindInSet(const state::Version& version, const Candidate& candidate,
                                                      base::ByteView value_hash, query::Effort& part);
 
   const CommittedReader& sets_;

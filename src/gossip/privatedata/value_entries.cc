@@ -15,6 +15,9 @@ using base::ByteView;
 
 namespace {
 
+// A value is not copied if its set exceeds kMaxUncopiedSetBytes by at most so many times its size.
+constexpr std::size_t kMaxUncopiedShare = 2;
+
 std::optional<ValueCatalog::Index> DecodeCatalogIndex(ByteView encoded) {
   ValueCatalog::Index index;
   wire::FieldReader reader(encoded);
@@ -102,7 +105,7 @@ std::string PrunedValueKey(const std::string& channel, const SetPlace& place, co
 
 std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlace& place,
                                        std::span<const WrittenValue> writes,
-                                       std::span<const std::vector<std::string>> indexes) {
+                                       std::span<const std::vector<std::string>> indexes, std::size_t set_bytes) {
   std::vector<ValueEntry> entries;
   const std::string version = VersionKey(place.block, place.transaction);
   std::optional<query::Collator> collator;
@@ -114,16 +117,27 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
   }
   for (const auto& [key, value] : writes) {
     if (value.empty()) continue;
+    const bool is_copied = set_bytes > kMaxUncopiedSetBytes + (kMaxUncopiedShare * value.size());
     const auto document = collator ? std::make_optional<query::Document>(key, value) : std::nullopt;
     for (const auto& [prefix, fields] : layouts) {
       auto sort_key = fields ? query::SortKeyOf(*document, *fields, *collator) : std::string();
       if (!sort_key) continue;
-      std::string length;
-      ledger::AppendVarint(length, sort_key->size());
-      entries.push_back({ValueEntryStart(prefix, sort_key->append(key)) + version, std::move(length)});
+      std::string content;
+      ledger::AppendVarint(content, sort_key->size());
+      if (is_copied) content += fields ? ByteView("c") : value;
+      entries.push_back({ValueEntryStart(prefix, sort_key->append(key)) + version, std::move(content)});
     }
   }
   return entries;
+}
+
+base::Result<std::optional<std::string>> ReadCopiedValue(const base::KeyValueIndex& store, const std::string& channel,
+                                                         const SetPlace& place, ByteView key) {
+  const std::string prefix = ValueEntryPrefix(channel, {.collection = CollectionOf(place)});
+  auto entry = store.Get(ValueEntryStart(prefix, key) + VersionKey(place.block, place.transaction));
+  if (!entry || !*entry) return entry;
+  if ((*entry)->size() <= 1) return std::nullopt;
+  return (*entry)->substr(1);
 }
 
 }  // namespace grapevine::privatedata

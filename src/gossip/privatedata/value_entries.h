@@ -48,13 +48,23 @@ std::string PrunedValueKey(const std::string& channel, const SetPlace& place, ba
                            base::ByteView value_hash);
 std::string PrunedValueKey(const std::string& channel, const SetPlace& place, const WrittenValue& write);
 
+// The index by key has copies of the values of larger sets, so that reading one value does not cost the whole set.
+inline constexpr std::size_t kMaxUncopiedSetBytes = 4096;
+
 struct ValueEntry {
   std::string key;
+  // It begins with the length of the sort key. If the value is copied, it follows in the index by key, and one byte
+  // follows in an index of fields. Releases up to 0.5 read and write only the length.
   std::string value;
 };
-// Returns the entries of a set's writes in the indexes with these columns.
+// Returns the entries of a set's writes in the indexes with these columns. `set_bytes` is the set's size, or 0
+// if the entries are to be deleted.
 std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlace& place,
                                        std::span<const WrittenValue> writes,
-                                       std::span<const std::vector<std::string>> indexes);
+                                       std::span<const std::vector<std::string>> indexes, std::size_t set_bytes);
+
+// Returns the index's copy of the value that the set at `place` gave to a key, or nothing if there is no copy.
+base::Result<std::optional<std::string>> ReadCopiedValue(const base::KeyValueIndex& store, const std::string& channel,
+                                                         const SetPlace& place, base::ByteView key);
 
 }  // namespace grapevine::privatedata

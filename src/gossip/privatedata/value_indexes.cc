@@ -116,7 +116,7 @@ std::vector<std::vector<std::string>> ValueIndexes::ColumnsOf(const SetPlace& pl
 }
 
 void ValueIndexes::Add(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) {
-  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, WrittenValuesOf(rwset), ColumnsOf(place))) {
+  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, WrittenValuesOf(rwset), ColumnsOf(place), rwset.size())) {
     batch.Put(std::move(entry.key), std::move(entry.value));
   }
   NoteUnchecked(place, batch);
@@ -125,7 +125,7 @@ void ValueIndexes::Add(const SetPlace& place, ByteView rwset, base::IndexBatch& 
 void ValueIndexes::Remove(const SetPlace& place, ByteView rwset, const KeyTest& goes, base::IndexBatch& batch) {
   std::vector<WrittenValue> writes = WrittenValuesOf(rwset);
   std::erase_if(writes, [&](const WrittenValue& write) { return goes && !goes(crypto::Sha256(write.key).view()); });
-  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place))) {
+  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place), 0)) {
     garbage_.Add({entry.key, entry.key + '\0'});
     batch.Delete(std::move(entry.key));
   }
@@ -177,9 +177,9 @@ Result<void> ValueIndexes::Continue(base::IndexBatch& batch, IndexWork& work) {
 Result<bool> ValueIndexes::RemovePart(const IndexedCollection& name, base::IndexBatch& batch, IndexWork& work) {
   const std::string prefix = name.is_by_key() ? prefix_ + kEntryKind : ValueEntryPrefix(prefix_, name);
   query::Effort part(kBytesOfValuePart);
-  const auto scanned = store_->ScanFrom(prefix, std::exchange(removed_to_, {}), [&](ByteView entry, ByteView) {
+  const auto scanned = store_->ScanFrom(prefix, std::exchange(removed_to_, {}), [&](ByteView entry, ByteView value) {
     batch.Delete(std::string(entry));
-    if (!part.Spend(kBytesOfValueRecord + entry.size())) removed_to_ = entry;
+    if (!part.Spend(kBytesOfValueRecord + entry.size() + value.size())) removed_to_ = entry;
     return removed_to_.empty();
   });
   if (!scanned) return std::unexpected(scanned.error());
@@ -242,7 +242,7 @@ Result<void> ValueIndexes::IndexSet(const std::vector<std::vector<std::string>>&
     if (!is_kept) return std::unexpected(is_kept.error());
     if (*is_kept) writes.push_back(write);
   }
-  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, columns)) {
+  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, columns, rwset.size())) {
     batch.Put(std::move(entry.key), std::move(entry.value));
   }
   return {};

@@ -53,6 +53,28 @@ Result<void> FindIndexedVersions(const base::KeyValueIndex& store, std::uint64_t
   return {};
 }
 
+using ValuesByKey = std::vector<std::pair<std::string, std::string>>;
+
+// Returns what the set at `place` still has for these keys. It is read only if the index lacks a copy.
+Result<ValuesByKey> ReadValuesOfSet(const base::KeyValueIndex& store, const std::string& channel, const SetPlace& place,
+                                    const std::set<std::string, std::less<>>& keys) {
+  ValuesByKey values;
+  for (const std::string& key : keys) {
+    auto copy = ReadCopiedValue(store, channel, place, key);
+    if (!copy) return std::unexpected(copy.error());
+    if (!*copy) break;
+    values.emplace_back(key, std::move(**copy));
+  }
+  if (values.size() == keys.size()) return values;
+  values.clear();
+  const auto rwset = store.Get(channel + kHeldKind + PlaceKey(place));
+  if (!rwset) return std::unexpected(rwset.error());
+  for (const WrittenValue& write : WrittenValuesOf(*rwset ? ByteView(**rwset) : ByteView())) {
+    if (keys.contains(write.key)) values.emplace_back(write.key, write.value);
+  }
+  return values;
+}
+
 }  // namespace
 
 void ValueIndexes::NoteUnchecked(const SetPlace& place, base::IndexBatch& batch) {
@@ -159,22 +181,22 @@ Result<void> ValueIndexes::CheckSet(const follower::JudgedState& state, const Se
   return {};
 }
 
-// The sets are read again, because a deletion must not bring a key that was purged meanwhile back to the disk.
+// The values are read again, because a deletion must not bring a key that was purged meanwhile back to the disk.
 Result<void> ValueIndexes::DeleteOutdated(const Outdated& outdated, base::IndexBatch& batch) {
   for (const auto& set : outdated.keys) {
     const SetPlace& place = set.first;
-    const auto rwset = store_->Get(prefix_ + kHeldKind + PlaceKey(place));
-    if (!rwset) return std::unexpected(rwset.error());
-    if (!*rwset) continue;
+    const auto values = ReadValuesOfSet(*store_, prefix_, place, set.second);
+    if (!values) return std::unexpected(values.error());
+    if (values->empty()) continue;
     std::vector<WrittenValue> writes;
-    for (const WrittenValue& write : WrittenValuesOf(**rwset)) {
-      if (!set.second.contains(write.key)) continue;
+    for (const auto& [key, value] : *values) {
+      const WrittenValue write{key, value};
       const std::string pruned = PrunedValueKey(prefix_, place, write);
       if (outdated.restored.contains(pruned)) continue;
       batch.Put(pruned + VersionKey(place.block, place.transaction), {});
       writes.push_back(write);
     }
-    for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place))) {
+    for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place), 0)) {
       pruned_.Add({entry.key, entry.key + '\0'});
       ++pruned_entries_;
       batch.Delete(std::move(entry.key));
@@ -207,10 +229,11 @@ Result<void> ValueIndexes::Restore(const SetPlace& place, const std::vector<cons
   for (const auto& set : key_hashes) {
     const auto rwset = store_->Get(prefix_ + kHeldKind + PlaceKey(set.first));
     if (!rwset) return std::unexpected(rwset.error());
-    std::vector<WrittenValue> values = WrittenValuesOf(*rwset ? ByteView(**rwset) : ByteView());
+    if (!*rwset) continue;
+    std::vector<WrittenValue> values = WrittenValuesOf(**rwset);
     std::erase_if(values,
                   [&](const WrittenValue& one) { return !set.second.contains(crypto::Sha256(one.key).view()); });
-    for (ValueEntry& entry : ValueEntriesOf(prefix_, set.first, values, ColumnsOf(place))) {
+    for (ValueEntry& entry : ValueEntriesOf(prefix_, set.first, values, ColumnsOf(place), (*rwset)->size())) {
       batch.Put(std::move(entry.key), std::move(entry.value));
     }
   }

@@ -31,6 +31,7 @@ constexpr LevelDefault kLevelDefaults[] = {
     {"chaincode.startuptimeout", kFrom06, "5m"},
     {"peer.gossip.sendBuffSize", kFrom06, "200"},
     {"peer.gossip.pvtData.pullRetryThreshold", kFrom06, "1m"},
+    {"grapevine.privateData.eraseExpiredWithin", kFrom06, "1h"},
     {kStaticLeaderKey, kFrom06, kOnlyWithoutElections},
     {kBlockGossipKey, kFrom06, kOnlyWithElections},
     {kBucketsKey, kOnly03, "fabric"},

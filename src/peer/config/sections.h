@@ -39,8 +39,9 @@ struct PrivateDataConfig {
   bool skip_pulling_invalid_transactions = false;
   std::uint64_t implicit_required_peers = 0;
   std::uint64_t implicit_max_peers = 1;
-  bool logs_purged_keys = true;        // ledger.pvtdataStore.purgedKeyAuditLogging
-  bool refuses_outdated_rows = false;  // grapevine.privateData.refuseOutdatedRows
+  bool logs_purged_keys = true;                // ledger.pvtdataStore.purgedKeyAuditLogging
+  bool refuses_outdated_rows = false;          // grapevine.privateData.refuseOutdatedRows
+  base::Duration erase_expired_within = 1min;  // grapevine.privateData.eraseExpiredWithin
 
   friend bool operator==(const PrivateDataConfig&, const PrivateDataConfig&) = default;
 };

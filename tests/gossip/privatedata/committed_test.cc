@@ -1,5 +1,6 @@
 // Committed private data of a complete node
 // that knows what its blocks mean.
+#include "follower/trusted_blocks.h"
 #include "ledger/rwset/rwset.pb.h"
 #include "privatedata/collection_policy.h"
 #include "privatedata/private_data_world.h"
@@ -86,6 +87,59 @@ TEST_F(CommittedTest, IsHandedOutLongAfterItsCommit) {
     EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)), Sets{PrivateSet("42")});
     EXPECT_EQ(AskFor(*stranger_, DigestOf("", 1, 0)), Sets());
   }
+}
+
+TEST_F(CommittedTest, AnAnswerForManyBlocksTakesTwoJobsAndReadsNoBlock) {
+  std::vector<wire::PrivateDataDigest> digests;
+  for (std::uint64_t block = 1; block <= 8; ++block) {
+    const std::string id = std::to_string(block);
+    ASSERT_TRUE(PushAndWait(*endorser_, PushOf(id, "42")));
+    Commit({TransactionWith(id, "42"), TransactionWith("lost" + id, "43")});
+    digests.insert(digests.begin(), {DigestOf(block % 2 == 0 ? id : "", block, 0), DigestOf("lost" + id, block, 1)});
+  }
+  ASSERT_TRUE(Gathered(9));
+  EXPECT_EQ(AskFor(*member_, DigestOf("2", 1, 0)), Sets()) << "another transaction is at that place";
+  node_->host().SetCosts({.disk = 1100ms});
+  const auto answer = Ask(*member_, digests);
+  ASSERT_TRUE(answer);
+  EXPECT_EQ(answer->size(), 8U);
+  EXPECT_EQ(answers_.at(member_.get()).messages[0].As<wire::PrivateDataResponse>()->elements[0].digest, digests[0]);
+}
+
+TEST_F(CommittedTest, ARequestForANewBlockOvertakesThoseForOldOnes) {
+  ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
+  while (chain_.size() < 102) Commit({"something else"});
+  ASSERT_TRUE(Gathered(102));
+  node_->host().SetCosts({.disk = 100ms});
+  for (std::uint64_t nonce = 1; nonce <= 20; ++nonce) {
+    const wire::PrivateDataRequest request{{nonce < 20 ? DigestOf("", 1, 0) : DigestOf("tx", 102, 0)}};
+    member_->gossip().Send(wire::NewMessage(request, kChannel, nonce), {Target()});
+  }
+  const auto& messages = answers_.at(member_.get()).messages;
+  ASSERT_TRUE(RunUntil([&] { return messages.size() == 20; }));
+  EXPECT_LT(std::ranges::find(messages, 20U, &wire::Message::nonce) - messages.begin(), 10);
+}
+
+TEST_F(CommittedTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
+  ASSERT_TRUE(Gathered(1));
+  ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
+  Commit({TransactionWith("tx", "42")});
+  ASSERT_TRUE(Gathered(2));
+  judged_ = 2;
+  Commit({TransactionWith("lost", "43")});
+  Commit({TransactionWith("new", "44")});
+  const ledger::BlockReader blocks = node_->Find(kChannel)->ledger().reader();
+  const base::Bytes last = blocks.Read(2).value();
+  ASSERT_TRUE(blocks.WriteNote(follower::kTrustedBlocksNote,
+                               follower::DescribeTrustedBlocks(ledger::ParseBlock(last).value())));
+  node_->Crash(simulation::CrashKind::kProcess);
+  judged_ = UINT64_MAX;
+  ASSERT_TRUE(node_->Restart());
+  ASSERT_TRUE(RunUntil([&] { return node_->Find(kChannel) != nullptr; }) && Gathered(4));
+  const PrivateData& data = *node_->Find(kChannel)->private_data();
+  EXPECT_EQ(data.health().missing(), 2U);
+  EXPECT_FALSE(data.IsAwaited(2, 3));
+  EXPECT_TRUE(data.IsAwaited(3, 4));
 }
 
 // Fabric's reconciler postpones a set only if the answer has no element for it.

@@ -39,6 +39,7 @@ class GivenIndex final : public CopiedIndex {
     return static_cast<std::uint64_t>(end.front() - first.front()) * 10'000'000;
   }
   base::Result<bool> EraseNextPart() override { return --parts > 0; }
+  std::uint64_t CountParts() const override { return 7; }
 
   base::IndexBatch imported;
   std::vector<KeyRange> ranges;
@@ -175,6 +176,43 @@ TEST(CompactionTest, FinishesTheErasureOfACopyWithPausesAndWithoutNewRemovals) {
   EXPECT_EQ(index.parts, 3);
   world.scheduler().RunFor(1h);
   EXPECT_EQ(index.parts, 0);
+}
+
+TEST(CompactionTest, SteadyExpiryCausesOnePassAndOneRoundThroughTheCopyInEachInterval) {
+  simulation::World world(1);
+  GivenIndex index;
+  Compaction compaction(world.AddHost("peer").environment(), index, "mychannel", 1h);
+  compaction.SetSize(40'000'000, 1000);
+  world.scheduler().RunFor(1min);
+  index.parts = 1000;
+  for (std::uint64_t second = 0; second < 5400; second += 3) {
+    ASSERT_TRUE(second < 3600 || !index.sets.empty());
+    compaction.Add(Removal::kExpiry, {{second, second}}, {});
+    world.scheduler().RunFor(3s);
+    ASSERT_FALSE(compaction.is_done() && index.sets.empty()) << "a restart would forget the erasure";
+  }
+  EXPECT_EQ(index.sets, std::vector{ContentKeys("mychannel", {0, 3537})});
+  EXPECT_EQ(index.parts, 993);
+  world.scheduler().RunFor(1h);
+  EXPECT_TRUE(compaction.is_done());
+}
+
+TEST(CompactionTest, OnlyAPurgeErasesExpiredContentEarly) {
+  simulation::World world(1);
+  GivenIndex index;
+  Compaction compaction(world.AddHost("peer").environment(), index, "mychannel", 1h);
+  compaction.SetSize(1'000'000'000, 1000);
+  compaction.Add(Removal::kExpiry, {{3, 3}}, {.ranges = {{"a", "b"}}});
+  compaction.Add(Removal::kOther, {{900, 900}}, {});
+  world.scheduler().RunFor(1min);
+  EXPECT_EQ(std::exchange(index.sets, {}), std::vector{ContentKeys("mychannel", {900, 900})});
+  index.parts = 3;
+  compaction.Add(Removal::kPurge, {}, {});
+  world.scheduler().RunFor(1min);
+  EXPECT_EQ(index.sets, std::vector{ContentKeys("mychannel", {3, 3})});
+  EXPECT_EQ(std::ranges::count(index.ranges, KeyRange("a", "b")), 1);
+  EXPECT_EQ(index.parts, 0);
+  EXPECT_TRUE(compaction.is_done());
 }
 
 }  // namespace

@@ -4,23 +4,26 @@
 #include <random>
 #include <utility>
 
+#include "wire/field_writer.h"
+
 namespace grapevine::custody {
 namespace {
 
-std::string ShortField(int number, const std::string& content) {
-  return std::string{static_cast<char>(number * 8 + 2), static_cast<char>(content.size())} + content;
+std::string EncodedField(std::uint32_t number, const std::string& content) {
+  return wire::FieldWriter().Bytes(number, content).Take();
 }
 
 std::string EncodeEntry(const Entry& entry) {
-  const std::string key = ShortField(1, {entry.key});
-  if (entry.action == Action::kSetPolicy) return ShortField(4, key);
-  return ShortField(3, key + (entry.action == Action::kPut ? ShortField(3, entry.value) : "\x10\x01"));
+  const std::string key = EncodedField(1, {entry.key});
+  if (entry.action == Action::kSetPolicy) return EncodedField(4, key);
+  return EncodedField(3, key + (entry.action == Action::kPut ? EncodedField(3, entry.value) : "\x10\x01"));
 }
 
-// Random bytes do not compress, so a search finds them in the files of a database.
+// Random bytes do not compress, so a search finds them in the files of a database. Some values make their sets so
+// large that the index copies the others.
 std::string UniqueValue(std::size_t number) {
   std::mt19937_64 random(number);
-  std::string value(16, '\0');
+  std::string value(number % 5 == 2 ? 4200 : 16, '\0');
   for (char& byte : value) byte = static_cast<char>(random());
   return value;
 }

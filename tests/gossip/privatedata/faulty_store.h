@@ -19,6 +19,7 @@ struct FaultyIndex final : base::KeyValueIndex {
   base::Result<std::optional<std::string>> Get(base::ByteView key) const override {
     if (Fails()) return Fault();
     const auto found = records.find(std::string(key));
+    if (found != records.end()) bytes_read += found->second.size();
     return found == records.end() ? std::nullopt : std::optional(found->second);
   }
   base::Result<void> Scan(base::ByteView prefix, const Visit& visit) const override {
@@ -38,6 +39,7 @@ struct FaultyIndex final : base::KeyValueIndex {
 
   std::map<std::string, std::string> records;
   mutable std::int64_t left = -1;
+  mutable std::size_t bytes_read = 0;  // Only Get counts.
   bool is_open = true;
 };
 

@@ -51,7 +51,7 @@ struct BuiltWorld : RequesterWorld {
 
 // A node with an empty chain, and one member of its channel.
 struct CollectorWorld : BuiltWorld {
-  explicit CollectorWorld(StoreConfig config = {}) {
+  explicit CollectorWorld(StoreConfig config = {}, PrivateDataLimits limits = {}) {
     const base::Handle commit = ledger->Commit(genesis, [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger->height() == 1; }, 1s));
     meaning.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
@@ -64,7 +64,7 @@ struct CollectorWorld : BuiltWorld {
                                   .index = *private_data,
                                   .is_undefined = {},
                                   .chain = [this] { return meaning.View(meaning.height()); }},
-                 kChannel, config);
+                 kChannel, config, limits);
   }
 
   // With private data that givers have; without an id: with nothing.
@@ -131,6 +131,27 @@ TEST(SetCollectorTest, PausesBrieflyAgainOnceAllWasFound) {
     EXPECT_TRUE(world.RunUntil([&] { return world.Use().held == round; }, round == 1 ? 2min : 5s));
     EXPECT_TRUE(world.RunUntil([&] { return world.data->asked()->empty(); }, 3min)) << "nobody was asked in vain";
   }
+}
+
+TEST(SetCollectorTest, ANewBlockGoesBeforeABacklogThatHasTakenAllRoom) {
+  CollectorWorld world({}, {.max_wanted = 20, .max_request_sets = 2});
+  PlayedGiver& giver = world.giver(0);
+  giver.play = PlayedGiver::BeSilent;
+  // The organisation is admitted to the collection after its old blocks.
+  world.meaning.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg2}, testing::kCollection));
+  for (int i = 0; i < 20; ++i) world.AddBlock("old" + std::to_string(i));
+  ASSERT_TRUE(world.RunUntil([&] { return world.data->gathered_to() == 21; }, 500ms));
+  world.meaning.Define(testing::kChaincode, 21, testing::ConfigsFor({kOrg1}, testing::kCollection));
+  const std::string key = "namespaces/fields/" + std::string(testing::kChaincode) + "/Collections";
+  world.meaning.AddUnsigned({testing::PrivateTransaction("admission", {}, {}, {{"_lifecycle", key, "package"}})});
+  world.data->HeightChanged();
+  ASSERT_TRUE(world.RunUntil([&] { return world.Use().missing == 20 && !giver.requests.empty(); }, 500ms));
+  world.AddBlock("new");
+  ASSERT_TRUE(world.RunUntil([&] { return world.Use().missing == 21; }, 100ms));
+  giver.play = PlayedGiver::GiveAll;
+  PlayedGiver::GiveAll(giver.requests.at(0));
+  ASSERT_TRUE(world.RunUntil([&] { return world.Use().held == 21; }, 1min));
+  EXPECT_EQ(giver.requests.at(1).digests.at(0).tx_id, "new");
 }
 
 // Returns how long a reader of all blocks waits.

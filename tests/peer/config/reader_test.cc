@@ -124,6 +124,7 @@ const std::vector<Row> kRows = {
     {'b', 'S', "ledger.pvtdataStore.purgedKeyAuditLogging", "true"},
     {'b', 'R', "peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", "false"},
     {'b', 'R', "grapevine.privateData.refuseOutdatedRows", "false"},
+    {'d', 'Z', "grapevine.privateData.eraseExpiredWithin", "1m"},
     {'i', 'R', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount", "0"},
     {'i', 'S', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.maxPeerCount", "1"},
     {'b', 'R', "grapevine.logging.formerNames", "false"},

@@ -4,6 +4,7 @@
 #include "os/read_file.h"
 #include "privatedata/committed_sets.h"
 #include "privatedata/private_set.h"
+#include "privatedata/set_proof.h"
 #include "validation/parsed_block.h"
 
 namespace grapevine::runtime {
@@ -61,7 +62,7 @@ Result<void> MirrorBatch::LoadBlock(std::uint64_t number) {
 
 Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
   const std::string rest = privatedata::PlaceKey(place);
-  const bool has_keys = !privatedata::NamedKeyHashes(rwset).empty();
+  const bool has_keys = privatedata::HasKeys(rwset);
   if (has_keys) {
     if (auto loaded = LoadBlock(place.block); !loaded) return std::unexpected(loaded.error());
     const auto found = block_sets_.find(place);
@@ -87,7 +88,7 @@ Result<bool> MirrorBatch::KeepCommitted(const SetPlace& place, ByteView rwset) {
   const auto copy = Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
   if (!copy) return std::unexpected(copy.error());
   if (*copy == rwset) return true;
-  return LeaveOut(place, !privatedata::NamedKeyHashes(rwset).empty());
+  return LeaveOut(place, privatedata::HasKeys(rwset));
 }
 
 // Returns whether the Fabric peer can do without the set.

@@ -191,6 +191,7 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
     return source_.private_data.EstimateBytes(first, end);
   }
   Result<bool> EraseNextPart() override { return is_abandoned_() ? false : mirror_.EraseNextSlice(); }
+  std::uint64_t CountParts() const override { return is_abandoned_() ? 0 : mirror_.CountSlices(); }
   Result<void> RestorePushed() override { return is_abandoned_() ? Result<void>() : mirror_.RestorePending(source_); }
 
  private:

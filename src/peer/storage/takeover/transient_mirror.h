@@ -90,6 +90,7 @@ class TransientMirror {
                                 const Changes& changes = {}) const;
   void NoteUnreadable(const privatedata::SetPlace& place, const base::Error& error);
   std::uint64_t PartsPerSlice() const;
+  std::uint64_t CountSlices() const;
   base::Result<std::vector<std::string>> ListErasures() const;
   base::Result<void> EraseUrgent(const std::function<bool()>& stop_asked);
   base::Result<bool> EraseNextSlice();

@@ -40,6 +40,12 @@ std::uint64_t TransientMirror::PartsPerSlice() const {
   return std::max<std::uint64_t>(kIdParts * kEraseSliceBytes / bytes, 1);
 }
 
+// A round may begin in the middle, so that both its last slice and the one before the wrap are short.
+std::uint64_t TransientMirror::CountSlices() const {
+  const std::uint64_t parts = PartsPerSlice();
+  return parts == kIdParts ? 1 : (kIdParts / parts) + 2;
+}
+
 Result<std::vector<std::string>> TransientMirror::ListErasures() const {
   std::vector<std::string> requests;
   const std::string prefix = MirrorKey(channel_, MirrorRecord::kErase);
@@ -83,7 +89,8 @@ Result<bool> TransientMirror::EraseNextSlice() {
   const auto slice = FirstSliceOf({next, requests->end()}, parts);
   if (auto erased = EraseSlice(slice); !erased) return std::unexpected(erased.error());
   base::IndexBatch turn;
-  turn.Put(turn_key, slice.back());
+  const std::uint64_t last_part = std::min(PartOfId(slice.front()) + parts, kIdParts) - 1;
+  turn.Put(turn_key, std::max(slice.back(), fmt::format("{:0{}x}~", last_part, kExpiredIdDigits)));
   if (auto written = store_.Write(turn, false); !written) return std::unexpected(written.error());
   return slice.size() < requests->size();
 }

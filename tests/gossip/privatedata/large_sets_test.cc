@@ -1,0 +1,136 @@
+// Work on one value must not cost the whole set that has it.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "privatedata/committed_values.h"
+#include "privatedata/faulty_store.h"
+#include "privatedata/gatherer.h"
+#include "privatedata/set_proof.h"
+#include "privatedata/value_cursor.h"
+#include "support/private_sets.h"
+
+namespace grapevine::privatedata {
+namespace {
+
+using testing::kChaincode;
+using testing::kCollection;
+
+class LargeSetsTest : public ::testing::Test {
+ protected:
+  static constexpr std::uint64_t kBlockToLive = 5;
+
+  // Block 1 has a set of 10 kB.
+  LargeSetsTest() {
+    chain_.Define(kChaincode, 0, testing::ConfigsFor({testing::kOrg1}, kCollection, kBlockToLive));
+    std::vector<testing::PrivateWrite> writes;
+    for (int i = 10; i < 50; ++i) writes.push_back({fmt::format("key{}", i), ValueOf(i)});
+    Commit(writes);
+  }
+  static std::string ValueOf(int i) { return fmt::format(R"({{"size":{},"text":"{:230}"}})", i, i); }
+
+  void Commit(const std::vector<testing::PrivateWrite>& writes) {
+    const std::uint64_t block = chain_.height();
+    const std::string id = std::to_string(block);
+    const std::vector<PushedSet> sets{
+        {.name = {id, kChaincode, kCollection},
+         .rwset = base::Bytes(testing::WriteSet(writes)),
+         .collection_configs = base::Bytes(testing::ConfigsFor({testing::kOrg1}, kCollection)),
+         .sender = {}}};
+    EXPECT_TRUE(pushed_.Add(sets).front());
+    chain_.AddUnsigned({testing::PrivateTransaction(id, {{kCollection, writes}})});
+    for (const testing::PrivateWrite& write : writes) {
+      chain_.SetKey(kChaincode, kCollection,
+                    {crypto::Sha256(write.key).ToString(), crypto::Sha256(write.value).ToString(), block, 0});
+    }
+    Work();
+  }
+  void Work() {
+    state_ = chain_.View(chain_.height());
+    const std::vector<IndexedCollection> indexes{{{kChaincode, kCollection}, {"size"}}};
+    for (bool more = true; more;) {
+      more = gatherer_.Gather(*state_, {}).value().more ||
+             store_.UpdateIndexes(*state_, &indexes, chain_.height()).value().has_more;
+    }
+  }
+  // Returns the bytes that a read, a range and a query of the first value take.
+  std::size_t ReadFirstValue() {
+    index_.bytes_read = 0;
+    EXPECT_EQ(CommittedValues(store_, *state_).Find(kChaincode, kCollection, "key10").value().value().value,
+              ValueOf(10));
+    for (const auto& columns : {std::vector<std::string>(), {"size"}}) {
+      ValueCursor cursor(store_, *state_, {kChaincode, kCollection}, {.columns = columns, .first = "", .end = "\xff"});
+      query::Effort effort;
+      EXPECT_TRUE(cursor.Open().value());
+      EXPECT_EQ(cursor.Next(effort).value().value().value, ValueOf(10));
+    }
+    return index_.bytes_read;
+  }
+  std::ptrdiff_t CountCopies(int i) const {
+    return std::ranges::count_if(index_.records,
+                                 [&](const auto& record) { return record.second.contains(ValueOf(i)); });
+  }
+
+  FaultyIndex index_;
+  PlayedChain chain_{::common::Block().SerializeAsString()};
+  std::unique_ptr<CommittedChain> state_;
+  TransientStore pushed_{index_, "mychannel", {}};
+  Gatherer gatherer_{index_, "mychannel", testing::kOrg1, pushed_, {}};
+  CommittedStore& store_ = gatherer_.store();
+};
+
+TEST_F(LargeSetsTest, OneValueIsReadAndReplacedWithoutItsSet) {
+  EXPECT_LT(ReadFirstValue(), 2000U);
+  index_.bytes_read = 0;
+  Commit({{"key20", "new"}});
+  EXPECT_LT(index_.bytes_read, 2000U);
+  EXPECT_EQ(CountCopies(20), 1) << "only the set keeps a replaced value";
+}
+
+TEST_F(LargeSetsTest, PurgesAndExpiryRemoveEveryCopyAndTellTheirCause) {
+  EXPECT_EQ(store_.TakeRemoval(), Removal::kNone);
+  Commit({{.key = "key20", .is_delete = true, .is_purge = true}});
+  EXPECT_EQ(CountCopies(20), 0);
+  EXPECT_EQ(store_.TakeRemoval(), Removal::kPurge);
+  EXPECT_LT(ReadFirstValue(), 2000U);
+  while (chain_.height() <= kBlockToLive + 2) Commit({{"other", "1"}});
+  EXPECT_EQ(CountCopies(10), 0);
+  EXPECT_EQ(store_.TakeRemoval(), Removal::kExpiry);
+  Commit({{.key = "key10", .is_delete = true, .is_purge = true}});
+  EXPECT_EQ(store_.TakeRemoval(), Removal::kPurge) << "the expired value may still be on the disk";
+}
+
+TEST_F(LargeSetsTest, AWrongCopyIsNeverReturned) {
+  for (auto& [key, value] : index_.records) {
+    if (key[sizeof("mychannel")] == kEntryKind) value.back() = '?';
+  }
+  EXPECT_GT(ReadFirstValue(), 10'000U);
+}
+
+TEST_F(LargeSetsTest, AStoreOfAnEarlierReleaseAnswersAndGetsItsCopies) {
+  for (auto& [key, value] : index_.records) {
+    if (key[sizeof("mychannel")] == kEntryKind) value.resize(1);
+  }
+  EXPECT_GT(ReadFirstValue(), 10'000U);
+  GatherProgress progress = store_.progress().value();
+  progress.first_block.reset();
+  ASSERT_TRUE(store_.WriteProgress(progress));
+  ASSERT_TRUE(Gatherer(index_, "mychannel", testing::kOrg1, pushed_, {}).Confirm(*state_).value());
+  gatherer_.Reload();
+  Work();
+  EXPECT_LT(ReadFirstValue(), 2000U);
+}
+
+TEST(SubtractSetTest, DoesNotDependOnTheOrderOfTheKeys) {
+  const auto set_of = [](std::string_view keys) {
+    std::string set;
+    for (const char key : keys) set += testing::WriteSet({{std::string(1, key), "1"}});
+    return set;
+  };
+  for (const char* others : {"bdx", "xdb", "dxbb"}) {
+    EXPECT_EQ(SubtractSet(set_of("abcd"), set_of(others)), set_of("ac"));
+    EXPECT_EQ(SubtractSet(set_of("dcbba"), set_of(others)), set_of("ca"));
+  }
+}
+
+}  // namespace
+}  // namespace grapevine::privatedata
