@@ -1,5 +1,6 @@
 #include "validation/known_identities.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -10,6 +11,14 @@
 
 namespace grapevine::validation {
 namespace {
+
+// Estimates an identity's memory: its key and fixed fields, its certificate with copies of the names, and its OUs.
+std::size_t MemoryOfIdentity(const msp::Identity& identity) {
+  constexpr std::size_t kFixedBytes = 3584;
+  constexpr std::size_t kBytesPerUnit = 160;
+  return kFixedBytes + 2 * identity.certificate()->der().size() +
+         kBytesPerUnit * identity.organizational_units().size();
+}
 
 class KnownIdentities {
  public:
@@ -23,8 +32,8 @@ class KnownIdentities {
     const std::scoped_lock lock(mutex_);
     const auto of_msp = by_msp_.find(msp);
     if (of_msp == by_msp_.end()) return nullptr;
-    const auto found = of_msp->second.find(digest);
-    return found == of_msp->second.end() ? nullptr : found->second;
+    const auto found = of_msp->second.by_digest.find(digest);
+    return found == of_msp->second.by_digest.end() ? nullptr : found->second;
   }
 
   // The MSP with the most identities makes room, and the digest picks which one goes. Dropping the oldest one would
@@ -33,27 +42,47 @@ class KnownIdentities {
     const std::scoped_lock lock(mutex_);
     std::erase_if(by_msp_, [](const auto& one) { return one.first.expired(); });
     Identities& own = by_msp_[msp];
-    Identities* largest = &own;
-    std::size_t count = 0;
-    for (auto& [other, identities] : by_msp_) {
-      count += identities.size();
-      if (identities.size() > largest->size()) largest = &identities;
+    const std::size_t added = MemoryOfIdentity(*identity);
+    if (added > max_bytes_ || own.by_digest.contains(digest)) return;
+    std::size_t total = added;
+    for (const auto& [other, identities] : by_msp_) total += identities.bytes;
+    while (total > max_bytes_) {
+      const auto largest = std::ranges::max_element(by_msp_, {}, [](const auto& one) { return one.second.bytes; });
+      total -= largest->second.DropAfter(digest);
     }
-    if (count >= kMaxKnownIdentities) {
-      const auto next = largest->upper_bound(digest);
-      largest->erase(next == largest->end() ? largest->begin() : next);
-    }
-    own.emplace(digest, std::move(identity));
+    own.by_digest.emplace(digest, std::move(identity));
+    own.bytes += added;
+  }
+
+  void Limit(std::size_t bytes) {
+    const std::scoped_lock lock(mutex_);
+    max_bytes_ = bytes;
   }
 
  private:
-  using Identities = std::map<crypto::Digest, msp::IdentityPtr>;
+  struct Identities {
+    std::map<crypto::Digest, msp::IdentityPtr> by_digest;
+    std::size_t bytes = 0;
+
+    // Drops one identity, and returns its memory. Precondition: there is one.
+    std::size_t DropAfter(const crypto::Digest& digest) {
+      auto next = by_digest.upper_bound(digest);
+      if (next == by_digest.end()) next = by_digest.begin();
+      const std::size_t freed = MemoryOfIdentity(*next->second);
+      by_digest.erase(next);
+      bytes -= freed;
+      return freed;
+    }
+  };
 
   std::mutex mutex_;
+  std::size_t max_bytes_ = kUsualKnownIdentitiesMemory;
   std::map<std::weak_ptr<const msp::Msp>, Identities, std::owner_less<>> by_msp_;
 };
 
 }  // namespace
+
+void LimitKnownIdentities(std::size_t memory_bytes) { KnownIdentities::Instance().Limit(memory_bytes); }
 
 base::Result<msp::IdentityPtr> DeserializeKnown(const msp::MspManager& manager, base::ByteView serialized) {
   if (serialized.size() > kMaxKnownIdentityBytes) return manager.Deserialize(serialized);

@@ -13,9 +13,12 @@
 
 namespace grapevine::validation {
 
-// These bound the number of identities for all channels together, and the serialised size of each.
-inline constexpr std::size_t kMaxKnownIdentities = 12'288;
+// These bound the memory of the identities of all channels together, and the serialised size of each.
+inline constexpr std::size_t kUsualKnownIdentitiesMemory = std::size_t{64} << 20;
 inline constexpr std::size_t kMaxKnownIdentityBytes = 4096;
+
+// Replaces kUsualKnownIdentitiesMemory for the whole process, from the next new identity on. Any thread.
+void LimitKnownIdentities(std::size_t memory_bytes);
 
 // Returns what MspManager::Deserialize does. An identity is known only to the Msp object that has validated it, so a
 // changed MSP validates it again. Any thread; run it on a worker.

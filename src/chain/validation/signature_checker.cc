@@ -128,12 +128,17 @@ msp::IdentityPtr SignatureChecker::Deserialize(ByteView identity) {
       std::erase_if(signers_, [](const auto& one) { return one.second.signatures < kSignaturesOfFrequentSigner; });
       if (signers_.size() > kMaxIdentities / 2) Forget();
     }
-    const auto deserialized = DeserializeKnown(config_->msp_manager(), identity);
-    known = signers_.emplace(identity, Signer{deserialized ? *deserialized : nullptr}).first;
+    known = signers_.emplace(identity, Signer()).first;
   }
   Signer& signer = known->second;
+  // An identity is held from its second signature on, so that passing clients stay within the shared cache's memory.
+  if (++signer.signatures <= 2) {
+    msp::IdentityPtr found = DeserializeKnown(config_->msp_manager(), identity).value_or(nullptr);
+    if (signer.signatures == 1) return found;
+    signer.identity = std::move(found);
+  }
   // A signer that has found no room for its key asks again after as many signatures.
-  const bool signs_much = ++signer.signatures % crypto::PrecomputedKey::WorthAfter() == 0;
+  const bool signs_much = signer.signatures % crypto::PrecomputedKey::WorthAfter() == 0;
   if (signs_much && signer.identity && signer.identity->validation() && !signer.identity->key().precomputed()) {
     if (auto key = Precompute(signer.identity->certificate()->public_key())) {
       signer.identity = signer.identity->With(std::move(key));

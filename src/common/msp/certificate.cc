@@ -5,13 +5,14 @@
 #include <openssl/x509.h>
 
 #include <algorithm>
-#include <array>
+#include <mutex>
 #include <utility>
 
 #include "crypto/der.h"
 #include "crypto/openssl_check.h"
 #include "msp/certificate_fields.h"
 #include "msp/certificate_signature.h"
+#include "msp/name_text.h"
 #include "msp/pem.h"
 
 namespace grapevine::msp {
@@ -59,44 +60,26 @@ std::shared_ptr<X509> MakeKeyHolder(base::ByteView key) {
       crypto::DerSequence(crypto::DerSequence(tbs) + algorithm + EncodeDer(kDerBitString, {"\0", 1})));
 }
 
+bool IsSigningKey(const SubjectKey& key) { return key.kind == KeyKind::kEcdsa || key.kind == KeyKind::kEd25519; }
+
 // Encodes the key without what Go ignores. A key with which no identity signs becomes one of an unknown algorithm.
-std::string PlainKeyInfo(const SubjectKey& key, bool signs) {
+std::string PlainKeyInfo(const SubjectKey& key) {
+  const bool signs = IsSigningKey(key);
   const std::string algorithm =
       signs ? EncodeDer(kDerOid, key.algorithm.oid).append(key.algorithm.parameters) : EncodeDer(kDerOid, "\x01");
   const std::string bits = std::string(1, '\0').append(signs ? base::ByteView(key.bits) : key.encoded);
   return crypto::DerSequence(crypto::DerSequence(algorithm) + EncodeDer(kDerBitString, bits));
 }
 
-struct OpenSslForm {
-  std::shared_ptr<X509> x509;
-  crypto::PublicKey key;
-};
-
-// OpenSSL has no say in whether a certificate is read, except that it finds out whether its key is on the curve.
-Result<OpenSslForm> MakeOpenSslForm(base::ByteView der, const SubjectKey& key) {
-  const bool signs = key.kind == KeyKind::kEcdsa || key.kind == KeyKind::kEd25519;
-  const std::string plain = PlainKeyInfo(key, signs);
+// Returns the whole certificate if OpenSSL reads it and takes its key for what Go does, and otherwise only the key.
+std::shared_ptr<X509> MakeOpenSslForm(base::ByteView der, const SubjectKey& key) {
+  const bool signs = IsSigningKey(key);
+  const std::string plain = PlainKeyInfo(key);
   if (auto x509 = !signs || plain == key.encoded ? DecodeWithOpenSsl(der) : nullptr) {
-    auto read = crypto::PublicKey::FromX509(x509.get());
-    if (read && signs == (read->algorithm() != crypto::KeyAlgorithm::kOther)) {
-      return OpenSslForm{std::move(x509), std::move(*read)};
-    }
+    const auto read = crypto::PublicKey::FromX509(x509.get());
+    if (read && signs == (read->algorithm() != crypto::KeyAlgorithm::kOther)) return x509;
   }
-  if (auto holder = MakeKeyHolder(plain)) {
-    if (auto read = crypto::PublicKey::FromX509(holder.get())) return OpenSslForm{std::move(holder), std::move(*read)};
-  }
-  return Fail(ErrorCode::kInvalid, "it is not an X.509 certificate that Fabric reads: its key is not on its curve");
-}
-
-std::string SubjectText(const Certificate& certificate) {
-  std::array<char, 256> text{};
-  if (IsReadByOpenSsl(certificate)) {
-    X509_NAME_oneline(X509_get_subject_name(certificate.x509()), text.data(), static_cast<int>(text.size()));
-    return text.data();
-  }
-  std::string name = certificate.common_name().substr(0, text.size());
-  std::ranges::replace_if(name, [](char c) { return c < ' ' || c > '~'; }, '?');
-  return "/CN=" + name;
+  return MakeKeyHolder(plain);
 }
 
 // Dates that nanoseconds since 1970 cannot hold ("9999-12-31", no well-defined expiry) become the nearest that they
@@ -109,6 +92,26 @@ base::WallTime NearestWallTime(std::int64_t since_1970) {
 }
 
 }  // namespace
+
+struct Certificate::OpenSslForm {
+  std::once_flag made;
+  std::shared_ptr<X509> x509;
+
+  X509* Of(base::ByteView der) {
+    std::call_once(made, [&] { x509 = MakeOpenSslForm(der, ReadCertificateFields(der).value().key); });
+    return x509.get();
+  }
+
+  // OpenSSL has no say in whether a certificate is read, except that it finds out whether its key is on the curve. Only
+  // a key with which no identity signs, such as an authority's RSA key, needs the form at once.
+  Result<crypto::PublicKey> KeyOf(base::ByteView der, const SubjectKey& key) {
+    if (IsSigningKey(key)) return crypto::PublicKey::FromSpkiDer(PlainKeyInfo(key));
+    if (const X509* const whole = Of(der)) return crypto::PublicKey::FromX509(whole);
+    return Fail(ErrorCode::kInvalid, "OpenSSL does not read the key");
+  }
+};
+
+X509* Certificate::x509() const { return crypto::Required(openssl_->Of(der_)); }
 
 std::string IntegerText(const ASN1_INTEGER* integer) {
   const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(crypto::Required(ASN1_INTEGER_to_BN(integer, nullptr)),
@@ -130,13 +133,16 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   if (CertificatePtr known = recent.certificate.lock(); known != nullptr && known->der() == der) return known;
   auto fields = ReadCertificateFields(der);
   if (!fields) return std::unexpected(fields.error());
-  auto form = MakeOpenSslForm(der, fields->key);
-  if (!form) return std::unexpected(form.error());
+  auto form = std::make_shared<OpenSslForm>();
+  auto key = form->KeyOf(der, fields->key);
+  if (!key) {
+    return Fail(ErrorCode::kInvalid, "it is not an X.509 certificate that Fabric reads: its key is not on its curve");
+  }
 
-  std::shared_ptr<Certificate> certificate(new Certificate(std::move(form->key)));
+  std::shared_ptr<Certificate> certificate(new Certificate(std::move(*key)));
   Certificate& made = *certificate;
   made.der_ = der;
-  made.x509_ = std::move(form->x509);
+  made.openssl_ = std::move(form);
   const auto own = [&](base::ByteView part) {
     return base::ByteView(made.der_).substr(static_cast<std::size_t>(part.data() - der.data()), part.size());
   };
@@ -146,7 +152,7 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   made.subject_ = fields->subject;
   made.issuer_ = fields->issuer;
   made.common_name_ = std::move(fields->common_name);
-  made.subject_text_ = SubjectText(made);
+  made.subject_text_ = DistinguishedNameText(made.subject_);
   made.organizational_units_ = std::move(fields->organizational_units);
   made.serial_ = SerialText(fields->serial);
   made.not_before_ = NearestWallTime(fields->not_before);

@@ -66,16 +66,17 @@ class Certificate {
   // Signature by the key of `issuer`, with an algorithm other than MD5 and SHA-1.
   base::Result<void> CheckSignatureFrom(const Certificate& issuer) const;
 
-  // OpenSSL's form, for the other files of this library; they only read it.
-  X509* x509() const { return x509_.get(); }
+  // Returns OpenSSL's form, which callers only read. The first call makes it, which is slow and takes several kB.
+  X509* x509() const;
 
  private:
+  struct OpenSslForm;
+
   explicit Certificate(crypto::PublicKey public_key) : public_key_(std::move(public_key)) {}
-  base::Result<void> ReadFields();
 
   std::string der_;
   base::ByteView tbs_, signature_algorithm_, signature_;
-  std::shared_ptr<X509> x509_;
+  std::shared_ptr<OpenSslForm> openssl_;
   std::string subject_, issuer_, subject_text_, common_name_, serial_;
   std::vector<std::string> organizational_units_;
   base::WallTime not_before_{}, not_after_{};

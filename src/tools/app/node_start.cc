@@ -52,6 +52,7 @@
 #include "storage/takeover/preparation_lock.h"
 #include "storage/takeover/restored_blocks.h"
 #include "storage/takeover/shared_folder.h"
+#include "validation/known_identities.h"
 
 namespace grapevine::app {
 
@@ -167,7 +168,9 @@ class NodeProcess {
     if (config::Keeps(configuration_.compatibility, config::FormerRule::kPlainStartLine)) out_.UsePlainText();
     workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));
     configuration_.container_memory_bytes = runtime::ReadMemoryLimit().value_or(0);
-    runtime::StorageMemory::SetMegabytes(node::MemoryBudget(configuration_).storage_megabytes());
+    const node::MemoryBudget budget(configuration_);
+    runtime::StorageMemory::SetMegabytes(budget.storage_megabytes());
+    validation::LimitKnownIdentities(budget.Fit(validation::kUsualKnownIdentitiesMemory));
     LogResources();
     if (auto changed = LeaveRoot(); !changed) return changed;
     AnswerProbes(/*may_use_token=*/false);

@@ -24,6 +24,7 @@ class KnownIdentitiesTest : public ::testing::Test {
     pem_ = user.pem();
     key_pem_ = user.key_pem();
   }
+  ~KnownIdentitiesTest() override { LimitKnownIdentities(kUsualKnownIdentitiesMemory); }
 
   msp::MspManagerPtr MakeManager() const {
     return msp::MspManager::Create({msp::Msp::Create(config_, msp::MspVersion::kV1_4_3).value()}).value();
@@ -58,18 +59,31 @@ TEST_F(KnownIdentitiesTest, ARequestOfAKnownSignerIsStillVerified) {
   EXPECT_TRUE(SignersOfRequest(*manager, request).empty());
 }
 
-TEST_F(KnownIdentitiesTest, TheirNumberIsBoundedAndTheyGoWithTheirMsp) {
+TEST_F(KnownIdentitiesTest, TheirMemoryIsBoundedAndTheyGoWithTheirMsp) {
   auto manager = MakeManager();
   std::vector<std::weak_ptr<const msp::Identity>> users;
   const auto kept = [&] {
     return static_cast<std::size_t>(std::ranges::count_if(users, [](const auto& user) { return !user.expired(); }));
   };
-  while (users.size() < kMaxKnownIdentities + 100) users.emplace_back(User(manager, users.size()));
-  EXPECT_GT(kept(), 10'000U);
-  EXPECT_LE(kept(), kMaxKnownIdentities);
+  LimitKnownIdentities(kUsualKnownIdentitiesMemory / 100);
+  while (users.size() < 300) users.emplace_back(User(manager, users.size()));
+  EXPECT_GT(kept(), 120U);
+  EXPECT_LT(kept(), 160U);
+  LimitKnownIdentities(kUsualKnownIdentitiesMemory / 1000);
+  users.emplace_back(User(manager, users.size()));
+  EXPECT_LT(kept(), 16U);
+  EXPECT_FALSE(users.back().expired());
   manager = MakeManager();
   User(manager);
   EXPECT_EQ(kept(), 0U);
+}
+
+TEST_F(KnownIdentitiesTest, OneThatExceedsTheMemoryIsValidAndNotKept) {
+  const auto manager = MakeManager();
+  LimitKnownIdentities(1);
+  const auto user = User(manager);
+  EXPECT_TRUE(user->validation());
+  EXPECT_EQ(user.use_count(), 1);
 }
 
 }  // namespace

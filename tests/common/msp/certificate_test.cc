@@ -1,9 +1,22 @@
-// A certificate that is parsed or verified a second time gives the same result as the first time.
+// A certificate that is parsed or verified a second time gives the same result as the first time. What is made without
+// OpenSSL's parser equals what that parser makes.
 #include "msp/certificate.h"
 
 #include <gtest/gtest.h>
+#include <openssl/err.h>
+#include <openssl/x509.h>
 
+#include <array>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "crypto/der.h"
+#include "crypto/openssl_pointer.h"
+#include "crypto/precomputed_key.h"
 #include "msp/certificate_maker.h"
+#include "msp/certificate_signature.h"
+#include "msp/name_text.h"
 
 namespace grapevine::msp {
 namespace {
@@ -49,6 +62,90 @@ TEST(RecentCertificateTest, AForgedOneIsNotTakenForAVerifiedOne) {
     EXPECT_FALSE(forged.back()->CheckSignatureFrom(*issuer));
   }
   for (const CertificatePtr& certificate : forged) EXPECT_FALSE(certificate->CheckSignatureFrom(*issuer));
+}
+
+TEST(CertificateKeyTest, IsTheKeyThatOpenSslReadsAndMustBeOnItsCurve) {
+  const TestIdentity root = MakeRoot(CaSpec("root"));
+  for (const char* type : {"P-224", "P-256", "P-384", "P-521", "ED25519"}) {
+    SCOPED_TRACE(type);
+    const TestIdentity user = Issue(root, {}, MakeKey(type));
+    const CertificatePtr certificate = user.certificate();
+    const crypto::PublicKey& key = certificate->public_key();
+    const auto expected = crypto::PublicKey::FromX509(user.x509.get()).value();
+    EXPECT_EQ(key.algorithm(), expected.algorithm());
+    EXPECT_EQ(key.spki_digest(), expected.spki_digest());
+    EXPECT_EQ(key.ski(), expected.ski());
+    EXPECT_TRUE(key.Verify(crypto::PrivateKey::FromPem(user.key_pem())->Sign("text").value(), "text"));
+    std::string der = certificate->der();
+    der[der.find(key.spki_der()) + key.spki_der().size() - 1] ^= 1;
+    EXPECT_EQ(Certificate::FromDer(der).has_value(), !crypto::IsEcdsa(key.algorithm()));
+    EXPECT_EQ(ERR_peek_error(), 0U);
+  }
+}
+
+TEST(CertificateKeyTest, HasOnlyOneEncodingOfItsPoint) {
+  const auto is_read = [](const char* form, const std::string& x) {
+    const char* const y = "66485c780e2f83d72433bd5d84a06bb6541c2af31dae871728bf856a174f93f4";
+    const std::string prefix = "3059301306072a8648ce3d020106082a8648ce3d030107034200";
+    return crypto::PublicKey::FromSpkiDer(base::FromHex(prefix + form + x + y).value()).has_value();
+  };
+  const std::string zero(64, '0');
+  EXPECT_TRUE(is_read("04", zero));
+  EXPECT_FALSE(is_read("06", zero)) << "the hybrid form";
+  EXPECT_FALSE(is_read("04", "ffffffff00000001000000000000000000000000ffffffffffffffffffffffff")) << "x is the prime";
+}
+
+TEST(CertificateThreadsTest, ShareOneOpenSslForm) {
+  const TestIdentity root = MakeRoot(CaSpec("root"));
+  const CertificatePtr certificate = root.certificate();
+  X509* theirs = nullptr;
+  std::thread other([&] { theirs = certificate->x509(); });
+  X509* const ours = certificate->x509();
+  other.join();
+  EXPECT_EQ(ours, theirs);
+  EXPECT_EQ(X509_cmp(ours, root.x509.get()), 0);
+}
+
+TEST(CertificateThreadsTest, GetTheSameVerdictsOnceTheIssuersKeyIsPrecomputed) {
+  const TestIdentity root = MakeRoot(CaSpec("root"));
+  const CertificatePtr issuer = root.certificate();
+  CertificateSpec spec;
+  spec.high_s = true;
+  const CertificatePtr high = Issue(root, spec).certificate();
+  const SignatureAlgorithm algorithm = IdentifySignatureAlgorithm(high->signature_algorithm());
+  const auto verify = [&] {
+    for (std::size_t round = 0; round < crypto::PrecomputedKey::WorthAfter() / 6 + 1; ++round) {
+      ASSERT_TRUE(IsSignedBy(*issuer, algorithm, issuer->tbs(), issuer->signature()));
+      ASSERT_TRUE(IsSignedBy(*issuer, algorithm, high->tbs(), high->signature()));
+      ASSERT_FALSE(IsSignedBy(*issuer, algorithm, high->tbs(), issuer->signature()));
+      ASSERT_FALSE(IsSignedBy(*issuer, algorithm, high->tbs(), std::string(high->signature()) + '\0'));
+    }
+  };
+  std::thread other(verify);
+  verify();
+  other.join();
+  verify();
+}
+
+TEST(DistinguishedNameTextTest, EqualsOpenSsls) {
+  const auto attribute = [](base::ByteView oid, base::ByteView value, unsigned char tag = V_ASN1_UTF8STRING) {
+    return crypto::DerSequence(crypto::EncodeDer(kDerOid, oid) + crypto::EncodeDer(tag, value));
+  };
+  const auto set = [](const std::string& attributes) { return crypto::EncodeDer(kDerSet, attributes); };
+  const auto named = [&](const std::string& name) { return set(attribute("\x55\x04\x03", name)); };
+  for (const std::string& sets :
+       {std::string(), named("") + set("") + named("a/b+c\\d \n\x7f~\xc3\xa4"),
+        set(attribute("\x55\x04\x0b", "org1") + attribute("\x55\x04\x0b", "client")) + named("user"),
+        set(attribute("\x2a\x03\x04", {"\0a", 2}, V_ASN1_BMPSTRING)), named("a") + named(std::string(246, 'b')),
+        named("a") + named(std::string(247, 'b')) + named("c")}) {
+    const std::string der = crypto::DerSequence(sets);
+    const auto* next = reinterpret_cast<const unsigned char*>(der.data());
+    const crypto::OpenSslPointer<X509_NAME, X509_NAME_free> name(
+        d2i_X509_NAME(nullptr, &next, static_cast<long>(der.size())));
+    std::array<char, 256> expected{};
+    X509_NAME_oneline(name.get(), expected.data(), static_cast<int>(expected.size()));
+    EXPECT_EQ(DistinguishedNameText(der), expected.data());
+  }
 }
 
 }  // namespace
