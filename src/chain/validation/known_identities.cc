@@ -14,9 +14,11 @@ namespace {
 
 // Estimates an identity's memory: its key and fixed fields, its certificate with copies of the names, and its OUs.
 std::size_t MemoryOfIdentity(const msp::Identity& identity) {
-  constexpr std::size_t kFixedBytes = 3584;
+  constexpr std::size_t kFixedBytes = 1536;
+  constexpr std::size_t kOpenSslKeyBytes = 4096;  // A P-256 key has no such form.
   constexpr std::size_t kBytesPerUnit = 160;
-  return kFixedBytes + 2 * identity.certificate()->der().size() +
+  const bool is_p256 = identity.key().algorithm() == crypto::KeyAlgorithm::kEcdsaP256;
+  return kFixedBytes + (is_p256 ? 0 : kOpenSslKeyBytes) + 2 * identity.certificate()->der().size() +
          kBytesPerUnit * identity.organizational_units().size();
 }
 

@@ -15,6 +15,7 @@
 #include "crypto/openssl_error.h"
 #include "crypto/openssl_pointer.h"
 #include "crypto/p256_ecdsa.h"
+#include "crypto/p256_openssl.h"
 #include "crypto/precomputed_key.h"
 
 namespace grapevine::crypto {
@@ -72,55 +73,11 @@ bool NamesSigningAlgorithm(const X509_PUBKEY* key) {
   return nid == NID_X9_62_id_ecPublicKey || nid == NID_ED25519;
 }
 
-// The usual SubjectPublicKeyInfo of an algorithm is a constant prefix and the point.
-struct UsualKeyEncoding {
-  KeyAlgorithm algorithm;
-  std::string prefix;
-  std::size_t point_size;
-  EvpKey curve;  // This key has only parameters. It is null for Ed25519, and if OpenSSL lacks the curve.
-};
-
-EvpKey ParametersOfCurve(const char* name) {
-  const EvpContext context(EVP_PKEY_CTX_new_from_name(nullptr, "EC", nullptr));
-  EVP_PKEY* key = nullptr;
-  if (context == nullptr || EVP_PKEY_paramgen_init(context.get()) != 1 ||
-      EVP_PKEY_CTX_set_group_name(context.get(), name) != 1 || EVP_PKEY_paramgen(context.get(), &key) != 1) {
-    TakeOpenSslError();
-  }
-  return EvpKey(key);
-}
-
-// Returns null if `der` is encoded otherwise.
-const UsualKeyEncoding* FindUsualEncoding(base::ByteView der) {
-  // They are never destroyed, because OpenSSL may have ended before.
-  static const auto* const kEncodings = new std::array<UsualKeyEncoding, 4>{{
-      {KeyAlgorithm::kEcdsaP256, *base::FromHex("3059301306072a8648ce3d020106082a8648ce3d030107034200"), 65,
-       ParametersOfCurve(SN_X9_62_prime256v1)},
-      {KeyAlgorithm::kEcdsaP384, *base::FromHex("3076301006072a8648ce3d020106052b81040022036200"), 97,
-       ParametersOfCurve(SN_secp384r1)},
-      {KeyAlgorithm::kEcdsaP521, *base::FromHex("30819b301006072a8648ce3d020106052b8104002303818600"), 133,
-       ParametersOfCurve(SN_secp521r1)},
-      {KeyAlgorithm::kEd25519, *base::FromHex("302a300506032b6570032100"), 32, nullptr},
-  }};
-  for (const UsualKeyEncoding& encoding : *kEncodings) {
-    if (der.starts_with(encoding.prefix) && der.size() == encoding.prefix.size() + encoding.point_size)
-      return &encoding;
-  }
-  return nullptr;
-}
-
-// Returns null if OpenSSL refuses the point, as it does with an EC point that is not on its curve.
-EvpKey KeyFromPoint(const UsualKeyEncoding& encoding, base::ByteView point) {
-  EvpKey key;
-  if (encoding.algorithm == KeyAlgorithm::kEd25519) {
-    key.reset(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, Data(point), point.size()));
-  } else if (encoding.curve != nullptr) {
-    key.reset(EVP_PKEY_dup(encoding.curve.get()));
-    if (key != nullptr && EVP_PKEY_set1_encoded_public_key(key.get(), Data(point), point.size()) != 1) key.reset();
-  }
-  if (key == nullptr) TakeOpenSslError();
-  return key;
-}
+// The usual SubjectPublicKeyInfo is one of these prefixes, followed by the point.
+constexpr base::ByteView kP256KeyPrefix(
+    "\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07\x03\x42\x00", 26);
+constexpr base::ByteView kEd25519KeyPrefix("\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00", 12);
+constexpr std::size_t kEd25519PointBytes = 32;
 
 base::Result<void> MatchIf(bool valid) {
   if (valid) return {};
@@ -149,35 +106,41 @@ const char* ToString(KeyAlgorithm algorithm) {
 }
 
 struct PublicKey::Data {
-  EvpKey key;
+  EvpKey key;  // It is null for a P-256 key in the usual encoding.
   KeyAlgorithm algorithm = KeyAlgorithm::kOther;
   std::string spki_der;
   Digest spki_digest;
   Digest ski;
-  EvpContext verifying;  // Each ECDSA verification starts from a copy of this context.
+  EvpContext verifying;  // Each ECDSA verification with `key` starts from a copy of this context.
   std::optional<p256::Point> p256_point;
 
-  // Derives the other members from `key`, `algorithm`, `spki_der` and the key's encoded point.
-  base::Result<void> Complete(base::ByteView point) {
-    if (IsEcdsa(algorithm)) {
-      // Go's X.509 library reads uncompressed points only.
-      if (!point.starts_with('\x04')) return Fail(ErrorCode::kInvalid, "EC point is not uncompressed");
-      verifying.reset(EVP_PKEY_CTX_new_from_pkey(nullptr, key.get(), nullptr));
-      if (verifying == nullptr || EVP_PKEY_verify_init(verifying.get()) != 1) {
-        return Fail(ErrorCode::kInvalid, "public key cannot verify signatures: {}", TakeOpenSslError());
-      }
-    }
-    if (algorithm == KeyAlgorithm::kEcdsaP256) {
+  // Makes a P-256 or Ed25519 key from its point. Returns null for other keys, unusual encodings and bad points.
+  static std::shared_ptr<const Data> FromUsualDer(base::ByteView der) {
+    const bool is_p256 = der.starts_with(kP256KeyPrefix);
+    if (!is_p256 && !der.starts_with(kEd25519KeyPrefix)) return nullptr;
+    const base::ByteView point = der.substr((is_p256 ? kP256KeyPrefix : kEd25519KeyPrefix).size());
+    if (is_p256 ? !IsP256Point(point) : point.size() != kEd25519PointBytes) return nullptr;
+    auto data = std::make_shared<Data>();
+    if (is_p256) {
       constexpr std::size_t kSize = sizeof(p256::Number);
-      p256_point =
+      data->algorithm = KeyAlgorithm::kEcdsaP256;
+      data->p256_point =
           p256::Point{p256::FromBigEndian(point.substr(1, kSize)), p256::FromBigEndian(point.substr(1 + kSize))};
+    } else {
+      data->algorithm = KeyAlgorithm::kEd25519;
+      data->key.reset(
+          Required(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, crypto::Data(point), point.size())));
     }
-    spki_digest = Sha256(spki_der);
-    if (algorithm != KeyAlgorithm::kOther) ski = Sha256(point);
-    return {};
+    data->spki_der = der;
+    data->spki_digest = Sha256(der);
+    data->ski = Sha256(point);
+    return data;
   }
 
   bool Verify(const EcdsaSignature& signature, const Digest& digest) const {
+    if (key == nullptr) {
+      return VerifyWithP256Point(base::ByteView(spki_der).substr(kP256KeyPrefix.size()), signature, digest);
+    }
     const std::string canonical = EncodeEcdsaSignature(signature);
     const EvpContext context(Required(EVP_PKEY_CTX_dup(verifying.get())));
     return EVP_PKEY_verify(context.get(), crypto::Data(canonical), canonical.size(), crypto::Data(digest.view()),
@@ -200,6 +163,7 @@ base::Result<PublicKey> PublicKey::FromParsed(X509_PUBKEY* parsed) {
     return Fail(ErrorCode::kInvalid, "public key cannot be decoded: {}", reason);
   }
   data->spki_der = ToSpkiDer(parsed);
+  data->spki_digest = Sha256(data->spki_der);
   const unsigned char* point = nullptr;
   int point_size = 0;
   if (data->spki_der.empty() || X509_PUBKEY_get0_param(nullptr, &point, &point_size, nullptr, parsed) != 1) {
@@ -210,21 +174,21 @@ base::Result<PublicKey> PublicKey::FromParsed(X509_PUBKEY* parsed) {
     int explicit_parameters = 0;
     EVP_PKEY_get_int_param(data->key.get(), OSSL_PKEY_PARAM_EC_DECODED_FROM_EXPLICIT_PARAMS, &explicit_parameters);
     if (explicit_parameters != 0) return Fail(ErrorCode::kInvalid, "EC public key does not name its curve");
+    // Go's X.509 library reads uncompressed points only.
+    if (point_bytes.empty() || point_bytes[0] != 0x04) return Fail(ErrorCode::kInvalid, "EC point is not uncompressed");
+    data->verifying.reset(EVP_PKEY_CTX_new_from_pkey(nullptr, data->key.get(), nullptr));
+    if (data->verifying == nullptr || EVP_PKEY_verify_init(data->verifying.get()) != 1) {
+      return Fail(ErrorCode::kInvalid, "public key cannot verify signatures: {}", TakeOpenSslError());
+    }
   }
-  if (auto good = data->Complete(point_bytes); !good) return std::unexpected(good.error());
+  if (data->algorithm == KeyAlgorithm::kEcdsaP256) data->p256_point = p256::PointOf(data->key.get());
+  if (data->algorithm != KeyAlgorithm::kOther) data->ski = Sha256(point_bytes);
   return PublicKey(std::move(data));
 }
 
 base::Result<PublicKey> PublicKey::FromSpkiDer(base::ByteView der) {
-  // OpenSSL's decoder takes longer than verifying a signature. It gets only unusual keys, and those to be refused.
-  if (const UsualKeyEncoding* const usual = FindUsualEncoding(der)) {
-    const base::ByteView point = der.substr(usual->prefix.size());
-    auto data = std::make_shared<Data>();
-    data->key = KeyFromPoint(*usual, point);
-    data->algorithm = usual->algorithm;
-    data->spki_der = der;
-    if (data->key != nullptr && data->Complete(point)) return PublicKey(std::move(data));
-  }
+  // OpenSSL's decoder takes longer than verifying a signature.
+  if (auto usual = Data::FromUsualDer(der)) return PublicKey(std::move(usual));
   const unsigned char* next = crypto::Data(der);
   const X509Pubkey parsed(d2i_X509_PUBKEY(nullptr, &next, static_cast<long>(der.size())));
   if (parsed == nullptr || next != crypto::Data(der) + der.size()) {
@@ -246,7 +210,10 @@ const p256::Point* PublicKey::p256_point() const { return data_->p256_point ? &*
 
 PublicKey PublicKey::Precomputed() const {
   PublicKey key = *this;
-  if (algorithm() == KeyAlgorithm::kEcdsaP256) key.multiples_ = PrecomputedKey::Make(data_->key.get());
+  if (algorithm() != KeyAlgorithm::kEcdsaP256) return key;
+  const unsigned char* next = crypto::Data(spki_der());
+  const EvpKey decoded(Required(d2i_PUBKEY(nullptr, &next, static_cast<long>(spki_der().size()))));
+  key.multiples_ = PrecomputedKey::Make(decoded.get());
   return key;
 }
 

@@ -65,11 +65,11 @@ TEST_F(KnownIdentitiesTest, TheirMemoryIsBoundedAndTheyGoWithTheirMsp) {
   const auto kept = [&] {
     return static_cast<std::size_t>(std::ranges::count_if(users, [](const auto& user) { return !user.expired(); }));
   };
-  LimitKnownIdentities(kUsualKnownIdentitiesMemory / 100);
+  LimitKnownIdentities(kUsualKnownIdentitiesMemory / 200);
   while (users.size() < 300) users.emplace_back(User(manager, users.size()));
   EXPECT_GT(kept(), 120U);
   EXPECT_LT(kept(), 160U);
-  LimitKnownIdentities(kUsualKnownIdentitiesMemory / 1000);
+  LimitKnownIdentities(kUsualKnownIdentitiesMemory / 2000);
   users.emplace_back(User(manager, users.size()));
   EXPECT_LT(kept(), 16U);
   EXPECT_FALSE(users.back().expired());
