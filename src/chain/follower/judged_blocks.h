@@ -119,8 +119,10 @@ class JudgedBlocks : public JudgedState {
   // nothing is known. Stops as Ledger::ReadBlocks does.
   base::Result<std::vector<base::Bytes>> ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
 
- private:
+  // Returns the validation codes and the commit hash of a block, without reading the block.
   base::Result<state::BlockVerdict> ReadVerdict(std::uint64_t number) const;
+
+ private:
   base::Result<base::Bytes> Fill(const base::Bytes& block) const;
   // Returns the error to report for a transaction that the ledger has failed to find with `error`.
   base::Error ExplainMissing(base::ByteView id, base::Error error) const;

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -14,6 +15,8 @@
 #include "base/metrics.h"
 
 namespace grapevine::endorsement {
+
+struct DecodedProposal;
 
 struct AdmissionConfig {
   std::size_t memory_bytes = std::size_t{256} << 20;  // for the calls in progress
@@ -119,6 +122,10 @@ class AdmittedCall {
   // Charges the client for work that a turn has caused beyond its cost.
   void Charge(std::size_t cost);
 
+  // The gateway leaves the proposal that it has decoded here, for this peer's endorser. It may be null.
+  void SetProposal(std::shared_ptr<const DecodedProposal> proposal) { proposal_ = std::move(proposal); }
+  const std::shared_ptr<const DecodedProposal>& proposal() const { return proposal_; }
+
  private:
   std::size_t Guess();
   std::size_t Counted(std::size_t bytes) const;
@@ -142,6 +149,7 @@ class AdmittedCall {
   base::Handle guess_timeout_;
   base::Handle turn_timeout_;
   std::optional<base::Lifetime> lifetime_;  // Only a call that waits for a turn needs it.
+  std::shared_ptr<const DecodedProposal> proposal_;
 };
 
 }  // namespace grapevine::endorsement

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <memory>
 #include <span>
 #include <utility>
 
 #include "base/utc_time.h"
 #include "common/common.pb.h"
 #include "endorsement/access.h"
+#include "endorsement/proposal_form.h"
 #include "msp/certificate.h"
 #include "msp/serialized_identity.h"
 #include "validation/known_identities.h"
@@ -242,6 +244,25 @@ Proposal Assemble(const base::Bytes& signed_proposal, const Parts& parts, bool n
   return proposal;
 }
 
+Problem CheckJoined(ByteView channel, const ProposalTerms& terms) {
+  if (channel.empty() || (terms.config != nullptr && terms.config->channel_id() == channel)) return {};
+  return std::unexpected(Refusal{.is_status = false, .message = fmt::format("channel '{}' not found", channel)});
+}
+
+// Checks the creator, the signature and the access of a well-formed proposal.
+std::expected<Proposal, Refusal> Authenticate(const base::Bytes& signed_proposal, const Parts& parts,
+                                              const ProposalTerms& terms) {
+  Proposal proposal = Assemble(signed_proposal, parts, terms.needs_hash);
+  auto creator = CheckCreator(terms, parts.channel, proposal.request);
+  if (!creator) return std::unexpected(std::move(creator.error()));
+  proposal.creator = std::move(*creator);
+  const bool may_propose = terms.known.may_propose && terms.known.serialized == proposal.request.identity.view();
+  if (terms.config != nullptr && !may_propose) {
+    proposal.access = CheckAccess(*terms.config, "peer/Propose", "Writers", std::span(&proposal.creator, 1));
+  }
+  return proposal;
+}
+
 // What is behind these fields, from the outside in.
 ByteView ContentAt(ByteView message, std::initializer_list<std::uint32_t> path) {
   for (const std::uint32_t number : path) {
@@ -293,21 +314,40 @@ std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposa
   Parts parts;
   if (auto good = DecodeHeaders(signed_proposal, &terms, parts); !good) return std::unexpected(good.error());
   if (auto good = DecodeInvocation(parts); !good) return std::unexpected(good.error());
-  const ByteView channel = parts.channel;
-  if (!channel.empty() && (terms.config == nullptr || terms.config->channel_id() != channel)) {
-    return std::unexpected(Refusal{.is_status = false, .message = fmt::format("channel '{}' not found", channel)});
+  if (auto good = CheckJoined(parts.channel, terms); !good) return std::unexpected(good.error());
+  if (auto good = CheckHeaders(parts); !good) return Refuse("error validating proposal: " + good.error().message);
+  return Authenticate(signed_proposal, parts, terms);
+}
+
+struct DecodedProposal {
+  base::Bytes bytes;
+  Parts parts;
+};
+
+Result<ProposalForm> ReadForm(const base::Bytes& signed_proposal) {
+  const auto decoded = std::make_shared<DecodedProposal>();
+  decoded->bytes = signed_proposal;
+  Parts& parts = decoded->parts;
+  if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
+  const bool has_copies = parts.channel_message.is_whole_buffer() || parts.extension.is_whole_buffer() ||
+                          parts.payload.is_whole_buffer() || parts.invocation.is_whole_buffer();
+  return ProposalForm{.channel = std::string(parts.channel),
+                      .chaincode = std::string(parts.chaincode),
+                      .decoded = has_copies ? nullptr : decoded};
+}
+
+std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposal, const DecodedProposal* decoded,
+                                               const ProposalTerms& terms) {
+  if (decoded == nullptr || decoded->bytes.data() != signed_proposal.data() ||
+      decoded->bytes.size() != signed_proposal.size()) {
+    return CheckProposal(signed_proposal, terms);
   }
-  const auto refuse = [](const base::Error& error) { return Refuse("error validating proposal: " + error.message); };
-  if (auto good = CheckHeaders(parts); !good) return refuse(good.error());
-  Proposal proposal = Assemble(signed_proposal, parts, terms.needs_hash);
-  auto creator = CheckCreator(terms, channel, proposal.request);
-  if (!creator) return std::unexpected(std::move(creator.error()));
-  proposal.creator = std::move(*creator);
-  const bool may_propose = terms.known.may_propose && terms.known.serialized == proposal.request.identity.view();
-  if (terms.config != nullptr && !may_propose) {
-    proposal.access = CheckAccess(*terms.config, "peer/Propose", "Writers", std::span(&proposal.creator, 1));
-  }
-  return proposal;
+  const Parts& parts = decoded->parts;
+  Problem good = terms.refuses_expired ? CheckExpiry(parts.creator, terms) : Problem();
+  if (good && terms.time_window > base::Duration::zero()) good = CheckTime(parts.seconds, terms);
+  if (good) good = CheckJoined(parts.channel, terms);
+  if (!good) return std::unexpected(good.error());
+  return Authenticate(signed_proposal, parts, terms);
 }
 
 }  // namespace grapevine::endorsement

@@ -12,6 +12,7 @@
 #include "endorsement/interest.h"
 #include "endorsement/lifecycle.h"
 #include "endorsement/private_wait.h"
+#include "endorsement/proposal_form.h"
 #include "endorsement/proposal_log.h"
 #include "endorsement/unchanged_definition.h"
 #include "validation/chaincode_definitions.h"
@@ -116,8 +117,10 @@ void ProposalRun::Check(const ProposalTarget& target) {
                       .needs_hash = !is_evaluation_};
   if (config_ != nullptr) terms.known = context_.creators.Find(config_, target.creator);
   known_ = terms.known.identity;
-  auto check = [bytes = signed_proposal_, terms = std::move(terms)]() -> CheckedProposal {
-    auto proposal = CheckProposal(bytes, terms);
+  const auto admitted = call_.lock();
+  auto check = [bytes = signed_proposal_, decoded = admitted != nullptr ? admitted->proposal() : nullptr,
+                terms = std::move(terms)]() -> CheckedProposal {
+    auto proposal = CheckProposal(bytes, decoded.get(), terms);
     if (!proposal) return std::unexpected(std::move(proposal.error()));
     return std::make_shared<const Proposal>(std::move(*proposal));
   };

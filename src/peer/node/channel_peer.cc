@@ -346,6 +346,7 @@ void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool
     }
   }
   Advertise();
+  if (parts_.services != nullptr) parts_.services->BlockStored(setup_.name, number, block);
   if (follower_) follower_->TakeStoredBlock(number, block);
   // If validation is on, the private data component is told later, when the block has been validated.
   if (private_data_ && !follower_) private_data_->HeightChanged();

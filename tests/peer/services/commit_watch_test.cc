@@ -4,7 +4,11 @@
 
 #include <memory>
 #include <optional>
+#include <string>
+#include <utility>
 
+#include "follower/follower_world.h"
+#include "node/applications/followed_channel.h"
 #include "services/gateway_world.h"
 
 namespace grapevine::services {
@@ -65,6 +69,75 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
   ASSERT_TRUE(committed);
   EXPECT_EQ(committed->block, 7U);
   EXPECT_EQ(committed->code, 11);
+}
+
+class ReadCountingChannel final : public node::FollowedChannel {
+ public:
+  using FollowedChannel::FollowedChannel;
+  base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) override {
+    ++reads;
+    return FollowedChannel::ReadBlock(number, std::move(done));
+  }
+
+  std::size_t reads = 0;
+};
+
+class HeldBlockTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(world_.Start());
+    world_.Commit(1);
+    world_.Run();
+    channel_.emplace(*world_.follower);
+    outcomes_.emplace(world_.environment(), *channel_);
+    watch_.emplace(*channel_, *outcomes_);
+    waiting_ = watch_->Wait("never", [](const base::Result<Commit>&) { ADD_FAILURE(); });
+  }
+  void Report(std::uint64_t number) { watch_->BlockStored(number, world_.golden->blocks().at(number)); }
+  BlockOutcomePtr CommitAndRead(std::uint64_t number) {
+    world_.Commit(1);
+    world_.Run();
+    BlockOutcomePtr outcome;
+    const base::Handle reading = outcomes_->Read(number, [&](const auto& read) { outcome = read.value(); });
+    world_.Run();
+    return outcome;
+  }
+
+  follower::testing::FollowerWorld world_{"policies"};
+  std::optional<ReadCountingChannel> channel_;
+  std::optional<OutcomeReader> outcomes_;
+  std::optional<CommitWatch> watch_;
+  base::Handle waiting_;
+};
+
+TEST_F(HeldBlockTest, HasThePeersCodesWithoutBeingRead) {
+  bool saw_invalid = false;
+  for (std::uint64_t number = 1; !saw_invalid; ++number) {
+    Report(number);
+    const BlockOutcomePtr outcome = CommitAndRead(number);
+    const BlockOutcomePtr expected = ReadOutcome(world_.follower->blocks().Read(number).value()).value();
+    for (const auto& [id, transaction] : expected->transactions) {
+      EXPECT_EQ(outcome->transactions.at(id).code, transaction.code);
+      saw_invalid = saw_invalid || transaction.code != 0;
+    }
+  }
+  EXPECT_EQ(channel_->reads, 0U);
+}
+
+TEST_F(HeldBlockTest, IsHeldOnlyWhileAClientWaits) {
+  Report(1);
+  waiting_.Reset();
+  Report(2);
+  CommitAndRead(1);
+  CommitAndRead(2);
+  EXPECT_EQ(channel_->reads, 2U);
+}
+
+TEST_F(HeldBlockTest, IsReadIfThereWasNoRoom) {
+  watch_->BlockStored(1, base::Bytes(std::string(std::size_t{9} << 20, 'x')));
+  for (std::uint64_t number = 2; number <= 10; ++number) Report(number);
+  for (std::uint64_t number = 1; number <= 10; ++number) EXPECT_EQ(CommitAndRead(number)->number, number);
+  EXPECT_EQ(channel_->reads, 2U) << "the first is too large, and the last is one too many";
 }
 
 }  // namespace

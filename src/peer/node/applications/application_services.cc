@@ -42,6 +42,10 @@ base::Handle ApplicationServices::Offer(const std::string& channel, follower::Fo
   });
 }
 
+void ApplicationServices::BlockStored(const std::string& channel, std::uint64_t number, const base::Bytes& block) {
+  if (gateway_) gateway_->BlockStored(channel, number, block);
+}
+
 void ApplicationServices::ShowPeers(const services::Members& members) { OfferDiscovery(&members); }
 
 void ApplicationServices::OfferDiscovery(const services::Members* everybody) {

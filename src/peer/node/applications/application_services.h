@@ -81,6 +81,8 @@ class ApplicationServices {
   base::Handle Offer(const std::string& channel, follower::Follower& follower,
                      const services::Members* members = nullptr, HeldPrivateBlocks* private_blocks = nullptr,
                      ChannelSources more = {});
+  // Passes a block on to services::Gateway::BlockStored.
+  void BlockStored(const std::string& channel, std::uint64_t number, const base::Bytes& block);
   // Offers queries, events and the gateway on a peer without channels, so that it can say that it has none.
   void OfferQueries();
   // Null if no chaincode is executed here.

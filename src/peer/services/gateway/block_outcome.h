@@ -40,6 +40,8 @@ using BlockOutcomePtr = std::shared_ptr<const BlockOutcome>;
 // Reads the outcome of a serialised common.Block that has its codes. Pure function, any thread. kCorrupt if there is
 // not a code for each transaction.
 base::Result<BlockOutcomePtr> ReadOutcome(base::ByteView block);
+// Does the same with these validation codes, whatever the block's metadata says.
+base::Result<BlockOutcomePtr> ReadOutcomeWithCodes(base::ByteView block, base::ByteView codes);
 
 // The serialised gateway.ChaincodeEventsResponse with the events of `chaincode` in transactions from `position` on;
 // empty if there are none. Shares the outcome's buffer.

@@ -17,6 +17,10 @@ base::Handle CommitWatch::Wait(const std::string& transaction, Done<Commit> done
   return base::Handle([this, transaction, id] { Forget(transaction, id); });
 }
 
+void CommitWatch::BlockStored(std::uint64_t number, const base::Bytes& block) {
+  if (!waiting_.empty() && number >= channel_.height()) outcomes_.Hold(number, block);
+}
+
 void CommitWatch::Search(const std::string& transaction, std::uint64_t id) {
   waiting_.at(transaction).at(id).search =
       outcomes_.FindCommit(transaction, [this, transaction, id](const base::Result<Commit>& commit) {
@@ -81,6 +85,7 @@ void CommitWatch::Forget(const std::string& transaction, std::uint64_t id) {
   if (waiters == waiting_.end() || waiters->second.erase(id) == 0) return;
   if (waiters->second.empty()) waiting_.erase(waiters);
   if (!waiting_.empty()) return;
+  outcomes_.DropHeld();
   growth_.Reset();
   read_.Reset();
   reading_ = false;

@@ -23,6 +23,8 @@ class CommitWatch {
   // `done` runs as soon as a judged block has the transaction, as an event of its own; of several the first counts.
   // Destroying the handle suppresses it. An error if blocks cannot be read.
   base::Handle Wait(const std::string& transaction, Done<Commit> done);
+  // Reports a block that is not validated yet. It is held only while clients wait.
+  void BlockStored(std::uint64_t number, const base::Bytes& block);
 
  private:
   struct Waiter {

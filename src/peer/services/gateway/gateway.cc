@@ -82,6 +82,10 @@ class Gateway::Impl {
     context_.channels.erase(name);
   }
 
+  void BlockStored(const std::string& name, std::uint64_t number, const base::Bytes& block) {
+    if (GatewayChannel* const channel = context_.Find(name)) channel->commits.BlockStored(number, block);
+  }
+
   void Stop() {
     stopped_ = true;
     for (const auto& call : calls_) call->Fail(StatusCode::kUnavailable, "the peer stops");
@@ -143,7 +147,7 @@ class Gateway::Impl {
 
   // RelayedCall refuses wrong requests, too.
   void Endorse(GatewayCall& call) {
-    auto request = ReadProposalRequest(call.request());
+    auto request = ReadProposalRequest(call.request(), call.admitted().get());
     GatewayChannel* const channel = request ? context_.Find(request->channel) : nullptr;
     if (channel == nullptr || channel->members == nullptr || channel->state == nullptr || context_.queries == nullptr) {
       return Relay(call, kRelayedEndorse);
@@ -185,6 +189,9 @@ void Gateway::AddChannel(const std::string& name, JudgedChannel& channel, const 
   impl_->AddChannel(name, channel, members, std::move(sources));
 }
 void Gateway::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
+void Gateway::BlockStored(const std::string& name, std::uint64_t number, const base::Bytes& block) {
+  impl_->BlockStored(name, number, block);
+}
 void Gateway::Stop() { impl_->Stop(); }
 
 }  // namespace grapevine::services

@@ -95,6 +95,9 @@ class Gateway {
   void AddChannel(const std::string& name, JudgedChannel& channel, const Members* members, GatewaySources sources = {});
   // Calls that concern it end with UNAVAILABLE.
   void RemoveChannel(const std::string& name);
+  // Reports a block that is stored and not validated yet. This is optional: it saves reading the block for the clients
+  // that wait for a commit status.
+  void BlockStored(const std::string& name, std::uint64_t number, const base::Bytes& block);
   // Ends every call, and every later one, with UNAVAILABLE for as long as this object and the server live. Call it
   // before the server shuts down.
   void Stop();

@@ -3,7 +3,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "follower/judged_blocks.h"
+
 namespace grapevine::services {
+namespace {
+
+base::Result<BlockOutcomePtr> OutcomeOfHeldBlock(const follower::JudgedState& state, std::uint64_t number,
+                                                 base::ByteView held) {
+  const auto* const blocks = dynamic_cast<const follower::JudgedBlocks*>(&state);
+  if (blocks == nullptr) {  // An embedding program's state has the codes only within its blocks.
+    const auto block = state.Read(number);
+    return block ? ReadOutcome(*block) : std::unexpected(block.error());
+  }
+  const auto verdict = blocks->ReadVerdict(number);
+  return verdict ? ReadOutcomeWithCodes(held, verdict->codes) : std::unexpected(verdict.error());
+}
+
+}  // namespace
 
 base::Handle OutcomeReader::Answer(BlockOutcomePtr outcome, Done<BlockOutcomePtr> done) {
   return environment_.executor.After(
@@ -16,15 +32,32 @@ base::Handle OutcomeReader::Read(std::uint64_t number, Done<BlockOutcomePtr> don
   std::shared_ptr<Pending>& pending = pending_[number];
   if (pending == nullptr) {
     pending = std::make_shared<Pending>();
-    pending->work = channel_.ReadBlock(number, [this, number](const base::Result<base::Bytes>& block) {
-      if (!block) return Complete(number, std::unexpected(block.error()));
-      Parse(number, *block);
-    });
+    pending->work = Begin(number);
   }
   const std::uint64_t id = pending->next_id++;
   pending->waiting.emplace(id, std::move(done));
   return base::Handle([weak = std::weak_ptr(pending), id] {
     if (const auto waited = weak.lock()) waited->waiting.erase(id);
+  });
+}
+
+void OutcomeReader::Hold(std::uint64_t number, const base::Bytes& block) {
+  std::size_t bytes = block.size();
+  for (const auto& [other, held] : held_) bytes += held.size();
+  if (channel_.has_state() && held_.size() < kMaxHeldBlocks && bytes <= kMaxHeldBytes) held_.emplace(number, block);
+}
+
+base::Handle OutcomeReader::Begin(std::uint64_t number) {
+  if (const auto held = held_.extract(number)) {
+    return channel_.ReadState(
+        [number, block = held.mapped()](const follower::JudgedState& state) {
+          return OutcomeOfHeldBlock(state, number, block);
+        },
+        [this, number](const base::Result<BlockOutcomePtr>& outcome) { Complete(number, outcome); });
+  }
+  return channel_.ReadBlock(number, [this, number](const base::Result<base::Bytes>& block) {
+    if (!block) return Complete(number, std::unexpected(block.error()));
+    Parse(number, *block);
   });
 }
 

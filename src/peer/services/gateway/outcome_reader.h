@@ -34,9 +34,15 @@ class OutcomeReader {
   base::Handle Find(const std::string& transaction, Done<BlockOutcomePtr> done);
   // Finds only what became of that transaction, which takes no reading of its block.
   base::Handle FindCommit(const std::string& transaction, Done<Commit> done);
+  // Holds a stored block, if there is room, until Read uses it instead of the block files.
+  void Hold(std::uint64_t number, const base::Bytes& block);
+  void DropHeld() { held_.clear(); }
 
  private:
   static constexpr std::size_t kKept = 8;
+  // Validation mostly holds the same buffers.
+  static constexpr std::size_t kMaxHeldBlocks = 8;
+  static constexpr std::size_t kMaxHeldBytes = std::size_t{8} << 20;
 
   struct Pending {
     base::Handle work;  // reading, then parsing
@@ -46,6 +52,7 @@ class OutcomeReader {
 
   BlockOutcomePtr FindKept(const std::string& transaction) const;
   base::Handle Answer(BlockOutcomePtr outcome, Done<BlockOutcomePtr> done);
+  base::Handle Begin(std::uint64_t number);
   void Parse(std::uint64_t number, const base::Bytes& block);
   void Complete(std::uint64_t number, const base::Result<BlockOutcomePtr>& outcome);
 
@@ -53,6 +60,7 @@ class OutcomeReader {
   JudgedChannel& channel_;
   std::map<std::uint64_t, std::shared_ptr<Pending>> pending_;
   std::deque<BlockOutcomePtr> kept_;  // oldest first
+  std::map<std::uint64_t, base::Bytes> held_;
 };
 
 }  // namespace grapevine::services

@@ -4,7 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "endorsement/proposal.h"
+#include "endorsement/admission.h"
+#include "endorsement/proposal_form.h"
 #include "wire/field_reader.h"
 #include "wire/in_place.h"
 
@@ -48,12 +49,17 @@ bool HasTransientData(base::ByteView signed_proposal) {
 }  // namespace
 
 base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request) {
+  return ReadProposalRequest(request, nullptr);
+}
+
+base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request, endorsement::AdmittedCall* call) {
   const auto fields = wire::ReadFlat(request, {kRequestId, kRequestChannel, kRequestOrganizations});
   auto content = ReadContent(request);
   if (!fields || !content) return Fail(ErrorCode::kInvalid, "the request is malformed");
   if (!*content) return Fail(ErrorCode::kInvalid, "a proposed transaction is required");
-  auto proposal = endorsement::CheckForm(**content);
+  auto proposal = endorsement::ReadForm(**content);
   if (!proposal) return std::unexpected(proposal.error());
+  if (call != nullptr) call->SetProposal(std::move(proposal->decoded));
   const bool has_transient_data = HasTransientData(**content);
   std::vector<std::string> organizations;
   for (wire::FieldReader reader(request); reader.Next();) {

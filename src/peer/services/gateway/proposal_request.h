@@ -8,6 +8,10 @@
 #include "base/bytes.h"
 #include "base/result.h"
 
+namespace grapevine::endorsement {
+class AdmittedCall;
+}  // namespace grapevine::endorsement
+
 namespace grapevine::services {
 
 struct ProposalRequest {
@@ -25,6 +29,8 @@ struct ProposalRequest {
 
 // Reads a request of Evaluate or Endorse, which have the same fields. kInvalid with the reason.
 base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request);
+// Does the same, and leaves the decoded proposal with `call`, unless that is null.
+base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request, endorsement::AdmittedCall* call);
 
 struct SubmitRequest {
   base::Bytes envelope;  // serialised common.Envelope

@@ -69,7 +69,7 @@ bool RelayedCall::Read() {
   };
   const base::Bytes& message = call_.request();
   if (method_.has_proposal) {
-    auto request = ReadProposalRequest(message);
+    auto request = ReadProposalRequest(message, call_.admitted().get());
     if (!request) return refuse(request.error().message);
     if (request->channel.empty() && method_.is_query) return refuse("no channel id provided");
     request_ = std::move(*request);

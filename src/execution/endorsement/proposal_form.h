@@ -1,0 +1,32 @@
+// Lets the endorser continue where the gateway's check of a proposal's form has ended. The functions are pure, and
+// proposal.cc defines them.
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "endorsement/proposal.h"
+
+namespace grapevine::endorsement {
+
+// The parts of a well-formed proposal. It is immutable, and shares the proposal's buffer.
+struct DecodedProposal;
+
+struct ProposalForm {
+  std::string channel;
+  std::string chaincode;
+  // This is null for an unusual encoding, whose parts are copies that the memory budget does not count.
+  std::shared_ptr<const DecodedProposal> decoded;
+};
+
+// Makes the checks of CheckForm.
+base::Result<ProposalForm> ReadForm(const base::Bytes& signed_proposal);
+
+// Returns the same as without `decoded`, which is ignored if it is null or was read from another buffer.
+std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposal, const DecodedProposal* decoded,
+                                               const ProposalTerms& terms);
+
+}  // namespace grapevine::endorsement
