@@ -15,6 +15,7 @@
 #include "crypto/openssl_error.h"
 #include "crypto/openssl_pointer.h"
 #include "crypto/p256_ecdsa.h"
+#include "crypto/p256_openssl.h"
 #include "crypto/precomputed_key.h"
 
 namespace grapevine::crypto {
@@ -72,6 +73,12 @@ bool NamesSigningAlgorithm(const X509_PUBKEY* key) {
   return nid == NID_X9_62_id_ecPublicKey || nid == NID_ED25519;
 }
 
+// The usual SubjectPublicKeyInfo is one of these prefixes, followed by the point.
+constexpr base::ByteView kP256KeyPrefix(
+    "\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07\x03\x42\x00", 26);
+constexpr base::ByteView kEd25519KeyPrefix("\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00", 12);
+constexpr std::size_t kEd25519PointBytes = 32;
+
 base::Result<void> MatchIf(bool valid) {
   if (valid) return {};
   TakeOpenSslError();
@@ -99,15 +106,41 @@ const char* ToString(KeyAlgorithm algorithm) {
 }
 
 struct PublicKey::Data {
-  EvpKey key;
+  EvpKey key;  // It is null for a P-256 key in the usual encoding.
   KeyAlgorithm algorithm = KeyAlgorithm::kOther;
   std::string spki_der;
   Digest spki_digest;
   Digest ski;
-  EvpContext verifying;  // Each ECDSA verification starts from a copy of this context.
+  EvpContext verifying;  // Each ECDSA verification with `key` starts from a copy of this context.
   std::optional<p256::Point> p256_point;
 
+  // Makes a P-256 or Ed25519 key from its point. Returns null for other keys, unusual encodings and bad points.
+  static std::shared_ptr<const Data> FromUsualDer(base::ByteView der) {
+    const bool is_p256 = der.starts_with(kP256KeyPrefix);
+    if (!is_p256 && !der.starts_with(kEd25519KeyPrefix)) return nullptr;
+    const base::ByteView point = der.substr((is_p256 ? kP256KeyPrefix : kEd25519KeyPrefix).size());
+    if (is_p256 ? !IsP256Point(point) : point.size() != kEd25519PointBytes) return nullptr;
+    auto data = std::make_shared<Data>();
+    if (is_p256) {
+      constexpr std::size_t kSize = sizeof(p256::Number);
+      data->algorithm = KeyAlgorithm::kEcdsaP256;
+      data->p256_point =
+          p256::Point{p256::FromBigEndian(point.substr(1, kSize)), p256::FromBigEndian(point.substr(1 + kSize))};
+    } else {
+      data->algorithm = KeyAlgorithm::kEd25519;
+      data->key.reset(
+          Required(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, crypto::Data(point), point.size())));
+    }
+    data->spki_der = der;
+    data->spki_digest = Sha256(der);
+    data->ski = Sha256(point);
+    return data;
+  }
+
   bool Verify(const EcdsaSignature& signature, const Digest& digest) const {
+    if (key == nullptr) {
+      return VerifyWithP256Point(base::ByteView(spki_der).substr(kP256KeyPrefix.size()), signature, digest);
+    }
     const std::string canonical = EncodeEcdsaSignature(signature);
     const EvpContext context(Required(EVP_PKEY_CTX_dup(verifying.get())));
     return EVP_PKEY_verify(context.get(), crypto::Data(canonical), canonical.size(), crypto::Data(digest.view()),
@@ -154,6 +187,8 @@ base::Result<PublicKey> PublicKey::FromParsed(X509_PUBKEY* parsed) {
 }
 
 base::Result<PublicKey> PublicKey::FromSpkiDer(base::ByteView der) {
+  // OpenSSL's decoder takes longer than verifying a signature.
+  if (auto usual = Data::FromUsualDer(der)) return PublicKey(std::move(usual));
   const unsigned char* next = crypto::Data(der);
   const X509Pubkey parsed(d2i_X509_PUBKEY(nullptr, &next, static_cast<long>(der.size())));
   if (parsed == nullptr || next != crypto::Data(der) + der.size()) {
@@ -175,7 +210,10 @@ const p256::Point* PublicKey::p256_point() const { return data_->p256_point ? &*
 
 PublicKey PublicKey::Precomputed() const {
   PublicKey key = *this;
-  if (algorithm() == KeyAlgorithm::kEcdsaP256) key.multiples_ = PrecomputedKey::Make(data_->key.get());
+  if (algorithm() != KeyAlgorithm::kEcdsaP256) return key;
+  const unsigned char* next = crypto::Data(spki_der());
+  const EvpKey decoded(Required(d2i_PUBKEY(nullptr, &next, static_cast<long>(spki_der().size()))));
+  key.multiples_ = PrecomputedKey::Make(decoded.get());
   return key;
 }
 
