@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "delivery/orderer_endpoints.h"
+#include "ledger/block.h"
 #include "ledger/block_files.h"
 #include "ledger/store_sharing.h"
+#include "ledger/transaction_codes.h"
 #include "node/settings/config_channel.h"
 #include "scenario/event_kinds.h"
 #include "scenario/leftovers.h"
@@ -45,6 +47,14 @@ bool FlipStoredByte(simulation::NodePeer& peer, const std::string& channel, std:
   std::string rest = file->ReadAt(offset, SIZE_MAX).value();
   rest.at(0) = static_cast<char>(rest.at(0) ^ 1);
   return file->Truncate(offset) && file->Append(rest) && file->Sync();
+}
+
+// A block that came from another peer may have a commit hash. If the damage is in the metadata, an orderer's copy
+// cannot restore that hash (docs/protocol/ledger.md#checks-and-repair).
+bool IsRepairedCopy(const base::Result<base::Bytes>& stored, const base::Bytes& original) {
+  ledger::BlockView block = ledger::ParseBlock(original).value();
+  if (block.metadata.size() > ledger::kCommitHashSlot) block.metadata[ledger::kCommitHashSlot] = {};
+  return stored && (*stored == original || stored->view() == ledger::SerializeBlock(block));
 }
 
 class Checkup {
@@ -145,7 +155,7 @@ class Checkup {
     // The first read makes the peer notice the damage.
     AwaitMembers("does not repair a damaged block of " + channel_, [&](simulation::NodePeer& peer) {
       const ledger::BlockReader& reader = peer.ledger(channel_).reader();
-      const auto is_sound = [&](const auto& block) { return reader.Read(block.first) == block.second; };
+      const auto is_sound = [&](const auto& block) { return IsRepairedCopy(reader.Read(block.first), block.second); };
       return std::ranges::all_of(sound[&peer], is_sound) && reader.sharing().damaged.count() == 0;
     });
     if (needs_no_orderer) stage_.Cut({members_.front()}, orderers, false);
