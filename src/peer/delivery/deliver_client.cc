@@ -156,6 +156,10 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     pause_.reset();
     if (addresses_.empty()) return OnFailed({"no_endpoints", "the channel's configuration names no orderer"});
     ConnectTo(byzantine() ? current_ : ChooseAddress());
+    // Raft's followers end their streams when the leader falls silent, so this dial may go to that leader. After a
+    // failed dial the next one gets no rival, which could make it time out on a slow link.
+    if (failed_ && was_connected_) WatchSource();
+    was_connected_ = false;
   }
 
   void ConnectTo(std::size_t source) {
@@ -184,7 +188,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
         .source = current_,
         .censorship_timeout = byzantine() ? std::optional(CensorshipTimeout()) : std::nullopt,
         .watches_backlog = options_.gives_up};
-    source_.emplace(parts, options);
+    if (receiver_->connected()) source_.emplace(parts, options);
     if (addresses_.size() > 1) silence_.emplace(parts, options);
   }
 
@@ -198,6 +202,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   // These implement BlockReceiverUser.
   void OnConnected() override {
     heard_ = executor().Now();
+    was_connected_ = true;
     WatchSource();
     outages_.Opened(addresses_[current_].endpoint);
     lasting_ = executor().After(kLastingConnection, [this] { ForgetFailures(); });
@@ -312,6 +317,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   OrdererSources sources_;
   std::function<void(base::Error)> ended_;
   bool stopped_ = false;
+  bool was_connected_ = false;  // The last attempt has reached an orderer.
 
   std::vector<OrdererAddress> addresses_;
   std::size_t current_ = 0;            // the source's index in the addresses
@@ -329,7 +335,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   std::unique_ptr<HeaderWatch> watch_;  // null unless the service is BFT
   std::unique_ptr<BlockReceiver> receiver_;
   std::optional<SourceWatch> source_;         // while the receiver is connected
-  std::optional<SilentSourceWatch> silence_;  // likewise, if there is another orderer
+  std::optional<SilentSourceWatch> silence_;  // also during some dials; it needs another orderer
   base::Handle next_step_;
   base::Handle refresh_;
   base::Handle lasting_;  // fires after kLastingConnection

@@ -17,6 +17,7 @@ OrdererTrial::OrdererTrial(const OrdererStreamContext& context, ledger::BlockSin
 
 // A far orderer gets as much longer as connecting took, because TCP starts slowly.
 void OrdererTrial::OnOpened() {
+  is_reached_ = true;
   const auto time = std::chrono::round<std::chrono::seconds>(kShortestTrial + (executor_.Now() - began_));
   end_ = executor_.After(time, [this, time] {
     const std::uint64_t bytes = stream_->progress().received;
@@ -35,6 +36,11 @@ void OrdererTrial::OnBlock(std::uint64_t number, msp::Block block) {
         has_delivered_ = verdict.has_value();
         if (!verdict) End({});
       });
+}
+
+void OrdererTrial::OnStreamFailed(DeliverFailure /*failure*/) {
+  is_reached_ = false;
+  End({});
 }
 
 void OrdererTrial::End(Result result) {

@@ -24,13 +24,15 @@ class OrdererTrial final : public OrdererStreamUser {
 
   std::uint64_t first() const { return first_; }
   bool has_delivered() const { return has_delivered_; }
+  // Returns whether the orderer has accepted the connection, and has not failed since.
+  bool is_reached() const { return is_reached_; }
   // Returns nothing while the trial runs, and zeros if the orderer has failed.
   const std::optional<Result>& result() const { return result_; }
 
  private:
   void OnOpened() override;
   void OnBlock(std::uint64_t number, msp::Block block) override;
-  void OnStreamFailed(DeliverFailure /*failure*/) override { End({}); }
+  void OnStreamFailed(DeliverFailure failure) override;
   void End(Result result);
 
   base::Executor& executor_;
@@ -38,6 +40,7 @@ class OrdererTrial final : public OrdererStreamUser {
   std::uint64_t first_;
   base::SteadyTime began_;
   bool has_delivered_ = false;
+  bool is_reached_ = false;
   std::optional<Result> result_;
   std::optional<OrdererStream> stream_;
   base::Handle verdict_;

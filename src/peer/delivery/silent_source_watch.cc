@@ -19,10 +19,13 @@ constexpr base::Duration kFirstPauseAfterLostTrial = std::chrono::seconds(1);
 constexpr base::Duration kLongestPauseAfterLostTrial = std::chrono::minutes(16);
 // Lost trials are forgotten if no other has been needed for this long after their pause.
 constexpr base::Duration kMemoryOfLostTrials = std::chrono::minutes(1);
+// A cluster of five orderers works without two of them.
+constexpr std::size_t kMaxRivals = 3;
 }  // namespace
 
 SilentSourceWatch::SilentSourceWatch(SourceWatch::Parts parts, SourceWatch::Options options)
     : parts_(std::move(parts)), options_(options) {
+  if (!parts_.receiver.connected()) server_.Asked(Now());
   LookAfter(base::Silence::kLimit);
 }
 
@@ -42,17 +45,12 @@ void SilentSourceWatch::Look() {
   }
   const bool owes_block = progress.arriving_size > 0 || parts_.known_height() > source.received_up_to();
   owes_block ? stream_.Asked(Now()) : stream_.Heard();
-  ProbeIfDue();
+  if (source.connected()) ProbeIfDue();
   LookAfter(owes_block || server_.owes_answer() ? kLookWhileOwed : base::Silence::kLimit);
-  if (!trial_) {
-    if (IsSilent() && Now() >= next_trial_) BeginTrial();
-  } else if (IsSilent() && HasRivalWon()) {
-    const auto outrun = parts_.outrun;  // Call a copy, because the callback destroys this object.
-    outrun(rival_,
-           fmt::format("it is silent, and {} has block {}", parts_.addresses[rival_].endpoint, trial_->first()));
-  } else if (!IsSilent() || trial_->result()) {
-    EndLostTrial();
-  }
+  if (!rivals_.empty()) return IsSilent() ? ContinueTrial() : EndLostTrial();
+  if (!IsSilent() || Now() < next_trial_) return;
+  if (Now() - next_trial_ >= kMemoryOfLostTrials) lost_trials_ = 0;
+  AddRival();
 }
 
 // If all peers have the same source, none of them learns of a newer block, and only a probe shows the fault.
@@ -74,27 +72,52 @@ bool SilentSourceWatch::IsSilent() const {
   return server_.IsSilent(Now()) || (!options_.censorship_timeout && stream_.IsSilent(Now()));
 }
 
-void SilentSourceWatch::BeginTrial() {
-  if (Now() - next_trial_ >= kMemoryOfLostTrials) lost_trials_ = 0;
-  rival_ = (rival_ + 1) % parts_.addresses.size();
-  if (rival_ == options_.source) rival_ = (rival_ + 1) % parts_.addresses.size();
-  rival_delivered_.reset();
-  trial_.emplace(parts_.context, parts_.blocks, parts_.addresses[rival_], parts_.receiver.received_up_to());
+void SilentSourceWatch::AddRival() {
+  last_rival_ = (last_rival_ + 1) % parts_.addresses.size();
+  if (last_rival_ == options_.source) last_rival_ = (last_rival_ + 1) % parts_.addresses.size();
+  rival_added_ = Now();
+  rivals_.try_emplace(last_rival_, parts_.context, parts_.blocks, parts_.addresses[last_rival_],
+                      parts_.receiver.received_up_to());
 }
 
-bool SilentSourceWatch::HasRivalWon() {
-  // A block that is made during the trial may come from the source a moment later.
-  if (trial_->has_delivered() && !rival_delivered_) rival_delivered_ = Now();
-  if (rival_delivered_ && Now() - *rival_delivered_ >= kLookWhileOwed) return true;
+// A Raft follower lacks a block if its leader has failed, and the first rival may be that leader.
+bool SilentSourceWatch::NeedsAnotherRival() const {
+  return rivals_.size() < std::min(kMaxRivals, parts_.addresses.size() - 1) &&
+         std::ranges::none_of(
+             rivals_, [](const auto& rival) { return rival.second.is_reached(); }) &&
+         (rivals_.at(last_rival_).result() || Now() - rival_added_ >= base::Silence::kLimit);
+}
+
+bool SilentSourceWatch::HasWon(const OrdererTrial& rival) {
+  if (rival.has_delivered()) {
+    // A block that is made during the trial may come from the source a moment later.
+    if (!rival_delivered_) rival_delivered_ = Now();
+    if (Now() - *rival_delivered_ >= kLookWhileOwed) return true;
+  }
   // A large block outlasts the trial. If a part of it has come from the source, the SourceWatch decides.
-  return trial_->result() && trial_->result()->bytes > 0 && server_.IsSilent(Now()) &&
+  return rival.result() && rival.result()->bytes > 0 && server_.IsSilent(Now()) &&
          parts_.receiver.progress().arriving_size == 0;
+}
+
+void SilentSourceWatch::ContinueTrial() {
+  for (const auto& [index, rival] : rivals_) {
+    if (!HasWon(rival)) continue;
+    const auto outrun = parts_.outrun;  // Call a copy, because the callback destroys this object.
+    return outrun(index,
+                  fmt::format("it is silent, and {} has block {}", parts_.addresses[index].endpoint, rival.first()));
+  }
+  if (NeedsAnotherRival()) return AddRival();
+  if (std::ranges::all_of(rivals_, [](const auto& rival) { return rival.second.result().has_value(); })) EndLostTrial();
 }
 
 // False heights and congested links cause ever fewer trials. Beside a dead source, trials that cost nothing go on.
 void SilentSourceWatch::EndLostTrial() {
-  const bool goes_on = server_.IsSilent(Now()) && trial_->result() && trial_->result()->bytes == 0;
-  trial_.reset();
+  const auto sent_nothing = [](const auto& rival) {
+    return rival.second.result() && rival.second.result()->bytes == 0;
+  };
+  const bool goes_on = server_.IsSilent(Now()) && std::ranges::all_of(rivals_, sent_nothing);
+  rivals_.clear();
+  rival_delivered_.reset();
   next_trial_ =
       Now() + base::DoublingPause(goes_on ? 0 : lost_trials_++, kFirstPauseAfterLostTrial, kLongestPauseAfterLostTrial);
 }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "base/silence.h"
@@ -10,8 +11,8 @@
 
 namespace grapevine::delivery {
 
-// Watches one connection of a channel that has several orderers. While the source is silent, another orderer is asked
-// for the same block. The source is left only if that one delivers. Use it on one executor.
+// Watches one dial or connection of a channel that has several orderers. While the source is silent, another orderer is
+// asked for the same block. The source is left only if that one delivers. Use it on one executor.
 class SilentSourceWatch {
  public:
   SilentSourceWatch(SourceWatch::Parts parts, SourceWatch::Options options);
@@ -27,20 +28,23 @@ class SilentSourceWatch {
   void Look();
   void ProbeIfDue();
   bool IsSilent() const;
-  void BeginTrial();
-  bool HasRivalWon();
+  void AddRival();
+  bool NeedsAnotherRival() const;
+  bool HasWon(const OrdererTrial& rival);
+  void ContinueTrial();
   void EndLostTrial();
 
   SourceWatch::Parts parts_;
   SourceWatch::Options options_;
   base::Silence stream_;  // It owes a block that others have, or the rest of one.
-  base::Silence server_;  // It owes the answer to a probe.
-  std::uint64_t received_ = 0;
+  base::Silence server_;  // It owes the answer to a dial or a probe.
+  std::uint64_t received_ = parts_.receiver.received_up_to();
   base::SteadyTime active_ = Now();  // when the stream last brought bytes, or was not read
   base::SteadyTime probed_ = Now();
   std::optional<base::Handle> probe_;
-  std::size_t rival_ = options_.source;
-  std::optional<OrdererTrial> trial_;
+  std::map<std::size_t, OrdererTrial> rivals_;  // The keys are indices into the addresses. It is empty between trials.
+  std::size_t last_rival_ = options_.source;
+  base::SteadyTime rival_added_{};
   std::optional<base::SteadyTime> rival_delivered_;
   std::uint64_t lost_trials_ = 0;
   base::SteadyTime next_trial_ = Now();

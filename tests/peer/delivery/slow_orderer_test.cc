@@ -18,6 +18,13 @@ class SlowOrdererTest : public ::testing::Test, public DeliverClientWorld {
     while (hosts.at(source)->endpoint() != client->state().endpoint) ++source;
     return source;
   }
+  // Orders a block, at which the source's stream fails once.
+  void EndStreamOf(std::size_t source) {
+    orderers[source]->Behave({.lies = {{1, base::Bytes(std::string("no block"))}}});
+    chain.Order();
+    ASSERT_TRUE(RunUntil([&] { return client->state().failures == 1; }, 1s));
+    orderers[source]->Behave({});
+  }
   void Throttle(std::size_t orderer, std::uint64_t rate) {
     world.network().SetLink(*hosts[orderer], host, {.bytes_per_second = rate});
   }
@@ -111,6 +118,40 @@ TEST_F(SlowOrdererTest, ASilentOrdererIsLeftWhenPeersAreAhead) {
   EXPECT_FALSE(CompletesWithin(2min));
   client->SetPeersHeight(chain.height());
   EXPECT_TRUE(CompletesWithin(2s));
+}
+
+TEST_F(SlowOrdererTest, AFrozenRivalDoesNotHoldUpATrial) {
+  const std::size_t source = Connect("etcdraft", 3);
+  orderers[source]->Behave({.withholds_from = 1});
+  hosts[(source + 1) % 3]->executor().Pause();
+  chain.Order(5, 100);
+  client->SetPeersHeight(chain.height());
+  EXPECT_TRUE(CompletesWithin(3s));
+}
+
+TEST_F(SlowOrdererTest, ARivalThatFailsIsReplacedWithoutAPause) {
+  const std::size_t source = Connect("etcdraft", 3);
+  orderers[source]->Behave({.withholds_from = 1});
+  orderers[(source + 1) % 3]->Behave({.status = DeliverStatus::kServiceUnavailable});
+  chain.Order(5, 100);
+  client->SetPeersHeight(chain.height());
+  EXPECT_TRUE(CompletesWithin(2s));
+}
+
+TEST_F(SlowOrdererTest, ASilentDialAfterAnEndedStreamGetsARival) {
+  const std::size_t source = Connect("etcdraft", 2);
+  hosts[1 - source]->executor().Pause();
+  EndStreamOf(source);
+  EXPECT_TRUE(CompletesWithin(2s));
+}
+
+TEST_F(SlowOrdererTest, ADialAfterAFailedDialGetsNoRival) {
+  EndStreamOf(Connect("etcdraft", 2));
+  for (simulation::Host* orderer : hosts) orderer->executor().Pause();
+  ASSERT_TRUE(RunUntil([&] { return Failures("dial") == 1; }, 5s));
+  dialer.attempts.clear();
+  ASSERT_TRUE(RunUntil([&] { return Failures("dial") == 2; }, 5s));
+  EXPECT_EQ(dialer.attempts.size(), 1U);
 }
 
 TEST_F(SlowOrdererTest, AFrozenByzantineSourceIsLeftWithoutAnAccusation) {
