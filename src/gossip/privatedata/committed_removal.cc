@@ -92,7 +92,6 @@ Result<void> CommittedStore::Purge(const CollectionName& collection, ByteView ke
 // The marks are written first. A set keeps its records of the keys until it is trimmed, so a crash loses no purge.
 Result<void> CommittedStore::Purge(const std::vector<KeyPurge>& purges) {
   if (purges.empty()) return {};
-  removal_ = Removal::kPurge;
   std::map<SetPlace, std::set<ByteView>> sets;
   for (const KeyPurge& purge : purges) {
     const SetPlace& at = purge.place;
@@ -101,7 +100,9 @@ Result<void> CommittedStore::Purge(const std::vector<KeyPurge>& purges) {
     if (!*known) {
       batch_.Put(Key(kPurgedKind, CollectionKey(CollectionOf(at)) + purge.key_hash),
                  VersionKey(at.block, at.transaction));
-      ++UseOf(at).purged;
+      CollectionUse& use = UseOf(at);
+      ++use.purged;
+      if (use.held + use.expired > 0) removal_ = Removal::kPurge;
     }
     auto scanned = ScanTransactionsWith(CollectionOf(at), purge.key_hash, {}, [&](const state::Version& version) {
       if (version > state::Version{at.block, at.transaction}) return false;

@@ -360,16 +360,12 @@ void CommittedStore::Replace(const SetPlace& place, std::optional<ByteView> befo
     indexes_.Remove(place, lost, [](ByteView) { return true; }, batch_);
     LeaveGarbage(place.block);
   }
-  if (!before) {
-    indexes_.Add(place, *after, batch_);
-  } else if (const std::string added = SubtractSet(*after, *before); !added.empty()) {
-    indexes_.Add(place, added, batch_);
-  }
+  if (!before || !SubtractSet(*after, *before).empty()) indexes_.Add(place, *after, batch_);
   batch_.Put(key, std::string(*after));
 }
 
-void CommittedStore::CopyValues(const SetPlace& place, ByteView rwset) {
-  if (rwset.size() > kMaxUncopiedSetBytes) indexes_.Add(place, rwset, batch_);
+Result<void> CommittedStore::CopyValues(const SetPlace& place, ByteView rwset) {
+  return rwset.size() > kMaxUncopiedSetBytes ? indexes_.Renew(place, rwset, batch_) : Result<void>();
 }
 
 void CommittedStore::EndMissing(const SetPlace& place) {

@@ -261,7 +261,7 @@ class CommittedStore : public CommittedReader {
   // Changes the held set, which is `before`. Every change of one goes through here, and what it loses is erased.
   void Replace(const SetPlace& place, std::optional<base::ByteView> before, std::optional<base::ByteView> after);
   // Gives the index its copies of a held set's values, which releases up to 0.5 did not write.
-  void CopyValues(const SetPlace& place, base::ByteView rwset);
+  base::Result<void> CopyValues(const SetPlace& place, base::ByteView rwset);
   // Indexes a set, so that it is found when it expires or one of its keys is purged.
   void Describe(const SetPlace& place, const SetFacts& facts);
   // Clears MissingRecord::is_awaited of the sets that are still missing, and writes.

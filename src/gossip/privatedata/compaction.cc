@@ -154,6 +154,8 @@ void Compaction::Work() {
         const base::Duration work = environment_.executor.Now() - since;
         pending_ = false;
         is_compacting_ = false;
+        // A copy that has grown during the round may have parts left, for which no later round is planned.
+        if (copy_parts_left_ == 1 && !expired_) is_copy_due_ = true;
         copy_parts_left_ = parts_left.value_or(1);
         const int pauses = copy_parts_left_ > 0 ? kPausesPerWorkOnCopy : kPausesPerWork;
         pause_ = std::clamp(pauses * work, kMinPause, std::max(kLongPause, work));

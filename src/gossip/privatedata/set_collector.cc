@@ -40,7 +40,8 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
           environment_, parts_.gossip, channel, limits,
           {.received = [this](std::vector<ReceivedSet> sets, auto done) { Received(std::move(sets), std::move(done)); },
            .not_found = [this](const MissingSet& set, const std::vector<wire::PkiId>& asked) { NotFound(set, asked); },
-           .is_awaited = [this](const SetPlace& place) { return fetches_.IsPending(place.block); }}),
+           .is_awaited =
+               [this](const SetPlace& place) { return fetches_.Has(place) && fetches_.IsPending(place.block); }}),
       pause_(kFirstPause) {
   parts_.writer.OnOutcome([this](const StoreOutcome& outcome) { Update(outcome); });
   if (config_.reconciles) Wait();  // something may be missing since an earlier time

@@ -113,7 +113,7 @@ SetResponder::Impl::Impl(base::Environment environment, SetResponderParts parts,
               .max_answers = limits_.max_answers,
               .max_answers_per_peer = limits_.max_answers_per_peer,
               .max_answer_bytes = limits_.max_answer_bytes,
-              .max_unsent_bytes = limits_.max_unsent_bytes},
+              .max_unsent_bytes = limits_.max_unsent_bytes / (serves_backlog ? 2 : 1)},
              [this] { Work(); }) {
   requests_ = parts_.gossip.dispatcher().Register<wire::PrivateDataRequest>(
       channel_, [this, serves_backlog](const ReceivedMessagePtr& message) {

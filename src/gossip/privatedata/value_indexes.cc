@@ -125,7 +125,9 @@ void ValueIndexes::Add(const SetPlace& place, ByteView rwset, base::IndexBatch& 
 void ValueIndexes::Remove(const SetPlace& place, ByteView rwset, const KeyTest& goes, base::IndexBatch& batch) {
   std::vector<WrittenValue> writes = WrittenValuesOf(rwset);
   std::erase_if(writes, [&](const WrittenValue& write) { return goes && !goes(crypto::Sha256(write.key).view()); });
-  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place), 0)) {
+  auto columns = ColumnsOf(place);
+  if (columns.empty()) columns.emplace_back();  // An index by key that is being removed still has copies of values.
+  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, columns, 0)) {
     garbage_.Add({entry.key, entry.key + '\0'});
     batch.Delete(std::move(entry.key));
   }

@@ -73,6 +73,10 @@ class ValueIndexes {
   void PutCatalog(base::IndexBatch& batch);
 
   void Add(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch);
+  // Writes those entries of a set again that were not pruned.
+  base::Result<void> Renew(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch) {
+    return IndexSet(ColumnsOf(place), place, rwset, batch);
+  }
   // Deletes the entries of the keys that go, or of all keys if `goes` is empty.
   void Remove(const SetPlace& place, base::ByteView rwset, const KeyTest& goes, base::IndexBatch& batch);
   // Gives pruned values their entries again if the missing set at `place` has these hashed writes of the same values.

@@ -168,12 +168,12 @@ TEST(CompactionTest, SteadyRemovalsCauseOneCostlyPassAMinute) {
 TEST(CompactionTest, FinishesTheErasureOfACopyWithPausesAndWithoutNewRemovals) {
   simulation::World world(1);
   GivenIndex index;
-  index.parts = 5;
+  index.parts = 10;  // That is more than the copy counts at the beginning.
   simulation::Host& host = world.AddHost("peer");
   host.SetCosts({.disk = 500ms});
   Compaction compaction(host.environment(), index, "mychannel");
   world.scheduler().RunFor(25s);
-  EXPECT_EQ(index.parts, 3);
+  EXPECT_EQ(index.parts, 8);
   world.scheduler().RunFor(1h);
   EXPECT_EQ(index.parts, 0);
 }

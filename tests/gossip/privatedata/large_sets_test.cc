@@ -99,6 +99,17 @@ TEST_F(LargeSetsTest, PurgesAndExpiryRemoveEveryCopyAndTellTheirCause) {
   EXPECT_EQ(store_.TakeRemoval(), Removal::kPurge) << "the expired value may still be on the disk";
 }
 
+TEST_F(LargeSetsTest, APurgeReachesAnIndexThatIsBeingRemoved) {
+  ASSERT_TRUE(store_.Mend([](const SetPlace&) { return 0; }, store_.progress().value()));
+  ASSERT_TRUE(store_.Purge({kChaincode, kCollection}, crypto::Sha256("key20").view(), 2, 0));
+  EXPECT_EQ(CountCopies(20), 0);
+}
+
+TEST_F(LargeSetsTest, APurgeInAForeignCollectionErasesNothing) {
+  ASSERT_TRUE(store_.Purge({kChaincode, "foreign"}, crypto::Sha256("key20").view(), 2, 0));
+  EXPECT_EQ(store_.TakeRemoval(), Removal::kNone);
+}
+
 TEST_F(LargeSetsTest, AWrongCopyIsNeverReturned) {
   for (auto& [key, value] : index_.records) {
     if (key[sizeof("mychannel")] == kEntryKind) value.back() = '?';
