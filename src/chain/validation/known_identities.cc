@@ -14,7 +14,7 @@ namespace {
 
 // Estimates an identity's memory: its key and fixed fields, its certificate with copies of the names, and its OUs.
 std::size_t MemoryOfIdentity(const msp::Identity& identity) {
-  constexpr std::size_t kFixedBytes = 1536;
+  constexpr std::size_t kFixedBytes = 1792;
   constexpr std::size_t kOpenSslKeyBytes = 4096;  // A P-256 key has no such form.
   constexpr std::size_t kBytesPerUnit = 160;
   const bool is_p256 = identity.key().algorithm() == crypto::KeyAlgorithm::kEcdsaP256;

@@ -5,13 +5,14 @@
 #include <openssl/x509.h>
 
 #include <algorithm>
-#include <mutex>
+#include <atomic>
 #include <utility>
 
 #include "crypto/der.h"
 #include "crypto/openssl_check.h"
 #include "msp/certificate_fields.h"
 #include "msp/certificate_signature.h"
+#include "msp/issuer_key.h"
 #include "msp/name_text.h"
 #include "msp/pem.h"
 
@@ -93,25 +94,31 @@ base::WallTime NearestWallTime(std::int64_t since_1970) {
 
 }  // namespace
 
-struct Certificate::OpenSslForm {
-  std::once_flag made;
-  std::shared_ptr<X509> x509;
+// These are the parts that few certificates need. They take no lock, because executors use certificates too.
+struct Certificate::OnDemand {
+  std::atomic<X509*> x509 = nullptr;
+  std::shared_ptr<X509> owner;  // Only the thread that has set `x509` writes it.
+  IssuerKey issuer_key;
 
-  X509* Of(base::ByteView der) {
-    std::call_once(made, [&] { x509 = MakeOpenSslForm(der, ReadCertificateFields(der).value().key); });
-    return x509.get();
+  // If several threads make the form at once, all get that of the first.
+  X509* FormOf(base::ByteView der) {
+    if (x509 != nullptr) return x509;
+    auto made = MakeOpenSslForm(der, ReadCertificateFields(der).value().key);
+    if (X509* none = nullptr; made != nullptr && x509.compare_exchange_strong(none, made.get()))
+      owner = std::move(made);
+    return x509;
   }
 
   // OpenSSL has no say in whether a certificate is read, except that it finds out whether its key is on the curve. Only
   // a key with which no identity signs, such as an authority's RSA key, needs the form at once.
   Result<crypto::PublicKey> KeyOf(base::ByteView der, const SubjectKey& key) {
     if (IsSigningKey(key)) return crypto::PublicKey::FromSpkiDer(PlainKeyInfo(key));
-    if (const X509* const whole = Of(der)) return crypto::PublicKey::FromX509(whole);
+    if (const X509* const whole = FormOf(der)) return crypto::PublicKey::FromX509(whole);
     return Fail(ErrorCode::kInvalid, "OpenSSL does not read the key");
   }
 };
 
-X509* Certificate::x509() const { return crypto::Required(openssl_->Of(der_)); }
+X509* Certificate::x509() const { return crypto::Required(on_demand_->FormOf(der_)); }
 
 std::string IntegerText(const ASN1_INTEGER* integer) {
   const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(crypto::Required(ASN1_INTEGER_to_BN(integer, nullptr)),
@@ -133,8 +140,8 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   if (CertificatePtr known = recent.certificate.lock(); known != nullptr && known->der() == der) return known;
   auto fields = ReadCertificateFields(der);
   if (!fields) return std::unexpected(fields.error());
-  auto form = std::make_shared<OpenSslForm>();
-  auto key = form->KeyOf(der, fields->key);
+  auto on_demand = std::make_shared<OnDemand>();
+  auto key = on_demand->KeyOf(der, fields->key);
   if (!key) {
     return Fail(ErrorCode::kInvalid, "it is not an X.509 certificate that Fabric reads: its key is not on its curve");
   }
@@ -142,7 +149,7 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   std::shared_ptr<Certificate> certificate(new Certificate(std::move(*key)));
   Certificate& made = *certificate;
   made.der_ = der;
-  made.openssl_ = std::move(form);
+  made.on_demand_ = std::move(on_demand);
   const auto own = [&](base::ByteView part) {
     return base::ByteView(made.der_).substr(static_cast<std::size_t>(part.data() - der.data()), part.size());
   };
@@ -202,7 +209,15 @@ Result<void> Certificate::CheckSignatureFrom(const Certificate& issuer) const {
     return Fail(ErrorCode::kInvalid, "'{}' is signed with {}; expected SHA-256, SHA-384, SHA-512 or Ed25519",
                 subject_text_, algorithm.hash);
   }
-  if (!IsSignedBy(issuer, algorithm, tbs_, SignatureOf(*this))) {
+  const auto is_signed = [&] {
+    const crypto::KeyAlgorithm curve = issuer.public_key_.algorithm();
+    if (algorithm.key != KeyKind::kEcdsa || algorithm.hash != "SHA256" || curve != crypto::KeyAlgorithm::kEcdsaP256) {
+      return IsSignedBy(issuer, algorithm, tbs_, SignatureOf(*this));
+    }
+    const auto low = crypto::WithLowS(SignatureOf(*this), curve);  // A certificate may have either form.
+    return low && issuer.on_demand_->issuer_key.Use(issuer.public_key_).Verify(*low, tbs_);
+  };
+  if (!is_signed()) {
     return Fail(ErrorCode::kInvalid, "the signature on '{}' is not by the key of '{}'", subject_text_,
                 issuer.subject_text_);
   }

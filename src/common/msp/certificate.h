@@ -70,13 +70,13 @@ class Certificate {
   X509* x509() const;
 
  private:
-  struct OpenSslForm;
+  struct OnDemand;
 
   explicit Certificate(crypto::PublicKey public_key) : public_key_(std::move(public_key)) {}
 
   std::string der_;
   base::ByteView tbs_, signature_algorithm_, signature_;
-  std::shared_ptr<OpenSslForm> openssl_;
+  std::shared_ptr<OnDemand> on_demand_;
   std::string subject_, issuer_, subject_text_, common_name_, serial_;
   std::vector<std::string> organizational_units_;
   base::WallTime not_before_{}, not_after_{};

@@ -7,17 +7,13 @@
 #include <openssl/x509.h>
 
 #include <array>
-#include <mutex>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "base/lru_cache.h"
 #include "crypto/der.h"
 #include "crypto/openssl_check.h"
 #include "crypto/openssl_pointer.h"
-#include "crypto/precomputed_key.h"
 
 namespace grapevine::msp {
 namespace {
@@ -170,42 +166,6 @@ bool IsRsaSignature(const RsaKey& key, const SignatureAlgorithm& algorithm, Byte
   return std::cmp_less(BN_num_bits(power.get()), bits) && IsPssEncoding(encoded, bits - 1, hash, digest);
 }
 
-// The keys of the authorities that were used last. A key that verifies many certificates is precomputed. Any thread.
-class RecentIssuerKeys {
- public:
-  // It is never destroyed, because OpenSSL may have ended before.
-  static RecentIssuerKeys& Instance() {
-    static auto* const kInstance = new RecentIssuerKeys();
-    return *kInstance;
-  }
-
-  // Returns `key`, or its precomputed copy.
-  crypto::PublicKey Use(const crypto::PublicKey& key) {
-    std::unique_lock lock(mutex_);
-    const Issuer* const known = issuers_.Find(key.spki_digest());
-    if (known != nullptr && known->precomputed) return *known->precomputed;
-    const std::size_t uses = known != nullptr ? known->uses + 1 : 1;
-    issuers_.Store(key.spki_digest(), {uses, std::nullopt});
-    if (uses != crypto::PrecomputedKey::WorthAfter()) return key;
-    lock.unlock();  // Other threads use the plain key meanwhile.
-    crypto::PublicKey precomputed = key.Precomputed();
-    lock.lock();
-    issuers_.Store(key.spki_digest(), {uses, precomputed});
-    return precomputed;
-  }
-
- private:
-  static constexpr std::size_t kMaxIssuers = 16;  // Each takes up to 256 KiB.
-
-  struct Issuer {
-    std::size_t uses;
-    std::optional<crypto::PublicKey> precomputed;
-  };
-
-  std::mutex mutex_;
-  base::LruCache<crypto::Digest, Issuer> issuers_{kMaxIssuers};
-};
-
 }  // namespace
 
 SignatureAlgorithm IdentifySignatureAlgorithm(const AlgorithmIdentifier& identifier) {
@@ -231,10 +191,6 @@ bool IsSignedBy(const Certificate& issuer, const SignatureAlgorithm& algorithm, 
   if (!(algorithm.key == KeyKind::kEcdsa && crypto::IsEcdsa(key)) &&
       !(algorithm.key == KeyKind::kEd25519 && key == crypto::KeyAlgorithm::kEd25519)) {
     return false;
-  }
-  if (key == crypto::KeyAlgorithm::kEcdsaP256 && algorithm.hash == "SHA256") {
-    const auto low = crypto::WithLowS(signature, key);
-    return low && RecentIssuerKeys::Instance().Use(issuer.public_key()).Verify(*low, message);
   }
   const crypto::OpenSslPointer<EVP_MD_CTX, EVP_MD_CTX_free> context(Required(EVP_MD_CTX_new()));
   Required(EVP_DigestVerifyInit(context.get(), nullptr, HashNamed(algorithm.hash), nullptr,

@@ -67,7 +67,7 @@ TEST_F(KnownIdentitiesTest, TheirMemoryIsBoundedAndTheyGoWithTheirMsp) {
   };
   LimitKnownIdentities(kUsualKnownIdentitiesMemory / 200);
   while (users.size() < 300) users.emplace_back(User(manager, users.size()));
-  EXPECT_GT(kept(), 120U);
+  EXPECT_GT(kept(), 100U);
   EXPECT_LT(kept(), 160U);
   LimitKnownIdentities(kUsualKnownIdentitiesMemory / 2000);
   users.emplace_back(User(manager, users.size()));

@@ -7,6 +7,7 @@
 #include <openssl/x509.h>
 
 #include <array>
+#include <list>
 #include <string>
 #include <thread>
 #include <vector>
@@ -15,8 +16,10 @@
 #include "crypto/openssl_pointer.h"
 #include "crypto/precomputed_key.h"
 #include "msp/certificate_maker.h"
-#include "msp/certificate_signature.h"
+#include "msp/der_reader.h"
+#include "msp/issuer_key.h"
 #include "msp/name_text.h"
+#include "msp/sanitize.h"
 
 namespace grapevine::msp {
 namespace {
@@ -111,20 +114,41 @@ TEST(CertificateThreadsTest, GetTheSameVerdictsOnceTheIssuersKeyIsPrecomputed) {
   const CertificatePtr issuer = root.certificate();
   CertificateSpec spec;
   spec.high_s = true;
-  const CertificatePtr high = Issue(root, spec).certificate();
-  const SignatureAlgorithm algorithm = IdentifySignatureAlgorithm(high->signature_algorithm());
+  CertificatePtr user = Issue(root, spec).certificate();
+  const std::string tbs(user->tbs());
+  const std::string high(user->signature());
+  const std::string low = crypto::WithLowS(high, crypto::KeyAlgorithm::kEcdsaP256).value();
+  user.reset();  // A certificate that is in use remembers its issuer.
+  const auto is_signed = [&](base::ByteView signature) {
+    const auto read = Certificate::FromDer(AssembleSigned(tbs, issuer->signature_algorithm(), signature));
+    return read.value()->CheckSignatureFrom(*issuer).has_value();
+  };
   const auto verify = [&] {
-    for (std::size_t round = 0; round < crypto::PrecomputedKey::WorthAfter() / 6 + 1; ++round) {
-      ASSERT_TRUE(IsSignedBy(*issuer, algorithm, issuer->tbs(), issuer->signature()));
-      ASSERT_TRUE(IsSignedBy(*issuer, algorithm, high->tbs(), high->signature()));
-      ASSERT_FALSE(IsSignedBy(*issuer, algorithm, high->tbs(), issuer->signature()));
-      ASSERT_FALSE(IsSignedBy(*issuer, algorithm, high->tbs(), std::string(high->signature()) + '\0'));
+    for (std::size_t round = 0; round < crypto::PrecomputedKey::WorthAfter() / 6 + 5; ++round) {
+      ASSERT_TRUE(is_signed(low));
+      ASSERT_TRUE(is_signed(high));
+      ASSERT_FALSE(is_signed(issuer->signature()));
+      ASSERT_FALSE(is_signed(low + '\0'));
     }
   };
   std::thread other(verify);
   verify();
   other.join();
-  verify();
+}
+
+// Keys of another algorithm are counted alike, and take no time to precompute.
+TEST(IssuerKeyTest, OnlySoManyArePrecomputedAtATime) {
+  const crypto::PublicKey key = MakeRoot(CaSpec("root"), MakeKey("ED25519")).certificate()->public_key();
+  const auto gets_copy = [&](IssuerKey& issuer) {
+    for (std::size_t use = 1; use < crypto::PrecomputedKey::WorthAfter(); ++use) EXPECT_EQ(&issuer.Use(key), &key);
+    return &issuer.Use(key) != &key;
+  };
+  std::list<IssuerKey> issuers;
+  while (gets_copy(issuers.emplace_back())) ASSERT_LE(issuers.size(), IssuerKey::kMaxPrecomputed);
+  ASSERT_GT(issuers.size(), 1U);
+  EXPECT_NE(&issuers.front().Use(key), &key);
+  issuers.pop_front();
+  EXPECT_TRUE(gets_copy(issuers.back()));
 }
 
 TEST(DistinguishedNameTextTest, EqualsOpenSsls) {
