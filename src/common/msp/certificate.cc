@@ -215,7 +215,8 @@ Result<void> Certificate::CheckSignatureFrom(const Certificate& issuer) const {
       return IsSignedBy(issuer, algorithm, tbs_, SignatureOf(*this));
     }
     const auto low = crypto::WithLowS(SignatureOf(*this), curve);  // A certificate may have either form.
-    return low && issuer.on_demand_->issuer_key.Use(issuer.public_key_).Verify(*low, tbs_);
+    const crypto::PublicKey* const precomputed = issuer.on_demand_->issuer_key.Use(issuer.public_key_);
+    return low && (precomputed != nullptr ? *precomputed : issuer.public_key_).Verify(*low, tbs_);
   };
   if (!is_signed()) {
     return Fail(ErrorCode::kInvalid, "the signature on '{}' is not by the key of '{}'", subject_text_,

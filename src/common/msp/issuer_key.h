@@ -20,18 +20,18 @@ class IssuerKey {
     if (is_ready_) --PrecomputedCount();
   }
 
-  // Returns `key`, which must be the same in each call, or its precomputed copy.
-  const crypto::PublicKey& Use(const crypto::PublicKey& key) {
-    if (is_ready_) return *precomputed_;
-    if (++uses_ != crypto::PrecomputedKey::WorthAfter()) return key;
+  // Counts a use of `key`, which must be the same in each call. Returns its precomputed copy, or null.
+  const crypto::PublicKey* Use(const crypto::PublicKey& key) {
+    if (is_ready_) return &*precomputed_;
+    if (++uses_ != crypto::PrecomputedKey::WorthAfter()) return nullptr;
     if (++PrecomputedCount() > kMaxPrecomputed) {
       --PrecomputedCount();
       uses_ = 0;
-      return key;
+      return nullptr;
     }
     precomputed_ = key.Precomputed();
     is_ready_ = true;
-    return *precomputed_;
+    return &*precomputed_;
   }
 
  private:

@@ -140,13 +140,13 @@ TEST(CertificateThreadsTest, GetTheSameVerdictsOnceTheIssuersKeyIsPrecomputed) {
 TEST(IssuerKeyTest, OnlySoManyArePrecomputedAtATime) {
   const crypto::PublicKey key = MakeRoot(CaSpec("root"), MakeKey("ED25519")).certificate()->public_key();
   const auto gets_copy = [&](IssuerKey& issuer) {
-    for (std::size_t use = 1; use < crypto::PrecomputedKey::WorthAfter(); ++use) EXPECT_EQ(&issuer.Use(key), &key);
-    return &issuer.Use(key) != &key;
+    for (std::size_t use = 1; use < crypto::PrecomputedKey::WorthAfter(); ++use) EXPECT_EQ(issuer.Use(key), nullptr);
+    return issuer.Use(key) != nullptr;
   };
   std::list<IssuerKey> issuers;
   while (gets_copy(issuers.emplace_back())) ASSERT_LE(issuers.size(), IssuerKey::kMaxPrecomputed);
   ASSERT_GT(issuers.size(), 1U);
-  EXPECT_NE(&issuers.front().Use(key), &key);
+  EXPECT_NE(issuers.front().Use(key), nullptr);
   issuers.pop_front();
   EXPECT_TRUE(gets_copy(issuers.back()));
 }
