@@ -15,6 +15,9 @@ constexpr Duration kProbeAfterCall = std::chrono::milliseconds(400);
 constexpr Duration kProbeAfterAnswer = std::chrono::milliseconds(750);
 // Probes are at least so many of their round trips apart, so that they leave a busy link to the calls.
 constexpr int kRoundTripsBetweenProbes = 4;
+// A congested link can delay an answer by many seconds, and further probes and dials would add to its load. After a
+// shorter partition, TCP's own retransmission or the first dial comes within half of this time.
+constexpr Duration kProbeOverdue = std::chrono::seconds(15);
 constexpr Duration kBetweenProbingDials = std::chrono::seconds(2);
 }  // namespace
 
@@ -63,7 +66,7 @@ void ClientChannel::Probe() {
   probing_->not_before = now + kProbeAfterCall;
   // After a partition, a new connection works long before TCP retransmits on the old one. While calls are open, the
   // probe may only be waiting behind their data.
-  const bool is_overdue = calls_.empty() && now - probing_->silence.since() >= kProbeTimeout;
+  const bool is_overdue = calls_.empty() && now - probing_->silence.since() >= kProbeOverdue;
   if (current_ == nullptr || (current_->probe && is_overdue)) DialForProbe();
   if (current_ == nullptr || current_->probe) return;
   const auto answered = [this, link = current_.get(), now](const UnaryResult& result) {
@@ -75,7 +78,7 @@ void ClientChannel::Probe() {
     NoteAnswer();
     probing_->not_before = now + std::min(kRoundTripsBetweenProbes * (executor_.Now() - now), kProbeTimeout);
   };
-  current_->probe = current_->connection->Unary(kProbeMethod, {}, {.metadata = {}, .timeout = kProbeTimeout}, answered);
+  current_->probe = current_->connection->Unary(kProbeMethod, {}, {.metadata = {}, .timeout = kProbeOverdue}, answered);
 }
 
 // No call waits for this dial, so each still gets its whole dial timeout.

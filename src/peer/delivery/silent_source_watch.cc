@@ -80,12 +80,14 @@ void SilentSourceWatch::AddRival() {
                       parts_.receiver.received_up_to());
 }
 
-// A Raft follower lacks a block if its leader has failed, and the first rival may be that leader.
+// A Raft follower lacks a block if its leader has failed, and the first rival may be that leader. If the source does
+// not answer either, this peer's own link is the likelier cause, and another dial would add to its load.
 bool SilentSourceWatch::NeedsAnotherRival() const {
+  const bool is_late = Now() - rival_added_ >= base::Silence::kLimit && !server_.IsSilent(Now());
   return rivals_.size() < std::min(kMaxRivals, parts_.addresses.size() - 1) &&
          std::ranges::none_of(
              rivals_, [](const auto& rival) { return rival.second.is_reached(); }) &&
-         (rivals_.at(last_rival_).result() || Now() - rival_added_ >= base::Silence::kLimit);
+         (rivals_.at(last_rival_).result() || is_late);
 }
 
 bool SilentSourceWatch::HasWon(const OrdererTrial& rival) {

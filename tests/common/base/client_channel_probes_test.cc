@@ -68,7 +68,7 @@ TEST_F(ChannelProbesTest, ASlowCallIsNoSilence) {
 TEST_F(ChannelProbesTest, NoCallHasToFindAFaultOrItsEnd) {
   channel_.ProbeBetweenCalls();
   Connect();
-  for (const Duration outage : {3s, 20s, 100s}) {
+  for (const Duration outage : {3s, 6s, 13s, 20s, 100s}) {
     EXPECT_FALSE(Becomes(true, 10s));
     world_.network().Partition({&server_}, false);
     EXPECT_TRUE(Becomes(true, 2s));
@@ -85,6 +85,15 @@ TEST_F(ChannelProbesTest, AnUploadAt64KilobitsKeepsItsConnection) {
   const Handle call = Call("/fast", 200'000);
   EXPECT_TRUE(world_.scheduler().RunUntil([&] { return answers_ == 2; }, 28s));
   EXPECT_FALSE(Becomes(true, 30s));
+  EXPECT_EQ(dials_, 1);
+}
+
+TEST_F(ChannelProbesTest, LateAnswersToProbesCauseNoDials) {
+  channel_.ProbeBetweenCalls();
+  Connect();
+  world_.network().AddSite({&client_}, {.download = 8000, .upload = 8000, .latency = 4s});
+  EXPECT_TRUE(Becomes(true, 2s));
+  world_.scheduler().RunFor(1min);
   EXPECT_EQ(dials_, 1);
 }
 

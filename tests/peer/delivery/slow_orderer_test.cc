@@ -138,6 +138,13 @@ TEST_F(SlowOrdererTest, ARivalThatFailsIsReplacedWithoutAPause) {
   EXPECT_TRUE(CompletesWithin(2s));
 }
 
+TEST_F(SlowOrdererTest, RivalsAreDialledInTurnIfNoOrdererAnswers) {
+  Connect("etcdraft", 3);
+  for (simulation::Host* orderer : hosts) orderer->executor().Pause();
+  ASSERT_TRUE(RunUntil([&] { return dialer.attempts.size() == 3; }, 10s));
+  EXPECT_GE(dialer.attempts[2].at - dialer.attempts[1].at, dialer.attempts[1].timeout);
+}
+
 TEST_F(SlowOrdererTest, ASilentDialAfterAnEndedStreamGetsARival) {
   const std::size_t source = Connect("etcdraft", 2);
   hosts[1 - source]->executor().Pause();
