@@ -12,7 +12,7 @@ const (
 
 	// A figure is nearly idle if it is below these at both peers.
 	idleCPU, idleShare, idleBytes = 0.05, 0.02, 1e6
-	// A ratio's divisor is at least this part of these bounds, because a peer may read nothing at all.
+	// A ratio's divisor is at least this part of these bounds, so that it is never zero.
 	minDivisor = 0.1
 
 	secondsOfADay = 86400
@@ -44,7 +44,9 @@ func (l *line) ratios(other *result, cpuGoal, bytesGoal float64) []string {
 	if l.isTimed() {
 		idle = max(idle, idleShare*float64(l.seconds))
 	}
-	return []string{l.ratio(l.own.CPU, other.CPU, idle, cpuGoal), l.ratio(l.own.Read, other.Read, idleBytes, bytesGoal),
+	// Reads have no ratio of their own, because Fabric's peer reads nothing at all in most rows.
+	return []string{l.ratio(l.own.CPU, other.CPU, idle, cpuGoal),
+		l.ratio(l.own.Read+l.own.Written, other.Read+other.Written, idleBytes, bytesGoal),
 		l.ratio(l.own.Written, other.Written, idleBytes, bytesGoal)}
 }
 
@@ -71,13 +73,13 @@ func report(lines []*line) {
 		}
 		l.cells = []string{l.name,
 			fmt.Sprintf("%s (%.0f / %.0f)", ratios[0], l.own.CPU*1e3, l.reference.CPU*1e3),
-			fmt.Sprintf("%s (%.1f / %.1f)", ratios[1], l.own.Read/1e6, l.reference.Read/1e6),
-			fmt.Sprintf("%s (%.1f / %.1f)", ratios[2], l.own.Written/1e6, l.reference.Written/1e6), growth, l.note()}
+			fmt.Sprintf("%.1f / %.1f", l.own.Read/1e6, l.reference.Read/1e6),
+			fmt.Sprintf("%s (%.1f / %.1f)", ratios[2], l.own.Written/1e6, l.reference.Written/1e6), ratios[1], growth, l.note()}
 	}
 	slices.SortStableFunc(lines, func(a, b *line) int { return cmp.Compare(b.badness, a.badness) })
 	fmt.Printf("Pairs are Grapevine / reference. Bold ratios miss their goal: %v for CPU, %v for bytes, %v for growth.\n\n",
 		cpuGoal, bytesGoal, growthGoal)
-	fmt.Println("| row | CPU (ms) | read (MB) | written (MB) | growth of these | note |\n|---|---|---|---|---|---|")
+	fmt.Println("| row | CPU (ms) | read (MB) | written (MB) | all bytes | growth: CPU, all bytes, written | note |\n|---|---|---|---|---|---|---|")
 	for _, l := range lines {
 		fmt.Println("|", strings.Join(l.cells, " | "), "|")
 	}
