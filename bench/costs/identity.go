@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -9,6 +10,7 @@ import (
 	"encoding/asn1"
 	"encoding/pem"
 	"fmt"
+	"io"
 	"math/big"
 	"os"
 	"path/filepath"
@@ -54,14 +56,20 @@ func randomBytes(count int) []byte {
 	return bytes
 }
 
-// sign returns a signature with a low S, as Fabric requires.
-func (i identity) sign(parts ...[]byte) []byte {
-	r, s, err := ecdsa.Sign(rand.Reader, i.key, hash(parts...))
+// A lowSigner makes signatures with a low S, as Fabric's clients and CA do.
+type lowSigner struct{ *ecdsa.PrivateKey }
+
+func (k lowSigner) Sign(random io.Reader, digest []byte, _ crypto.SignerOpts) ([]byte, error) {
+	r, s, err := ecdsa.Sign(random, k.PrivateKey, digest)
 	check(err)
-	if other := new(big.Int).Sub(i.key.Params().N, s); other.Cmp(s) < 0 {
+	if other := new(big.Int).Sub(k.Params().N, s); other.Cmp(s) < 0 {
 		s = other
 	}
-	return must(asn1.Marshal([]*big.Int{r, s}))
+	return asn1.Marshal([]*big.Int{r, s})
+}
+
+func (i identity) sign(parts ...[]byte) []byte {
+	return must(lowSigner{i.key}.Sign(rand.Reader, hash(parts...), nil))
 }
 
 // usersInTurns returns a function that yields the next of so many users. The CA in the folder issues each at its first turn.
@@ -78,7 +86,7 @@ func usersInTurns(folder string, count int) func() identity {
 		if turn++; turn < count {
 			key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 			template.SerialNumber, template.Subject.CommonName = big.NewInt(int64(turn+1)), fmt.Sprint("user", turn)
-			certificate := must(x509.CreateCertificate(rand.Reader, template, authority, key.Public(), authorityKey))
+			certificate := must(x509.CreateCertificate(rand.Reader, template, authority, key.Public(), lowSigner{authorityKey}))
 			users = append(users, newIdentity(organisation, certificate, key))
 		}
 		return users[turn%count]

@@ -21,13 +21,15 @@ var namedRows = map[string]string{
 	"expiry":      "expire-private,keys=10,calls=100,seconds=200,ledger=200000,import=1000,scattered,shared",
 	"expiry-hour": "expire-private,keys=10,calls=1900,seconds=3800,ledger=200000,import=1000,scattered,shared",
 	"users":       "catchup-public,calls=20000,block=100,users=100000,scattered",
+	"reads":       "read-private,calls=200,ledger=10000,import=2500,scattered",
+	"ranges":      "list-private,keys=100,calls=50,ledger=10000,import=2500,scattered",
 	"lost":        "idle-private,lost",
 }
 
 // These bound the default number of calls.
 const (
-	maxCalls, maxBlocks         = 500, 100
-	keysOfARow, listedKeysOfRow = 4000, 50000
+	maxCalls, maxBlocks          = 500, 100
+	keysOfARow, listedKeysOfARow = 4000, 50000
 )
 
 // A row is an operation in a shape. bench/README.md explains the properties.
@@ -67,7 +69,7 @@ func (r *row) complete() {
 	case "read":
 		calls = keysOfARow / r.keys
 	case "list":
-		calls = listedKeysOfRow / r.keys
+		calls = listedKeysOfARow / r.keys
 	}
 	r.calls = cmp.Or(r.calls, max(1, min(calls, maxCalls)))
 	needed := map[string]int{"read": r.keys, "list": r.keys, "delete": r.calls * r.keys, "purge": r.calls * r.keys}[r.operation]
