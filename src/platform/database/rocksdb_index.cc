@@ -17,6 +17,7 @@
 #endif
 
 #include <algorithm>
+#include <bit>
 #include <cerrno>
 #include <chrono>
 #include <cstdarg>
@@ -56,6 +57,9 @@ using base::Result;
 constexpr std::uintmax_t kRoomToOpen = 1UL << 20;
 // A larger write buffer only makes a start read a longer write-ahead log.
 constexpr std::size_t kMaxWriteBufferBytes = 16UL << 20;
+// The cache keeps no block that is larger than one of its shards, and a write set can have megabytes.
+constexpr std::size_t kMinCacheShardBytes = 4UL << 20;
+constexpr std::size_t kMaxCacheShards = 64;
 
 // The index that this thread is scanning, and whose lock it therefore holds.
 thread_local const RocksDbIndex* scanned_index = nullptr;
@@ -75,7 +79,10 @@ struct AllRocksDatabases {
   }
 
   std::shared_ptr<rocksdb::Cache> MakeCache(std::size_t capacity) {
-    std::shared_ptr<rocksdb::Cache> cache = InLibrary([&] { return rocksdb::NewLRUCache(capacity); });
+    const std::size_t shards =
+        std::bit_floor(std::clamp<std::size_t>(capacity / kMinCacheShardBytes, 1, kMaxCacheShards));
+    std::shared_ptr<rocksdb::Cache> cache =
+        InLibrary([&] { return rocksdb::NewLRUCache(capacity, std::countr_zero(shards)); });
     const std::scoped_lock lock(mutex);
     std::erase_if(caches, [](const auto& earlier) { return earlier.expired(); });
     caches.push_back(cache);
@@ -95,6 +102,8 @@ rocksdb::BlockBasedTableOptions MakeTableOptions() {
   rocksdb::BlockBasedTableOptions table;
   // Each opening has its own cache. A shared one would answer for a damaged copy of a table that it has read before.
   table.block_cache = AllRocksDatabases::Instance().MakeCache(StorageMemory::private_data_bytes() / 2);
+  // A large record begins a block of its own, so that reading the small ones before it does not cost its size.
+  table.block_size_deviation = 99;
   // Most keys that are looked up do not exist, and a filter tells so without a search.
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   // Indexes and filters grow with the data, so they are read in small parts and kept only in the cache.

@@ -134,6 +134,20 @@ TEST_F(RocksDbIndexTest, TakingOverCanBeStoppedAndGoesOn) {
   EXPECT_EQ(index_->Get("y").value(), std::string(1UL << 20, 'y'));
 }
 
+TEST_F(RocksDbIndexTest, ALargeRecordIsCachedButNotReadForItsNeighbour) {
+  constexpr std::size_t kLargeBytes = 1'000'000;
+  Open();
+  base::IndexBatch batch;
+  batch.Put("a", std::string(100, 'a'));
+  batch.Put("z", std::string(kLargeBytes, 'z'));
+  ASSERT_TRUE(index_->Write(batch, false) && index_->Compact("a", "zz"));
+  const auto before = StorageUsage::OfRocksDb().cache_bytes;
+  ASSERT_TRUE(index_->Get("a").value());
+  EXPECT_LT(StorageUsage::OfRocksDb().cache_bytes, before + kLargeBytes);
+  ASSERT_TRUE(index_->Get("z").value());
+  EXPECT_GE(StorageUsage::OfRocksDb().cache_bytes, before + kLargeBytes);
+}
+
 TEST_F(RocksDbIndexTest, ShowsItsMemoryAndTheSizeOfARange) {
   const StorageUsage empty = StorageUsage::OfRocksDb();
   const std::size_t value_bytes = LargeValueOf("").size();
