@@ -16,7 +16,7 @@ data:
   CORE_PEER_ADDRESS: grapevine-0.grapevine:7051  # both names are in its TLS certificate
   CORE_PEER_GOSSIP_EXTERNALENDPOINT: grapevine0.org1.example.com:7051
   CORE_PEER_GOSSIP_BOOTSTRAP: peer0.org1.example.com:7051
-  # The peer pulls its own blocks and pushes none, which is safe beside Fabric 3 (docs/protocol/mixed.md#settings).
+  # The peer pulls its own blocks and pushes none, which is safe beside Fabric 3 (docs/operate/beside-fabric.md#gossip-settings).
   CORE_PEER_GOSSIP_USELEADERELECTION: "false"
   CORE_PEER_GOSSIP_ORGLEADER: "true"
   CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED: "false"

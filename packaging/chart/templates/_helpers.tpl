@@ -132,7 +132,7 @@ chaincodes:
 {{- end }}
 
 {{/*
-Gives the chart's value of blockGossipEnabled (docs/protocol/mixed.md#settings), which is true only with elections. It gives
+Gives the chart's value of blockGossipEnabled (docs/operate/beside-fabric.md#gossip-settings), which is true only with elections. It gives
 nothing if `config` has the key, or if the running release lacks it: that release pushes, and other peers may depend on it.
 `helm template` cannot see what runs, so it assumes such a release: the values need not name its followers.
 With a level, only the values count.
