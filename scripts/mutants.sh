@@ -26,7 +26,7 @@ while [[ $# -gt 0 && $1 != -* ]]; do
   mapfile -t -O ${#files[@]} files < <(find "$path" -name '*.cc' -o -name '*.h' | sort)
   shift
 done
-# A header is mutated as far as its own source and the other named ones use it.
+# A header is mutated as far as its own source, the other named ones and the tests use it.
 sources=()
 for file in "${files[@]/%.h/.cc}"; do
   if [[ -f $file && $file != */main/* ]]; then sources+=("$file"); fi
@@ -67,10 +67,14 @@ clang++-19 -shared $out/plugin.o -o $out/plugin.so
 compile server -O1 <<<scripts/mutants/server.cc
 find tests/support testing -name '*.cc' |
   compile support -DGRAPEVINE_SOURCE_DIR="\"$root\"" -DGRAPEVINE_BUILD_DIR="\"$root/$builds/test\""
-printf '%s\n' "${tests[@]}" | compile tests
 (IFS='|' && echo "^(${files[*]})\$") >$out/pattern.txt
-printf '%s\n' "${sources[@]}" | GRAPEVINE_MUTATE=$(<$out/pattern.txt) CCACHE_EXTRAFILES=$out/pattern.txt:$out/plugin.so \
-  compile mutated -g1 -fno-discard-value-names -fdebug-prefix-map=./= -fpass-plugin=$out/plugin.so
+mutate() { # mutate NAME: compiles like `compile`, with the mutants
+  GRAPEVINE_MUTATE=$(<$out/pattern.txt) CCACHE_EXTRAFILES=$out/pattern.txt:$out/plugin.so \
+    compile "$1" -g1 -fno-discard-value-names -fdebug-prefix-map=./= -fpass-plugin=$out/plugin.so
+}
+# Tests instantiate the templates of headers with types of their own.
+printf '%s\n' "${tests[@]}" | if [[ ${files[*]} == *.h* ]]; then mutate tests; else compile tests; fi
+printf '%s\n' "${sources[@]}" | mutate mutated
 
 # The linker keeps the first definition of a function, so the mutated ones come first.
 mapfile -t libraries < <(sed -n '/^build src\/grapevine:/,/^$/s/^ *LINK_LIBRARIES = //p' "$finished/build.ninja" | tr ' ' '\n' |
