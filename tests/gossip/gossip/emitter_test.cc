@@ -180,5 +180,12 @@ TEST_F(EmitterTest, NothingLeavesADestroyedEmitter) {
   EXPECT_TRUE(batches_.empty());
 }
 
+TEST_F(EmitterTest, ABlockWaitsForItsBatchIfSoConfigured) {
+  const auto emitter = Make({.batches_blocks = true});
+  emitter->Add({.kind = EmissionKind::kBlock, .channel = "1"});
+  RunUntil(1s);
+  EXPECT_EQ(batches_, (Batches{{10, {1}}}));
+}
+
 }  // namespace
 }  // namespace grapevine::gossip

@@ -183,5 +183,19 @@ TEST_F(EnvelopeVerifierTest, ADestroyedOneCallsNobody) {
   world_->scheduler().RunFor(1s);
 }
 
+TEST_F(EnvelopeVerifierTest, AVerdictIsSharedOnlyForTheSameBytesInTheSameChannel) {
+  authority_.SetReaders("other", {kOrg2});
+  const wire::Envelope genuine = Signed(alice_, "genuine");
+  std::optional<base::Result<void>> verdicts[4];
+  verifier_->VerifyByChannel(kChannel, 1, IdOf(alice_), genuine, Store(verdicts[0]));
+  verifier_->VerifyByChannel(kChannel, 1, IdOf(alice_), genuine, Store(verdicts[1]));
+  verifier_->VerifyByChannel(kChannel, 1, IdOf(alice_), wire::Envelope::Make("changed", genuine.signature()),
+                             Store(verdicts[2]));
+  verifier_->VerifyByChannel("other", 1, IdOf(alice_), genuine, Store(verdicts[3]));
+  world_->scheduler().RunFor(1s);
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(verdicts[i].value().has_value(), i < 2) << i;
+  EXPECT_EQ(joined(), 1U);
+}
+
 }  // namespace
 }  // namespace grapevine::gossip

@@ -136,5 +136,15 @@ TEST_F(IntakeTest, TheEndOfTheSubscriptionIsQuiet) {
   EXPECT_EQ(taken_, Numbers{1});
 }
 
+TEST_F(IntakeTest, AFinishedMessageFreesThePlaceOfItsOwnSender) {
+  const auto intake = Make(10, /*per_peer=*/1);
+  Publish(1, comm::Lane::kBulk, 'a');
+  Publish(2, comm::Lane::kBulk, 'b');
+  tickets_.at(0).reset();
+  Publish(3, comm::Lane::kBulk, 'a');
+  Publish(4, comm::Lane::kBulk, 'b');
+  EXPECT_EQ(taken_, (Numbers{1, 2, 3}));
+}
+
 }  // namespace
 }  // namespace grapevine::gossip

@@ -57,6 +57,7 @@ class Shelf final : public PullItems {
       held.emplace(std::to_string(number), item);
     }
   }
+  void Requested(const wire::PkiId&) override { ++requests; }
   bool MayLack() override { return std::exchange(seen, held.size()) != held.size(); }
   std::vector<base::Bytes> Digest(const comm::ConnectionInfo&) const override {
     std::vector<base::Bytes> ids;
@@ -78,6 +79,7 @@ class Shelf final : public PullItems {
   Ids received;
   std::vector<wire::PkiId> received_from;
   mutable Ids asked_for;
+  int requests = 0;
 };
 
 // A station with an engine.
@@ -778,6 +780,48 @@ TEST_F(PullEngineTest, AfterStopNothingIsAskedOrAnswered) {
   puller.engine.Start();
   RunFor(4s + kLatency);
   EXPECT_EQ(peer.Got<wire::PullHello>().size(), 1u);
+}
+
+TEST_F(PullEngineTest, ARoundWithFabricsFullWaitEndsAtItsTimeOrWithTheNextRound) {
+  for (const base::Duration interval : {4000ms, 600ms}) {
+    Puller& puller = AddPuller({}, {.pull_interval = interval, .max_digest_items = 1, .waits_full_time = true});
+    Station& partner = *AddPartners(puller, 1)[0];
+    puller.engine.Stop();  // It may start again.
+    const base::SteadyTime begun = BeginRound(puller, partner);
+    const std::uint64_t nonce = NonceAt(partner);
+    for (const char* id : {"1", "2"}) SendDigest(partner, puller, nonce, {id});
+    RunFor(1100ms);
+    ASSERT_EQ(Requested(partner), Ids{"1"});
+    const Arrival request = partner.Got<wire::PullRequest>()[0];
+    EXPECT_EQ(request.time - kLatency - begun, std::min<base::Duration>(interval, 1s));
+    EXPECT_EQ(request.message().As<wire::PullRequest>()->nonce, nonce);
+    EXPECT_EQ(puller.shelf.requests, 1);
+    EXPECT_EQ(puller.Refused("data_dig", "repeated"), 1U);
+    EXPECT_EQ(puller.Refused("data_dig", "too_many_ids"), 0U);
+  }
+}
+
+TEST_F(PullEngineTest, ARestartForgetsTheRoundAndTheOverdueRequests) {
+  Puller& puller = AddPuller();
+  const std::vector<Station*> partners = AddPartners(puller, 2);
+  Station& partner = *partners[0];
+  const base::Handle fetch = puller.engine.Fetch(partner.remote(), Slices({"1"}), [](bool) {});
+  RunFor(10ms);
+  const std::uint64_t overdue = NonceAt(partner);
+  SendDigest(partner, puller, overdue, {"1"});
+  RunFor(5s);
+  EXPECT_EQ(puller.Refused("data_dig", "repeated"), 0U) << "the hello of a fetch is answered with a digest";
+  partner.arrivals.clear();
+  BeginRound(puller, partner);
+  SendDigest(partner, puller, NonceAt(partner), {"2"});
+  RunFor(10ms);
+  puller.engine.Stop();
+  puller.engine.Start();
+  SendUpdate(partner, puller, overdue, {"1"});
+  const base::Handle empty = puller.engine.Fetch(partner.remote(), {}, [](bool) {});
+  RunFor(5s);
+  EXPECT_TRUE(puller.shelf.received.empty());
+  EXPECT_EQ(puller.shelf.requests, 1);
 }
 
 }  // namespace

@@ -245,5 +245,47 @@ TEST(RandomPushTest, TakesEverybodyIfThereAreFewer) {
   EXPECT_TRUE(MakeRandomPush(0, random)->Targets(IdOf(1), {}, "key", std::nullopt).empty());
 }
 
+// A small ring often has its root, or its last point, where a large one never does.
+TEST(RingPushTest, InSmallRingsEachTreeHasOneEdgeToEachPeerButItsRoot) {
+  for (const std::size_t size : {2U, 3U, 4U}) {
+    const Swarm swarm(size);
+    for (int key = 0; key < 60; ++key) {
+      std::multiset<std::size_t> one_tree;
+      std::set<std::size_t> both_trees;
+      for (std::size_t node = 0; node < size; ++node) {
+        for (const std::size_t child : swarm.Targets(*MakeRingPush({.trees = 1}), node, std::to_string(key), node))
+          one_tree.insert(child);
+        for (const std::size_t child : swarm.Targets(*MakeRingPush(), node, std::to_string(key), node))
+          both_trees.insert(child);
+      }
+      EXPECT_EQ(one_tree.size(), size - 1) << key;
+      EXPECT_EQ(both_trees.size(), size) << key;
+    }
+  }
+}
+
+TEST(RingPushTest, AllPeersAgreeOnSixTopsAndOnTheSponsors) {
+  for (const std::size_t size : {7U, 10U}) {
+    std::vector<Peer> peers(size);
+    for (std::size_t i = 0; i < size; ++i) peers[i].pki_id = IdOf(i);
+    std::set<wire::PkiId> tops;
+    std::vector<std::size_t> sponsors(4);
+    for (const Peer& self : peers) {
+      Candidates others;
+      for (const Peer& peer : peers) {
+        if (&peer != &self) others.Add(peer);
+      }
+      for (std::size_t i = 0; i < others.size(); ++i) {
+        if (IsTop(self.pki_id, others, "key", i)) tops.insert(others[i].pki_id);
+      }
+      for (std::size_t count = 0; count < sponsors.size(); ++count) {
+        sponsors[count] += IsSponsor(self.pki_id, others, "key", IdOf(99), count) ? 1 : 0;
+      }
+    }
+    EXPECT_EQ(tops.size(), size == 7 ? 7U : 6U) << "up to seven peers are all at a top";
+    EXPECT_EQ(sponsors, (std::vector<std::size_t>{0, 1, 2, 3}));
+  }
+}
+
 }  // namespace
 }  // namespace grapevine::gossip

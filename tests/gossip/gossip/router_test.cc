@@ -52,10 +52,13 @@ class RouterTest : public ::testing::Test {
 
   // Names of those that got something when `batch` was routed.
   Names Route(const std::vector<Emission>& batch, std::size_t fan_out = 100) {
-    for (const auto& station : stations_) station->arrivals.clear();
     Router router(
         self_.host.environment(), self_.comm, view_, channels_,
         {.fan_out = fan_out, .push = push_, .share_trees = share_trees_, .pulls_state_infos = pulls_state_infos_});
+    return RouteBy(router, batch);
+  }
+  Names RouteBy(Router& router, const std::vector<Emission>& batch) {
+    for (const auto& station : stations_) station->arrivals.clear();
     router.Route(batch);
     world_->scheduler().RunFor(1s);
     Names names;
@@ -439,6 +442,166 @@ TEST_F(RouterTest, OnTheRingAMessageThatIsPassedOnGoesAbroadOnce) {
     const Names got = Route(alive);
     EXPECT_EQ(got.size(), 1u);
     EXPECT_FALSE(got.contains("origin"));
+  }
+}
+
+// Changes its version only when the test does, so that a router may keep what it has computed.
+struct SteadyView final : PeerView {
+  explicit SteadyView(const testing::GivenPeers& of) : given(of) {}
+  const std::vector<Peer>& Alive() const override { return given.alive; }
+  std::uint64_t Version() const override { return given.version; }
+  base::SteadyTime UnchangedSince() const override { return {}; }
+  const Peer* Find(const wire::PkiId& pki_id) const override { return given.Find(pki_id); }
+  const Peer& Self() const override { return given.self; }
+  const testing::GivenPeers& given;
+};
+
+// The view has settled, and has twelve local peers, of which every third one is hidden.
+class RouterRingTest : public RouterTest {
+ protected:
+  RouterRingTest() {
+    Join({kOrg1, kOrg2});
+    for (int i = 0; i < 12; ++i) Add("own" + std::to_string(i), kOrg1, i % 3 == 0 ? "" : "outside:1");
+    world_->scheduler().RunFor(kSettledAfter);
+  }
+
+  Candidates Ring(bool is_visible_only = false) const {
+    Candidates ring;
+    for (const Peer& peer : view_.alive) {
+      if (peer.organization == kOrg1 && (peer.has_external_endpoint() || !is_visible_only)) ring.Add(peer);
+    }
+    return ring;
+  }
+  static std::string NameOf(const Peer& peer) { return peer.endpoint.substr(0, peer.endpoint.find(':')); }
+  static Names NamesOf(const Candidates& ring, const std::vector<std::size_t>& indexes) {
+    Names names;
+    for (const std::size_t index : indexes) names.insert(NameOf(ring[index]));
+    return names;
+  }
+
+  SteadyView steady_{view_};
+  Router router_{self_.host.environment(), self_.comm, steady_, channels_, {}};
+};
+
+TEST_F(RouterRingTest, EachMessageTakesItsTreesWhateverWasRoutedBefore) {
+  const Peer hidden = stations_[0]->AsPeer();
+  const Peer visible = stations_[1]->AsPeer();
+  const Peer sibling = stations_[2]->AsPeer();
+  const Peer foreign = Add("foreign", kOrg2, "outside:1").AsPeer();
+  struct Row {
+    bool is_alive;
+    const Peer *author, *sender;
+    std::size_t trees;
+    bool goes_abroad;
+  };
+  const Row rows[] = {
+      {true, &visible, &sibling, 1, true},   {true, &visible, &foreign, 1, false},
+      {true, &hidden, &sibling, 1, false},   {true, &foreign, &sibling, 1, false},
+      {true, &foreign, &foreign, 1, false},  {false, &visible, &sibling, 1, true},
+      {false, &hidden, &sibling, 2, false},  {false, &hidden, &foreign, 2, false},
+      {false, &foreign, &sibling, 2, false}, {false, &foreign, &foreign, 2, false},
+  };
+  base::Random random(1);
+  for (int step = 0; step < 400; ++step) {
+    if (random.Chance(1, 4)) {
+      const Peer peer = stations_[3 + random.Below(9)]->AsPeer();
+      view_.Find(peer.pki_id) == nullptr ? view_.Add(peer) : view_.Forget(peer.pki_id);
+      ++view_.version;
+    }
+    const Row& row = rows[random.Below(std::size(rows))];
+    Emission emission = row.is_alive ? Alive(row.author->pki_id) : StateInfo(row.author->pki_id, kChannel);
+    emission.envelope = wire::Envelope::Make(emission.envelope.payload(), "signature " + std::to_string(step));
+    emission.key = base::Bytes("period " + std::to_string(step / 6));
+    emission.received_from = row.sender->pki_id;
+    const Candidates ring = Ring(row.is_alive && row.author == &foreign);
+    Names expected =
+        NamesOf(ring, MakeRingPush({.trees = row.trees})
+                          ->Targets(self_.pki_id(), ring, row.is_alive ? emission.key : emission.envelope.signature(),
+                                    row.sender == &foreign ? std::nullopt : emission.received_from));
+    expected.erase(NameOf(*row.author));
+    if (row.goes_abroad) expected.insert("foreign");
+    ASSERT_EQ(RouteBy(router_, {emission}), expected) << "step " << step << ", row " << &row - rows;
+  }
+}
+
+TEST_F(RouterRingTest, AForwardedLargeBlockIsPushedOnOneTreeAndAnnouncedOnTheOther) {
+  const Candidates ring = Ring();
+  for (int number = 0; number < 30; ++number) {
+    Emission block = Block();
+    block.key = base::Bytes(std::to_string(number));
+    if (number > 0) block.received_from = ring[0].pki_id;
+    const Names both = NamesOf(ring, MakeRingPush()->Targets(self_.pki_id(), ring, block.key, block.received_from));
+    Names told;
+    block.announce = [&](const wire::PkiId& peer) { told.insert(NameOf(*view_.Find(peer))); };
+    Names pushed = RouteBy(router_, {block});
+    EXPECT_EQ(pushed,
+              number == 0 ? both : NamesOf(ring, EssentialTargets(self_.pki_id(), ring, block.key, ring[0].pki_id)));
+    told.merge(pushed);
+    EXPECT_EQ(told, both);
+  }
+}
+
+TEST_F(RouterTest, TheSenderOfABlockMayReplacePushesOrChooseTheTargets) {
+  Join({kOrg1});
+  const wire::PkiId replaced = Add("replaced", kOrg1).pki_id();
+  Add("usual", kOrg1);
+  Emission block = Block();
+  block.replace_push = [&](const wire::PkiId& peer) { return peer == replaced; };
+  EXPECT_EQ(Route(block), Names{"usual"});
+  block.choose = [&](const Candidates& members, const Emission&) {
+    return std::vector<std::size_t>{members[0].pki_id == replaced ? 0U : 1U};
+  };
+  EXPECT_EQ(Route(block), Names{"replaced"});
+}
+
+TEST_F(RouterTest, AStateInfoSkipsAnOwnOrganisationThatIsNotInTheChannel) {
+  Join({kOrg2});
+  view_.self.external_endpoint = "outside:1";
+  Add("own", kOrg1);
+  Add("foreign", kOrg2, "outside:1");
+  for (const PushKind push : {PushKind::kRandom, PushKind::kRing}) {
+    push_ = push;
+    EXPECT_EQ(Route(StateInfo(self_.pki_id(), kChannel)), Names{"foreign"});
+    EXPECT_EQ(Route(StateInfo({}, kChannel)), Names{"own"}) << "its author is unknown";
+  }
+}
+
+// See docs/protocol/membership.md#schedule.
+TEST_F(RouterRingTest, MembersGetTheOwnHeartbeatsBySchedule) {
+  view_.unchanged_since = {};
+  view_.self.external_endpoint = "outside:1";
+  Router router(self_.host.environment(), self_.comm, view_, channels_, {.heartbeat_turns = 2});
+  const auto abroad = [&](const Emission& emission) {
+    return std::ranges::count_if(RouteBy(router, {emission}), [](const std::string& name) { return name[0] == 'f'; });
+  };
+  for (std::size_t foreign = 1; foreign <= 13; ++foreign) {
+    SCOPED_TRACE(foreign);
+    Add("foreign" + std::to_string(foreign), kOrg2, "outside:1");
+    std::multiset<std::string> reached;
+    for (int turn = 0; turn < 2; ++turn) {
+      Emission heartbeat = Alive(self_.pki_id());
+      heartbeat.key = base::Bytes("period");
+      Names names = RouteBy(router, {heartbeat});
+      heartbeat.repeated = 1;
+      EXPECT_EQ(RouteBy(router, {heartbeat}), names);
+      reached.merge(names);
+      EXPECT_EQ(abroad(Alive(stations_[1]->pki_id())), 1);
+    }
+    EXPECT_EQ(reached.count("foreign1"), foreign <= 3 ? 2U : 1U);
+    EXPECT_EQ(Names(reached.begin(), reached.end()).size() == stations_.size(), foreign > 12);
+  }
+  EXPECT_EQ(abroad(StateInfo(self_.pki_id(), kChannel)), 3);
+  view_.self.external_endpoint.clear();
+  for (int turn = 0; turn < 2; ++turn) EXPECT_EQ(abroad(Alive(self_.pki_id())), 0);
+}
+
+TEST_F(RouterTest, APeerOfUnknownOrganisationGetsNoHeartbeatWithOrWithoutTheSchedule) {
+  view_.self.external_endpoint = "outside:1";
+  for (const char* name : {"a", "b"}) Add(name, kOrg2, "outside:1");
+  PeerOf(Add("unknown", kOrg2, "outside:1")).organization.clear();
+  for (const std::size_t turns : {0U, 1U}) {
+    Router router(self_.host.environment(), self_.comm, view_, channels_, {.fan_out = 2, .heartbeat_turns = turns});
+    for (int i = 0; i < 5; ++i) EXPECT_EQ(RouteBy(router, {Alive(self_.pki_id())}), (Names{"a", "b"}));
   }
 }
 

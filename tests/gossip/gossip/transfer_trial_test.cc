@@ -95,5 +95,33 @@ TEST(EssentialTargetsTest, CompleteTheOriginsPushesWithoutRepeatingItsEntries) {
   EXPECT_EQ(reached.size(), peers.size());
 }
 
+TEST_F(TransferTrialTest, AChallengerHasItsTimeFromEachRequestAndOnlyItsAnswersCount) {
+  SecondsUntilTrial();
+  EXPECT_FALSE(watch_.ShouldWait());
+  watch_.Requested({}, comm::Cargo::kStateResponse);  // The slow sender is no challenger.
+  world_.scheduler().RunFor(3s);
+  Challenge(900ms, 1);
+  world_.scheduler().RunFor(3500ms);
+  Challenge(10ms, 0);
+  EXPECT_FALSE(watch_.WantsChallenger());
+  const wire::PkiId other = *wire::PkiId::From(std::string(32, 'o'));
+  watch_.Requested(other, comm::Cargo::kStateResponse);
+  watch_.Answered(other, comm::Cargo::kStateResponse, 1);
+  watch_.Answered({}, comm::Cargo::kPushedBlock, 1);
+  EXPECT_FALSE(watch_.WantsChallenger());
+  world_.scheduler().RunFor(5s);
+  EXPECT_TRUE(HasChallengerWon());
+  EXPECT_FALSE(world_.scheduler().RunUntil([this] { return watch_.WantsChallenger(); }, 70s));
+}
+
+TEST_F(TransferTrialTest, LostTrialsAreForgottenAfterTenQuietMinutes) {
+  SecondsUntilTrial();
+  Challenge(2s, 1);
+  orderer_.Reset();
+  world_.scheduler().RunFor(11min);
+  orderer_ = watch_.WatchOrderer([this] { return Progress(); });
+  EXPECT_EQ(SecondsUntilTrial(), 15);
+}
+
 }  // namespace
 }  // namespace grapevine::gossip
