@@ -1,34 +1,15 @@
 // State transfer while a source leaves, the verifier is busy, or blocks cannot be read.
 #include <gtest/gtest.h>
 
-#include "simulation/simulated_block.h"
-#include "simulation/simulated_disk.h"
+#include "statetransfer/ledger_world.h"
 #include "statetransfer/rescue.h"
 #include "statetransfer/state_responder.h"
-#include "statetransfer/transfer_world.h"
 #include "support/scripted_crypto.h"
 
 namespace grapevine::statetransfer {
 namespace {
 
-class TransferRefusalsTest : public TransferWorld {
- protected:
-  std::unique_ptr<ledger::Ledger> OpenLedger(std::uint64_t height) {
-    auto opened =
-        ledger::Ledger::Open(node_->host().environment(), disk_, *index_, {"chain", kChannel, {}, {}}).value();
-    std::string previous;
-    for (std::uint64_t number = 0; number < height; ++number) {
-      const base::Bytes block = simulation::MakeBlock(authority_, node_->identity(), kChannel, number, previous, {"x"});
-      previous = msp::ParseBlock(block)->header.Hash().ToString();
-      opened->Commit(block, [](const base::Result<void>&) {}).Detach();
-    }
-    EXPECT_TRUE(RunUntil([&] { return opened->height() == height; }, 1s));
-    return opened;
-  }
-
-  simulation::SimulatedDisk disk_;
-  std::unique_ptr<base::KeyValueIndex> index_ = disk_.OpenIndex("index").value();
-};
+class TransferRefusalsTest : public LedgerTransferWorld {};
 
 TEST_F(TransferRefusalsTest, ARequestToAPeerThatLeavesTheChannelGoesToAnotherOne) {
   Build(2);
@@ -69,14 +50,14 @@ TEST_F(TransferRefusalsTest, OnlyTheNewestOverdueRequestsMayStillBeAnswered) {
 
 TEST_F(TransferRefusalsTest, ABusyResponderIsSilentAndAFailingOneSendsNoBlocks) {
   Build(1);
-  const auto blocks = OpenLedger(1);
+  GrowLedger(1);
   testing::ScriptedCrypto scripted(*crypto_);
   scripted.busy_verifications = 1;
   const auto fail = [&](std::uint64_t, std::uint64_t, std::size_t, auto done) {
     return node_->host().executor().After(
         {}, [done = std::move(done)]() mutable { done(base::Fail(base::ErrorCode::kIo, "broken")); });
   };
-  const StateResponder responder(node_->host().environment(), {node_->gossip(), scripted, *blocks, fail}, kChannel, {},
+  const StateResponder responder(node_->host().environment(), {node_->gossip(), scripted, *ledger_, fail}, kChannel, {},
                                  {.max_answers = 1});
   for (int i = 0; i < 2; ++i) {
     server(0).peer.gossip().Send(wire::NewMessage(wire::StateRequest{0, 1}, kChannel),
@@ -108,9 +89,9 @@ TEST_F(TransferRefusalsTest, LateEventsOfASourceThatHasLeftChangeNothing) {
 
 TEST_F(TransferRefusalsTest, AStalledPeerFetchesUntilItHasKeptUpForAWhile) {
   Build(1);
-  const auto blocks = OpenLedger(1);
+  GrowLedger(1);
   std::vector<bool> switches;
-  const Rescue rescue(node_->host().environment(), {node_->gossip(), *blocks, nullptr, kChannel, 4s, 20},
+  const Rescue rescue(node_->host().environment(), {node_->gossip(), *ledger_, nullptr, kChannel, 4s, 20},
                       [&](bool is_on) { switches.push_back(is_on); });
   Advertise({5});
   RunFor(3s);
@@ -125,7 +106,7 @@ TEST_F(TransferRefusalsTest, AStalledPeerFetchesUntilItHasKeptUpForAWhile) {
 
 TEST_F(TransferRefusalsTest, ARescueThatCannotReadItsBlocksPausesLongerEachTime) {
   Build(1);
-  const auto blocks = OpenLedger(3);
+  GrowLedger(3);
   std::vector<base::SteadyTime> reads;
   const auto read = [&](std::uint64_t, std::uint64_t, std::size_t, auto done) {
     reads.push_back(Now());
@@ -133,7 +114,7 @@ TEST_F(TransferRefusalsTest, ARescueThatCannotReadItsBlocksPausesLongerEachTime)
     if (reads.size() == 2) none = base::Fail(base::ErrorCode::kIo, "broken");
     return node_->host().executor().After(700ms, [none, done = std::move(done)]() mutable { done(none); });
   };
-  const Rescue rescue(node_->host().environment(), {node_->gossip(), *blocks, read, kChannel, 4s, 20}, nullptr);
+  const Rescue rescue(node_->host().environment(), {node_->gossip(), *ledger_, read, kChannel, 4s, 20}, nullptr);
   ASSERT_TRUE(RunUntil([&] { return reads.size() == 3; }, 1min));
   EXPECT_EQ((reads[1] - reads[0]) / 1s, 9);
   EXPECT_EQ((reads[2] - reads[1]) / 1s, 17);

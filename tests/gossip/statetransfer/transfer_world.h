@@ -198,6 +198,7 @@ class TransferWorld : public ::testing::Test {
     simulation::GossipPeerOptions options{.name = name, .organization = organization, .gossip = {}, .host = {}};
     options.gossip.channel.repair_attempts = 0;  // blocks come by state transfer only
     if (node_ != nullptr && organization == kOrg1) options.gossip.membership.bootstrap = {node_->endpoint()};
+    if (adjust_options_) adjust_options_(options);
     return options;
   }
   void StartTransfer(StateTransferConfig config = {.enabled = true}, StateTransferLimits limits = {}) {
@@ -244,6 +245,7 @@ class TransferWorld : public ::testing::Test {
   base::SteadyTime Now() { return world_.scheduler().Now(); }
 
   base::Duration latency_ = kLinkLatency;
+  std::function<void(simulation::GossipPeerOptions&)> adjust_options_;
   simulation::World world_{1};
   simulation::Authority authority_{1};
   channel::JoinMessage join_;
