@@ -12,6 +12,7 @@
 
 #include "election/elector.h"
 #include "simulation/world.h"
+#include "support/kept_log.h"
 
 namespace grapevine::election {
 
@@ -26,7 +27,7 @@ inline wire::PkiId Peer(int number) {
 
 class ElectorTest : public ::testing::Test, public ElectorHost {
  protected:
-  ElectorTest() : host_(world_.AddHost("node")) {}
+  ElectorTest() : host_(world_.AddHost("node")) { host_.SetLog(&kept_log_); }
 
   // This node is peer 5.
   void StartElector(ElectionConfig config = {}) {
@@ -63,12 +64,21 @@ class ElectorTest : public ::testing::Test, public ElectorHost {
   bool reachable_ = true;
   bool is_arriving_ = false;
   base::Duration reach_time_ = 10ms;
+  mutable int views_built_ = 0;
+  testing::KeptLog kept_log_;
 
  private:
   std::vector<Candidate> View() const override {
+    ++views_built_;
     std::vector<Candidate> view;
     for (const auto& [number, height] : view_) view.push_back({Peer(number), height, fabric_.contains(number)});
     return view;
+  }
+  bool IsInView(const wire::PkiId& peer) const override {
+    const int before = views_built_;
+    const bool is_in_view = ElectorHost::IsInView(peer);
+    views_built_ = before;  // The real host builds no view for this.
+    return is_in_view;
   }
   bool OrganizationIsAlive() const override { return organization_is_alive_ || !view_.empty(); }
   std::uint64_t OwnHeight() const override { return own_height_; }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "simulation/election_network.h"
+#include "support/kept_log.h"
 
 namespace grapevine::election {
 namespace {
@@ -325,6 +326,61 @@ TEST(LeaderElection, NoQueueOfAnElectionCanStallTheNode) {
   EXPECT_EQ(target.height(network.gossip().channel()), 2U);
   network.RunFor(60s);
   EXPECT_EQ(network.gossip().AliveAt(follower).size(), 2U);
+}
+
+TEST(LeaderElection, ADeclarationOfADeadPeerIsIgnored) {
+  ElectionNetwork network(kSeed, Options({3}));
+  const std::size_t dead = StartAndElect(network);
+  const std::size_t follower = (dead + 1) % 3;
+  network.Crash(dead, CrashKind::kProcess);
+  network.RunFor(15s);
+  SendAs(network, dead, (dead + 2) % 3, follower, {std::uint64_t{1} << 62U, 1});
+  EXPECT_EQ(OutsideView(network, follower), 1U);
+}
+
+TEST(LeaderElection, APeerThatHasLeftTheChannelHasNeitherLeaderNorFollowers) {
+  ElectionNetwork network(kSeed, Options({2}));
+  const std::size_t leader = StartAndElect(network);
+  EXPECT_TRUE(network.election(1 - leader)->has_steady_leader());
+  for (const std::size_t peer : {0U, 1U}) network.gossip().peer(peer).gossip().LeaveChannel(network.gossip().channel());
+  EXPECT_FALSE(network.election(1 - leader)->has_steady_leader());
+  EXPECT_FALSE(network.election(leader)->OfferLeadership());
+  EXPECT_FALSE(network.election(leader)->Resign());
+}
+
+TEST(LeaderElection, ALeaderOutranksTheMessagesOfItsEarlierProcessWithAFastClock) {
+  ElectionNetwork network(kSeed, Options({2}));
+  const std::size_t leader = StartAndElect(network);
+  auto& peer = network.gossip().peer(leader);
+  constexpr wire::PeerTime kFuture{std::uint64_t{1} << 62U, 1};
+  const auto alive = wire::EncodeMessage(wire::NewMessage(wire::AliveMessage{{.pki_id = peer.pki_id()}, kFuture}));
+  network.gossip()
+      .peer(1 - leader)
+      .gossip()
+      .comm()
+      .Send(wire::Envelope::Make(alive, network.gossip().authority().Sign(peer.identity(), alive)), peer.pki_id(),
+            peer.endpoint());
+  SendAs(network, leader, leader, 1 - leader, kFuture);
+  network.RunFor(15s);
+  EXPECT_TRUE(network.Agree());
+}
+
+TEST(LeaderElection, NeedsNoObserversAndLogsEachTermUnderItsOwnLoggerName) {
+  testing::KeptLog log;
+  ElectionNetwork network(kSeed, Options({1}));
+  network.StartAll();
+  network.EndElection(0);
+  base::Environment environment = network.gossip().peer(0).host().environment();
+  environment.log = log.logger();
+  LeaderElection election(environment, network.gossip().peer(0).gossip(), network.gossip().channel(),
+                          {.use_leader_election = true}, [] { return std::uint64_t{1}; }, {});
+  network.RunFor(7s);
+  EXPECT_EQ(Gauge(network, 0), 1);
+  election.Yield(1);
+  network.RunFor(1s);
+  EXPECT_EQ(Gauge(network, 0), 0);
+  EXPECT_EQ(log.lines.size(), 2U);
+  EXPECT_EQ(log.With("election: "), log.lines);
 }
 
 }  // namespace

@@ -120,6 +120,7 @@ constexpr LeaderEnd kLeaderEnds[] = {
     {"AStandbyReplacesAGreaterFabricLeader", "sF", kKilledLeader, "0", 0s, 1s},
     {"AStandbyReplacesAnyGrapevineLeader", "Gsf", kKilledLeader, "1", 0s, 1s},
     {"OnlyTheSmallestWithTheRoleIsTheStandby", "gssF", kKilledLeader, "1", 0s, 1s},
+    {"AFabricFollowerMakesNoSecondStandby", "fssF", kKilledLeader, "1", 0s, 1s},
     {"ASmallerFabricLeaderIsLeftToAnElection", "Fs", kKilledLeader, "1", 6s, 9700ms},
     {"OnlyAMixedOrganisationHasAStandby", "Gsxo", kKilledLeader, "1", 6s, 9700ms},
     {"TheSmallestFollowerWinsTheElection", "Ggg", kKilledLeader, "1", 6s, 9700ms},
@@ -197,14 +198,18 @@ TEST(LeaderSuccession, AStandbyDialsEachNewLeader) {
   }
 }
 
-TEST(LeaderSuccession, AFollowerWaitsWhileALargeMessageOfTheLeaderArrives) {
-  Succession peers("Gs");
-  peers.Lead(15s);
-  peers.network().AddSite({&peers.standby()}, {.download = 20'000});
-  const gossip::Peer follower = peers.leader().gossip().Peers().at(0);
-  const auto large = wire::NewMessage(wire::LeadershipMessage(), std::string(400'000, 'x'));
-  peers.leader().gossip().comm().Send(wire::UnsignedEnvelope(large), {{follower.endpoint, follower.pki_id}});
-  peers.ExpectSuccessor("1", 15s, 40s);
+TEST(LeaderSuccession, AFollowerWaitsWhileALargeMessageOfTheLeaderArrivesUnlessItIgnoresTheLeader) {
+  for (const bool is_ignored : {false, true}) {
+    Succession peers("Gs");
+    peers.Lead(15s);
+    peers.network().AddSite({&peers.standby()}, {.download = 20'000});
+    const gossip::Peer follower = peers.leader().gossip().Peers().at(0);
+    const auto large = wire::NewMessage(wire::LeadershipMessage(), std::string(400'000, 'x'));
+    peers.leader().gossip().comm().Send(wire::UnsignedEnvelope(large), {{follower.endpoint, follower.pki_id}});
+    peers.scheduler().RunFor(7s);
+    peers.elections.at(1).SetIgnored(peers.leader().pki_id(), is_ignored);
+    peers.ExpectSuccessor("1", is_ignored ? 0s : 8s, is_ignored ? 4s : 33s);
+  }
 }
 
 TEST(LeaderSuccession, AnIgnoredLeaderIsReplacedAndDoesNotWinBackByItsPkiId) {
@@ -220,6 +225,27 @@ TEST(LeaderSuccession, AnIgnoredLeaderIsReplacedAndDoesNotWinBackByItsPkiId) {
   EXPECT_TRUE(follower.is_leader());
   peers.Lead(15s);
   EXPECT_EQ(follower.leader(), peers.leader().pki_id()) << "the successor concedes after a minute";
+}
+
+TEST(LeaderSuccession, AStandbyDialsAConnectedLeaderOnceAndDoesNotDeposeOneThatReconnects) {
+  Succession peers("sF");
+  peers.Lead(15s);
+  EXPECT_EQ(peers.standby().metrics().CounterValue("gossip_comm_dials", {{"result", "probed"}}), 1U);
+  peers.network().SetDialable(peers.standby(), peers.leader().host(), false);
+  peers.network().ResetConnections(peers.standby(), peers.leader().host());
+  peers.scheduler().RunFor(150ms);
+  peers.Lead(5s);
+  EXPECT_EQ(peers.successors, "");
+}
+
+TEST(LeaderSuccession, AStandbyBehindAFirewallDialsOnceAMinuteAndConcludesNothing) {
+  Succession peers("sF");
+  peers.network().SetDialable(peers.standby(), peers.leader().host(), false);
+  peers.Lead(1min);
+  peers.leader().Crash(kKilledLeader);  // The second dial is under way.
+  peers.scheduler().RunFor(4s);
+  EXPECT_EQ(peers.standby().metrics().CounterValue("gossip_comm_dials", {{"result", "probe_failed"}}), 2U);
+  EXPECT_EQ(peers.successors, "");
 }
 
 }  // namespace
