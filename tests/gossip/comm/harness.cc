@@ -11,6 +11,11 @@ wire::Envelope Text(const std::string& text) {
   return wire::UnsignedEnvelope(wire::NewMessage(std::move(data), "channel"));
 }
 
+wire::Envelope TextOfSize(std::size_t bytes) {
+  const std::size_t overhead = Text(std::string(bytes, 'x')).encoded().size() - bytes;
+  return Text(std::string(bytes - overhead, 'x'));
+}
+
 wire::Envelope Alive(std::uint64_t sequence) {
   wire::AliveMessage alive;
   alive.membership.endpoint = "somewhere:7051";

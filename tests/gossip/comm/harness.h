@@ -27,6 +27,8 @@ inline constexpr char kOrg2[] = "Org2MSP";
 
 // A bulk message that carries `text`.
 wire::Envelope Text(const std::string& text);
+// Returns such a message whose envelope has this many bytes.
+wire::Envelope TextOfSize(std::size_t bytes);
 // A liveness message; `sequence` tells several apart.
 wire::Envelope Alive(std::uint64_t sequence);
 // "text", "alive 7", or the name of the type.

@@ -173,5 +173,76 @@ TEST_F(SlowLineTest, ProgressExtendsADeadlineDownToTheLowestRate) {
   EXPECT_EQ(expiry(1000 * base::kLowestRate), 64s);
 }
 
+TEST_F(SlowLineTest, OnlyALargeMessageWithRequiredCopiesGoesToTheNearestPeerFirst) {
+  Node& sender = AddNode("fast");
+  auto [far, near] = AddOrderedPair();
+  world.network().SetLink(far->host, sender.host, {.latency_min = 20ms, .latency_max = 20ms});
+  sender.comm->Send(Text("hello"), {far->remote(), near->remote()});
+  const std::vector<Node*> receivers = {&AddNode("undialled"), far, near};
+  const auto first_copies = [&](std::size_t bytes, std::size_t required) {
+    RunFor(5s);
+    for (Node* node : receivers) node->received.clear();
+    sending_ = sender.comm->SendWithAck(*wire::DecodeMessage(TextOfSize(bytes).payload()), 3s, required,
+                                        {receivers[0]->remote(), far->remote(), near->remote()},
+                                        [](const std::vector<AckResult>&) {});
+    RunFor(900ms);
+    std::string copies;
+    for (const Node* node : receivers) copies += std::to_string(node->received.size());
+    return copies;
+  };
+  EXPECT_EQ(first_copies(70'000, 1), "001");
+  EXPECT_EQ(first_copies(70'000, 0), "111");
+  EXPECT_EQ(first_copies(60'000, 1), "111");
+}
+
+TEST_F(SlowLineTest, TheFirstCopyHasALongerHeadStartOnlyWhileItMoves) {
+  for (const bool moves : {true, false}) {
+    Node& first = AddReceiver();
+    Node& second = AddNode("second" + std::to_string(nodes.size()));
+    if (!moves) {
+      first.host.StopReading();
+      sender_.comm->Send(Taking(4), {first.remote()});
+      sender_.comm->Send(Taking(4), {first.remote()});
+      RunFor(10s);
+    }
+    SendWithAck(5 * kRate, {first.remote(), second.remote()});
+    RunFor(moves ? 1900ms : 900ms);
+    EXPECT_FALSE(sender_.comm->Peer(second.pki_id())) << moves;
+    RunFor(200ms);
+    EXPECT_TRUE(sender_.comm->Peer(second.pki_id())) << moves;
+    RunFor(20s);
+  }
+}
+
+TEST_F(SlowLineTest, APostponedCancellationEndsWithTheArrival) {
+  Node& receiver = AddReceiver();
+  receiver.arrivals[0]->Respond(Taking(1));
+  SendWithAck(100, {receiver.remote()});
+  RunFor(500ms);
+  sender_.comm->CancelArrival(receiver.pki_id());
+  EXPECT_FALSE(IsAcknowledged());
+  RunFor(1s);
+  EXPECT_EQ(sender_.StreamEnds("outgoing", "closed"), 0U);
+}
+
+TEST_F(SlowLineTest, AnArrivalOnAnIncomingStreamIsCancelledToo) {
+  Node& other = AddNode("other");
+  other.comm->Send(Taking(20), {sender_.remote()});
+  RunFor(1s);
+  SendWithAck(100, {other.remote()});
+  sender_.comm->CancelArrival(other.pki_id());
+  RunFor(5s);
+  EXPECT_EQ(sender_.StreamEnds("incoming", "closed"), 1U);
+}
+
+TEST_F(SlowLineTest, AnAnswerWaitsBehindATransferOnAnOldStream) {
+  Node& receiver = AddReceiver();
+  receiver.comm->Send(Text("request"), {sender_.remote()});
+  RunFor(30min);
+  sender_.arrivals.at(0)->Respond(Taking(6));
+  sender_.arrivals.at(0)->Respond(Text("second"));
+  EXPECT_TRUE(RunUntil([&] { return receiver.received.back() == "second"; }));
+}
+
 }  // namespace
 }  // namespace grapevine::comm
