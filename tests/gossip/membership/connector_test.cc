@@ -402,5 +402,48 @@ TEST_F(ConnectorTest, OnlySoManyAttemptsAreUnderWay) {
   EXPECT_EQ(Attempts("ok"), 1U);
 }
 
+TEST_F(ConnectorTest, AChangedDeclarationIsTriedAtOnceButWarnsNoMoreAndRestartsNoAttempt) {
+  AddPeer("peer", kOrg1);
+  answers_ = false;
+  answer_after_ = 150ms;
+  std::string introduced;
+  for (const Contact& contact :
+       {Contact{"peer:7051", kOrg2, false}, Contact{"peer:7051", kOrg3, false}, Contact{"peer:7051", kOrg1, false},
+        Contact{"peer:7051", kOrg1, false}, Contact{"peer:7051", kOrg1, true}}) {
+    connector_->Want("c", {contact});
+    world_.scheduler().RunFor(100ms);
+    introduced += std::to_string(introductions_.size());
+  }
+  EXPECT_EQ(introduced, "11223");
+  ASSERT_EQ(log_.lines.size(), 1U);
+  EXPECT_TRUE(log_.lines[0].contains("peer:7051 of Org3MSP")) << log_.lines[0];
+}
+
+TEST_F(ConnectorTest, ForgettingAMemberRestartsThePausesAndWarningsOfItsEndpointOnly) {
+  const CommNode& peer = AddPeer("peer", kOrg1);
+  answers_ = false;
+  connector_->Want("c", {{"peer:7051", "", false}});
+  NextAttempts(6, "no_response");
+  answers_ = true;
+  for (const std::size_t attempts : {6U, 7U}) {  // The first time is in a pause, and the second after the contact.
+    connector_->Forgotten(node_.pki_id());
+    world_.scheduler().RunFor(2s);
+    EXPECT_EQ(node_.Counter("gossip_comm_dials", {{"result", "authenticated"}}), attempts);
+    world_.scheduler().RunFor(1min);
+  }
+  answers_ = false;
+  connector_->Forgotten(peer.pki_id());
+  world_.scheduler().RunFor(2s);
+  ASSERT_EQ(log_.lines.size(), 2U);
+  EXPECT_TRUE(log_.lines[1].contains("peer:7051 (no_response)")) << log_.lines[1];
+}
+
+TEST_F(ConnectorTest, AnEndpointThatIsDeclaredAsOwnTwiceMustBeOwn) {
+  AddPeer("peer", kOrg2);
+  connector_->Want("c", {{"peer:7051", kOrg1, true}, {"peer:7051", kOrg1, true}});
+  world_.scheduler().RunFor(100ms);
+  EXPECT_EQ(Attempts("wrong_organization"), 1U);
+}
+
 }  // namespace
 }  // namespace grapevine::membership

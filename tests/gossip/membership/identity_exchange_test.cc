@@ -14,6 +14,7 @@
 #include "comm_node.h"
 #include "support/fixtures.h"
 #include "support/given_peers.h"
+#include "support/kept_log.h"
 #include "support/scripted_crypto.h"
 #include "support/seeds.h"
 #include "wire/tag.h"
@@ -626,6 +627,60 @@ TEST_F(IdentityExchangeTest, DamagedItemsTeachNothing) {
     EXPECT_EQ(node.exchange->checking(), 0U);
     EXPECT_EQ(node.Learned(), 0U);
   }
+}
+
+TEST_F(IdentityExchangeTest, ANewIdentityOrConfigurationIsNewsForOneRound) {
+  ExchangeNode& node = Add("node", kOrg1, "");
+  const base::Bytes identity = authority_.Issue(kOrg1, "a");
+  node.Knows(identity);
+  EXPECT_FALSE(node.Serves(node, IdOf(identity)));
+  Give(node, {Item(identity)});
+  Run(10ms);
+  EXPECT_TRUE(node.Serves(node, IdOf(identity)));
+  for (int cause = 0; cause < 2; ++cause) {
+    EXPECT_TRUE(node.exchange->MayLack());
+    EXPECT_FALSE(node.exchange->MayLack());
+    node.exchange->Reconsider();
+  }
+}
+
+TEST_F(IdentityExchangeTest, AnUpdateHasWhatFitsButAtLeastOneIdentity) {
+  const base::Bytes identity = authority_.Issue(kOrg1, "a");
+  const std::size_t size = Item(identity).encoded().size();
+  comm::ConnectionInfo requester;
+  requester.organization = kOrg1;
+  for (const std::size_t fitting : {0U, 2U}) {
+    ExchangeNode& node = Add("node" + std::to_string(fitting), kOrg1, "",
+                             {.pull = {}, .max_item_bytes = size, .max_update_bytes = fitting * size});
+    node.Knows(identity);
+    Give(node, {Item(identity)});
+    Run(10ms);
+    EXPECT_EQ(node.exchange->Find(requester, std::vector(3, base::Bytes::Copy(IdOf(identity).view()))).size(),
+              fitting == 0 ? 1U : fitting);
+  }
+}
+
+TEST_F(IdentityExchangeTest, EachRefusedIdentityTakesOnePlace) {
+  for (const std::size_t places : {0U, 2U}) {
+    ExchangeNode& node = Add("node" + std::to_string(places), kOrg1, "", {.pull = {}, .max_refused = places});
+    const base::Bytes first = authority_.IssueByUnknownCa(kOrg1, "first");
+    Give(node, {Item(first)});
+    Run(10ms);
+    for (int i = 0; i < 2; ++i) Give(node, {Item(authority_.IssueByUnknownCa(kOrg1, "second"))});
+    Run(10ms);
+    EXPECT_EQ(node.exchange->Wants(base::Bytes::Copy(IdOf(first).view())), places == 0);
+  }
+}
+
+TEST_F(IdentityExchangeTest, UselessUpdatesFillNeitherAnEventNorTheLog) {
+  testing::KeptLog log;
+  ExchangeNode node(world_.AddHost("node", {.costs = {}, .tls = {}, .log = &log}), authority_, kOrg1, "");
+  Give(node, std::vector(100, Item(node.mapper.own_identity())));
+  EXPECT_LT(node.Refused("not_wanted"), 100U);
+  for (int i = 0; i < 20; ++i) Give(node, {wire::Envelope::Make("unsigned")});
+  Run(10ms);
+  EXPECT_EQ(node.Refused("not_wanted"), 100U);
+  EXPECT_EQ(log.With("is refused (unsigned)").size(), 5U);
 }
 
 }  // namespace

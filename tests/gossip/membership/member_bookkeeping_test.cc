@@ -12,9 +12,10 @@ namespace {
 class MemberBookkeepingTest : public DiscoveryFixture {
  protected:
   static wire::PkiId IdOf(char name) { return *wire::PkiId::From(std::string(32, name)); }
-  MemberTable::Change See(char name, const wire::Envelope& envelope = {}) {
+  MemberTable::Change See(char name, const wire::Envelope& envelope = {}) { return SeeIn(table_, name, envelope); }
+  MemberTable::Change SeeIn(MemberTable& table, char name, const wire::Envelope& envelope = {}) {
     const wire::AliveMessage alive{{std::string(1, name) + ":1", {}, IdOf(name)}, {1, 1}};
-    return table_.See({alive, envelope, kOrg2}, Now());
+    return table.See({alive, envelope, kOrg2}, Now());
   }
   std::string Due() {
     std::string names;
@@ -260,6 +261,47 @@ TEST_F(MemberBookkeepingTest, HeartbeatsAreRegularOnlyWithoutAGap) {
     regular += watch_.NoteHeartbeat(IdOf('a'), Now()) ? 'y' : 'n';
   }
   EXPECT_EQ(regular, "nnnynnny");
+}
+
+TEST_F(MemberBookkeepingTest, TheNewestTombstonesAreKeptAndOneIsNoWayIntoAFullTable) {
+  MemberTable table(1, 2, kOrg1);
+  std::string newest;
+  for (const char name : std::string("abcbdace")) {
+    SeeIn(table, name);
+    table.Forget(IdOf(name));
+    std::erase(newest, name);
+    newest = (name + newest).substr(0, 2);
+    for (char other = 'a'; other <= 'e'; ++other) {
+      EXPECT_EQ(table.Test(IdOf(other), nullptr, {1, 1}, false) == MemberTable::Acceptance::kDuplicate,
+                newest.contains(other))
+          << newest;
+    }
+  }
+  SeeIn(table, 'a');
+  EXPECT_EQ(table.Test(IdOf('e'), nullptr, {2, 1}, false), MemberTable::Acceptance::kFull);
+}
+
+TEST_F(MemberBookkeepingTest, TheNextExpiryIsTheEarliestAndOnlyLivingLocalMembersCountAsSilent) {
+  for (const bool is_local : {false, true}) {
+    MemberTable table(10, 0, is_local ? kOrg2 : kOrg1);
+    SeeIn(table, 'a');
+    Run(1s);
+    SeeIn(table, 'b');
+    EXPECT_EQ(table.Expire(Now(), 25s, 500s, nullptr).next, Now() + 24s);
+    EXPECT_EQ(table.IsAnybodySilent(Now()), is_local);
+    table.Kill(IdOf('a'));
+    EXPECT_FALSE(table.IsAnybodySilent(Now()));
+  }
+}
+
+TEST_F(MemberBookkeepingTest, HalfTheTimeoutMakesAMemberOverdueAndItsHeartbeatsIrregular) {
+  See('a');
+  for (int i = 0; i < 4; ++i) watch_.NoteHeartbeat(IdOf('a'), Now());
+  Run(12499ms);
+  EXPECT_EQ(Due(), "");
+  Run(1ms);
+  EXPECT_EQ(Due(), "a");
+  EXPECT_FALSE(watch_.NoteHeartbeat(IdOf('a'), Now()));
 }
 
 }  // namespace
