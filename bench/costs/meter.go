@@ -29,7 +29,7 @@ func (p *peer) cpu() float64 {
 func (p *peer) awaitQuiet() {
 	p.await(func() {
 		before := p.cpu()
-		time.Sleep(pollInterval)
+		p.watch(pollInterval)
 		require(p.cpu()-before < quietShare*pollInterval.Seconds(), "%s stays busy without calls", p.name)
 	})
 }
@@ -77,9 +77,18 @@ func (p *peer) profile(file string) (stop func()) {
 	perf := exec.Command("perf", "record", "--call-graph=dwarf", "-F", "499", "-o", file, "-p", strconv.Itoa(p.process.Pid))
 	perf.Stderr = os.Stderr
 	check(perf.Start())
-	time.Sleep(time.Second) // perf needs a moment to attach.
+	p.watch(time.Second) // perf needs a moment to attach.
 	return func() {
 		check(perf.Process.Signal(os.Interrupt))
 		_ = perf.Wait() // perf ends with the signal that it got.
 	}
+}
+
+// watch lets the peer run for a period, and fails at once if it ends.
+func (p *peer) watch(period time.Duration) {
+	select {
+	case <-time.After(period):
+	case <-p.running.Done():
+	}
+	require(p.running.Err() == nil, "%s has ended", p.name)
 }

@@ -68,7 +68,7 @@ func (r *run) purge() {
 		})
 	})
 	r.yieldMachine()
-	r.Later = r.measured.costOf(func() { time.Sleep(r.duration()) })
+	r.Later = r.measured.costOf(func() { r.measured.watch(r.duration()) })
 	r.verify(r.measured, "absent", r.oldKeys)
 }
 
@@ -137,12 +137,12 @@ func (r *run) catchUp() {
 
 func (r *run) settle() {
 	r.yieldMachine()
-	time.Sleep(settlingTime)
+	r.measured.watch(settlingTime)
 }
 
 func (r *run) idle() {
 	r.fill()
 	r.settle()
-	r.measure(func() { time.Sleep(r.duration()) })
+	r.measure(func() { r.measured.watch(r.duration()) })
 	r.measured.call("read", r.span(r.ledger-1, 1))
 }

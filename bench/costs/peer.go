@@ -72,7 +72,7 @@ func (p *peer) await(step func()) {
 	for err := attempt(step); err != nil; err = attempt(step) {
 		require(p.running.Err() == nil, "%s has ended", p.name)
 		require(time.Now().Before(deadline), "timeout: %w", err)
-		time.Sleep(pollInterval)
+		p.watch(pollInterval)
 	}
 }
 

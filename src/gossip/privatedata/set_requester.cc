@@ -72,10 +72,13 @@ SetRequester::~SetRequester() = default;
 bool SetRequester::KeepWhatFits(std::vector<MissingSet>& sets) const {
   std::size_t awaited = awaited_;
   std::size_t all = wanted_.size();
-  return std::erase_if(sets, [&](const MissingSet& set) {
-           ++all;
-           return (observers_.is_awaited(set.place) ? ++awaited : all) > limits_.max_wanted;
-         }) > 0;
+  const auto has_no_room = [&](const MissingSet& set) {
+    const bool is_awaited = observers_.is_awaited(set.place);
+    ++all;
+    if (is_awaited) ++awaited;
+    return (is_awaited ? awaited : all) > limits_.max_wanted;
+  };
+  return std::erase_if(sets, has_no_room) > 0;
 }
 
 void SetRequester::Ask(std::vector<MissingSet> sets) {

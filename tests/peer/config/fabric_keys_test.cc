@@ -236,7 +236,8 @@ TEST(FabricKeysTest, TheGatewaysLimitOnlyRaisesThatOfEventStreams) {
 }
 
 TEST(FabricKeysTest, Level06HasEachLimitAndTimeoutOfTheSample) {
-  const Configuration sample = ReadConfiguration(FabricSample()).configuration;
+  Configuration sample = ReadConfiguration(FabricSample()).configuration;
+  sample.private_data.erase_expired_within = std::chrono::hours(1);  // Fabric has no such key.
   const Configuration level = ReadSettings("grapevine.compatibility: 0.6").configuration;
   for (const ConfigKey& key : ConfigKeys()) {
     if (KindOf(key) != "duration" && KindOf(key) != "integer") continue;

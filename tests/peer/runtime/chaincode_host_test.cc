@@ -211,8 +211,8 @@ TEST_F(ChaincodeHostTest, APeerWithTlsTakesPlaintextOnlyInDevelopmentMode) {
     Start();
     const std::string line = log_.With("connect to 127.0.0.1:").back();
     std::optional<bool> connected;
-    const auto dial = transport.Dial("127.0.0.1" + line.substr(line.rfind(':')), std::chrono::minutes(1),
-                                     [&](const auto& connection) { connected = connection.has_value(); });
+    const auto dial = transport.DialOnce("127.0.0.1" + line.substr(line.rfind(':')), std::chrono::minutes(1),
+                                         [&](const auto& connection) { connected = connection.has_value(); });
     EXPECT_TRUE(loop_.RunUntil([&] { return connected.has_value(); }, std::chrono::minutes(1)));
     return connected == true;
   };
