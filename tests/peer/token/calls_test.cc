@@ -124,6 +124,16 @@ TEST_F(TokenCallsTest, AFailedDeviceIsTriedAgainThoughNobodySigns) {
   EXPECT_TRUE(key.public_key().Verify(key.Sign("message").value(), "message"));
 }
 
+TEST_F(TokenCallsTest, TheSuccessOfAnEarlierCallDoesNotHideAFailure) {
+  const crypto::PrivateKey key = Open(2, 1h);
+  device_->on_connect = [&] {
+    device_->SetError(base::Error{base::ErrorCode::kUnavailable, "pulled out"});
+    EXPECT_FALSE(key.Sign("message"));
+  };
+  ASSERT_TRUE(token_->Connect());
+  EXPECT_EQ(key.external()->trouble(), "pulled out");
+}
+
 TEST_F(TokenCallsTest, AKeyThatWasDeletedIsATroubleUntilItSignsAgain) {
   const crypto::PrivateKey key = Open(1, 0ms);
   device_->SetError(base::Error{base::ErrorCode::kNotFound, "no such key"});

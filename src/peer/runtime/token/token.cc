@@ -95,13 +95,16 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
   void Serve() {
     std::unique_lock lock(mutex_);
     while (const std::shared_ptr<Call> call = AwaitCall(lock)) {
+      const std::size_t earlier_failures = failures_;
       lock.unlock();
       Result<std::string> result = call->job(*device_);
       lock.lock();
-      if (result || result.error().code == ErrorCode::kNotFound) {
-        trouble_.reset();
-      } else {
+      if (!result && result.error().code != ErrorCode::kNotFound) {
+        ++failures_;
         NoteFailure(result.error(), call->job);
+      } else if (failures_ == earlier_failures) {
+        // A call that began before a failure does not show that the token works again.
+        trouble_.reset();
       }
       call->result = std::move(result);
       call->ended.notify_one();
@@ -160,6 +163,7 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
   std::size_t idle_threads_ = 0;
   bool is_stopping_ = false;
   std::optional<base::Error> trouble_;
+  std::size_t failures_ = 0;  // This counts the errors that the device has returned, and no timeouts.
   Job failed_job_;
   Clock::time_point next_attempt_;
 };
