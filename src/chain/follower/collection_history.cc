@@ -4,7 +4,6 @@
 #include <set>
 
 #include "ledger/varint.h"
-#include "msp/block.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/transaction.h"
 
@@ -124,17 +123,19 @@ Result<void> CollectionHistory::AddDefinitions(ByteView name_space, const std::s
   return {};
 }
 
+// Every block with private data needs the newest package, which the world state has.
 Result<std::string> CollectionHistory::ReadPackage(const Package& package) const {
-  const auto block = blocks_.Read(package.version.block);
-  if (!block) return std::unexpected(block.error());
-  const auto view = msp::ParseBlock(*block);
-  if (!view) return std::unexpected(view.error());
-  if (package.version.transaction < view->transactions.size()) {
-    const auto transaction = validation::ParseTransaction(view->transactions[package.version.transaction]);
-    auto value = transaction.results ? WrittenValue(*transaction.results, package.name_space, package.key)
-                                     : std::optional<std::string>();
-    if (value && package.name_space == validation::kLegacyNamespace) return std::move(*value);
-    if (value) return std::string(ledger::BytesField(*value, kStateDataBytes));
+  const auto unwrap = [&](ByteView value) {
+    const bool is_bare = package.name_space == validation::kLegacyNamespace;
+    return std::string(is_bare ? value : ledger::BytesField(value, kStateDataBytes));
+  };
+  const auto newest = blocks_.Get(package.name_space, package.key);
+  if (!newest) return std::unexpected(newest.error());
+  if (*newest && (*newest)->version == package.version) return unwrap((*newest)->value);
+  const auto envelope = blocks_.ReadEnvelope({package.version.block, package.version.transaction, 0});
+  if (!envelope) return std::unexpected(envelope.error());
+  if (const auto transaction = validation::ParseTransaction(*envelope); transaction.results) {
+    if (const auto value = WrittenValue(*transaction.results, package.name_space, package.key)) return unwrap(*value);
   }
   return Fail(ErrorCode::kCorrupt, "block {}, transaction {} does not write {}, as the world state has it",
               package.version.block, package.version.transaction, package.key);

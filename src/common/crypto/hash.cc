@@ -1,6 +1,7 @@
 #include "crypto/hash.h"
 
 #include <openssl/evp.h>
+#include <openssl/sha.h>
 
 #include <new>
 #include <utility>
@@ -17,6 +18,19 @@ const EVP_MD* Algorithm(HashAlgorithm algorithm) {
   static const EVP_MD* const kSha3_256 = EVP_MD_fetch(nullptr, "SHA3-256", nullptr);
   return algorithm == HashAlgorithm::kSha256 ? kSha256 : kSha3_256;
 }
+
+// OpenSSL 3 prefers EVP, whose context takes longer to allocate and to free than a short message takes to hash.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+Digest Sha256WithoutAllocating(std::initializer_list<base::ByteView> parts) {
+  SHA256_CTX context;
+  Required(SHA256_Init(&context));
+  for (const base::ByteView part : parts) Required(SHA256_Update(&context, part.data(), part.size()));
+  Digest digest;
+  Required(SHA256_Final(digest.data(), &context));
+  return digest;
+}
+#pragma GCC diagnostic pop
 
 }  // namespace
 
@@ -62,6 +76,7 @@ Digest Hasher::Finish() {
 }
 
 Digest Hash(HashAlgorithm algorithm, std::initializer_list<base::ByteView> parts) {
+  if (algorithm == HashAlgorithm::kSha256) return Sha256WithoutAllocating(parts);
   Hasher hasher(algorithm);
   for (const base::ByteView part : parts) hasher.Update(part);
   return hasher.Finish();

@@ -71,7 +71,7 @@ std::string WithoutKeys(ByteView rwset, const KeyTest& goes) {
   while (reader.Next()) {
     const wire::Field& field = reader.field();
     const bool names_key = field.IsBytes(kWritesField) || field.IsBytes(kMetadataWritesField);
-    if (!names_key || !goes(KeyHashOf(field.bytes))) rest += field.raw;
+    if (!names_key || !goes(crypto::Sha256(KeyOf(field.bytes)).view())) rest += field.raw;
   }
   return rest;
 }

@@ -23,12 +23,17 @@ EntryName NameOfEntry(const wire::Field& field) {
   return {field.IsBytes(kMetadataWritesField), ledger::BytesField(field.bytes, 1)};
 }
 
+// Moves to the next write of a value or of metadata, and returns whether there is one.
+bool NextEntry(wire::FieldReader& reader) {
+  while (reader.Next()) {
+    if (reader.field().IsBytes(kWritesField) || reader.field().IsBytes(kMetadataWritesField)) return true;
+  }
+  return false;
+}
+
 std::vector<wire::Field> EntryFieldsOf(ByteView rwset) {
   std::vector<wire::Field> fields;
-  for (wire::FieldReader reader(rwset); reader.Next();) {
-    const wire::Field& field = reader.field();
-    if (field.IsBytes(kWritesField) || field.IsBytes(kMetadataWritesField)) fields.push_back(field);
-  }
+  for (wire::FieldReader reader(rwset); NextEntry(reader);) fields.push_back(reader.field());
   return fields;
 }
 
@@ -94,19 +99,22 @@ std::string MergeSets(ByteView first, ByteView second) {
 
 // One set is usually a part of the other, in the same order. So a walk through both leaves few entries to search for.
 std::string SubtractSet(ByteView first, ByteView second) {
-  const std::vector<wire::Field> others = EntryFieldsOf(second);
   std::vector<ByteView> unmatched;
-  auto other = others.begin();
-  for (const wire::Field& field : EntryFieldsOf(first)) {
-    while (other != others.end() && other->raw != field.raw && NameOfEntry(*other) < NameOfEntry(field)) ++other;
-    if (other != others.end() && other->raw == field.raw) {
-      ++other;
+  wire::FieldReader other(second);
+  bool has_other = NextEntry(other);
+  for (wire::FieldReader reader(first); NextEntry(reader);) {
+    const wire::Field& field = reader.field();
+    while (has_other && other.field().raw != field.raw && NameOfEntry(other.field()) < NameOfEntry(field)) {
+      has_other = NextEntry(other);
+    }
+    if (has_other && other.field().raw == field.raw) {
+      has_other = NextEntry(other);
     } else {
       unmatched.push_back(field.raw);
     }
   }
   std::set<ByteView> lacking(unmatched.begin(), unmatched.end());
-  for (const wire::Field& field : others) lacking.erase(field.raw);
+  for (wire::FieldReader reader(second); !lacking.empty() && NextEntry(reader);) lacking.erase(reader.field().raw);
   std::string rest;
   for (const ByteView entry : unmatched) {
     if (lacking.contains(entry)) rest += entry;
@@ -115,10 +123,8 @@ std::string SubtractSet(ByteView first, ByteView second) {
 }
 
 bool HasKeys(ByteView rwset) {
-  for (wire::FieldReader reader(rwset); reader.Next();) {
-    if (reader.field().IsBytes(kWritesField) || reader.field().IsBytes(kMetadataWritesField)) return true;
-  }
-  return false;
+  wire::FieldReader reader(rwset);
+  return NextEntry(reader);
 }
 
 std::vector<std::string> KeysWithMetadata(ByteView rwset) {

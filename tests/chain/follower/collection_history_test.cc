@@ -106,5 +106,15 @@ TEST(CollectionHistoryTimeTest, AnswersForTheTransactionsOfABlock) {
   EXPECT_EQ(early.PackageBefore("life", 35).error().code, base::ErrorCode::kUnavailable);
 }
 
+TEST(CollectionHistoryTimeTest, TheNewestDefinitionNeedsNoBlock) {
+  FollowerWorld world("policies");
+  world.Start();
+  world.Commit(35);
+  ASSERT_TRUE(world.Reaches(35));
+  ASSERT_TRUE(world.disk.Remove("chains/mychannel/blockfile_000000"));
+  CollectionHistory history(world.follower->blocks());
+  EXPECT_EQ(history.PackageBefore("life", 35).value_or(""), RecordedEntries("policies").at("life")[1].second);
+}
+
 }  // namespace
 }  // namespace grapevine::follower

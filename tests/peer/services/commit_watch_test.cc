@@ -71,6 +71,35 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
   EXPECT_EQ(committed->code, 11);
 }
 
+TEST(CommitWatchTest, OneClientDoesNotMakeAPeerReadTheBlocksOnWhichItCatchesUp) {
+  struct GrowingState final : follower::JudgedState {
+    explicit GrowingState(std::uint64_t count) : blocks(count) {}
+    std::uint64_t height() const override { return blocks; }
+    base::Result<ledger::TransactionLocation> FindValidated(base::ByteView) const override {
+      if (blocks <= 59) return base::Fail(base::ErrorCode::kNotFound, "not yet");
+      return ledger::TransactionLocation{.block = 59, .index = 0, .validation_code = 11};
+    }
+    std::uint64_t blocks;
+  };
+  GatewayWorld world;
+  std::uint64_t height = 20;
+  JudgedChannel channel(
+      world.peer.environment(), [&] { return std::make_unique<GrowingState>(height); }, [&] { return height; });
+  channel.Advance({.height = height, .config = nullptr});
+  OutcomeReader outcomes(world.peer.environment(), channel);
+  CommitWatch watch(channel, outcomes);
+  std::optional<base::Result<Commit>> told;
+  const base::Handle waiting = watch.Wait("t", [&](const base::Result<Commit>& commit) { told = commit; });
+  for (world.Settle(); height < 60; world.Settle()) {
+    ASSERT_FALSE(told) << "this state has no blocks, so reading one fails";
+    height += 20;
+    channel.Advance({.height = height, .config = nullptr});
+  }
+  ASSERT_TRUE(told && *told);
+  EXPECT_EQ((*told)->block, 59U);
+  EXPECT_EQ((*told)->code, 11);
+}
+
 class ReadCountingChannel final : public node::FollowedChannel {
  public:
   using FollowedChannel::FollowedChannel;

@@ -29,8 +29,28 @@ void CommitWatch::Search(const std::string& transaction, std::uint64_t id) {
       });
 }
 
+// Returns whether the new blocks were skipped. A running search is not replaced, because then it might never end.
+bool CommitWatch::SearchInsteadOfReading() {
+  if (!channel_.has_state()) return false;
+  std::uint64_t searches = 0;
+  for (const auto& [transaction, waiters] : waiting_) {
+    for (const auto& [id, waiter] : waiters) {
+      if (!waiter.has_searched || ++searches >= channel_.height() - next_block_) return false;
+    }
+  }
+  next_block_ = channel_.height();
+  outcomes_.DropHeld();
+  for (auto& [transaction, waiters] : waiting_) {
+    for (auto& [id, waiter] : waiters) {
+      waiter.has_searched = false;
+      Search(transaction, id);
+    }
+  }
+  return true;
+}
+
 void CommitWatch::Continue() {
-  if (reading_ || waiting_.empty() || next_block_ >= channel_.height()) return;
+  if (reading_ || waiting_.empty() || next_block_ >= channel_.height() || SearchInsteadOfReading()) return;
   reading_ = true;
   read_ = outcomes_.Read(next_block_, [this](const base::Result<BlockOutcomePtr>& outcome) {
     reading_ = false;

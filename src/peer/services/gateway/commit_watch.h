@@ -13,8 +13,8 @@
 
 namespace grapevine::services {
 
-// A transaction that is in no block yet is searched for only once. Then each new block is looked through once for all
-// waiting clients, and not at all if there are none. One executor.
+// A transaction is first searched for in the block index. Then each new block is looked through once for all waiting
+// clients. If there are more new blocks than clients, their transactions are searched for again instead. One executor.
 class CommitWatch {
  public:
   // `channel` and `outcomes` are borrowed and must outlive this object.
@@ -35,6 +35,7 @@ class CommitWatch {
   using Waiters = std::map<std::uint64_t, Waiter>;
 
   void Search(const std::string& transaction, std::uint64_t id);
+  bool SearchInsteadOfReading();
   void Continue();
   void LookThrough(const BlockOutcome& outcome);
   void Tell(const std::string& transaction, std::uint64_t id, const base::Result<Commit>& commit);
