@@ -78,8 +78,8 @@ function(grapevine_test name)
   if(GRAPEVINE_TEST_FOLDERS AND NOT name IN_LIST GRAPEVINE_TEST_FOLDERS)
     return()
   endif()
-  # Only those with sockets have more than one thread, so there is nothing for ThreadSanitizer to find in others.
-  if(GRAPEVINE_SANITIZE STREQUAL "thread" AND NOT "loopback" IN_LIST ARG_LABELS)
+  # ThreadSanitizer finds nothing in tests that have neither sockets nor threads of their own.
+  if(GRAPEVINE_SANITIZE STREQUAL "thread" AND NOT "loopback" IN_LIST ARG_LABELS AND NOT ARG_THREADED)
     return()
   endif()
   grapevine_locate(folder ${name} ${GRAPEVINE_TEST_ROOTS})

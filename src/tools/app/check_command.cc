@@ -154,7 +154,12 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   }
   std::ranges::move(runtime::CheckCompression(files, configuration), std::back_inserter(findings));
   runtime::SortBySeverity(findings);
-  const auto settings = options.shows_settings ? config::ListEffectiveSettings(inputs) : config::EffectiveSettings();
+  config::EffectiveSettings settings;
+  if (options.shows_settings) {
+    settings = config::ListEffectiveSettings(inputs);
+    // The socket's path also depends on whether the data folder is shared with a Fabric peer.
+    settings["grapevine.admin.socket"].value = configuration.admin_socket;
+  }
   (options.json ? PrintJson : PrintText)(loaded->path, settings, findings, out);
   return config::HasError(findings) ? 1 : 0;
 }

@@ -135,6 +135,14 @@ TEST(CheckCommandTest, ShowsTheSettingsAndWhatTheNewestLevelWouldChange) {
             (nlohmann::json{{"value", "0.5"}, {"source", "variable"}}));
 }
 
+TEST(CheckCommandTest, ShowsTheAdminSocketOfASharedFolder) {
+  const PeerFolder folder;
+  folder.Write("core.yaml", File());
+  const CheckRun run(
+      {.config = folder.path(), .environment = {{"CORE_GRAPEVINE_SHAREDDATAFOLDER", "true"}}, .shows_settings = true});
+  EXPECT_TRUE(run.out.contains("/grapevine-node/grapevine/admin.sock (default)\n")) << run.out;
+}
+
 TEST(CheckCommandTest, AMissingFileIsNamed) {
   const PeerFolder folder;
   const CheckRun run({.config = folder / "none.yaml", .json = false, .environment = {}});
