@@ -364,10 +364,6 @@ void CommittedStore::Replace(const SetPlace& place, std::optional<ByteView> befo
   batch_.Put(key, std::string(*after));
 }
 
-Result<void> CommittedStore::CopyValues(const SetPlace& place, ByteView rwset) {
-  return rwset.size() > kMaxUncopiedSetBytes ? indexes_.Renew(place, rwset, batch_) : Result<void>();
-}
-
 void CommittedStore::EndMissing(const SetPlace& place) {
   if (CollectionUse& use = UseOf(place); use.missing > 0) --use.missing;
   batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));

@@ -111,7 +111,7 @@ struct BlockRange {
 };
 
 // Says why content was removed, in ascending order of urgency.
-enum class Removal : std::uint8_t { kNone, kExpiry, kOther, kPurge };
+enum class Removal : std::uint8_t { kNone, kUncommitted, kExpiry, kOther, kPurge };
 
 // What outlives the block in which a set was committed.
 struct SetFacts {
@@ -260,8 +260,6 @@ class CommittedStore : public CommittedReader {
   void EndMissing(const SetPlace& place);
   // Changes the held set, which is `before`. Every change of one goes through here, and what it loses is erased.
   void Replace(const SetPlace& place, std::optional<base::ByteView> before, std::optional<base::ByteView> after);
-  // Gives the index its copies of a held set's values, which releases up to 0.5 did not write.
-  base::Result<void> CopyValues(const SetPlace& place, base::ByteView rwset);
   // Indexes a set, so that it is found when it expires or one of its keys is purged.
   void Describe(const SetPlace& place, const SetFacts& facts);
   // Clears MissingRecord::is_awaited of the sets that are still missing, and writes.

@@ -18,6 +18,8 @@ constexpr int kPausesPerWork = 300;
 constexpr int kPausesPerWorkOnCopy = 10;
 // Purged data must not wait for hours in a large store, so a pause is longer than this only if the work was.
 constexpr base::Duration kLongPause = std::chrono::minutes(1);
+// Applications abandon endorsements all the time, and such sets have been on the disk for many blocks already.
+constexpr base::Duration kUncommittedDelay = std::chrono::hours(1) - kLongPause;
 // Compacting one more range costs about as much as rewriting so many bytes between two ranges.
 constexpr std::uint64_t kBytesPerCompactedRange = std::uint64_t{32} << 20;
 // This gap stands for a store that is smaller than that.
@@ -111,13 +113,18 @@ void Compaction::RemovedEntries(const IndexGarbage& entries) {
 }
 
 void Compaction::Add(Removal cause, const std::vector<BlockRange>& blocks, const IndexGarbage& entries) {
-  if (cause != Removal::kExpiry) {
+  if (cause != Removal::kExpiry && cause != Removal::kUncommitted) {
     garbage_.insert(garbage_.end(), blocks.begin(), blocks.end());
     RemovedEntries(entries);
     if (cause == Removal::kPurge && expired_) EraseExpired();
     return;
   }
-  if (!expired_) expired_ = Expired{.timer = environment_.executor.After(expired_delay_, [this] { EraseExpired(); })};
+  if (!expired_) expired_ = Expired{.due = base::SteadyTime::max()};
+  const base::Duration delay = cause == Removal::kExpiry ? expired_delay_ : std::max(expired_delay_, kUncommittedDelay);
+  if (const base::SteadyTime due = environment_.executor.Now() + delay; due < expired_->due) {
+    expired_->due = due;
+    expired_->timer = environment_.executor.After(delay, [this] { EraseExpired(); });
+  }
   expired_->blocks.insert(expired_->blocks.end(), blocks.begin(), blocks.end());
   for (std::uint64_t gap = 1; expired_->blocks.size() > IndexGarbage::kMaxRanges; gap *= 2) {
     expired_->blocks = JoinNearRanges(std::move(expired_->blocks), gap);

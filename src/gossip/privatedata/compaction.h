@@ -22,7 +22,8 @@ base::Result<void> CompactRemoved(base::KeyValueIndex& index, const std::string&
 // and takes at most half of the time. One executor; the index must outlive the workers' jobs.
 class Compaction {
  public:
-  // Content that has expired is erased within about `expired_within`, and all other content within about a minute.
+  // Content that has expired is erased within about `expired_within`, and content that was never committed within that
+  // time or an hour, whichever is longer. All other content is erased within about a minute.
   Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel,
              base::Duration expired_within = {});
 
@@ -42,6 +43,7 @@ class Compaction {
   struct Expired {
     std::vector<BlockRange> blocks{};
     IndexGarbage entries{};
+    base::SteadyTime due{};
     base::Handle timer{};
   };
 

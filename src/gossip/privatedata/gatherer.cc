@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/error_cause.h"
 #include "follower/trusted_blocks.h"
 #include "privatedata/block_step.h"
@@ -37,6 +38,15 @@ Result<bool> ExpireSets(CommittedStore& store, CommittedChain& chain, RightsFind
 // A damaged old block must not stop the private data of new ones. The work on it goes on after its repair.
 Result<void> UnlessBlockIsDamaged(const base::Error& error) {
   return error.cause == base::ErrorCause::kBlockDamage ? Result<void>() : std::unexpected(error);
+}
+
+// Returns the height below which a Fabric peer has committed the blocks. An error costs only a needless wait.
+std::uint64_t ReadTakenOverHeight(const ledger::BlockReader& blocks) {
+  const std::uint64_t trusted = follower::ReadTrustedHeight(blocks).value_or(0);
+  const std::string note = blocks.ReadNote(follower::kContinuedBlocksNote).value_or("");
+  const std::uint64_t continued = base::ParseNumber<std::uint64_t>(note).value_or(0);
+  const bool has_blocks = continued > trusted && blocks.index().FindEntry(continued - 1).value_or(std::nullopt);
+  return has_blocks ? continued : trusted;
 }
 
 }  // namespace
@@ -190,10 +200,7 @@ Result<void> Gatherer::LookAtNewBlocks(GatherJob& job) {
   const std::uint64_t left = job.chain.height() - std::min(job.chain.height(), progress.next);
   const std::uint64_t end =
       progress.next + std::min<std::uint64_t>(left, IsRestoringSnapshot() ? 0 : limits_.max_gathered_blocks);
-  if (passes_->blocks && !passes_->trusted_height) {
-    // An error costs only a needless wait.
-    passes_->trusted_height = follower::ReadTrustedHeight(*passes_->blocks).value_or(0);
-  }
+  if (passes_->blocks && !passes_->trusted_height) passes_->trusted_height = ReadTakenOverHeight(*passes_->blocks);
   job.trusted_height = passes_->trusted_height.value_or(0);
   if (auto marked = job.binding.Mark(job.chain, end, progress); !marked) return marked;
   for (store_.SetProgress(progress); progress.next < end; store_.SetProgress(progress)) {

@@ -110,9 +110,6 @@ Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   const std::optional<ByteView> kept = is_held ? std::optional<ByteView>(content_) : std::nullopt;
   const bool has_changed = kept != held_;
   if (has_changed) store_.Replace(place_, held_, kept);
-  if (!has_changed && store_.progress() && store_.progress()->is_comparing) {
-    if (auto copied = store_.CopyValues(place_, content_); !copied) return std::unexpected(copied.error());
-  }
 
   const bool is_outdated =
       missing_ && (missing_->hash != record_.hash || missing_->value_hashes != record_.value_hashes);

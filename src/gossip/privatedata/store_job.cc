@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "privatedata/block_fetches.h"
 #include "privatedata/committed_sets.h"
 #include "privatedata/removed_sets.h"
 #include "validation/parsed_block.h"
@@ -18,8 +19,26 @@ namespace {
 
 // A note is two syncs. An earlier copy that lacks less than this is completed all the same, without an alarm.
 constexpr base::Duration kNotePause = std::chrono::seconds(10);
-// After a restart, clients go on waiting for at most so many sets that the newest blocks lack.
+// After a restart, listeners go on waiting for at most so many sets whose wait was over for other clients.
 constexpr std::size_t kMaxListedMissing = 10'000;
+
+// The oldest awaited set decides which height is shown, so no block that has one may be left out.
+Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const CommittedReader& store) {
+  std::vector<std::pair<SetPlace, MissingRecord>> listed;
+  std::size_t awaited = 0;
+  for (std::optional<SetPlace> after;;) {
+    auto part = store.ListMissing(after, kMaxListedMissing);
+    if (!part) return part;
+    for (auto& [place, record] : *part) {
+      // Beyond its bound, BlockFetches has only one entry for each block.
+      const bool is_needed =
+          record.is_awaited && (awaited++ <= BlockFetches::kMaxSets || listed.back().first.block != place.block);
+      if (!after || is_needed) listed.emplace_back(place, std::move(record));
+    }
+    if (part->size() < kMaxListedMissing) return listed;
+    after = part->back().first;
+  }
+}
 
 }  // namespace
 
@@ -137,7 +156,7 @@ Result<void> PrivateStore::Report(StoreOutcome& outcome) {
   outcome.found = store.TakeFound();
   outcome.overtaken = store.TakeOvertaken();
   if (!std::exchange(has_listed_missing_, true)) {
-    auto listed = store.ListMissing(std::nullopt, kMaxListedMissing);
+    auto listed = ListResumedSets(store);
     if (!listed) return std::unexpected(listed.error());
     outcome.listed_missing = std::move(*listed);
     const auto listener_wait = store.ReadListenerWait();
@@ -189,8 +208,10 @@ StoreOutcome PrivateStore::Do(const StoreWork& work) {
   // The erasure of any block includes the pushed sets.
   if (has_garbage.value_or(false)) {
     outcome.garbage = BlockRange::Around(outcome.garbage, outcome.garbage_ranges.emplace_back());
-    outcome.removal = std::max(outcome.removal, Removal::kOther);
+    // Frequent restarts must not put the erasure off for ever.
+    outcome.removal = std::max(outcome.removal, is_first_job_ ? Removal::kOther : Removal::kUncommitted);
   }
+  is_first_job_ = false;
   if (gatherer_.is_confirmed()) outcome.waiting_from = gatherer_.waiting_from();
   outcome.more_to_purge = purged.value_or(false);
   outcome.pushed_use = pushed_.use();

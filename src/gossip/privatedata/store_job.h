@@ -66,7 +66,8 @@ struct StoreOutcome {
   IndexGarbage index_garbage{};
   std::vector<BlockRange> garbage_ranges{};  // Only these parts of `garbage` have any.
   std::vector<SetPlace> found{};             // These sets were missing, and are now stored or expired.
-  // The newest missing sets on the disk. Only the first job, and the first after a failure, list them.
+  // These are the newest missing sets on the disk, and the awaited ones. Only the first job, and the first after a
+  // failure, list them.
   std::vector<std::pair<SetPlace, MissingRecord>> listed_missing{};
   std::vector<SetPlace> partial{};  // Only a part of these received sets came, and nothing wrong.
   // Once the ledger has confirmed the store, this is the lowest block whose sets may wait for their comparison.
@@ -105,6 +106,7 @@ class PrivateStore {
   base::WallTime noted_at_{};
   std::optional<std::string> damage_mark_;  // as the last job without a chain has seen it
   bool has_listed_missing_ = false;
+  bool is_first_job_ = true;
   bool has_reported_hidden_ = false;
 };
 

@@ -18,6 +18,9 @@ namespace {
 // Looking up a record takes about so many steps, and a set one more for so many of its bytes.
 constexpr std::uint64_t kStepsOfPrivateRecord = 300;
 constexpr std::uint64_t kSetBytesPerStep = 8;
+// Once so many consecutive rows of a range have come from one set, about so many bytes of its copies are read at once.
+constexpr std::size_t kCopiesBeforeReadingAhead = 4;
+constexpr std::size_t kBytesOfCopiesAhead = std::size_t{32} << 10;
 
 }  // namespace
 
@@ -76,7 +79,6 @@ Result<bool> ValueCursor::ReadEntries() {
     Candidate candidate{.sort_key = text->substr(0, *length), .key = text->substr(*length)};
     if (candidates_.empty() || candidates_.back() != candidate) candidates_.push_back(std::move(candidate));
     if (!content.rest().empty()) candidates_.back().has_copy = true;
-    if (!fields_ && value.size() <= kMaxUncopiedSetBytes) candidates_.back().copy = content.rest();
     return --left > 0;
   };
   const ByteView common(first_.begin(), std::ranges::mismatch(first_, end_).in1);
@@ -173,7 +175,7 @@ Result<std::vector<std::vector<std::string>>> ValueCursor::ListIndexes() const {
   return columns;
 }
 
-Result<std::optional<std::string>> ValueCursor::ValueOf(Candidate& candidate, query::Effort& part) {
+Result<std::optional<std::string>> ValueCursor::ValueOf(const Candidate& candidate, query::Effort& part) {
   const std::string& key = candidate.key;
   part.Spend(kStepsOfPrivateRecord);
   is_outdated_ = false;
@@ -181,9 +183,6 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(Candidate& candidate, qu
   const auto known = state_.Get(hashed_namespace_, key_hash.view());
   if (!known) return std::unexpected(known.error());
   if (!*known) return std::nullopt;
-  part.Spend(candidate.copy.size() / kSetBytesPerStep);
-  if (!candidate.copy.empty() && crypto::Sha256(candidate.copy).view() == (*known)->value)
-    return std::move(candidate.copy);
   auto value = FindInSet((*known)->version, candidate, (*known)->value, part);
   if (!value || *value) return value;
   // The last transaction wrote only metadata, or its set is missing.
@@ -200,11 +199,35 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(Candidate& candidate, qu
   return previous_->FindRow(key, (*known)->version, removed_, part);
 }
 
+Result<std::optional<std::string>> ValueCursor::ReadCopy(const SetPlace& place, const std::string& key) {
+  if (place != copies_place_) {
+    copies_place_ = place;
+    copies_in_row_ = 0;
+    copies_.clear();
+  }
+  if (fields_ || is_descending_ || ++copies_in_row_ <= kCopiesBeforeReadingAhead) {
+    return ReadCopiedValue(*sets_.index_, sets_.prefix_, place, key);
+  }
+  while (!copies_.empty() && copies_.front().first < key) copies_.pop_front();
+  if (copies_.empty()) {
+    const std::string prefix = CopiesPrefix(sets_.prefix_, place);
+    std::size_t bytes = 0;
+    const auto read = sets_.index_->ScanFrom(prefix, prefix + key, [&](ByteView record, ByteView value) {
+      copies_.emplace_back(record.substr(prefix.size()), value);
+      bytes += record.size() + value.size();
+      return bytes < kBytesOfCopiesAhead && copies_.size() < kCopiesBeforeReadingAhead * copies_in_row_;
+    });
+    if (!read) return std::unexpected(read.error());
+  }
+  if (copies_.empty() || copies_.front().first != key) return std::nullopt;
+  return copies_.front().second;
+}
+
 Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& version, const Candidate& candidate,
                                                           ByteView value_hash, query::Effort& part) {
   const SetPlace place{version.block, version.transaction, index_.collection.first, index_.collection.second};
   if (candidate.has_copy) {
-    auto copy = ReadCopiedValue(*sets_.index_, sets_.prefix_, place, candidate.key);
+    auto copy = ReadCopy(place, candidate.key);
     if (!copy) return copy;
     part.Spend(kStepsOfPrivateRecord + (*copy ? (*copy)->size() / kSetBytesPerStep : 0));
     if (*copy && crypto::Sha256(**copy).view() == value_hash) return copy;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "follower/judged_state.h"
@@ -51,8 +52,7 @@ class ValueCursor final : public follower::PrivateCursor {
   struct Candidate {
     std::string sort_key;
     std::string key;
-    bool has_copy = false;  // The index by key has a copy of one of the key's values.
-    std::string copy{};     // This is such a copy, if it is small and has come with the entry.
+    bool has_copy = false;  // One of the key's values may have a copy.
 
     friend bool operator==(const Candidate& a, const Candidate& b) {
       return a.sort_key == b.sort_key && a.key == b.key;
@@ -62,9 +62,10 @@ class ValueCursor final : public follower::PrivateCursor {
   base::Result<bool> ReadEntries();
   base::Result<void> AddRemoved(const std::string& first, const std::string& end);
   base::Result<bool> IsIndexUsable() const;
-  base::Result<std::optional<std::string>> ValueOf(Candidate& candidate, query::Effort& part);
+  base::Result<std::optional<std::string>> ValueOf(const Candidate& candidate, query::Effort& part);
   base::Result<std::optional<std::string>> FindInSet(const state::Version& version, const Candidate& candidate,
                                                      base::ByteView value_hash, query::Effort& part);
+  base::Result<std::optional<std::string>> ReadCopy(const SetPlace& place, const std::string& key);
 
   const CommittedReader& sets_;
   const follower::JudgedState& state_;
@@ -89,6 +90,10 @@ class ValueCursor final : public follower::PrivateCursor {
   std::optional<state::Version> set_version_;
   std::string set_;
   std::vector<WrittenValue> set_writes_;
+  // The last `copies_in_row_` copies came from this set. The keys and values of the next ones are read ahead.
+  SetPlace copies_place_{};
+  std::size_t copies_in_row_ = 0;
+  std::deque<std::pair<std::string, std::string>> copies_;
 };
 
 }  // namespace grapevine::privatedata

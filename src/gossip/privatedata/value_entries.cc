@@ -15,8 +15,9 @@ using base::ByteView;
 
 namespace {
 
-// A value is not copied if its set exceeds kMaxUncopiedSetBytes by at most so many times its size.
-constexpr std::size_t kMaxUncopiedShare = 2;
+// A value is read from its set if that has at most so many bytes more than so many times the value's size.
+constexpr std::size_t kMaxUncopiedSetBytes = 4096;
+constexpr std::size_t kMaxUncopiedShare = 20;
 
 std::optional<ValueCatalog::Index> DecodeCatalogIndex(ByteView encoded) {
   ValueCatalog::Index index;
@@ -103,6 +104,16 @@ std::string PrunedValueKey(const std::string& channel, const SetPlace& place, co
   return PrunedValueKey(channel, place, crypto::Sha256(write.key).view(), crypto::Sha256(write.value).view());
 }
 
+bool IsWorthCopying(ByteView value, std::size_t set_bytes) {
+  return !value.empty() && set_bytes > kMaxUncopiedSetBytes + (kMaxUncopiedShare * value.size());
+}
+
+IndexedCollection CopiesIndex() { return {.columns = {"copies"}}; }
+
+std::string CopiesPrefix(const std::string& channel, const SetPlace& place) {
+  return ValueEntryPrefix(channel, CopiesIndex()) + PlaceKey(place);
+}
+
 std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlace& place,
                                        std::span<const WrittenValue> writes,
                                        std::span<const std::vector<std::string>> indexes, std::size_t set_bytes) {
@@ -117,14 +128,13 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
   }
   for (const auto& [key, value] : writes) {
     if (value.empty()) continue;
-    const bool is_copied = set_bytes > kMaxUncopiedSetBytes + (kMaxUncopiedShare * value.size());
     const auto document = collator ? std::make_optional<query::Document>(key, value) : std::nullopt;
     for (const auto& [prefix, fields] : layouts) {
       auto sort_key = fields ? query::SortKeyOf(*document, *fields, *collator) : std::string();
       if (!sort_key) continue;
       std::string content;
       ledger::AppendVarint(content, sort_key->size());
-      if (is_copied) content += fields ? ByteView("c") : value;
+      if (IsWorthCopying(value, set_bytes)) content += 'c';
       entries.push_back({ValueEntryStart(prefix, sort_key->append(key)) + version, std::move(content)});
     }
   }
@@ -133,11 +143,7 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
 
 base::Result<std::optional<std::string>> ReadCopiedValue(const base::KeyValueIndex& store, const std::string& channel,
                                                          const SetPlace& place, ByteView key) {
-  const std::string prefix = ValueEntryPrefix(channel, {.collection = CollectionOf(place)});
-  auto entry = store.Get(ValueEntryStart(prefix, key) + VersionKey(place.block, place.transaction));
-  if (!entry || !*entry) return entry;
-  if ((*entry)->size() <= 1) return std::nullopt;
-  return (*entry)->substr(1);
+  return store.Get(CopiesPrefix(channel, place).append(key));
 }
 
 }  // namespace grapevine::privatedata

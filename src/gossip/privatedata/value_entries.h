@@ -48,13 +48,20 @@ std::string PrunedValueKey(const std::string& channel, const SetPlace& place, ba
                            base::ByteView value_hash);
 std::string PrunedValueKey(const std::string& channel, const SetPlace& place, const WrittenValue& write);
 
-// The index by key has copies of the values of larger sets, so that reading one value does not cost the whole set.
-inline constexpr std::size_t kMaxUncopiedSetBytes = 4096;
+// The values of a large set are also stored one by one, so that reading one does not cost the whole set. Returns
+// whether that is worthwhile for a value in a set of this size.
+bool IsWorthCopying(base::ByteView value, std::size_t set_bytes);
+// The catalog lists the copies as an index of this name. Releases up to 0.5 remove an index that they do not know, so
+// no copy outlives a purge after a downgrade.
+IndexedCollection CopiesIndex();
+// Returns the bytes that precede the key in the record of a copy. Copies are ordered like their sets, so erasing
+// expired ones does not rewrite the others.
+std::string CopiesPrefix(const std::string& channel, const SetPlace& place);
 
 struct ValueEntry {
   std::string key;
-  // It begins with the length of the sort key. If the value is copied, it follows in the index by key, and one byte
-  // follows in an index of fields. Releases up to 0.5 read and write only the length.
+  // It is the length of the sort key, and one more byte if the value may have a copy. Releases up to 0.5 read and write
+  // only the length.
   std::string value;
 };
 // Returns the entries of a set's writes in the indexes with these columns. `set_bytes` is the set's size, or 0
@@ -63,7 +70,7 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
                                        std::span<const WrittenValue> writes,
                                        std::span<const std::vector<std::string>> indexes, std::size_t set_bytes);
 
-// Returns the index's copy of the value that the set at `place` gave to a key, or nothing if there is no copy.
+// Returns the copy of the value that the set at `place` gave to a key, or nothing if there is no copy.
 base::Result<std::optional<std::string>> ReadCopiedValue(const base::KeyValueIndex& store, const std::string& channel,
                                                          const SetPlace& place, base::ByteView key);
 

@@ -80,7 +80,8 @@ Result<void> ValueIndexes::Load(bool has_sets) {
   if (!*stored && has_sets) Rebuild();
   if (!has_sets) unchecked_from_.reset();
   for (ValueCatalog::Index& index : catalog_.indexes) {
-    if (index.name.is_by_key() || index.sort_version == query::SortKeyVersion(query::Collator())) continue;
+    if (index.name.is_by_key() || index.name == CopiesIndex()) continue;
+    if (index.sort_version == query::SortKeyVersion(query::Collator())) continue;
     index.phase = Phase::kRemoving;
     is_catalog_changed_ = true;
   }
@@ -115,7 +116,39 @@ std::vector<std::vector<std::string>> ValueIndexes::ColumnsOf(const SetPlace& pl
   return columns;
 }
 
+std::optional<ValueCatalog::Phase> ValueIndexes::PhaseOfCopies() const {
+  if (catalog_.indexes.front().phase == Phase::kRemoving) return Phase::kRemoving;
+  const auto copies = std::ranges::find(catalog_.indexes, CopiesIndex(), &ValueCatalog::Index::name);
+  return copies == catalog_.indexes.end() ? std::nullopt : std::optional(copies->phase);
+}
+
+void ValueIndexes::AddCopies(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) {
+  std::vector<WrittenValue> writes = WrittenValuesOf(rwset);
+  std::erase_if(writes, [&](const WrittenValue& write) { return !IsWorthCopying(write.value, rwset.size()); });
+  if (writes.empty() || PhaseOfCopies() == Phase::kRemoving) return;
+  if (!PhaseOfCopies()) {
+    catalog_.indexes.push_back({.name = CopiesIndex(), .phase = Phase::kComplete});
+    is_catalog_changed_ = true;
+  }
+  const std::string prefix = CopiesPrefix(prefix_, place);
+  for (const auto& [key, value] : writes) batch.Put(prefix + std::string(key), std::string(value));
+}
+
+// The set's present size does not tell whether the value has a copy, because purges may have made it smaller.
+void ValueIndexes::RemoveCopy(const SetPlace& place, ByteView key, IndexGarbage& garbage,
+                              base::IndexBatch& batch) const {
+  if (!PhaseOfCopies()) return;
+  std::string copy = CopiesPrefix(prefix_, place).append(key);
+  garbage.Add({copy, copy + '\0'});
+  batch.Delete(std::move(copy));
+}
+
 void ValueIndexes::Add(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) {
+  AddEntries(place, rwset, batch);
+  AddCopies(place, rwset, batch);
+}
+
+void ValueIndexes::AddEntries(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) {
   for (ValueEntry& entry : ValueEntriesOf(prefix_, place, WrittenValuesOf(rwset), ColumnsOf(place), rwset.size())) {
     batch.Put(std::move(entry.key), std::move(entry.value));
   }
@@ -126,11 +159,12 @@ void ValueIndexes::Remove(const SetPlace& place, ByteView rwset, const KeyTest& 
   std::vector<WrittenValue> writes = WrittenValuesOf(rwset);
   std::erase_if(writes, [&](const WrittenValue& write) { return goes && !goes(crypto::Sha256(write.key).view()); });
   auto columns = ColumnsOf(place);
-  if (columns.empty()) columns.emplace_back();  // An index by key that is being removed still has copies of values.
+  if (columns.empty()) columns.emplace_back();  // An index by key that is being removed still has private keys.
   for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, columns, 0)) {
     garbage_.Add({entry.key, entry.key + '\0'});
     batch.Delete(std::move(entry.key));
   }
+  for (const WrittenValue& write : writes) RemoveCopy(place, write.key, garbage_, batch);
   for (const WrittenValue& write : writes) {
     if (place.block >= catalog_.min_height) break;  // Nothing of this set was pruned.
     batch.Delete(PrunedValueKey(prefix_, place, write) + VersionKey(place.block, place.transaction));
@@ -152,7 +186,7 @@ void ValueIndexes::Plan(const std::vector<IndexedCollection>& wanted,
   }
   for (ValueCatalog::Index& index : std::span(indexes).subspan(1)) {
     if (index.phase == Phase::kRemoving || std::ranges::find(wanted, index.name) != wanted.end()) continue;
-    if (AwaitsSuccessors(index, catalog_, wanted)) continue;
+    if (index.name == CopiesIndex() || AwaitsSuccessors(index, catalog_, wanted)) continue;
     index.phase = Phase::kRemoving;
     is_catalog_changed_ = true;
     removed_to_.clear();
@@ -222,7 +256,7 @@ Result<void> ValueIndexes::BuildPart(const ValueCatalog::Index& leader, base::In
   if (!scanned) return scanned;
   for (const auto& [place, rwset] : sets) {
     if (leader.name.is_by_key()) {
-      Add(place, rwset, batch);
+      AddEntries(place, rwset, batch);  // Copying the values of a whole store could fill the disk.
     } else if (auto done = IndexSet(columns.at({place.chaincode, place.collection}), place, rwset, batch); !done) {
       return done;
     }

@@ -73,10 +73,6 @@ class ValueIndexes {
   void PutCatalog(base::IndexBatch& batch);
 
   void Add(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch);
-  // Writes those entries of a set again that were not pruned.
-  base::Result<void> Renew(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch) {
-    return IndexSet(ColumnsOf(place), place, rwset, batch);
-  }
   // Deletes the entries of the keys that go, or of all keys if `goes` is empty.
   void Remove(const SetPlace& place, base::ByteView rwset, const KeyTest& goes, base::IndexBatch& batch);
   // Gives pruned values their entries again if the missing set at `place` has these hashed writes of the same values.
@@ -111,6 +107,11 @@ class ValueIndexes {
 
   // Returns the columns of the indexes in which the sets of a collection have entries.
   std::vector<std::vector<std::string>> ColumnsOf(const SetPlace& place) const;
+  // Returns nothing if no value was ever copied.
+  std::optional<Phase> PhaseOfCopies() const;
+  void AddEntries(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch);
+  void AddCopies(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch);
+  void RemoveCopy(const SetPlace& place, base::ByteView key, IndexGarbage& garbage, base::IndexBatch& batch) const;
   void NoteUnchecked(const SetPlace& place, base::IndexBatch& batch);
   base::Result<void> BuildPart(const ValueCatalog::Index& leader, base::IndexBatch& batch, IndexWork& work);
   base::Result<void> IndexSet(const std::vector<std::vector<std::string>>& columns, const SetPlace& place,

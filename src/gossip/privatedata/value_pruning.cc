@@ -55,7 +55,7 @@ Result<void> FindIndexedVersions(const base::KeyValueIndex& store, std::uint64_t
 
 using ValuesByKey = std::vector<std::pair<std::string, std::string>>;
 
-// Returns what the set at `place` still has for these keys. It is read only if the index lacks a copy.
+// Returns what the set at `place` still has for these keys. It is read only if a copy is lacking.
 Result<ValuesByKey> ReadValuesOfSet(const base::KeyValueIndex& store, const std::string& channel, const SetPlace& place,
                                     const std::set<std::string, std::less<>>& keys) {
   ValuesByKey values;
@@ -194,6 +194,7 @@ Result<void> ValueIndexes::DeleteOutdated(const Outdated& outdated, base::IndexB
       const std::string pruned = PrunedValueKey(prefix_, place, write);
       if (outdated.restored.contains(pruned)) continue;
       batch.Put(pruned + VersionKey(place.block, place.transaction), {});
+      RemoveCopy(place, key, pruned_, batch);
       writes.push_back(write);
     }
     for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place), 0)) {

@@ -120,7 +120,10 @@ TEST_F(CommittedTest, ARequestForANewBlockOvertakesThoseForOldOnes) {
   EXPECT_LT(std::ranges::find(messages, 20U, &wire::Message::nonce) - messages.begin(), 10);
 }
 
-TEST_F(CommittedTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
+class TakenOverSetsTest : public CommittedTest, public ::testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(IsFirstTakeOver, TakenOverSetsTest, ::testing::Bool());
+
+TEST_P(TakenOverSetsTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
   ASSERT_TRUE(Gathered(1));
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   Commit({TransactionWith("tx", "42")});
@@ -130,8 +133,9 @@ TEST_F(CommittedTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
   Commit({TransactionWith("new", "44")});
   const ledger::BlockReader blocks = node_->Find(kChannel)->ledger().reader();
   const base::Bytes last = blocks.Read(2).value();
-  ASSERT_TRUE(blocks.WriteNote(follower::kTrustedBlocksNote,
-                               follower::DescribeTrustedBlocks(ledger::ParseBlock(last).value())));
+  const std::string trusted = follower::DescribeTrustedBlocks(ledger::ParseBlock(last).value());
+  ASSERT_TRUE(GetParam() ? blocks.WriteNote(follower::kTrustedBlocksNote, trusted)
+                         : blocks.WriteNote(follower::kContinuedBlocksNote, "3"));
   node_->Crash(simulation::CrashKind::kProcess);
   judged_ = UINT64_MAX;
   ASSERT_TRUE(node_->Restart());

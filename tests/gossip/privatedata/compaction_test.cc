@@ -197,6 +197,23 @@ TEST(CompactionTest, SteadyExpiryCausesOnePassAndOneRoundThroughTheCopyInEachInt
   EXPECT_TRUE(compaction.is_done());
 }
 
+TEST(CompactionTest, UncommittedSetsWaitForAnHourAndDoNotDelayExpiredOnes) {
+  simulation::World world(1);
+  GivenIndex index;
+  Compaction compaction(world.AddHost("peer").environment(), index, "mychannel", 1min);
+  for (int minute = 0; minute < 58; ++minute) {
+    compaction.Add(Removal::kUncommitted, {{0, 0}}, {});
+    world.scheduler().RunFor(1min);
+  }
+  EXPECT_TRUE(index.ranges.empty());
+  world.scheduler().RunFor(2min);
+  EXPECT_TRUE(compaction.is_done());
+  compaction.Add(Removal::kUncommitted, {{0, 0}}, {});
+  compaction.Add(Removal::kExpiry, {{3, 3}}, {});
+  world.scheduler().RunFor(1min);
+  EXPECT_TRUE(compaction.is_done());
+}
+
 TEST(CompactionTest, OnlyAPurgeErasesExpiredContentEarly) {
   simulation::World world(1);
   GivenIndex index;

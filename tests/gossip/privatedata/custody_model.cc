@@ -23,7 +23,7 @@ std::string EncodeEntry(const Entry& entry) {
 // large that the index copies the others.
 std::string UniqueValue(std::size_t number) {
   std::mt19937_64 random(number);
-  std::string value(number % 5 == 2 ? 4200 : 16, '\0');
+  std::string value(number % 5 == 2 ? 4600 : 16, '\0');
   for (char& byte : value) byte = static_cast<char>(random());
   return value;
 }

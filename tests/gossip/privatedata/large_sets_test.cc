@@ -117,18 +117,43 @@ TEST_F(LargeSetsTest, AWrongCopyIsNeverReturned) {
   EXPECT_GT(ReadFirstValue(), 10'000U);
 }
 
-TEST_F(LargeSetsTest, AStoreOfAnEarlierReleaseAnswersAndGetsItsCopies) {
-  for (auto& [key, value] : index_.records) {
-    if (key[sizeof("mychannel")] == kEntryKind) value.resize(1);
+TEST_F(LargeSetsTest, ARangeHasEachCurrentValueWithoutReadingTheSet) {
+  Commit({{"key20", ValueOf(20)}, {"key41", ValueOf(41)}});
+  index_.bytes_read = 0;
+  ValueCursor cursor(store_, *state_, {kChaincode, kCollection}, {.columns = {}, .first = "", .end = ""});
+  ASSERT_TRUE(cursor.Open().value());
+  query::Effort effort;
+  for (int i = 10; i < 50; ++i) EXPECT_EQ(cursor.Next(effort).value().value().value, ValueOf(i));
+  EXPECT_FALSE(cursor.Next(effort).value());
+  EXPECT_LT(index_.bytes_read, 6000U);
+}
+
+TEST_F(LargeSetsTest, TheCopiesOfASetLieTogetherWhateverTheirKeys) {
+  std::vector<testing::PrivateWrite> writes;
+  for (int i = 10; i < 50; ++i) writes.push_back({fmt::format("key{}+", i), std::string(250, '+')});
+  Commit(writes);
+  std::string sets;
+  for (const auto& [key, value] : index_.records) {
+    if (key[sizeof("mychannel")] == kEntryKind && value.size() >= 250) sets += value.back();
   }
-  EXPECT_GT(ReadFirstValue(), 10'000U);
-  GatherProgress progress = store_.progress().value();
-  progress.first_block.reset();
-  ASSERT_TRUE(store_.WriteProgress(progress));
-  ASSERT_TRUE(Gatherer(index_, "mychannel", testing::kOrg1, pushed_, {}).Confirm(*state_).value());
+  EXPECT_EQ(sets, std::string(40, '}') + std::string(40, '+'));
+}
+
+TEST_F(LargeSetsTest, CopiesSurviveARestartUnlessAnEarlierReleaseHasBegunToRemoveThem) {
   gatherer_.Reload();
   Work();
-  EXPECT_LT(ReadFirstValue(), 2000U);
+  EXPECT_EQ(CountCopies(10), 2);
+  const std::string prefix("mychannel", sizeof("mychannel"));
+  ValueCatalog catalog = ReadValueCatalog(index_, prefix).value().value();
+  const auto copies = std::ranges::find(catalog.indexes, CopiesIndex(), &ValueCatalog::Index::name);
+  ASSERT_NE(copies, catalog.indexes.end());
+  EXPECT_EQ(copies->sort_version, "") << "this makes an earlier release remove the index";
+  copies->phase = ValueCatalog::Phase::kRemoving;
+  index_.records[prefix + kCatalogKind] = EncodeValueCatalog(catalog);
+  gatherer_.Reload();
+  Work();
+  EXPECT_EQ(CountCopies(10), 1);
+  EXPECT_GT(ReadFirstValue(), 10'000U);
 }
 
 TEST(SubtractSetTest, DoesNotDependOnTheOrderOfTheKeys) {

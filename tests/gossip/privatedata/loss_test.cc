@@ -285,11 +285,33 @@ TEST_F(LossTest, APushedSetThatItsRetentionEndsIsErasedAlsoAfterARestart) {
   EXPECT_FALSE(store_->Do(work).garbage);
   work.purge_below = 1000;
   work.garbage_is_gone = true;
-  EXPECT_TRUE(store_->Do(work).garbage);
+  const StoreOutcome removed = store_->Do(work);
+  EXPECT_TRUE(removed.garbage);
+  EXPECT_EQ(removed.removal, Removal::kUncommitted);
   Open();
-  EXPECT_TRUE(store_->Do(work).garbage);
+  const StoreOutcome restarted = store_->Do(work);
+  EXPECT_TRUE(restarted.garbage);
+  EXPECT_EQ(restarted.removal, Removal::kOther);
   EXPECT_FALSE(store_->Do(work).garbage);
   EXPECT_TRUE(Dump().empty());
+}
+
+TEST_F(LossTest, ARestartResumesTheWaitForASetBehindManyNewerOnes) {
+  Work();
+  CommittedStore store(*index_, "mychannel");
+  ASSERT_TRUE(store.Load());
+  MissingRecord record;
+  for (std::uint64_t block = 100; block < 10'103; ++block) {
+    record.is_awaited = block == 101;
+    store.Note({block, 0, kChaincode, kCollection}, record);
+  }
+  ASSERT_TRUE(store.Write());
+  Open();
+  StoreWork work;
+  work.chain = chain_.View(chain_.height());
+  const StoreOutcome outcome = store_->Do(work);
+  ASSERT_EQ(outcome.listed_missing.size(), 10'001U);
+  EXPECT_EQ(outcome.listed_missing.back().first.block, 101U);
 }
 
 TEST_F(LossTest, ClearRemovesThePushedSetsOfAPeerThatJoinedFromASnapshot) {

@@ -138,9 +138,11 @@ TEST(CheckCommandTest, ShowsTheSettingsAndWhatTheNewestLevelWouldChange) {
 TEST(CheckCommandTest, ShowsTheAdminSocketOfASharedFolder) {
   const PeerFolder folder;
   folder.Write("core.yaml", File());
-  const CheckRun run(
-      {.config = folder.path(), .environment = {{"CORE_GRAPEVINE_SHAREDDATAFOLDER", "true"}}, .shows_settings = true});
-  EXPECT_TRUE(run.out.contains("/grapevine-node/grapevine/admin.sock (default)\n")) << run.out;
+  const CheckRun run({.config = folder.path(),
+                      .environment = {{"CORE_GRAPEVINE_SHAREDDATAFOLDER", "true"},
+                                      {"CORE_GRAPEVINE_ADMIN_SOCKET", folder / "data/grapevine/admin.sock"}},
+                      .shows_settings = true});
+  EXPECT_TRUE(run.out.contains("/grapevine-node/grapevine/admin.sock (variable)\n")) << run.out;
 }
 
 TEST(CheckCommandTest, AMissingFileIsNamed) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "follower/shown_limit.h"
+#include "follower/trusted_blocks.h"
 #include "ledger/block_files.h"
 #include "ledger/block_maintenance.h"
 #include "storage/block_numbers_file.h"
@@ -154,6 +155,10 @@ Result<bool> ReachFabricHeight(base::FileSystem& files, const std::string& from,
   if (store.height() > before) {
     control.log.Info("channel {}: {} newer blocks are taken over from the Fabric peer", channel,
                      store.height() - before);
+    const std::string height = std::to_string(std::min(store.height(), shown));
+    if (auto noted = store.reader().WriteNote(follower::kContinuedBlocksNote, height); !noted) {
+      return std::unexpected(noted.error());
+    }
   }
   if (!*is_same_chain || store.height() >= shown) return true;
   control.log.Warn("channel {}: the Fabric peer had {} blocks, but its files lack block {}, which must be fetched",
