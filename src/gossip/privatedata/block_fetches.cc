@@ -132,6 +132,10 @@ void BlockFetches::UpdateOldestWait() {
 
 bool BlockFetches::IsWanted(const SetPlace& place) const { return Has(place) || listeners_->sets().contains(place); }
 
+bool BlockFetches::IsUrgent(const SetPlace& place) const {
+  return (Has(place) || Has(StartOfBlock(place.block))) && IsPending(place.block);
+}
+
 bool BlockFetches::empty() const { return sets_.empty() && listeners_->sets().empty(); }
 
 bool BlockFetches::IsPending(std::uint64_t block) const {
@@ -197,6 +201,7 @@ bool BlockFetches::EndWait(const SetPlace& place) {
 
 void BlockFetches::Found(const SetPlace& place) {
   if (sets_.erase(place) == 0) {
+    if (awaited_.contains(StartOfBlock(place.block))) NoteArrival(place.block);
     ++reconciled_;
     reconciled_blocks_ = BlockRange::Around(reconciled_blocks_, {place.block, place.block});
     return;

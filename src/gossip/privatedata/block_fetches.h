@@ -78,6 +78,9 @@ class BlockFetches {
   bool Has(const SetPlace& place) const { return sets_.contains(place); }
   // Returns whether the set belongs to a fetch, or listeners still wait for it.
   bool IsWanted(const SetPlace& place) const;
+  // Returns whether the set belongs to the fetch of a pending block, even if there was no room for its own entry.
+  bool IsUrgent(const SetPlace& place) const;
+  std::size_t size() const { return sets_.size(); }
   bool empty() const;
   bool IsPending(std::uint64_t block) const;
   // Returns when an awaited set of a block below `end` has last arrived. Times older than `patience` may be forgotten.

@@ -103,6 +103,25 @@ std::unexpected<base::Error> BeingRecovered() {
               "this peer has lost private data, and is recovering it: ask another peer, or try again later");
 }
 
+using MissingRecords = std::vector<std::pair<SetPlace, MissingRecord>>;
+
+// Decodes the first records that `scan` passes to its argument.
+Result<MissingRecords> ScanMissing(ByteView prefix, std::size_t max, const auto& scan) {
+  MissingRecords sets;
+  bool good = true;
+  const auto scanned = scan([&](ByteView key, ByteView value) {
+    if (sets.size() >= max) return false;
+    auto place = TakeNewestFirst(key.substr(prefix.size()));
+    auto record = DecodeMissing(value);
+    good = place && record;
+    if (good) sets.emplace_back(std::move(*place), std::move(*record));
+    return good;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  if (!good) return Undecodable("a missing set");
+  return sets;
+}
+
 }  // namespace
 
 KeyRange ContentKeys(const std::string& channel, const BlockRange& blocks) {
@@ -187,23 +206,16 @@ Result<void> CommittedReader::ForEachHeld(
   return {};
 }
 
-Result<std::vector<std::pair<SetPlace, MissingRecord>>> CommittedReader::ListMissing(
-    const std::optional<SetPlace>& after, std::size_t max) const {
+Result<MissingRecords> CommittedReader::ListMissing(const std::optional<SetPlace>& after, std::size_t max) const {
   const std::string prefix = Key(kMissingKind, {});
   const std::string start = after ? Key(kMissingKind, NewestFirstKey(*after)) + '\0' : prefix;
-  std::vector<std::pair<SetPlace, MissingRecord>> sets;
-  bool good = true;
-  const auto scanned = index_->ScanFrom(prefix, start, [&](ByteView key, ByteView value) {
-    if (sets.size() >= max) return false;
-    auto place = TakeNewestFirst(key.substr(prefix.size()));
-    auto record = DecodeMissing(value);
-    good = place && record;
-    if (good) sets.emplace_back(std::move(*place), std::move(*record));
-    return good;
-  });
-  if (!scanned) return std::unexpected(scanned.error());
-  if (!good) return Undecodable("a missing set");
-  return sets;
+  return ScanMissing(prefix, max, [&](const auto& visit) { return index_->ScanFrom(prefix, start, visit); });
+}
+
+Result<MissingRecords> CommittedReader::ListLaterMissing(const SetPlace& after, std::size_t max) const {
+  const std::string prefix = Key(kMissingKind, {});
+  const std::string end = prefix + NewestFirstKey(after);
+  return ScanMissing(prefix, max, [&](const auto& visit) { return index_->ScanBackward(prefix, end, visit); });
 }
 
 Result<std::vector<SetPlace>> CommittedReader::MissingIn(std::uint64_t block) const {

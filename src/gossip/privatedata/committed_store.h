@@ -173,6 +173,9 @@ class CommittedReader {
   bool IsInOutage(std::uint64_t block) const { return block >= outage_; }
   // Returns the sets of such a block that have expired during the wait, without purged keys.
   base::Result<std::map<SetPlace, std::string>> ReadExpiredInOutage(std::uint64_t block) const;
+  // Lists missing sets in the opposite order to ListMissing.
+  base::Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListLaterMissing(const SetPlace& after,
+                                                                                 std::size_t max) const;
   // Newest blocks first, behind `after` if that is set.
   base::Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListMissing(const std::optional<SetPlace>& after,
                                                                             std::size_t max) const;

@@ -49,6 +49,19 @@ std::uint64_t ReadTakenOverHeight(const ledger::BlockReader& blocks) {
   return has_blocks ? continued : trusted;
 }
 
+Result<std::vector<MissingSet>> DescribeAllMissing(
+    const Result<std::vector<std::pair<SetPlace, MissingRecord>>>& records, CommittedChain& chain) {
+  if (!records) return std::unexpected(records.error());
+  RightsFinder finder(chain);
+  std::vector<MissingSet> sets;
+  for (const auto& [place, record] : *records) {
+    const auto rights = finder.Find({place.chaincode, place.collection}, place.block);
+    if (!rights) return std::unexpected(rights.error());
+    sets.push_back(DescribeMissing(place, record, *rights));
+  }
+  return sets;
+}
+
 }  // namespace
 
 // This is where the passes stand that a restart begins again.
@@ -358,16 +371,12 @@ Result<std::vector<bool>> Gatherer::Complete(CommittedChain& chain, std::span<co
 
 Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, CommittedChain& chain,
                                                 const std::optional<SetPlace>& after, std::size_t max) {
-  const auto records = store.ListMissing(after, max);
-  if (!records) return std::unexpected(records.error());
-  RightsFinder finder(chain);
-  std::vector<MissingSet> sets;
-  for (const auto& [place, record] : *records) {
-    const auto rights = finder.Find({place.chaincode, place.collection}, place.block);
-    if (!rights) return std::unexpected(rights.error());
-    sets.push_back(DescribeMissing(place, record, *rights));
-  }
-  return sets;
+  return DescribeAllMissing(store.ListMissing(after, max), chain);
+}
+
+Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, CommittedChain& chain,
+                                                     const SetPlace& after, std::size_t max) {
+  return DescribeAllMissing(store.ListLaterMissing(after, max), chain);
 }
 
 }  // namespace grapevine::privatedata

@@ -111,5 +111,8 @@ class Gatherer {
 // Missing sets that are known already, newest blocks first, behind `after` if that is set. Any thread.
 base::Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, CommittedChain& chain,
                                                       const std::optional<SetPlace>& after, std::size_t max);
+// Lists them in the opposite order.
+base::Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, CommittedChain& chain,
+                                                           const SetPlace& after, std::size_t max);
 
 }  // namespace grapevine::privatedata

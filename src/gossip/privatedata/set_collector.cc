@@ -1,7 +1,10 @@
 #include "privatedata/set_collector.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include "privatedata/awaited_sweep.h"
 
 namespace grapevine::privatedata {
 
@@ -12,6 +15,8 @@ constexpr base::Duration kLastPause = std::chrono::seconds(60);
 // Much that nobody has must not keep everybody busy: a round is a small part of the time.
 constexpr int kPausesPerRound = 10;
 constexpr std::size_t kPageSets = 1000;
+// The oldest retries may exceed the bound of wanted sets by this part of it.
+constexpr std::size_t kShareOfOldestRetries = 10;
 // Rounds whose pauses are shorter may come before everybody is there.
 constexpr base::Duration kPatience = std::chrono::seconds(16);
 // Then a loss ends even if nobody is there who could be asked.
@@ -40,19 +45,24 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
           environment_, parts_.gossip, channel, limits,
           {.received = [this](std::vector<ReceivedSet> sets, auto done) { Received(std::move(sets), std::move(done)); },
            .not_found = [this](const MissingSet& set, const std::vector<wire::PkiId>& asked) { NotFound(set, asked); },
-           .is_awaited =
-               [this](const SetPlace& place) { return fetches_.Has(place) && fetches_.IsPending(place.block); }}),
+           .is_awaited = [this](const SetPlace& place) { return fetches_.IsUrgent(place); }}),
+      sweep_(std::make_unique<AwaitedSweep>(
+          environment_, AwaitedSweep::Parts{reader_, parts_.chain, fetches_, requester_}, limits.max_wanted)),
       pause_(kFirstPause) {
   parts_.writer.OnOutcome([this](const StoreOutcome& outcome) { Update(outcome); });
   if (config_.reconciles) Wait();  // something may be missing since an earlier time
 }
+
+SetCollector::~SetCollector() = default;
 
 void SetCollector::Update(const StoreOutcome& outcome) {
   is_gathering_ = outcome.gathered.more;
   fetches_.Update(outcome);
   for (const SetPlace& place : outcome.found) new_sets_.erase(place);
   for (const SetPlace& place : outcome.partial) requester_.NotePartial(place);
-  if (!outcome.listed_missing.empty() && config_.pull_time > base::Duration::zero()) Wait();
+  if (outcome.listed_missing.empty() || config_.pull_time <= base::Duration::zero()) return;
+  sweep_->Restart();
+  Wait();
 }
 
 bool SetCollector::HasUnasked(std::uint64_t height) const {
@@ -63,7 +73,10 @@ bool SetCollector::HasUnasked(std::uint64_t height) const {
 }
 
 void SetCollector::Ask(std::vector<MissingSet> sets) {
-  if (requester_.KeepWhatFits(sets)) owes_round_ = true;
+  if (requester_.KeepWhatFits(sets)) {
+    owes_round_ = true;
+    if (config_.pull_time > base::Duration::zero()) sweep_->Request();
+  }
   is_in_vain_ = false;
   if (!config_.reconciles && config_.pull_time <= base::Duration::zero()) return;
   for (const MissingSet& set : sets) new_sets_.emplace(set.place, environment_.executor.Now());
@@ -111,7 +124,13 @@ void SetCollector::RetrySoon(const MissingSet& set, base::Duration pause) {
   retry_ = environment_.executor.After(pause, [this] {
     std::vector<MissingSet> sets = std::exchange(to_retry_, {});
     std::erase_if(sets, [&](const MissingSet& missing) { return !fetches_.Has(missing.place); });
-    requester_.KeepWhatFits(sets);
+    // The sets of later blocks must leave room for the oldest ones, whose timeouts they do not restart.
+    std::ranges::sort(sets, {}, &MissingSet::place);
+    const auto oldest_end =
+        sets.begin() + static_cast<std::ptrdiff_t>(std::min(sets.size(), limits_.max_wanted / kShareOfOldestRetries));
+    requester_.Ask({std::move_iterator(sets.begin()), std::move_iterator(oldest_end)});
+    sets.erase(sets.begin(), oldest_end);
+    if (requester_.KeepWhatFits(sets)) sweep_->Request();
     requester_.Ask(std::move(sets));
   });
 }
@@ -161,7 +180,10 @@ bool SetCollector::HasNewMember() {
 // The next page, once it is time for a round and there is room for more.
 void SetCollector::Look() {
   const base::SteadyTime now = environment_.executor.Now();
-  if (HasNewMember()) owes_round_ = true;
+  if (HasNewMember()) {
+    owes_round_ = true;
+    sweep_->Restart();
+  }
   if (fetches_.EndFleeting()) ended_ = environment_.executor.After({}, [this] { EndWaits(); });
   if (!last_ && owes_round_) {
     due_ = now;

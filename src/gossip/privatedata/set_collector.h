@@ -22,6 +22,8 @@
 
 namespace grapevine::privatedata {
 
+class AwaitedSweep;
+
 // The peers that were asked in vain for the sets of each collection.
 using AskedPeers = std::map<CollectionName, std::set<wire::PkiId>>;
 
@@ -42,6 +44,7 @@ class SetCollector {
   };
   SetCollector(const base::Environment& environment, Parts parts, const std::string& channel, StoreConfig config,
                PrivateDataLimits limits);
+  ~SetCollector();
 
   // Sets that are missing since just now, and whatever else is noted.
   void Ask(std::vector<MissingSet> sets);
@@ -80,6 +83,7 @@ class SetCollector {
   base::Histogram& list_durations_;
   base::Histogram& round_durations_;
   SetRequester requester_;
+  std::unique_ptr<AwaitedSweep> sweep_;
   AskedPeers asked_;
   std::map<SetPlace, base::SteadyTime> new_sets_;  // These sets are in their first attempt, which began then.
   std::vector<MissingSet> to_retry_;               // sets of new blocks that were asked for in vain

@@ -60,6 +60,7 @@ class SetRequester {
   void Ask(std::vector<MissingSet> sets);
   // The number of sets that are being asked for.
   std::size_t size() const { return wanted_.size(); }
+  std::size_t awaited() const { return awaited_; }
   // Removes the sets beyond PrivateDataLimits::max_wanted, and returns whether there were any. The backlog takes no
   // room from awaited sets.
   bool KeepWhatFits(std::vector<MissingSet>& sets) const;

@@ -86,6 +86,18 @@ TEST_F(PrivateBookkeepingTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout
   EXPECT_TRUE(fetches.empty());
 }
 
+TEST_F(PrivateBookkeepingTest, SetsBeyondTheBoundRestartTheTimeoutToo) {
+  BlockFetches fetches(host_.environment(), "a", 3s, [] {}, /*max_sets=*/1);
+  StoreOutcome outcome;
+  outcome.gathered = {.missing = {MissingAt(At(1)), MissingAt(At(2)), MissingAt(At(3))}, .new_missing = 3};
+  fetches.Update(outcome);
+  for (std::uint64_t block = 1; block <= 3; ++block) {
+    world_.scheduler().RunFor(2s);
+    EXPECT_TRUE(fetches.IsUrgent(At(block))) << block;
+    fetches.Found(At(block));
+  }
+}
+
 TEST_F(PrivateBookkeepingTest, ListenersWaitForEachBlockOnlyWhileAHolderIsUnreachable) {
   bool reaches = true;
   BlockFetches fetches(host_.environment(), "a", 10s, [] {}, BlockFetches::kMaxSets,

@@ -133,6 +133,22 @@ TEST(SetCollectorTest, PausesBrieflyAgainOnceAllWasFound) {
   }
 }
 
+TEST(SetCollectorTest, NoBlockTimesOutWhileABacklogArrivesThatExceedsAllRoom) {
+  constexpr std::uint64_t kBlocks = 60;
+  CollectorWorld world({.pull_time = 5s}, {.max_wanted = 8, .max_request_sets = 2});
+  PlayedGiver& giver = world.giver(0);
+  giver.play = PlayedGiver::BeSilent;
+  for (std::uint64_t i = 0; i < kBlocks; ++i) world.AddBlock(std::to_string(i));
+  const base::SteadyTime began = world.Now();
+  for (std::size_t answered = 0; world.Use().held < kBlocks && world.Now() - began < 1min;) {
+    world.Run(500ms);
+    if (answered < giver.requests.size()) PlayedGiver::GiveAll(giver.requests[answered++]);
+  }
+  EXPECT_EQ(world.Use().held, kBlocks);
+  EXPECT_GT(world.Now() - began, 10s);
+  EXPECT_FALSE(world.log.Has("Could not fetch"));
+}
+
 TEST(SetCollectorTest, ANewBlockGoesBeforeABacklogThatHasTakenAllRoom) {
   CollectorWorld world({}, {.max_wanted = 20, .max_request_sets = 2});
   PlayedGiver& giver = world.giver(0);
