@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 
 mkdir -p "$folder"
 cp -r --parents -t "$folder" {README,ARCHITECTURE,CHANGELOG,CONTRIBUTING,SECURITY}.md docs bench/{README.md,soak.png} \
-  tests/interop/results.md packaging/{compose.yaml,kubernetes.yaml,chart/values.yaml,peer/core.yaml,chart/monitoring}
+  packaging/{compose.yaml,kubernetes.yaml,chart/values.yaml,peer/core.yaml,chart/monitoring}
 cd "$folder"
 chmod -R u=rwX,go=rX .
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by common.sh: provides the compiler and the libraries, from apt or from conda-forge (docs/start/building.md).
+# Sourced by common.sh: provides the compiler and the libraries, from apt or from conda-forge (docs/start/installation.md#building).
 #   GRAPEVINE_TOOLCHAIN=system|conda   chooses their source
 #   GRAPEVINE_INSTALL=no               installs nothing
 #   CXX                                names another compiler

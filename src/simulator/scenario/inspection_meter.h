@@ -1,4 +1,4 @@
-// Collects what a strict run finds inside its peers (docs/internals/strict-checks.md).
+// Collects what a strict run finds inside its peers (docs/internals/simulation.md#checks-inside-the-peers).
 #pragma once
 
 #include <array>

@@ -169,7 +169,7 @@ TEST(InstallationsTest, EachDocumentedWayGivesTheSamePeer) {
   // This image has the values of Fabric's.
   ExpectAsPackage("grapevine-peer",
                   InstalledSettings(SourceText("packaging/peer/core.yaml"),
-                                    VariablesInYaml(FirstYamlBlock("docs/operate/image.md"))),
+                                    VariablesInYaml(FirstYamlBlock("docs/operate/migration.md"))),
                   {"vm.", "peer.networkId", "chaincode.externalBuilders", "chaincode.runtimeParams.use",
                    "peer.tls.enabled", "metrics.provider", "peer.gossip.state.enabled", "peer.localMspType"});
 }
