@@ -7,7 +7,7 @@ folder=$(realpath -m "${1:?the folder for the manual}")
 cd "$(dirname "$0")/.."
 
 mkdir -p "$folder"
-cp -r --parents -t "$folder" {README,ARCHITECTURE,CHANGELOG,CONTRIBUTING,SECURITY}.md docs bench/{README.md,soak.png} \
+cp -r --parents -t "$folder" {README,ARCHITECTURE,CHANGELOG,CONTRIBUTING,SECURITY}.md docs bench/{README.md,compare/cpu.svg} \
   packaging/{compose.yaml,kubernetes.yaml,chart/values.yaml,peer/core.yaml,chart/monitoring}
 cd "$folder"
 chmod -R u=rwX,go=rX .

@@ -37,11 +37,17 @@ def cell(own: list[float], reference: list[float]) -> str:
     return f"{mean} ({ratio:.2f} ± {2 * deviation / len(own) ** 0.5 / statistics.mean(reference):.2f})"
 
 
-def report(path: str | Path, reference: str = "") -> None:
+def read_rows(path: str | Path) -> dict[str, dict[str, list[Figures]]]:
+    """Returns the rounds by the title of their row, and by their kind."""
     rows: dict[str, dict[str, list[Figures]]] = {}
     with open(path) as file:
         for each in map(json.loads, file):
             rows.setdefault(each["title"], {}).setdefault(each["kind"], []).append(each)
+    return rows
+
+
+def report(path: str | Path, reference: str = "") -> None:
+    rows = read_rows(path)
     if reference and not any(reference in kinds for kinds in rows.values()):
         sys.exit(f"{path} has no kind {reference}")
     lines = []
