@@ -15,7 +15,7 @@ constexpr base::Duration kBudgetLifetime = std::chrono::minutes(1);
 // Sets from state responses wait this long for their blocks to be validated.
 constexpr base::Duration kCarriedLifetime = std::chrono::minutes(2);
 // An awaited set cannot overtake an answer on its way. So the backlog gets only this part of the budget, for
-// kBudgetLifetime after such a set.
+// kBudgetLifetime after such a set has competed with it.
 constexpr std::size_t kBacklogShare = 4;
 
 std::uint64_t BytesReceivedFrom(const comm::Comm& comm, const wire::PkiId& peer) {
@@ -94,7 +94,7 @@ void SetRequester::Ask(std::vector<MissingSet> sets) {
     wanted->is_backlog = !observers_.is_awaited(entry->first);
     if (!wanted->is_backlog) {
       ++awaited_;
-      backlog_yields_until_ = wanted->since + kBudgetLifetime;
+      if (awaited_ < wanted_.size()) backlog_yields_until_ = wanted->since + kBudgetLifetime;
     }
     const auto given = carried_->Take(entry->first);
     if (!given) {
