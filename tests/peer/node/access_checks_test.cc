@@ -4,15 +4,19 @@
 
 #include "endorsement/access.h"
 #include "endorsement/chaincode_call.h"
+#include "endorsement/collections.h"
 #include "endorsement/execution.h"
+#include "endorsement/proposal.h"
 #include "follower/empty_state.h"
 #include "msp/msp_folder.h"
 #include "ordering/access.h"
 #include "ordering/test_channel.h"
 #include "peer/configuration.pb.h"
+#include "services/defined_chaincodes.h"
 #include "services/discovery/discovery_access.h"
 #include "services/permission.h"
 #include "simulation/world.h"
+#include "testnet/transactions.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::node {
@@ -203,6 +207,103 @@ TEST_F(AccessChecksTest, APermissionEndsWithTheIdentityAndWithTheConfiguration) 
   EXPECT_THAT(ask(admin), HasSubstr("expired"));
 }
 
+TEST_F(AccessChecksTest, ACollectionRefusesNonMembersAsDefinedAndEverybodyIfItIsUnreadable) {
+  services::JudgedChain ledger(host_.environment());
+  // Returns a letter for each check that passes: the collection exists, may be read, and may be written.
+  const auto rights = [&](const testnet::Member& client, const std::string& collection = "secrets") {
+    const auto state = std::make_shared<follower::testing::EmptyState>();
+    state->memory = state::MemoryState(static_cast<const state::StateReader&>(ledger.state.memory));
+    endorsement::Simulation simulation(state, "transaction");
+    endorsement::Collections collections(simulation, *config_, "cc");
+    const auto signers = msp::AcceptedSigners(config_->msp_manager(), std::array{Signed(client)});
+    return std::string(collections.CheckExists(collection) ? "e" : "") +
+           (collections.CheckRead(collection, signers) ? "r" : "") +
+           (collections.CheckWrite(collection, signers) ? "w" : "");
+  };
+  EXPECT_EQ(rights(user_), "");
+  EXPECT_EQ(rights(user_, "_implicit_org_Org2MSP"), "erw");
+  protos::CollectionConfigPackage package;
+  auto& defined = *package.add_config()->mutable_static_collection_config();
+  defined.set_name("secrets");
+  *defined.mutable_member_orgs_policy()->mutable_signature_policy() = services::MembersOf({own_.msp_id});
+  for (const std::string foreign : {"erw", "er", "ew", "e"}) {
+    defined.set_member_only_read(!foreign.contains('r'));
+    defined.set_member_only_write(!foreign.contains('w'));
+    services::DefineChaincode(ledger, "cc", 1, "", package.SerializeAsString());
+    EXPECT_EQ(rights(user_), "erw");
+    EXPECT_EQ(rights(network_.organizations()[1].admin()), foreign);
+  }
+  defined.mutable_member_orgs_policy()->mutable_signature_policy()->clear_identities();
+  services::DefineChaincode(ledger, "cc", 1, "", package.SerializeAsString());
+  EXPECT_EQ(rights(user_), "e");
+  services::DefineChaincode(ledger, "cc", 1, "", "\xff");
+  EXPECT_EQ(rights(user_, "_implicit_org_Org1MSP"), "");
+}
+
+TEST(ImplicitCollectionCounts, ApplyOnlyToTheOwnOrganisation) {
+  const auto counts = [](const std::string& organization) {
+    const auto config = endorsement::ImplicitCollection(organization, "Own", {.required_peers = 2, .max_peers = 3});
+    return std::pair(config.required_peer_count(), config.maximum_peer_count());
+  };
+  EXPECT_EQ(counts("Own"), std::pair(2, 3));
+  EXPECT_EQ(counts("Other"), std::pair(0, 0));
+}
+
+class ProposalAccessTest : public AccessChecksTest {
+ protected:
+  // Returns why a proposal in the name of `creator` is refused; empty if it is not.
+  std::string Refusal(const testnet::Member& creator, const testnet::Member& signer) const {
+    const auto pair = [](base::ByteView first, base::ByteView second) {
+      return wire::FieldWriter().Bytes(1, first).Bytes(2, second).Take();
+    };
+    const std::string identity = creator.SerializedIdentity().ToString();
+    auto header = testnet::MakeChannelHeader(::common::ENDORSER_TRANSACTION, "mychannel", TestChannel::now());
+    header.set_tx_id(testnet::MakeTransactionId("nonce", identity));
+    header.set_extension(pair("", pair("", "cc")));
+    protos::ChaincodeInvocationSpec invocation;
+    invocation.mutable_chaincode_spec()->mutable_input();
+    const std::string proposal =
+        pair(pair(header.SerializeAsString(), pair(identity, "nonce")), pair(invocation.SerializeAsString(), ""));
+    const auto checked = endorsement::CheckProposal(base::Bytes(pair(proposal, signer.key.Sign(proposal))), terms_);
+    if (!checked) return checked.error().message;
+    return checked->access ? "" : checked->access.error().message;
+  }
+
+  endorsement::ProposalTerms terms_{.own = local_, .config = config_, .now = TestChannel::now()};
+};
+
+TEST_F(ProposalAccessTest, NoRightsComeFromAnotherClientOrAnotherChannel) {
+  const testnet::Member& admin = own_.admin();
+  terms_.config = SetAcl("peer/Propose", "Org1MSP/Admins");
+  terms_.known = {.serialized = admin.SerializedIdentity().ToString(),
+                  .identity = terms_.config->msp_manager().Deserialize(admin.SerializedIdentity()).value(),
+                  .may_propose = true};
+  EXPECT_EQ(Refusal(admin, admin), "");
+  EXPECT_THAT(Refusal(user_, user_), HasSubstr("[Org1MSP/Admins]"));
+  EXPECT_THAT(Refusal(user_, admin), HasSubstr("access denied"));
+  EXPECT_THAT(Refusal(admin, user_), HasSubstr("access denied"));
+  const testnet::Network expired({.lifetime = 1h, .organizations = 1, .peers = 1});
+  EXPECT_EQ(Refusal(expired.peer(0, 0), expired.peer(0, 0)), "proposal client identity expired");
+  terms_.config = ConfigOf(TestChannel("other").blocks.genesis());
+  EXPECT_EQ(Refusal(admin, admin), "channel 'mychannel' not found");
+}
+
+TEST_F(ProposalAccessTest, TheTimeWindowAndTheCertificateIncludeTheirLastSecond) {
+  terms_.now = config_->msp_manager().Deserialize(user_.SerializedIdentity()).value()->not_after();
+  EXPECT_EQ(Refusal(user_, user_), "");
+  terms_.now += 1s;
+  EXPECT_EQ(Refusal(user_, user_), "proposal client identity expired");
+  for (const auto& [window, text] : {std::pair(59s, " 59s"), {60s, " 1m0s"}, {3600s, " 1h0m0s"}}) {
+    terms_.time_window = window;
+    for (const int sign : {-1, 1}) {
+      terms_.now = TestChannel::now() + sign * window;
+      EXPECT_EQ(Refusal(user_, user_), "");
+      terms_.now += sign * 1s;
+      EXPECT_THAT(Refusal(user_, user_), ::testing::EndsWith(text));
+    }
+  }
+}
+
 // A chaincode in the channel "home" calls another one. No chaincode is defined, so an admitted call is "not found".
 class ChaincodeCallAccessTest : public AccessChecksTest {
  protected:
@@ -259,6 +360,8 @@ TEST_F(ChaincodeCallAccessTest, TheOwnChannelChecksTheProposalsSigners) {
 }
 
 TEST_F(ChaincodeCallAccessTest, AnOutdatedStateMakesTheWholeProposalUnavailable) {
+  channel_.collections = 1;
+  EXPECT_THAT(Send(CallOf("cc/mychannel")), HasSubstr("not found"));
   channel_.collections = 2;
   EXPECT_THAT(Send(CallOf("cc/mychannel")), HasSubstr("not up to date"));
   EXPECT_EQ(std::exchange(scope_->unavailable, ""), answer_);

@@ -71,6 +71,33 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
   EXPECT_EQ(committed->code, 11);
 }
 
+TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit) {
+  GatewayWorld world;
+  world.AddTransactions({{.id = "t"}});
+  world.AddTransactions({{.id = "t", .code = 9}});
+  struct SlowSearchChannel final : JudgedChannel {
+    explicit SlowSearchChannel(GatewayWorld& of) : world(of) {}
+    base::Handle ReadBlock(std::uint64_t number, BlockDone done) override {
+      return world.chain.ReadBlock(number, std::move(done));
+    }
+    base::Handle ReadBlockByTransactionId(std::string, BlockDone done) override {
+      return world.peer.executor().After(1s, [this, done = std::move(done)]() mutable { done(world.chain.block(4)); });
+    }
+    GatewayWorld& world;
+  } channel(world);
+  channel.Advance({.height = 5, .config = nullptr});
+  OutcomeReader outcomes(world.peer.environment(), channel);
+  CommitWatch watch(channel, outcomes);
+  std::optional<Commit> committed;
+  const base::Handle waiting = watch.Wait("t", [&](const base::Result<Commit>& commit) { committed = commit.value(); });
+  bool has_failed = false;
+  const base::Handle misplaced = watch.Wait("u", [&](const base::Result<Commit>& commit) { has_failed = !commit; });
+  channel.Advance({.height = 6, .config = nullptr});
+  world.Settle();
+  EXPECT_EQ(committed.value().block, 4U);
+  EXPECT_TRUE(has_failed) << "the index has named a block without that transaction";
+}
+
 class ReadCountingChannel final : public node::FollowedChannel {
  public:
   using FollowedChannel::FollowedChannel;

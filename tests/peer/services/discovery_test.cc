@@ -345,5 +345,46 @@ TEST(Discovery, TheAclForProposalsNeitherAdmitsNorRefusesAClient) {
   }
 }
 
+TEST(Discovery, OnlyQueriesThatNeedTheWorldStateWaitForIt) {
+  DiscoveryWorld world;
+  discovery::Query config = InChannel();
+  config.mutable_config_query();
+  discovery::Query filtered = ForPeers();
+  *filtered.mutable_peer_query()->mutable_filter()->add_chaincodes() = CallOf("basic");
+  const auto waiting = [&](std::uint64_t& awaited) {
+    std::string names;
+    for (const auto& [name, query] : {std::pair("config ", config),
+                                      {"peers ", ForPeers()},
+                                      {"filtered ", filtered},
+                                      {"public ", ForEndorsers({CallOf("basic")})},
+                                      {"private ", ForEndorsers({CallOf("basic", {"_implicit_org_Org1MSP"})})}}) {
+      const std::uint64_t height = world.chain.height();
+      awaited = height + 1;
+      const base::Handle commit = world.peer.executor().After(500ms, [&] { world.AddBlock(); });
+      EXPECT_FALSE(world.Ask(query).has_error()) << name;
+      if (world.chain.height() > height) names += name;
+    }
+    return names;
+  };
+  EXPECT_EQ(waiting(world.chain.new_collections_height), "private ");
+  EXPECT_EQ(waiting(world.chain.stored_height), "filtered public private ");
+}
+
+TEST(Discovery, AQueryThatCannotBeAnsweredGetsAnError) {
+  DiscoveryWorld world({.max_calls = 1, .max_questions = 1});
+  EXPECT_THAT(world.Send(base::Bytes("\xff")).status.message, HasSubstr("malformed"));
+  EXPECT_THAT(world.Send(base::Bytes("\x0a\x01\xff")).status.message, HasSubstr("malformed"));
+  discovery::Query query = InChannel();
+  query.mutable_cc_query();
+  EXPECT_THAT(world.Ask(query).error().content(), HasSubstr("names no chaincode"));
+  query.mutable_config_query();
+  world.Write("", std::string(state::kConfigurationKey), "\xff");
+  EXPECT_TRUE(world.Ask(query).has_error());
+  world.discoverer->RemoveChannel("mychannel");
+  query.clear_channel();
+  query.mutable_local_peers();
+  EXPECT_THAT(world.Ask(query, world.admin).error().content(), HasSubstr("serves no channel"));
+}
+
 }  // namespace
 }  // namespace grapevine::services

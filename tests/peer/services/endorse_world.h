@@ -35,6 +35,7 @@ struct GivenAnswers {
   std::string message{};   // of the response
   base::Status failure{};  // instead of a response
   bool is_silent = false;
+  bool signs = true;
   std::vector<std::string> asked{};  // the proposals
 
   void LackChaincode() {
@@ -50,7 +51,7 @@ struct GivenAnswers {
     response.mutable_response()->set_message(message);
     response.mutable_response()->set_payload("result of " + name);
     response.set_payload(payload);
-    if (status < 400) {
+    if (status < 400 && signs) {
       response.mutable_endorsement()->set_endorser(name);
       *response.mutable_interest() = interest;
     }

@@ -10,6 +10,7 @@
 #include "peer/endorser.pb.h"
 #include "services/query_world.h"
 #include "testnet/transactions.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::services {
 namespace {
@@ -219,6 +220,41 @@ TEST(Endorser, AChannelThatIsLeft) {
   QueryWorld world;
   world.endorser->RemoveChannel("mychannel");
   EXPECT_EQ(world.Ask({.arguments = {"GetChainInfo", "mychannel"}}).response().status(), 500);
+}
+
+TEST(Endorser, QsccHasNoneOfCsccsFunctions) {
+  QueryWorld world;
+  for (const auto& arguments : {std::vector<std::string>{}, {"GetChannels"}, {"JoinBySnapshotStatus"}}) {
+    EXPECT_THAT(world.Failure("qscc", arguments), HasSubstr("Incorrect number of arguments"));
+  }
+}
+
+TEST(Endorser, AQueryIsRefusedIfTheAclChangesOrTheChannelIsLeftDuringItsRead) {
+  for (const bool leaves : {false, true}) {
+    QueryWorld world;
+    const Question question{.channel = "", .arguments = {"GetChainInfo", "mychannel"}};
+    const std::string proposal = world.ProposalOf(question, world.user);
+    protos::ProposalResponse answer;
+    const auto call = world.connection->Unary(
+        "/protos.Endorser/ProcessProposal",
+        base::Bytes(wire::FieldWriter().Bytes(1, proposal).Bytes(2, world.user.key.Sign(proposal)).Take()), {},
+        [&](const base::UnaryResult& result) {
+          EXPECT_TRUE(answer.ParseFromString(result.response.ToString()));
+          if (!result.status.ok()) answer.mutable_response()->set_message(result.status.message);
+        });
+    world.AwaitRead();
+    leaves ? world.endorser->RemoveChannel("mychannel") : world.Restrict("qscc/GetChainInfo");
+    world.Settle();
+    EXPECT_THAT(answer.response().message(), HasSubstr(leaves ? "the channel" : "access denied"));
+    EXPECT_EQ(answer.response().payload(), "");
+  }
+}
+
+TEST(Endorser, AQueryThatNamesADisputedChannelOnlyInItsArgumentsIsRefused) {
+  QueryWorld world;
+  world.chain.disputed_block = 2;
+  const base::UnaryResult result = world.Send({.channel = "", .arguments = {"GetBlockByNumber", "mychannel", "3"}});
+  EXPECT_THAT(result.status.message + result.response.ToString(), HasSubstr("differs from that of others"));
 }
 
 }  // namespace

@@ -77,6 +77,11 @@ struct EventWorld {
     return listener->heard();
   }
   std::vector<std::string> Answer(const char* method, const Ask& ask) { return Answer(method, Request(ask)); }
+  // Runs until the next read of the chain has begun.
+  void AwaitRead() {
+    const std::size_t reads = chain.reads();
+    EXPECT_TRUE(world.scheduler().RunUntil([&] { return chain.reads() > reads; }, 1s));
+  }
   void Settle() { world.scheduler().RunFor(5s); }
 
   grapevine::testing::KeptLog log;

@@ -23,11 +23,6 @@ std::string SubmissionOf(const common::Envelope& transaction) {
   request.mutable_prepared_transaction()->set_signature("signature");
   return request.SerializeAsString();
 }
-std::string AnySubmission() {
-  common::Envelope transaction;
-  transaction.set_payload("payload");
-  return SubmissionOf(transaction);
-}
 
 TEST(GatewayAlone, EverythingThatAnApplicationNeeds) {
   EndorseWorld world;
@@ -53,15 +48,16 @@ TEST(GatewayAlone, EverythingThatAnApplicationNeeds) {
 
 TEST(GatewayAlone, WhatTheOrderingServiceSays) {
   EndorseWorld world;
-  EXPECT_EQ(world.Ask("Submit", AnySubmission())->end()->message, "no orderers could successfully process transaction");
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->end()->message,
+            "no orderers could successfully process transaction");
   GivenOrderer& orderer = world.AddOrderer();
   orderer.status = common::BAD_REQUEST;
   orderer.info = "no good";
-  const auto refused = world.Ask("Submit", AnySubmission());
+  const auto refused = world.Ask("Submit", world.SubmitRequest());
   EXPECT_EQ(refused->code(), StatusCode::kAborted);
   EXPECT_EQ(refused->end()->message, "received unsuccessful response from orderer: status=BAD_REQUEST, info=no good");
   orderer.status = common::SERVICE_UNAVAILABLE;
-  const auto failed = world.Ask("Submit", AnySubmission());
+  const auto failed = world.Ask("Submit", world.SubmitRequest());
   EXPECT_EQ(failed->code(), StatusCode::kUnavailable);
   EXPECT_THAT(failed->end()->details, HasSubstr("orderer:7051: status 503, no good"));
 }
@@ -70,7 +66,7 @@ TEST(GatewayAlone, AnOrdererHasTheBroadcastTimeoutToAnswer) {
   const auto submit = [](std::chrono::seconds timeout) {
     EndorseWorld world({.broadcast_timeout = timeout});
     world.AddOrderer().delay = std::chrono::seconds(15);
-    const auto call = world.Call("Submit", AnySubmission());
+    const auto call = world.Call("Submit", world.SubmitRequest());
     world.world.scheduler().RunFor(std::chrono::seconds(20));
     return call->code();
   };
@@ -84,15 +80,15 @@ TEST(GatewayAlone, TransactionsThatAnotherPeerSubmits) {
   GivenOrderer& orderer = world.AddOrderer();
   orderer.is_silent = true;
   FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
-  const auto first = world.Call("Submit", AnySubmission());
+  const auto first = world.Call("Submit", world.SubmitRequest());
   world.world.scheduler().RunFor(std::chrono::seconds(13));
   EXPECT_THAT(first->messages(), ElementsAre("answer of fabric"));
-  EXPECT_THAT(world.Ask("Submit", AnySubmission())->messages(), ElementsAre("answer of fabric"));
+  EXPECT_THAT(world.Ask("Submit", world.SubmitRequest())->messages(), ElementsAre("answer of fabric"));
   EXPECT_EQ(orderer.envelopes.size(), 1U);
   orderer.is_silent = false;
   fabric.answer = Failing({.code = StatusCode::kUnavailable, .message = "no orderers", .details = {}});
-  EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kOk);
-  EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kOk);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kOk);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kOk);
   EXPECT_EQ(fabric.asked.size(), 3U) << "it is reached again";
 }
 
@@ -101,7 +97,7 @@ TEST(GatewayAlone, TheDetourThroughASiblingEndsWhenAnOrdererIsBack) {
   GivenOrderer& orderer = world.AddOrderer();
   const FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
   const auto submit = [&] {
-    const auto call = world.Call("Submit", AnySubmission());
+    const auto call = world.Call("Submit", world.SubmitRequest());
     world.world.scheduler().RunFor(std::chrono::seconds(15));
     EXPECT_EQ(call->code(), StatusCode::kOk);
   };
@@ -136,10 +132,10 @@ TEST(GatewayAlone, AnEnvelopeThatAnOrdererHasIsNotSubmittedAgain) {
   orderer.delay = std::chrono::seconds(4);
   FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
   fabric.answer = Failing({.code = StatusCode::kUnavailable, .message = "no orderers", .details = {}});
-  EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kOk);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kOk);
   EXPECT_EQ(fabric.asked.size(), 0U);
   orderer.status = common::SERVICE_UNAVAILABLE;
-  EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kUnavailable);
   EXPECT_EQ(orderer.envelopes.size(), 2U);
 }
 
@@ -258,12 +254,77 @@ TEST(GatewayAlone, NodesDoNotPassCallsToEachOther) {
   world.members.members[0].chaincodes = {LifecycleOfNode()};
   EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of peer1.org1");
   EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
-  EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kUnavailable);
   world.members.members.back().chaincodes = {LifecycleOfNode()};
   world.own.answers.LackChaincode();
   EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest())->code(), StatusCode::kFailedPrecondition);
   EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kFailedPrecondition);
   EXPECT_THAT(calls, IsEmpty());
+}
+
+TEST(GatewayAlone, AfterAStalledUploadASiblingSubmitsForFiveMinutes) {
+  EndorseWorld world;
+  GivenOrderer& orderer = world.AddOrderer();
+  world.AddFabricPeer("fabric", 4);
+  world.world.network().SetLink(world.peer, orderer.host(), {.bytes_per_second = 1000});
+  EXPECT_THAT(world.CallFor(7s, "Submit", world.SubmitRequest(100'000))->messages(), ElementsAre("answer of fabric"));
+  world.world.network().SetLink(world.peer, orderer.host(), {});
+  for (int minute = 0; minute < 5; ++minute) {
+    EXPECT_THAT(world.CallFor(1min, "Submit", world.SubmitRequest())->messages(), ElementsAre("answer of fabric"));
+  }
+  EXPECT_THAT(world.Ask("Submit", world.SubmitRequest())->messages(), ElementsAre(""));
+}
+
+TEST(GatewayAlone, AStalledUploadIsRepeatedIfNoSiblingSubmits) {
+  EndorseWorld world;
+  GivenOrderer& orderer = world.AddOrderer();
+  const base::Status failure{.code = StatusCode::kUnavailable, .message = "no orderers", .details = {}};
+  world.AddFabricPeer("fabric", 4).answer = [&](std::unique_ptr<base::UnaryCall> call) {
+    world.world.network().SetLink(world.peer, orderer.host(), {});
+    Failing(failure)(std::move(call));
+  };
+  world.world.network().SetLink(world.peer, orderer.host(), {.bytes_per_second = 1000});
+  EXPECT_EQ(world.CallFor(20s, "Submit", world.SubmitRequest(7000))->code(), StatusCode::kOk);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kOk);
+  EXPECT_THAT(world.fabric[0]->asked, ElementsAre("Submit")) << "a success ends the detour";
+}
+
+TEST(GatewayAlone, AfterAnOrderersFailureASiblingSubmitsForTenSeconds) {
+  EndorseWorld world;
+  GivenOrderer& orderer = world.AddOrderer();
+  const FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
+  orderer.status = common::SERVICE_UNAVAILABLE;
+  for (const char* answer : {"answer of fabric", "answer of fabric", ""}) {
+    EXPECT_THAT(world.CallFor(6s, "Submit", world.SubmitRequest())->messages(), ElementsAre(answer));
+    orderer.status = common::SUCCESS;
+  }
+  world.Ask("Evaluate", world.ProposalRequest("other"));
+  world.Ask("CommitStatus", world.StatusRequest("t"));
+  EXPECT_THAT(fabric.asked, ElementsAre("Submit", "Submit", "Evaluate")) << "it is no longer asked for statuses";
+}
+
+TEST(GatewayAlone, AFabricSiblingGetsNoSystemQueryThatItCannotAnswer) {
+  EndorseWorld world;
+  const FabricPeer& fabric = world.AddFabricPeer("fabric", 9);
+  world.AddEndorser(1, 0);
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest("qscc", "mychannel", {"Org2MSP"}))),
+            "result of peer0.org2");
+  world.own.answers.LackChaincode();
+  EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest("_state"))->code(), StatusCode::kAborted);
+  EXPECT_THAT(fabric.asked, IsEmpty());
+}
+
+TEST(GatewayAlone, APeerThatHasNotAnnouncedItselfStillEndorses) {
+  EndorseWorld world;
+  world.members.members.clear();
+  EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("own"));
+}
+
+TEST(GatewayAlone, TheHighestOfSeveralSiblingsThatAreAheadEvaluates) {
+  EndorseWorld world;
+  for (const std::uint64_t height : {4U, 5U, 9U, 6U}) world.AddFabricPeer("at" + std::to_string(height), height);
+  const std::string request = world.ProposalRequest();
+  for (int i = 0; i < 5; ++i) EXPECT_THAT(world.Ask("Evaluate", request)->messages(), ElementsAre("answer of at9"));
 }
 
 }  // namespace

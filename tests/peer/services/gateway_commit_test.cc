@@ -19,7 +19,7 @@ constexpr int kDuplicate = 9;
 
 // Code and block number.
 std::pair<int, std::uint64_t> StatusOf(const ClientCall& call) {
-  EXPECT_EQ(call.code(), StatusCode::kOk) << call.end()->message;
+  EXPECT_EQ(call.code(), StatusCode::kOk) << call.end().value().message;
   const auto response = call.Parsed<::gateway::CommitStatusResponse>();
   return {response.result(), response.block_number()};
 }
@@ -165,7 +165,10 @@ TEST(GatewayCommitStatus, OneClientDoesNotUseUpAllPlaces) {
     calls.push_back(world.Call("CommitStatus", world.StatusRequest("t" + std::to_string(i))));
     world.Settle();
   }
-  EXPECT_EQ(std::ranges::count(calls, StatusCode::kResourceExhausted, &ClientCall::code), 7);
+  const auto is_refused = [](const auto& call) {
+    return call->end() && call->code() == StatusCode::kResourceExhausted;
+  };
+  EXPECT_EQ(std::ranges::count_if(calls, is_refused), 7);
   const auto other = world.Dial(world.world.AddHost("other"));
   const auto call = world.Call("CommitStatus", world.StatusRequest("t0"), other.get());
   world.AddTransactions({{.id = "t0"}});
@@ -199,6 +202,56 @@ TEST(GatewayCommitStatus, AChannelThatIsLeftAndAPeerThatStops) {
   world.Settle();
   EXPECT_EQ(stopped->code(), StatusCode::kUnavailable);
   EXPECT_EQ(world.Ask("CommitStatus", world.StatusRequest("t"))->code(), StatusCode::kUnavailable);
+}
+
+TEST(GatewayCommitStatus, AChangedAclRefusesOnlyTheClientsThatItExcludes) {
+  GatewayWorld world;
+  const auto admitted = world.Ask("CommitStatus", world.StatusRequest("t", world.admin));
+  world.Restrict("gateway/CommitStatus");
+  EXPECT_EQ(world.Ask("CommitStatus", world.StatusRequest("t"))->code(), StatusCode::kPermissionDenied)
+      << "a refusal that waited for the commit would reveal it";
+  world.AddTransactions({{.id = "t"}});
+  world.Settle();
+  EXPECT_THAT(StatusOf(*admitted), Pair(0, 5));
+  const std::size_t reads = world.chain.reads();
+  EXPECT_THAT(StatusOf(*world.Ask("CommitStatus", world.StatusRequest("t", world.admin))), Pair(0, 5));
+  EXPECT_EQ(world.chain.reads(), reads) << "the newest block is cached";
+}
+
+TEST(GatewayCommitStatus, AnUnreadableOrDisputedBlockSendsEveryClientToAnotherPeer) {
+  for (const bool is_disputed : {false, true}) {
+    GatewayWorld world;
+    const auto first = world.Ask("CommitStatus", world.StatusRequest("t"));
+    const auto second = world.Ask("CommitStatus", world.StatusRequest("u"));
+    const auto events = world.Ask("ChaincodeEvents", world.EventsRequest());
+    world.chain.is_unreadable = !is_disputed;
+    if (is_disputed) world.chain.disputed_block = world.chain.height();
+    world.AddTransactions({{.id = "t"}, {.id = "u", .event = "payload"}});
+    world.Settle();
+    const auto late = world.Ask("CommitStatus", world.StatusRequest("t"));
+    const auto resumed =
+        world.Ask("ChaincodeEvents", world.EventsRequest([](auto& request) { request.set_after_transaction_id("t"); }));
+    for (const ClientCall* call : {first.get(), second.get(), events.get(), late.get(), resumed.get()}) {
+      EXPECT_EQ(call->code(), StatusCode::kUnavailable) << is_disputed;
+      EXPECT_TRUE(call->messages().empty()) << is_disputed;
+    }
+  }
+}
+
+TEST(GatewayCommitStatus, AStoredBlockGivesTheStatusOnlyWhenItIsValidated) {
+  GatewayWorld world;
+  const std::string block = world.blocks.Next({});
+  const auto call = world.Ask(
+      "CommitStatus", world.StatusRequest(ledger::TransactionId(ledger::ParseBlock(block).value().transactions.at(0))));
+  for (const char* channel : {"other", "mychannel"}) world.gateway->BlockStored(channel, 4, base::Bytes(block));
+  world.Settle();
+  EXPECT_FALSE(call->end());
+  world.chain.Add(Judged(block, kMvccConflict));
+  world.Settle();
+  EXPECT_THAT(StatusOf(*call), Pair(kMvccConflict, 4));
+  EXPECT_FALSE(ReadOutcome("\xff"));
+  EXPECT_FALSE(ReadOutcomeWithCodes("\xff", ""));
+  EXPECT_FALSE(ReadOutcomeWithCodes(block, ""));
 }
 
 }  // namespace

@@ -2,8 +2,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "msp/msp_config.pb.h"
 #include "peer/collection.pb.h"
 #include "services/endorse_world.h"
+#include "testnet/certificate.h"
 
 namespace grapevine::services {
 namespace {
@@ -243,7 +245,7 @@ TEST(GatewayEndorse, AWriteOfPrivateMetadataAlsoKeepsTransientDataAmongMembers) 
   const OtherEndorser& other = world.AddEndorser(1, 0);
   AddCollection(world, {"Org1MSP"}, /*only_metadata=*/true);
   const auto refused = world.Ask("Endorse", world.EndorseRequest({}, "password"));
-  EXPECT_THAT(refused->end().value().message, HasSubstr("retry specifying trusted endorsing organizations"));
+  EXPECT_THAT(refused->end().value().message, HasSubstr("[secrets]; retry specifying trusted endorsing organizations"));
   EXPECT_THAT(other.answers.asked, IsEmpty());
 }
 
@@ -459,6 +461,143 @@ TEST(GatewayEndorse, CallsShareOneListOfALargeChannelUntilItIsOld) {
   world.members.members.resize(1);
   world.world.scheduler().RunFor(200ms);
   EXPECT_THAT(endorse({}), IsEmpty());
+}
+
+TEST(GatewayEndorse, TransientDataStaysHereIfTheWrittenCollectionsAreUnknown) {
+  EndorseWorld world;
+  const OtherEndorser& other = world.AddEndorser(1, 0);
+  for (const std::string& payload :
+       {std::string("\xff"), std::string("\x12\x01\xff"), GivenAnswers::PayloadOf("\xff")}) {
+    world.own.answers.payload = payload;
+    EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({}, "password"))->code(), StatusCode::kFailedPrecondition);
+  }
+  AddCollection(world, {"Org1MSP"});
+  world.own.answers.interest.add_chaincodes()->set_name("undefined");
+  EXPECT_THAT(world.Ask("Endorse", world.EndorseRequest({}, "password"))->end().value().message,
+              HasSubstr("no combination of peers"));
+  EXPECT_THAT(other.answers.asked, IsEmpty());
+}
+
+TEST(GatewayEndorse, OnlyTransientDataWaitsForChangedCollections) {
+  EndorseWorld world;
+  const OtherEndorser& other = world.AddEndorser(1, 0);
+  world.chain.new_collections_height = world.chain.height() + 1;
+  EXPECT_EQ(world.CallFor(6s, "Endorse", world.EndorseRequest({}, "password"))->code(), StatusCode::kUnavailable);
+  EXPECT_THAT(other.answers.asked, IsEmpty());
+  EXPECT_THAT(world.Endorse(), SizeIs(2));
+  const auto secret = world.CallFor(1s, "Endorse", world.EndorseRequest({}, "password"));
+  world.chain.stored_height = world.chain.height() + 1;
+  const auto behind = world.CallFor(500ms, "Endorse", world.EndorseRequest());
+  EXPECT_FALSE(behind->end()) << "every endorsement waits for a block that is being committed";
+  world.AddBlock();
+  world.Settle();
+  EXPECT_THAT(EndorseWorld::EndorsersOf(*secret), SizeIs(2));
+  EXPECT_THAT(EndorseWorld::EndorsersOf(*behind), SizeIs(2));
+}
+
+TEST(GatewayEndorse, APeerWithADisputedStateChoosesNoEndorsers) {
+  EndorseWorld world;
+  world.AddEndorser(1, 0);
+  world.chain.disputed_block = 2;
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kUnavailable);
+  EXPECT_THAT(world.own.answers.asked, IsEmpty());
+  EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org2MSP"})), ElementsAre("peer0.org2"));
+  world.AddFabricPeer("fabric", world.chain.height());
+  EXPECT_THAT(world.Ask("Endorse", world.EndorseRequest())->messages(), ElementsAre("answer of fabric"));
+}
+
+TEST(GatewayEndorse, OnlyPeersThatCanHelpAreAskedAndEachOnlyOnce) {
+  EndorseWorld world;
+  OtherEndorser& other = world.AddEndorser(1, 0);
+  world.members.members.back().height += 9;
+  const OtherEndorser& without = world.AddEndorser(1, 1);
+  world.members.members.back().chaincodes.clear();
+  EXPECT_THAT(world.Endorse(), SizeIs(2));
+  EXPECT_THAT(world.own.answers.asked, SizeIs(1));
+  world.own.answers.status = 404;
+  EXPECT_THAT(ErrorDetailsOf(world.Ask("Endorse", world.EndorseRequest())->end().value()),
+              ElementsAre(HasSubstr("peer:7051 Org1MSP")));
+  EXPECT_THAT(other.answers.asked, SizeIs(1)) << "the own organisation endorses first";
+  other.answers.status = 404;
+  EXPECT_THAT(world.Ask("Endorse", world.EndorseRequest({"Org2MSP"}))->end().value().message,
+              HasSubstr("failed to collect enough"));
+  EXPECT_THAT(without.answers.asked, IsEmpty());
+}
+
+TEST(GatewayEndorse, ASuccessWithoutAnEndorsementOrAPayloadDoesNotCount) {
+  EndorseWorld world;
+  OtherEndorser& other = world.AddEndorser(1, 0);
+  for (const bool has_payload : {false, true}) {
+    other.answers.payload = has_payload ? GivenAnswers::PayloadOf() : "";
+    other.answers.signs = !has_payload;
+    const auto call = world.Ask("Endorse", world.EndorseRequest({"Org2MSP"}));
+    EXPECT_THAT(ErrorDetailsOf(call->end().value()), ElementsAre(HasSubstr("has not endorsed")));
+  }
+}
+
+TEST(GatewayEndorse, AnUnansweredDialIsReportedOnceAndDoesNotDelayARejection) {
+  EndorseWorld world({.long_dial_timeout = 10s});
+  world.world.network().Partition({&world.AddEndorser(1, 0).host}, false);
+  EXPECT_THAT(ErrorDetailsOf(world.CallFor(20s, "Endorse", world.EndorseRequest())->end().value()),
+              ElementsAre(HasSubstr("peer0.org2")));
+  world.world.network().Partition({&world.AddEndorser(0, 1).host}, false);
+  world.own.answers.status = 404;
+  EXPECT_EQ(world.CallFor(4s, "Endorse", world.EndorseRequest())->code(), StatusCode::kAborted);
+}
+
+TEST(GatewayEndorse, TheWaitForOtherOrganisationsBeginsWithTheFirstChannelAndKeepsTheDeadline) {
+  EndorseWorld world({.warm_up = 1min});
+  world.gateway->RemoveChannel("mychannel");
+  world.world.scheduler().RunFor(2min);
+  world.gateway->AddChannel("mychannel", world.chain, &world.members, {.state = &world.chain});
+  const ClientCall urgent(world.connection->Open("/gateway.Gateway/Endorse", {.metadata = {}, .timeout = 2s}),
+                          base::Bytes(world.EndorseRequest()), 1);
+  const auto patient = world.Ask("Endorse", world.EndorseRequest());
+  EXPECT_EQ(urgent.code(), StatusCode::kUnavailable);
+  DefineChaincode(world.chain, "basic", 1, SignedByMembersOf({"Org2MSP", "Org2MSP"}, 2));
+  world.AddEndorser(1, 0);
+  world.world.scheduler().RunFor(1s);
+  EXPECT_EQ(patient->code(), StatusCode::kFailedPrecondition) << "all organisations are seen";
+  world.members.members.pop_back();
+  world.world.scheduler().RunFor(2min);
+  world.gateway->AddChannel("second", world.chain, &world.members);
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kFailedPrecondition);
+}
+
+TEST(GatewayEndorse, AnEndorsersTlsCaMayBeAnIntermediateButMustBeInAChannel) {
+  EndorseWorld world;
+  const OtherEndorser& other = world.AddEndorser(1, 0);
+  world.members.members.back().organization = "RemovedMSP";
+  EXPECT_THAT(world.Ask("Endorse", world.EndorseRequest({"RemovedMSP"}))->end().value().details,
+              HasSubstr("is in no channel"));
+  EXPECT_THAT(other.answers.asked, IsEmpty());
+
+  world.members.members.back().organization = "Org2MSP";
+  testnet::Organization organization = world.network.organizations()[1];
+  const testnet::Issuer intermediate =
+      std::exchange(organization.tls_ca, world.network.orderer_organization().tls_ca).issuer;
+  const testnet::NetworkConfig& network = world.network.config();
+  ::msp::FabricMSPConfig addition;
+  addition.add_tls_intermediate_certs(testnet::IssueCertificate({.kind = testnet::CertificateKind::kAuthority,
+                                                                 .subject = intermediate.name,
+                                                                 .serial = "1",
+                                                                 .not_before = network.not_before,
+                                                                 .not_after = network.not_before + network.lifetime,
+                                                                 .dns_names = {},
+                                                                 .ip_addresses = {}},
+                                                                intermediate.key, organization.tls_ca.issuer));
+  ::msp::MSPConfig value;
+  ASSERT_TRUE(value.ParseFromString(testnet::MspValue(organization, {})));
+  value.mutable_config()->append(addition.SerializeAsString());
+  world.Configure({"Application", "Org2MSP"}, "MSP", value.SerializeAsString());
+  EXPECT_THAT(world.Endorse(), SizeIs(2));
+}
+
+TEST(GatewayEndorse, AnUnadvertisedChaincodeThatWorksIsNotBlamedForALaterFailure) {
+  EndorseWorld world;
+  world.members.members[0].chaincodes = {LifecycleOfNode()};
+  world.AddEndorser(1, 0).answers.failure = {.code = StatusCode::kUnavailable, .message = "it stops", .details = {}};
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({}, "password"))->code(), StatusCode::kAborted);
 }
 
 }  // namespace

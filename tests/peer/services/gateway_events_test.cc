@@ -142,16 +142,19 @@ TEST(GatewayChaincodeEvents, ListenersAtTheHeadShareOneRead) {
 }
 
 TEST(GatewayChaincodeEvents, ASlowReaderGetsAllOfThemLater) {
-  GatewayWorld world({.max_unsent = 3});
-  // More than the network takes of a stream that nobody reads.
-  const std::string payload(100000, 'x');
-  for (int i = 0; i < 30; ++i) world.AddTransactions({{.id = "t" + std::to_string(i), .event = payload}});
-  const auto call = world.Call("ChaincodeEvents", world.EventsRequest(FromBlock(0)), nullptr, 0);
-  world.Settle();
-  EXPECT_LT(world.chain.reads(), 15U);
-  call->stream().Read(100);
-  world.Settle();
-  EXPECT_EQ(call->messages().size(), 30U);
+  for (const GatewayConfig& config :
+       {GatewayConfig{.max_unsent = 3, .max_unsent_bytes = SIZE_MAX}, GatewayConfig{.max_unsent = SIZE_MAX}}) {
+    GatewayWorld world(config);
+    // More than the network takes of a stream that nobody reads.
+    const std::string payload(100000, 'x');
+    for (int i = 0; i < 30; ++i) world.AddTransactions({{.id = "t" + std::to_string(i), .event = payload}});
+    const auto call = world.Call("ChaincodeEvents", world.EventsRequest(FromBlock(0)), nullptr, 0);
+    world.Settle();
+    EXPECT_LT(world.chain.reads(), 15U);
+    call->stream().Read(100);
+    world.Settle();
+    EXPECT_EQ(call->messages().size(), 30U);
+  }
 }
 
 TEST(GatewayChaincodeEvents, AccessThatEndsMeanwhile) {
@@ -235,9 +238,33 @@ TEST(GatewayChaincodeEvents, LikeBlocksAndCommitStatusTheyAreForTheReadersOfTheA
     world.Settle();
     for (const ClientCall* call : {events.get(), status.get()}) {
       EXPECT_EQ(call->messages().size(), client == &reader ? 1U : 0U);
-      EXPECT_EQ(call->code(), client == &reader ? StatusCode::kOk : StatusCode::kPermissionDenied);
+      EXPECT_EQ(call->end().value_or(base::Status()).code,
+                client == &reader ? StatusCode::kOk : StatusCode::kPermissionDenied);
     }
   }
+}
+
+TEST(GatewayChaincodeEvents, ACheckpointInABlockThatIsNotCachedOverridesTheStart) {
+  GatewayWorld world;
+  AddEvents(world);
+  EXPECT_THAT(HeardEvents(*world.Ask("ChaincodeEvents", world.EventsRequest(FromBlock(6, "t2")))),
+              ElementsAre("4: three", "6: five"));
+  for (int i = 0; i < 20; ++i) world.AddTransactions({});
+  world.Ask("ChaincodeEvents", world.EventsRequest(FromBlock(7)));
+  world.chain.is_unreadable = true;
+  EXPECT_THAT(world.Ask("ChaincodeEvents", world.EventsRequest(FromBlock(4)))->messages(), IsEmpty())
+      << "the cache is bounded";
+}
+
+TEST(GatewayChaincodeEvents, AClientThatLosesAccessDuringAReadDoesNotGetThatBlock) {
+  GatewayWorld world;
+  AddEvents(world);
+  const auto call = world.Call("ChaincodeEvents", world.EventsRequest(FromBlock(4)));
+  world.AwaitRead();
+  world.Restrict("gateway/ChaincodeEvents");
+  world.Settle();
+  EXPECT_THAT(call->messages(), IsEmpty());
+  EXPECT_EQ(call->code(), StatusCode::kPermissionDenied);
 }
 
 }  // namespace

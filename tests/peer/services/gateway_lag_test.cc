@@ -137,11 +137,7 @@ TEST(GatewayLag, AfterARejectionASiblingNeedsAlsoCommitsWhoseStatusNobodyHasAske
 // This peer reaches no orderer. Its sibling has submitted a transaction, and has it in the next block.
 struct CutOffGatewayWorld : EndorseWorld {
   CutOffGatewayWorld() {
-    ::gateway::SubmitRequest request;
-    request.set_channel_id("mychannel");
-    request.mutable_prepared_transaction()->set_payload("payload");
-    request.mutable_prepared_transaction()->set_signature("signature");
-    EXPECT_THAT(Ask("Submit", request.SerializeAsString())->messages(), ElementsAre("answer of fabric"));
+    EXPECT_THAT(Ask("Submit", SubmitRequest())->messages(), ElementsAre("answer of fabric"));
     sibling.answer = [this](std::unique_ptr<base::UnaryCall> call) {
       ::gateway::CommitStatusResponse status;
       status.set_block_number(block);
@@ -150,7 +146,7 @@ struct CutOffGatewayWorld : EndorseWorld {
     };
   }
 
-  const std::uint64_t block = chain.height();
+  std::uint64_t block = chain.height();
   FabricPeer& sibling = AddFabricPeer("fabric", block);
 };
 
@@ -216,6 +212,96 @@ TEST(GatewayLag, ASiblingIsAskedForFewStatusesAtATimeAndAgainAfterAFailure) {
   held.clear();
   world.world.scheduler().RunFor(10s);
   EXPECT_TRUE(std::ranges::all_of(calls, [](const auto& call) { return call->messages().size() == 1; }));
+}
+
+TEST(GatewayLag, AnEndorserThatIsCurrentOrUnavailableIsNotAskedAgain) {
+  LaggingEndorserWorld world;
+  world.other.answers.failure = {.code = StatusCode::kUnavailable, .message = "the peer stops", .details = {}};
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kAborted);
+  world.other.answers.failure = {};
+  world.other.answers.status = 404;
+  world.members.members.back().height = world.chain.height();
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kAborted);
+  EXPECT_THAT(world.other.answers.asked, SizeIs(2));
+}
+
+TEST(GatewayLag, ConcurrentCallsEachWaitForALaggingPeerAndThenAskIt) {
+  LaggingEndorserWorld world;
+  const auto first = world.CallFor(100ms, "Endorse", world.EndorseRequest({"Org2MSP"}));
+  const auto first_question = std::move(world.question);
+  const auto second = world.Ask("Endorse", world.EndorseRequest({"Org2MSP"}));
+  EXPECT_EQ(first->code(), StatusCode::kOk);
+  EXPECT_EQ(second->code(), StatusCode::kOk);
+}
+
+TEST(GatewayLag, ASiblingThatRefusesStatusQuestionsStillEndorsesAfterARejection) {
+  LaggingEndorserWorld world(/*is_sibling=*/true);
+  world.statuses.Reset();
+  world.own.answers.status = 404;
+  world.AddTransactions({{.id = "later"}});
+  for (const bool is_unreadable : {true, false}) {
+    world.chain.is_unreadable = is_unreadable;
+    EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("peer1.org1"));
+  }
+}
+
+TEST(GatewayLag, ASiblingsFailureIsNeverTakenForAStatus) {
+  CutOffGatewayWorld world;
+  const auto answer = std::exchange(world.sibling.answer, Failing({StatusCode::kUnavailable, "the peer stops", {}}));
+  const auto status = world.Ask("CommitStatus", world.StatusRequest("t"));
+  world.sibling.answer = [](std::unique_ptr<base::UnaryCall> call) { call->Respond({{}, base::Bytes("\xff")}); };
+  world.Settle();
+  world.sibling.answer = answer;
+  world.members.members.back().chaincodes.push_back(LifecycleOfNode());  // No call goes to a Grapevine gateway.
+  world.Settle();
+  EXPECT_FALSE(status->end());
+  world.members.members.back().chaincodes.pop_back();
+  world.Settle();
+  EXPECT_EQ(status->Parsed<::gateway::CommitStatusResponse>().block_number(), world.block);
+}
+
+TEST(GatewayLag, APeerThatKnowsThatItIsCutOffDelaysNoFurtherCall) {
+  CutOffGatewayWorld world;
+  world.Ask("CommitStatus", world.StatusRequest("t"));
+  EXPECT_EQ(world.CallFor(100ms, "CommitStatus", world.StatusRequest("u"))->code(), StatusCode::kOk);
+  EXPECT_THAT(world.CallFor(100ms, "Evaluate", world.ProposalRequest())->messages(), ElementsAre("new value"));
+  EXPECT_THAT(world.sibling.asked, ElementsAre("Submit", "CommitStatus", "CommitStatus", "Evaluate"));
+}
+
+TEST(GatewayLag, ACutOffPeerExecutesOnceWhenItHasTheReportedBlock) {
+  CutOffGatewayWorld world;
+  ++world.block;
+  world.Ask("CommitStatus", world.StatusRequest("t"));
+  world.members.members.pop_back();
+  world.own.delay = 3s;
+  const auto call = world.CallFor(100ms, "Evaluate", world.ProposalRequest());
+  for (const std::size_t executions : {0U, 1U, 1U}) {
+    world.AddTransactions({});
+    world.world.scheduler().RunFor(100ms);
+    EXPECT_THAT(world.own.answers.asked, SizeIs(executions));
+  }
+  world.Settle();
+  EXPECT_EQ(call->code(), StatusCode::kOk);
+}
+
+TEST(GatewayLag, ACurrentEndorserIsAskedFirstSoThatALaggingOneDelaysNothing) {
+  LaggingEndorserWorld world(/*is_sibling=*/true);
+  world.members.members[0].chaincodes = {LifecycleOfNode()};
+  world.members.members.back().chaincodes.push_back(LifecycleOfNode());
+  world.AddEndorser(1, 0);
+  const std::string request = world.EndorseRequest({"Org1MSP", "Org2MSP"});
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(world.CallFor(200ms, "Endorse", request)->code(), StatusCode::kOk);
+}
+
+TEST(GatewayLag, LaggingEndorsersDoNotVouchForEachOtherWhenTheCurrentOneFails) {
+  LaggingEndorserWorld world;
+  world.AddEndorser(0, 1);
+  --world.members.members.back().height;
+  world.own.answers.failure = {.code = StatusCode::kUnavailable, .message = "it stops", .details = {}};
+  const auto call = world.CallFor(1s, "Endorse", world.EndorseRequest({"Org1MSP", "Org2MSP"}));
+  EXPECT_FALSE(call->end());
+  world.CatchUp();
+  EXPECT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("peer1.org1", "peer0.org2"));
 }
 
 }  // namespace

@@ -41,14 +41,6 @@ struct LoadedWorld : EndorseWorld {
       peer.executor(), peer.metrics(), {.memory_bytes = 8 * endorsement::AdmittedCall::kFirstGuess}};
 };
 
-std::string SubmissionOfSize(std::size_t bytes) {
-  ::gateway::SubmitRequest request;
-  request.set_channel_id("mychannel");
-  request.mutable_prepared_transaction()->set_payload(std::string(bytes, 'x'));
-  request.mutable_prepared_transaction()->set_signature("signature");
-  return request.SerializeAsString();
-}
-
 std::ptrdiff_t CountEnded(const LoadCalls& calls, StatusCode code) {
   return std::ranges::count_if(calls, [&](const auto& call) { return call->end() && call->code() == code; });
 }
@@ -58,7 +50,7 @@ TEST(GatewayLoad, OnlyNewWorkIsRefused) {
   world.AddOrderer();
   world.own.answers.is_silent = true;
   const LoadCalls evaluations = world.CallMany(20, "Evaluate", world.ProposalRequest());
-  const LoadCalls submissions = world.CallMany(50, "Submit", SubmissionOfSize(100));
+  const LoadCalls submissions = world.CallMany(50, "Submit", world.SubmitRequest(100));
   world.RunFor(500ms);
   EXPECT_EQ(CountEnded(evaluations, StatusCode::kResourceExhausted), 11);
   EXPECT_EQ(CountEnded(submissions, StatusCode::kOk), 50);
@@ -124,7 +116,7 @@ TEST(GatewayLoad, EnvelopesWaitForABusyOrdererWithoutUsingUpItsTime) {
   LoadedWorld world({});
   GivenOrderer& orderer = world.AddOrderer();
   orderer.delay = 8s;
-  const LoadCalls calls = world.CallMany(10, "Submit", SubmissionOfSize(std::size_t{2} << 20));
+  const LoadCalls calls = world.CallMany(10, "Submit", world.SubmitRequest(std::size_t{2} << 20));
   world.RunFor(7s);
   EXPECT_EQ(orderer.envelopes.size(), 4U);
   world.RunFor(30s);
@@ -136,12 +128,12 @@ TEST(GatewayLoad, EnvelopesThatWaitForASilentOrdererFailWithTheFirst) {
   LoadedWorld world({});
   GivenOrderer& orderer = world.AddOrderer();
   orderer.is_silent = true;
-  const LoadCalls calls = world.CallMany(10, "Submit", SubmissionOfSize(std::size_t{2} << 20));
+  const LoadCalls calls = world.CallMany(10, "Submit", world.SubmitRequest(std::size_t{2} << 20));
   world.RunFor(15s);
   EXPECT_EQ(CountEnded(calls, StatusCode::kUnavailable), 10);
   EXPECT_EQ(orderer.envelopes.size(), 4U);
   orderer.is_silent = false;
-  EXPECT_EQ(world.Ask("Submit", SubmissionOfSize(100))->code(), StatusCode::kOk);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest(100))->code(), StatusCode::kOk);
 }
 
 TEST(GatewayLoad, RefusalsAreSpreadOutOnlyInAStorm) {

@@ -17,14 +17,6 @@ using ::testing::Not;
 
 const base::Status kUnreachable{.code = StatusCode::kUnavailable, .message = "no orderers", .details = {}};
 
-std::string SignedSubmit() {
-  ::gateway::SubmitRequest request;
-  request.set_channel_id("mychannel");
-  request.mutable_prepared_transaction()->set_payload("payload");
-  request.mutable_prepared_transaction()->set_signature("signature");
-  return request.SerializeAsString();
-}
-
 TEST(GatewayRelay, TheBestPeerFirst) {
   GatewayWorld world;
   world.AddFabricPeer("without", 9);
@@ -101,9 +93,9 @@ TEST(GatewayRelay, NobodyLeftToAsk) {
             "no peers available to evaluate chaincode basic in channel mychannel");
   EXPECT_EQ(world.Ask("Endorse", world.ProposalRequest())->end()->message,
             "failed to find any endorsing peers for org(s): Org1MSP");
-  EXPECT_EQ(world.Ask("Submit", SignedSubmit())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kUnavailable);
   world.AddFabricPeer("fabric", 9).host.Crash(simulation::CrashKind::kMachine);
-  const base::Status failure = *world.Ask("Submit", SignedSubmit())->end();
+  const base::Status failure = *world.Ask("Submit", world.SubmitRequest())->end();
   EXPECT_EQ(failure.code, StatusCode::kUnavailable);
   EXPECT_EQ(failure.message, "no orderers could successfully process transaction");
   EXPECT_THAT(failure.details, HasSubstr("type.googleapis.com/gateway.ErrorDetail"));
@@ -142,7 +134,7 @@ TEST(GatewayRelay, AnUnknownChannel) {
   EXPECT_EQ(world.Ask("CommitStatus", world.StatusRequest("t", world.user, "other"))->code(), StatusCode::kUnavailable);
   world.gateway->RemoveChannel("mychannel");
   EXPECT_EQ(world.Ask("ChaincodeEvents", world.EventsRequest())->code(), StatusCode::kUnavailable);
-  EXPECT_EQ(world.Ask("Submit", SignedSubmit())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kUnavailable);
 }
 
 // Peers say how far they are each few seconds only: whoever is behind by so much shares the work all the same.
@@ -185,7 +177,7 @@ TEST(GatewayRelay, ASubmitThatMayHaveArrivedIsNotReportedAsRefused) {
   world.AddFabricPeer("first", 9).answer = Failing(kUnreachable);
   world.AddFabricPeer("second", 1).answer =
       Failing({.code = StatusCode::kFailedPrecondition, .message = "no such channel", .details = {}});
-  EXPECT_EQ(world.Ask("Submit", SignedSubmit())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kUnavailable);
   EXPECT_THAT(world.fabric.back()->asked, ::testing::SizeIs(1));
 }
 
@@ -235,6 +227,10 @@ TEST(GatewayRelay, AClientReadsWhatItHasBeenToldOf) {
   ::gateway::SignedCommitStatusRequest asked;
   ASSERT_TRUE(asked.ParseFromString(peer.requests[0]));
   EXPECT_TRUE(world.local->identity->Verify(asked.request(), asked.signature()));
+  ::gateway::CommitStatusRequest question;
+  ASSERT_TRUE(question.ParseFromString(asked.request()));
+  EXPECT_EQ(question.channel_id(), "mychannel");
+  EXPECT_EQ(question.identity(), world.local->serialized_identity.ToString());
   waiting[0]->Respond({});
   peer.answer = [](std::unique_ptr<base::UnaryCall> next) { next->Respond({.status = {}, .response = {}}); };
   world.Settle();
@@ -275,7 +271,7 @@ TEST(GatewayRelay, WhatThisPeerKnowsItself) {
   const auto failed = world.Ask("Evaluate", world.ProposalRequest("qscc"));
   EXPECT_EQ(failed->code(), StatusCode::kUnknown);
   EXPECT_THAT(failed->end()->message, HasSubstr("chaincode response 500, no such block"));
-  EXPECT_THAT(failed->end()->details, HasSubstr("peer:7051"));
+  EXPECT_THAT(ErrorDetailsOf(*failed->end()), ElementsAre("peer:7051 Org1MSP chaincode response 500, no such block"));
   response.clear_payload();
   queries.answer.response = base::Bytes(response.SerializeAsString());
   EXPECT_THAT(world.Ask("Evaluate", world.ProposalRequest("qscc"))->messages(), ElementsAre("answer of fabric"))
@@ -321,6 +317,27 @@ TEST(GatewayRelay, WhileItIsBehindOthersAnswerForSystemChaincodes) {
     ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return call->end().has_value(); }, 10s));
     EXPECT_EQ(call->Parsed<::gateway::EvaluateResponse>().result().payload(), "here");
   }
+}
+
+TEST(GatewayRelay, AFailedPreconditionComesBackUnlessAnEnvelopeMayHaveArrived) {
+  GatewayWorld world;
+  const base::Status refusal{.code = StatusCode::kFailedPrecondition, .message = "no such channel", .details = {}};
+  world.AddFabricPeer("second", 1).answer = Failing(refusal);
+  EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->end(), refusal);
+  world.AddFabricPeer("first", 9).answer = Failing(kUnreachable);
+  EXPECT_EQ(world.Ask("Endorse", world.ProposalRequest())->end(), refusal);
+}
+
+TEST(GatewayRelay, ASiblingWithoutAGatewayIsReportedAsUnavailable) {
+  GatewayWorld world;
+  world.AddFabricPeer("old", 9).answer =
+      Failing({.code = StatusCode::kUnimplemented, .message = "unknown service", .details = {}});
+  world.AddFabricPeer("elsewhere", 9, 1);
+  world.AddFabricPeer("without-endpoint", 9);
+  world.members.members.back().endpoint.clear();
+  const auto call = world.Ask("Evaluate", world.ProposalRequest());
+  EXPECT_EQ(call->code(), StatusCode::kUnavailable);
+  EXPECT_THAT(ErrorDetailsOf(call->end().value()), ElementsAre("old:7051 Org1MSP unknown service"));
 }
 
 }  // namespace

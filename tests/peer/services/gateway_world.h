@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "gateway/gateway.pb.h"
+#include "ledger/varint.h"
 #include "msp/certificate.h"
 #include "msp/msp_folder.h"
 #include "msp/msp_message_crypto.h"
@@ -21,6 +22,7 @@
 #include "services/given_members.h"
 #include "simulation/orderer_dialer.h"
 #include "testnet/transactions.h"
+#include "wire/field_reader.h"
 
 namespace grapevine::services {
 
@@ -38,7 +40,10 @@ class ClientCall final : public base::StreamHandler {
   base::Stream& stream() { return *stream_; }
   const std::vector<std::string>& messages() const { return messages_; }
   const std::optional<base::Status>& end() const { return end_; }
-  base::StatusCode code() const { return end_ ? end_->code : base::StatusCode::kOk; }
+  base::StatusCode code() const {
+    EXPECT_TRUE(end_) << "the call has not ended";
+    return end_ ? end_->code : base::StatusCode::kUnknown;
+  }
   template <typename Message>
   Message Parsed(std::size_t index = 0) const {
     Message message;
@@ -56,6 +61,18 @@ class ClientCall final : public base::StreamHandler {
   std::vector<std::string> messages_;
   std::optional<base::Status> end_;
 };
+
+// Returns the address, MSP id and message of each gateway.ErrorDetail.
+inline std::vector<std::string> ErrorDetailsOf(const base::Status& status) {
+  std::vector<std::string> details;
+  for (wire::FieldReader reader(status.details); reader.Next();) {
+    if (!reader.field().IsBytes(3)) continue;
+    gateway::ErrorDetail detail;
+    EXPECT_TRUE(detail.ParseFromString(std::string(ledger::BytesField(reader.field().bytes, 2))));
+    details.push_back(detail.address() + " " + detail.msp_id() + " " + detail.message());
+  }
+  return details;
+}
 
 // A Fabric peer's gateway: does what a test says, and notes what it is asked.
 struct FabricPeer {
@@ -178,6 +195,19 @@ struct GatewayWorld : EventWorld {
     auto call = Call(method, request);
     Settle();
     return call;
+  }
+  // Starts a call, and lets `time` pass.
+  std::unique_ptr<ClientCall> CallFor(base::Duration time, const std::string& method, const std::string& request) {
+    auto call = Call(method, request);
+    world.scheduler().RunFor(time);
+    return call;
+  }
+  static std::string SubmitRequest(std::size_t bytes = 10) {
+    gateway::SubmitRequest request;
+    request.set_channel_id("mychannel");
+    request.mutable_prepared_transaction()->set_payload(std::string(bytes, 'x'));
+    request.mutable_prepared_transaction()->set_signature("signature");
+    return request.SerializeAsString();
   }
   std::string StatusRequest(const std::string& transaction, const testnet::Member& signer,
                             const std::string& channel = "mychannel") const {

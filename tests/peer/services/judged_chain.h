@@ -53,7 +53,7 @@ class JudgedChain final : public JudgedChannel {
               ++reads_;
               return std::make_unique<View>(*this);
             },
-            [this] { return height(); }),
+            [this] { return std::max(height(), stored_height); }),
         executor_(environment.executor) {}
 
   void Add(std::string block) {
@@ -79,8 +79,14 @@ class JudgedChain final : public JudgedChannel {
   std::size_t subscribers() const { return subscribers_.size(); }
 
   GivenState state;
-  std::uint64_t beginning = 0;  // above 0: there was a snapshot of the blocks before it
+  std::uint64_t beginning = 0;      // above 0: there was a snapshot of the blocks before it
+  std::uint64_t stored_height = 0;  // Validation is behind while this is above the height.
+  std::uint64_t new_collections_height = 0;
+  std::uint64_t disputed_block = UINT64_MAX;
+  bool is_unreadable = false;  // Every read of a block fails.
 
+  std::uint64_t collections_height(const std::string&) const override { return new_collections_height; }
+  std::uint64_t first_disputed() const override { return disputed_block; }
   base::Handle OnGrowth(std::function<void()> grown) override {
     const std::uint64_t id = next_id_++;
     subscribers_[id] = std::move(grown);
@@ -108,6 +114,7 @@ class JudgedChain final : public JudgedChannel {
       return std::make_shared<const View>(chain_);
     }
     base::Result<base::Bytes> Read(std::uint64_t number) const override {
+      if (chain_.is_unreadable) return base::Fail(base::ErrorCode::kIo, "the disk fails");
       if (number < first_block()) return base::Fail(base::ErrorCode::kNotFound, "it is in the snapshot");
       return number < height_ ? base::Result<base::Bytes>(chain_.block(number)) : NoBlock();
     }
@@ -139,6 +146,7 @@ class JudgedChain final : public JudgedChannel {
    private:
     template <typename Fits>
     base::Result<base::Bytes> Find(const Fits& fits) const {
+      if (chain_.is_unreadable) return base::Fail(base::ErrorCode::kIo, "the disk fails");
       for (std::uint64_t number = 0; number < height_; ++number) {
         if (fits(ledger::ParseBlock(chain_.block(number)).value())) return chain_.block(number);
       }

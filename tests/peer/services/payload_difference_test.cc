@@ -20,7 +20,7 @@ struct Simulated {
     for (const auto& [key, value] : writes) keys.Element(3, FieldWriter().Bytes(1, key).Bytes(3, value).Take());
     const std::string hashes = FieldWriter().Element(2, FieldWriter().Bytes(1, "k").Bytes(3, secret).Take()).Take();
     FieldWriter name_space;
-    name_space.Bytes(1, "basic").Bytes(2, keys.Take());
+    name_space.Bytes(1, "basic").Bytes(2, keys.Take() + more_keys);
     name_space.Element(3, FieldWriter().Bytes(1, "prices").Bytes(2, hashes).Take());
     endorsement::Outcome outcome;
     outcome.results = FieldWriter().Element(2, name_space.Take()).Take();
@@ -37,6 +37,7 @@ struct Simulated {
   std::string event{};
   std::string response{};
   std::string message{};
+  std::string more_keys{};  // It has further fields of the kvrwset.KVRWSet.
 };
 
 std::string DifferenceTo(const Simulated& other, const Simulated& first = {}) {
@@ -50,6 +51,20 @@ TEST(PayloadDifference, NamesWhatDiffersAndNothingElse) {
             "write of key 'asset' in basic: '12:00' against none; write of key 'other' in basic: none against '1'");
   EXPECT_EQ(DifferenceTo({.secret = "b"}), "write of key hash 6b in collection prices of basic: '61' against '62'");
   EXPECT_THAT(DifferenceTo({.is_range_exhausted = false}), HasSubstr("range from 'a' to 'z' in basic"));
+}
+
+TEST(PayloadDifference, NamesMissingKeysDeletionsPoliciesAndTheRowsOfRanges) {
+  const auto field = [](std::uint32_t number, const std::string& bytes) {
+    return wire::FieldWriter().Bytes(number, bytes).Take();
+  };
+  const std::string key = field(1, "k");
+  const std::pair<std::string, const char*> cases[] = {
+      {field(1, key), "none against 'no such key'"},
+      {field(2, key + field(4, field(1, field(1, "row")))), "'row (no such key)"},
+      {field(2, key + field(5, field(3, "ab"))), "'6162 "},
+      {field(3, key + wire::FieldWriter().Integer(2, 1).Take()), "deletion of key 'k'"},
+      {field(4, key), "policy of key 'k'"}};
+  for (const auto& [keys, text] : cases) EXPECT_THAT(DifferenceTo({.more_keys = keys}), HasSubstr(text));
 }
 
 TEST(PayloadDifference, HasNothingThatAChaincodeReturns) {
@@ -72,6 +87,7 @@ TEST(PayloadDifference, OfLargeTransactionsIsShortAndShowsThePlace) {
 TEST(PayloadDifference, OfDamagedPayloadsIsAlwaysSomeText) {
   const std::string good = Simulated().Payload();
   EXPECT_EQ(DescribeDifference(good, "\xff"), "the second payload does not decode");
+  EXPECT_EQ(DescribeDifference("\xff", good), "the first payload does not decode");
   for (std::size_t i = 0; i < good.size(); ++i) {
     std::string damaged = good;
     damaged[i] = static_cast<char>(damaged[i] ^ 3);

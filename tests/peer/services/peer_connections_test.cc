@@ -33,11 +33,13 @@ struct ConnectedWorld {
   simulation::Host& own = world.AddHost("own");
   simulation::Host& other = world.AddHost("other");
   std::string trusted = "Org2MSP";
+  int checks = 0;
   base::Handle serving;
   PeerConnections peers{own.environment(),
                         own.transport(),
                         {.dial_timeout = 3s, .idle_timeout = 5min, .check_interval = 10s, .long_dial_timeout = 30s},
                         [this](const std::string& organization, const base::PeerInfo&) -> base::Result<void> {
+                          ++checks;
                           if (organization == trusted) return {};
                           return base::Fail(base::ErrorCode::kDenied, "not of {}", organization);
                         }};
@@ -67,12 +69,18 @@ TEST(PeerConnections, ATlsCertificateMustComeFromTheOrganisationThatIsAsked) {
     EXPECT_FALSE(is_trusted(namesake.peer(0, 0))) << "its CA has the same name, but another key";
     EXPECT_TRUE(is_trusted(network.peer(0, 0)));
   }
+  for (const bool has_tls : {false, true}) {
+    base::PeerInfo without_certificate;
+    without_certificate.secure = has_tls;
+    EXPECT_EQ(CheckIssuer(without_certificate, {authority}).has_value(), !has_tls);
+  }
 }
 
 // As after a configuration that replaces the organisation's CAs. A busy connection is never made anew.
 TEST(PeerConnections, EndWhenTheirPeerIsNoLongerTrusted) {
   ConnectedWorld world;
   for (int i = 0; i < 30; ++i) EXPECT_EQ(world.Ask(), "answered");
+  EXPECT_EQ(world.checks, 3) << "a trusted connection stays open, and is checked every 10 s";
   const std::size_t connections = world.world.network().connections();
   world.trusted = "another";
   for (int i = 0; i < 10; ++i) world.Ask();

@@ -17,11 +17,14 @@ class GivenPrivateBlocks final : public PrivateBlocks {
 
   base::Handle Read(std::uint64_t block, msp::SignedData request,
                     std::move_only_function<void(base::Result<Sets>)> done) override {
-    Sets sets;
-    if (request.identity == reader_) sets[1] = "set of " + std::to_string(block);
+    base::Result<Sets> sets;
+    if (request.identity == reader_) (*sets)[1] = "set of " + std::to_string(block);
+    if (is_unreadable) sets = base::Fail(base::ErrorCode::kIo, "the disk fails");
     return executor_.After(std::chrono::milliseconds(20),
                            [sets, done = std::move(done)]() mutable { done(std::move(sets)); });
   }
+
+  bool is_unreadable = false;
 
  private:
   base::Executor& executor_;
@@ -70,6 +73,40 @@ TEST(PrivateEvents, EachKindOfEventsChecksItsAclEveryTime) {
 TEST(PrivateEvents, APeerWithoutPrivateData) {
   EventWorld world;
   EXPECT_THAT(world.Answer(kPrivateBlocks, From(Newest(), Forever())), ElementsAre("NOT_FOUND", "end OK"));
+}
+
+TEST(PrivateEvents, NoKindOfEventsSendsABlockIfAccessEndsDuringItsRead) {
+  for (const bool expires : {false, true}) {
+    EventWorld world;
+    GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
+    world.service->RemoveChannel("mychannel");
+    world.service->AddChannel("mychannel", world.chain, &data);
+    for (const auto& [method, resource] : {std::pair{kBlocks, "event/Block"},
+                                           {kFilteredBlocks, "event/FilteredBlock"},
+                                           {kPrivateBlocks, "event/Block"}}) {
+      world.AddBlock();
+      const auto listener = world.Listen(method, From(Newest(), Newest()));
+      world.AwaitRead();
+      expires ? world.peer.SetWallOffset(world.network.config().lifetime) : world.Restrict(resource);
+      world.Settle();
+      EXPECT_THAT(listener->heard(), ElementsAre("FORBIDDEN", "end OK")) << method << expires;
+      world.peer.SetWallOffset({});
+    }
+    world.service->RemoveChannel("mychannel");
+  }
+}
+
+TEST(PrivateEvents, ABlockIsNotSentIfItOrItsPrivateDataIsUnreadable) {
+  EventWorld world;
+  GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
+  world.service->RemoveChannel("mychannel");
+  world.service->AddChannel("mychannel", world.chain, &data);
+  for (bool* fault : {&world.chain.is_unreadable, &data.is_unreadable}) {
+    *fault = true;
+    EXPECT_THAT(world.Answer(kPrivateBlocks, From(Newest(), Newest())), ElementsAre("SERVICE_UNAVAILABLE", "end OK"));
+    *fault = false;
+  }
+  world.service->RemoveChannel("mychannel");
 }
 
 }  // namespace

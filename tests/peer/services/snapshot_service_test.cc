@@ -78,7 +78,11 @@ TEST(SnapshotServiceTest, NobodyElseDoes) {
         "MSP ID Org1MSP, received Org2MSP]");
   }
   EXPECT_EQ(world.Call("Generate", "", 5, world.admin).status.message, "missing channel ID");
-  EXPECT_THAT(world.CallRaw("Generate", "garbage").status.message, HasSubstr("snapshot request"));
+  // The damage is in the signed request, in its content, or in the signature header.
+  for (const char* malformed : {"garbage", "\x0a\x01\xff", "\x0a\x03\x0a\x01\xff"}) {
+    EXPECT_THAT(world.CallRaw("Generate", malformed).status.message, HasSubstr("snapshot request"));
+  }
+  EXPECT_EQ(world.CallRaw("Generate", "").status.message, "missing signature header");
   const std::string header = wire::FieldWriter().Bytes(1, world.admin.SerializedIdentity()).Take();
   const std::string request = wire::FieldWriter().Bytes(1, header).Bytes(2, "mychannel").Take();
   for (int round = 0; round < 2; ++round) {
@@ -98,6 +102,21 @@ TEST(SnapshotServiceTest, ARefusedClientTakesNoPlace) {
   SnapshotWorld world;
   for (int i = 0; i < 100; ++i) EXPECT_FALSE(world.Call("Generate", "mychannel", 5, world.user).status.ok());
   EXPECT_TRUE(world.Call("Generate", "mychannel", 5, world.admin).status.ok());
+}
+
+TEST(SnapshotServiceTest, EachRequestOfABurstIsAnsweredAndOnlyAHundredAreChecked) {
+  SnapshotWorld world;
+  const base::Bytes request(
+      wire::FieldWriter().Bytes(1, wire::FieldWriter().Bytes(1, "\x0a\x01x").Bytes(2, "mychannel").Take()).Take());
+  std::vector<std::string> refusals;
+  std::vector<base::Handle> calls(101);
+  for (base::Handle& call : calls) {
+    call = world.connection->Unary("/protos.Snapshot/Generate", request, {},
+                                   [&](const base::UnaryResult& result) { refusals.push_back(result.status.message); });
+  }
+  world.Settle();
+  EXPECT_THAT(refusals, ::testing::Contains(HasSubstr("failed deserializing")).Times(100));
+  EXPECT_THAT(refusals, ::testing::Contains(HasSubstr("too many requests")));
 }
 
 }  // namespace
