@@ -38,11 +38,14 @@ class VerifiedBlocks final : public ledger::BlockSink {
   base::Handle Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin /*origin*/, Verdict done) override {
     return crypto_.VerifyBlock(
         channel_, number, block,
-        [this, number, block, epoch = epoch_, done = std::move(done)](const base::Result<void>& verdict) mutable {
+        [this, number, block, epoch = epoch_, was_held = window_.Holds(number),
+         done = std::move(done)](const base::Result<void>& verdict) mutable {
           const auto alive = lifetime_.Watch();
           const base::Bytes kept = block.bytes();  // NOLINT(performance-unnecessary-copy-initialization): outlives this
+          // Valid copies of a block differ if they have the signatures of different orderers.
+          const bool is_second_copy = !was_held && window_.Holds(number);
           done(verdict);
-          if (verdict && !alive.expired() && on_block_ && number >= next() && number < limit())
+          if (verdict && !is_second_copy && !alive.expired() && on_block_ && number >= next() && number < limit())
             on_block_(number, kept, epoch);
         });
   }
