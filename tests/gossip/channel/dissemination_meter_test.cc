@@ -80,5 +80,11 @@ TEST_F(DisseminationMeterTest, PrivateDataHistogramsAreInSeconds) {
   EXPECT_EQ(count, 9U);
 }
 
+TEST_F(DisseminationMeterTest, ASteadilyGrowingChainDisplacesTheOldestAwaitedBlock) {
+  for (std::uint64_t height = 1; height <= 101; ++height) meter_.Known(height);
+  meter_.Arrived(0);
+  EXPECT_EQ(durations().count(), 0U);
+}
+
 }  // namespace
 }  // namespace grapevine::channel

@@ -110,5 +110,12 @@ TEST_F(RelayTest, AMacOfAnotherLengthIsRefused) {
   EXPECT_TRUE(node_.emitted.empty());
 }
 
+TEST_F(RelayTest, CopiesThatArriveTogetherAreForwardedOnce) {
+  relay_.Handle(From(bob_, About(alice_, "one")), {});
+  Handle(About(alice_, "one"));
+  EXPECT_EQ(node_.emitted.size(), 1U);
+  EXPECT_EQ(node_.Count("gossip_channel_relay_duplicates"), 1U);
+}
+
 }  // namespace
 }  // namespace grapevine::channel

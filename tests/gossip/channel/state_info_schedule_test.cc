@@ -57,5 +57,15 @@ TEST_F(StateInfoScheduleTest, AsksJoinedMembersAndOthersInTurn) {
   EXPECT_EQ(schedule_.ToAsk({}), Turn());
 }
 
+TEST_F(StateInfoScheduleTest, TellsAMemberAgainAfterItsAbsenceButNotAfterItHasLeft) {
+  Cache(self_, {1, 1});
+  Cache(a_, {1, 1});
+  cache_.Put({.peer = c_, .properties = {.left_channel = true}, .timestamp = {1, 1}, .state_info = {}});
+  EXPECT_EQ(TellAt(0), Turn{&a_});
+  EXPECT_EQ(TellAt(10), Turn{&a_});
+  EXPECT_EQ(schedule_.ToTell({}, base::SteadyTime(std::chrono::seconds(20))), Turn());
+  EXPECT_EQ(TellAt(30), Turn{&a_});
+}
+
 }  // namespace
 }  // namespace grapevine::channel

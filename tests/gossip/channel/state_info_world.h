@@ -52,6 +52,7 @@ struct TestNode {
         verifier(on.environment(), mapper, crypto),
         emitter(on.environment(), {}, [this](const std::vector<gossip::Emission>& batch) {
           emitted.insert(emitted.end(), batch.begin(), batch.end());
+          if (route) route(batch);
         }) {
     peers.self = {.pki_id = simulated.own_pki_id(),
                   .endpoint = on.endpoint(),
@@ -90,6 +91,7 @@ struct TestNode {
   gossip::Rounds rounds;
   gossip::EnvelopeVerifier verifier;
   std::vector<gossip::Emission> emitted;
+  gossip::Emitter::Route route;  // If this is set, it also gets the emissions.
   gossip::Emitter emitter;
   GivenPeers peers;
 };

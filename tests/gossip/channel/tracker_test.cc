@@ -1,6 +1,7 @@
 // What operators see of a channel's members.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -80,7 +81,19 @@ TEST_F(TrackerTest, ALineNamesNotMoreThanTwentyPeers) {
   RunFor(5s);
   EXPECT_EQ(Gauge(), 1000);
   ASSERT_EQ(sink_.lines.size(), 1U);
+  EXPECT_EQ(std::ranges::count(sink_.lines[0], ','), 20);
   EXPECT_NE(sink_.lines[0].find(" and 980 more], offline: []; 1000 peers now"), std::string::npos);
+}
+
+TEST_F(TrackerTest, ADepartureIsLoggedOnTimeThoughChangesGoOn) {
+  members_ = {Member("alice")};
+  for (int second = 0; second < 10; ++second) {
+    if (second == 5) members_.clear();
+    tracker_.Changed();
+    RunFor(1s);
+  }
+  ASSERT_EQ(sink_.lines.size(), 2U);
+  EXPECT_TRUE(sink_.lines[1].contains("offline: [alice:7051]"));
 }
 
 }  // namespace
