@@ -1,5 +1,9 @@
 // When a channel announces, awaits, requests and delivers blocks (docs/protocol/slow-links.md).
+#include <functional>
+
+#include "channel/block_announcer.h"
 #include "channel/played_peers.h"
+#include "support/kept_log.h"
 
 namespace grapevine::channel {
 namespace {
@@ -91,6 +95,32 @@ TEST_F(BlockRulesTest, OnlyANearPeersOfferOfAMissingBlockIsFetchedAtOnce) {
   EXPECT_EQ(NewsAfter(90ms, far), "hello, request 3");
 }
 
+TEST_F(BlockRulesTest, AnOwedBlockIsNotSentToAPeerThatHasDiedOrLeft) {
+  MeetMany(3);
+  const BlockWindow window(10, 100, 1h);
+  BlockAnnouncer announcer(node_.host.executor(), node_.parts(), state_infos(), window, kMyChannel, config_);
+  Receive(peer_, LeftStateInfoOf(peer_.id, {2, 1}));
+  announcer.Owe(9, Data(9), peer_.pki_id());
+  for (const PlayedPeer& peer : peers_) {
+    node_.peers.Forget(peer.pki_id());
+    announcer.Owe(9, Data(9), peer.pki_id());
+  }
+  RunFor(1s);
+  EXPECT_EQ(CountNews("block"), 0);
+}
+
+TEST_F(BlockRulesTest, AChannelThatIsLeftWithABlockUnderWayAnnouncesNothing) {
+  config_.pull.pull_interval = 1s;
+  Join();
+  node_.route = nullptr;
+  Receive(peer_, Data(1, kLargeBlock));
+  channel_->Leave();
+  node_.emitted.back().announce(peer_.pki_id());
+  EXPECT_FALSE(node_.emitted.back().replace_push(peer_.pki_id()));
+  EXPECT_EQ(NewsAfter(101s, peer_), "");
+  EXPECT_EQ(blocks().stored(), 0U);
+}
+
 // ---- Waiting or asking
 
 TEST_F(BlockRulesTest, OnlyAMessageThatMayBringTheFirstMissingBlockIsAwaited) {
@@ -112,7 +142,7 @@ TEST_F(BlockRulesTest, OnlyAMessageThatMayBringTheFirstMissingBlockIsAwaited) {
   EXPECT_TRUE(is_awaited(foreign, Plain(wire::StateResponse{{payload}})));
   EXPECT_FALSE(is_awaited(foreign, next));
   EXPECT_FALSE(is_awaited(outside, next));
-  EXPECT_FALSE(is_awaited(sibling, SnapshotOf({next})));
+  EXPECT_FALSE(is_awaited(sibling, Plain(wire::PrivateDataResponse{{{.rwsets = {payload.block}}}})));
   EXPECT_FALSE(is_awaited(sibling, wire::UnsignedEnvelope(wire::NewMessage(wire::DataMessage{payload}, "other"))));
   EXPECT_FALSE(is_awaited(sibling, second));
   blocks().Keep(2, Block(2));
@@ -227,6 +257,7 @@ TEST_F(BlockRulesTest, AnEmptyOrInvalidAnswerSendsRepairToTheNextPeerAtOnce) {
 
 TEST_F(BlockRulesTest, TheSourcesOfARepairAreBoundedAndForgottenAtItsEnd) {
   config_.max_repair_sources = 1;
+  config_.sponsors_peers = false;
   Join();
   PlayedPeer& second = Meet();
   const PlayedPeer& foreign = Meet({.organization = kOrg2});
@@ -297,6 +328,7 @@ TEST_F(BlockRulesTest, ABlockTooFarAboveTheLedgerIsVerifiedAgainAndDeliveredLate
   EXPECT_EQ(delivered_at(4), "");
   EXPECT_EQ(blocks().NextHeld(2), 3U);
   EXPECT_EQ(blocks().NextHeld(3), 6U);
+  EXPECT_EQ(blocks().NextHeld(6), UINT64_MAX);
   node_.crypto.judge_block = nullptr;
   Receive(peer_, Data(7));
   blocks().SetLedgerHeight(5);
@@ -359,6 +391,45 @@ TEST_F(BlockRulesTest, TwoValidCopiesThatDifferAreDeliveredOnce) {
   channel_->Handle(From(peer_.id, Data(2)), {});
   Receive(other, Data(2, 11));
   EXPECT_EQ(delivered_, "2 ");
+}
+
+TEST_F(BlockRulesTest, ABlockIsForwardedForItsFirstPushAndAForgeryInTheLastPlaceDoesNotKeepItOut) {
+  BlockCandidates candidates({.pull = {}, .max_verifying_blocks = 1});
+  const msp::Block block = Block(1);
+  const auto first = From(peer_.id, Data(1));
+  candidates.Add({.number = 1, .block = Block(2), .sender = peer_.pki_id()});
+  ASSERT_EQ(candidates.Add({.number = 1, .block = block}), nullptr);
+  candidates.Add({.number = 1, .block = block});
+  EXPECT_FALSE(candidates.Get(1, block).pushed);
+  candidates.Add({.number = 1, .block = block, .received = first, .pushed = true});
+  candidates.Add({.number = 1, .block = block, .received = From(peer_.id, Data(1)), .pushed = true});
+  EXPECT_TRUE(candidates.Get(1, block).received == first);
+}
+
+TEST_F(BlockRulesTest, AnAnswerThatPushHasOvertakenIsNotVerified) {
+  Advertise(peer_, 2);
+  EXPECT_EQ(NewsAfter(200ms, peer_), "hello, request 1");
+  Receive(peer_, Data(1));
+  Answer(peer_, {Data(1)});
+  EXPECT_EQ(node_.crypto.block_verifications, 1U);
+}
+
+TEST_F(BlockRulesTest, RepeatedWarningsAreBounded) {
+  testing::KeptLog log;
+  node_.host.SetLog(&log);
+  Join();
+  const OtherPeer self{node_.mapper.own_identity(), node_.pki_id(), kOrg1};
+  for (std::uint64_t i = 10; i > 0; --i) {
+    Receive(peer_, Plain(wire::DataMessage{{.number = 1, .block = Block(2)}}));
+    Receive(peer_, StateInfoOf(self, {UINT64_MAX - 2 * i, 1}));
+  }
+  RunFor(1min);
+  Receive(peer_, StateInfoOf(self, {UINT64_MAX, 1}));
+  EXPECT_EQ(log.With("block 1 of channel mychannel").size(), 5U);
+  EXPECT_EQ(log.With("the clock was set back").size(), 1U);
+  EXPECT_EQ(log.With("until it has a new key").size(), 1U);
+  channel_.reset();
+  node_.host.SetLog(nullptr);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // The interface of the gossip service, and the steps after a configuration block.
 #include "channel/gossip_service.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -241,6 +242,31 @@ TEST_F(ServiceRulesTest, MessagesTakeASingleTreeOnlyIfPullMakesUpForALoss) {
     RunFor(4750ms);
     EXPECT_EQ(Pushes(0, "state_info") - before < 20, row.is_single);
     EXPECT_EQ(alive_messages < 20, row.is_single) << alive_messages;
+  }
+}
+
+TEST_F(ServiceRulesTest, RoundsBecomeQuietExceptInAModelOfFabric) {
+  const auto request_bytes = [&](bool models_fabric) {
+    GossipConfig config;
+    config.models_fabric = models_fabric;
+    Start({.peers = {4}, .gossip = config}, 24s);
+    const base::Labels labels{{"type", "state_info_pull_req"}};
+    const std::uint64_t before = Count(0, "gossip_comm_bytes_sent", labels);
+    RunFor(4s);
+    return Count(0, "gossip_comm_bytes_sent", labels) - before;
+  };
+  const std::uint64_t quiet = request_bytes(false);
+  EXPECT_EQ(request_bytes(true), 3 * quiet);
+}
+
+TEST_F(ServiceRulesTest, EachOfFourForeignMembersGetsEverySecondHeartbeat) {
+  for (const bool is_scheduled : {true, false}) {
+    GossipConfig config;
+    config.membership.is_scheduled = is_scheduled;
+    Start({.peers = {1, 4}, .gossip = config}, 16s);
+    const std::uint64_t before = Pushes(0, "alive_msg");
+    RunFor(10s);
+    EXPECT_EQ(Pushes(0, "alive_msg") - before, is_scheduled ? 4U : 6U);
   }
 }
 

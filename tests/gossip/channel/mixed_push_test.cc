@@ -109,7 +109,7 @@ TEST_F(SponsorTest, EachSponsorGetsOneCopyOfALargeBlock) {
   MeetMany(12, kSponsor);
   const PlayedPeer& fabric = Meet(kFabric);
   SetSize(kLargeMixedBlock);
-  for (int block = 0; block < 10; ++block) {
+  for (int block = 0; block < 40; ++block) {
     announcements_ = 0;
     auto copies = Spread(block % 2 == 0 ? Sender() : fabric.pki_id());
     for (std::size_t i = 1; i < 12; ++i) EXPECT_EQ(copies[peers_[i].pki_id()], 1) << block;
@@ -184,8 +184,8 @@ TEST_F(SponsorTest, TheAllowanceDoublesIfTwoReceiversAnswerAndOtherwiseHalves) {
   MeetMany(9, kFarFabric);
   std::uint64_t number = 0;
   for (auto [copies, answers] : {std::pair{8, 1}, {4, 0}, {3, 2}, {6, 3}, {9, 0}}) {
-    blocks().Publish(number + 1, Block(number + 1, 30'000));
     ++number;
+    blocks().Publish(number, Block(number, 30'000));
     RunFor(520ms);
     for (PlayedPeer& peer : peers_) {
       const std::string news = peer.News();
@@ -195,6 +195,9 @@ TEST_F(SponsorTest, TheAllowanceDoublesIfTwoReceiversAnswerAndOtherwiseHalves) {
     EXPECT_EQ(copies, 0) << number;
     RunFor(100ms);
   }
+  EXPECT_EQ(
+      node_.host.metrics().CounterValue("gossip_pull_refused", {{"type", "data_dig"}, {"reason", "unknown_nonce"}}),
+      0U);
 }
 
 TEST_F(SponsorTest, BesideAFabricPeerOnlyASponsorAnnouncesAndOnlyFromOneMebibyteOn) {

@@ -37,11 +37,13 @@ TEST_F(FarSiteTest, APeerWithNearAndFarSiblingsNamesItsSiteByTheSmallestPkiId) {
   node_.route = nullptr;
   Meet({.is_connected = false});
   EXPECT_EQ(site(), 0U);
-  wire::PkiId smallest = node_.pki_id();
+  wire::PkiId smallest = node_.peers.self.pki_id = *wire::PkiId::From(std::string(32, '\xff'));
   for (int i = 0; i < 6; ++i) {
     smallest = std::min(smallest, Meet().pki_id());
     EXPECT_EQ(site(), gossip::Candidates::WordOf(smallest) >> 16);
   }
+  node_.peers.self.pki_id = *wire::PkiId::From(std::string(32, '\1'));
+  EXPECT_EQ(site(), 0x010101010101U);
   node_.peers.Forget(far.pki_id());
   EXPECT_EQ(site(), 0U);
 }
@@ -122,8 +124,9 @@ TEST_F(FarSiteTest, NeitherRepairNorPullAsksTheLeaderWhileItsCopyIsAwaited) {
   Join();
   PlayedPeer& leader = Meet(At(0));
   PlayedPeer& forwarder = Meet();
-  for (int i = 0; i < 100 && NewsAfter(50ms, leader).empty();) ++i;
-  ASSERT_NE(leader.last.As<wire::PullHello>(), nullptr);
+  leader.News();
+  const auto is_greeted = [&] { return leader.News() == "hello"; };
+  ASSERT_TRUE(world_.scheduler().RunUntil(is_greeted, 5s));
   Notice(leader, 1, {&forwarder, &node_});
   Digest(leader, leader.last.As<wire::PullHello>()->nonce, 1);
   EXPECT_EQ(NewsAfter(1500ms, leader), "");

@@ -305,15 +305,17 @@ TEST_F(StateInfoBoundsTest, VerificationsAreBoundedForSnapshotsAndConfigurations
   EXPECT_EQ(node_.crypto.verifications, 7U) << "forgotten peers are not verified again";
 }
 
-TEST_F(StateInfoBoundsTest, ARefusalUnderAReplacedConfigurationRemovesNoMember) {
-  const OtherPeer peer = AddPeer("peer", kOrg1);
-  PushAndWait(peer, StateInfoOf(peer, {1, 1}));
-  for (const char* reader : {kOrg2, kOrg1}) {
-    authority_.SetReaders(kMyChannel, {reader});
-    exchange_->SetOrganizations({kOrg1, kOrg2});
+TEST_F(StateInfoBoundsTest, AHeightFromBeforeTheStartIsPublishedThoughTheFirstSignatureFails) {
+  AddPeer("peer", kOrg1);
+  for (const std::size_t failures : {0U, 1U}) {
+    Create({});
+    node_.emitted.clear();
+    node_.crypto.failing_signatures = failures;
+    exchange_->SetLedgerHeight(5);
+    exchange_->Start();
+    RunFor(5s);
+    EXPECT_EQ(Published().size(), 1U);
   }
-  RunFor(10ms);
-  EXPECT_TRUE(exchange_->IsEligible(peer.pki_id));
 }
 
 }  // namespace

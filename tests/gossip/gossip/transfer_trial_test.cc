@@ -123,5 +123,28 @@ TEST_F(TransferTrialTest, LostTrialsAreForgottenAfterTenQuietMinutes) {
   EXPECT_EQ(SecondsUntilTrial(), 15);
 }
 
+TEST_F(TransferTrialTest, ALoserIsNotAwaitedForTenMinutesThoughItPauses) {
+  SecondsUntilTrial();
+  Challenge(2s, 70'000);
+  for (const bool is_awaited : {false, true}) {
+    orderer_.Reset();
+    world_.scheduler().RunFor(6min);
+    watch_.Look();
+    orderer_ = watch_.WatchOrderer([this] { return Progress(); });
+    EXPECT_EQ(watch_.ShouldWait(), is_awaited);
+  }
+}
+
+TEST_F(TransferTrialTest, OtherPeersAnswersDoNotPostponeATrial) {
+  watch_.Look();
+  world_.scheduler().RunFor(10s);
+  watch_.Answered(station_.pki_id(), comm::Cargo::kStateResponse, 1);
+  EXPECT_EQ(SecondsUntilTrial(), 5);
+  EXPECT_TRUE(watch_.IsOccupied({}));
+  watch_.SetBusy([this](const wire::PkiId& peer) { return peer == station_.pki_id(); });
+  EXPECT_TRUE(watch_.IsOccupied(station_.pki_id()));
+  EXPECT_FALSE(watch_.IsBusy({}));
+}
+
 }  // namespace
 }  // namespace grapevine::gossip

@@ -245,5 +245,56 @@ TEST_F(AskingRulesTest, PrivateDataGoesWithBlocksExceptToAComparison) {
   EXPECT_EQ(searches, 1);
 }
 
+TEST_F(AskingRulesTest, OnlyTheAskedPeerCanAnswerLateAndNoOtherIsAskedWhileThatArrives) {
+  Start({40, 1}, kOneRange);
+  EXPECT_EQ(Asked(3500ms), "1-11");
+  server(1).peer.gossip().Send(wire::NewMessage(wire::StateResponse{}, kChannel, last().nonce()),
+                               {node_->gossip().Self().remote()});
+  RunFor(10ms);
+  EXPECT_EQ(Refused("nonce"), 1U);
+  world_.network().SetLink(server(0).peer.host(), node_->host(), {.bytes_per_second = 22'000});
+  Server::Serve(last(), 24'000);
+  RunFor(1s);
+  Advertise({40, 40});
+  EXPECT_EQ(Asked(1s, 1), "");
+  EXPECT_TRUE(RunUntilHeight(12, 12s));
+}
+
+TEST_F(AskingRulesTest, ASmallGapIsLeftToABlockThatIsArriving) {
+  Start({3});
+  world_.network().SetLink(server(0).peer.host(), node_->host(), {.bytes_per_second = 50'000});
+  server(0).peer.gossip().Send(wire::NewMessage(wire::DataMessage{Server::Payload(1, BlockOf(1, 250'000))}, kChannel),
+                               {node_->gossip().Self().remote()});
+  RunFor(4s);
+  EXPECT_FALSE(asking_->progress().active);
+  EXPECT_EQ(Asked(3s), "1-1");
+}
+
+TEST_F(AskingRulesTest, APeerWhoseRequestsHaveTimedOutOrWereGivenUpIsAskedAgain) {
+  Start({40}, {}, {.enabled = true, .check_interval = 1s, .response_timeout = 100ms, .max_retries = 0});
+  server(0).play = [this](const Server::Request& request) {
+    if (request.range.size() == 1 && request.range.first == sink_->next() && server(0).requests.size() % 2 == 1)
+      Server::Serve(request);
+  };
+  EXPECT_TRUE(RunUntilHeight(20, 5min));
+}
+
+TEST_F(AskingRulesTest, APeerThatHasGoneDoesNotEndTheRequestsToOthers) {
+  Start({40, 1}, kOneRange, {.enabled = true, .check_interval = 1h, .response_timeout = 1h});
+  server(1).peer.Stop();
+  EXPECT_EQ(Asked(30s), "1-11");
+  EXPECT_EQ(Unanswered("gone"), 0U);
+}
+
+TEST_F(AskingRulesTest, AFarPeerIsAskedForOneBlockUntilItsRateIsKnown) {
+  latency_ = 300ms;
+  Start({400, 400});
+  const std::size_t first = Asked(400ms).empty() ? 1 : 0;
+  Server::Serve(last(first));
+  RunFor(1s);
+  ASSERT_EQ(server(1 - first).requests.size(), 1U);
+  EXPECT_EQ(last(1 - first).range.size(), 1U);
+}
+
 }  // namespace
 }  // namespace grapevine::statetransfer

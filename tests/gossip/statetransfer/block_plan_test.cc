@@ -65,5 +65,20 @@ TEST(BlockPlan, StaysBelowTheEnd) {
   EXPECT_FALSE(plan.Next(9, 11));
 }
 
+TEST(BlockPlan, BoundsReturnedRangesAndSkipsNothingAfterARestart) {
+  BlockPlan plan;
+  plan.Restart(1);
+  plan.Take({1, 30});
+  for (std::uint64_t number = 5; number <= 30; ++number) plan.Return(number);
+  EXPECT_EQ(plan.Next(40, 11), (BlockRange{5, 15}));
+  plan.Restart(1);
+  plan.TakeBack({12, 22});
+  plan.Return(1);
+  plan.Return(23);
+  EXPECT_EQ(plan.Next(40, 11), (BlockRange{1, 11}));
+  plan.TakeBack({1, 11});
+  EXPECT_EQ(plan.Next(40, 11), (BlockRange{12, 22}));
+}
+
 }  // namespace
 }  // namespace grapevine::statetransfer

@@ -149,5 +149,19 @@ TEST_F(SourcesTest, WhatOnlyTheGoneHadIsNoGoal) {
   EXPECT_EQ(sources_.highest(), 5U);
 }
 
+TEST_F(SourcesTest, EqualSourcesShareTheRequestsAndOneSlowAnswerDoesNotChangeTheChoice) {
+  sources_.Update({Member('a', 9), Member('b', 9)});
+  std::string asked;
+  for (int i = 0; i < 30; ++i) asked += Choose(1);
+  EXPECT_TRUE(asked.contains('a') && asked.contains('b'));
+  sources_.Answered(Id('a'), 10ms);
+  sources_.Answered(Id('b'), 25ms);
+  sources_.Answered(Id('a'), 40ms);
+  EXPECT_EQ(Choose(1), 'a');
+  sources_.Lacks(Id('a'), 5, now_);
+  sources_.Lacks(Id('a'), 2, now_);
+  EXPECT_EQ(Choose(5), 'b') << "answers out of order do not hide where its snapshot ends";
+}
+
 }  // namespace
 }  // namespace grapevine::statetransfer
