@@ -288,6 +288,14 @@ TEST_F(BlockRulesTest, TheHeightOfAPeerThatHasGoneStopsCounting) {
   EXPECT_FALSE(blocks().MayLack());
 }
 
+TEST_F(BlockRulesTest, ARepairWhoseSourceHasGoneEndsWithoutAFailure) {
+  Advertise(peer_, 50);
+  node_.peers.Forget(peer_.pki_id());
+  RunFor(200ms);
+  EXPECT_EQ(Metric("gossip_channel_blocks_beyond_window"), 0);
+  EXPECT_EQ(Metric("gossip_channel_repair_given_up"), 0);
+}
+
 TEST_F(BlockRulesTest, OnlyTheRoundAfterANewBlockIsNotQuiet) {
   Advertise(peer_, 2);
   Receive(peer_, Data(1));

@@ -2,6 +2,7 @@
 #include "channel/gossip_service.h"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -229,19 +230,30 @@ TEST_F(ServiceRulesTest, MessagesTakeASingleTreeOnlyIfPullMakesUpForALoss) {
     config.channel.state_info_peers = row.state_info_peers;
     Start({.peers = {5}, .gossip = config}, 16s);
     int alive_messages = 0;
+    bool has_waited = false;
+    std::map<wire::PkiId, base::SteadyTime> sent;
+    const auto observe = [&](const comm::ReceivedMessagePtr& got) {
+      const auto* alive = got->message().As<wire::AliveMessage>();
+      if (alive == nullptr) return;
+      const wire::PkiId& author = alive->membership.pki_id;
+      const base::SteadyTime now = network_->scheduler().Now();
+      if (author == got->connection().pki_id) {
+        ++alive_messages;
+        sent[author] = now;
+      }
+      has_waited |= sent.contains(author) && now - sent[author] > 50ms;
+    };
     std::vector<AcceptedMessages> subscriptions;
     for (std::size_t peer = 0; peer < 5; ++peer) {
-      subscriptions.push_back(At(peer).AcceptUnvalidated("test", [](const comm::ReceivedMessage& got) {
-        const auto* alive = got.message().As<wire::AliveMessage>();
-        return alive != nullptr && alive->membership.pki_id == got.connection().pki_id;
-      }));
-      subscriptions.back().ReceiveAll([&](const comm::ReceivedMessagePtr&) { ++alive_messages; });
+      subscriptions.push_back(At(peer).AcceptUnvalidated("test", [](const comm::ReceivedMessage&) { return true; }));
+      subscriptions.back().ReceiveAll(observe);
     }
     const std::uint64_t before = Pushes(0, "state_info");
     for (int i = 0; i < 5; ++i) PublishChaincode(0);
     RunFor(4750ms);
     EXPECT_EQ(Pushes(0, "state_info") - before < 20, row.is_single);
     EXPECT_EQ(alive_messages < 20, row.is_single) << alive_messages;
+    EXPECT_EQ(has_waited, row.is_single) << "alive messages wait for others at the top of a shared tree";
   }
 }
 

@@ -1,4 +1,6 @@
 // What a channel's state infos say, and which peers it tells and asks (docs/protocol/dissemination.md#state-info).
+#include <set>
+
 #include "channel/played_peers.h"
 #include "crypto/hash.h"
 
@@ -219,11 +221,13 @@ TEST_F(StateInfoRulesTest, APeerThatKnowsNoMemberAsksAFarOneAtOnceButOnceInARoun
     RunFor(30ms);
     return CountNews("state_info_pull_req");
   };
-  const PlayedPeer& near = Meet({.has_joined = false});
+  PlayedPeer& near = Meet({.has_joined = false});
   Meet({.organization = kOrg3, .has_joined = false, .latency = kFarLatency});
   EXPECT_EQ(asked(), 0);
   MeetMany(2, {.has_joined = false, .latency = kFarLatency});
   JoinWithRounds();
+  ASSERT_TRUE(world_.scheduler().RunUntil([&] { return !near.News().empty(); }, 5s));
+  RunFor(1s);
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(asked(), 1);
     EXPECT_EQ(asked(), 0);
@@ -245,6 +249,7 @@ TEST_F(StateInfoRulesTest, TheGaugeFollowsEveryChangeOfTheMembers) {
   MeetMany(2);
   EXPECT_EQ(known(), 2);
   authority_.Revoke(peers_[0].id.identity);
+  authority_.Revoke(Meet({.has_joined = false}).id.identity);
   node_.mapper.Suspect([](const auto&) { return true; }, [] {});
   EXPECT_EQ(known(), 1);
   EXPECT_EQ(node_.host.metrics().CounterValue("gossip_channel_state_infos_removed", {{"reason", "identity"}}), 1U);
@@ -254,6 +259,26 @@ TEST_F(StateInfoRulesTest, TheGaugeFollowsEveryChangeOfTheMembers) {
   EXPECT_EQ(known(), 1);
   channel_.reset();
   EXPECT_EQ(known(), 0);
+}
+
+TEST_F(StateInfoRulesTest, ANewChannelShowsFabricsPrivateDataMetrics) {
+  EXPECT_TRUE(node_.host.metrics().histograms().contains("gossip_privdata_pull_duration"));
+}
+
+TEST_F(StateInfoRulesTest, ChannelsPublishAtDifferentMomentsAndSignOneStateInfoAtATime) {
+  Meet({.has_joined = false});
+  std::set<base::Duration> phases;
+  for (int i = 0; i < 3; ++i) {
+    Join();
+    state_infos().SetLedgerHeight(2);
+    ASSERT_TRUE(world_.scheduler().RunUntil([&] { return state_infos().size() == 1; }, 5s));
+    phases.insert(world_.scheduler().Now().time_since_epoch() % 4s);
+  }
+  EXPECT_EQ(phases.size(), 3U);
+  const std::size_t before = node_.crypto.signatures;
+  for (const char* name : {"a", "b", "c"}) state_infos().SetChaincodes({{.name = name}});
+  EXPECT_EQ(OwnChaincodesAfter(10ms), "c");
+  EXPECT_EQ(node_.crypto.signatures, before + 2);
 }
 
 using StateInfoBoundsTest = StateInfoTest;

@@ -257,6 +257,7 @@ TEST_F(AskingRulesTest, OnlyTheAskedPeerCanAnswerLateAndNoOtherIsAskedWhileThatA
   RunFor(1s);
   Advertise({40, 40});
   EXPECT_EQ(Asked(1s, 1), "");
+  EXPECT_EQ(Asked(), "");
   EXPECT_TRUE(RunUntilHeight(12, 12s));
 }
 
@@ -270,7 +271,7 @@ TEST_F(AskingRulesTest, ASmallGapIsLeftToABlockThatIsArriving) {
   EXPECT_EQ(Asked(3s), "1-1");
 }
 
-TEST_F(AskingRulesTest, APeerWhoseRequestsHaveTimedOutOrWereGivenUpIsAskedAgain) {
+TEST_F(AskingRulesTest, APeerWhoseRequestsHaveTimedOutIsAskedAgain) {
   Start({40}, {}, {.enabled = true, .check_interval = 1s, .response_timeout = 100ms, .max_retries = 0});
   server(0).play = [this](const Server::Request& request) {
     if (request.range.size() == 1 && request.range.first == sink_->next() && server(0).requests.size() % 2 == 1)
