@@ -20,7 +20,7 @@ inline constexpr const char* kTrustedBlocksNote = "grapevine_trusted_blocks";
 // the first file exists.
 inline constexpr const char* kTrustedCodesNote = "grapevine_trusted_codes";
 // This file has the height that a later take-over reached. Its blocks are not trusted, but the Fabric peer has waited
-// for their private data.
+// for their private data. It counts only while some blocks are trusted.
 inline constexpr const char* kContinuedBlocksNote = "grapevine_continued_blocks";
 
 // Returns the content of the first file for the blocks up to `last`: their height, and a hash of `last` with its

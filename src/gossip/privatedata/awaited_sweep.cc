@@ -37,7 +37,8 @@ void AwaitedSweep::ReadPage() {
     return;
   }
   if (!last_ || last_->block < oldest->block) last_ = SetPlace{oldest->block - 1, 0, {}, {}};
-  const bool has_room = parts_.requester.awaited() <= max_wanted_ + page_sets();
+  // Sets of later blocks take no room, and neither does a full load of retries that no peer can answer.
+  const bool has_room = parts_.requester.CountAwaited(last_->block + 1) <= max_wanted_ + page_sets();
   const std::shared_ptr<CommittedChain> chain = has_room ? parts_.chain() : nullptr;
   if (chain == nullptr) return Pause();
   step_ = environment_.workers.Run(

@@ -24,7 +24,7 @@ class AwaitedSweep {
     const BlockFetches& fetches;
     SetRequester& requester;
   };
-  // The requester gets up to `max_wanted` more awaited sets than it takes from others.
+  // A sweep keeps up to twice `max_wanted` sets in the requester.
   AwaitedSweep(base::Environment environment, Parts parts, std::size_t max_wanted)
       : environment_(std::move(environment)), parts_(std::move(parts)), max_wanted_(max_wanted) {}
 

@@ -419,12 +419,17 @@ void CommittedStore::Note(const SetPlace& place, const MissingRecord& record) {
 }
 
 Result<void> CommittedStore::EndWaits(const std::vector<SetPlace>& places) {
-  for (const SetPlace& place : places) {
-    auto record = FindMissing(place);
-    if (!record) return std::unexpected(record.error());
-    if (!*record) continue;
-    (*record)->is_awaited = false;
-    batch_.Put(Key(kMissingKind, NewestFirstKey(place)), EncodeMissing(**record));
+  for (const SetPlace& ended : places) {
+    // A place without a chaincode stands for its whole block.
+    const Result<std::vector<SetPlace>> sets = ended.chaincode.empty() ? MissingIn(ended.block) : std::vector{ended};
+    if (!sets) return std::unexpected(sets.error());
+    for (const SetPlace& place : *sets) {
+      auto record = FindMissing(place);
+      if (!record) return std::unexpected(record.error());
+      if (!*record) continue;
+      (*record)->is_awaited = false;
+      batch_.Put(Key(kMissingKind, NewestFirstKey(place)), EncodeMissing(**record));
+    }
   }
   return places.empty() ? Result<void>() : Write();
 }

@@ -125,6 +125,7 @@ void Compaction::Add(Removal cause, const std::vector<BlockRange>& blocks, const
     expired_->due = due;
     expired_->timer = environment_.executor.After(delay, [this] { EraseExpired(); });
   }
+  if (cause == Removal::kExpiry) expired_->is_only_uncommitted = false;
   expired_->blocks.insert(expired_->blocks.end(), blocks.begin(), blocks.end());
   for (std::uint64_t gap = 1; expired_->blocks.size() > IndexGarbage::kMaxRanges; gap *= 2) {
     expired_->blocks = JoinNearRanges(std::move(expired_->blocks), gap);
@@ -147,7 +148,7 @@ void Compaction::Schedule() {
 void Compaction::Work() {
   is_compacting_ = is_due();
   // Expired content that shares its job with other removals is in the copy, too.
-  const bool begins_round = std::exchange(is_copy_due_, false) || (is_due() && !expired_);
+  const bool begins_round = std::exchange(is_copy_due_, false) || (is_due() && !has_planned_round());
   const std::vector<BlockRange> blocks = JoinNearRanges(std::exchange(garbage_, {}), max_gap_);
   const IndexGarbage entries = std::exchange(entries_, {});
   step_ = environment_.workers.Run(
@@ -162,7 +163,7 @@ void Compaction::Work() {
         pending_ = false;
         is_compacting_ = false;
         // A copy that has grown during the round may have parts left, for which no later round is planned.
-        if (copy_parts_left_ == 1 && !expired_) is_copy_due_ = true;
+        if (copy_parts_left_ == 1 && !has_planned_round()) is_copy_due_ = true;
         copy_parts_left_ = parts_left.value_or(1);
         const int pauses = copy_parts_left_ > 0 ? kPausesPerWorkOnCopy : kPausesPerWork;
         pause_ = std::clamp(pauses * work, kMinPause, std::max(kLongPause, work));

@@ -43,11 +43,13 @@ class Compaction {
   struct Expired {
     std::vector<BlockRange> blocks{};
     IndexGarbage entries{};
+    bool is_only_uncommitted = true;
     base::SteadyTime due{};
     base::Handle timer{};
   };
 
   bool is_due() const { return !garbage_.empty() || !entries_.ranges.empty(); }
+  bool has_planned_round() const { return expired_ && !expired_->is_only_uncommitted; }
   void EraseExpired();
   void Schedule();
   void Work();

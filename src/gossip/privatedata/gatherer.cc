@@ -43,6 +43,7 @@ Result<void> UnlessBlockIsDamaged(const base::Error& error) {
 // Returns the height below which a Fabric peer has committed the blocks. An error costs only a needless wait.
 std::uint64_t ReadTakenOverHeight(const ledger::BlockReader& blocks) {
   const std::uint64_t trusted = follower::ReadTrustedHeight(blocks).value_or(0);
+  if (trusted == 0) return 0;  // A ledger that was joined again lacks the Fabric peer's values.
   const std::string note = blocks.ReadNote(follower::kContinuedBlocksNote).value_or("");
   const std::uint64_t continued = base::ParseNumber<std::uint64_t>(note).value_or(0);
   const bool has_blocks = continued > trusted && blocks.index().FindEntry(continued - 1).value_or(std::nullopt);

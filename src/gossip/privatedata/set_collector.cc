@@ -1,7 +1,6 @@
 #include "privatedata/set_collector.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "privatedata/awaited_sweep.h"
@@ -15,8 +14,6 @@ constexpr base::Duration kLastPause = std::chrono::seconds(60);
 // Much that nobody has must not keep everybody busy: a round is a small part of the time.
 constexpr int kPausesPerRound = 10;
 constexpr std::size_t kPageSets = 1000;
-// The oldest retries may exceed the bound of wanted sets by this part of it.
-constexpr std::size_t kShareOfOldestRetries = 10;
 // Rounds whose pauses are shorter may come before everybody is there.
 constexpr base::Duration kPatience = std::chrono::seconds(16);
 // Then a loss ends even if nobody is there who could be asked.
@@ -124,13 +121,12 @@ void SetCollector::RetrySoon(const MissingSet& set, base::Duration pause) {
   retry_ = environment_.executor.After(pause, [this] {
     std::vector<MissingSet> sets = std::exchange(to_retry_, {});
     std::erase_if(sets, [&](const MissingSet& missing) { return !fetches_.Has(missing.place); });
-    // The sets of later blocks must leave room for the oldest ones, whose timeouts they do not restart.
-    std::ranges::sort(sets, {}, &MissingSet::place);
-    const auto oldest_end =
-        sets.begin() + static_cast<std::ptrdiff_t>(std::min(sets.size(), limits_.max_wanted / kShareOfOldestRetries));
-    requester_.Ask({std::move_iterator(sets.begin()), std::move_iterator(oldest_end)});
-    sets.erase(sets.begin(), oldest_end);
-    if (requester_.KeepWhatFits(sets)) sweep_->Request();
+    // Retries have room of their own, because data of later blocks does not restart their timeouts.
+    if (sets.size() > limits_.max_wanted) {
+      std::ranges::sort(sets, {}, &MissingSet::place);
+      sets.resize(limits_.max_wanted);
+      sweep_->Request();
+    }
     requester_.Ask(std::move(sets));
   });
 }

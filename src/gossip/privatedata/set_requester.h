@@ -60,7 +60,8 @@ class SetRequester {
   void Ask(std::vector<MissingSet> sets);
   // The number of sets that are being asked for.
   std::size_t size() const { return wanted_.size(); }
-  std::size_t awaited() const { return awaited_; }
+  // Counts those that are awaited, and belong to a block below `end`.
+  std::size_t CountAwaited(std::uint64_t end) const;
   // Removes the sets beyond PrivateDataLimits::max_wanted, and returns whether there were any. The backlog takes no
   // room from awaited sets.
   bool KeepWhatFits(std::vector<MissingSet>& sets) const;

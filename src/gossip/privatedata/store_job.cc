@@ -22,22 +22,25 @@ constexpr base::Duration kNotePause = std::chrono::seconds(10);
 // After a restart, listeners go on waiting for at most so many sets whose wait was over for other clients.
 constexpr std::size_t kMaxListedMissing = 10'000;
 
-// The oldest awaited set decides which height is shown, so no block that has one may be left out.
+// Lists the awaited sets from the oldest block on, which decides the shown height, and then the newest other ones.
 Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const CommittedReader& store) {
+  auto newest = store.ListMissing(std::nullopt, kMaxListedMissing);
+  if (!newest || newest->size() < kMaxListedMissing) return newest;
   std::vector<std::pair<SetPlace, MissingRecord>> listed;
-  std::size_t awaited = 0;
-  for (std::optional<SetPlace> after;;) {
-    auto part = store.ListMissing(after, kMaxListedMissing);
+  for (SetPlace after{};;) {
+    auto part = store.ListLaterMissing(after, kMaxListedMissing);
     if (!part) return part;
+    if (part->empty()) break;
+    after = part->back().first;
     for (auto& [place, record] : *part) {
       // Beyond its bound, BlockFetches has only one entry for each block.
-      const bool is_needed =
-          record.is_awaited && (awaited++ <= BlockFetches::kMaxSets || listed.back().first.block != place.block);
-      if (!after || is_needed) listed.emplace_back(place, std::move(record));
+      const bool has_room = listed.size() <= BlockFetches::kMaxSets || listed.back().first.block != place.block;
+      if (record.is_awaited && has_room) listed.emplace_back(std::move(place), std::move(record));
     }
-    if (part->size() < kMaxListedMissing) return listed;
-    after = part->back().first;
   }
+  std::erase_if(*newest, [](const auto& set) { return set.second.is_awaited; });
+  std::ranges::move(*newest, std::back_inserter(listed));
+  return listed;
 }
 
 }  // namespace

@@ -132,10 +132,10 @@ TEST_P(TakenOverSetsTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
   Commit({TransactionWith("lost", "43")});
   Commit({TransactionWith("new", "44")});
   const ledger::BlockReader blocks = node_->Find(kChannel)->ledger().reader();
-  const base::Bytes last = blocks.Read(2).value();
+  const base::Bytes last = blocks.Read(GetParam() ? 2 : 1).value();
   const std::string trusted = follower::DescribeTrustedBlocks(ledger::ParseBlock(last).value());
-  ASSERT_TRUE(GetParam() ? blocks.WriteNote(follower::kTrustedBlocksNote, trusted)
-                         : blocks.WriteNote(follower::kContinuedBlocksNote, "3"));
+  ASSERT_TRUE(blocks.WriteNote(follower::kTrustedBlocksNote, trusted));
+  ASSERT_TRUE(GetParam() || blocks.WriteNote(follower::kContinuedBlocksNote, "3"));
   node_->Crash(simulation::CrashKind::kProcess);
   judged_ = UINT64_MAX;
   ASSERT_TRUE(node_->Restart());

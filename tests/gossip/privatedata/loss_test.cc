@@ -311,7 +311,9 @@ TEST_F(LossTest, ARestartResumesTheWaitForASetBehindManyNewerOnes) {
   work.chain = chain_.View(chain_.height());
   const StoreOutcome outcome = store_->Do(work);
   ASSERT_EQ(outcome.listed_missing.size(), 10'001U);
-  EXPECT_EQ(outcome.listed_missing.back().first.block, 101U);
+  EXPECT_EQ(outcome.listed_missing.front().first.block, 101U);
+  ASSERT_TRUE(store.EndWaits({{101, 0, "", ""}}));
+  EXPECT_FALSE(store.FindMissing({101, 0, kChaincode, kCollection}).value().value().is_awaited);
 }
 
 TEST_F(LossTest, ClearRemovesThePushedSetsOfAPeerThatJoinedFromASnapshot) {

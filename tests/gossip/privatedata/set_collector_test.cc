@@ -142,7 +142,9 @@ TEST(SetCollectorTest, NoBlockTimesOutWhileABacklogArrivesThatExceedsAllRoom) {
   const base::SteadyTime began = world.Now();
   for (std::size_t answered = 0; world.Use().held < kBlocks && world.Now() - began < 1min;) {
     world.Run(500ms);
-    if (answered < giver.requests.size()) PlayedGiver::GiveAll(giver.requests[answered++]);
+    if (answered == giver.requests.size()) continue;
+    const bool lacks_briefly = answered == 4 || answered == 5;
+    (lacks_briefly ? PlayedGiver::Refuse : PlayedGiver::GiveAll)(giver.requests[answered++]);
   }
   EXPECT_EQ(world.Use().held, kBlocks);
   EXPECT_GT(world.Now() - began, 10s);

@@ -155,10 +155,6 @@ Result<bool> ReachFabricHeight(base::FileSystem& files, const std::string& from,
   if (store.height() > before) {
     control.log.Info("channel {}: {} newer blocks are taken over from the Fabric peer", channel,
                      store.height() - before);
-    const std::string height = std::to_string(std::min(store.height(), shown));
-    if (auto noted = store.reader().WriteNote(follower::kContinuedBlocksNote, height); !noted) {
-      return std::unexpected(noted.error());
-    }
   }
   if (!*is_same_chain || store.height() >= shown) return true;
   control.log.Warn("channel {}: the Fabric peer had {} blocks, but its files lack block {}, which must be fetched",
@@ -178,6 +174,10 @@ Result<void> ContinueLedger(base::FileSystem& files, const std::string& from, co
   if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
   const auto is_settled = ReachFabricHeight(files, from, theirs, to, control);
   if (!is_settled) return std::unexpected(is_settled.error());
+  if (TakesFabricBlocks(to, theirs.channel)) {
+    auto noted = ledger::WriteFileOnce(files, folder, follower::kContinuedBlocksNote, std::to_string(*heights.begin()));
+    if (!noted) return noted;
+  }
   return *is_settled ? WriteBlockNumbers(files, folder, kFabricHeightsFile, heights) : Result<void>();
 }
 
