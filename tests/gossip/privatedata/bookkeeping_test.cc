@@ -304,5 +304,100 @@ TEST_F(PrivateBookkeepingTest, MetadataNamesAKeyWithoutWritingIt) {
   EXPECT_EQ(WithoutKeys(set, [](base::ByteView) { return true; }), unknown_field);
 }
 
+TEST_F(PrivateBookkeepingTest, AnOutageKeepsTheValuesThatWereLiveWhenItBegan) {
+  RemovedSets removed;
+  const auto keep = [&](const SetPlace& place, const char* key, std::uint64_t height, bool has_expired = true) {
+    removed.Keep(place, testing::WriteSet({{key, "1"}, {"deleted", "", true}}), height, has_expired);
+  };
+  const auto expired_for = [&](std::uint64_t height, std::uint64_t outage) {
+    RemovedValues values(&removed, {"cc", "c"}, height, outage);
+    EXPECT_TRUE(values.Update() && values.Update());
+    std::string keys;
+    for (const WrittenValue& write : values.values()) keys += values.HasExpiredInOutage(write.key) ? write.key : "?";
+    return keys;
+  };
+  removed.SetOldestReader(9, 4);
+  keep(At(0), "before", 4);
+  keep(At(1), "a", 5);
+  for (int i = 0; i < 2; ++i) keep(At(2), "b", 6);
+  keep(At(3), "purged", 7, false);
+  keep({3, 0, "cc", "other"}, "foreign", 7);
+  keep(At(4), "c", 9);
+  EXPECT_TRUE(removed.ExpiredIn(0).empty());
+  EXPECT_EQ(expired_for(9, 4), "ab");
+  EXPECT_EQ(expired_for(9, 5), "bc");
+  EXPECT_EQ(expired_for(5, 5), "");
+  removed.SetOldestReader(9, 5);
+  EXPECT_TRUE(removed.ExpiredIn(1).empty());
+  EXPECT_EQ(expired_for(9, 4), "b");
+}
+
+TEST_F(PrivateBookkeepingTest, AReaderSeesNewRemovalsAfterOldOnesWereDropped) {
+  RemovedSets removed;
+  RemovedValues values(&removed, {"cc", "c"}, 5);
+  for (const std::uint64_t height : {5U, 6U}) removed.Keep(At(1), testing::PrivateSet("first"), height);
+  ASSERT_TRUE(values.Update());
+  removed.SetOldestReader(5);
+  removed.Keep(At(2), testing::PrivateSet("second"), 7);
+  EXPECT_EQ(values.Find("key", Hash("second")).value(), "second");
+  EXPECT_EQ(values.values().size(), 2U);
+}
+
+TEST_F(PrivateBookkeepingTest, AHeightCountsUntilItsLastReaderEnds) {
+  ReaderHeights heights;
+  auto first = heights.Pin(3);
+  auto later = heights.Pin(5);
+  heights.Pin(3);
+  EXPECT_EQ(heights.Oldest(9), 3U);
+  first = nullptr;
+  EXPECT_EQ(heights.Oldest(9), 5U);
+  later = nullptr;
+  EXPECT_EQ(heights.Oldest(9), 9U);
+}
+
+TEST_F(PrivateBookkeepingTest, APeerIsCutOffOnceNothingHasComeForTwoSecondsOfSilence) {
+  Givers givers(host_.random(), {});
+  givers.Update(std::vector<channel::ChannelMember>(1));
+  const base::SteadyTime since(1h);
+  EXPECT_FALSE(givers.IsCutOff({}, since, 0));
+  for (const base::SteadyTime time : {since, since + 1s}) {
+    givers.Put({{}, 1});
+    givers.Unanswered({}, 1, time, 100);
+  }
+  EXPECT_TRUE(givers.IsSilent({}) && givers.IsCutOff({}, since + 2s, 100) && givers.IsCutOff({}, since + 2s, 0));
+  EXPECT_FALSE(givers.IsCutOff({}, since + 1s, 100) || givers.IsCutOff({}, since + 2s, 101));
+}
+
+TEST_F(PrivateBookkeepingTest, ASetWaitsWhileNoRequestThatSuitsItHasRoom) {
+  Givers givers(host_.random(), {.max_asked_peers = 1});
+  std::vector<channel::ChannelMember> members(2);
+  members[1].peer.pki_id = *wire::PkiId::From(Hash("second"));
+  for (channel::ChannelMember& member : members) member.peer.organization = "Org1MSP";
+  PeersAsked asked;
+  const auto choose = [&](bool is_occupied = false) {
+    return givers.Choose(MissingAt(At(1)), asked, {}, [&](const wire::PkiId&) { return is_occupied; }).value();
+  };
+  std::set<wire::PkiId> drawn;
+  for (int i = 0; i < 40; ++i) {
+    givers.Update(members);
+    drawn.insert(choose().peer);
+  }
+  EXPECT_EQ(drawn.size(), 2U);
+  EXPECT_TRUE(choose(/*is_occupied=*/true).busy);
+  const Givers::Choice first = choose();
+  givers.Put(first);
+  EXPECT_TRUE(givers.HasRoom());
+  asked.Add(first.peer);
+  EXPECT_TRUE(choose().busy) << "a second request exceeds the bound";
+  for (const wire::PkiId& peer : drawn) asked.Add(peer);
+  EXPECT_EQ(asked.All().size(), 2U);
+  for (const std::size_t together : {15U, 16U}) {
+    asked.Find(first.peer)->again = together;
+    EXPECT_EQ(choose().busy, together < PrivateDataLimits().first_request_sets);
+  }
+  givers.Sent(first.peer);
+  EXPECT_FALSE(givers.HasRoom());
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

@@ -38,7 +38,10 @@ class GivenIndex final : public CopiedIndex {
   std::uint64_t EstimateBytes(base::ByteView first, base::ByteView end) const override {
     return static_cast<std::uint64_t>(end.front() - first.front()) * 10'000'000;
   }
-  base::Result<bool> EraseNextPart() override { return --parts > 0; }
+  base::Result<bool> EraseNextPart() override {
+    if (refuses_part) return base::Fail(base::ErrorCode::kIo, "the disk is full");
+    return --parts > 0;
+  }
   std::uint64_t CountParts() const override { return 7; }
 
   base::IndexBatch imported;
@@ -46,6 +49,7 @@ class GivenIndex final : public CopiedIndex {
   std::vector<KeyRange> sets;  // These ranges of committed sets were compacted.
   int parts = 0;
   bool refuses = false;
+  bool refuses_part = false;
 };
 
 // Removed data must not stay on the disk because that was full for a while.
@@ -213,6 +217,30 @@ TEST(CompactionTest, OnlyAPurgeErasesExpiredContentEarly) {
   EXPECT_EQ(std::ranges::count(index.ranges, KeyRange("a", "b")), 1);
   EXPECT_EQ(index.parts, 0);
   EXPECT_TRUE(compaction.is_done());
+}
+
+TEST(CompactionTest, EntriesAndTheCopyCountAsErasedOnlyAfterAPassHasSucceeded) {
+  simulation::World world(1);
+  GivenIndex index;
+  Compaction compaction(world.AddHost("peer").environment(), index, "mychannel");
+  const IndexGarbage entries{{{"a", "b"}}};
+  for (bool* const fault : {&index.refuses, &index.refuses_part}) {
+    *fault = true;
+    EXPECT_FALSE(CompactRemoved(index, "mychannel", {}, 0, entries));
+    compaction.RemovedEntries(entries);
+    EXPECT_FALSE(world.scheduler().RunUntil([&] { return compaction.is_done(); }, 65s));
+    *fault = false;
+    index.ranges.clear();
+    index.parts = 3;
+    world.scheduler().RunFor(10min);
+    EXPECT_TRUE(compaction.is_done() && index.ranges.size() == 1 && index.parts <= 0);
+    EXPECT_EQ(world.scheduler().pending(), 0U);
+  }
+  index.parts = 3;
+  EXPECT_TRUE(CompactRemoved(index, "mychannel", {}, 0, entries));
+  compaction.RemovedEntries(entries);
+  world.scheduler().RunFor(10min);
+  EXPECT_EQ(index.parts, 0);
 }
 
 }  // namespace

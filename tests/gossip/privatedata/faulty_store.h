@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "base/error_cause.h"
 #include "base/files.h"
 #include "privatedata/played_chain.h"
 
@@ -12,7 +13,11 @@ namespace grapevine::privatedata {
 struct FaultyIndex final : base::KeyValueIndex {
   using Visit = std::function<bool(base::ByteView, base::ByteView)>;
 
-  bool Fails() const { return left-- == 0; }
+  bool Fails() const {
+    if (left-- != 0) return false;
+    if (instead_of_fault) instead_of_fault();
+    return !instead_of_fault;
+  }
   static auto Fault() { return std::unexpected(base::Error{base::ErrorCode::kIo, "injected fault"}); }
 
   bool IsOpen() const override { return is_open; }
@@ -30,6 +35,7 @@ struct FaultyIndex final : base::KeyValueIndex {
   }
   base::Result<void> Write(const base::IndexBatch& batch, bool /*sync*/) override {
     if (Fails()) return Fault();
+    ++writes;
     for (const auto& [key, value] : batch.changes) {
       records.erase(key);
       if (value) records.emplace(key, *value);
@@ -40,6 +46,8 @@ struct FaultyIndex final : base::KeyValueIndex {
   std::map<std::string, std::string> records;
   mutable std::int64_t left = -1;
   mutable std::size_t bytes_read = 0;  // Only Get counts.
+  std::size_t writes = 0;
+  std::function<void()> instead_of_fault;  // This plays another thread.
   bool is_open = true;
 };
 
@@ -55,7 +63,11 @@ struct FaultyChain final : follower::testing::EmptyState {
   std::uint64_t height() const override { return real->height(); }
   std::uint64_t first_block() const override { return real->first_block(); }
   const follower::SnapshotInfo* beginning() const override { return real->beginning(); }
-  base::Result<base::Bytes> Read(std::uint64_t number) const override { return OrFault(real->Read(number)); }
+  base::Result<base::Bytes> Read(std::uint64_t number) const override {
+    if (number == damaged)
+      return std::unexpected(base::Error{base::ErrorCode::kCorrupt, "damaged", base::ErrorCause::kBlockDamage});
+    return OrFault(real->Read(number));
+  }
   base::Result<std::vector<std::string>> Chaincodes() const override { return OrFault(real->Chaincodes()); }
   base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override {
     return OrFault(real->CollectionsFor(chaincode, block));
@@ -74,6 +86,7 @@ struct FaultyChain final : follower::testing::EmptyState {
 
   std::unique_ptr<CommittedChain> real;
   const FaultyIndex& index;
+  std::optional<std::uint64_t> damaged;  // This block cannot be read.
 };
 
 }  // namespace grapevine::privatedata

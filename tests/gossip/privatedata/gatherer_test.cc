@@ -441,6 +441,15 @@ TEST_F(SnapshotSetsTest, AsksForValuesWhosePoliciesWereSetBeforeTheScanAlsoAfter
   EXPECT_EQ(Held(6), set);
 }
 
+TEST_F(SnapshotSetsTest, TheFirstTransactionsOfASnapshotAreRememberedToRecogniseALaterOne) {
+  KeepSnapshot();
+  std::string ids = "\1";
+  for (int id = 100; id < 200; ++id) ids += "\3" + std::to_string(id);
+  ASSERT_TRUE(ledger::WriteFileOnce(disk_, "kept", "txids.data", ids));
+  Gather();
+  EXPECT_EQ(gatherer_->store().ListSamples(UINT64_MAX).value().size(), 64U);
+}
+
 TEST_F(SnapshotSetsTest, ADamagedSnapshotDoesNotStopTheStore) {
   KeepSnapshot(1);
   Gather();

@@ -71,8 +71,9 @@ class PlayedChain {
   // The chain then resembles one that never had this transaction.
   void ForgetTransaction(const std::string& id) { transactions_.erase(id); }
   // Works like SetFirstBlock, but `beginning()` then has a result.
-  void SetSnapshot(std::uint64_t last_block) {
+  void SetSnapshot(std::uint64_t last_block, const std::string& last_hash = "") {
     snapshot_.emplace().last_block = last_block;
+    snapshot_->last_block_hash = last_hash;
     first_block_ = last_block + 1;
   }
   // The origin of `frozen` tells where the snapshot is kept.

@@ -3,84 +3,21 @@
 #include <gtest/gtest.h>
 
 #include "base/damage_mark.h"
-#include "ledger/ledger.h"
 #include "privatedata/committed_values.h"
-#include "privatedata/faulty_store.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/pushed_records.h"
-#include "privatedata/store_job.h"
-#include "privatedata/value_cursor.h"
+#include "privatedata/store_world.h"
 #include "privatedata/value_entries.h"
 #include "privatedata/visible_sets.h"
-#include "simulation/simulated_disk.h"
-#include "simulation/world.h"
-#include "support/private_sets.h"
 
 namespace grapevine::privatedata {
 namespace {
 
 using base::ByteView;
 using base::Result;
-using testing::kChaincode;
-using testing::kCollection;
 
-class StoreFaultsTest : public ::testing::Test {
+class StoreFaultsTest : public PrivateStoreWorld {
  protected:
-  using Writes = std::vector<testing::PrivateWrite>;
-
-  StoreFaultsTest() { Define(0); }
-  void Define(std::uint64_t block_to_live, const std::string& member = testing::kOrg1) {
-    chain_.Define(kChaincode, chain_.height() - 1, testing::ConfigsFor({member}, kCollection, block_to_live));
-  }
-  static SetPlace At(std::uint64_t block) { return {block, 0, kChaincode, kCollection}; }
-  static std::string Hash(const std::string& text) { return crypto::Sha256(text).ToString(); }
-  static std::string Prefix(char kind) { return std::string("mychannel") + '\0' + kind; }
-  void Commit(const std::string& id, const Writes& writes) {
-    for (const auto& write : writes) SetKey(write.key, write.value, chain_.height());
-    chain_.AddUnsigned({testing::PrivateTransaction(id, {{kCollection, writes}})});
-  }
-  void SetKey(const std::string& key, const std::string& value, std::uint64_t block) {
-    chain_.SetKey(kChaincode, kCollection, {Hash(key), Hash(value), block, 0});
-  }
-  PushedSet& Push(const std::string& id, const Writes& writes) {
-    return work_.pushed.emplace_back(
-        PushedSet{.name = {id, kChaincode, kCollection},
-                  .rwset = base::Bytes(testing::WriteSet(writes)),
-                  .collection_configs = base::Bytes(testing::ConfigsFor({testing::kOrg1}, kCollection)),
-                  .height = chain_.height(),
-                  .sender = *wire::PkiId::From(std::string(32, 's'))});
-  }
-  void PushAndCommit(const std::string& id, const Writes& writes) {
-    Push(id, writes);
-    Commit(id, writes);
-  }
-  void Receive(std::uint64_t block, const Writes& writes) {
-    work_.received.push_back({{At(block), {}, {}, {}, {}}, base::Bytes(testing::WriteSet(writes)), {}});
-  }
-  void Import(std::uint64_t block, const Writes& writes) {
-    base::IndexBatch batch;
-    ImportedSets(index_, "mychannel").Add(At(block), testing::WriteSet(writes), batch);
-    EXPECT_TRUE(index_.Write(batch, true));
-  }
-  template <typename T>
-  static std::string ErrorOf(const Result<T>& result) {
-    return result ? "" : result.error().message;
-  }
-
-  // Runs `step` on the same records with a fault at each operation, and at last without one. It returns its error.
-  void ExpectEachFaultReported(const std::function<std::string()>& step) {
-    const auto before = index_.records;
-    for (std::int64_t operation = 0;; ++operation) {
-      index_.records = before;
-      index_.left = operation;
-      const std::string error = step();
-      if (std::exchange(index_.left, -1) >= 0) {
-        EXPECT_EQ(error, "");
-        return;
-      }
-      EXPECT_THAT(error, ::testing::HasSubstr("injected fault")) << "operation " << operation;
-    }
-  }
   // Opens the store, and runs jobs until it has nothing to do or one fails.
   std::string RunJobs() {
     ledger::BlockReader blocks = ledger_->reader();
@@ -122,40 +59,6 @@ class StoreFaultsTest : public ::testing::Test {
     EXPECT_EQ(use.missing, Records(kMissingKind));
     return {use.held, use.missing, use.expired, use.purged};
   }
-  std::size_t Records(char kind) const {
-    std::size_t count = 0;
-    for (const auto& [key, value] : index_.records) count += key.starts_with(Prefix(kind)) ? 1 : 0;
-    return count;
-  }
-  // Returns the keys that a cursor finds, or "unusable".
-  Result<std::string> KeysByCursor(const query::IndexRange& range) {
-    const FaultyChain state(chain_, index_);
-    ValueCursor cursor(reader_, state, name_, range);
-    const auto is_usable = cursor.Open();
-    if (!is_usable) return std::unexpected(is_usable.error());
-    if (!*is_usable) return "unusable";
-    std::string keys;
-    for (query::Effort effort; !cursor.is_over();) {
-      const auto row = cursor.Next(effort);
-      if (!row) return std::unexpected(row.error());
-      if (*row) keys += (*row)->key;
-    }
-    return keys;
-  }
-
-  simulation::World world_{1};
-  simulation::SimulatedDisk disk_;
-  FaultyIndex block_index_;
-  std::unique_ptr<ledger::Ledger> ledger_ =
-      ledger::Ledger::Open(world_.AddHost("peer").environment(), disk_, block_index_, {"chain", "mychannel", {}, {}})
-          .value();
-  const CollectionName name_{kChaincode, kCollection};
-  PlayedChain chain_{::common::Block().SerializeAsString()};
-  FaultyIndex index_;
-  CommittedReader reader_{index_, "mychannel"};
-  PrivateDataLimits limits_;
-  StoreWork work_;
-  StoreOutcome outcome_;
 };
 
 TEST_F(StoreFaultsTest, WhileSetsAreGatheredAndCompleted) {

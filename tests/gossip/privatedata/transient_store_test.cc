@@ -98,5 +98,40 @@ TEST_F(TransientSharesTest, AnEndorserGetsItsShareBackAsItsClientsDo) {
   EXPECT_EQ(Fill(0), share);
 }
 
+TEST_F(TransientSharesTest, TheSharesOfOrganisationsAndSendersSurviveARestartAndAreFreedByAge) {
+  for (char client = 'a'; client < 'f'; ++client) Fill(client);
+  Restart();
+  EXPECT_FALSE(Add('f'));
+  EXPECT_GT(Fill(0), 20) << "a push counts for no organisation";
+  store_->Reload();
+  EXPECT_FALSE(Add(0));
+  now_ += 24h;
+  const StoreUse before = store_->use();
+  EXPECT_TRUE(Add('f'));
+  EXPECT_LT(store_->use().sets, before.sets - 1) << "the share has shrunk since the pushes";
+  EXPECT_GT(store_->use().sets, before.sets - 15);
+}
+
+// A requester is admitted by the configuration that came with a set.
+TEST_F(TransientSharesTest, ASetIsKeptOnceForEachUsableConfiguration) {
+  std::vector<PushedSet> sets;
+  for (const char* member : {testing::kOrg1, testing::kOrg1, testing::kOrg2, testing::kOrg2}) {
+    sets.push_back({NameOf(1), base::Bytes(testing::PrivateSet("1")),
+                    base::Bytes(testing::ConfigsFor({member}, testing::kCollection)), 1, IdOf('P')});
+  }
+  sets.back().collection_configs = base::Bytes("\xff");
+  const auto results = store_->Add(sets);
+  EXPECT_TRUE(results[0] && results[1] && results[2] && !results[3]);
+  EXPECT_EQ(store_->use().sets, 2U);
+  EXPECT_FALSE(store_->TakeGarbage(false).value());
+}
+
+TEST_F(TransientSharesTest, ARepairKeepsTheOwnerAndTheConfigurationOfAnIntactSet) {
+  Fill('a');
+  ASSERT_TRUE(store_->KeepBareContent(1) && store_->Mend());
+  EXPECT_FALSE(Add('a'));
+  EXPECT_FALSE(store_->reader().Find(NameOf(1000), {}).value().at(0).collection_configs.empty());
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

@@ -1,0 +1,149 @@
+// Checks when the writer starts a job of the private store, what it passes to it, and what it reports.
+#include "privatedata/set_writer.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "privatedata/store_world.h"
+#include "support/kept_log.h"
+
+namespace grapevine::privatedata {
+namespace {
+
+using namespace std::chrono_literals;
+
+class SetWriterJobsTest : public OpenStoreWorld {
+ protected:
+  SetWriterJobsTest() { host_.SetLog(&log_); }
+
+  void Open(const StoreConfig& config = {}) {
+    const auto chain = [this] { return has_state_ ? chain_.View(chain_.height()) : nullptr; };
+    writer_.emplace(
+        host_.environment(),
+        SetWriterParts{index_, ledger_->reader(), chain_.height(), testing::kOrg1, chain, nullptr, readers_},
+        "mychannel", config, limits_, [this](const std::vector<MissingSet>&) { ++reports_; });
+    writer_->OnChange([this] { ++jobs_; });
+    Pass();
+  }
+  void Pass(base::Duration time = 100ms) { world_.scheduler().RunFor(time); }
+  // Gives the writer the new pushes and blocks.
+  void Update() {
+    for (const PushedSet& set : std::exchange(work_.pushed, {})) writer_->Store(set, [](const base::Result<void>&) {});
+    writer_->SetHeight(chain_.height());
+    Pass();
+  }
+
+  testing::KeptLog log_;
+  simulation::Host& host_ = world_.AddHost("writer");
+  std::shared_ptr<ReaderHeights> readers_ = std::make_shared<ReaderHeights>();
+  std::optional<SetWriter> writer_;
+  bool has_state_ = true;
+  int reports_ = 0;
+  int jobs_ = 0;
+};
+
+TEST_F(SetWriterJobsTest, TheLogNamesAPurgedKeyOnlyIfAuditingIsOn) {
+  for (const bool audits : {false, true}) {
+    Open({.logs_purged_keys = audits});
+    log_.lines.clear();
+    PushAndCommit(audits ? "audited" : "silent", {{"secret", "1"}});
+    Update();
+    PushAndCommit(audits ? "purges again" : "purges", {Purge("secret")});
+    Update();
+    EXPECT_EQ(log_.With("secret").size(), audits ? 2U : 0U) << "the value and its purge both name the key";
+    EXPECT_THAT(log_.With("numKeysPurged"), ::testing::ElementsAre(::testing::HasSubstr("numKeysPurged=1")));
+  }
+  Pass(2min);
+  Update();
+  EXPECT_EQ(Records(kGarbageKind), 0U);
+  EXPECT_EQ(reports_, 0);
+}
+
+TEST_F(SetWriterJobsTest, TheEndOfAWaitIsStoredWithoutANewBlockOnceThereIsAState) {
+  Open();
+  for (const char* id : {"first", "second"}) Commit(id, {{"a", id}});
+  Update();
+  jobs_ = 0;
+  writer_->EndWaits({});
+  writer_->EndWaits({At(1)});
+  Pass();
+  EXPECT_EQ(jobs_, 1);
+  EXPECT_FALSE(reader_.FindMissing(At(1)).value().value().is_awaited);
+  has_state_ = false;
+  readers_->SetListenerWait(2);
+  writer_->EndWaits({At(2)});
+  Pass();
+  EXPECT_EQ(writer_->gathered_to(), 3U);
+  has_state_ = true;
+  writer_->Suspect();
+  AddEmptyBlocks(1);
+  writer_->SetHeight(4);
+  writer_->EndWaits({});
+  Pass();
+  EXPECT_EQ(writer_->gathered_to(), 4U);
+  EXPECT_FALSE(reader_.FindMissing(At(2)).value().value().is_awaited);
+  EXPECT_EQ(CommittedStore(index_, "mychannel").ReadListenerWait().value(), 2U);
+}
+
+TEST_F(SetWriterJobsTest, AFailedJobIsRepeatedAndMayHaveNotedMissingSets) {
+  Open();
+  has_state_ = false;
+  index_.left = 0;
+  Update();
+  EXPECT_TRUE(writer_->health().is_failing() && writer_->is_confirmed());
+  EXPECT_EQ(reports_, 1);
+  EXPECT_EQ(log_.With("cannot be used").size(), 1U);
+  Pass(2s);
+  EXPECT_FALSE(writer_->health().is_failing());
+}
+
+TEST_F(SetWriterJobsTest, IndexesAreRebuiltAndPrunedAsFarAsReadersAllow) {
+  for (const char* id : {"1", "2"}) PushAndCommit(id, {{"a", id}});
+  Settle();
+  index_.records.erase(Prefix(kCatalogKind));
+  auto pin = readers_->Pin(2);
+  Open();
+  EXPECT_EQ(Records(kEntryKind), 2U);
+  pin = nullptr;
+  Update();
+  EXPECT_EQ(Records(kEntryKind), 1U);
+}
+
+TEST_F(SetWriterJobsTest, TheRetentionCountsValidatedBlocks) {
+  Open({.retention_blocks = 2});
+  EXPECT_TRUE(writer_->empty() && !writer_->IsFillingUp());
+  Push("waits", {{"a", "1"}});
+  Update();
+  writer_->SetHeight(8);
+  Pass();
+  EXPECT_FALSE(writer_->empty());
+  AddEmptyBlocks(8);
+  Update();
+  EXPECT_TRUE(writer_->empty());
+}
+
+TEST_F(SetWriterJobsTest, WithoutReconciliationALossEndsAtOnce) {
+  Commit("lost", {{"a", "1"}});
+  ASSERT_TRUE(ledger_->reader().WriteNote(kStoreHeightNote, "2\n"));
+  for (const bool reconciles : {true, false}) {
+    Open({.reconciles = reconciles});
+    EXPECT_EQ(writer_->health().loss().has_value(), reconciles);
+  }
+}
+
+TEST_F(SetWriterJobsTest, NoCallbackRunsAfterOneHasDestroyedTheWriter) {
+  Open();
+  writer_->Suspect();  // All that follows shares the next job.
+  Commit("missing", {{"a", "1"}});
+  writer_->Store(Push("first", {{"a", "1"}}), [&](const base::Result<void>&) {
+    writer_.reset();
+    jobs_ = 0;
+  });
+  writer_->Store(Push("second", {{"a", "1"}}), [](const base::Result<void>&) { ADD_FAILURE(); });
+  writer_->Complete({}, [](const std::vector<bool>&) { ADD_FAILURE(); });
+  Pass();
+  EXPECT_EQ(jobs_ + reports_, 0);
+}
+
+}  // namespace
+}  // namespace grapevine::privatedata
