@@ -399,5 +399,16 @@ TEST_F(PrivateBookkeepingTest, ASetWaitsWhileNoRequestThatSuitsItHasRoom) {
   EXPECT_FALSE(givers.HasRoom());
 }
 
+TEST_F(PrivateBookkeepingTest, ExpiredSetsAreBoundedAndGiveTheirRoomBack) {
+  RemovedSets removed;
+  removed.Keep(At(1), std::string(RemovedSets::kMaxBytes, '\0'), 5, true);
+  removed.Keep(At(2), testing::PrivateSet("2"), 5, true);
+  EXPECT_TRUE(removed.ExpiredIn(2).empty());
+  removed.SetOldestReader(5);
+  for (const char* value : {"3", "4"}) removed.Keep(At(3), testing::PrivateSet(value), 6, true);
+  EXPECT_EQ(removed.ExpiredIn(3).size(), 1U);
+  EXPECT_EQ(RemovedValues(&removed, {"cc", "c"}, 5).Find("key", Hash("3")).value(), "3");
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

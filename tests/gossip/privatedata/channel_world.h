@@ -6,6 +6,7 @@
 #include "privatedata/faulty_store.h"
 #include "privatedata/private_data.h"
 #include "privatedata/requester_world.h"
+#include "support/kept_log.h"
 #include "support/scripted_crypto.h"
 
 namespace grapevine::privatedata {
@@ -16,6 +17,7 @@ class PrivateChannelWorld : public ::testing::Test, public RequesterWorld {
   explicit PrivateChannelWorld(std::size_t foreign = 0) : RequesterWorld(1) {
     Build(2 - foreign, foreign);
     requester_.reset();
+    node_->host().SetLog(&log_);
     crypto_.emplace(simulated_.emplace(node_->host().environment(), authority_, node_->identity()));
     ledger_ =
         ledger::Ledger::Open(node_->host().environment(), disk_, block_index_, {"chain", kChannel, {}, {}}).value();
@@ -34,6 +36,8 @@ class PrivateChannelWorld : public ::testing::Test, public RequesterWorld {
           }
         }));
   }
+
+  ~PrivateChannelWorld() override { node_->host().SetLog(nullptr); }
 
   void Open(const PrivateDataLimits& limits = {}, const StoreConfig& config = {}) {
     const auto is_undefined = [this](const std::string& chaincode, const std::string&, std::uint64_t, auto done) {
@@ -96,6 +100,7 @@ class PrivateChannelWorld : public ::testing::Test, public RequesterWorld {
     return blocks.value();
   }
 
+  testing::KeptLog log_;
   std::optional<simulation::SimulatedCrypto> simulated_;
   std::optional<testing::ScriptedCrypto> crypto_;
   simulation::SimulatedDisk disk_;

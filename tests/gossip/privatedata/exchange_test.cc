@@ -269,6 +269,30 @@ TEST_F(PrivatePushingTest, APushCountsFromAHeightThatAMemberHasAndMayFillEachBou
             400U);
 }
 
+TEST_F(PrivatePushingTest, EachKindOfFailureIsLoggedOnceInTenSeconds) {
+  Open();
+  EXPECT_EQ(Distribute({Endorsed(1)}), "ok");
+  acks_[0] = acks_[1] = "full";
+  for (int i = 0; i < 2; ++i) {
+    Distribute({Endorsed(1)});
+    index_.left = 0;
+    Push(PushOf("pushed", "1"));
+    Pass(1100ms);
+    index_.left = 0;
+    Request({DigestOf("tx")});
+  }
+  for (const char* text :
+       {"taken by 0 of 1", "refused: the peer's disk", "cannot be stored", "cannot read private data"}) {
+    EXPECT_EQ(log_.With(text).size(), 1U) << text;
+  }
+  Pass(10s);
+  for (const char* value : {"2", "3"}) {
+    index_.left = 0;
+    EXPECT_THAT(Distribute({Endorsed(0, value)}), HasSubstr("its log says why"));
+  }
+  EXPECT_EQ(log_.With("cannot be stored: injected fault").size(), 2U);
+}
+
 // Sets of block 1 are backlog, and those of block 2 are awaited. Sets that arrive wait for the test's verdict.
 class RequestSharesTest : public ::testing::Test, public RequesterWorld {
  protected:

@@ -6,6 +6,8 @@
 #include "privatedata/revisit.h"
 #include "privatedata/store_comparison.h"
 #include "privatedata/store_world.h"
+#include "simulation/simulated_block.h"
+#include "simulation/simulated_crypto.h"
 
 namespace grapevine::privatedata {
 namespace {
@@ -141,6 +143,44 @@ TEST_F(LedgerBindingTest, AnOldBlockDoesNotDisplaceTheNewestSample) {
   Push("second", {{"a", "2"}});
   Settle();
   EXPECT_EQ(reader_.ListSamples(9).value(), (std::vector<std::string>{"first", "third", "second"}));
+}
+
+TEST_F(LedgerBindingTest, AHiddenSetReturnsBeforeTheDefinitionThatHasAdmittedTheOrganisation) {
+  chain_.Define(kChaincode, 0, testing::ConfigsFor({testing::kOrg2}, kCollection));
+  Restart();
+  Job(1);
+  EXPECT_EQ(Records(kHeldKind), 0U);
+  Settle();
+  EXPECT_EQ(Held(At(1)), "a1 b1 ");
+}
+
+TEST_F(LedgerBindingTest, AComparisonAlsoCorrectsCollectionsOfOtherOrganisations) {
+  chain_.Define(kChaincode, 0, testing::ConfigsFor({testing::kOrg2}, kCollection));
+  index_.records[Prefix(kHeldKind) + PlaceKey(At(1))] = testing::WriteSet({{"a", "of another chain"}});
+  Edit([](CommittedStore& store) {
+    EXPECT_TRUE(store.Miss(At(1), {"foreign", Hash("foreign"), {}, {Hash("b")}}) && RevisitBlocks(store, 0));
+  });
+  Settle();
+  EXPECT_EQ(Held(At(1)) + Held(At(2)), "none a2 ");
+}
+
+TEST_F(LedgerBindingTest, ABlockThatIsNotValidatedYetContradictsTheStore) {
+  std::string hash;
+  simulation::Authority authority(1);
+  const base::Bytes orderer = authority.Issue(simulation::kOrdererMspId, "orderer");
+  for (std::uint64_t number = 0; number < 3; ++number) {
+    const base::Bytes block = simulation::MakeBlock(authority, orderer, "mychannel", number, hash, {"another"});
+    hash = msp::ParseBlock(block).value().header.Hash().ToString();
+    const base::Handle commit = ledger_->Commit(block, [](const auto&) {});
+    ASSERT_TRUE(world_.scheduler().RunUntil([&] { return ledger_->height() > number; }, std::chrono::seconds(1)));
+  }
+  for (const bool is_own : {true, false}) {
+    Edit([&](CommittedStore& store) {
+      store.SetProgress({.next = 3, .marked_block = 2, .marked_hash = is_own ? hash : "foreign", .first_block = 0});
+    });
+    EXPECT_TRUE(Job(1).health);
+    EXPECT_EQ(Records(kHeldKind), is_own ? 2U : 0U);
+  }
 }
 
 }  // namespace

@@ -145,5 +145,20 @@ TEST_F(SetWriterJobsTest, NoCallbackRunsAfterOneHasDestroyedTheWriter) {
   EXPECT_EQ(jobs_ + reports_, 0);
 }
 
+TEST_F(SetWriterJobsTest, OnlyAJobThatLooksForOldSetsCountsAsAPurge) {
+  Open({.retention_blocks = 100});
+  AddEmptyBlocks(100);
+  const auto& purges =
+      host_.metrics().GetTimeHistogram("gossip_privdata_purge_duration", "", {{"channel", "mychannel"}});
+  Update();
+  EXPECT_EQ(purges.count(), 0U);
+  Push("waits", {{"a", "1"}});
+  for (const std::uint64_t count : {1U, 1U, 2U}) {
+    Update();
+    EXPECT_EQ(purges.count(), count);
+    AddEmptyBlocks(1);
+  }
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

@@ -234,6 +234,7 @@ TEST_F(StoreFaultsTest, WhileAnImportIsContinuedOrCleared) {
   ASSERT_TRUE(index_.Write(batch, true));
   ExpectEachFaultReported([&] { return ErrorOf(imported.Position()); });
   EXPECT_EQ(imported.Position().value(), 7U);
+  ExpectEachFaultReported([&] { return ErrorOf(imported.Has(At(1))); });
   ExpectEachFaultReported([&] { return ErrorOf(imported.Clear()); });
   EXPECT_EQ(imported.Position().value(), 0U);
   EXPECT_TRUE(index_.records.empty());

@@ -269,6 +269,18 @@ TEST_F(StoreReadsTest, APreviousValueIsTheLastOneThatWasNotDeletedDespiteAnyFaul
   EXPECT_EQ(Rows().value(), "b1 d2 ") << "only the snapshot's value counts";
 }
 
+TEST_F(StoreReadsTest, ADeletionInAnotherChaincodeLeavesThePreviousValue) {
+  PushAndCommit("held", {{"a", "1"}});
+  std::string foreign = PrivateTransaction("deletes", {{kCollection, {{"a", "", true}}}});
+  chain_.AddUnsigned({foreign.replace(foreign.find(kChaincode), 1, "w")});
+  Commit("missing", {{"a", "3"}});
+  Settle();
+  Edit([](CommittedStore& store) { store.Describe(At(2), {Hash("a")}); });
+  EXPECT_EQ(Rows().value(), "a1 ");
+  static_cast<FaultyIndex&>(*verdicts_->index).left = 0;
+  EXPECT_THAT(ErrorOf(Rows()), HasSubstr("injected fault"));
+}
+
 TEST_F(StoreReadsTest, APreviousValueNeedsAllBlocksSinceAndEndsWithItsLifetime) {
   Define(3);
   PushAndCommit("held", {{"a", "1"}});
@@ -347,17 +359,22 @@ TEST_F(StoreReadsTest, AValueBehindManyPoliciesIsFoundWhileTheIndexCannotTell) {
     return found ? Result<std::string>(found->value_or(KeyValue()).value) : std::unexpected(found.error());
   };
   ExpectNoOtherAnswer("1", read);
-  index_.records.erase(index_.records.lower_bound(Prefix(kEntryKind)));
   const auto before = index_.records;
   const std::pair<std::string, std::string> records[] = {
       {Prefix(kCatalogKind), ""},
       {Prefix(kCatalogKind), EncodeValueCatalog({{{.phase = ValueCatalog::Phase::kBuilding}}})},
       {Prefix(kCatalogKind), EncodeValueCatalog({{{.phase = ValueCatalog::Phase::kComplete}}, 41})},
       {Prefix(kUseKind) + CollectionKey(name_), ""}};
-  for (const auto& [key, value] : records) {
-    index_.records = before;
-    index_.records[key] = value;
-    EXPECT_EQ(read().value(), "1");
+  for (const auto& record : records) {
+    index_.instead_of_fault = [&] {
+      index_.records.erase(index_.records.lower_bound(Prefix(kEntryKind)));
+      index_.records[record.first] = record.second;
+    };
+    for (std::int64_t operation = 0; operation < 10; ++operation) {
+      index_.records = before;
+      index_.left = operation;
+      EXPECT_EQ(read().value(), "1") << "operation " << operation;
+    }
   }
 }
 
@@ -513,6 +530,33 @@ TEST_F(StoreReadsTest, PruningLeavesTheSetsAboveAStateThatIsBeingRebuilt) {
   Settle();
   EXPECT_EQ(Records(kEntryKind), 2U);
   EXPECT_EQ(Rows().value(), "a2 b2 ");
+}
+
+TEST_F(StoreReadsTest, PruningThatAReaderHasDelayedIsDoneInParts) {
+  Writes writes;
+  while (writes.size() * kBytesOfValueRecord <= kBytesOfValuePart)
+    writes.push_back({std::to_string(writes.size()), "1"});
+  Plant(At(0), writes);
+  Plant({0, 1, kChaincode, kCollection}, {writes[0], {"last", "1"}});
+  EXPECT_TRUE(Job().indexing.has_more);
+  EXPECT_FALSE(Job().indexing.has_more);
+  work_.oldest_reader = 1;
+  for (const std::size_t left : {1U, 0U}) {
+    EXPECT_EQ(Job().indexing.has_more, left > 0);
+    EXPECT_EQ(Records(kEntryKind), left);
+  }
+}
+
+TEST_F(StoreReadsTest, ARangeReadsASmallSetOnceAndTakesSmallCopiesFromTheIndex) {
+  for (const std::size_t size : {kMaxUncopiedSetBytes / 4, kMaxUncopiedSetBytes * 3 / 4}) {
+    const std::string value(size, 'x');
+    const bool is_large = 4 * size > kMaxUncopiedSetBytes;
+    PushAndCommit(std::to_string(size), {{"a", value}, {"b", value}, {"c", value}, {"d", is_large ? value : "x"}});
+    Settle();
+    index_.bytes_read = 0;
+    EXPECT_EQ(KeysByCursor({}).value(), "abcd");
+    EXPECT_EQ(index_.bytes_read / size, is_large ? 0U : 3U);
+  }
 }
 
 }  // namespace
