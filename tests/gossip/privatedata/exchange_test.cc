@@ -184,6 +184,18 @@ TEST_F(PrivateFetchingTest, ARequestThatMeetsAnErrorMakesTheStoreLookForDamage) 
   EXPECT_TRUE(data_->health().loss());
 }
 
+TEST_F(PrivateFetchingTest, AfterTheThresholdThePausesGrowUntilAllIsFound) {
+  Open({}, {.pull_time = 10ms});
+  for (const std::string id : {"first", "second"}) {
+    giver(0).requests.clear();
+    Commit(id);
+    Pass(5s);
+    EXPECT_EQ(giver(0).requests.size(), 3U) << id;
+    EXPECT_EQ(Push(PushOf(id, "of " + id)), "ok");
+    Pass(5s);
+  }
+}
+
 TEST_F(PrivateFetchingTest, APeerWithoutValidationWaitsForNothing) {
   data_.emplace(node_->host().environment(), PrivateDataParts{node_->gossip(), *crypto_, *ledger_, index_}, kChannel,
                 StoreConfig());

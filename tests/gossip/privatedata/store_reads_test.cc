@@ -559,5 +559,13 @@ TEST_F(StoreReadsTest, ARangeReadsASmallSetOnceAndTakesSmallCopiesFromTheIndex) 
   }
 }
 
+TEST_F(StoreReadsTest, PruningEndsAlikeAfterAnyFault) {
+  for (const char* value : {"1", "2"}) PushAndCommit(value, {{"a", value}, {"b", value}});
+  Settle();
+  work_.oldest_reader = UINT64_MAX;
+  SettleDespiteEachFault();
+  EXPECT_EQ(Records(kEntryKind), 2U);
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

@@ -650,5 +650,22 @@ TEST_F(StoreRulesTest, AFailedRemovalOfAbandonedSetsLeavesTheCountsRight) {
   EXPECT_TRUE(IsPushed("new") && !IsPushed("old"));
 }
 
+TEST_F(StoreRulesTest, BeyondTheBoundOfMemoryAFaultNeverHidesAPushedSet) {
+  const PushedSet set = Push("waits", {{"a", "1"}});
+  Settle();
+  const std::string age_key = index_.records.lower_bound(Prefix('h'))->first;
+  for (std::size_t i = 0; i < TransientStore::kMaxRecordsInMemory; ++i) index_.records[age_key + std::to_string(i)];
+  TransientStore store(index_, "mychannel", {});
+  ASSERT_TRUE(store.Load());
+  const std::string hash = Hash(set.rwset.ToString());
+  base::IndexBatch batch;
+  ExpectEachFaultReported([&] { return ErrorOf(store.Drop(set.name, hash)); });
+  ExpectEachFaultReported([&] { return ErrorOf(store.Take(set.name, hash, batch)); });
+  index_.records[age_key] = "\xff";
+  EXPECT_THAT(ErrorOf(store.Drop(set.name, hash)), HasSubstr("does not decode"));
+  index_.records.erase(age_key);
+  EXPECT_THAT(ErrorOf(store.Drop(set.name, hash)), HasSubstr("does not decode"));
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata
