@@ -48,7 +48,12 @@ void AwaitedSweep::ReadPage() {
       },
       [this](base::Result<std::vector<MissingSet>> sets) {
         if (sets) {
-          last_ = sets->size() == page_sets() ? std::optional(sets->back().place) : std::nullopt;
+          // A page is read again if the store has not yet reported all its blocks.
+          if (sets->size() < page_sets()) {
+            last_.reset();
+          } else if (sets->back().place.block < parts_.writer.gathered_to()) {
+            last_ = sets->back().place;
+          }
           std::erase_if(*sets, [&](const MissingSet& set) { return !parts_.fetches.IsUrgent(set.place); });
           parts_.requester.Ask(std::move(*sets));
         }

@@ -10,6 +10,7 @@
 #include "privatedata/committed_chain.h"
 #include "privatedata/committed_store.h"
 #include "privatedata/set_requester.h"
+#include "privatedata/set_writer.h"
 
 namespace grapevine::privatedata {
 
@@ -21,6 +22,7 @@ class AwaitedSweep {
   struct Parts {
     CommittedReader store;
     GetCommittedChain chain;
+    const SetWriter& writer;
     const BlockFetches& fetches;
     SetRequester& requester;
   };

@@ -44,7 +44,8 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
            .not_found = [this](const MissingSet& set, const std::vector<wire::PkiId>& asked) { NotFound(set, asked); },
            .is_awaited = [this](const SetPlace& place) { return fetches_.IsUrgent(place); }}),
       sweep_(std::make_unique<AwaitedSweep>(
-          environment_, AwaitedSweep::Parts{reader_, parts_.chain, fetches_, requester_}, limits.max_wanted)),
+          environment_, AwaitedSweep::Parts{reader_, parts_.chain, parts_.writer, fetches_, requester_},
+          limits.max_wanted)),
       pause_(kFirstPause) {
   parts_.writer.OnOutcome([this](const StoreOutcome& outcome) { Update(outcome); });
   if (config_.reconciles) Wait();  // something may be missing since an earlier time

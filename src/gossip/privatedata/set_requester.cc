@@ -93,14 +93,19 @@ void SetRequester::Ask(std::vector<MissingSet> sets) {
   std::map<wire::PkiId, std::pair<Answer, std::vector<ReceivedSet>>> carried;
   for (MissingSet& set : sets) {
     const auto [entry, added] = wanted_.try_emplace(set.place);
-    if (!added) continue;
-    entry->second = std::make_shared<Wanted>(Wanted{.set = std::move(set), .since = environment_.executor.Now()});
-    const WantedPtr& wanted = entry->second;
-    wanted->is_backlog = !observers_.is_awaited(entry->first);
-    if (!wanted->is_backlog) {
-      ++awaited_;
-      if (awaited_ < wanted_.size()) backlog_yields_until_ = wanted->since + kBudgetLifetime;
+    WantedPtr& wanted = entry->second;
+    if (added) {
+      wanted = std::make_shared<Wanted>(
+          Wanted{.set = std::move(set), .since = environment_.executor.Now(), .is_backlog = true});
     }
+    // A round can list a set before its block is known to wait for it.
+    if (wanted->is_backlog && observers_.is_awaited(entry->first)) {
+      const bool was_waiting = waiting_.erase(wanted) > 0;
+      wanted->is_backlog = false;
+      if (was_waiting) waiting_.insert(wanted);
+      if (++awaited_ < wanted_.size()) backlog_yields_until_ = environment_.executor.Now() + kBudgetLifetime;
+    }
+    if (!added) continue;
     const auto given = carried_->Take(entry->first);
     if (!given) {
       waiting_.insert(wanted);

@@ -53,6 +53,23 @@ TEST_F(SetRequesterTest, ThenComesWhoseLedgerHasTheBlock) {
   EXPECT_EQ(found().at("tx"), Id(2));
 }
 
+TEST_F(SetRequesterTest, ASetOfTheBacklogGoesFirstOnceItIsAwaited) {
+  Build(1);
+  requester_.reset();
+  std::uint64_t awaited_block = 0;
+  SetRequester requester(node_->host().environment(), node_->gossip(), kChannel, {},
+                         {.received = [](const auto&, const auto&) {},
+                          .not_found = [](const auto&, const auto&) {},
+                          .is_awaited = [&](const SetPlace& place) { return place.block == awaited_block; }});
+  std::vector sets{Missing("old"), Missing("new")};
+  sets[1].place.block = 9;
+  requester.Ask(sets);
+  awaited_block = 9;
+  requester.Ask({sets[1]});
+  ASSERT_TRUE(RunUntil([&] { return !giver(0).requests.empty(); }, 1s));
+  EXPECT_EQ(giver(0).requests.front().digests.at(0).tx_id, "new");
+}
+
 TEST_F(SetRequesterTest, ARefusalCostsOneRoundTrip) {
   Build(2);
   giver(0).play = PlayedGiver::Refuse;

@@ -170,6 +170,9 @@ TEST_F(PreparationTest, ContinuesALedgerThatWasTakenOverBefore) {
   ASSERT_EQ(ErrorOfImport(), "");
   SetFabricBlocks(0, 7, 100);
   EXPECT_EQ(Prepare(), "7");
+  std::uint64_t continued = 0;
+  std::ifstream(ChainsFolder(to_) + "/mychannel/grapevine_continued_blocks") >> continued;
+  EXPECT_EQ(continued, 7U);
   EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
   SetFabricBlocks(0, kHeight);
   ASSERT_EQ(ErrorOfImport(), "");

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "follower/state_builder.h"
+#include "follower/trusted_blocks.h"
 #include "os/folder_draft.h"
 #include "privatedata/committed_values.h"
 #include "privatedata/compaction.h"
@@ -98,12 +99,17 @@ class ChannelPreparer {
     auto opened = data_.OpenLedger(channel_, {}, control_.stop_asked);
     if (!opened) return std::unexpected(opened.error());
     blocks_ = std::move(opened->store);
+    const std::uint64_t own_height = blocks_->height();
     const auto is_same_chain = AppendFabricBlocks(files_, options_.from, *blocks_, control_);
     if (!is_same_chain) return std::unexpected(is_same_chain.error());
     if (!*is_same_chain) {
       return Fail(ErrorCode::kInvalid,
                   "the ledger in '{}' belongs to another chain than the Fabric peer's: remove that folder",
                   data_.LedgerFolder(channel_));
+    }
+    if (blocks_->height() > own_height) {
+      const auto noted = blocks_->reader().WriteNote(follower::kContinuedBlocksNote, std::to_string(blocks_->height()));
+      if (!noted) return std::unexpected(noted.error());
     }
     if (blocks_->first_block() == 0 || data_.FindSnapshot(channel_)) {
       if (auto built = Build(); !built) return std::unexpected(built.error());
