@@ -49,7 +49,7 @@ void AwaitedSweep::ReadPage() {
       [this](base::Result<std::vector<MissingSet>> sets) {
         if (sets) {
           // A page is read again if the store has not yet reported all its blocks.
-          if (sets->size() < page_sets()) {
+          if (sets->empty() || sets->size() < page_sets()) {
             last_.reset();
           } else if (sets->back().place.block < parts_.writer.gathered_to()) {
             last_ = sets->back().place;

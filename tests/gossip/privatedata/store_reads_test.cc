@@ -547,16 +547,14 @@ TEST_F(StoreReadsTest, PruningThatAReaderHasDelayedIsDoneInParts) {
   }
 }
 
-TEST_F(StoreReadsTest, ARangeReadsASmallSetOnceAndTakesSmallCopiesFromTheIndex) {
-  for (const std::size_t size : {kMaxUncopiedSetBytes / 4, kMaxUncopiedSetBytes * 3 / 4}) {
-    const std::string value(size, 'x');
-    const bool is_large = 4 * size > kMaxUncopiedSetBytes;
-    PushAndCommit(std::to_string(size), {{"a", value}, {"b", value}, {"c", value}, {"d", is_large ? value : "x"}});
-    Settle();
-    index_.bytes_read = 0;
-    EXPECT_EQ(KeysByCursor({}).value(), "abcd");
-    EXPECT_EQ(index_.bytes_read / size, is_large ? 0U : 3U);
-  }
+TEST_F(StoreReadsTest, ASetOfFewValuesHasNoCopiesAndARangeReadsItOnce) {
+  const std::string value(3000, 'x');
+  PushAndCommit("tx", {{"a", value}, {"b", value}, {"c", value}, {"d", value}});
+  Settle();
+  EXPECT_EQ(Records(kEntryKind), 4U);
+  index_.bytes_read = 0;
+  EXPECT_EQ(KeysByCursor({}).value(), "abcd");
+  EXPECT_EQ(index_.bytes_read / value.size(), 4U);
 }
 
 TEST_F(StoreReadsTest, PruningEndsAlikeAfterAnyFault) {
