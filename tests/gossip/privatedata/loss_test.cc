@@ -312,8 +312,10 @@ TEST_F(LossTest, ARestartResumesTheWaitForASetBehindManyNewerOnes) {
   const StoreOutcome outcome = store_->Do(work);
   ASSERT_EQ(outcome.listed_missing.size(), 10'001U);
   EXPECT_EQ(outcome.listed_missing.front().first.block, 101U);
-  ASSERT_TRUE(store.EndWaits({{101, 0, "", ""}}));
-  EXPECT_FALSE(store.FindMissing({101, 0, kChaincode, kCollection}).value().value().is_awaited);
+  work.overdue = {{101, 0, "", ""}};
+  ASSERT_TRUE(store_->Do(work).health);
+  EXPECT_FALSE(
+      CommittedReader(*index_, "mychannel").FindMissing({101, 0, kChaincode, kCollection}).value().value().is_awaited);
 }
 
 TEST_F(LossTest, ClearRemovesThePushedSetsOfAPeerThatJoinedFromASnapshot) {
