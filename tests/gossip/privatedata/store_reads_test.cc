@@ -431,6 +431,10 @@ TEST_F(StoreReadsTest, ALargeIndexIsRemovedAndBuiltInPartsAndAnswersOnlyWhenComp
     PushAndCommit(id, writes);
   }
   Settle();
+  // The entries get the size of copies, which are removed in the same way.
+  for (auto& [key, value] : index_.records) {
+    if (key.starts_with(Prefix(kEntryKind))) value.resize(kBytesOfValuePart / 2);
+  }
   index_.records.erase(Prefix(kCatalogKind));
   Restart();
   std::string entries;
