@@ -302,6 +302,8 @@ TEST_F(ServiceRulesTest, AConfigurationBlockGivesTheAnchorPeersAndTlsAuthorities
   EXPECT_EQ(join.organizations, (std::vector<std::string>{kOrg1, kOrg2}));
   EXPECT_EQ(join.anchor_peers.at(0).endpoint, "[fd00::1:2]:27051");
   EXPECT_EQ(join.anchor_peers.at(1).endpoint, "127.0.0.1:28051");
+  EXPECT_EQ(join.anchor_peers.at(0).organization, kOrg1);
+  EXPECT_EQ(join.anchor_peers.at(1).organization, kOrg2);
   std::size_t authorities = 0;
   base::Result<void> result;
   const SetTlsAuthorities set = [&](const std::vector<std::string>& texts) {

@@ -464,6 +464,7 @@ TEST_F(HandshakeTest, UnauthenticatedStreamsAreBoundedAndTheOldestMakesRoom) {
   for (int i = 0; i < 20; ++i) silent.push_back(flood.Open(node.host, false));
   RunFor(10ms);
   EXPECT_EQ(node.Count("unauthenticated_evicted"), 16u);
+  for (std::size_t i = 0; i < silent.size(); ++i) EXPECT_EQ(silent[i]->ended.has_value(), i < 16) << i;
   PlayedPeer& honest = AddPlayed("honest");
   auto stream = honest.Open(node.host);
   EXPECT_EQ(node.StateOf(honest.pki_id()).incoming, 1u) << "a slow flood cannot keep others out";

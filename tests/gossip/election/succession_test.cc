@@ -39,6 +39,7 @@ class Succession {
   ~Succession() { world_.scheduler().End(); }
 
   simulation::GossipPeer& leader() { return peers_[leader_]; }
+  comm::Comm& standby_comm() { return peers_[letters_.find('s')].gossip().comm(); }
   simulation::Host& standby() { return peers_[letters_.find('s')].host(); }
   simulation::Network& network() { return world_.network(); }
   simulation::Scheduler& scheduler() { return world_.scheduler(); }
@@ -149,6 +150,16 @@ TEST(LeaderSuccession, AStandbyTakesAnOfferAtOnce) {
   peers.Send(false);
   peers.scheduler().RunFor(200ms);
   EXPECT_EQ(peers.successors, "1");
+}
+
+TEST(LeaderSuccession, AMessageQueuedForAKilledLeaderDoesNotDelayTheStandby) {
+  Succession peers("sF");
+  peers.Lead(15s);
+  const comm::RemotePeer leader{peers.leader().endpoint(), peers.leader().pki_id()};
+  peers.leader().Crash(kKilledLeader);
+  peers.scheduler().RunFor(10ms);  // The streams have ended, so the message starts a dial.
+  peers.standby_comm().Send(wire::UnsignedEnvelope(wire::NewMessage(wire::LeadershipMessage())), {leader});
+  peers.ExpectSuccessor("0", 0s, 1s);
 }
 
 TEST(LeaderSuccession, ALateLeaderThatAnswersADialGetsTenSeconds) {

@@ -111,7 +111,8 @@ TEST_F(MemberTableTest, ADoubtfulMessageDoesNotProlongADeadRecord) {
 }
 
 TEST_F(MemberTableTest, StagesOfExpiryAtTheirMoments) {
-  table_.See(See('a', {1, 1}), kStart);
+  table_.See(See('a', {1, 1}), kStart - 10s);
+  table_.See(See('a', {1, 2}), kStart);  // Both stages count from the last message.
   EXPECT_EQ(Expire(25s - 1ns).next, kStart + 25s);
   EXPECT_TRUE(table_.Find(Id('a'))->alive);
   const auto dead = Expire(25s);

@@ -261,6 +261,20 @@ TEST_F(MemberRulesTest, AMemberThatReturnsIsNotProbedWhetherItsProbeRunsOrWaits)
   EXPECT_EQ(Results("probes", "failed"), 64U);
 }
 
+TEST_F(MemberRulesTest, AMemberThatWaitsForItsProbeThroughSeveralRoundsIsProbedOnce) {
+  Begin({.alive_interval = 1h, .reconnect_interval = 2s, .sync_peers = 0});
+  AddStranger("waiting");
+  // Absent members take all 64 places, and one place becomes free before the others.
+  Relay(AliveOf("first", kOrg1, 1h), 500ms);
+  std::vector<wire::Envelope> doubted;
+  for (int i = 0; i < 63; ++i) doubted.push_back(AliveOf("absent" + std::to_string(i), kOrg1, 1h));
+  Relay(Stranger::Response(doubted));
+  Relay(AliveOf("waiting", kOrg1, 1h));
+  ASSERT_TRUE(RunUntil([&] { return Results("probes", "answered") > 0; }, 10s));
+  Run(50ms);
+  EXPECT_EQ(Results("probes", "answered"), 1U);
+}
+
 TEST_F(MemberRulesTest, FabricsRequestGetsAFreshAnswerAmongUpToEightMembers) {
   for (const std::size_t members : {8U, 9U}) {
     DiscoveryNode& node = Begin({.alive_interval = 1h, .sync_peers = 0});

@@ -149,6 +149,14 @@ TEST_F(SourcesTest, WhatOnlyTheGoneHadIsNoGoal) {
   EXPECT_EQ(sources_.highest(), 5U);
 }
 
+TEST_F(SourcesTest, APeerThatWasRolledBackIsAskedOnlyBelowItsNewHeight) {
+  sources_.Update({Member('a', 9)});
+  sources_.Update({Member('a', 5)});
+  EXPECT_EQ(sources_.highest(), 5U);
+  EXPECT_EQ(Choose(4), 'a');
+  EXPECT_EQ(Choose(5), '-');
+}
+
 TEST_F(SourcesTest, EqualSourcesShareTheRequestsAndOneSlowAnswerDoesNotChangeTheChoice) {
   sources_.Update({Member('a', 9), Member('b', 9)});
   std::string asked;

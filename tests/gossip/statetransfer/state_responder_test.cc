@@ -30,16 +30,20 @@ class StateResponderTest : public TransferWorld {
            a->metadata[0] == b->metadata[0];
   }
   void Start(std::uint64_t height, std::size_t block_bytes = 100, StateTransferLimits limits = {}) {
-    index_ = *disk_.OpenIndex("index");
-    ledger_ = std::move(*ledger::Ledger::Open(node_->host().environment(), disk_, *index_,
-                                              {.folder = "chain", .channel = kChannel, .limits = {}, .start = {}}));
+    ledger::ChainStart start;
     const base::Bytes orderer = authority_.Issue(simulation::kOrdererMspId, "orderer");
     std::string previous(32, '\0');
     for (std::uint64_t number = 0; number < height; ++number) {
       blocks_.push_back(simulation::MakeBlock(authority_, orderer, kChannel, number, number == 0 ? "" : previous,
                                               {std::string(block_bytes, 'x')}));
       previous = msp::ParseBlock(blocks_.back())->header.Hash().ToString();
-      ledger_->Commit(blocks_.back(), [](const base::Result<void>& done) { ASSERT_TRUE(done); }).Detach();
+      if (number < first_block_) start = {.first_block = number + 1, .previous_hash = previous};
+    }
+    index_ = *disk_.OpenIndex("index");
+    ledger_ = std::move(*ledger::Ledger::Open(node_->host().environment(), disk_, *index_,
+                                              {.folder = "chain", .channel = kChannel, .limits = {}, .start = start}));
+    for (std::uint64_t number = first_block_; number < height; ++number) {
+      ledger_->Commit(blocks_[number], [](const base::Result<void>& done) { ASSERT_TRUE(done); }).Detach();
     }
     ASSERT_TRUE(RunUntil([&] { return ledger_->height() == height; }, 60s));
     responder_ = std::make_unique<StateResponder>(
@@ -90,6 +94,7 @@ class StateResponderTest : public TransferWorld {
   std::vector<std::vector<Answer>> answers_;
   std::vector<comm::AcceptedMessages> subscriptions_;
   std::uint64_t nonce_ = 100;
+  std::uint64_t first_block_ = 0;
 };
 
 TEST_F(StateResponderTest, AnswersWhatExistsOfTheRange) {
@@ -101,6 +106,14 @@ TEST_F(StateResponderTest, AnswersWhatExistsOfTheRange) {
   EXPECT_EQ(answers_[0].back().message.channel, kChannel);
   EXPECT_EQ(AskAndWait(15, 25), Numbers(15, 19));
   EXPECT_EQ(AskAndWait(20, 25), std::vector<std::uint64_t>());  // always one answer, even with zero payloads
+}
+
+TEST_F(StateResponderTest, APeerThatJoinedBySnapshotAnswersFromItsFirstBlock) {
+  Build(1);
+  first_block_ = 5;
+  Start(10);
+  EXPECT_EQ(AskAndWait(2, 7), Numbers(5, 7));
+  EXPECT_EQ(AskAndWait(2, 4), std::vector<std::uint64_t>());
 }
 
 TEST_F(StateResponderTest, InvalidRangesAreMetWithSilence) {

@@ -207,6 +207,21 @@ TEST_F(AccessChecksTest, APermissionEndsWithTheIdentityAndWithTheConfiguration) 
   EXPECT_THAT(ask(admin), HasSubstr("expired"));
 }
 
+TEST_F(AccessChecksTest, APermissionDoesNotHoldUnderAConfigurationThatArrivesDuringItsCheck) {
+  services::Turns turns(host_.executor(), 1);
+  endorsement::KnownCreators known;
+  bool is_granted = false;
+  services::Permission user(host_.environment(), turns, known, channel_, "a/b", Signed(user_));
+  world_.scheduler().RunFor(1s);
+  user.Ask([&](const base::Result<void>& result) { is_granted = result.has_value(); });
+  ASSERT_TRUE(world_.scheduler().Step());  // This event starts the check.
+  ASSERT_FALSE(is_granted);
+  channel_.Configure(ConfigOf(RevokeUser()));
+  world_.scheduler().RunFor(1s);
+  EXPECT_TRUE(is_granted) << "the check has used the earlier configuration";
+  EXPECT_FALSE(user.holds());
+}
+
 TEST_F(AccessChecksTest, ACollectionRefusesNonMembersAsDefinedAndEverybodyIfItIsUnreadable) {
   services::JudgedChain ledger(host_.environment());
   // Returns a letter for each check that passes: the collection exists, may be read, and may be written.

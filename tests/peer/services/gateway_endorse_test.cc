@@ -214,7 +214,9 @@ void AddCollection(EndorseWorld& world, const std::vector<std::string>& members,
   const std::string key = bytes(1, std::string(32, 'k'));
   const std::string write = only_metadata ? bytes(3, key) : bytes(2, key + bytes(3, std::string(32, 'v')));
   const std::string hashed = bytes(1, "secrets") + bytes(2, write) + bytes(3, std::string(32, 'h'));
-  const std::string payload = GivenAnswers::PayloadOf(bytes(2, bytes(1, "basic") + bytes(3, hashed)));
+  // The namespaces before and after that of "basic" have no such collection.
+  const std::string payload = GivenAnswers::PayloadOf(
+      bytes(2, bytes(1, "_lifecycle")) + bytes(2, bytes(1, "basic") + bytes(3, hashed)) + bytes(2, bytes(1, "called")));
   world.own.answers.payload = payload;
   for (const auto& other : world.others) other->answers.payload = payload;
 }

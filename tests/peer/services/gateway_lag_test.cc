@@ -260,6 +260,17 @@ TEST(GatewayLag, ASiblingsFailureIsNeverTakenForAStatus) {
   EXPECT_EQ(status->Parsed<::gateway::CommitStatusResponse>().block_number(), world.block);
 }
 
+TEST(GatewayLag, AnotherOrganisationIsNotAskedForAStatusAfterASiblingsFailure) {
+  CutOffGatewayWorld world;
+  const FabricPeer& foreign = world.AddFabricPeer("foreign", world.block + 5, /*organization=*/1);
+  const auto answer = std::exchange(world.sibling.answer, Failing({StatusCode::kUnavailable, "the peer stops", {}}));
+  const auto status = world.Ask("CommitStatus", world.StatusRequest("t"));
+  world.sibling.answer = answer;
+  world.world.scheduler().RunFor(10s);
+  EXPECT_THAT(foreign.asked, IsEmpty());
+  EXPECT_THAT(status->messages(), SizeIs(1));
+}
+
 TEST(GatewayLag, APeerThatKnowsThatItIsCutOffDelaysNoFurtherCall) {
   CutOffGatewayWorld world;
   world.Ask("CommitStatus", world.StatusRequest("t"));
