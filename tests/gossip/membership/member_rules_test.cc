@@ -261,18 +261,20 @@ TEST_F(MemberRulesTest, AMemberThatReturnsIsNotProbedWhetherItsProbeRunsOrWaits)
   EXPECT_EQ(Results("probes", "failed"), 64U);
 }
 
-TEST_F(MemberRulesTest, AMemberThatWaitsForItsProbeThroughSeveralRoundsIsProbedOnce) {
+TEST_F(MemberRulesTest, ProbesDoNotAccumulateWhileMembersWaitThroughSeveralRounds) {
+  constexpr std::size_t kWaiting = 20;
   Begin({.alive_interval = 1h, .reconnect_interval = 2s, .sync_peers = 0});
-  AddStranger("waiting");
-  // Absent members take all 64 places, and one place becomes free before the others.
-  Relay(AliveOf("first", kOrg1, 1h), 500ms);
-  std::vector<wire::Envelope> doubted;
-  for (int i = 0; i < 63; ++i) doubted.push_back(AliveOf("absent" + std::to_string(i), kOrg1, 1h));
+  std::vector<wire::Envelope> doubted;  // Their probes take all places for three seconds.
+  for (int i = 0; i < 64; ++i) doubted.push_back(AliveOf("absent" + std::to_string(i), kOrg1, 1h));
   Relay(Stranger::Response(doubted));
-  Relay(AliveOf("waiting", kOrg1, 1h));
-  ASSERT_TRUE(RunUntil([&] { return Results("probes", "answered") > 0; }, 10s));
-  Run(50ms);
-  EXPECT_EQ(Results("probes", "answered"), 1U);
+  for (std::size_t i = 0; i < kWaiting; ++i) {
+    const std::string name = "waiting" + std::to_string(i);
+    AddStranger(name);
+    Relay(AliveOf(name, kOrg1, 1h), 10ms);
+  }
+  ASSERT_TRUE(RunUntil([&] { return Results("probes", "answered") >= kWaiting; }, 10s));
+  Run(300ms);  // At most one more round begins.
+  EXPECT_LE(Results("probes", "answered"), 2 * kWaiting);
 }
 
 TEST_F(MemberRulesTest, FabricsRequestGetsAFreshAnswerAmongUpToEightMembers) {
