@@ -261,6 +261,22 @@ TEST_F(MemberRulesTest, AMemberThatReturnsIsNotProbedWhetherItsProbeRunsOrWaits)
   EXPECT_EQ(Results("probes", "failed"), 64U);
 }
 
+TEST_F(MemberRulesTest, ProbesDoNotAccumulateWhileMembersWaitThroughSeveralRounds) {
+  constexpr std::size_t kWaiting = 20;
+  Begin({.alive_interval = 1h, .reconnect_interval = 2s, .sync_peers = 0});
+  std::vector<wire::Envelope> doubted;  // Their probes take all places for three seconds.
+  for (int i = 0; i < 64; ++i) doubted.push_back(AliveOf("absent" + std::to_string(i), kOrg1, 1h));
+  Relay(Stranger::Response(doubted));
+  for (std::size_t i = 0; i < kWaiting; ++i) {
+    const std::string name = "waiting" + std::to_string(i);
+    AddStranger(name);
+    Relay(AliveOf(name, kOrg1, 1h), 10ms);
+  }
+  ASSERT_TRUE(RunUntil([&] { return Results("probes", "answered") >= kWaiting; }, 10s));
+  Run(300ms);  // At most one more round begins.
+  EXPECT_LE(Results("probes", "answered"), 2 * kWaiting);
+}
+
 TEST_F(MemberRulesTest, FabricsRequestGetsAFreshAnswerAmongUpToEightMembers) {
   for (const std::size_t members : {8U, 9U}) {
     DiscoveryNode& node = Begin({.alive_interval = 1h, .sync_peers = 0});
