@@ -25,11 +25,21 @@ void AwaitedSweep::Restart() {
   Request();
 }
 
+void AwaitedSweep::NoteDropped(std::uint64_t block) {
+  dropped_ = Dropped{block, environment_.executor.Now()};
+  Request();
+}
+
 void AwaitedSweep::Pause() {
   step_ = environment_.executor.After(kPauseBetweenSweptPages, [this] { ReadPage(); });
 }
 
 void AwaitedSweep::ReadPage() {
+  if (dropped_ && parts_.fetches.LastArrival(dropped_->block + 1) >= dropped_->time) {
+    dropped_.reset();
+    last_.reset();
+    is_requested_ = true;
+  }
   const SetPlace* const oldest = parts_.fetches.FindAwaited({0, 0}, {UINT64_MAX, UINT64_MAX});
   if (oldest == nullptr || (!last_ && !std::exchange(is_requested_, false))) {
     last_.reset();

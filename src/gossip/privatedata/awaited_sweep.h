@@ -34,8 +34,16 @@ class AwaitedSweep {
   void Request();
   // Begins at the oldest block again, unless so few sets are missing that a round asks for all of them at once.
   void Restart();
+  // Asks for a sweep because the retries from this block on had no room. Once a set up to that block arrives, it
+  // replaces the sweep that is under way, whose later blocks could not keep these from timing out.
+  void NoteDropped(std::uint64_t block);
 
  private:
+  struct Dropped {
+    std::uint64_t block;
+    base::SteadyTime time;
+  };
+
   std::size_t page_sets() const { return (max_wanted_ + 1) / 2; }
   void Pause();
   void ReadPage();
@@ -46,6 +54,7 @@ class AwaitedSweep {
   bool is_active_ = false;
   bool is_requested_ = false;
   std::optional<SetPlace> last_;  // This is the end of the previous page of the sweep that is under way.
+  std::optional<Dropped> dropped_;
   base::Handle step_;
 };
 

@@ -117,19 +117,22 @@ bool SetCollector::Reaches(const Holders& holders) const {
 
 // Clients wait for the data of new blocks, so its retries do not depend on the rounds, whose pauses may be long.
 void SetCollector::RetrySoon(const MissingSet& set, base::Duration pause) {
-  to_retry_.push_back(set);
-  if (to_retry_.size() > 1) return;
-  retry_ = environment_.executor.After(pause, [this] {
-    std::vector<MissingSet> sets = std::exchange(to_retry_, {});
-    std::erase_if(sets, [&](const MissingSet& missing) { return !fetches_.Has(missing.place); });
-    // Retries have room of their own, because data of later blocks does not restart their timeouts.
-    if (sets.size() > limits_.max_wanted) {
-      std::ranges::sort(sets, {}, &MissingSet::place);
-      sets.resize(limits_.max_wanted);
-      sweep_->Request();
+  if (to_retry_.empty()) retry_ = environment_.executor.After(pause, [this] { Retry(); });
+  to_retry_.emplace(set.place, set);
+}
+
+// Retries have room of their own, because data of later blocks does not restart their timeouts.
+void SetCollector::Retry() {
+  std::vector<MissingSet> sets;
+  for (auto& [place, set] : std::exchange(to_retry_, {})) {
+    if (!fetches_.Has(place)) continue;
+    if (sets.size() == limits_.max_wanted) {
+      sweep_->NoteDropped(place.block);
+      break;
     }
-    requester_.Ask(std::move(sets));
-  });
+    sets.push_back(std::move(set));
+  }
+  requester_.Ask(std::move(sets));
 }
 
 void SetCollector::AskAgain(std::vector<MissingSet> sets) {

@@ -64,6 +64,7 @@ class SetCollector {
   void NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked);
   void Update(const StoreOutcome& outcome);
   void RetrySoon(const MissingSet& set, base::Duration pause);
+  void Retry();
   void AskAgain(std::vector<MissingSet> sets);
   void Wait();
   void Look();
@@ -86,7 +87,7 @@ class SetCollector {
   std::unique_ptr<AwaitedSweep> sweep_;
   AskedPeers asked_;
   std::map<SetPlace, base::SteadyTime> new_sets_;  // These sets are in their first attempt, which began then.
-  std::vector<MissingSet> to_retry_;               // sets of new blocks that were asked for in vain
+  std::map<SetPlace, MissingSet> to_retry_;        // sets of new blocks that were asked for in vain
   base::Handle retry_;
   std::set<wire::PkiId> members_;  // the channel's reachable members at the last look
 

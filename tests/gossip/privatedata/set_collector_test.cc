@@ -151,6 +151,31 @@ TEST(SetCollectorTest, NoBlockTimesOutWhileABacklogArrivesThatExceedsAllRoom) {
   EXPECT_FALSE(world.log.Has("Could not fetch"));
 }
 
+// The holder lacks the oldest sets for `lacks_for`, and they are three times as many as the retries have room for.
+// Returns how long it takes until the peer has `awaited` sets.
+base::Duration FetchBacklog(CollectorWorld& world, base::Duration lacks_for, std::uint64_t awaited) {
+  const base::SteadyTime began = world.Now();
+  world.giver(0).play = [&world, until = began + lacks_for](const PlayedGiver::Request& request) {
+    PlayedGiver::Give(request, [&](const std::string& tx_id) {
+      return std::stoi(tx_id) < 24 && world.Now() < until ? std::string() : ContentOf(tx_id);
+    });
+  };
+  for (int i = 0; i < 120; ++i) world.AddBlock(std::to_string(i));
+  EXPECT_TRUE(world.RunUntil([&] { return world.Use().held == awaited; }, 1min)) << world.Use().held;
+  return world.Now() - began;
+}
+
+TEST(SetCollectorTest, NoBlockTimesOutIfTheHolderBrieflyLacksMoreThanTheRetriesHold) {
+  CollectorWorld world({.pull_time = 6s}, {.max_wanted = 8});
+  EXPECT_GT(FetchBacklog(world, 4s, 120), 12s);
+  EXPECT_FALSE(world.log.Has("Could not fetch"));
+}
+
+TEST(SetCollectorTest, LostSetsThatExceedTheRetriesDoNotHoldUpLaterOnes) {
+  CollectorWorld world({.pull_time = 1min}, {.max_wanted = 8});
+  EXPECT_LT(FetchBacklog(world, 1h, 96), 20s);
+}
+
 TEST(SetCollectorTest, ANewBlockGoesBeforeABacklogThatHasTakenAllRoom) {
   CollectorWorld world({}, {.max_wanted = 20, .max_request_sets = 2});
   PlayedGiver& giver = world.giver(0);
