@@ -1,5 +1,6 @@
 #include "membership/hints.h"
 
+#include <algorithm>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -36,7 +37,8 @@ void Hints::Add(const wire::PkiId& sender, const wire::PkiId& author, const base
 }
 
 void Hints::AddLost(const MemberRecord& member) {
-  if (hints_.size() >= kMaxStoredMembers || !IsUsableHint(member.peer.endpoint)) return;
+  const auto stored = std::ranges::count_if(hints_, [](const auto& entry) { return !entry.second.origin; });
+  if (std::cmp_greater_equal(stored, kMaxStoredMembers) || !IsUsableHint(member.peer.endpoint)) return;
   hints_.try_emplace(member.peer.endpoint, Hint{.is_own = member.is_own,
                                                 .attempts_left = kAttemptsAtStored,
                                                 .kept_until = environment_.executor.Now() + kLostMemberTimeout});

@@ -64,6 +64,13 @@ TEST_F(HintRulesTest, LostMembersAreBounded) {
   EXPECT_EQ(Attempts("failed"), 256U);
 }
 
+TEST_F(HintRulesTest, UnknownAuthorsTakeNoRoomFromLostMembers) {
+  for (std::size_t i = 0; i < Hints::kMaxHints; ++i) hints_.Add(IdOf(i), IdOf(i), EndpointOf(i), false);
+  AddLost("lost:1");
+  LookFor(2min, 2min);
+  EXPECT_EQ(Attempts("failed"), Hints::kMaxHints + 1);
+}
+
 TEST_F(HintRulesTest, AnUnknownAuthorIsTriedOnceEvenIfItBecomesAMemberMeanwhile) {
   hints_.Add(IdOf(0), IdOf(1), EndpointOf(1), false);
   LookFor(10min, 2s);
