@@ -19,7 +19,7 @@ const EVP_MD* Algorithm(HashAlgorithm algorithm) {
   return algorithm == HashAlgorithm::kSha256 ? kSha256 : kSha3_256;
 }
 
-// OpenSSL 3 prefers EVP, whose context takes longer to allocate and to free than a short message takes to hash.
+// OpenSSL 3 prefers EVP, which allocates a context for each message.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 Digest Sha256WithoutAllocating(std::initializer_list<base::ByteView> parts) {

@@ -216,7 +216,8 @@ TEST_F(ServiceRulesTest, ALongAliveIntervalIsShortenedOnlyOnRequest) {
   }
 }
 
-// With both trees, all four other peers are at a top. With one, a message sometimes reaches the fourth indirectly.
+// With both trees, the sender pushes to all four other peers itself. With one, a message can reach the fourth
+// indirectly.
 TEST_F(ServiceRulesTest, MessagesTakeASingleTreeOnlyIfPullMakesUpForALoss) {
   const struct {
     base::Duration alive_expiration, state_info_interval;
