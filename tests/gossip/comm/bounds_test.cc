@@ -129,6 +129,22 @@ TEST_F(CommBoundsTest, AnOverdueAcknowledgementGetsOneExtensionForAllPeers) {
   EXPECT_EQ(log, "others1 b3 c3 b5 done8 ");
 }
 
+TEST_F(CommBoundsTest, EverySendThatAwaitsAPeerIsRepeatedAmongSendsToOtherPeers) {
+  const RemotePeer overdue = AddPlayed("overdue").remote();
+  const RemotePeer other = AddPlayed("other").remote();
+  AckedSends sends(world.AddHost("node").executor(), nullptr);
+  std::vector<std::uint64_t> repeated;
+  std::vector<base::Handle> pending(4);
+  for (std::uint64_t nonce = 0; nonce < pending.size(); ++nonce) {
+    sends.Start(
+        nonce, 3s, 1, {nonce % 2 == 0 ? other : overdue}, [] { return 0; },
+        [&repeated, nonce](const RemotePeer&, base::Duration) { repeated.push_back(nonce); },
+        [](const std::vector<AckResult>&) {}, &pending[nonce]);
+  }
+  sends.Repeat(*overdue.pki_id, 2s);
+  EXPECT_EQ(repeated, (std::vector<std::uint64_t>{1, 3}));
+}
+
 TEST_F(CommBoundsTest, EveryWayOutOfASendQueueGivesItsBytesBack) {
   SendQueue queue(100, 4);
   const auto push = [&](Lane lane, bool expires = false) {

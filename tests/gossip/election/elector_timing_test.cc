@@ -85,6 +85,17 @@ TEST_F(ElectorTimingTest, APeerThatHasListenedForTenSecondsProposesOnce) {
   EXPECT_EQ(EventsUntilLeading(), "7000 reach, 11000 proposal, 16000 gained");
 }
 
+TEST_F(ElectorTimingTest, AnOutbidPeerStandsAgainSixSecondsAfterTheLastBetterProposal) {
+  for (const int peer : {3, 4, 7}) Add(peer);
+  for (const auto& [earlier, later] : {std::pair{3, 4}, std::pair{4, 3}}) {
+    StartFollowing(7);
+    ProposalAt(12s, earlier);
+    ProposalAt(14s, later);
+    TakeLog();
+    EXPECT_EQ(EventsUntilLeading(), "20000 proposal, 25000 gained") << earlier;
+  }
+}
+
 TEST_F(ElectorTimingTest, ACandidateThatWasOutbidOrHasFallenBehindAnswersNoProposal) {
   for (const bool is_outbid : {false, true}) {
     for (const int peer : {3, 4}) Add(peer);

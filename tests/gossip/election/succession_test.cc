@@ -22,8 +22,9 @@ namespace {
 //   x, o  a Fabric peer outside the channel, or of another organisation; these come last, with any PKI-ID
 class Succession {
  public:
-  explicit Succession(const std::string& letters) : letters_(letters), leader_(letters.find_first_of("FG")) {
-    StartPeers();
+  explicit Succession(const std::string& letters, bool has_external_endpoints = true)
+      : letters_(letters), leader_(letters.find_first_of("FG")) {
+    StartPeers(has_external_endpoints);
     world_.scheduler().RunFor(10s);
     leader().gossip().FindChannel(kName)->state_infos().SetRole(channel::kStandbyRole, letters[leader_] == 'G');
     for (std::size_t i = 0; i < letters.size(); ++i) {
@@ -69,12 +70,13 @@ class Succession {
  private:
   static constexpr const char* kName = "mychannel";
 
-  void StartPeers() {
+  void StartPeers(bool has_external_endpoints) {
     std::vector<base::Bytes> identities;
     for (const char letter : letters_) {
       simulation::GossipPeerOptions options;
       options.name = "peer" + std::to_string(peers_.size());
       options.organization = letter == 'o' ? "Org2MSP" : "Org1MSP";
+      options.has_external_endpoint = has_external_endpoints;
       options.gossip.channel.announces_blocks = std::string("Ggs").contains(letter);
       if (!peers_.empty() && letter != 'o') options.gossip.membership.bootstrap = {peers_[0].endpoint()};
       peers_.emplace_back(world_, authority_, options);
@@ -120,6 +122,7 @@ constexpr auto kSilentLeader = simulation::CrashKind::kMachine;
 constexpr LeaderEnd kLeaderEnds[] = {
     {"AStandbyReplacesAGreaterFabricLeader", "sF", kKilledLeader, "0", 0s, 1s},
     {"AStandbyReplacesAnyGrapevineLeader", "Gsf", kKilledLeader, "1", 0s, 1s},
+    {"AFabricPeerBetweenGrapevinePeersMakesAStandby", "sfG", kKilledLeader, "0", 0s, 1s},
     {"OnlyTheSmallestWithTheRoleIsTheStandby", "gssF", kKilledLeader, "1", 0s, 1s},
     {"AFabricFollowerMakesNoSecondStandby", "fssF", kKilledLeader, "1", 0s, 1s},
     {"ASmallerFabricLeaderIsLeftToAnElection", "Fs", kKilledLeader, "1", 6s, 9700ms},
@@ -163,10 +166,13 @@ TEST(LeaderSuccession, AMessageQueuedForAKilledLeaderDoesNotDelayTheStandby) {
 }
 
 TEST(LeaderSuccession, ALateLeaderThatAnswersADialGetsTenSeconds) {
-  Succession peers("Gg");
-  peers.Lead(15s);
-  EXPECT_LT(peers.scheduler().Now() - peers.elections.at(1).last_declaration(), 1s);
-  peers.ExpectSuccessor("1", 9700ms, 11s);
+  for (const bool has_external_endpoints : {false, true}) {
+    SCOPED_TRACE(has_external_endpoints);
+    Succession peers("Gg", has_external_endpoints);
+    peers.Lead(15s);
+    EXPECT_LT(peers.scheduler().Now() - peers.elections.at(1).last_declaration(), 1s);
+    peers.ExpectSuccessor("1", 9700ms, 11s);
+  }
 }
 
 TEST(LeaderSuccession, ABrokenConnectionDeposesNoLeaderNearOrFar) {

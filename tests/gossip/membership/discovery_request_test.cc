@@ -174,6 +174,19 @@ TEST_F(RequestTest, APeerThatAsksAHundredTimesGetsSixteenAnswersASecond) {
   EXPECT_EQ(stranger.Received<wire::MembershipResponse>().size(), 17U);
 }
 
+TEST_F(RequestTest, APeerThatFloodsDoesNotUseUpTheAnswersOfAnother) {
+  Stranger& flooding = AddStranger("flooding");
+  Stranger& modest = AddStranger("modest");
+  Introduce(flooding, *node_);
+  Introduce(modest, *node_);
+  const auto request = Stranger::Request(flooding.Alive({.time = Fresh(9)}));
+  for (int i = 0; i < 20; ++i) flooding.Send(*node_, request);
+  Run(100ms);
+  Ask(modest, {.time = Fresh(9)});
+  EXPECT_EQ(flooding.Received<wire::MembershipResponse>().size(), 16U);
+  EXPECT_EQ(modest.Received<wire::MembershipResponse>().size(), 1U);
+}
+
 TEST_F(RequestTest, AnAnswerThatCannotBeSignedIsLeftOut) {
   Stranger& stranger = AddStranger("stranger");
   Introduce(stranger, *node_);

@@ -75,6 +75,19 @@ TEST_F(HintRulesTest, AnUnknownAuthorIsTriedOnceEvenIfItBecomesAMemberMeanwhile)
   EXPECT_EQ(Attempts("failed"), 2U);
 }
 
+TEST_F(HintRulesTest, AnUnknownAuthorWhoseMessagesKeepComingIsTriedOnceInFiveHundredSeconds) {
+  const auto hear_for = [&](base::Duration time) {
+    for (; time > 0s; time -= 5s) {
+      hints_.Add(IdOf(0), IdOf(1), EndpointOf(1), false);
+      LookFor(5s, 5s);
+    }
+  };
+  hear_for(500s);
+  EXPECT_EQ(Attempts("failed"), 1U);
+  hear_for(30s);
+  EXPECT_EQ(Attempts("failed"), 2U);
+}
+
 TEST_F(HintRulesTest, AnEndpointThatAnswersButBringsNoMemberIsGivenUp) {
   AddLost(AddStranger("other").node.host.endpoint());
   LookFor(10min, 30s);

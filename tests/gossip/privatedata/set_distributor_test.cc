@@ -283,6 +283,17 @@ TEST_F(SetDistributorTest, ASilentPeerIsReplacedByAMemberAndThenGoesLast) {
   EXPECT_GT(Kept()[1], 1U);
 }
 
+// One peer of each organisation is chosen first, so the silent peer is one of the two that must acknowledge.
+TEST_F(SetDistributorTest, OnlyAsManyOtherMembersGetItAsAcknowledgementsAreMissing) {
+  Build({2, 3});
+  network_->peer(1).host().executor().Pause();
+  EXPECT_EQ(Distribute("tx", {.members = {kOrg1, kOrg2}, .required = 2, .max = 2}), kNone);
+  EXPECT_GE(took_, 3s);
+  const auto kept = Kept();
+  EXPECT_EQ(kept[2] + kept[3] + kept[4], 2U);
+  network_->peer(1).host().executor().Resume();
+}
+
 TEST_F(SetDistributorTest, WhatCannotBeKeptHereIsNotEndorsed) {
   Build({2, 1});
   RefuseNext(0);

@@ -223,8 +223,10 @@ TEST_F(AskingRulesTest, PrivateDataGoesWithBlocksExceptToAComparison) {
   Build(1);
   GrowLedger(2);
   int searches = 0;
-  const auto find = [&](const comm::ConnectionInfo&, std::uint64_t, std::uint64_t, std::size_t, auto done) {
+  const auto find = [&](const comm::ConnectionInfo&, std::uint64_t first, std::uint64_t end, std::size_t, auto done) {
     ++searches;
+    EXPECT_EQ(first, 0U);
+    EXPECT_EQ(end, 2U) << "the end is exclusive, and the search must cover the answer's last block";
     return node_->host().executor().After(1ms,
                                           [done = std::move(done)]() mutable { done({{1, {base::Bytes("set")}}}); });
   };

@@ -256,6 +256,19 @@ TEST(GatewayChaincodeEvents, ACheckpointInABlockThatIsNotCachedOverridesTheStart
       << "the cache is bounded";
 }
 
+TEST(GatewayChaincodeEvents, AClientThatLosesAccessDuringItsCheckGetsNoEvents) {
+  GatewayWorld world;
+  AddEvents(world);
+  world.Settle();
+  const std::uint64_t jobs = world.peer.workers().submitted();
+  const auto call = world.Call("ChaincodeEvents", world.EventsRequest(FromBlock(4)));
+  ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return world.peer.workers().submitted() > jobs; }, 1s));
+  world.Restrict("gateway/ChaincodeEvents");  // A worker is checking the client by the old configuration.
+  world.Settle();
+  EXPECT_THAT(call->messages(), IsEmpty());
+  EXPECT_EQ(call->code(), StatusCode::kPermissionDenied);
+}
+
 TEST(GatewayChaincodeEvents, AClientThatLosesAccessDuringAReadDoesNotGetThatBlock) {
   GatewayWorld world;
   AddEvents(world);
