@@ -109,6 +109,28 @@ TEST(OrdererBroadcast, ARefusalIsFinal) {
   EXPECT_EQ(world.Taken(), 1U);
 }
 
+// The texts are those of Fabric 3 and of Fabric 2.
+TEST(OrdererBroadcast, AnOrdererWithoutTheChannelIsPassedOverUnlessAllLackIt) {
+  for (const std::string info :
+       {"channel does not exist",
+        "channel creation request not allowed because the orderer system channel is not defined"}) {
+    RelayWorld world;
+    for (const auto& orderer : world.orderers) {
+      orderer->status = common::BAD_REQUEST;
+      orderer->info = info;
+    }
+    EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre("BAD_REQUEST: " + info, "end OK"));
+    EXPECT_EQ(world.Taken(), 3U);
+    world.orderers[1]->status = common::SUCCESS;
+    world.orderers[1]->info = "";
+    for (int i = 0; i < 10; ++i) EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre("SUCCESS"));
+    world.orderers[1]->status = common::SERVICE_UNAVAILABLE;
+    for (int i = 0; i < 10; ++i) {
+      EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre(StartsWith("SERVICE_UNAVAILABLE"), "end OK"));
+    }
+  }
+}
+
 // Another orderer may do better than this node: never 4xx.
 TEST(OrdererBroadcast, OwnFailures) {
   RelayWorld world;

@@ -28,6 +28,12 @@ bool IsSuccess(const BroadcastAnswer& answer) { return answer.status == kSuccess
 bool IsRefusal(const BroadcastAnswer& answer) {
   return answer.status >= kBadRequestStatus && answer.status < kFirstServerError;
 }
+// Returns whether the orderer has not joined the channel, as after the loss of its disk. The second text is Fabric 2's.
+bool LacksChannel(const BroadcastAnswer& answer) {
+  return answer.status == kBadRequestStatus &&
+         (answer.info == "channel does not exist" ||
+          answer.info == "channel creation request not allowed because the orderer system channel is not defined");
+}
 // What a Byzantine orderer says that has the envelope from another one.
 bool IsKnownAlready(const BroadcastAnswer& answer) {
   return answer.status >= kFirstServerError && answer.info == "failed to submit request: request already exists";
@@ -82,7 +88,8 @@ void Submission::SendToNext() {
 }
 
 void Submission::TakeAnswer(const delivery::OrdererAddress& orderer, Result<BroadcastAnswer> answer) {
-  if (answer && (IsSuccess(*answer) || IsRefusal(*answer))) return End(std::move(answer));
+  const bool is_left_to_others = answer && LacksChannel(*answer) && ++refused_ < orderers_.size();
+  if (answer && !is_left_to_others && (IsSuccess(*answer) || IsRefusal(*answer))) return End(std::move(answer));
   NoteFailure(orderer, answer);
   SendToNext();
 }
