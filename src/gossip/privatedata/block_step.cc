@@ -331,19 +331,22 @@ Result<void> BlockStep::LookAtSnapshotSet(const SetPlace& place, SnapshotKeys ke
   return {};
 }
 
-// Returns false if the set's place cannot be told. Only a current value without a policy has the version of its set.
+// Returns false if the set must stay, because it has a current value but its place cannot be told. Only a current value
+// without a policy has the version of its set. Any other set must go, because no purge would find it.
 Result<bool> BlockStep::UsePushed(const PushedSet& set) {
   const std::string hashed = state::HashedNamespace(set.name.chaincode, set.name.collection);
   std::set<SetPlace> places;
+  bool has_current_value = false;
   for (const WrittenValue& write : WrittenValuesOf(set.rwset)) {
     const auto key = job_.chain.Get(hashed, crypto::Sha256(write.key).view());
     if (!key) return std::unexpected(key.error());
-    if (!*key || (*key)->value != crypto::Sha256(write.value).view() || !(*key)->metadata.empty()) continue;
+    if (!*key || (*key)->value != crypto::Sha256(write.value).view()) continue;
+    has_current_value = true;
     const state::Version& version = (*key)->version;
-    if (version.block >= job_.chain.first_block()) continue;
+    if (!(*key)->metadata.empty() || version.block >= job_.chain.first_block()) continue;
     places.insert({version.block, version.transaction, set.name.chaincode, set.name.collection});
   }
-  if (places.empty()) return false;
+  if (places.empty()) return !has_current_value;
   Result<void> done = LookAtSnapshotSet(*places.begin(), {}, set.rwset);
   if (done) done = store_.Write();
   return done ? Result<bool>(true) : std::unexpected(done.error());

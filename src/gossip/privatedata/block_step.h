@@ -56,7 +56,8 @@ class BlockStep {
   enum class Receipt : std::uint8_t { kWhole, kPartial, kWrong };
   // Takes the proved keys of a copy that another peer has sent. The caller must write the store's batch.
   base::Result<Receipt> Receive(const SetPlace& place, base::ByteView rwset);
-  // Commits the pushed sets whose transactions are in the snapshot, if the world state tells their places.
+  // Commits the pushed sets whose transactions are in the snapshot, if the world state tells their places. Removes
+  // those that have no current value.
   base::Result<void> UsePushedBeforeSnapshot();
 
  private:

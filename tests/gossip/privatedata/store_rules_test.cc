@@ -235,8 +235,21 @@ TEST_F(StoreRulesTest, APushedSetIsCommittedWithoutItsBlockOnlyIfTheSnapshotTell
   Commit("writes the same", {{"d", "1"}});
   SettleDespiteEachFault();
   EXPECT_EQ(Held(At(1)), "a1 ");
-  EXPECT_TRUE(!IsPushed("a") && IsPushed("b") && IsPushed("c") && IsPushed("d"));
+  EXPECT_TRUE(!IsPushed("a") && !IsPushed("b") && IsPushed("c") && IsPushed("d"));
   EXPECT_EQ(Records(kHeldKind), 1U);
+  EXPECT_EQ(Records(kGarbageKind), 1U);
+}
+
+TEST_F(StoreRulesTest, APushedSetOfATransactionInTheSnapshotIsErasedIfItHasOnlyFormerValues) {
+  Push("former", {{"a", "1"}});
+  Push("uncommitted", {{"a", "3"}});
+  Settle();
+  Commit("former", {{"a", "1"}});
+  Commit("newer", {{"a", "2"}});
+  JoinFromSnapshot();
+  SettleDespiteEachFault();
+  EXPECT_FALSE(IsPushed("former"));
+  EXPECT_TRUE(IsPushed("uncommitted"));
   EXPECT_EQ(Records(kGarbageKind), 1U);
 }
 
