@@ -216,8 +216,8 @@ TEST_F(ServiceRulesTest, ALongAliveIntervalIsShortenedOnlyOnRequest) {
   }
 }
 
-// With both trees, the sender pushes to all four other peers itself. With one, a message can reach the fourth
-// indirectly.
+// A sender that uses both trees pushes to all four other peers itself. A message that takes a single tree can reach the
+// fourth peer indirectly.
 TEST_F(ServiceRulesTest, MessagesTakeASingleTreeOnlyIfPullMakesUpForALoss) {
   const struct {
     base::Duration alive_expiration, state_info_interval;
