@@ -5,7 +5,7 @@
 # All keys of Fabric's core.yaml may be added.
 
 # The release that these settings were written for. Omitted keys have its defaults: see docs/reference/levels.md.
-grapevine.compatibility: "0.6"
+grapevine.compatibility: "0.7"
 
 peer:
   id: grapevine0.org1.example.com                       # (!)

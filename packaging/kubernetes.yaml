@@ -21,7 +21,7 @@ data:
   CORE_PEER_GOSSIP_ORGLEADER: "true"
   CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED: "false"
   # The release that these settings were written for, which has the limits of Fabric's sample file (docs/reference/levels.md).
-  CORE_GRAPEVINE_COMPATIBILITY: "0.6"
+  CORE_GRAPEVINE_COMPATIBILITY: "0.7"
 ---
 # Roles of the organisation's members, as the config.yaml of its MSP folders has them.
 apiVersion: v1

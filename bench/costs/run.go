@@ -17,7 +17,7 @@ var commonSettings = []string{
 	// These restore the values of Fabric's sample file, which the interop network changes.
 	"CORE_PEER_GOSSIP_STATE_ENABLED=false", "CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=false",
 	"CORE_CHAINCODE_EXECUTETIMEOUT=" + timeout.String(),
-	"CORE_GRAPEVINE_COMPATIBILITY=0.6", "CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=0s",
+	"CORE_GRAPEVINE_COMPATIBILITY=0.7", "CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=0s",
 }
 
 // machine is held by the one run that computes. Other runs may meanwhile start their peers, or wait for timers.

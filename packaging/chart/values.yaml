@@ -34,7 +34,7 @@ files: []
 bootstrap: []
 
 # Keys of core.yaml, which replace the chart's. For example: {ledger: {state: {stateDatabase: CouchDB}}}
-# Begin your own values with {grapevine: {compatibility: "0.6"}} (docs/reference/levels.md). The chart has no default
+# Begin your own values with {grapevine: {compatibility: "0.7"}} (docs/reference/levels.md). The chart has no default
 # level, because an upgrade would raise it.
 config: {}
 # Further variables of the peers, as in a container's `env`.

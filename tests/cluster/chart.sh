@@ -119,7 +119,7 @@ for value in 0.3 0.5 null; do
   has "$level=$value,image.tag=mybuild" 'image: grapevine:mybuild'
   lacks "$level=$value" blockGossipEnabled
 done
-for value in 0.1 9.9; do refuses "$level=$value" 'accepts 0.2, 0.3, 0.4, 0.5, 0.6'; done
+for value in 0.1 9.9; do refuses "$level=$value" 'accepts 0.2, 0.3, 0.4, 0.5, 0.6, 0.7'; done
 core_file() { render "$1" | sed -n '/org1-0.yaml: |/,/org1-1.yaml: |/s/^    //p'; }
 recorded=$source/tests/releases/configurations/chart-0.5.yaml
 core_file image.tag= | diff "$recorded" - || fail "values without a level get other settings than with the chart of 0.5"

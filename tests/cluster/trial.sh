@@ -32,7 +32,7 @@ try_manifest() {
     quietly kubectl apply -f -
   join grapevine-0
   await_ready grapevine-0
-  has_setting grapevine-0 'ledger.state.totalQueryLimit = 100000 (level 0.6)'
+  has_setting grapevine-0 'ledger.state.totalQueryLimit = 100000 (level 0.7)'
   quietly kubectl delete statefulset/grapevine --cascade=foreground
   echo "pass: the peer of kubernetes.yaml becomes ready when it has joined"
 }

@@ -91,7 +91,7 @@ func programAndFile(p plan.Plan, peer plan.Peer, side string) (program, text str
 // renderChart returns the core.yaml of a release that sets only the required values and the level.
 func renderChart() (string, error) {
 	manifests, err := outputOf(exec.Command("helm", "template", "org", inCheckout(string(plan.Chart)),
-		"--set", "mspId=Org1MSP,peers[0].secret=peer0,config.grapevine.compatibility=0.6"))
+		"--set", "mspId=Org1MSP,peers[0].secret=peer0,config.grapevine.compatibility=0.7"))
 	for documents := yaml.NewDecoder(strings.NewReader(manifests)); err == nil; {
 		var object struct{ Data map[string]string }
 		err = documents.Decode(&object)

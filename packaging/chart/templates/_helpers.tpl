@@ -46,7 +46,7 @@ earlier chart, so the image and the settings do not depend on what runs. As in t
 */}}
 {{- define "grapevine.hasLevel" -}}
 {{- $earlier := list "0.2" "0.3" "0.4" "0.5" }}
-{{- $later := list "0.6" }}
+{{- $later := list "0.6" "0.7" }}
 {{- $level := toJson .Values.config | lower | regexFind `[".]compatibility":[^,}]*` | splitList ":" | last | trimAll `" ` }}
 {{- range .Values.env }}
   {{- if eq .name "CORE_GRAPEVINE_COMPATIBILITY" }}{{ $level = .value | default "" | trim | trimAll `"'` | default $level }}{{ end }}

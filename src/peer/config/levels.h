@@ -17,9 +17,9 @@ inline constexpr const char* kQueryLimitKey = "ledger.state.totalQueryLimit";
 inline constexpr const char* kBucketsKey = "grapevine.metrics.ledgerBuckets";
 inline constexpr const char* kLoggerNamesKey = "grapevine.logging.formerNames";
 
-enum class Level { kV0_2, kV0_3, kV0_4, kV0_5, kV0_6 };
+enum class Level { kV0_2, kV0_3, kV0_4, kV0_5, kV0_6, kV0_7 };
 inline constexpr Level kUnsetLevel = Level::kV0_5;
-inline constexpr Level kNewestLevel = Level::kV0_6;
+inline constexpr Level kNewestLevel = Level::kV0_7;
 
 std::string_view NameOf(Level level);
 // Returns the names of all levels as an enumeration.

@@ -42,7 +42,7 @@ TEST(ConfigLevelsTest, NoLevelMeans05) {
   EXPECT_EQ(pinned, ReadConfiguration({}).configuration);
   for (const LevelRule& row : LevelRules()) {
     EXPECT_EQ(Keeps("", row.rule), Keeps("0.5", row.rule)) << row.behaviour;
-    EXPECT_FALSE(Keeps("0.6", row.rule)) << row.behaviour;
+    EXPECT_FALSE(Keeps("0.7", row.rule)) << row.behaviour;
   }
 }
 
@@ -56,10 +56,10 @@ TEST(ConfigLevelsTest, Level06PushesOnlyWithElections) {
 }
 
 TEST(ConfigLevelsTest, AnUnknownLevelIsAnErrorThatNamesTheAcceptedOnes) {
-  for (const char* level : {"0.7", "0.1", "0.60", "0.6.0", "6e-01", "latest"}) {
+  for (const char* level : {"0.8", "0.1", "0.60", "0.6.0", "6e-01", "latest"}) {
     const ConfigFinding finding = ReadConfiguration({{kLevelKey, level}}).findings.at(0);
     EXPECT_EQ(finding.severity, Severity::kError) << level;
-    EXPECT_THAT(finding.rule, ::testing::EndsWith("accepts 0.2, 0.3, 0.4, 0.5 or 0.6"));
+    EXPECT_THAT(finding.rule, ::testing::EndsWith("accepts 0.2, 0.3, 0.4, 0.5, 0.6 or 0.7"));
   }
 }
 
@@ -74,7 +74,7 @@ TEST(ConfigLevelsTest, BucketsAndLoggerNamesHaveKeysThatOverrideTheLevel) {
 }
 
 TEST(ConfigLevelsTest, TheAdviceNamesOnlyWhatApplies) {
-  EXPECT_EQ(AdviceOnLevel({{kLevelKey, "0.6"}}), "");
+  EXPECT_EQ(AdviceOnLevel({{kLevelKey, "0.7"}}), "");
   const std::string unset = AdviceOnLevel({});
   EXPECT_THAT(unset, ::testing::HasSubstr("queries end without an error at 10000 rows"));
   EXPECT_THAT(unset, ::testing::HasSubstr("blockGossipEnabled from true to false"));

@@ -232,7 +232,7 @@ TEST(InstallationsTest, TheEditsOfEarlierInstallScriptsStillWin) {
 
 TEST(InstallationsTest, EachKeyThatAnEarlierFileLackedCanBeAppended) {
   const auto file = config::ReadCoreYaml(SourceText("packaging/core.yaml")).value();
-  for (const char* name : {"debian-0.2.yaml", "debian-0.5.yaml"}) {
+  for (const char* name : {"debian-0.2.yaml", "debian-0.5.yaml", "debian-0.6.yaml"}) {
     const auto earlier = config::ReadCoreYaml(ReleasedFile(name)).value();
     for (const auto& [key, text] : file) {
       // Two keys may be repeated, and no release both knew and lacked the third.

@@ -32,7 +32,7 @@ peer:
     key: {file: tls/server.key}
     rootcert: {file: tls/ca.crt}
   profile: {enabled: false}
-grapevine: {compatibility: "0.6", admin: {socket: /tmp/admin.sock}}
+grapevine: {compatibility: "0.7", admin: {socket: /tmp/admin.sock}}
 vm: {endpoint: "unix:///no/docker.sock"}
 )";
   const std::string port = std::to_string(test::FreePort());
