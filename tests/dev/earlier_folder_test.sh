@@ -104,6 +104,21 @@ diff -u - answers <<'END'
 bicycle=260;
 END
 
+# read_project FORMAT ORIGIN: writes the output of read.sh to `answers`. With the origin `backup`, the backup replaces a peer's data.
+read_project() {
+  mkdir "$work/$1-$2"
+  tar -C "$work/$1-$2" -xf "$data/data-folder-$1.tar.gz"
+  cd "$work/$1-$2/project"
+  grapevine backup --verify ../backup > verified
+  if [ "$2" = backup ]; then
+    rm -r grapevine-dev/nodes/peer0.mill.test/data
+    cp -a ../backup grapevine-dev/nodes/peer0.mill.test/data
+  fi
+  sum_keys > ../sums
+  sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
+  grapevine dev --run 'sha256sum --check --quiet ../sums && sh ../../read.sh' > answers
+}
+
 cat > "$work/read.sh" <<'END'
 set -e
 grapevine chaincode query assets get bicycle
@@ -111,20 +126,32 @@ grapevine chaincode query assets rangepvt prices z
 grapevine backup ../backup > /dev/null
 END
 for origin in project backup; do
-  mkdir "$work/9-$origin"
-  tar -C "$work/9-$origin" -xf "$data/data-folder-9.tar.gz"
-  cd "$work/9-$origin/project"
-  grapevine backup --verify ../backup | grep '^not checked: channel bread: .* private sets'
-  if [ "$origin" = backup ]; then
-    rm -r grapevine-dev/nodes/peer0.mill.test/data
-    cp -a ../backup grapevine-dev/nodes/peer0.mill.test/data
-  fi
-  sum_keys > ../sums
-  sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
-  grapevine dev --run 'sha256sum --check --quiet ../sums && sh ../../read.sh' > answers
+  read_project 9 $origin
+  grep '^not checked: channel bread: .* private sets' verified
   diff -u - answers <<'END'
 {"id":"bicycle","owner":"Ann"}
 bicycle=270;boat=4100;
+END
+done
+
+# The only copy of the note is hidden until the peer that was rolled back has committed its block again.
+cat > "$work/read.sh" <<'END'
+set -e
+grapevine chaincode query assets get bicycle
+grapevine state list assets --collection prices > listed
+grep -v '^L' listed
+awk '/^L/ { ++lots; sum += $NF } END { print lots, "lots, sum", sum }' listed
+grapevine chaincode query assets getpvt notes note --org ShopMSP
+grapevine backup ../backup > /dev/null
+END
+for origin in project backup; do
+  read_project 10 $origin
+  diff -u - answers <<'END'
+{"id":"bicycle","owner":"Ann"}
+bicycle	270
+boat	4100
+299 lots, sum 74743
+closed-on-mondays
 END
 done
 

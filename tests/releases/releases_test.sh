@@ -25,7 +25,7 @@ equals() {
 }
 
 CORE_GRAPEVINE_COMPATIBILITY='' ./observe.sh "$grapevine" "$work/unset"
-includes unset 0.5/* 0.4/* 0.3/* 0.2/{grapevine.metrics,grapevine.version,accepted.settings,dev.files}
+includes unset 0.6/* 0.5/* 0.4/* 0.3/* 0.2/{grapevine.metrics,grapevine.version,accepted.settings,dev.files}
 equals unset 0.3/peer.metrics '^ledger_.*_bucket'
 
 for release in 0.2 0.3; do
