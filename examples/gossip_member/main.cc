@@ -1,4 +1,5 @@
-// Joins the gossip of a Fabric channel, without a ledger, and prints its members, its leader and its newest blocks.
+// Joins the gossip of a Fabric channel, without a ledger, and prints its members, their heights and chaincodes, its
+// leader and its newest blocks.
 // docs/reference/embedding.md explains the arguments.
 #include <cstdio>
 
@@ -22,6 +23,13 @@ int main(int argc, char** argv) {
     fmt::print("members:");
     for (const auto& peer : members) fmt::print(" {} ({})", peer.endpoint, peer.organization);
     fmt::print("\n");
+  };
+  options.on_states = [](const auto& members) {
+    for (const auto& member : members) {
+      fmt::print("{}: height {}, chaincodes:", member.peer.endpoint, member.properties.ledger_height);
+      for (const auto& chaincode : member.properties.chaincodes) fmt::print(" {:?}", chaincode.name);
+      fmt::print("\n");
+    }
   };
   options.on_leader = [](const auto* leader) { fmt::print("leader: {}\n", leader ? leader->endpoint : "none"); };
   options.on_block = [](std::uint64_t number, const auto& block) {

@@ -29,6 +29,7 @@ touch "$work/member.log"
 "$member" Org1MSP "$folder" "$genesis" 127.0.0.1:0 "$peer" >> "$work/member.log" 2>&1 &
 member_pid=$!
 await "^members: $peer \(Org1MSP\)$"
+await "^$peer: height 121, chaincodes:"
 await '^block 120: [1-9][0-9]* transactions$'
 
 refuses() { # refuses PATTERN ARGUMENT...

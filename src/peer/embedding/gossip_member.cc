@@ -12,9 +12,11 @@
 
 #include "base/inspection.h"
 #include "channel/config_update.h"
+#include "channel/withdrawal.h"
 #include "election/leader_election.h"
 #include "embedding/config_fetch.h"
 #include "msp/block_verifier.h"
+#include "msp/serialized_identity.h"
 #include "os/read_file.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
@@ -32,6 +34,15 @@ class StandardErrorLog final : public base::LogSink {
     (void)std::fputs(fmt::format("{}\n", line).c_str(), stderr);
   }
 };
+
+bool HaveSamePeer(const channel::ChannelMember& a, const channel::ChannelMember& b) {
+  return a.peer.pki_id == b.peer.pki_id && a.peer.endpoint == b.peer.endpoint &&
+         a.peer.external_endpoint == b.peer.external_endpoint;
+}
+
+bool HaveSameState(const channel::ChannelMember& a, const channel::ChannelMember& b) {
+  return HaveSamePeer(a, b) && a.timestamp == b.timestamp;
+}
 
 class AssembledMember final : public GossipMember {
  public:
@@ -52,6 +63,7 @@ class AssembledMember final : public GossipMember {
     if (auto applied = Configure(base::Bytes(*block)); !applied) {
       return base::Wrap(applied.error(), "'{}'", options_.config_block_file);
     }
+    if (auto checked = CheckMspId(); !checked) return checked;
     gossip_->UpdateLedgerHeight(channel_, kAdvertisedHeight);
     Subscribe();
     ReportMembers();
@@ -76,6 +88,29 @@ class AssembledMember final : public GossipMember {
     auto local = msp::LoadLocalMsp(*files, options_.msp_id, msp::MspVersion::kV3_0, environment_.executor.WallNow());
     if (!local) return base::Wrap(local.error(), "'{}'", folder);
     crypto_ = std::make_unique<msp::MspMessageCrypto>(environment_, std::move(*local));
+    return {};
+  }
+
+  // The MSP folder does not name its organisation, so only the channel can show that the id is another one's. A
+  // certificate that no organisation accepts gets only a warning, because the configuration may be older than its CA.
+  base::Result<void> CheckMspId() const {
+    const auto own = msp::ParseSerializedIdentity(crypto_->own_identity().view());
+    if (!own) return std::unexpected(own.error());
+    const auto validate_as = [&](const std::string& msp_id) -> base::Result<void> {
+      const auto identity = config_->msp_manager().Deserialize(msp::SerializeIdentity(msp_id, own->id_bytes));
+      if (!identity) return std::unexpected(identity.error());
+      return (*identity)->validation();
+    };
+    const auto valid = validate_as(options_.msp_id);
+    if (valid) return {};
+    for (const auto& [msp_id, organization] : config_->application_organizations()) {
+      if (!validate_as(msp_id)) continue;
+      return base::Fail(base::ErrorCode::kInvalid,
+                        "the MSP id is {}, but in channel {} the certificate in '{}/msp' belongs to {}",
+                        options_.msp_id, channel_, options_.peer_folder, msp_id);
+    }
+    environment_.log.Warn("channel {}: configuration block {} does not accept this member as one of {}: {}", channel_,
+                          config_number_, options_.msp_id, valid.error().message);
     return {};
   }
 
@@ -236,14 +271,16 @@ class AssembledMember final : public GossipMember {
   void ReportMembers() {
     constexpr base::Duration kMemberCheckInterval = std::chrono::seconds(1);
     next_member_check_ = environment_.executor.After(kMemberCheckInterval, [this] { ReportMembers(); });
-    std::vector<gossip::Peer> members = gossip_->Peers();
-    std::erase_if(members, [this](const gossip::Peer& peer) { return !IsInChannel(peer.pki_id); });
-    const auto is_same = [](const gossip::Peer& a, const gossip::Peer& b) {
-      return a.pki_id == b.pki_id && a.endpoint == b.endpoint && a.external_endpoint == b.external_endpoint;
-    };
-    if (std::ranges::equal(reported_members_, members, is_same)) return;
+    std::vector<channel::ChannelMember> members;
+    if (!has_left_) members = gossip_->PeersOfChannel(channel_);
+    std::vector<gossip::Peer> peers;
+    for (channel::ChannelMember& member : members) {
+      std::erase_if(member.properties.chaincodes, channel::IsWithdrawalMark);
+      peers.push_back(member.peer);
+    }
+    if (!std::ranges::equal(reported_members_, members, HaveSamePeer)) Report(options_.on_members, peers);
+    if (!std::ranges::equal(reported_members_, members, HaveSameState)) Report(options_.on_states, members);
     reported_members_ = std::move(members);
-    Report(options_.on_members, reported_members_);
   }
 
   template <typename Callback, typename... Arguments>
@@ -265,7 +302,7 @@ class AssembledMember final : public GossipMember {
   std::set<std::uint64_t> seen_;  // Gossip forgets the blocks of a quiet channel, and may then get them again.
   wire::PkiId declared_;
   wire::PkiId reported_leader_;
-  std::vector<gossip::Peer> reported_members_;
+  std::vector<channel::ChannelMember> reported_members_;
 
   std::unique_ptr<msp::MspMessageCrypto> crypto_;
   std::unique_ptr<rpc::GrpcServer> server_;

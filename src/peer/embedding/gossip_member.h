@@ -42,6 +42,10 @@ struct GossipMemberOptions {
   base::LogSink* log = nullptr;  // It is borrowed. Without it, warnings go to standard error.
   // The endpoints in `settings.membership` replace `address` where other peers dial another one.
   channel::GossipConfig settings{};
+
+  // Works like `on_members`, but adds each member's ledger height and chaincodes in `properties`, and is also called
+  // when a member announces them again. They are the member's own signed claims, and a few seconds old.
+  std::function<void(const std::vector<channel::ChannelMember>& members)> on_states{};
 };
 
 // Takes part in gossip from Open until its destruction. It follows the channel's configuration by itself: identities

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <list>
 
+#include "channel/withdrawal.h"
 #include "runtime/peer_world.h"
 
 namespace grapevine::embedding {
@@ -19,6 +20,7 @@ class GossipMemberTest : public ::testing::Test {
  protected:
   struct Watched {
     std::size_t members = 0;
+    std::size_t member_reports = 0;
     std::string leader;
     std::vector<std::uint64_t> blocks;
     bool has_left = false;
@@ -44,7 +46,10 @@ class GossipMemberTest : public ::testing::Test {
 
   Watched& Start(GossipMemberOptions options) {
     Watched& seen = started_.emplace_back();
-    options.on_members = [&](const auto& members) { seen.members = members.size(); };
+    options.on_members = [&](const auto& members) {
+      seen.members = members.size();
+      ++seen.member_reports;
+    };
     options.on_leader = [&](const gossip::Peer* leader) { seen.leader = leader != nullptr ? leader->endpoint : ""; };
     options.on_block = [&](std::uint64_t number, const msp::Block&) { seen.blocks.push_back(number); };
     options.on_left = [&](const base::Error&) { seen.has_left = true; };
@@ -102,6 +107,34 @@ TEST_F(GossipMemberTest, FetchesAMissedConfiguration) {
   ASSERT_TRUE(peer->node()->gossip().GossipBlock("mychannel", 2, base::Bytes(world_.blocks.Next())));
   EXPECT_TRUE(world_.AdvanceUntil([&] { return late.members == 1; }));
   EXPECT_THAT(late.blocks, ElementsAre(2));
+}
+
+TEST_F(GossipMemberTest, ReportsTheHeightAndTheChaincodesOfAPeer) {
+  const auto peer = world_.Start(world_.Options(0, 0, "peer"));
+  ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  auto options = Options(1, {peer->endpoint()});
+  wire::Properties reported;
+  options.on_states = [&](const auto& members) { reported = members.at(0).properties; };
+  const Watched& watched = Start(options);
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return reported.ledger_height == 1; }));
+  world_.Offer(*peer, 1, world_.blocks.Next());
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return reported.ledger_height == 2; }));
+
+  peer->node()->gossip().UpdateChaincodes("mychannel", {{.name = "assets", .version = "1"}});
+  ASSERT_TRUE(
+      world_.AdvanceUntil([&] { return reported.chaincodes.size() == 1 && reported.chaincodes[0].name == "assets"; }));
+  peer->node()->gossip().UpdateChaincodes("mychannel", {{.name = channel::kWithdrawalMark}});
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return reported.chaincodes.empty(); }));
+  EXPECT_EQ(watched.member_reports, 1U) << "on_members is not called for a new height";
+}
+
+TEST_F(GossipMemberTest, NamesTheRightMspIdIfItGetsAnotherOrganisations) {
+  auto options = Options(0);
+  options.msp_id = "Org2MSP";
+  const auto refused = GossipMember::Open(world_.manual_time, world_.workers, options);
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().message, HasSubstr("the MSP id is Org2MSP"));
+  EXPECT_THAT(refused.error().message, HasSubstr("belongs to Org1MSP"));
 }
 
 TEST_F(GossipMemberTest, LeavesTheChannelIfItCannotApplyAConfiguration) {
