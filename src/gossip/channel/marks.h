@@ -21,6 +21,7 @@ inline constexpr std::uint8_t kSponsorRole = 1;    // The peer pushes to peers o
 inline constexpr std::uint8_t kStandbyRole = 2;    // It can replace the leader at once.
 inline constexpr std::uint8_t kRescueRole = 4;     // It rescues stalled peers, and itself.
 inline constexpr std::uint8_t kStartingRole = 16;  // It has not served since its start, so it may lack blocks.
+inline constexpr std::uint8_t kSummaryRole = 32;   // It omits the state infos that a request's summary covers.
 
 // Returns the encoded state info with the roles appended.
 base::Bytes WithRoles(const base::Bytes& payload, std::uint8_t roles);

@@ -6,6 +6,7 @@
 #include "channel/marks.h"
 #include "channel/site_relay.h"
 #include "channel/state_info_schedule.h"
+#include "channel/state_info_summary.h"
 #include "channel/withdrawal.h"
 #include "crypto/hash.h"
 #include "gossip/select_peers.h"
@@ -21,6 +22,9 @@ namespace {
 constexpr char kStateInfo[] = "state_info";
 constexpr char kSnapshot[] = "state_snapshot";
 constexpr char kPullRequest[] = "state_info_pull_req";
+
+// A channel counts as idle after this many rounds without a new state info.
+constexpr std::uint64_t kRoundsUntilIdle = 15;
 
 // The crypto had no room: says nothing about the signature.
 bool IsBusy(const base::Result<void>& verdict) {
@@ -55,7 +59,9 @@ StateInfoExchange::StateInfoExchange(base::Environment environment, ChannelParts
           StateInfoNonce(config_)),
       schedule_(std::make_unique<StateInfoSchedule>(cache_, self_)),
       purges_(parts_.mapper.OnPurge(
-          [this](const msp::IdentityMapper::Entry& entry, const std::string&) { Remove(entry.pki_id, "identity"); })) {}
+          [this](const msp::IdentityMapper::Entry& entry, const std::string&) { Remove(entry.pki_id, "identity"); })) {
+  own_.SetRole(kSummaryRole, config_.is_scheduled);
+}
 
 StateInfoExchange::~StateInfoExchange() = default;
 
@@ -203,6 +209,7 @@ void StateInfoExchange::Publish(const wire::StateInfo& info, const wire::Envelop
 
 void StateInfoExchange::HandleSnapshot(const ReceivedMessagePtr& message, const Ticket& ticket) {
   answered_ = true;
+  got_elements_ = got_elements_ || !message->message().As<wire::StateInfoSnapshot>()->elements.empty();
   // While the ledger is idle, all peers have the same state infos. A snapshot that equals one of this node's own
   // answers byte for byte holds nothing new. Between Grapevine peers, that is the answer in order of PKI-ID.
   const auto is_same = [&](const Answer& answer) {
@@ -283,6 +290,14 @@ void StateInfoExchange::HandlePullRequest(const ReceivedMessagePtr& message) {
   if (config_.is_scheduled && !is_own && digest != 0 && digest == ForeignDigest()) {
     return message->Respond(wire::UnsignedEnvelope(wire::NewMessage(wire::StateInfoSnapshot(), channel_)));
   }
+  if (const auto summary = StateInfoSummary::ReadFrom(message->envelope().payload_view(), config_.max_members);
+      summary && config_.is_scheduled) {
+    wire::StateInfoSnapshot news;
+    for (const ChannelMember* record : RecordsFor(is_own)) {
+      if (!summary->Covers(*record)) news.elements.push_back(record->state_info);
+    }
+    return message->Respond(wire::UnsignedEnvelope(wire::NewMessage(std::move(news), channel_)));
+  }
   // A Fabric peer stops reading a snapshot at the first author whose identity it lacks, and may never get that
   // identity.
   const bool is_grapevine = FollowsTrees(cache_.Find(requester.pki_id));
@@ -298,6 +313,14 @@ bool StateInfoExchange::MayTellForeigners(const wire::PkiId& originator) const {
   return peer != nullptr && peer->has_external_endpoint();
 }
 
+std::vector<const ChannelMember*> StateInfoExchange::RecordsFor(bool own_organization) const {
+  std::vector<const ChannelMember*> records;
+  for (const auto& [pki_id, record] : cache_.records()) {
+    if (own_organization || MayTellForeigners(pki_id)) records.push_back(&record);
+  }
+  return records;
+}
+
 int StateInfoExchange::RankOf(const ChannelMember& record) const {
   if (record.peer.pki_id == self_) return 0;
   if (!std::ranges::binary_search(parts_.peers.Alive(), record.peer.pki_id, {}, &gossip::Peer::pki_id)) return 3;
@@ -311,9 +334,8 @@ StateInfoExchange::Answer& StateInfoExchange::AnswerFor(bool own_organization, O
   const bool fresh = (own_organization && order == Order::kByPkiId) || now - answer.made < config_.foreign_snapshot_age;
   if (answer.valid && answer.version == cache_.version() && fresh) return answer;
   std::multimap<int, const wire::Envelope*> ranked;
-  for (const auto& [pki_id, record] : cache_.records()) {
-    if (!own_organization && !MayTellForeigners(pki_id)) continue;
-    ranked.emplace(order == Order::kByPkiId ? 0 : RankOf(record), &record.state_info);
+  for (const ChannelMember* record : RecordsFor(own_organization)) {
+    ranked.emplace(order == Order::kByPkiId ? 0 : RankOf(*record), &record->state_info);
   }
   wire::StateInfoSnapshot snapshot;
   for (const auto& [rank, state_info] : ranked) snapshot.elements.push_back(*state_info);
@@ -336,7 +358,10 @@ void StateInfoExchange::Request(base::Random& random, bool quiet) {
   // A peer that does not answer may not be in the channel.
   const bool answered = std::exchange(answered_, false);
   const std::uint64_t version_before = std::exchange(cache_version_, cache_.version());
-  const bool ask_one = quiet && answered && version_before == cache_version_;
+  // Empty answers show that push has brought all new state infos.
+  const bool got_elements = std::exchange(got_elements_, false);
+  const bool ask_one = quiet && answered && (version_before == cache_version_ || !got_elements);
+  unchanged_rounds_ = version_before == cache_version_ ? unchanged_rounds_ + 1 : 0;
   asked_.clear();
   asked_early_ = false;
   VerifyAgain();
@@ -347,14 +372,38 @@ void StateInfoExchange::Request(base::Random& random, bool quiet) {
     return organizations_.contains(peer.organization);
   });
   if (config_.is_scheduled && count > 0) FollowSchedule(chosen);
+  // Requests with summaries are spread over the interval, or several answers would bring the same state infos.
+  later_requests_.clear();
+  int summaries = 0;
   for (const gossip::Peer* peer : chosen) {
-    wire::Envelope request = request_;
-    if (config_.is_scheduled && peer->organization != own_organization()) {
-      const wire::StateInfoPullRequest content{base::Bytes::Copy(msp::ChannelMac(self_, channel_).view())};
-      request = wire::UnsignedEnvelope(wire::NewMessage(content, {}, ForeignDigest()));
+    const base::Duration delay =
+        GetsSummary(*peer) ? config_.request_state_info_interval * summaries++ / std::ssize(chosen) : base::Duration();
+    if (delay == base::Duration::zero()) {
+      Ask(*peer);
+    } else {
+      later_requests_.push_back(environment_.executor.After(delay, [this, later = *peer] { Ask(later); }));
     }
-    parts_.comm.Send(request, peer->pki_id, peer->endpoint);
   }
+}
+
+// In an idle channel, foreign peers have the same state infos, and the digest says so in fewer bytes.
+bool StateInfoExchange::GetsSummary(const gossip::Peer& peer) const {
+  return config_.is_scheduled && HasRole(cache_.Find(peer.pki_id), kSummaryRole) &&
+         (peer.organization == own_organization() || unchanged_rounds_ < kRoundsUntilIdle);
+}
+
+void StateInfoExchange::Ask(const gossip::Peer& peer) {
+  if (!InChannel() || !organizations_.contains(peer.organization)) return;
+  const bool is_own = peer.organization == own_organization();
+  wire::Envelope request = request_;
+  if (GetsSummary(peer)) {
+    const StateInfoSummary summary(static_cast<std::uint32_t>(environment_.random.Next()), RecordsFor(is_own));
+    request = wire::Envelope::Make(summary.AppendTo(request_.payload_view()));
+  } else if (config_.is_scheduled && !is_own) {
+    const wire::StateInfoPullRequest content{base::Bytes::Copy(msp::ChannelMac(self_, channel_).view())};
+    request = wire::UnsignedEnvelope(wire::NewMessage(content, {}, ForeignDigest()));
+  }
+  parts_.comm.Send(request, peer.pki_id, peer.endpoint);
 }
 
 void StateInfoExchange::FollowSchedule(std::vector<const gossip::Peer*>& partners) {

@@ -158,11 +158,15 @@ class StateInfoExchange {
   bool LookAt(const std::shared_ptr<Snapshot>& snapshot, const wire::Envelope& element);
 
   bool MayTellForeigners(const wire::PkiId& originator) const;
+  // Returns the records that peers of this or of another organisation may learn of, in order of PKI-ID.
+  std::vector<const ChannelMember*> RecordsFor(bool own_organization) const;
   // Returns a lower number the more certain it is that a requester has the identity of the record's author.
   int RankOf(const ChannelMember& record) const;
   Answer& AnswerFor(bool own_organization, Order order);
   std::uint64_t ForeignDigest();
   void Request(base::Random& random, bool quiet);
+  bool GetsSummary(const gossip::Peer& peer) const;
+  void Ask(const gossip::Peer& peer);
   // Tells the members whose turn it is, and adds those whose turn it is to be asked to `partners`.
   void FollowSchedule(std::vector<const gossip::Peer*>& partners);
 
@@ -182,7 +186,9 @@ class StateInfoExchange {
   mutable StateInfoCache cache_;     // Find refreshes what membership says of a peer
   std::uint64_t cache_version_ = 0;  // when others were last asked
   bool answered_ = false;            // since then
+  bool got_elements_ = false;        // since then
   bool asked_early_ = false;         // since then
+  std::uint64_t unchanged_rounds_ = 0;
   OwnStateInfo own_;
   std::unique_ptr<StateInfoSchedule> schedule_;
   std::set<std::string> organizations_;
@@ -195,6 +201,7 @@ class StateInfoExchange {
   std::size_t verifying_again_ = 0;
   bool verifying_own_ = false;  // one state info at a time that claims to be this node's
   base::Handle requests_;       // in the node's rounds
+  std::vector<base::Handle> later_requests_;
   base::Handle purges_;
   base::Lifetime lifetime_;
 };

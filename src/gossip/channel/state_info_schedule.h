@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "base/executor.h"
@@ -22,6 +23,9 @@ class StateInfoSchedule {
 
   // A member gets no more than one copy in this time. It is long enough for a heartbeat to have reached every member.
   static constexpr base::Duration kPause = std::chrono::seconds(10);
+  // A member that sends summaries learns of heights by its own requests. It gets a copy only this often while each
+  // round has a new height and nothing else is new.
+  static constexpr base::Duration kBusyPause = std::chrono::minutes(1);
   // A member ignores the first copy if it does not know this peer yet.
   static constexpr std::size_t kCopies = 2;
 
@@ -39,8 +43,9 @@ class StateInfoSchedule {
     wire::PeerTime timestamp{};     // the timestamp of the own state info
     std::uint64_t incarnation = 0;  // the member's; after a restart it has no state infos
     std::size_t copies = 0;
-    base::SteadyTime next{};
-    std::uint64_t round = 0;  // the last one in which it was a member
+    std::optional<base::SteadyTime> sent{};  // when it got the last copy
+    bool lacks_only_height = false;          // It got a copy, and since then only this peer's height has changed.
+    std::uint64_t round = 0;                 // the last one in which it was a member
   };
 
   const StateInfoCache& cache_;
@@ -49,6 +54,7 @@ class StateInfoSchedule {
   wire::PkiId last_other_;
   std::map<wire::PkiId, Told> told_;
   std::uint64_t round_ = 0;
+  ChannelMember former_;  // This was the own record in the last round.
 };
 
 }  // namespace grapevine::channel

@@ -268,8 +268,15 @@ TEST_F(ServiceRulesTest, RoundsBecomeQuietExceptInAModelOfFabric) {
     RunFor(4s);
     return Count(0, "gossip_comm_bytes_sent", labels) - before;
   };
+  const std::uint64_t plain =
+      wire::UnsignedEnvelope(wire::NewMessage(wire::StateInfoPullRequest{base::Bytes(std::string(32, 'm'))}))
+          .encoded()
+          .size();
+  EXPECT_EQ(request_bytes(true), 3 * plain);
+  // A summary of four state infos makes a request longer by more than half, so this is one request.
   const std::uint64_t quiet = request_bytes(false);
-  EXPECT_EQ(request_bytes(true), 3 * quiet);
+  EXPECT_GT(2 * quiet, 3 * plain);
+  EXPECT_LT(quiet, 3 * plain);
 }
 
 TEST_F(ServiceRulesTest, EachOfFourForeignMembersGetsEverySecondHeartbeat) {

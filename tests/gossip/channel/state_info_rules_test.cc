@@ -67,6 +67,8 @@ TEST_F(StateInfoRulesTest, TheMarksFollowTheSettings) {
     EXPECT_EQ(HasOwnRole(kSponsorRole), row.is_sponsor);
     EXPECT_EQ(blocks().is_sponsor(), row.is_sponsor);
   }
+  config_.is_scheduled = false;
+  JoinWithRounds();
   Meet();
   Meet({.latency = kFarLatency});
   RunFor(9s);

@@ -6,6 +6,8 @@
 #include <chrono>
 #include <string>
 
+#include "channel/marks.h"
+
 namespace grapevine::channel {
 namespace {
 
@@ -46,6 +48,26 @@ TEST_F(StateInfoScheduleTest, TellsEachJoinedMemberTwiceAndAgainAfterAChangeOrIt
   Cache(self_, {1, 2});
   EXPECT_EQ(TellAt(48), Turn{&a_}) << "no member can raise the rate by restarting";
   EXPECT_EQ(TellAt(56), Turn{&c_});
+}
+
+TEST_F(StateInfoScheduleTest, AMemberThatSendsSummariesIsToldOfARisingHeightOnlyOnceAMinute) {
+  const wire::Envelope with_role = wire::Envelope::Make(WithRoles({}, kSummaryRole));
+  cache_.Put({.peer = a_, .properties = {}, .timestamp = {1, 1}, .state_info = with_role});
+  Cache(c_, {1, 1});
+  ChannelMember own{.peer = self_, .properties = {}, .timestamp = {1, 1}, .state_info = {}};
+  const auto rise_and_tell = [&](int second) {
+    own.timestamp.sequence = ++own.properties.ledger_height;
+    cache_.Put(own);
+    return TellAt(second);
+  };
+  EXPECT_EQ(rise_and_tell(0), (Turn{&a_, &c_}));
+  EXPECT_EQ(rise_and_tell(12), Turn{&c_});
+  EXPECT_EQ(rise_and_tell(60), (Turn{&a_, &c_}));
+  own.properties.chaincodes = {{.name = "assets"}};
+  EXPECT_EQ(rise_and_tell(64), Turn());
+  EXPECT_EQ(rise_and_tell(72), (Turn{&a_, &c_})) << "a new chaincode does not wait";
+  EXPECT_EQ(rise_and_tell(84), Turn{&c_});
+  EXPECT_EQ(TellAt(88), Turn{&a_}) << "the last height does not wait";
 }
 
 TEST_F(StateInfoScheduleTest, AsksJoinedMembersAndOthersInTurn) {

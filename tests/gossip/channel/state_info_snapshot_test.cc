@@ -133,7 +133,7 @@ TEST_F(StateInfoSnapshotTest, ElementsAreAddedAndNotForwarded) {
   EXPECT_EQ(heights_.size(), 2U);
   // In a buffer of its own: one element must not keep the whole snapshot in memory.
   EXPECT_EQ(exchange_->Find(alice.pki_id)->state_info, of_alice);
-  EXPECT_EQ(exchange_->Find(alice.pki_id)->state_info.encoded().size(), of_alice.encoded().size());
+  EXPECT_TRUE(exchange_->Find(alice.pki_id)->state_info.encoded().is_whole_buffer());
 }
 
 // Bad elements are skipped and counted, each under its reason; the rest of the snapshot counts.
@@ -312,6 +312,8 @@ TEST_F(StateInfoSnapshotTest, InASettledViewOnlyOneIsAskedAfterATickWithoutNews)
   requests_in(5, true);
   EXPECT_EQ(requests_in(10, true), 10U);
   Push(alice, StateInfoOf(alice, {7, 1}));
+  EXPECT_EQ(requests_in(1, true), 1U) << "the empty answer shows that push has missed nothing";
+  Snapshot(alice, {StateInfoOf(alice, {7, 2})});
   EXPECT_EQ(requests_in(1, true), 3U) << "there may be more that was missed";
   EXPECT_EQ(requests_in(1, false), 1U);
   EXPECT_EQ(requests_in(2, false), 6U) << "who does not answer is perhaps not in the channel";
