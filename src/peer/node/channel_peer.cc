@@ -3,23 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "channel/config_update.h"
-#include "delivery/orderer_endpoints.h"
-#include "election/standby.h"
 #include "follower/collection_lookup.h"
 #include "node/blocks/block_repair.h"
 #include "node/blocks/block_upkeep.h"
 #include "node/judged_chain.h"
-#include "node/leading/hand_over.h"
-#include "node/leading/leader_watch.h"
-#include "node/serving/chain_heights.h"
-#include "node/serving/lag_watch.h"
-#include "node/serving/serving_rule.h"
-#include "statetransfer/leader_push.h"
-#include "statetransfer/rescue.h"
+#include "node/serving/channel_serving.h"
+#include "node/supply/block_supply.h"
 
 namespace grapevine::node {
 
@@ -50,17 +42,17 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
                       }}) {
   committer_.SetEpoch(setup_.configuration.join.sequence);
   parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join, committer_);
-  PrepareServing();
-  Advertise();
-  UpdateWithdrawal();
+  serving_ = std::make_unique<ChannelServing>(context());
+  serving_->AdvertiseHeight();
+  serving_->UpdateWithdrawal();
   if (setup_.state != nullptr) {
-    AdvertiseChaincodes({services::LifecycleOfNode()});
+    serving_->AdvertiseChaincodes({services::LifecycleOfNode()});
     follower_ =
         std::make_unique<follower::Follower>(base::WithLogger(environment_, "committer"), setup_.ledger, *setup_.state,
                                              setup_.name, config_.follower, setup_.configuration.config);
     follower_->SetStoredConfig(setup_.configuration.config);
     growth_ = follower_->OnGrowth([this] {
-      Advertise();
+      serving_->AdvertiseHeight();
       if (!private_data_) return;
       shown_values_ = private_data_->reader().PinnedAt(follower_->shown().height);
       private_data_->HeightChanged();
@@ -69,6 +61,7 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
                                                   *follower_, setup_.name, config_.agreement);
   }
   if (setup_.private_data != nullptr) OpenPrivateData();
+  serving_->SetComponents(follower_.get(), private_data_.get());
   if (follower_ && parts_.services != nullptr) OfferToApplications();
   statetransfer::StateResponderParts responder{
       .gossip = parts_.gossip,
@@ -87,18 +80,8 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
   responder_ = std::make_unique<statetransfer::StateResponder>(base::WithLogger(environment_, "gossip.state"),
                                                                std::move(responder), setup_.name, config_.state,
                                                                config_.state_limits);
-  if (config_.state.enabled) StartStateTransfer();
-  StartSenders();
-  election_ = std::make_unique<election::LeaderElection>(
-      environment_, parts_.gossip, setup_.name, config_.election, [this] { return setup_.ledger.height(); },
-      election::LeaderElection::Observers{.gained = [this](election::Term term) { StartDelivery(term); },
-                                          .lost =
-                                              [this](election::Term) {
-                                                deliver_.reset();
-                                                UpdateFollowerDelivery();
-                                              }});
+  supply_ = std::make_unique<BlockSupply>(context(), committer_, std::bind_front(&ChannelPeer::ReadBlocks, this));
   WatchSupply();
-  ServeSiblings();
   MaintainBlocks();
 }
 
@@ -140,40 +123,48 @@ void ChannelPeer::MaintainBlocks() {
   const base::Environment environment = base::WithLogger(environment_, "blkstorage");
   upkeep_ = std::make_unique<BlockUpkeep>(environment, setup_.ledger, setup_.name, config_.blocks, parts_.upkeep,
                                           setup_.state);
-  repair_ = std::make_unique<BlockRepair>(BlockRepair::Parts{.context = MakeOrdererContext("blkstorage"),
-                                                             .gossip = parts_.gossip,
-                                                             .ledger = setup_.ledger,
-                                                             .find_orderers = [this] { return FindBlockSources(); },
-                                                             .repaired = [this] { upkeep_->FileRepaired(); }});
+  repair_ =
+      std::make_unique<BlockRepair>(BlockRepair::Parts{.context = context().MakeOrdererContext("blkstorage"),
+                                                       .gossip = parts_.gossip,
+                                                       .ledger = setup_.ledger,
+                                                       .find_orderers = [this] { return context().FindBlockSources(); },
+                                                       .repaired = [this] { upkeep_->FileRepaired(); }});
 }
 
-// Starts the components that monitor whether blocks keep arriving, and that replace a slow or cut-off leader.
+// Starts the monitor that updates the supply at each interval.
 void ChannelPeer::WatchSupply() {
-  if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name)) {
-    watched_delivery_ = joined->blocks().transfers()->WatchOrderer(
-        [this] { return deliver_ ? deliver_->progress() : base::StreamProgress(); });
-  }
-  hand_over_ = std::make_unique<HandOver>(base::WithLogger(environment_, "gossip.election"), setup_.name,
-                                          config_.supply, *election_);
-  lag_ = std::make_unique<LagWatch>(base::WithLogger(environment_, "peer"), setup_.name, config_.supply, parts_.gossip);
-  if (config_.election.use_leader_election) {
-    leader_watch_ =
-        std::make_unique<LeaderWatch>(LeaderWatch::Parts{.context = MakeOrdererContext("gossip.election"),
-                                                         .gossip = parts_.gossip,
-                                                         .election = *election_,
-                                                         .blocks = committer_,
-                                                         .find_orderers = [this] { return FindBlockSources(); }},
-                                      config_.supply.interval, config_.election.leader_alive_threshold);
-  }
   if (parts_.relay != nullptr && setup_.configuration.config != nullptr) {
     OfferToPeers();
   } else {
-    supply_ = std::make_unique<SupplyMonitor>(
-        environment_.executor, config_.supply, [this] { return LookAtSupply(); }, nullptr);
+    monitor_ = std::make_unique<SupplyMonitor>(
+        environment_.executor, config_.supply, [this] { return UpdateSupply(); }, nullptr);
   }
 }
 
+Supply ChannelPeer::UpdateSupply() { return supply_->Update(serving_->orderers_height()); }
+
 ChannelPeer::~ChannelPeer() = default;
+
+ChannelContext ChannelPeer::context() const { return {environment_, parts_, setup_, config_}; }
+
+void ChannelPeer::UpdateServing(const std::string& peer_fault) {
+  const PeerHeights peers = follower_ ? FindPeerHeights(parts_.gossip, setup_.name) : PeerHeights();
+  serving_->Update(peer_fault, peers, supply_->is_refused());
+  if (follower_) supply_->SetPeersHeight(peers.greatest);
+}
+
+ChannelProgress ChannelPeer::progress() const {
+  return serving_->FindProgress(FindPeerHeights(parts_.gossip, setup_.name));
+}
+
+const ServingStatus& ChannelPeer::serving() const { return serving_->status(); }
+void ChannelPeer::UpdateWithdrawal() { serving_->UpdateWithdrawal(); }
+void ChannelPeer::ResumeServing() { serving_->Resume(); }
+void ChannelPeer::AdvertiseJudged(bool judged) { serving_->SetAdvertisesValidated(judged); }
+
+std::string ChannelPeer::rescue_trouble() const { return supply_->rescue_trouble(); }
+bool ChannelPeer::Resign() { return supply_->election().Resign(); }
+void ChannelPeer::SetStaticLeader(bool leads) { supply_->election().SetStaticLeader(leads); }
 
 void ChannelPeer::OfferToApplications() {
   if (private_data_) {
@@ -181,128 +172,30 @@ void ChannelPeer::OfferToApplications() {
         environment_, *private_data_, *follower_, ChainOf(*follower_, setup_.ledger),
         HeldPrivateBlocksConfig{.max_wait = private_data_->listener_wait()});
   }
-  offered_ = parts_.services->Offer(setup_.name, *follower_, parts_.members, private_blocks_.get(),
-                                    {.endorsed = EndorsedParts{.ledger = setup_.ledger,
-                                                               .private_data = private_data_.get(),
-                                                               .advertise =
-                                                                   [this](std::vector<wire::Chaincode> chaincodes) {
-                                                                     AdvertiseChaincodes(std::move(chaincodes));
-                                                                   }},
-                                     .orderers = [this] { return FindOrderers(); }});
-}
-
-void ChannelPeer::StartDelivery(std::optional<election::Term> term) {
-  if (term) {
-    environment_.log.Info("Elected as a leader, starting delivery service for channel {} (term {})", setup_.name,
-                          *term);
-  }
-  push_->ExpectBacklog();
-  deliver_ = std::make_unique<delivery::DeliverClient>(
-      environment_, delivery::DeliverParts{.dialer = parts_.orderers, .crypto = parts_.crypto, .blocks = committer_},
-      delivery::DeliverOptions{.channel = setup_.name,
-                               .identity = parts_.identity,
-                               .config = config_.deliver,
-                               .overrides = config_.orderer_overrides,
-                               .gives_up = term && config_.election.use_leader_election,
-                               .limits = {}},
-      setup_.configuration.orderers, [this, term](const base::Error& error) {
-        environment_.log.Renamed("deliveryClient")
-            .Warn("blocks of channel {} are no longer pulled: {}", setup_.name, error.message);
-        if (term) election_->Yield(*term);
-        deliver_.reset();
-      });
+  offered_ =
+      parts_.services->Offer(setup_.name, *follower_, parts_.members, private_blocks_.get(),
+                             {.endorsed = EndorsedParts{.ledger = setup_.ledger,
+                                                        .private_data = private_data_.get(),
+                                                        .advertise =
+                                                            [this](std::vector<wire::Chaincode> chaincodes) {
+                                                              serving_->AdvertiseChaincodes(std::move(chaincodes));
+                                                            }},
+                              .orderers = [this] { return context().FindOrderers(); }});
 }
 
 void ChannelPeer::OfferToPeers() {
   ordered_ = std::make_unique<OrderedLedger>(
-      base::WithLogger(environment_, "peer"), setup_.name, setup_.ledger, [this] { return LookAtSupply(); },
+      base::WithLogger(environment_, "peer"), setup_.name, setup_.ledger, [this] { return UpdateSupply(); },
       config_.supply);
   ConfigureOrdered();
   relayed_ = parts_.relay->Offer(setup_.name, *ordered_);
 }
 
-void ChannelPeer::ConfigureOrdered() { ordered_->Configure(setup_.configuration.config, FindOrderers()); }
-
-services::OrderingService ChannelPeer::FindOrderers() const {
-  const delivery::OrdererSources& sources = setup_.configuration.orderers;
-  return {.orderers = delivery::OrdererAddresses(sources, config_.orderer_overrides),
-          .is_byzantine = sources.consensus_type == "BFT"};
-}
-
-std::vector<delivery::OrdererAddress> ChannelPeer::FindBlockSources() const {
-  return delivery::BlockSources(setup_.configuration.orderers, config_.orderer_overrides);
-}
+void ChannelPeer::ConfigureOrdered() { ordered_->Configure(setup_.configuration.config, context().FindOrderers()); }
 
 void ChannelPeer::SetDeclaredOrderers(std::vector<delivery::OrdererAddress> orderers) {
   setup_.configuration.orderers.declared = std::move(orderers);
-  if (deliver_) deliver_->SetSources(setup_.configuration.orderers);
-}
-
-delivery::OrdererStreamContext ChannelPeer::MakeOrdererContext(const char* logger) const {
-  return {base::WithLogger(environment_, logger),
-          parts_.orderers,
-          parts_.crypto,
-          setup_.name,
-          parts_.identity,
-          config_.deliver.conn_timeout};
-}
-
-// Runs the periodic checks of the block sources, and returns their state. A peer that pulls from an orderer believes
-// only the heights of its own organisation. Any other peer has only gossip to go by, and believes all of them.
-Supply ChannelPeer::LookAtSupply() {
-  const bool pulls = deliver_ != nullptr;
-  const PeerHeights claimed = FindPeerHeights(parts_.gossip, setup_.name);
-  Supply supply{.height = setup_.ledger.height(), .known = pulls ? claimed.sibling : claimed.greatest};
-  supply.has_source = supply.known > 0;
-  if (pulls) {
-    const delivery::DeliverState state = deliver_->state();
-    supply.has_source = !state.endpoint.empty();
-    supply.failures = state.failures;
-  }
-  if (deliver_) deliver_->SetPeersHeight(claimed.greatest);
-  if (!committer_.health()) supply.has_source = false;
-  hand_over_->Look(supply, election_->is_leader() ? deliver_.get() : nullptr);
-  if (leader_watch_) leader_watch_->Look();
-  UpdateFollowerDelivery();
-  UpdateStandby(claimed.second_greatest);
-  lag_->Look(supply.height, std::max({claimed.sibling, claimed.half_of_others, heights_->orderers()}), deliver_.get());
-  return supply;
-}
-
-// Explains why no blocks can arrive, if waiting will not help. Orderers or peers that are merely down do not count.
-std::string ChannelPeer::FindObstacle() const {
-  const bool is_refused = deliver_ != nullptr && deliver_->is_refused();
-  if (is_supplied() && !is_refused) return {};
-  const std::string& organization = parts_.gossip.Self().organization;
-  const channel::Channel* channel = parts_.gossip.FindChannel(setup_.name);
-  const bool is_member = channel != nullptr && channel->IsOrgInChannel(organization);
-  const std::string not_member = fmt::format("{} is not in the channel as its configuration {} has it", organization,
-                                             setup_.configuration.join.sequence);
-  if (deliver_ != nullptr) {
-    if (FindBlockSources().empty()) {
-      return "the channel's configuration names no orderer; leave the channel and join it by the newest configuration "
-             "block (peer channel fetch config)";
-    }
-    if (is_member && is_refused) {
-      return "every orderer refuses this peer with FORBIDDEN; check whether its certificate is revoked or has expired, "
-             "and whether the channel's newest configuration lets its organisation read";
-    }
-    if (is_member || is_supplied()) return {};
-    return not_member +
-           ", and the ordering service gives no later one; if its addresses have changed, declare them in "
-           "grapevine.channels; otherwise have the organisation added, or leave the channel";
-  }
-  if (config_.election.use_leader_election) return {};
-  constexpr std::string_view kRemedy = "set peer.gossip.useLeaderElection or peer.gossip.orgLeader to true";
-  if (!is_member) {
-    return fmt::format("{}, and only a peer that pulls from the ordering service hears of a later one; {}", not_member,
-                       kRemedy);
-  }
-  if (!parts_.gossip.PeersOfChannel(setup_.name).empty()) return {};
-  return fmt::format(
-      "this peer does not pull from the ordering service, and sees no other peer of the channel; {}, or correct "
-      "peer.gossip.bootstrap",
-      kRemedy);
+  supply_->OrderersChanged();
 }
 
 base::Handle ChannelPeer::ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
@@ -317,25 +210,10 @@ base::Handle ChannelPeer::ReadBlocks(std::uint64_t first, std::uint64_t last, st
 // Hands a newly verified block that did not come by gossip to the components that pass blocks on.
 void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin) {
   if (parts_.arrivals != nullptr && parts_.arrivals->is_read()) {
-    parts_.arrivals->Add(setup_.name, number, origin, deliver_ ? deliver_->state().endpoint : base::Endpoint());
+    parts_.arrivals->Add(setup_.name, number, origin, supply_->source());
   }
   if (ordered_ && !committer_.is_storing_configuration()) ordered_->Storing(number, block);
-  if (origin != ledger::BlockOrigin::kOrderer ||
-      !delivery::PassesBlocksOn(config_.deliver, setup_.configuration.orderers)) {
-    return;
-  }
-  if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name);
-      joined && deliver_ && !election_->is_leader()) {
-    return joined->blocks().Keep(number, block);  // The leader pushes it.
-  }
-  if (deliver_) {
-    // The count of failures is reset only after the first block of a new stream.
-    if (deliver_->state().failures > 0) push_->ExpectBacklog();
-    return push_->Push(number, block);
-  }
-  if (const auto given = parts_.gossip.GossipBlock(setup_.name, number, block); !given) {
-    environment_.log.Warn("block {} of channel {} is not passed on: {}", number, setup_.name, given.error().message);
-  }
+  if (origin == ledger::BlockOrigin::kOrderer) supply_->PassOn(number, block);
 }
 
 void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool is_config) {
@@ -345,7 +223,7 @@ void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool
       return stopped(base::Wrap(applied.error(), "the configuration of block {} cannot be applied", number).error());
     }
   }
-  Advertise();
+  serving_->AdvertiseHeight();
   if (parts_.services != nullptr) parts_.services->BlockStored(setup_.name, number, block);
   if (follower_) follower_->TakeStoredBlock(number, block);
   // If validation is on, the private data component is told later, when the block has been validated.
@@ -363,7 +241,7 @@ base::Result<void> ChannelPeer::ApplyConfiguration(const base::Bytes& block) {
   if (follower_) follower_->SetStoredConfig(setup_.configuration.config);
   committer_.SetEpoch(setup_.configuration.join.sequence);
   channel::ReconfigureGossip(parts_.gossip, setup_.name, setup_.configuration.join);
-  if (deliver_) deliver_->SetSources(setup_.configuration.orderers);
+  supply_->OrderersChanged();
   if (ordered_ && setup_.configuration.config) ConfigureOrdered();
   return {};
 }
@@ -372,10 +250,6 @@ ChannelStatus ChannelPeer::status() const {
   ChannelStatus status;
   status.height = setup_.ledger.height();
   status.current_hash = setup_.ledger.current_hash();
-  status.leader = election_->is_leader();
-  status.leader_pki_id = election_->leader();
-  if (deliver_) status.deliver = deliver_->state();
-  if (state_transfer_) status.state_transfer = state_transfer_->progress();
   if (const auto& health = committer_.health(); !health) status.trouble = health.error();
   if (private_data_) {
     status.private_data = private_data_->use();
@@ -393,16 +267,7 @@ ChannelStatus ChannelPeer::status() const {
   }
   status.block_damage = repair_->trouble();
   if (status.block_damage.empty()) status.block_damage = upkeep_->trouble();
-  status.obstacle = FindObstacle();
-  status.supply = lag_->status();
-  status.supply.known_height = std::max(status.supply.known_height, status.height);
-  if (status.trouble || !status.obstacle.empty()) status.supply.trouble.clear();  // these name the cause
-  if (!status.supply.trouble.empty() && !config_.state.enabled && !config_.state.rescue &&
-      FindPeerHeights(parts_.gossip, setup_.name).sibling > status.height) {
-    status.supply.trouble +=
-        "; set grapevine.gossip.rescue to true to get the blocks from this organisation's peers, "
-        "or beside Fabric 3 peer.gossip.state.enabled";
-  }
+  supply_->Describe(is_supplied(), status);
   return status;
 }
 

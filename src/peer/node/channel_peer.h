@@ -34,25 +34,13 @@
 #include "statetransfer/state_responder.h"
 #include "statetransfer/state_transfer.h"
 
-namespace grapevine::election {
-class Standby;
-}  // namespace grapevine::election
-
-namespace grapevine::statetransfer {
-class LeaderPush;
-class Rescue;
-}  // namespace grapevine::statetransfer
-
 namespace grapevine::node {
 
 class BlockRepair;
+class BlockSupply;
 class BlockUpkeep;
-class ChainHeights;
-class HandOver;
-class LagWatch;
-class LeaderWatch;
-class ServingRule;
-struct PeerHeights;
+class ChannelServing;
+struct ChannelContext;
 
 // The parts of a channel configuration that gossip and block delivery need.
 struct AppliedConfiguration {
@@ -192,7 +180,7 @@ class ChannelPeer {
   // Returns the progress of validation.
   ChannelProgress progress() const;
   // Returns what the channel does for applications, as of the last UpdateServing.
-  const ServingStatus& serving() const { return serving_; }
+  const ServingStatus& serving() const;
   // Finds the serving state anew. `peer_fault` is empty unless the whole peer has a fault.
   void UpdateServing(const std::string& peer_fault);
   // Tells other peers whether discovery may list this one in the channel, if that has changed.
@@ -202,17 +190,17 @@ class ChannelPeer {
   // Names the Fabric peers that need a restart because a rescue has supplied them. It is empty without any.
   std::string rescue_trouble() const;
   // Returns whether new blocks reach this peer.
-  bool is_supplied() const { return ordered_ ? ordered_->is_supplied() : supply_->is_supplied(); }
+  bool is_supplied() const { return ordered_ ? ordered_->is_supplied() : monitor_->is_supplied(); }
   // Sets whether other peers are told the validated height, as by default, or the stored height.
   void AdvertiseJudged(bool judged);
   // Lets another peer be elected, and pulls blocks until then. Returns false unless that has begun with this call.
-  bool Resign() { return election_->Resign(); }
+  bool Resign();
   // A stopping leader does not wait for a successor, whom its blocks could strand. This remains for released programs.
   bool NeedsSuccessor() const { return false; }
   // Sets OrdererSources::declared until the next configuration is applied.
   void SetDeclaredOrderers(std::vector<delivery::OrdererAddress> orderers);
   // Sets whether this peer leads, for a program that chooses leaders itself. It is ignored if leaders are elected.
-  void SetStaticLeader(bool leads) { election_->SetStaticLeader(leads); }
+  void SetStaticLeader(bool leads);
   // Ends a dispute about the world state on the operator's command. Returns false if there is none.
   bool DismissDispute() { return agreement_ && agreement_->DismissDispute(); }
   // Returns the component that validates the blocks and keeps the world state, or null if validation is off.
@@ -222,32 +210,17 @@ class ChannelPeer {
                           ledger::Done<std::vector<base::Bytes>> done) const;
 
  private:
+  ChannelContext context() const;
   void PassOn(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin);
   void Committed(std::uint64_t number, const base::Bytes& block, bool is_config);
-  void Advertise();
-  void AdvertiseChaincodes(std::vector<wire::Chaincode> chaincodes);
   base::Result<void> ApplyConfiguration(const base::Bytes& block);
-  // Starts pulling blocks from an orderer. `term` is empty if this peer is not the leader and pulls only for itself.
-  void StartDelivery(std::optional<election::Term> term);
-  void StartStateTransfer();
-  void StartSenders();
-  void ServeSiblings();
-  void UpdateStandby(std::uint64_t confirmed_height);
-  void PrepareServing();
-  void CheckAdmission();
-  ChannelProgress FindProgress(const PeerHeights& peers) const;
-  delivery::OrdererStreamContext MakeOrdererContext(const char* logger) const;
-  std::vector<delivery::OrdererAddress> FindBlockSources() const;
-  void UpdateFollowerDelivery();
   void OpenPrivateData();
   void OfferToApplications();
   void WatchSupply();
+  Supply UpdateSupply();
   void MaintainBlocks();
   void OfferToPeers();
   void ConfigureOrdered();
-  services::OrderingService FindOrderers() const;
-  Supply LookAtSupply();
-  std::string FindObstacle() const;
 
   base::Environment environment_;
   ChannelPeerParts parts_;
@@ -256,40 +229,19 @@ class ChannelPeer {
   BlockCommitter committer_;
   std::unique_ptr<follower::Follower> follower_;  // null if validation is off
   base::Handle growth_;
-  bool advertises_judged_ = true;
-  std::unique_ptr<ChainHeights> heights_;
-  std::unique_ptr<ServingRule> serving_rule_;
-  std::optional<bool> is_new_ledger_;  // whether the ledger has never served; empty until its note is read
-  base::Handle ledger_note_;
-  std::optional<std::uint64_t> admission_sequence_;  // the configuration that admits this peer, or is being checked
-  std::string exclusion_;                            // why the configuration does not admit this peer
-  base::Handle admission_check_;
-  ServingStatus serving_;
-  base::Handle serving_gauge_;               // sets the gauge of the present state back to 0
-  std::vector<wire::Chaincode> chaincodes_;  // those that are advertised
-  bool is_withdrawn_ = false;
+  std::unique_ptr<ChannelServing> serving_;
   std::unique_ptr<AgreementCheck> agreement_;                 // null if validation is off
   std::unique_ptr<privatedata::PrivateData> private_data_;    // null without a store for private data
   std::optional<privatedata::CommittedReader> shown_values_;  // keeps the values that later blocks remove
   std::unique_ptr<HeldPrivateBlocks> private_blocks_;         // null without private data or validation
   base::Handle offered_;                                      // keeps the channel registered with the services
   std::unique_ptr<statetransfer::StateResponder> responder_;
-  std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null if state transfer is disabled
-  std::unique_ptr<delivery::DeliverClient> deliver_;              // set while this peer pulls blocks from an orderer
-  base::Handle watched_delivery_;  // keeps gossip from fetching what an orderer is sending
-  std::unique_ptr<election::LeaderElection> election_;
-  std::unique_ptr<election::Standby> standby_;
-  base::Handle leadership_messages_;
-  std::unique_ptr<statetransfer::Rescue> rescue_;  // null without grapevine.gossip.rescue
-  std::unique_ptr<HandOver> hand_over_;
-  std::unique_ptr<LagWatch> lag_;
-  std::unique_ptr<LeaderWatch> leader_watch_;  // null without election
-  std::unique_ptr<OrderedLedger> ordered_;     // null unless blocks are served as an orderer would
+  std::unique_ptr<BlockSupply> supply_;
+  std::unique_ptr<OrderedLedger> ordered_;  // null unless blocks are served as an orderer would
   base::Handle relayed_;
   std::unique_ptr<BlockUpkeep> upkeep_;
   std::unique_ptr<BlockRepair> repair_;
-  std::unique_ptr<SupplyMonitor> supply_;  // null if ordered_ is set, which has its own monitor
-  std::unique_ptr<statetransfer::LeaderPush> push_;
+  std::unique_ptr<SupplyMonitor> monitor_;  // null if ordered_ is set, which has its own monitor
 };
 
 }  // namespace grapevine::node

@@ -34,7 +34,7 @@ struct PeerHeights {
 
 PeerHeights FindPeerHeights(channel::GossipService& gossip, const std::string& name);
 
-// ChannelPeer owns it, and calls Update periodically. It asks the orderers only until it knows the chain's end, and
+// ChannelServing owns it, and calls Update periodically. It asks the orderers only until it knows the chain's end, and
 // when a single sibling claims blocks that do not arrive. Use it on one executor, which is borrowed.
 class ChainHeights {
  public:

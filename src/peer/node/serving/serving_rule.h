@@ -31,7 +31,7 @@ struct ServingFacts {
   std::string unknown_organizations{};  // those of which no peer is known
 };
 
-// A state machine without timers, I/O or errors. ChannelPeer owns it.
+// A state machine without timers, I/O or errors. ChannelServing owns it.
 class ServingRule {
  public:
   // A channel that is up to date waits at most so long to meet the other organisations.

@@ -1,0 +1,188 @@
+#include "node/serving/channel_serving.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include "channel/marks.h"
+#include "channel/withdrawal.h"
+#include "delivery/height_query.h"
+#include "node/serving/new_ledger_note.h"
+
+namespace grapevine::node {
+
+namespace {
+
+std::string FindUnknownOrganizations(channel::GossipService& gossip, const ChannelSetup& setup) {
+  const auto& all = setup.configuration.join.organizations;
+  std::set<std::string> missing(all.begin(), all.end());
+  missing.erase(gossip.Self().organization);
+  for (const auto& member : gossip.PeersOfChannel(setup.name)) missing.erase(member.peer.organization);
+  return fmt::format("{}", fmt::join(missing, ", "));
+}
+
+}  // namespace
+
+ChannelServing::ChannelServing(ChannelContext context)
+    : context_(context),
+      heights_(context_.environment.executor, std::bind_front(&ChannelServing::AskOrderers, this)),
+      rule_(context_.config.listing, heights_, context_.environment.executor.Now()) {
+  if (context_.setup.state == nullptr ||
+      (context_.config.listing.endpoint.empty() && context_.parts.services == nullptr))
+    return;
+  if (auto* joined = context_.FindChannel()) joined->state_infos().SetRole(channel::kStartingRole, true);
+  const bool has_just_joined =
+      context_.setup.ledger.height() <= std::max<std::uint64_t>(context_.setup.ledger.first_block(), 1);
+  ledger_note_ = context_.setup.ledger.Maintain<bool>(
+      [has_just_joined](ledger::BlockStore& store) -> base::Result<bool> {
+        return ReadOrWriteNewLedgerNote(store.reader(), has_just_joined);
+      },
+      [this, has_just_joined](const base::Result<bool>& is_new) { is_new_ledger_ = is_new.value_or(has_just_joined); });
+}
+
+void ChannelServing::SetComponents(follower::Follower* follower, privatedata::PrivateData* private_data) {
+  follower_ = follower;
+  private_data_ = private_data;
+}
+
+base::Handle ChannelServing::AskOrderers(std::function<void(base::Result<std::uint64_t>)> done) const {
+  return base::Handle(
+      [query = std::make_shared<delivery::HeightQuery>(context_.MakeOrdererContext("peer"), context_.FindBlockSources(),
+                                                       context_.FindOrderers().is_byzantine, std::move(done))] {});
+}
+
+// Applies the check that other peers apply to this one, after each configuration and for as long as it fails.
+void ChannelServing::CheckAdmission() {
+  const channel::JoinMessage& join = context_.setup.configuration.join;
+  if (std::exchange(admission_sequence_, join.sequence) == join.sequence) return;
+  const auto exclude = [this, sequence = join.sequence](const std::string& reason) {
+    exclusion_ = fmt::format("configuration {} does not admit this peer: {}", sequence, reason);
+    admission_sequence_.reset();
+  };
+  if (std::ranges::count(join.organizations, context_.parts.gossip.Self().organization) == 0) {
+    admission_check_.Reset();
+    return exclude("its organisation is no member");
+  }
+  const auto verified = [this, exclude](const base::Result<void>& verdict) {
+    const bool is_refused = !verdict && (verdict.error().code == base::ErrorCode::kDenied ||
+                                         verdict.error().code == base::ErrorCode::kInvalid);
+    is_refused ? exclude(verdict.error().message) : exclusion_.clear();
+  };
+  admission_check_ =
+      context_.parts.crypto.Sign(context_.parts.identity, [this, verified](base::Result<base::Bytes> signature) {
+        if (!signature) return admission_sequence_.reset();
+        admission_check_ = context_.parts.crypto.VerifyByChannel(
+            context_.setup.name, context_.parts.identity, std::move(*signature), context_.parts.identity, verified);
+      });
+}
+
+ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const PeerHeights& peers) const {
+  const ChaincodeSupport* const support =
+      context_.parts.services != nullptr ? context_.parts.services->chaincodes() : nullptr;
+  ServingFacts facts{.refusal = follower_ ? FindRefusingState(*follower_) : ServingState::kStopped,
+                     .peer_fault = peer_fault,
+                     .exclusion = exclusion_,
+                     .progress = FindProgress(peers),
+                     .stored = context_.setup.ledger.height(),
+                     // A program that offers the blocks itself has no orderer to ask.
+                     .is_new_ledger = is_new_ledger_.value_or(true) && !context_.FindBlockSources().empty(),
+                     .awaits_private_data = follower_ && follower_->shown().height < follower_->height(),
+                     .knows_chaincodes = support == nullptr || support->Find(context_.setup.name) != nullptr};
+  // Blocks after the chain's end do not count, because under load some set is always being fetched.
+  facts.fetches_private_data = facts.is_new_ledger && follower_ && private_data_ &&
+                               private_data_->HasUnasked(std::min(follower_->shown().height, heights_.end()));
+  if (facts.awaits_private_data && !rule_.has_served()) {
+    // After a restart, data that no sibling has either must not keep the organisation's peers unready.
+    const std::uint64_t shown = follower_->shown().height;
+    if (facts.is_new_ledger || shown < std::min(peers.serving_sibling, heights_.end())) facts.progress.judged = shown;
+  }
+  // A peer without an external endpoint never meets other organisations.
+  if (!rule_.has_served() && !context_.config.listing.endpoint.empty()) {
+    facts.unknown_organizations = FindUnknownOrganizations(context_.parts.gossip, context_.setup);
+  }
+  return facts;
+}
+
+void ChannelServing::Update(const std::string& peer_fault, const PeerHeights& peers, bool is_refused) {
+  if (follower_) {
+    CheckAdmission();
+    // A wait for private data is no lag: a sibling that is ahead without giving the data has an incomplete state.
+    const std::uint64_t validated = std::max(follower_->shown_height(), follower_->height());
+    heights_.Update(context_.setup.ledger.height(), validated, peers);
+    heights_.UpdateRefusal(is_refused, context_.setup.ledger.height(), peers);
+  }
+  const ServingFacts facts = FindFacts(peer_fault, peers);
+  const ServingStatus before = std::exchange(status_, rule_.Update(context_.environment.executor.Now(), facts));
+  if (auto* joined = context_.FindChannel(); joined != nullptr && rule_.has_served()) {
+    joined->state_infos().SetRole(channel::kStartingRole, false);
+  }
+  if (rule_.has_served() && is_new_ledger_.value_or(false)) {
+    is_new_ledger_ = false;
+    ledger_note_ = context_.setup.ledger.Maintain<void>(
+        [](ledger::BlockStore& store) { return ClearNewLedgerNote(store.reader()); },
+        [this](const base::Result<void>& written) { is_new_ledger_ = !written; });
+  }
+  const bool is_first = before.state != ServingState::kServing && before.reason.empty();
+  if (follower_ == nullptr || (before.state == status_.state && !is_first)) return;
+  AdvertiseHeight();
+  base::Gauge& gauge =
+      context_.environment.metrics.GetGauge("grapevine_serving_state", "1 for the channel's serving state, else 0",
+                                            {{"channel", context_.setup.name}, {"state", NameOf(status_.state)}});
+  gauge_ = base::Handle([&gauge] { gauge.Set(0); });
+  gauge.Set(1);
+}
+
+// A peer that has not published its endpoint is in no answer of discovery, and needs no withdrawal.
+void ChannelServing::UpdateWithdrawal() {
+  const bool is_withdrawn = !IsListed(status_.state) && !context_.config.listing.always &&
+                            !context_.config.listing.endpoint.empty() &&
+                            context_.parts.gossip.Self().has_external_endpoint();
+  if (std::exchange(is_withdrawn_, is_withdrawn) == is_withdrawn) return;
+  AdvertiseChaincodes(chaincodes_);
+  if (!is_withdrawn) {
+    context_.environment.log.Info("channel {}: discovery lists this peer", context_.setup.name);
+  } else if (rule_.has_served()) {
+    context_.environment.log.Warn("channel {}: this peer is withdrawn from discovery: {}", context_.setup.name,
+                                  status_.reason);
+  }
+}
+
+void ChannelServing::AdvertiseChaincodes(std::vector<wire::Chaincode> chaincodes) {
+  chaincodes_ = chaincodes;
+  if (is_withdrawn_) chaincodes.push_back({.name = channel::kWithdrawalMark, .version = {}, .metadata = {}});
+  context_.parts.gossip.UpdateChaincodes(context_.setup.name, std::move(chaincodes));
+}
+
+// Where validation has ended for good, no call is answered, and the stored height lets other peers fetch the blocks.
+void ChannelServing::AdvertiseHeight() {
+  const std::uint64_t stored = context_.setup.ledger.height();
+  const bool validates = follower_ && follower_->work_state() != follower::FollowerState::kStopped &&
+                         follower_->work_state() != follower::FollowerState::kNotJudged;
+  context_.parts.gossip.UpdateLedgerHeight(context_.setup.name, stored,
+                                           validates && advertises_validated_ ? follower_->shown_height() : stored);
+}
+
+void ChannelServing::SetAdvertisesValidated(bool advertises) {
+  if (std::exchange(advertises_validated_, advertises) != advertises) AdvertiseHeight();
+}
+
+ChannelProgress ChannelServing::FindProgress(const PeerHeights& peers) const {
+  ChannelProgress progress{.known = context_.setup.ledger.height()};
+  if (follower_ == nullptr) {
+    progress.trouble = "this peer only passes blocks on";
+    return progress;
+  }
+  progress.known = std::max({progress.known, peers.sibling, heights_.orderers()});
+  progress.is_compared =
+      peers.has_all_siblings || (heights_.orderers() > 0 && context_.setup.ledger.height() >= heights_.orderers());
+  const follower::FollowerStatus status = follower_->status();
+  progress.judged = status.height;
+  if (status.state == follower::FollowerState::kNotJudged || status.is_trouble()) progress.trouble = status.reason;
+  return progress;
+}
+
+}  // namespace grapevine::node
