@@ -240,6 +240,7 @@ void Elector::StepDown() {
   leader_ = {};
   stands_in_ = false;
   is_offering_ = false;
+  is_cut_off_ = false;
   silent_since_ = environment_.executor.Now();
   timer_.Reset();
   host_.Lost();
@@ -276,6 +277,10 @@ void Elector::WithdrawOffer() {
   if (is_offering_) Declare();
 }
 
+void Elector::SetCutOff(bool is_cut_off) {
+  if (state_ == State::kLeading && std::exchange(is_cut_off_, is_cut_off) != is_cut_off) DeclareSoon();
+}
+
 // --- messages --------------------------------------------------------------------------------------------------------
 
 void Elector::HandleProposal(const wire::PkiId& from) {
@@ -302,12 +307,17 @@ void Elector::HandleProposal(const wire::PkiId& from) {
   if (now - election_began_ >= kAnswerTime) DecideEarly();
 }
 
-void Elector::HandleDeclaration(const wire::PkiId& from) {
+void Elector::HandleDeclaration(const wire::PkiId& from) { HearDeclaration(from, /*is_cut_off=*/false); }
+
+void Elector::HandleCutOffDeclaration(const wire::PkiId& from) { HearDeclaration(from, /*is_cut_off=*/true); }
+
+void Elector::HearDeclaration(const wire::PkiId& from, bool is_cut_off) {
   if (state_ == State::kLeading) {
     const auto view = host_.View();
     const auto other = std::ranges::find(view, from, &Candidate::pki_id);
     const bool is_fitter = other != view.end() && IsFarBehind(other->height);
-    if ((self_ < from || from == predecessor_) && !is_fitter && !is_offering_) {
+    const bool goes_first = is_cut_off != is_cut_off_ ? is_cut_off : self_ < from || from == predecessor_;
+    if (goes_first && !is_fitter && !is_offering_) {
       if (!RivalPersists(from, other != view.end() && other->height < host_.OwnHeight())) return DeclareSoon();
       environment_.log.Warn("conceding the leadership to {}, which does not hear this peer or finds it too slow",
                             from.Short());
@@ -316,6 +326,7 @@ void Elector::HandleDeclaration(const wire::PkiId& from) {
     StepDown();
   }
   Follow(from);
+  follows_cut_off_ = is_cut_off;
 }
 
 // --- judgement -------------------------------------------------------------------------------------------------------

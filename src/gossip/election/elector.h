@@ -61,6 +61,8 @@ class Elector {
   // Messages of members of the view.
   void HandleProposal(const wire::PkiId& from);
   void HandleDeclaration(const wire::PkiId& from);
+  // Handles the declaration of a leader that reaches no orderer.
+  void HandleCutOffDeclaration(const wire::PkiId& from);
   // The leader gives up, and does not stand again for the yield period unless another peer has led meanwhile.
   void Yield();
   // The leader stops declaring itself, so that another peer is elected, and leads until then. It declares itself again
@@ -73,6 +75,14 @@ class Elector {
   void TakeOver();
   // The reason for the last offer has gone.
   void WithdrawOffer();
+  // Sets whether this leader reaches no orderer, and declares a change at once. While it is cut off, it steps down for
+  // every leader that is not, whatever the PKI-IDs. The call is ignored unless this node leads.
+  void SetCutOff(bool is_cut_off);
+  bool is_cut_off() const { return is_cut_off_; }
+  // Returns whether a declaration says that this leader is cut off. An offer to all followers replaces that.
+  bool declares_cut_off() const { return is_cut_off_ && !is_offering_; }
+  // Returns whether the leader that this node follows has declared that it is cut off.
+  bool is_leader_cut_off() const { return state_ == State::kFollowing && leader_ != wire::PkiId() && follows_cut_off_; }
   // Notes that this leader is being replaced. Its PKI-ID will not win the leadership back from this node.
   void SetPredecessor(const wire::PkiId& leader) { predecessor_ = leader; }
   // Sets whether this node makes no proposals, and leads only if no other peer does.
@@ -88,6 +98,7 @@ class Elector {
   enum class State { kStabilizing, kFollowing, kElecting, kLeading };
 
   void Sample();
+  void HearDeclaration(const wire::PkiId& from, bool is_cut_off);
   void Follow(const wire::PkiId& leader);
   void DeclarationIsLate();
   void DeclarationIsOverdue();
@@ -143,6 +154,8 @@ class Elector {
   bool stands_in_ = false;                             // leads although it is far behind, because nobody else did
   bool is_offering_ = false;                           // leads without declarations
   bool stands_aside_ = false;
+  bool is_cut_off_ = false;
+  bool follows_cut_off_ = false;  // The last declaration came from a leader that is cut off.
   std::optional<base::SteadyTime> offered_;
   struct Rivalry {
     base::SteadyTime first;

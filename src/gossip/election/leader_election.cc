@@ -10,6 +10,11 @@ namespace grapevine::election {
 
 using comm::ReceivedMessagePtr;
 
+namespace {
+// A declaration has this nonce if its author reaches no orderer. Fabric and earlier releases ignore the nonce.
+constexpr std::uint64_t kCutOffNonce = 0x4756;
+}  // namespace
+
 LeaderElection::LeaderElection(base::Environment environment, channel::GossipService& gossip, std::string channel,
                                ElectionConfig config, std::function<std::uint64_t()> own_height, Observers observers)
     : environment_(std::move(environment)),
@@ -82,6 +87,14 @@ std::vector<Candidate> LeaderElection::View() const {
   return view;
 }
 
+bool LeaderElection::HasGrapevineSibling() const { return !std::ranges::all_of(View(), &Candidate::is_fabric); }
+
+std::size_t LeaderElection::CountSiblingsBefore() const {
+  return static_cast<std::size_t>(std::ranges::count_if(View(), [this](const Candidate& peer) {
+    return !peer.is_fabric && peer.pki_id < gossip_.Self().pki_id && peer.pki_id != leader();
+  }));
+}
+
 bool LeaderElection::OrganizationIsAlive() const {
   return std::ranges::any_of(gossip_.Peers(), [this](const gossip::Peer& peer) { return gossip_.IsInMyOrg(peer); });
 }
@@ -112,6 +125,7 @@ void LeaderElection::Handle(const ReceivedMessagePtr& received) {
   }
   if (leadership.is_declaration) {
     last_declaration_ = environment_.executor.Now();
+    if (received->message().nonce == kCutOffNonce) return elector_->HandleCutOffDeclaration(leadership.pki_id);
     elector_->HandleDeclaration(leadership.pki_id);
   } else {
     elector_->HandleProposal(leadership.pki_id);
@@ -124,7 +138,7 @@ void LeaderElection::Send(bool is_declaration) {
   const auto sent = gossip_.Gossip(wire::NewMessage(
       wire::LeadershipMessage{
           .pki_id = gossip_.Self().pki_id, .timestamp = timestamp_, .is_declaration = is_declaration},
-      channel_));
+      channel_, is_declaration && elector_->declares_cut_off() ? kCutOffNonce : 0));
   if (!sent) environment_.log.Warn("channel {}: {}", channel_, sent.error().message);
 }
 

@@ -2,6 +2,7 @@
 // (docs/protocol/election.md).
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -59,6 +60,18 @@ class LeaderElection final : private ElectorHost {
   void WithdrawOffer() {
     if (elector_) elector_->WithdrawOffer();
   }
+  // Sets whether this elected leader reaches no orderer. It leads on, and its declarations invite Grapevine's followers
+  // to call TakeOver. The setting ends with the leadership.
+  void SetCutOff(bool is_cut_off) {
+    if (elector_) elector_->SetCutOff(is_cut_off);
+  }
+  bool is_cut_off() const { return elector_ && elector_->is_cut_off(); }
+  // Returns whether this peer follows a leader that has declared that it reaches no orderer.
+  bool is_leader_cut_off() const { return elector_ && elector_->is_leader_cut_off(); }
+  // Returns whether the view has a Grapevine peer.
+  bool HasGrapevineSibling() const;
+  // Counts the Grapevine followers in the view whose PKI-ID is smaller than this peer's.
+  std::size_t CountSiblingsBefore() const;
   // Sets whether this peer makes no proposals, and leads only if no other peer does.
   void SetStandsAside(bool stands_aside) {
     if (elector_) elector_->SetStandsAside(stands_aside);

@@ -45,6 +45,40 @@ TEST_F(ElectorTest, AnOfferToFabricsPeersIsSilentAndEndsWithTheirFirstProposal) 
   EXPECT_TRUE(elector_->is_leader()) << "the proposer has never declared itself";
 }
 
+TEST_F(ElectorTest, ALeaderThatIsCutOffSaysSoAtOnceAndStepsDownForAnyOtherThatIsNot) {
+  StartLeading({7});
+  RunTo(7s);
+  elector_->SetCutOff(true);
+  elector_->SetCutOff(true);
+  EXPECT_TRUE(elector_->declares_cut_off());
+  elector_->HandleCutOffDeclaration(Peer(7));
+  EXPECT_THAT(TakeLog(), ElementsAre("7000 declaration"));
+  Declaration(7);
+  EXPECT_THAT(TakeLog(), ElementsAre("7000 lost"));
+  EXPECT_FALSE(elector_->is_cut_off());
+}
+
+TEST_F(ElectorTest, TheOfferToAllFollowersReplacesThatOfALeaderThatIsCutOff) {
+  StartLeading({7});
+  elector_->SetCutOff(true);
+  ASSERT_TRUE(elector_->OfferLeadership());
+  EXPECT_FALSE(elector_->declares_cut_off());
+}
+
+TEST_F(ElectorTest, ASuccessorKeepsLeadingWhenItsDeclarationCrossesThatOfACutOffLeader) {
+  Add(3);
+  StartFollowing(3);
+  elector_->HandleCutOffDeclaration(Peer(3));
+  EXPECT_TRUE(elector_->is_leader_cut_off());
+  elector_->TakeOver();
+  elector_->HandleCutOffDeclaration(Peer(3));
+  EXPECT_TRUE(elector_->is_leader());
+  EXPECT_FALSE(elector_->is_leader_cut_off());
+  Declaration(3);
+  EXPECT_EQ(elector_->leader(), Peer(3)) << "it has reached an orderer in the meantime";
+  EXPECT_FALSE(elector_->is_leader_cut_off());
+}
+
 TEST_F(ElectorTest, ADeclarationWithdrawsTheLeadersOffer) {
   Add(3);
   StartFollowing(3);

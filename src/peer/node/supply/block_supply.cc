@@ -75,11 +75,12 @@ void BlockSupply::StartWatches() {
                                              .blocks = committer_,
                                              .find_orderers = [this] { return context_.FindBlockSources(); }},
                           context_.config.supply.interval, context_.config.election.leader_alive_threshold);
+    cut_off_watch_.emplace(context_, *election_);
   }
   // The election has registered first, so it has handled the message by the time of this call.
   leadership_messages_ = context_.parts.gossip.dispatcher().Register<wire::LeadershipMessage>(
       context_.setup.name, [this](const comm::ReceivedMessagePtr& received) {
-        if (received->connection().pki_id == election_->leader()) UpdateFollowerDelivery();
+        if (received->connection().pki_id == election_->leader()) UpdateAsFollower();
       });
   standby_.emplace(context_.environment.executor, context_.parts.gossip, *election_, context_.setup.name);
   UpdateStandby(0);
@@ -150,9 +151,11 @@ Supply BlockSupply::Update(std::uint64_t orderers_height) {
   const PeerHeights claimed = FindPeerHeights(context_.parts.gossip, context_.setup.name);
   const Supply supply = FindSupply(claimed.sibling, claimed.greatest);
   SetPeersHeight(claimed.greatest);
-  hand_over_->Look(supply, election_->is_leader() ? deliver_.get() : nullptr);
+  const delivery::DeliverClient* const as_leader = election_->is_leader() ? deliver_.get() : nullptr;
+  hand_over_->Look(supply, as_leader);
+  if (cut_off_watch_) cut_off_watch_->UpdateAsLeader(as_leader);
   if (leader_watch_) leader_watch_->Look();
-  UpdateFollowerDelivery();
+  UpdateAsFollower();
   UpdateStandby(claimed.second_greatest);
   lag_->Look(supply.height, std::max({claimed.sibling, claimed.half_of_others, orderers_height}), deliver_.get());
   return supply;
@@ -163,6 +166,11 @@ void BlockSupply::UpdateStandby(std::uint64_t confirmed_height) {
   standby_->Update(context_.config.election.use_leader_election && context_.config.election.standby_delivery &&
                    delivery::PassesBlocksOn(context_.config.deliver, context_.setup.configuration.orderers) &&
                    committer_.health() && confirmed_height <= context_.setup.ledger.height() + kMaxStandbyLag);
+}
+
+void BlockSupply::UpdateAsFollower() {
+  UpdateFollowerDelivery();
+  if (cut_off_watch_) cut_off_watch_->UpdateAsFollower(committer_.health().has_value());
 }
 
 // Starts or stops the delivery of a follower that bypasses a slow leader.

@@ -8,6 +8,7 @@
 
 #include "election/standby.h"
 #include "node/channel_context.h"
+#include "node/leading/cut_off_watch.h"
 #include "node/leading/hand_over.h"
 #include "node/leading/leader_watch.h"
 #include "node/serving/lag_watch.h"
@@ -54,6 +55,7 @@ class BlockSupply {
   // Starts pulling blocks from an orderer. `term` is empty if this peer is not the leader and pulls only for itself.
   void StartDelivery(std::optional<election::Term> term);
   void UpdateFollowerDelivery();
+  void UpdateAsFollower();
   void UpdateStandby(std::uint64_t confirmed_height);
   Supply FindSupply(std::uint64_t sibling_height, std::uint64_t greatest_height) const;
   std::string FindObstacle(bool is_supplied) const;
@@ -69,7 +71,8 @@ class BlockSupply {
   std::optional<statetransfer::Rescue> rescue_;  // empty without grapevine.gossip.rescue
   std::optional<HandOver> hand_over_;
   std::optional<LagWatch> lag_;
-  std::optional<LeaderWatch> leader_watch_;  // empty without election
+  std::optional<LeaderWatch> leader_watch_;   // empty without election
+  std::optional<CutOffWatch> cut_off_watch_;  // empty without election
   std::optional<statetransfer::LeaderPush> push_;
 };
 
