@@ -19,6 +19,14 @@ std::size_t Connector::under_way() const {
       std::ranges::count_if(targets_, [](const auto& entry) { return !entry.second.AllMade(); }));
 }
 
+std::string Connector::FindFailure(const base::Endpoint& endpoint, const std::string& organization) const {
+  const auto found = targets_.find(endpoint);
+  if (found == targets_.end()) return {};
+  const Target& target = found->second;
+  if (target.answered_by.empty() || target.answered_by == organization) return target.last_failure;
+  return fmt::format("a peer of {} answers there", target.answered_by);
+}
+
 void Connector::Count(const char* result) {
   environment_.metrics
       .GetCounter("gossip_membership_connects", "Attempts at bootstrap and anchor peers, by result.",
@@ -122,6 +130,7 @@ void Connector::StartAttempts() {
 
 void Connector::Identified(const base::Endpoint& endpoint, const base::Result<comm::ConnectionInfo>& remote) {
   Target& target = targets_.at(endpoint);
+  target.answered_by = remote ? remote->organization : std::string();
   if (!remote) return Fail(endpoint, target, "unreachable", remote.error().message);
   const bool own = !own_organization_.empty() && remote->organization == own_organization_;
   const bool acceptable = std::ranges::any_of(
@@ -139,7 +148,11 @@ void Connector::Identified(const base::Endpoint& endpoint, const base::Result<co
 void Connector::Introduced(const base::Endpoint& endpoint, const wire::PkiId& peer, bool own_organization,
                            bool answered) {
   Target& target = targets_.at(endpoint);
-  if (!answered) return Fail(endpoint, target, "no_response", "it did not answer the membership request");
+  if (!answered) {
+    return Fail(endpoint, target, "no_response",
+                std::string("it did not answer the membership request") +
+                    (own_organization ? "" : ", perhaps because it has no external endpoint"));
+  }
   for (auto& [owner, interest] : target.owners) {
     if (interest.met || (interest.must_be_own && !own_organization)) continue;
     interest.met = peer;
@@ -150,6 +163,7 @@ void Connector::Introduced(const base::Endpoint& endpoint, const wire::PkiId& pe
                 "others want it to be of the own organisation, which it is not");
   }
   Count("ok");
+  target.last_failure.clear();
   Leave(endpoint, target);
   StartAttempts();
 }
@@ -157,6 +171,7 @@ void Connector::Introduced(const base::Endpoint& endpoint, const wire::PkiId& pe
 // Every failure pauses, of whatever kind. A peer that is gone for good is told of once, not at each attempt.
 void Connector::Fail(const base::Endpoint& endpoint, Target& target, const char* result, const std::string& reason) {
   Count(result);
+  target.last_failure = reason;
   const base::Duration pause = NextPause(target);
   const std::string& organization = target.owners.begin()->second.organization;
   const std::string of_whom = organization.empty() ? std::string() : " of " + organization;

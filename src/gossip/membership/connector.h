@@ -60,6 +60,9 @@ class Connector {
   // A member was forgotten: where contact has been made with it, it is made anew, with the peer that answers then.
   // Starts with the least pause.
   void Forgotten(const wire::PkiId& member);
+  // Returns why the last attempt at the endpoint has failed, or that a peer of another organisation than `organization`
+  // has answered. It is empty otherwise, also before the first attempt has ended.
+  std::string FindFailure(const base::Endpoint& endpoint, const std::string& organization) const;
   // Endpoints with which some owner's contact has not been made yet.
   std::size_t under_way() const;
 
@@ -83,6 +86,8 @@ class Connector {
     Phase phase = Phase::kIdle;
     base::Duration pause{};                 // the next one, before jitter
     std::set<std::string_view> failures{};  // results that the log has, since nothing was under way
+    std::string last_failure{};             // empty if the last attempt has succeeded
+    std::string answered_by{};              // the organisation of the peer that has last been identified
     base::Handle operation{};               // the phase's work
 
     bool AllMade() const {

@@ -323,6 +323,11 @@ void Discovery::WantAnchors(const std::string& channel) {
   connector_->Want("channel " + channel, contacts);
 }
 
+std::string Discovery::FindContactFailure(const AnchorPeer& anchor) const {
+  if (IsOwnEndpoint(anchor.endpoint)) return "that is this peer's own endpoint";
+  return connector_ == nullptr ? std::string() : connector_->FindFailure(anchor.endpoint, anchor.organization);
+}
+
 base::Handle Discovery::Introduce(const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
                                   std::move_only_function<void(bool)> done) {
   if (remote.pki_id != self_.pki_id) return requester_.Introduce(remote, endpoint, std::move(done));

@@ -94,6 +94,11 @@ class Discovery final : public gossip::PeerView {
   // empty list when the peer leaves the channel.
   void SetAnchorPeers(const std::string& channel, std::vector<AnchorPeer> anchors);
 
+  // These return the last error in reaching an anchor peer that was set, or a dead member. It is empty if there is
+  // none.
+  std::string FindContactFailure(const AnchorPeer& anchor) const;
+  std::string FindReconnectFailure(const wire::PkiId& pki_id) const { return reconnector_.FindFailure(pki_id); }
+
   // These implement gossip::PeerView.
   const std::vector<gossip::Peer>& Alive() const override;
   std::uint64_t Version() const override;

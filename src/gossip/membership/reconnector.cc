@@ -34,7 +34,13 @@ const MemberRecord* Reconnector::FindDead(const wire::PkiId& pki_id) const {
   return record != nullptr && !record->alive ? record : nullptr;
 }
 
+std::string Reconnector::FindFailure(const wire::PkiId& pki_id) const {
+  const auto found = failures_.find(pki_id);
+  return found == failures_.end() ? std::string() : found->second;
+}
+
 void Reconnector::Update() {
+  std::erase_if(failures_, [this](const auto& failure) { return FindDead(failure.first) == nullptr; });
   std::erase_if(probing_, [this](const auto& probe) { return FindDead(probe.first) == nullptr; });
   Pump();
   if (roster_.table().dead() > 0) {
@@ -92,9 +98,11 @@ void Reconnector::Probed(const wire::PkiId& pki_id, const base::Result<void>& ou
   const MemberRecord* record = FindDead(pki_id);
   if (outcome && record != nullptr) {
     answered_.Add();
+    failures_.erase(pki_id);
     requester_.Ask({record->peer}, Requester::News::kFresh);
   } else if (!outcome) {
     failed_.Add();
+    if (record != nullptr) failures_[pki_id] = outcome.error().message;
   }
   Pump();
 }

@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <map>
+#include <string>
 
 #include "base/environment.h"
 #include "comm/comm.h"
@@ -24,6 +25,8 @@ class Reconnector {
   void Update();
   // Out of turn.
   void Contact(const wire::PkiId& pki_id);
+  // Returns why the last probe of a dead member has failed. It is empty if none has.
+  std::string FindFailure(const wire::PkiId& pki_id) const;
 
  private:
   void ArmRound();
@@ -41,6 +44,7 @@ class Reconnector {
   base::Counter& failed_;
   std::deque<wire::PkiId> waiting_;
   std::map<wire::PkiId, base::Handle> probing_;
+  std::map<wire::PkiId, std::string> failures_;
   base::Handle timer_;
   bool armed_ = false;
 };

@@ -25,7 +25,7 @@ std::string Explain(std::int32_t status, base::WallTime now) {
           "an orderer that wants client certificates",
           base::FormatUtcMinute(now));
     case common::FORBIDDEN:
-      return ": the channel does not let this peer read, or its certificate has expired";
+      return ": the channel is in maintenance or does not let this peer read, or the peer's certificate has expired";
     case common::NOT_FOUND:
       return ": it does not have the channel";
     case common::SERVICE_UNAVAILABLE:

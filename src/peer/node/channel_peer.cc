@@ -11,6 +11,7 @@
 #include "node/blocks/block_upkeep.h"
 #include "node/judged_chain.h"
 #include "node/serving/channel_serving.h"
+#include "node/serving/unseen_organizations.h"
 #include "node/supply/block_supply.h"
 
 namespace grapevine::node {
@@ -83,6 +84,7 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
   supply_ = std::make_unique<BlockSupply>(context(), committer_, std::bind_front(&ChannelPeer::ReadBlocks, this));
   WatchSupply();
   MaintainBlocks();
+  unseen_log_ = std::make_unique<UnseenOrganizationLog>(context());
 }
 
 void ChannelPeer::OpenPrivateData() {
@@ -155,6 +157,10 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
 
 ChannelProgress ChannelPeer::progress() const {
   return serving_->FindProgress(FindPeerHeights(parts_.gossip, setup_.name));
+}
+
+std::vector<UnseenOrganization> ChannelPeer::FindUnseenOrganizations() const {
+  return ExplainUnseenOrganizations(context());
 }
 
 const ServingStatus& ChannelPeer::serving() const { return serving_->status(); }

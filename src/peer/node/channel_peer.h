@@ -40,6 +40,7 @@ class BlockRepair;
 class BlockSupply;
 class BlockUpkeep;
 class ChannelServing;
+class UnseenOrganizationLog;
 struct ChannelContext;
 
 // The parts of a channel configuration that gossip and block delivery need.
@@ -126,6 +127,13 @@ struct SupplyStatus {
   std::string trouble{};               // set while the channel is behind and does not advance
 };
 
+// Another organisation of a channel, of which this peer sees no living member in that channel.
+struct UnseenOrganization {
+  std::string msp_id{};
+  std::string cause{};   // notMember, hidden, notJoined, unreachable, connecting or noAnchorPeer
+  std::string reason{};  // This is a text for operators. It may quote other peers.
+};
+
 // A channel's status, for `grapevine channel getinfo`, `node status` and tests.
 struct ChannelStatus {
   std::uint64_t height = 0;
@@ -162,6 +170,8 @@ class ChannelPeer {
   ChannelPeer& operator=(const ChannelPeer&) = delete;
 
   ChannelStatus status() const;
+  // Returns them in the order of their MSP ids. They are no fault, because an organisation need not have peers.
+  std::vector<UnseenOrganization> FindUnseenOrganizations() const;
   const ledger::Ledger& ledger() const { return setup_.ledger; }
   // Tests and embedding programs offer blocks from other sources here.
   ledger::BlockSink& blocks() { return committer_; }
@@ -239,6 +249,7 @@ class ChannelPeer {
   std::unique_ptr<BlockSupply> supply_;
   std::unique_ptr<OrderedLedger> ordered_;  // null unless blocks are served as an orderer would
   base::Handle relayed_;
+  std::unique_ptr<UnseenOrganizationLog> unseen_log_;
   std::unique_ptr<BlockUpkeep> upkeep_;
   std::unique_ptr<BlockRepair> repair_;
   std::unique_ptr<SupplyMonitor> monitor_;  // null if ordered_ is set, which has its own monitor

@@ -135,6 +135,10 @@ void PrintChannel(const json& channel, std::ostream& out) {
   for (const json& warning : channel.value("warnings", json::array())) {
     fmt::print(out, "    {}\n", Printable(warning.get<std::string>()));
   }
+  for (const json& unseen : channel.value("unseenOrganizations", json::array())) {
+    fmt::print(out, "    sees no peer of {}: {}\n", Printable(unseen.value("mspId", "")),
+               Printable(unseen.value("reason", "")));
+  }
   if (private_data.contains("trouble")) fmt::print(out, "    {}\n", Printable(private_data.value("trouble", "")));
   if (channel.contains("validation")) PrintCodes(channel["validation"]["transactions"], out);
   if (channel.contains("agreement")) {

@@ -30,6 +30,7 @@ inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 //                 "supply": {"knownHeight", "source", "bytesPerSecond", "trouble": only while it does not advance},
 //                 "peers": how many others of the channel it sees, "warnings": [why they refuse it or differ from it],
 //                 "rollback": why the node endorses nothing; the last two absent if nothing is wrong,
+//                 "unseenOrganizations": [{"mspId", "cause", "reason"}]: those without a living member,
 //                 "chaincodes": those that are executed here: [{"name", "version", "sequence", "packageId", "running",
 //                 "failure": why it does not run}],
 //                 "privateData": {"sets", "bytes": pushed and not committed yet, "missing": committed sets that should

@@ -183,6 +183,11 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
                     {"bytesPerSecond", status.supply.bytes_per_second}};
   if (!status.supply.trouble.empty()) info["supply"]["trouble"] = status.supply.trouble;
   info["peers"] = peer.node()->gossip().PeersOfChannel(name).size();
+  info["unseenOrganizations"] = json::array();
+  for (const node::UnseenOrganization& unseen : channel->FindUnseenOrganizations()) {
+    info["unseenOrganizations"].push_back(
+        {{"mspId", unseen.msp_id}, {"cause", unseen.cause}, {"reason", unseen.reason}});
+  }
   std::vector<std::string> warnings = peer.CertificateWarnings(name);
   if (!status.block_damage.empty()) warnings.push_back(status.block_damage);
   if (!status.agreement_trouble.empty()) warnings.push_back(status.agreement_trouble);

@@ -162,6 +162,15 @@ TEST_F(BadSupplyTest, APeerThatIsCutOffSaysSoAndDialsOften) {
   EXPECT_EQ(GaugeOf(1, "grapevine_supply_stalled"), 0);
 }
 
+TEST_F(BadSupplyTest, ARefusalByAllOrderersNamesTheirMaintenanceFirst) {
+  StartStaticLeaders();
+  net_->orderer(0).Behave({.status = delivery::DeliverStatus::kForbidden});
+  net_->network().ResetConnections(net_->peer(0).host(), net_->orderer_host(0));
+  net_->RunFor(2s);
+  EXPECT_THAT(net_->peer(0).Find("mychannel")->status().obstacle,
+              ::testing::ContainsRegex("FORBIDDEN.*maintenance.*certificate"));
+}
+
 TEST_F(BadSupplyTest, TheTroubleNamesTheOrdererAndItsRate) {
   StartStaticLeaders();
   Throttle(1);

@@ -410,7 +410,7 @@ TEST(GatewayEndorse, APeerThatSeesNoOtherOrganisationSaysSo) {
   world.world.scheduler().RunFor(1min);
   const auto late = world.Ask("Endorse", world.EndorseRequest());
   EXPECT_EQ(late->code(), StatusCode::kFailedPrecondition);
-  EXPECT_THAT(late->end()->message, HasSubstr("whether it is hidden from them"));
+  EXPECT_THAT(late->end()->message, HasSubstr("sees no other organisation: `grapevine node status` says why"));
 }
 
 TEST(GatewayEndorse, TheLogNamesEndorsersThatFailAndWhyThereAreNone) {

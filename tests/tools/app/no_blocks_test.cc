@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 
@@ -151,6 +152,26 @@ TEST_F(NoBlocksTest, TheStatusSaysAtOnceWhatTheNodeLacks) {
               AllOf(HasSubstr("hidden (peer.gossip.externalEndpoint is not set, so it sees no other organisation"),
                     HasSubstr("0 members alive, 0 dead: no contact with peer.gossip.bootstrap (127.0.0.1:"),
                     HasSubstr("has no source of blocks yet"), HasSubstr("makes it no member of 'Org2MSP'")));
+}
+
+TEST_F(NoBlocksTest, TheStatusNamesAnUnseenOrganisationAndNoProbeFails) {
+  auto options = world_.Options(0, 0, "peer");
+  options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
+    applied.join.anchor_peers.clear();
+    applied.join.organizations = {"Org1MSP", "Org2MSP"};
+  };
+  peer_ = world_.Start(std::move(options));
+  admin_ = AdminService::Listen(world_.manual_time, *peer_, Socket(), "1.2.3").value();
+  ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return peer_->node()->gossip().Self().has_external_endpoint(); }));
+  const auto unseen =
+      nlohmann::json::parse(Run({"node", "status", "--json"}).out)["channels"][0]["unseenOrganizations"];
+  ASSERT_EQ(unseen.size(), 1U);
+  EXPECT_EQ(unseen[0]["mspId"], "Org2MSP");
+  EXPECT_EQ(unseen[0]["cause"], "noAnchorPeer");
+  EXPECT_THAT(Run({"node", "status"}).out,
+              HasSubstr("\n    sees no peer of Org2MSP: " + unseen[0].value("reason", "?") + "\n"));
+  EXPECT_THAT(runtime::CheckHealth(*peer_), IsEmpty());
 }
 
 }  // namespace

@@ -5,27 +5,15 @@
 
 #include <algorithm>
 #include <functional>
-#include <set>
 #include <utility>
 
 #include "channel/marks.h"
 #include "channel/withdrawal.h"
 #include "delivery/height_query.h"
 #include "node/serving/new_ledger_note.h"
+#include "node/serving/unseen_organizations.h"
 
 namespace grapevine::node {
-
-namespace {
-
-std::string FindUnknownOrganizations(channel::GossipService& gossip, const ChannelSetup& setup) {
-  const auto& all = setup.configuration.join.organizations;
-  std::set<std::string> missing(all.begin(), all.end());
-  missing.erase(gossip.Self().organization);
-  for (const auto& member : gossip.PeersOfChannel(setup.name)) missing.erase(member.peer.organization);
-  return fmt::format("{}", fmt::join(missing, ", "));
-}
-
-}  // namespace
 
 ChannelServing::ChannelServing(ChannelContext context)
     : context_(context),
@@ -102,7 +90,7 @@ ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const Peer
   }
   // A peer without an external endpoint never meets other organisations.
   if (!rule_.has_served() && !context_.config.listing.endpoint.empty()) {
-    facts.unknown_organizations = FindUnknownOrganizations(context_.parts.gossip, context_.setup);
+    facts.unknown_organizations = fmt::format("{}", fmt::join(FindUnseenMspIds(context_), ", "));
   }
   return facts;
 }

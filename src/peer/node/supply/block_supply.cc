@@ -195,7 +195,8 @@ std::string BlockSupply::FindObstacle(bool is_supplied) const {
              "block (peer channel fetch config)";
     }
     if (is_member && is_refused()) {
-      return "every orderer refuses this peer with FORBIDDEN; check whether its certificate is revoked or has expired, "
+      return "every orderer refuses this peer with FORBIDDEN; check whether the channel is in maintenance, whether "
+             "this peer's certificate is revoked or has expired, "
              "and whether the channel's newest configuration lets its organisation read";
     }
     if (is_member || is_supplied) return {};

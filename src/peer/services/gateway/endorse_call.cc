@@ -210,11 +210,12 @@ void EndorseCall::GoOnWithoutPlan(const std::string& reason) {
       seen.size() < config_->application_organizations().size() && (seen.size() == 1 || has_awaited_members_);
   base::Executor& executor = context_.environment.executor;
   if (!is_alone) {
-    Guess(StatusCode::kFailedPrecondition, reason);
+    const bool sees_all = seen.size() >= config_->application_organizations().size();
+    Guess(StatusCode::kFailedPrecondition,
+          reason + (sees_all ? "" : "; `grapevine node status` names the organisations that this peer does not see"));
   } else if (began_ - context_.started >= context_.config.warm_up) {
-    Guess(
-        StatusCode::kFailedPrecondition,
-        reason + "; this peer sees no other organisation: `grapevine node status` says whether it is hidden from them");
+    Guess(StatusCode::kFailedPrecondition,
+          reason + "; this peer sees no other organisation: `grapevine node status` says why");
   } else if (elapsed() < kMaxWaitForMembers &&
              call_.deadline().value_or(base::SteadyTime::max()) > executor.Now() + 2 * kMembersInterval) {
     has_awaited_members_ = true;
