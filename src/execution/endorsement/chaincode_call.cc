@@ -1,5 +1,7 @@
 #include "endorsement/chaincode_call.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "endorsement/access.h"
@@ -17,6 +19,23 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 using chaincode::Message;
+
+namespace {
+
+// Returns the change of a called chaincode's collections that the scope's state may lack.
+std::optional<CollectionChange> FindMissedChange(const EndorserContext& context, const Scope& scope,
+                                                 const std::string& chaincode) {
+  const std::string& name = scope.config->channel_id();
+  const Channel* const channel = context.Find(name);
+  const std::uint64_t height = scope.simulation->state().height();
+  if (channel == nullptr) return std::nullopt;
+  if (channel->collections_height(chaincode) > height) return CollectionChange{name, chaincode};
+  // A channel forgets whose collections a block has changed when it shows that block.
+  if (std::min(scope.collections_height, channel->height()) > height) return CollectionChange{name, {}};
+  return std::nullopt;
+}
+
+}  // namespace
 
 ChaincodeCall::ChaincodeCall(const EndorserContext& context, std::shared_ptr<const Proposal> proposal,
                              std::shared_ptr<Scope> scope, chaincode::Responder respond)
@@ -47,6 +66,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
   }
   const auto opened = std::make_shared<Result<std::shared_ptr<Scope>>>();
   const msp::ChannelConfigPtr config = channel->config();
+  const std::uint64_t collections_height = channel->collections_height({});
   pending_ = channel->OpenState(
       [opened, config, proposal = proposal_,
        &workers = context_.environment.workers](Result<std::shared_ptr<const StateSnapshot>> state) {
@@ -58,7 +78,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
                                           std::make_shared<Simulation>(std::move(*state), proposal->transaction_id));
         (**opened)->signers = validation::SignersOfRequest(config->msp_manager(), proposal->request);
       },
-      [this, opened, name, config] {
+      [this, opened, name, config, collections_height] {
         if (!*opened) {
           if (opened->error().code == ErrorCode::kUnavailable) scope_->SetUnavailable(opened->error().message);
           return respond_(std::unexpected(opened->error()));
@@ -67,6 +87,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
         const Channel* const now = context_.Find(name);
         if (now == nullptr || now->config()->sequence() != config->sequence()) return OpenChannel(name);
         (**opened)->caller = scope_;
+        (**opened)->collections_height = collections_height;
         (**opened)->record = scope_->record;
         scope_ = std::move(**opened);
         CheckAccess();
@@ -79,17 +100,12 @@ void ChaincodeCall::CheckAccess() {
   const auto allowed =
       endorsement::CheckAccess(*scope_->config, "peer/ChaincodeToChaincode", "Writers", scope_->signers);
   if (!allowed) return respond_(std::unexpected(allowed.error()));
-  // The state is frozen already, so waiting would not bring the newer members of the called chaincode's collections.
-  const Channel* const channel = context_.Find(scope_->config->channel_id());
-  if (channel != nullptr && channel->collections_height(chaincode_) > scope_->simulation->state().height()) {
-    scope_->SetUnavailable(channel->NotCurrent().message);
-    return respond_(std::unexpected(channel->NotCurrent()));
-  }
   invocation_ =
       std::make_unique<Invocation>(context_, proposal_, scope_, chaincode_, input_, [this](Result<Message> message) {
         if (message) return respond_(message->SerializeAsString());
         respond_(base::Wrap(message.error(), "execute failed"));
       });
+  if (auto change = FindMissedChange(context_, *scope_, chaincode_)) invocation_->RefuseCollections(std::move(*change));
   invocation_->Start(std::nullopt);
 }
 

@@ -32,6 +32,11 @@ StaticCollectionConfig ImplicitCollection(const std::string& organization, const
 
 Result<void> Collections::Load() {
   if (is_loaded_) return {};
+  if (is_outdated_) {
+    has_refused_ = true;
+    return Fail(ErrorCode::kUnavailable, "the new definition of the collections of chaincode {} is not validated yet",
+                chaincode_);
+  }
   if (chaincode_ != kLifecycleNamespace) {
     const auto definition = chaincode::ReadDefinition(
         [this](const std::string& key) { return ValueOf(simulation_.Get(kLifecycleNamespace, key)); }, chaincode_);

@@ -43,6 +43,11 @@ class Collections {
   // Nothing if there is no such collection. Of implicit ones only the name is given.
   base::Result<std::optional<protos::StaticCollectionConfig>> Find(const std::string& collection);
 
+  // Makes every look-up fail with kUnavailable, because a later block has another definition. Call it first.
+  void SetOutdated() { is_outdated_ = true; }
+  // Returns whether a look-up has failed for that reason.
+  bool has_refused() const { return has_refused_; }
+
  private:
   struct Permission {
     bool read = true;
@@ -57,6 +62,8 @@ class Collections {
   const msp::ChannelConfig& config_;
   const std::string chaincode_;
   bool is_loaded_ = false;
+  bool is_outdated_ = false;
+  bool has_refused_ = false;
   std::map<std::string, protos::StaticCollectionConfig, std::less<>> defined_;
   std::map<std::string, Permission, std::less<>> permissions_;
 };

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -76,6 +77,12 @@ struct EndorserContext {
   }
 };
 
+// A stored block that changes collections, and that the state of a simulation lacks.
+struct CollectionChange {
+  std::string channel;
+  std::string chaincode;  // It is empty if any chaincode may be concerned.
+};
+
 // What a transaction does in one channel. Chaincodes that call each other share it.
 struct Scope {
   Scope(base::Workers& workers, msp::ChannelConfigPtr of, std::shared_ptr<Simulation> in)
@@ -84,22 +91,22 @@ struct Scope {
   const msp::ChannelConfigPtr config;
   std::vector<msp::IdentityPtr> signers;  // the proposal's signers under this configuration
   const std::shared_ptr<Simulation> simulation;
-  base::JobSequence jobs;             // the jobs that use it
-  std::shared_ptr<Execution> record;  // null unless the endorser has an observer; used on the executor
-  std::shared_ptr<Scope> caller;      // the scope of the calling chaincode, if that runs in another channel
-  std::string unavailable;            // why the proposal gets UNAVAILABLE; empty if it does not
-  std::weak_ptr<AdmittedCall> call;   // empty without admission control, and in the scope of a called chaincode
+  base::JobSequence jobs;                // the jobs that use it
+  std::shared_ptr<Execution> record;     // null unless the endorser has an observer; used on the executor
+  std::shared_ptr<Scope> caller;         // the scope of the calling chaincode, if that runs in another channel
+  std::string unavailable;               // why the proposal gets UNAVAILABLE; empty if it does not
+  std::weak_ptr<AdmittedCall> call;      // empty without admission control, and in the scope of a called chaincode
+  std::uint64_t collections_height = 0;  // Channel::collections_height of all chaincodes when the scope began
+  std::optional<CollectionChange> missed_change;  // The proposal must be executed again after this change.
 
   // Returns the call for which the transaction runs; null if there is none. Call it on the executor.
   std::shared_ptr<AdmittedCall> FindCall() const { return caller != nullptr ? caller->FindCall() : call.lock(); }
 
   // Makes the proposal end with UNAVAILABLE, even if a chaincode ignores the error that it gets. Call it on the
   // executor.
-  void SetUnavailable(const std::string& reason) {
-    Scope* root = this;
-    while (root->caller != nullptr) root = root->caller.get();
-    root->unavailable = reason;
-  }
+  void SetUnavailable(const std::string& reason) { root().unavailable = reason; }
+  // Returns the scope of the chaincode that the client has invoked.
+  Scope& root() { return caller != nullptr ? caller->root() : *this; }
 };
 
 }  // namespace grapevine::endorsement

@@ -243,6 +243,7 @@ void Invocation::Run(const std::string& package_id) {
                                                      .config = scope_->config,
                                                      .signers = scope_->signers},
                                               context_.config);
+  if (change_) requests_->collections().SetOutdated();
   if (message_.empty()) message_ = Encode(*proposal_, scope_->config->channel_id(), input_);
   pending_ = context_.parts.chaincodes->Execute(
       package_id,
@@ -293,6 +294,12 @@ base::Handle Invocation::AnswerInTurn(const Request& request, chaincode::Respond
     ReportCutQueries(context_, *scope_, *requests_);
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     return {};
+  }
+  if (change_) {
+    respond = [this, respond = std::move(respond)](Result<std::string> answer) mutable {
+      if (!answer && requests_->collections().has_refused()) scope_->root().missed_change = change_;
+      respond(std::move(answer));
+    };
   }
   auto answer = std::make_unique<RequestAnswer>(context_, scope_, requests_, std::move(respond));
   answer->Start(request);

@@ -36,6 +36,9 @@ class Invocation {
   static std::string Encode(const Proposal& proposal, base::ByteView channel, const protos::ChaincodeInput& input);
   // Keeps the invocation from being sent to the process that replaces a stuck one.
   void ForbidRestart() { has_asked_ = true; }
+  // Makes the chaincode's requests about collections fail. Such a request sets Scope::missed_change. Call it before
+  // Start.
+  void RefuseCollections(CollectionChange change) { change_ = std::move(change); }
 
  private:
   void Run(const std::string& package_id);
@@ -53,6 +56,7 @@ class Invocation {
   chaincode::Ended ended_;
   std::shared_ptr<StateRequests> requests_;  // used by the scope's jobs
   bool has_asked_ = false;
+  std::optional<CollectionChange> change_;
   base::Handle pending_;
 };
 

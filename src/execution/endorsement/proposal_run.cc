@@ -168,11 +168,15 @@ void ProposalRun::Checked(CheckedProposal proposal) {
                   proposal_->chaincode));
 }
 
-// The members of a collection decide which clients may read it, and which peers get its new values.
+// The members of a collection decide which clients may read it, and which peers get its new values. A call waits for a
+// change of them only when it touches a collection, unless the state cannot serve any call yet.
 void ProposalRun::AwaitCollections(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
-  const std::uint64_t needed = judged_->collections_height(chaincode);
   if (IsSystemChaincode(chaincode)) return OpenState(chaincode, std::move(check));
-  if (needed <= judged_->height()) return AwaitStoredBlocks(chaincode, std::move(check));
+  const std::uint64_t needed = judged_->collections_height(chaincode);
+  const bool waits = needed > judged_->height() && judged_->is_rebuilding();
+  own_collections_height_ = waits ? 0 : needed;
+  any_collections_height_ = judged_->collections_height({});
+  if (!waits) return AwaitStoredBlocks(chaincode, std::move(check));
   auto reached = [this, chaincode, check = std::move(check)](const Result<void>& outcome) mutable {
     outcome ? OpenState(chaincode, std::move(check)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
@@ -303,6 +307,7 @@ void ProposalRun::LookedUp(LookUp found) {
   scope_->signers = {proposal_->creator};
   scope_->record = record_;
   scope_->call = call_;
+  scope_->collections_height = any_collections_height_;
   height_ = height;
   Invoke();
 }
@@ -346,6 +351,7 @@ void ProposalRun::Execute() {
   outcome_.version = invocable_.version;
   invocation_ = std::make_unique<Invocation>(context_, proposal_, scope_, proposal_->chaincode, proposal_->input,
                                              [this](Result<Message> message) { Ended(std::move(message)); });
+  if (own_collections_height_ > height_) invocation_->RefuseCollections({channel_, proposal_->chaincode});
   invocation_->Start(invocable_, std::exchange(message_, {}));
 }
 
@@ -402,6 +408,11 @@ void ProposalRun::Ended(Result<Message> message) {
     call->AddMemory(bytes * AdmittedCall::kResultCopies);
   }
   if (!scope_->unavailable.empty()) return Refuse(StatusCode::kUnavailable, scope_->unavailable);
+  if (scope_->missed_change) {
+    if (message && IsAwaited() && !has_awaited_change_)
+      return ExecuteAgainAfter(*std::exchange(scope_->missed_change, {}));
+    return Refuse(StatusCode::kUnavailable, judged_->NotCurrent().message);
+  }
   if (!message) {
     return FailSimulation(
         fmt::format("failed to execute transaction {}: {}", proposal_->transaction_id, message.error().message));
@@ -421,6 +432,25 @@ void ProposalRun::Ended(Result<Message> message) {
     outcome_.event = std::move(*event);
   }
   Respond(std::move(*response));
+}
+
+// The frozen state lacks the new definition, and an endorsement that has read the old one would be invalid. So the
+// first execution is discarded.
+void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
+  base::MarkRecovery("execution-after-new-collections");
+  has_awaited_change_ = true;
+  invocation_.reset();
+  scope_.reset();
+  id_claim_.Reset();
+  if (record_ != nullptr) record_ = std::make_shared<Execution>();
+  const auto reached = [this](const Result<void>& outcome) {
+    outcome ? Check(TargetOf(signed_proposal_)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
+  };
+  Channel* const channel = context_.Find(change.channel);
+  auto waiting = channel != nullptr ? channel->RequireHeight(channel->collections_height(change.chaincode), reached)
+                                    : std::nullopt;
+  if (!waiting) return reached({});
+  pending_ = std::move(*waiting);
 }
 
 // ---- The answer

@@ -89,6 +89,7 @@ class ProposalRun {
   void Execute();
 
   void Ended(base::Result<chaincode::Message> message);
+  void ExecuteAgainAfter(const CollectionChange& change);
   void Respond(protos::Response response);
   void Finish();
   void Finished(Endorsement endorsement);
@@ -119,6 +120,11 @@ class ProposalRun {
   bool is_detached_ = false;
   bool is_evaluation_ = false;
   bool is_successful_ = false;
+  bool has_awaited_change_ = false;  // The chaincode runs for the second time.
+  // These are Channel::collections_height before the state was opened.
+  std::uint64_t own_collections_height_ = 0;
+  std::uint64_t any_collections_height_ = 0;
+
   std::string channel_;           // the channel that it names
   Channel* judged_ = nullptr;     // that channel; null if it is not served
   msp::ChannelConfigPtr config_;  // that channel's configuration

@@ -33,7 +33,6 @@ class AccessChecksTest : public ::testing::Test {
   struct Channel final : follower::JudgedChannel {
     Channel(base::Executor& on, msp::ChannelConfigPtr first) : executor(on) { Configure(std::move(first)); }
     void Configure(msp::ChannelConfigPtr next) { Advance({.height = 1, .config = std::move(next)}); }
-    std::uint64_t collections_height(const std::string&) const override { return collections; }
     base::Handle OpenState(UseState use, base::Task done) override {
       use(state);
       return executor.After(1s, std::move(done));
@@ -42,7 +41,6 @@ class AccessChecksTest : public ::testing::Test {
     base::Executor& executor;
     base::Result<std::shared_ptr<const follower::JudgedState>> state =
         std::make_shared<follower::testing::EmptyState>();
-    std::uint64_t collections = 0;
   };
 
   static msp::SignedData Signed(const testnet::Member& member, const char* text = "request") {
@@ -374,12 +372,7 @@ TEST_F(ChaincodeCallAccessTest, TheOwnChannelChecksTheProposalsSigners) {
   EXPECT_THAT(Send(CallOf("cc")), HasSubstr("not found"));
 }
 
-TEST_F(ChaincodeCallAccessTest, AnOutdatedStateMakesTheWholeProposalUnavailable) {
-  channel_.collections = 1;
-  EXPECT_THAT(Send(CallOf("cc/mychannel")), HasSubstr("not found"));
-  channel_.collections = 2;
-  EXPECT_THAT(Send(CallOf("cc/mychannel")), HasSubstr("not up to date"));
-  EXPECT_EQ(std::exchange(scope_->unavailable, ""), answer_);
+TEST_F(ChaincodeCallAccessTest, AnUnavailableStateMakesTheWholeProposalUnavailable) {
   channel_.state = base::Fail(base::ErrorCode::kIo, "damaged");
   EXPECT_EQ(Send(CallOf("cc/mychannel")), "damaged");
   EXPECT_EQ(scope_->unavailable, "");

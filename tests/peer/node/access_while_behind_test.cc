@@ -312,39 +312,15 @@ TEST_F(AnswersWhileBehind, TheMembersOfCollectionsNeverComeFromAnOutdatedState) 
   define("another");
   EXPECT_EQ(OutcomeAfter(100ms, CallingGateway("Evaluate")), "served");
   define(testing::kChaincode);
-  for (const Service& service : {members, CallingGateway("Evaluate"), CallingGateway("Endorse")}) {
+  for (const Service& service : {members, Proposing("", true, testing::kChaincode, {"range"})}) {
     EXPECT_EQ(OutcomeAfter(6s, service), "unavailable") << service.name;
   }
-  const Outcome waiting = CallingGateway("Evaluate").call();
+  for (const char* method : {"Evaluate", "Endorse"}) EXPECT_EQ(OutcomeAfter(100ms, CallingGateway(method)), "served");
+  const Outcome waiting = members.call();
   RunFor(2s);
   ReleaseValidation();
   RunFor(1s);
   EXPECT_EQ(waiting(), "served");
-}
-
-TEST_F(AnswersWhileBehind, ChangedCollectionsAlsoHoldBackCalledChaincodesAndTransientData) {
-  const Service calling = Proposing("", true, testing::kChaincode, {"call:another"});
-  const auto endorse_secret = [&] {
-    protos::SignedProposal plain;
-    protos::Proposal proposal;
-    EXPECT_TRUE(plain.ParseFromString(Proposal(testing::kChaincode, {"get"}, client())));
-    EXPECT_TRUE(proposal.ParseFromString(plain.proposal_bytes()));
-    const std::string transient = wire::FieldWriter().Bytes(1, "key").Bytes(2, "secret").Take();
-    proposal.mutable_payload()->append(wire::FieldWriter().Bytes(2, transient).Take());
-    const std::string request = Signed(proposal.SerializeAsString(), client());
-    const auto call =
-        Stream("/gateway.Gateway/Endorse", wire::FieldWriter().Bytes(2, kChannel).Bytes(3, request).Take());
-    RunFor(6s);
-    return call().status.value().message;
-  };
-  const auto is_held_back = ::testing::HasSubstr("the endorsers are not known");
-  FallFarBehind();
-  EXPECT_EQ(OutcomeAfter(1s, calling), "served");
-  EXPECT_THAT(endorse_secret(), ::testing::Not(is_held_back));
-  Store(blocks.Invoke(
-      {testnet::CommitDefinition("another", {"Org1MSP"}, testing::ConfigsFor({"Org1MSP"}, testing::kCollection))}));
-  EXPECT_EQ(OutcomeAfter(1s, calling), "unavailable");
-  EXPECT_THAT(endorse_secret(), is_held_back);
 }
 
 TEST_F(AnswersWhileBehind, DuringARebuildNoEndorsersAreChosenAndNoPackageLooksUnused) {

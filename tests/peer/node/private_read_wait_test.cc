@@ -103,6 +103,70 @@ TEST(WholeStates, AChangeOfCollectionsThatRevokesNothingWaitsLikeAnyBlock) {
   EXPECT_EQ(node.Ask({"read:key"}), "new");
 }
 
+// Stores an approved definition whose collection only these organisations may read.
+void DefineReaders(PrivateDataNode& node, const std::string& name, const std::vector<std::string>& readers) {
+  const std::string collections = testing::ConfigsFor(readers, testing::kCollection, 0, /*member_only_read=*/true);
+  node.Approve(name, collections);
+  testnet::Invocation invocation = testnet::CommitDefinition(name, {}, collections);
+  ::rwset::TxReadWriteSet results;
+  ASSERT_TRUE(results.ParseFromString(invocation.results));
+  for (auto& name_space : *results.mutable_ns_rwset()) {
+    ::kvrwset::KVRWSet set;
+    ASSERT_TRUE(set.ParseFromString(name_space.rwset()));
+    set.clear_reads();  // It replaces an earlier definition.
+    name_space.set_rwset(set.SerializeAsString());
+  }
+  invocation.results = results.SerializeAsString();
+  node.Store(node.blocks.Invoke({invocation}));
+  node.RunFor(2s);
+}
+
+ServingNode::Call BeginAsSecondOrganization(PrivateDataNode& node, const std::vector<std::string>& steps) {
+  ServingNode::Call call = node.Propose(testing::kChaincode, steps, node.network.organizations()[1].users[1]);
+  node.RunFor(100ms);
+  return call;
+}
+
+TEST(ChangedCollections, OnlyACallThatTouchesOneWaitsAndItUsesTheNewDefinition) {
+  PrivateDataNode node(testing::kCollection);
+  node.Write({{"key", "secret"}});
+  for (const bool is_member : {false, true}) {
+    node.HoldValidation();
+    DefineReaders(node, testing::kChaincode, {"Org1MSP", is_member ? "Org2MSP" : "Org3MSP"});
+    EXPECT_EQ(node.Ask({"get"}), "done");
+    const auto in_vain = BeginAsSecondOrganization(node, {"read:key"});
+    node.RunFor(4s);
+    const auto waiting = BeginAsSecondOrganization(node, {"read:key", "range"});
+    const auto slow = BeginAsSecondOrganization(node, {"pause", "pause", "read:key"});
+    node.RunFor(1s);
+    EXPECT_EQ(node.ResultOf(in_vain), "UNAVAILABLE");
+    EXPECT_EQ(node.ResultOf(waiting), "waits");
+    node.ReleaseValidation();
+    node.RunFor(4s);
+    EXPECT_EQ(node.ResultOf(waiting), is_member ? "secret, 1 rows" : "error, error");
+    EXPECT_EQ(node.ResultOf(slow), is_member ? "secret" : "error");
+  }
+}
+
+TEST(ChangedCollections, ACalledChaincodeDoesNotServeARemovedMember) {
+  PrivateDataNode node(testing::kCollection);
+  DefineReaders(node, "another", {"Org1MSP", "Org2MSP"});
+  const auto result_has = [&](const ServingNode::Call& call, const char* text) {
+    return node.ResultOf(call).contains(text);
+  };
+  EXPECT_TRUE(result_has(BeginAsSecondOrganization(node, {"call:another range"}), "0 rows"));
+  node.HoldValidation();
+  DefineReaders(node, "another", {"Org1MSP"});
+  EXPECT_TRUE(result_has(BeginAsSecondOrganization(node, {"range", "call:another get"}), "done"));
+  const auto waiting = BeginAsSecondOrganization(node, {"call:another range"});
+  const auto slow = BeginAsSecondOrganization(node, {"pause", "call:another range"});
+  EXPECT_EQ(node.ResultOf(waiting), "waits");
+  node.ReleaseValidation();
+  node.RunFor(3s);
+  EXPECT_TRUE(result_has(waiting, "error"));
+  EXPECT_TRUE(result_has(slow, "error")) << "the block was shown before the chaincode was called";
+}
+
 TEST(WholeStates, ReadsGetTheOlderStateAfterRestartsAndRebuilds) {
   PrivateDataNode node(testing::kCollection);
   node.Write({{"a", "1"}, {"b", "1"}});

@@ -32,8 +32,8 @@ namespace grapevine::node {
 using namespace std::chrono_literals;  // NOLINT
 
 // Takes its arguments as steps, and answers with their results. "range" counts the rows of the collection, "read:KEY"
-// reads a private key, "pause" takes a second, "call:NAME" calls a chaincode, and "in:NAME" chooses another collection.
-// It goes on after errors.
+// reads a private key, "pause" takes a second, "call:NAME STEP" calls a chaincode, and "in:NAME" chooses another
+// collection. It goes on after errors.
 class CountingChaincode final : public chaincode::Launcher {
  public:
   using Message = protos::ChaincodeMessage;
@@ -90,7 +90,9 @@ class CountingChaincode final : public chaincode::Launcher {
       }
       if (step.starts_with("call:")) {
         protos::ChaincodeSpec called;
-        called.mutable_chaincode_id()->set_name(step.substr(5));
+        const std::size_t space = step.find(' ');
+        called.mutable_chaincode_id()->set_name(step.substr(0, space).substr(5));
+        if (space != std::string::npos) called.mutable_input()->add_args(step.substr(space + 1));
         return Reply(message, Message::INVOKE_CHAINCODE, called.SerializeAsString());
       }
       if (step == "pause") {
@@ -115,6 +117,20 @@ class CountingChaincode final : public chaincode::Launcher {
   base::Executor& executor_;
   chaincode::testing::GivenChaincode process_;
   std::map<std::string, Script> scripts_;  // by transaction
+};
+
+// Runs one such process for each package.
+class CountingLauncher final : public chaincode::Launcher {
+ public:
+  explicit CountingLauncher(base::Executor& executor) : executor_(executor) {}
+
+  base::Handle Launch(const std::string& package_id, Launched launched) override {
+    return processes_.try_emplace(package_id, executor_).first->second.Launch(package_id, std::move(launched));
+  }
+
+ private:
+  base::Executor& executor_;
+  std::map<std::string, CountingChaincode> processes_;
 };
 
 // The node belongs to the first of four organisations, which are all members of the chaincode's two collections. The
@@ -307,6 +323,33 @@ class ServingNode {
     return Unary("/protos.Endorser/ProcessProposal", Proposal(chaincode, arguments, client, channel_id));
   }
 
+  // Stores the approval of the node's organisation for the first sequence of a chaincode.
+  void Approve(const std::string& name, const std::string& collections) {
+    chaincode::Parameters parameters;
+    parameters.endorsement.set_version("1");
+    parameters.endorsement.set_endorsement_plugin("escc");
+    parameters.validation.set_validation_plugin("vscc");
+    parameters.validation.set_validation_parameter(
+        wire::FieldWriter().Bytes(2, "/Channel/Application/Endorsement").Take());
+    EXPECT_TRUE(parameters.collections.ParseFromString(collections));
+    std::vector<testing::PrivateWrite> writes;
+    EXPECT_TRUE(chaincode::WriteApproval([](const std::string&) { return std::optional<std::string>(); },
+                                         [&](const std::string& key, const std::string& value) {
+                                           writes.push_back({.key = key, .value = value});
+                                           return base::Result<void>();
+                                         },
+                                         name, 1, parameters, ""));
+    const std::string implicit = "_implicit_org_Org1MSP";
+    const std::string id = Store(blocks.Invoke({HashedWrites("_lifecycle", implicit, writes)}))[0];
+    approval_ = channel().private_data()->Distribute(
+        id, height() - 1,
+        {{.chaincode = "_lifecycle",
+          .collection = implicit,
+          .rwset = base::Bytes(testing::WriteSet(writes)),
+          .collection_config = base::Bytes(testing::ConfigsFor({"Org1MSP"}, implicit))}},
+        [](const base::Result<void>& stored) { EXPECT_TRUE(stored) << stored.error().message; });
+  }
+
   const testnet::Network network{{.organizations = 4}};
   testnet::BlockMaker blocks{network, testnet::LoopbackChannel(network, 17050)};
   const testnet::Organization& own = network.organizations()[0];
@@ -342,29 +385,7 @@ class ServingNode {
     const std::string collections =
         testing::ConfigsFor(all, testing::kCollection) + testing::ConfigsFor(all, "brief", 3);
     Store(blocks.Invoke({testnet::CommitDefinition(testing::kChaincode, all, collections)}));
-    chaincode::Parameters parameters;
-    parameters.endorsement.set_version("1");
-    parameters.endorsement.set_endorsement_plugin("escc");
-    parameters.validation.set_validation_plugin("vscc");
-    parameters.validation.set_validation_parameter(
-        wire::FieldWriter().Bytes(2, "/Channel/Application/Endorsement").Take());
-    EXPECT_TRUE(parameters.collections.ParseFromString(collections));
-    std::vector<testing::PrivateWrite> writes;
-    EXPECT_TRUE(chaincode::WriteApproval([](const std::string&) { return std::optional<std::string>(); },
-                                         [&](const std::string& key, const std::string& value) {
-                                           writes.push_back({.key = key, .value = value});
-                                           return base::Result<void>();
-                                         },
-                                         testing::kChaincode, 1, parameters, ""));
-    const std::string implicit = "_implicit_org_Org1MSP";
-    const std::string id = Store(blocks.Invoke({HashedWrites("_lifecycle", implicit, writes)}))[0];
-    const base::Handle endorsed = channel().private_data()->Distribute(
-        id, height() - 1,
-        {{.chaincode = "_lifecycle",
-          .collection = implicit,
-          .rwset = base::Bytes(testing::WriteSet(writes)),
-          .collection_config = base::Bytes(testing::ConfigsFor({"Org1MSP"}, implicit))}},
-        [](const base::Result<void>& stored) { EXPECT_TRUE(stored) << stored.error().message; });
+    Approve(testing::kChaincode, collections);
     ReleaseValidation();
     RunFor(1s);
   }
@@ -379,7 +400,7 @@ class ServingNode {
   msp::MspMessageCrypto crypto_{host.environment(), local_};
   msp::ChannelConfigPtr config_;
   simulation::OrdererDialer dialer_{host};
-  CountingChaincode chaincode_{host.executor()};
+  CountingLauncher chaincode_{host.executor()};
   chaincode::InstalledPackages packages_{
       host.environment(), disk_, "packages", chaincode::PackageList().InDevelopment(), {}};
   ApplicationServices services_{
@@ -397,6 +418,7 @@ class ServingNode {
        }()}};
   OrdererServices relay_{host.environment(), host.server(), dialer_};
   std::optional<Node> node_;
+  base::Handle approval_;
   std::list<OtherPeer> others_;
   std::unique_ptr<base::Connection> connection_;
   std::uint64_t nonce_ = 0;

@@ -121,6 +121,23 @@ TEST(GatewayEndorse, AllEndorseTheSame) {
   EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer1.org2"));
 }
 
+TEST(GatewayEndorse, AfterAMismatchNoCallWaitsForASilentEndorser) {
+  EndorseWorld world;
+  OtherEndorser& silent = world.AddEndorser(1, 0);
+  EXPECT_THAT(world.Endorse(), SizeIs(2));
+  OtherEndorser& spare = world.AddEndorser(1, 1);
+  spare.answers.payload = GivenAnswers::PayloadOf("\x08\x01");
+  world.world.network().Partition({&silent.host}, /*open=*/false);
+  world.world.scheduler().RunFor(3s);
+  const auto call = world.CallFor(100ms, "Endorse", world.EndorseRequest());
+  ASSERT_TRUE(call->end());
+  EXPECT_EQ(call->code(), StatusCode::kAborted);
+  EXPECT_THAT(call->end()->details, ::testing::AllOf(HasSubstr("do not match"), HasSubstr("it is silent")));
+  world.world.network().Partition({&silent.host}, /*open=*/true);
+  world.world.scheduler().RunFor(20s);
+  EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer0.org2"));
+}
+
 TEST(GatewayEndorse, KeysWithPoliciesOfTheirOwn) {
   EndorseWorld world;
   OtherEndorser& other = world.AddEndorser(1, 0);
@@ -480,9 +497,16 @@ TEST(GatewayEndorse, TransientDataStaysHereIfTheWrittenCollectionsAreUnknown) {
   EXPECT_THAT(other.answers.asked, IsEmpty());
 }
 
-TEST(GatewayEndorse, OnlyTransientDataWaitsForChangedCollections) {
+TEST(GatewayEndorse, OnlyTransientDataOfACollectionWaitsForChangedCollections) {
   EndorseWorld world;
-  const OtherEndorser& other = world.AddEndorser(1, 0);
+  OtherEndorser& other = world.AddEndorser(1, 0);
+  world.chain.new_collections_height = world.chain.height() + 1;
+  EXPECT_EQ(world.CallFor(1s, "Endorse", world.EndorseRequest({}, "password"))->code(), StatusCode::kOk);
+  other.answers.asked.clear();
+  world.own.answers.interest.add_chaincodes()->add_collection_names("read");
+  EXPECT_EQ(world.CallFor(6s, "Endorse", world.EndorseRequest({}, "password"))->code(), StatusCode::kUnavailable);
+  world.own.answers.interest.Clear();
+  AddCollection(world, {"Org1MSP", "Org2MSP"});
   world.chain.new_collections_height = world.chain.height() + 1;
   EXPECT_EQ(world.CallFor(6s, "Endorse", world.EndorseRequest({}, "password"))->code(), StatusCode::kUnavailable);
   EXPECT_THAT(other.answers.asked, IsEmpty());

@@ -8,8 +8,8 @@
 #include <numeric>
 #include <utility>
 
+#include "base/inspection.h"
 #include "endorsement/proposal_log.h"
-#include "services/gateway/endorsement_needs.h"
 #include "services/gateway/payload_difference.h"
 #include "services/gateway/peer_choice.h"
 #include "services/gateway/prepared_transaction.h"
@@ -28,6 +28,8 @@ constexpr base::Duration kMaxWaitForMembers = std::chrono::seconds(8);
 constexpr base::Duration kMembersInterval = std::chrono::milliseconds(250);
 // A worker assembles a larger transaction. Copying a smaller one costs less than handing it over.
 constexpr std::size_t kMaxAssembledOnExecutor = std::size_t{128} << 10;
+
+constexpr char kIsSilent[] = "it is silent, and another endorser's result has differed";
 
 std::vector<Standing> StandingsOf(const std::vector<RankedPeer>& peers,
                                   const std::map<PeerAddress, Standing>& outcomes) {
@@ -158,7 +160,7 @@ void EndorseCall::FindOthersWhenCurrent() {
   // Transient data goes only to the members of collections.
   follower::JudgedChannel& judged = channel_.judged;
   const std::uint64_t needed = request_.has_transient_data ? judged.collections_height({}) : 0;
-  auto waiting = needed > judged.height()
+  auto waiting = needed > judged.height() && DependsOnCollections(Transaction(/*is_guess=*/false))
                      ? judged.RequireHeight(needed, find)
                      : judged.AwaitHeight(std::min(current_height_, judged.current_height()), find);
   if (!waiting) return FindOthers();
@@ -170,18 +172,14 @@ void EndorseCall::FindOthers(bool is_guess) {
   asked_.clear();
   if (!is_guess) refusal_.reset();
   config_ = channel_.judged.config();
-  const auto search = std::make_shared<EndorsementSearch>(
-      EndorsementSearch{.transaction = {.chaincode = request_.chaincode,
-                                        .interest = first_.message.Slice(first_.interest),
-                                        .payload = first_.message.Slice(first_.payload),
-                                        .has_transient_data = request_.has_transient_data,
-                                        .presumes_chaincodes = is_guess},
-                        .peers = ListPeers(context_, channel_, request_.chaincode),
-                        .identities = channel_.identities,
-                        .config = config_,
-                        .height = channel_.judged.height(),
-                        .outcomes = Outcomes(),
-                        .random = context_.environment.random.Split()});
+  const auto search =
+      std::make_shared<EndorsementSearch>(EndorsementSearch{.transaction = Transaction(is_guess),
+                                                            .peers = ListPeers(context_, channel_, request_.chaincode),
+                                                            .identities = channel_.identities,
+                                                            .config = config_,
+                                                            .height = channel_.judged.height(),
+                                                            .outcomes = Outcomes(),
+                                                            .random = context_.environment.random.Split()});
   pending_ = channel_.state->ReadState(
       [search](const follower::JudgedState& state) {
         search->Run(state);
@@ -229,7 +227,7 @@ void EndorseCall::GoOnWithoutPlan(const std::string& reason) {
 
 // The short dial timeout only serves to try other endorsers first. Fabric's gateway waits for the connection.
 void EndorseCall::RetryConnectingEndorsers() {
-  if (was_rejected_here_) return;  // The client should hear the chaincode's error before its deadline.
+  if (was_rejected_here_ || has_mismatch_) return;  // The client should hear that error before its deadline.
   if (elapsed() >= std::min(context_.config.long_dial_timeout, context_.config.endorsement_timeout)) return;
   EndorsementPlan::Endorsers again;
   for (std::size_t i = 0; i < endorsers_.size(); ++i) {
@@ -238,7 +236,29 @@ void EndorseCall::RetryConnectingEndorsers() {
   plan_->Retry(again);
 }
 
+// A mismatch usually means that a block has changed the call's keys, so a silent peer that comes back would not match
+// either. The client's retry succeeds sooner.
+void EndorseCall::GiveUpSilentEndorsers() {
+  const auto is_silent = [this](std::size_t endorser) {
+    const Member& peer = *endorsers_[endorser].member;
+    return !peer.is_self && !endorsements_.contains(AddressOf(peer)) && context_.peers.IsAvoided(AddressOf(peer));
+  };
+  for (;;) {
+    const auto silent = std::ranges::find_if(plan_->team(), is_silent);
+    if (silent == plan_->team().end()) return;
+    const std::size_t endorser = *silent;
+    const Member& peer = *endorsers_[endorser].member;
+    base::MarkRecovery("silent-endorser-given-up");
+    asked_.erase(endorser);
+    if (failed_.insert(AddressOf(peer)).second) {
+      failures_.push_back(FailureOf(peer, {.code = StatusCode::kUnavailable, .message = kIsSilent, .details = {}}));
+    }
+    plan_->Failed(endorser);
+  }
+}
+
 void EndorseCall::Continue() {
+  if (has_mismatch_) GiveUpSilentEndorsers();
   if (plan_->team().empty()) RetryConnectingEndorsers();
   if (plan_->team().empty()) {
     if (refusal_) return Fail(refusal_->code, refusal_->message);
@@ -334,6 +354,7 @@ base::Status EndorseCall::Check(const Member& peer, const EndorserAnswer& answer
   } else if (!is_same) {
     Log().Warn("ProposalResponsePayloads do not match between {} and {} for {}: {}", first_endorser_, peer.endpoint,
                LoggedProposal{request_.signed_proposal}, LoggedDifference{first_.payload, answer.payload});
+    has_mismatch_ = true;
     return fail("ProposalResponsePayloads do not match");
   }
   return {};
@@ -361,6 +382,14 @@ void EndorseCall::Fail(StatusCode code, std::string message) {
                endorsement::ShortenForLog(message));
   }
   call_.Finish({.status = WithDetails(code, std::move(message), failures_), .response = {}});
+}
+
+EndorsedTransaction EndorseCall::Transaction(bool is_guess) const {
+  return {.chaincode = request_.chaincode,
+          .interest = first_.message.Slice(first_.interest),
+          .payload = first_.message.Slice(first_.payload),
+          .has_transient_data = request_.has_transient_data,
+          .presumes_chaincodes = is_guess};
 }
 
 std::map<PeerAddress, Standing> EndorseCall::Outcomes() const {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "services/gateway/endorsement_needs.h"
 #include "services/gateway/endorsement_plan.h"
 #include "services/gateway/endorser_question.h"
 #include "services/gateway/error_details.h"
@@ -23,7 +24,8 @@ namespace grapevine::services {
 // endorses instead. Passes the call on if this peer does not run the chaincode and another gateway takes it.
 //
 // All endorsers must have the same result, so a client reads its own writes if one of them is current. The others are
-// asked at once. One that may lag and has another result is asked again when it has caught up.
+// asked at once. One that may lag and has another result is asked again when it has caught up. After any other
+// mismatch, the call waits for no peer that is known to be silent.
 class EndorseCall final : public GatewayTask {
  public:
   // The channel has members and a state; `queries` of the context is not null.
@@ -53,6 +55,7 @@ class EndorseCall final : public GatewayTask {
   void FindOthers(bool is_guess = false);
   void GoOnWithoutPlan(const std::string& reason);
   void RetryConnectingEndorsers();
+  void GiveUpSilentEndorsers();
   // Asks the endorsers that are still missing, or ends the call.
   void Continue();
   void Ask(std::size_t endorser, bool may_lag);
@@ -66,6 +69,7 @@ class EndorseCall final : public GatewayTask {
   void Finish();
   void Fail(base::StatusCode code, std::string message);
 
+  EndorsedTransaction Transaction(bool is_guess) const;
   // Returns the standings of the peers that have endorsed or failed.
   std::map<PeerAddress, Standing> Outcomes() const;
   base::Logger Log() const;
@@ -80,6 +84,7 @@ class EndorseCall final : public GatewayTask {
   bool can_pass_on_ = false;
   bool has_awaited_members_ = false;
   bool was_rejected_here_ = false;               // This peer or its chaincode has rejected the proposal.
+  bool has_mismatch_ = false;                    // An endorser has had another result than the first one.
   std::optional<std::uint64_t> current_height_;  // the channel's when the call began
   std::shared_ptr<const ChannelPeers> members_;
   std::vector<RankedPeer> endorsers_;    // by index, as the plan has them

@@ -76,6 +76,13 @@ Result<EndorsementPlan> Combine(const EndorsementTerms& terms, const msp::Channe
 
 }  // namespace
 
+bool DependsOnCollections(const EndorsedTransaction& transaction) {
+  const auto names_collection = [](const protos::ChaincodeCall& call) { return !call.collection_names().empty(); };
+  if (std::ranges::any_of(InterestOf(transaction).chaincodes(), names_collection)) return true;
+  const auto written = WrittenCollections(transaction.payload);
+  return !written || !written->empty();
+}
+
 Result<EndorsementPlan> PlanEndorsements(const EndorsedTransaction& transaction, const state::StateReader& state,
                                          const msp::ChannelConfigPtr& config, std::vector<Candidate>& candidates,
                                          const std::vector<Standing>& standings, base::Random random) {

@@ -24,6 +24,9 @@ struct EndorsedTransaction {
   bool presumes_chaincodes = false;  // peers count whether or not they have advertised them
 };
 
+// Returns whether the members of any collection decide who may endorse it. Any thread.
+bool DependsOnCollections(const EndorsedTransaction& transaction);
+
 // Plans among the `candidates`, which come best first, with their `standings`. An error is for the client. Any thread.
 base::Result<EndorsementPlan> PlanEndorsements(const EndorsedTransaction& transaction, const state::StateReader& state,
                                                const msp::ChannelConfigPtr& config, std::vector<Candidate>& candidates,
