@@ -1,8 +1,9 @@
-# Puts src/simulator/scenario/library/*.yaml into the program: scenario/library.h. Without generated sources in the tree, and anew
-# whenever one of the files changes.
+# Puts src/simulator/scenario/library/*.yaml and the packaged core.yaml into the program: scenario/library.h. Without generated
+# sources in the tree, and anew whenever one of the files changes.
 set(scenario_folder ${PROJECT_SOURCE_DIR}/src/simulator/scenario/library)
 file(GLOB scenario_files CONFIGURE_DEPENDS ${scenario_folder}/*.yaml)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${scenario_files})
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${scenario_files} ${PROJECT_SOURCE_DIR}/packaging/core.yaml)
+file(READ ${PROJECT_SOURCE_DIR}/packaging/core.yaml PACKAGED_CORE)
 set(SCENARIOS "")
 foreach(file ${scenario_files})
   get_filename_component(name ${file} NAME_WE)

@@ -10,7 +10,6 @@
 #include "scenario/disturbances.h"
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
-#include "scenario/settings.h"
 #include "scenario/spares.h"
 
 namespace grapevine::scenario {
@@ -43,9 +42,7 @@ void CallMeter::Begin() {
 void CallMeter::AddChannel(const std::string& channel, const Stage::ChainState& state) {
   const Scenario& scenario = stage_.scenario();
   const std::vector<std::string>& organizations = state.description->organizations;
-  ClientHistory& history = histories_[channel];
-  history.is_strict = scenario.is_strict;
-  history.rejoin_time = RejoinTime(scenario);
+  ClientHistory& history = histories_[channel] = DescribeChannel(scenario, *state.description);
   history.acknowledgements = scenario.applications.acknowledgements;
   history.members = state.private_members;
   history.block_to_live = scenario.applications.block_to_live;
@@ -53,27 +50,8 @@ void CallMeter::AddChannel(const std::string& channel, const Stage::ChainState& 
   if (scenario.byzantine) history.orderer_quorum = (scenario.orderers + (scenario.orderers - 1) / 3 + 2) / 2;
   history.within = scenario.applications.within;
   history.blocks.resize(state.chain->height());
-  for (const Stage::Machine& machine : stage_.machines()) {
-    if (machine.peer && !Has(organizations, machine.organization)) continue;
-    history.organizations[machine.name] = machine.organization;
-  }
-  for (const Organization& organization : scenario.organizations) {
-    if (Has(organizations, organization.name)) AddPeers(organization, history);
-  }
   for (const std::string& organization : organizations) {
     clients_.push_back(std::make_unique<BankClient>(network_, organization, channel, history));
-  }
-}
-
-void CallMeter::AddPeers(const Organization& organization, ClientHistory& history) const {
-  for (std::size_t i = 0; i < organization.peers; ++i) {
-    const std::string name = PeerName(organization, i);
-    const config::Configuration core = ConfigurationOf(organization, i);
-    const std::string& relay = std::ranges::find(stage_.machines(), name, &Stage::Machine::name)->relay;
-    const std::string& puller = relay.empty() ? name : relay;
-    history.peers[name] = {.sources = Named(stage_.scenario(), {core.election.org_leader ? puller : organization.name}),
-                           .relay = relay,
-                           .pull_retry_threshold = core.private_data.pull_retry_threshold};
   }
 }
 
@@ -168,7 +146,7 @@ const std::vector<BrokenGuarantee>& CallMeter::Check() {
     std::ranges::move(CheckSpares(stage_.scenario(), history), std::back_inserter(found));
     for (BrokenGuarantee& broken : found) {
       broken.text = channel + ": " + broken.text;
-      broken_.push_back(std::move(broken));
+      (broken.figure == kKnownLimitFigure ? limited_ : broken_).push_back(std::move(broken));
     }
   }
   return broken_;
@@ -180,6 +158,7 @@ void CallMeter::AddTo(Figures& figures) const {
   figures["failedCalls"].value = failed_;
   for (const char* name : kGuaranteeFigures) figures[name] = {};
   if (stage_.scenario().is_strict) figures[kReadinessFigure] = {};
+  if (!limited_.empty()) figures[kKnownLimitFigure] = {.value = std::ssize(limited_), .where = limited_.front().peer};
   for (const BrokenGuarantee& broken : broken_) {
     Figure& figure = figures[std::string(broken.figure)];
     if (figure.value++ == 0) figure.where = broken.peer;

@@ -37,7 +37,6 @@ class CallMeter final : public Meter {
  private:
   base::Duration Now() const { return stage_.Now() - begun_; }
   void AddChannel(const std::string& channel, const Stage::ChainState& state);
-  void AddPeers(const Organization& organization, ClientHistory& history) const;
   void HappenedInChannel(const Event& event, const std::string& channel);
 
   Stage& network_;
@@ -50,6 +49,7 @@ class CallMeter final : public Meter {
   std::int64_t calls_ = 0;
   std::int64_t failed_ = 0;
   std::vector<BrokenGuarantee> broken_;
+  std::vector<BrokenGuarantee> limited_;  // These calls have met a known limit.
   std::vector<std::unique_ptr<BankClient>> clients_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 
 #include "config/configuration.h"
 #include "node/channels/channel_set.h"
@@ -87,7 +88,7 @@ class EventEffects {
         return Hit(Effect::kNoChaincode, whole_);
       case kCut:
       case kReset:
-        return Separate({event_.who, event_.from.empty() ? Others() : event_.from});
+        return Separate({event_.who, event_.from.empty() ? Others() : event_.from}, /*is_silence=*/true);
       case kLink:
         return ChangeLink(event_.link);
       case kHostile:
@@ -117,7 +118,8 @@ class EventEffects {
     std::vector<Disturbance> found = Hit(Effect::kGone, whole_);
     for (const std::string& machine : event_.who) {
       const bool is_orderer = Has(Named(scenario_, {"orderers"}), machine);
-      found.push_back({Effect::kSlow, {event_.at, is_orderer ? whole_.until : std::min(whole_.until, dead)}, machine});
+      const Period period{event_.at, is_orderer ? whole_.until : std::min(whole_.until, dead)};
+      found.push_back({.effect = Effect::kSlow, .period = period, .machine = machine, .is_silence = true});
     }
     return found;
   }
@@ -134,14 +136,14 @@ class EventEffects {
     return link.between.empty() ? Hit(Effect::kSlow, whole_) : Separate(link.between);
   }
 
-  std::vector<Disturbance> Separate(std::vector<Group> groups) const {
+  std::vector<Disturbance> Separate(std::vector<Group> groups, bool is_silence = false) const {
     std::vector<Disturbance> found;
     for (std::size_t i = 0; i < groups.size(); ++i) {
       groups[i] = Named(scenario_, groups[i]);
       for (std::size_t k = 0; k < i; ++k) {
         for (const std::string& one : groups[k]) {
           for (const std::string& other : groups[i]) {
-            if (one != other) found.push_back({Effect::kApart, whole_, one, other});
+            if (one != other) found.push_back({Effect::kApart, whole_, one, other, is_silence});
           }
         }
       }
@@ -158,6 +160,40 @@ class EventEffects {
 
 std::vector<Disturbance> DisturbancesOf(const Scenario& scenario, const Event& event, const std::string& channel) {
   return EventEffects(scenario, event).Find(channel);
+}
+
+std::vector<std::string> TroubledMachines(const Scenario& scenario, const Event& event) {
+  std::vector<std::string> machines = AffectedMachines(scenario, event);
+  if (!scenario.is_strict || (event.action != Action::kLink && event.action != Action::kCut)) return machines;
+  const std::vector<std::string> orderers = Named(scenario, {"orderers"});
+  std::set<std::string> troubled;
+  for (const Disturbance& fault : DisturbancesOf(scenario, event, event.channel)) {
+    if (!Has(orderers, fault.machine) && !Has(orderers, fault.other)) troubled.insert({fault.machine, fault.other});
+  }
+  std::erase_if(machines, [&](const std::string& machine) { return !troubled.contains(machine); });
+  return machines;
+}
+
+ClientHistory DescribeChannel(const Scenario& scenario, const Channel& channel) {
+  ClientHistory history;
+  history.is_strict = scenario.is_strict;
+  history.rejoin_time = RejoinTime(scenario);
+  for (const std::string& orderer : Named(scenario, {"orderers"})) history.organizations[orderer] = "";
+  for (const Organization& organization : scenario.organizations) {
+    for (std::size_t i = 0; i < organization.peers && Has(channel.organizations, organization.name); ++i) {
+      const std::string name = PeerName(organization, i);
+      const config::Configuration core = ConfigurationOf(organization, i);
+      const std::string relay = RelayOf(organization, i);
+      const std::string& puller = relay.empty() ? name : relay;
+      history.organizations[name] = organization.name;
+      history.peers[name] = {.sources = Named(scenario, {core.election.org_leader ? puller : organization.name}),
+                             .relay = relay,
+                             .pull_retry_threshold = core.private_data.pull_retry_threshold,
+                             .is_fabric = Has(organization.fabric_peers, i),
+                             .follows = !core.election.org_leader};
+    }
+  }
+  return history;
 }
 
 base::Duration RejoinTime(const Scenario& scenario) {

@@ -32,15 +32,15 @@ constexpr Excuse kValueIsOlderThanMember = "admission";
 constexpr Excuse kValueWasRemoved = "not compared";
 constexpr std::uint64_t kPullMarginBlocks = 10;
 
+constexpr Excuse kRemovedBeforeRestart =
+    "its peer has restarted while a block waits, and later ones remove private data";
+constexpr Excuse kDefinitionIsNotValidated = "its peer has not validated the new definition of the collection";
+
 // A run that is not strict allows this long for a new definition to become known.
 constexpr base::Duration kLenientAnnouncementTime = 15s;
 
 bool Overlaps(const std::vector<Period>& periods, Period period) {
   return std::ranges::any_of(periods, [&](Period other) { return other.Overlaps(period); });
-}
-
-void AddPeriods(std::vector<Period>& periods, const std::vector<Period>& more) {
-  periods.insert(periods.end(), more.begin(), more.end());
 }
 
 // Returns the first moment from `time` on that is followed by `length` outside all periods.
@@ -74,8 +74,8 @@ Excuses::Excuses(const ClientHistory& history, const LedgerModel& model) : histo
   }
 }
 
-Excuses::Periods Excuses::Find(const std::string& machine, std::initializer_list<Effect> effects,
-                               base::Duration recovery, const std::string& other) const {
+Periods Excuses::Find(const std::string& machine, std::initializer_list<Effect> effects, base::Duration recovery,
+                      const std::string& other) const {
   Periods found;
   for (const Disturbance& disturbance : history_.disturbances) {
     if (!Has(effects, disturbance.effect)) continue;
@@ -95,10 +95,8 @@ void Excuses::FindReach(const std::string& peer) {
   for (const auto& [other, organization] : history_.organizations) {
     Periods& periods = troubles.unreachable[other] = Find(peer, {kGone, kEmpty, kSlow}, history_.rejoin_time);
     AddPeriods(periods, Find(other, {kGone, kEmpty, kSlow, kApart}, history_.rejoin_time, peer));
-    if (!organization.empty()) continue;
-    AddPeriods(troubles.without_orderers, periods);
-    AddPeriods(troubles.without_orderers, Find(other, {kLate}, history_.rejoin_time));
   }
+  troubles.without_orderers = FindTimesWithoutOrderers(history_, peer);
 }
 
 void Excuses::FindSupply(const std::string& peer) {
@@ -315,6 +313,38 @@ Excuse Excuses::ByChaincode(const ClientCall& call, std::uint64_t shown) const {
     if (Overlaps(troubles.waiting, call.period()) && MayDiffer(call)) return kBlockAwaitsPrivateData;
   }
   return {};
+}
+
+Excuse Excuses::ByKnownLimit(const ClientCall& call) const {
+  const bool executes = call.method == ClientCall::Method::kEvaluate || call.method == ClientCall::Method::kEndorse;
+  if (!history_.is_strict || !executes || !call.operation.is_private() || call.peer.empty()) return {};
+  const bool is_removed = call.status.message.contains("later blocks have removed private data");
+  const bool has_waited = IsMerelyLate(call) || call.status.message.contains("the world state is not up to date");
+  for (const std::string& peer : FirstChoices(call)) {
+    if (is_removed && HasRestartedAfterRemoval(peer, call.period())) return kRemovedBeforeRestart;
+    if (has_waited && MayAwaitDefinition(peer, call.period())) return kDefinitionIsNotValidated;
+  }
+  return {};
+}
+
+// A peer keeps in memory only what the blocks behind a waiting one have removed from its disk.
+bool Excuses::HasRestartedAfterRemoval(const std::string& peer, Period call) const {
+  return std::ranges::any_of(Of(peer).waiting, [&](Period wait) {
+    return wait.Overlaps(call) &&
+           std::ranges::any_of(Find(peer, {Effect::kGone, Effect::kEmpty}, {}), [&](Period down) {
+             return down.from <= call.until && down.Overlaps(wait) &&
+                    model_.RemovesPrivateData(model_.HeightAt(wait.from) - 1, model_.HeightAt(down.from));
+           });
+  });
+}
+
+// Only an admission changes the collection, and only a slow peer stores a block long before it validates it.
+bool Excuses::MayAwaitDefinition(const std::string& peer, Period call) const {
+  const Periods slow = Find(peer, {Effect::kLate, Effect::kSlow}, history_.rejoin_time);
+  return Overlaps(slow, call) && std::ranges::any_of(history_.admissions, [&](const auto& admission) {
+           const base::Duration ordered = history_.blocks[admission.second].time;
+           return call.Overlaps({ordered, FirstGap(Of(peer).unsupplied, ordered)});
+         });
 }
 
 Excuse Excuses::ForPrivateCall(const ClientCall& call, std::uint64_t shown) const {

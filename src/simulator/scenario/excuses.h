@@ -12,6 +12,7 @@
 
 #include "scenario/history.h"
 #include "scenario/ledger_model.h"
+#include "scenario/supply_gaps.h"
 
 namespace grapevine::scenario {
 
@@ -27,6 +28,8 @@ class Excuses {
   // at the chaincode and its private data; `shown` is the height that the call's peer has shown before.
   Excuse ByNetwork(const ClientCall& call) const;
   Excuse ByChaincode(const ClientCall& call, std::uint64_t shown) const;
+  // Names the limit of Grapevine that a failed or late call of a strict run has met. Fabric's peer would have answered.
+  Excuse ByKnownLimit(const ClientCall& call) const;
   // Explains why a peer shows a private key without its value during a call.
   Excuse ForMissingValue(const std::string& peer, const std::string& key, const LedgerModel::Change& change,
                          Period call) const;
@@ -44,7 +47,6 @@ class Excuses {
 
  private:
   using Effect = Disturbance::Effect;
-  using Periods = std::vector<Period>;
   // The periods in which a peer may have each kind of trouble.
   struct Troubles {
     std::map<std::string, Periods> unreachable;  // by the other machine
@@ -76,6 +78,8 @@ class Excuses {
   Excuse ForSubmission(const ClientCall& call) const;
   Excuse ForProposal(const ClientCall& call) const;
   Excuse ForPrivateCall(const ClientCall& call, std::uint64_t shown) const;
+  bool HasRestartedAfterRemoval(const std::string& peer, Period call) const;
+  bool MayAwaitDefinition(const std::string& peer, Period call) const;
   bool CanExecute(const std::string& peer, const ClientCall& call) const;
   // Returns whether another peer must serve a call in time while the chaincode of the call's peer is down.
   bool HasSubstitute(const ClientCall& call) const;

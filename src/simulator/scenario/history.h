@@ -49,6 +49,9 @@ struct Disturbance {
   Period period{};
   std::string machine{};
   std::string other{};
+  bool is_silence = false;  // With kSlow or kApart, nothing gets through, so others can notice the fault.
+
+  bool is_outage() const { return is_silence || effect == Effect::kGone || effect == Effect::kEmpty; }
 };
 
 // A call that has ended.
@@ -110,6 +113,8 @@ struct ClientHistory {
     std::vector<std::string> sources{};  // the peers that may pull its blocks from the orderers
     std::string relay{};
     base::Duration pull_retry_threshold{};
+    bool is_fabric = false;  // It gets its blocks as Fabric's peer does.
+    bool follows = false;    // It gets them from a leader, unless it is elected itself.
   };
   // What a running Grapevine peer with one channel tells a load balancer, and the height that it shows.
   struct Probe {

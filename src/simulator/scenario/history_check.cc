@@ -69,17 +69,28 @@ class HistoryCheck {
     if (!call.status.ok() || call.method == Method::kSubmit) return;
     if (call.method == Method::kCommitStatus) return CheckStatus(call);
     const bool is_passed_on = excuses_.ForAnotherPeersAnswer(call).has_value();
-    // A peer outside the collection answers a private range without any row.
-    if (is_passed_on && call.method == Method::kEvaluate && call.operation.is_private()) return;
-    CheckExecutors(call);
+    const bool is_private_answer = is_passed_on && call.method == Method::kEvaluate && call.operation.is_private();
+    if (is_private_answer && !history_.is_strict) return;
+    if (!is_private_answer) CheckExecutors(call);
     for (std::uint64_t height = model_.HeightAt(call.ended); height > 0; --height) {
-      if (!Matches(call, height)) continue;
+      if (!(is_private_answer && IsFromNonMember(call) ? MatchesAtNonMember(call, height) : Matches(call, height)))
+        continue;
       if (height < shown && !is_passed_on)
         Report("staleReads", call, fmt::format("height {}, after {} was shown", height, shown));
       return;
     }
     Report("wrongAnswers", call,
            fmt::format("it fits no height; {} gives {}", shown, model_.Execute(call.operation, shown)));
+  }
+
+  bool IsFromNonMember(const ClientCall& call) const {
+    return !history_.IsMember(history_.organizations.at(call.executors.front()), call.ended);
+  }
+
+  // A peer outside the collection answers a range without any row, as Fabric's does. It can read only absent keys.
+  bool MatchesAtNonMember(const ClientCall& call, std::uint64_t height) const {
+    const std::string nothing = model_.Execute(call.operation, 0);
+    return call.result == nothing && (call.operation.is_range() || model_.Execute(call.operation, height) == nothing);
   }
 
   bool MayLack(const ClientCall& call, const std::string& key, const LedgerModel::Change& change) const {
@@ -129,6 +140,8 @@ class HistoryCheck {
             : took >= call.timeout || (call.status.message.contains("do not match") && needs_.IsContended(call));
     if (took <= *limit && (call.status.ok() || is_own_doing)) return;
     if (excuses_.ByChaincode(call, shown)) return;
+    if (const auto limit_met = excuses_.ByKnownLimit(call))
+      return Report(kKnownLimitFigure, call, std::string(*limit_met));
     Report("unprovokedFailures", call, "it must succeed within " + FigureText(Unit::kTime, limit->count()));
   }
 

@@ -15,6 +15,8 @@ inline constexpr std::array kGuaranteeFigures = {"wrongTransactions", "wrongAnsw
                                                  "wrongEvents",       "leakedCalls",  "unprovokedFailures"};
 // Only a strict run has this further one.
 inline constexpr char kReadinessFigure[] = "wrongReadiness";
+// This one counts the calls of a strict run that have met a limit of docs/reference/limits.md. It fails no run.
+inline constexpr char kKnownLimitFigure[] = "knownLimits";
 
 struct BrokenGuarantee {
   std::string_view figure;  // one of the above

@@ -100,6 +100,16 @@ std::vector<const LedgerModel::Change*> LedgerModel::PreviousValues(const std::s
   return previous;
 }
 
+bool LedgerModel::RemovesPrivateData(std::uint64_t first, std::uint64_t end) const {
+  const auto is_between = [&](std::uint64_t block) { return block >= first && block < end; };
+  return std::ranges::any_of(transactions_, [&](const Transaction& transaction) {
+    const Operation& operation = transaction.endorsement->operation;
+    if (!transaction.is_valid || !operation.is_private()) return false;
+    return (operation.function == Operation::Function::kPurge && is_between(transaction.block)) ||
+           (history_.block_to_live > 0 && is_between(transaction.block + history_.block_to_live + 1));
+  });
+}
+
 const LedgerModel::Change* LedgerModel::Find(const std::string& key, std::uint64_t height) const {
   const std::vector<Change>& changes = ChangesOf(key);
   const auto later = std::ranges::partition_point(changes, [&](const Change& c) { return c.version.block < height; });

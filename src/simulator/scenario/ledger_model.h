@@ -45,6 +45,8 @@ class LedgerModel {
   bool HasChanged(const Operation& operation, std::uint64_t lowest, std::uint64_t highest) const;
   // Returns whether the holders of a private value have purged it, or let it expire, at `height`.
   bool IsRemoved(const std::string& key, const Change& change, std::uint64_t height) const;
+  // Returns whether a block from `first` to below `end` purges a private key, or lets a private write expire.
+  bool RemovesPrivateData(std::uint64_t first, std::uint64_t end) const;
   // Returns the values that a key had before `change` and since its last removal, without those expired at `height`.
   std::vector<const Change*> PreviousValues(const std::string& key, const Change& change, std::uint64_t height) const;
   // Returns the ClientCall::result of an operation after `height` blocks.

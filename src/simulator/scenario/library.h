@@ -14,4 +14,7 @@ struct LibraryScenario {
 // Returns the scenarios in order of name.
 std::span<const LibraryScenario> Library();
 
+// Returns the text of packaging/core.yaml, which a new installation has.
+std::string_view PackagedCoreYaml();
+
 }  // namespace grapevine::scenario

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "scenario/disturbances.h"
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
 
@@ -50,7 +51,7 @@ void LifeMeter::Happened(const Event& event) {
     return;
   const base::SteadyTime until =
       IsPermanent(event) ? base::SteadyTime::max() : stage_.Now() + event.lasts.value_or(0s) + kLongEnough;
-  const std::vector<std::string> affected = AffectedMachines(stage_.scenario(), event);
+  const std::vector<std::string> affected = TroubledMachines(stage_.scenario(), event);
   for (MachineIndex i = 0; i < troubled_until_.size(); ++i) {
     if (Has(affected, stage_.machines()[i].name)) troubled_until_[i] = std::max(troubled_until_[i], until);
   }

@@ -99,6 +99,11 @@ std::vector<std::string> Named(const Scenario& scenario, const Group& group) {
   return names;
 }
 
+std::string RelayOf(const Organization& organization, std::size_t index) {
+  const bool has_relay = organization.supply == Supply::kRelays && index >= organization.relays;
+  return has_relay ? PeerName(organization, index % organization.relays) : "";
+}
+
 std::vector<std::string> AffectedMachines(const Scenario& scenario, const Event& event) {
   if (event.action != Action::kLink) return event.who;
   Group ends = event.link.from;

@@ -18,7 +18,9 @@ bool Has(const Range& range, const Element& element) {
 }
 
 std::string PeerName(const Organization& organization, std::size_t index);  // peer0.org1
-std::string OrdererName(std::size_t index);                                 // orderer0
+// Returns the name of a peer's relay, which is empty if it has none.
+std::string RelayOf(const Organization& organization, std::size_t index);
+std::string OrdererName(std::size_t index);  // orderer0
 
 // The machines that a word stands for.
 struct Meaning {

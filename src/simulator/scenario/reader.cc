@@ -180,7 +180,8 @@ class ScenarioReader {
     if (text == "leader") return Supply::kLeader;
     if (text == "orderers") return Supply::kOrderers;
     if (text == "relays") return Supply::kRelays;
-    value.Fail(fmt::format("'{}' must be leader, orderers or relays", text));
+    if (text == "packaged") return Supply::kPackaged;
+    value.Fail(fmt::format("'{}' must be leader, orderers, relays or packaged", text));
   }
 
   static bool ReadModelsFabric(const YamlValue& value) {

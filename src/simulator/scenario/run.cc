@@ -19,6 +19,7 @@
 #include "scenario/stage.h"
 #include "scenario/state_meter.h"
 #include "scenario/traffic_meter.h"
+#include "scenario/wait_meter.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -37,6 +38,7 @@ class OneRun {
               outcome_.events.push_back(event);
               life_.Happened(event);
               calls_.Happened(event);
+              waits_.Happened(event);
               neighbours_.Happened(event);
               if (recorder_) recorder_->Happened(event);
             },
@@ -179,6 +181,7 @@ class OneRun {
   std::optional<WireCheck> wire_;
   BlockMeter blocks_{stage_};
   CutMeter cuts_{stage_};
+  WaitMeter waits_{stage_};
   LeaderMeter leaders_{stage_};
   LifeMeter life_{stage_};
   ClaimMeter claims_{stage_};
@@ -189,8 +192,8 @@ class OneRun {
                      List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)}, view::Severity::kWarning);
                    }};
   std::unique_ptr<Recorder> recorder_;  // null: nobody wants a record
-  std::vector<Meter*> meters_ = {&blocks_, &cuts_,    &leaders_, &life_,      &claims_,
-                                 &states_, &traffic_, &calls_,   &neighbours_};  // the recorder behind them
+  std::vector<Meter*> meters_ = {&blocks_, &cuts_,    &leaders_, &life_,  &claims_,
+                                 &states_, &traffic_, &calls_,   &waits_, &neighbours_};  // the recorder behind them
   Director director_;
 };
 

@@ -28,7 +28,8 @@ using Group = std::vector<std::string>;
 enum class Supply {
   kLeader,    // An elected leader pulls them from the ordering service, and gossip brings them to the others.
   kOrderers,  // Every peer pulls them from the ordering service, and none forwards them.
-  kRelays     // The first `relays` peers pull them, and act as the ordering service for the others.
+  kRelays,    // The first `relays` peers pull them, and act as the ordering service for the others.
+  kPackaged   // The peers have all keys of the packaged core.yaml, as a new installation does.
 };
 
 enum class Program { kGrapevine, kFabric };

@@ -4,6 +4,8 @@
 #include <set>
 
 #include "config/check.h"
+#include "config/source.h"
+#include "scenario/library.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -48,9 +50,20 @@ std::string UnmodelledSectionOf(const Scenario& scenario, const std::string& key
   return {};
 }
 
+const config::ConfigValues& PackagedKeys() {
+  static const config::ConfigValues kKeys = config::ReadCoreYaml(std::string(PackagedCoreYaml())).value();
+  return kKeys;
+}
+
+bool HasPackagedValue(const std::string& key, const auto& text) {
+  const auto found = PackagedKeys().find(key);
+  return found != PackagedKeys().end() && found->second == text;
+}
+
 }  // namespace
 
 config::ConfigValues CoreOf(Supply supply, bool has_applications) {
+  if (supply == Supply::kPackaged) return PackagedKeys();
   const bool elects = supply == Supply::kLeader;
   config::ConfigValues core = {{"peer.gossip.useLeaderElection", elects ? "true" : "false"},
                                {"peer.gossip.orgLeader", elects ? "false" : "true"},
@@ -96,15 +109,16 @@ bool IsModelled(const Scenario& scenario, std::string_view key) {
 
 std::vector<std::string> UnmodelledKeys(const Scenario& scenario) {
   std::set<std::string, config::KeyLess> keys;
-  const auto add = [&](const config::ConfigValues& core) {
+  const auto add = [&](const config::ConfigValues& core, Supply supply) {
     for (const auto& [key, text] : core) {
+      if (supply == Supply::kPackaged && HasPackagedValue(key, text)) continue;  // The scenario has not set it.
       const config::ConfigKey* known = config::FindConfigKey(key);
       if (!IsModelled(scenario, key)) keys.insert(known == nullptr ? key : std::string(known->name));
     }
   };
   for (const Organization& organization : scenario.organizations) {
-    add(organization.core);
-    for (const auto& [peer, core] : organization.peer_core) add(core);
+    add(organization.core, organization.supply);
+    for (const auto& [peer, core] : organization.peer_core) add(core, organization.supply);
   }
   return {keys.begin(), keys.end()};
 }

@@ -9,6 +9,7 @@
 #include "scenario/event_kinds.h"
 #include "scenario/ledger_model.h"
 #include "scenario/machines.h"
+#include "scenario/swarm_parts.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -43,20 +44,20 @@ std::string DrawSpares(std::uint64_t seed) {
   std::vector<std::string> machines;
   for (std::uint64_t i = 0; i < orderers; ++i) machines.push_back(fmt::format("orderer{}", i));
   for (const char* name : {"org1", "org2"}) {
-    text += fmt::format("  {}: {{peers: 2, supply: {}}}\n", name,
-                        is_byzantine || random.Chance(1, 2) ? "orderers" : "leader");
+    const char* const other = is_byzantine || random.Chance(1, 4) ? "orderers" : "leader";
+    text += fmt::format("  {}: {{peers: 2, supply: {}}}\n", name, DrawIsPackaged(random) ? "packaged" : other);
     for (const int peer : {0, 1}) machines.push_back(fmt::format("peer{}.{}", peer, name));
   }
   const std::uint64_t at = 8'000 + random.Below(4'000);
   const std::uint64_t lasts = 10'000 + random.Below(random.Chance(1, 4) ? 70'000 : 20'000);
-  text +=
-      "applications:\n  calls: [open, open, transfer, list, privateTransfer, privateList]\n"
-      "  collection: [org1, org2]\n  requiredPeerCount: 1\n";
+  text += fmt::format("applications:\n  calls: [{}]\n", DrawCalls(random));
+  text += "  collection: [org1, org2]\n  requiredPeerCount: 1\n";
   text += fmt::format("  maxPeerCount: {}\n", 1 + random.Below(2));
   text += fmt::format("  every: {}s\n  for: {}ms\n", 1 + random.Below(3), at + lasts + 10'000);
   const Action fault = kSingleFaults[random.Below(kSingleFaults.size())];
-  return text + fmt::format("events:\n  - {{at: {}ms, {}: {}, for: {}ms}}\nexpect: {{recovery: 2m}}\n", at,
-                            KindOf(fault).name, machines[random.Below(machines.size())], lasts);
+  text += fmt::format("events:\n  - {{at: {}ms, {}: {}, for: {}ms}}\n", at, KindOf(fault).name,
+                      machines[random.Below(machines.size())], lasts);
+  return text + kSwarmExpectations;
 }
 
 std::vector<BrokenGuarantee> CheckSpares(const Scenario& scenario, const ClientHistory& history) {

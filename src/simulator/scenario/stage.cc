@@ -19,12 +19,6 @@ constexpr base::Duration kFabricDiskCost = 2ms;
 
 std::string EndpointOf(const std::string& machine) { return machine + ":7051"; }  // simulation::Host's rule
 
-// Returns the name of a peer's relay, which is empty if it has none.
-std::string RelayOf(const Organization& organization, std::size_t index) {
-  const bool has_relay = organization.supply == Supply::kRelays && index >= organization.relays;
-  return has_relay ? PeerName(organization, index % organization.relays) : "";
-}
-
 // Relays give blocks only of channels whose configuration they know. Of this one the simulated world looks at nothing.
 msp::ChannelConfigPtr ConfigOf(const std::string& channel) {
   testnet::ChannelOptions options;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenario/history_check.h"
+
 namespace grapevine::scenario {
 namespace {
 
@@ -41,6 +43,7 @@ Summary Summarize(const std::vector<Outcome>& outcomes) {
     if (outcome.interrupted) continue;
     ++summary.runs;
     if (!outcome.violations.empty()) summary.failed.push_back(outcome.seed);
+    if (outcome.figures.contains(kKnownLimitFigure)) summary.limited.push_back(outcome.seed);
     for (const auto& [name, figure] : outcome.figures) all[name].push_back({figure, outcome.seed});
     for (const auto& [name, times] : outcome.recoveries) {
       ++summary.recoveries[name].runs;

@@ -30,6 +30,7 @@ struct Summary {
   std::vector<std::uint64_t> failed;  // seeds, in order
   std::map<std::string, Spread, std::less<>> figures;
   std::map<std::string, RecoveryCount> recoveries;
+  std::vector<std::uint64_t> limited{};  // the seeds in which a call has met a known limit, in order
 
   Figures Medians() const;
   // Returns the recovery paths that so many runs of the swarm should have taken, and have not.

@@ -14,6 +14,7 @@
 #include "scenario/machines.h"
 #include "scenario/mix.h"
 #include "scenario/spares.h"
+#include "scenario/swarm_parts.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -21,8 +22,6 @@ namespace {
 using Words = std::vector<std::string>;
 
 constexpr base::Duration kTrouble = 40s;  // faults begin and, if they befall one machine after the other, nearly end
-
-constexpr char kSwarmExpectations[] = "expect: {recovery: 2m, unprovokedDeaths: 0}\n";
 
 constexpr Action kHostFaults[] = {Action::kReadOnlyStart, Action::kFailingStores, Action::kLostVolume};
 
@@ -118,27 +117,52 @@ class Swarm {
       const std::size_t peers = has_applications_ ? OneOf({1U, 1U, 1U, 2U, 2U, 3U}) : 1 + random_.Below(most_peers);
       organizations_.push_back(name);
       for (std::size_t k = 0; k < peers; ++k) peers_.push_back(fmt::format("peer{}.{}", k, name));
-      const std::string supply =
-          !all_pull_ && random_.Chance(3, 4) ? "leader" : OneOf({"orderers", peers > 1 ? "relays" : "orderers"});
-      Words settings;
-      for (const std::string_view setting : kSettings) {
-        if (random_.Chance(1, std::size(kSettings))) settings.emplace_back(setting);
-      }
       const bool models_fabric = is_mixed && i > 1 && random_.Chance(1, 2);
-      const std::string mix = is_consortium_ ? "" : DrawMix(mixes_, peers, supply, settings);
-      if (has_applications_) AdaptToApplications(!mix.empty(), settings);
-      // This setting shortens the expiration timeout to 10 s. A Fabric peer neither says so nor asks before it expires.
-      if (models_fabric || !mix.empty()) std::erase(settings, "peer.gossip.aliveTimeInterval: 2s");
-      DrawAliveTimes(models_fabric || !mix.empty(), settings);
-      const std::string sample = mix.empty() ? DrawSampleSettings(peers, settings) : "";
-      text += fmt::format("  {}: {{peers: {}, supply: {}, {}{}core: {{{}}}}}\n", name, peers, supply, sample,
-                          models_fabric ? "gossip: fabric, " : mix, fmt::join(settings, ", "));
+      const std::string fields =
+          DrawIsPackaged(random_) ? DrawPackaged(peers, models_fabric) : DrawTuned(peers, models_fabric);
+      text += fmt::format("  {}: {{peers: {}, {}{}}}\n", name, peers, models_fabric ? "gossip: fabric, " : "", fields);
     }
     for (std::size_t left = is_consortium_ ? OneOf({0U, 0U, 2U, 12U}) : 0; left > 0; --left) {
       gone_.push_back(fmt::format("gone{}", left));
-      text += fmt::format("  {}: 1\n", gone_.back());
+      text += fmt::format("  {}: {{peers: 1, supply: packaged}}\n", gone_.back());
     }
     return text;
+  }
+
+  // Returns the fields of a new installation. Most leave the file as it is, and some join peers of Fabric 3.
+  std::string DrawPackaged(std::size_t peers, bool models_fabric) {
+    const std::size_t siblings = !is_consortium_ && peers > 1 && mixes_.Chance(1, 3) ? 1 + mixes_.Below(peers - 1) : 0;
+    const Words settings = random_.Chance(1, 4) ? DrawSettings(models_fabric, siblings > 0) : Words();
+    std::string fields = "supply: packaged";
+    if (!settings.empty()) fields += fmt::format(", core: {{{}}}", fmt::join(settings, ", "));
+    Words samples;
+    for (std::size_t i = 0; i < siblings; ++i) samples.push_back(fmt::format("peer{}: {{{}}}", i, kFabric3Sample));
+    if (siblings > 0) fields += fmt::format(", fabric: {}, peerCore: {{{}}}", siblings, fmt::join(samples, ", "));
+    return fields;
+  }
+
+  // Returns the fields of an organisation that has written its own settings.
+  std::string DrawTuned(std::size_t peers, bool models_fabric) {
+    const std::string supply =
+        !all_pull_ && random_.Chance(3, 4) ? "leader" : OneOf({"orderers", peers > 1 ? "relays" : "orderers"});
+    Words rescue;
+    const std::string mix = is_consortium_ ? "" : DrawMix(mixes_, peers, supply, rescue);
+    Words settings = DrawSettings(models_fabric, !mix.empty());
+    settings.insert(settings.end(), rescue.begin(), rescue.end());
+    const std::string sample = mix.empty() ? DrawSampleSettings(peers, settings) : "";
+    return fmt::format("supply: {}, {}{}core: {{{}}}", supply, sample, mix, fmt::join(settings, ", "));
+  }
+
+  Words DrawSettings(bool models_fabric, bool is_mixed) {
+    Words settings;
+    for (const std::string_view setting : kSettings) {
+      if (random_.Chance(1, std::size(kSettings))) settings.emplace_back(setting);
+    }
+    if (has_applications_) AdaptToApplications(is_mixed, settings);
+    // This setting shortens the expiration timeout to 10 s. A Fabric peer neither says so nor asks before it expires.
+    if (models_fabric || is_mixed) std::erase(settings, "peer.gossip.aliveTimeInterval: 2s");
+    DrawAliveTimes(models_fabric || is_mixed, settings);
+    return settings;
   }
 
   void AdaptToApplications(bool is_mixed, Words& settings) {
@@ -211,14 +235,9 @@ class Swarm {
     return fmt::format("privateData: [{}]\n", fmt::join(DrawSomeOrganizations(3), ", "));
   }
 
-  // Some kinds of calls are left out, so that the others meet more often.
   std::string DrawApplications() {
-    Words calls = {"transfer", "privateTransfer"};
-    for (const CallKind& kind : kCallKinds) {
-      if (random_.Chance(1, 2)) calls.emplace_back(kind.name);
-    }
     std::string text =
-        fmt::format("applications:\n  calls: [{}]\n  every: {}s\n", fmt::join(calls, ", "), organizations_.size());
+        fmt::format("applications:\n  calls: [{}]\n  every: {}s\n", DrawCalls(random_), organizations_.size());
     const Words members = DrawSomeOrganizations(3);
     text += fmt::format("  collection: [{}]\n", fmt::join(members, ", "));
     text += fmt::format("  blockToLive: {}\n", OneOf({0, 3, 11, 25}));

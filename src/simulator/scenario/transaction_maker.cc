@@ -114,6 +114,15 @@ testnet::Invocation DefineBank(std::int64_t sequence, const std::string& collect
   return definition;
 }
 
+// Fabric's lifecycle does not write a field that stays the same.
+testnet::Invocation WithoutCollections(testnet::Invocation definition) {
+  testnet::Results results;
+  auto& writes = results[definition.chaincode].writes = WritesOf(definition);
+  std::erase_if(writes, [](const auto& write) { return write.first.ends_with("/Collections"); });
+  definition.results = Encode(results);
+  return definition;
+}
+
 // Returns what an organisation writes to approve the definition.
 std::map<std::string, std::string> ApprovalOf(const testnet::Invocation& definition) {
   const auto defined = WritesOf(definition);
@@ -166,7 +175,7 @@ std::string TransactionMaker::Configuration(std::vector<testnet::ConfigChange> c
 
 std::vector<std::string> TransactionMaker::Definition() {
   const testnet::Invocation definition = DefineBank(sequence_, collections_);
-  std::vector<std::string> transactions{Make(definition)};
+  std::vector<std::string> transactions{Make(has_new_collections_ ? definition : WithoutCollections(definition))};
   const auto approval = ApprovalOf(definition);
   for (const testnet::Member* peer : endorsers_) {
     const std::string collection = std::string(validation::kImplicitCollectionPrefix) + peer->msp_id;
@@ -183,7 +192,8 @@ std::vector<std::string> TransactionMaker::Definition() {
 
 void TransactionMaker::Upgrade(const std::vector<std::string>& members, const Applications& settings) {
   ++sequence_;
-  collections_ = CollectionOf(members, settings);
+  const std::string before = std::exchange(collections_, CollectionOf(members, settings));
+  has_new_collections_ = collections_ != before;
 }
 
 std::string TransactionMaker::Public(std::size_t bytes) {

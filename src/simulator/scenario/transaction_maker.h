@@ -71,6 +71,7 @@ class TransactionMaker {
   testnet::BlockMaker configurations_;
   std::map<std::string, Approval> approvals_;
   std::int64_t sequence_ = 1;
+  bool has_new_collections_ = true;  // The newest definition has other collections than the one before.
   std::uint64_t made_ = 0;
 };
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <span>
 
 #include "app/text_table.h"
 #include "client/printable.h"
@@ -62,6 +63,13 @@ void PrintRecoveries(const scenario::Summary& summary, const std::vector<std::st
   if (table.size() == 1) return;
   fmt::print(out, "\n");
   PrintRows(table, out);
+}
+
+void PrintLimitedSeeds(const scenario::Summary& summary, std::ostream& out) {
+  if (summary.runs < 2 || summary.limited.empty()) return;
+  const std::span shown(summary.limited.data(), std::min(kShownSeeds, summary.limited.size()));
+  fmt::print(out, "\n{} of {} seeds met a known limit: {}{}\n", summary.limited.size(), summary.runs,
+             fmt::join(shown, ", "), shown.size() < summary.limited.size() ? " ..." : "");
 }
 
 void PrintRemarks(const char* title, const std::vector<scenario::Remark>& remarks, std::ostream& out) {
@@ -177,6 +185,7 @@ void PrintReport(const SimulateReport& report, std::ostream& out) {
   fmt::print(out, "\n");
   PrintFigures(summary, out);
   PrintRecoveries(summary, report.unreached, out);
+  PrintLimitedSeeds(summary, out);
   for (const std::string& note : report.verdict.notes) fmt::print(out, "\n{}\n", Printable(note));
   if (summary.runs == 1) PrintRemarks("Failed calls", first.failed_calls, out);
   if (const scenario::Outcome* failed = FirstFailed(report)) {
@@ -210,6 +219,7 @@ json ToJson(const SimulateReport& report) {
   for (const auto& [name, count] : summary.recoveries) {
     description["recoveries"][name] = {{"seeds", count.runs}, {"times", count.times}};
   }
+  if (!summary.limited.empty()) description["knownLimitSeeds"] = summary.limited;
   if (!report.unreached.empty()) description["unreachedRecoveries"] = report.unreached;
   if (summary.runs == 1) description["events"] = EventsJson(report.outcomes.front().events);
   if (summary.runs == 1 && summary.figures.contains("calls")) {

@@ -91,6 +91,18 @@ applications: {calls: [open, balance], every: 100ms, for: 6s, size: 1 MB, slow: 
 events: [{at: 0s, freeze: org2, for: 15s}])");
 }
 
+TEST(ScenarioApplications, ADefinitionThatAwaitsValidationStopsOnlyCallsOfChangedCollections) {
+  for (const char* rest : {"balance, collection: org1}\nevents: [{at: 4s, upgrade: mychannel, admit: org2},",
+                           "privateBalance}\nevents: [{at: 4s, upgrade: mychannel},"}) {
+    const Outcome outcome = ExpectGuarantees(std::string(R"(
+strict: true
+organizations: {org1: {peers: 1, supply: packaged}, org2: {peers: 1, supply: packaged}}
+applications: {for: 12s, slow: 0%, hasty: 0%, calls: )") +
+                                             rest + " {at: 1s, lag: peer0.org1, by: 5s, for: 10s}]");
+    EXPECT_EQ(outcome.figures.at("failedCalls").value, 0) << rest;
+  }
+}
+
 TEST(ScenarioApplications, ALostPrivateValueDoesNotStopRanges) {
   ExpectGuarantees(R"(
 organizations: {org1: 1, org2: 1}

@@ -3,10 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
+
 #include "crypto/hash.h"
 #include "scenario/disturbances.h"
 #include "scenario/ledger_model.h"
 #include "scenario/reader.h"
+#include "scenario/supply_gaps.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -321,6 +324,104 @@ TEST_F(StrictHistoryTest, FindsWrongReadiness) {
   history_.probes["b"] = {{30s, true, 10}};
   history_.probes["c"] = {{30s, false, 50}};
   EXPECT_EQ(Broken(), "wrongReadiness;wrongReadiness;");
+}
+
+TEST_F(StrictHistoryTest, OneDeadOrdererExcusesALateBlockOnlyUntilThePeerHasChanged) {
+  history_.organizations["second"] = "";
+  Disturb(Effect::kGone, "orderer");
+  ClientCall& status = Add(Method::kCommitStatus, 27s, {.first = "p0"});
+  TimeOut(status);
+  EXPECT_EQ(Broken(), "");
+  status.started = 29s;
+  TimeOut(status);
+  history_.probes["b"] = {{40s, false, 3}};
+  EXPECT_EQ(Broken(), "unprovokedFailures;wrongReadiness;");
+  history_.peers["a"].is_fabric = true;
+  EXPECT_EQ(Broken(), "wrongReadiness;");
+  Disturb(Effect::kGone, "second");
+  EXPECT_EQ(Broken(), "");
+}
+
+TEST_F(StrictHistoryTest, AnotherPeersPrivateAnswerIsChecked) {
+  Disturb(Effect::kNoChaincode, "a");
+  ClientCall& list = ListPrivate("p0=-7;p1=7;", "p0=-7;p1=7;");
+  list.executors = {"b"};
+  EXPECT_EQ(Broken(), "");
+  list.executors = {"c"};
+  EXPECT_EQ(Broken(), "wrongAnswers;");
+  list.result = " and ";
+  EXPECT_EQ(Broken(), "");
+  list.executors = {"b"};
+  list.result = "p0=-7; and p0=-7;";
+  EXPECT_EQ(Broken(), "wrongAnswers;");
+}
+
+TEST_F(StrictHistoryTest, OnlyARestartAfterARemovalDuringAWaitIsAKnownLimit) {
+  history_.listeners.clear();
+  Add(Method::kEndorse, 23s, {Function::kPurge, "p1"}, "p1=;");
+  history_.blocks.insert(history_.blocks.end(), {{22s, {}}, {24s, {"p1"}}});
+  history_.lost_values = {22s};
+  history_.disturbances = {{Effect::kGone, {26s, 27s}, "a"}};
+  Refuse(ListPrivate("", ""), "later blocks have removed private data of collection 'secrets'");
+  EXPECT_EQ(Broken(), "knownLimits;");
+  const std::function<void()> changes[] = {[&] { history_.lost_values.clear(); },
+                                           [&] { history_.blocks.back().transactions.clear(); },
+                                           [&] { history_.disturbances.front().machine = "c"; },
+                                           [&] { history_.disturbances.front().period = {23s, 23s}; },
+                                           [&] { Refuse(history_.calls.back()); },
+                                           [&] { history_.calls.back().started = history_.calls.back().ended = 190s; }};
+  const ClientHistory limited = history_;
+  for (const auto& change : changes) {
+    history_ = limited;
+    change();
+    EXPECT_EQ(Broken(), "unprovokedFailures;") << "change " << &change - changes;
+  }
+}
+
+TEST_F(StrictHistoryTest, OnlyAPrivateCallAtASlowPeerMayWaitForAnAdmission) {
+  history_.blocks.push_back({30s, {}});
+  history_.members.emplace_back("C");
+  history_.admissions["C"] = 3;
+  TimeOut(ListPrivate("", ""));
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+  Disturb(Effect::kLate, "a");
+  EXPECT_EQ(Broken(), "knownLimits;");
+  TimeOut(Read(40s, ""));
+  EXPECT_EQ(Broken(), "knownLimits;unprovokedFailures;");
+}
+
+// Returns how much of a wait from 10 s to 70 s counts at peer1.org1.
+base::Duration HealthyWaitWith(const std::string& organization, const std::string& event) {
+  const std::string text = "strict: true\norganizations: {org1: {peers: 2, " + organization + "}}\n";
+  const Scenario scenario = ReadScenario(text + "events: [{at: 10s, for: 50s, " + event + "}]", "").value();
+  ClientHistory history = DescribeChannel(scenario, scenario.channels.front());
+  history.disturbances = DisturbancesOf(scenario, scenario.events.front(), "mychannel");
+  return HealthyPartOf(history, "peer1.org1", {10s, 70s});
+}
+
+TEST(HealthyWaits, OnlyFaultsThatAPeerCannotGoAroundExplainThem) {
+  EXPECT_EQ(HealthyWaitWith("supply: packaged", "freeze: peer0.org1"), 60s);
+  EXPECT_EQ(HealthyWaitWith("supply: packaged", "freeze: orderer0"), 50s);
+  EXPECT_EQ(HealthyWaitWith("supply: packaged", "withhold: orderer0"), 0s);
+  EXPECT_EQ(HealthyWaitWith("supply: packaged", "crash: [orderer0, orderer1, orderer2]"), 0s);
+  EXPECT_EQ(HealthyWaitWith("supply: packaged", "freeze: peer1.org1"), 0s);
+  EXPECT_EQ(HealthyWaitWith("supply: relays", "crash: peer0.org1"), 0s);
+  EXPECT_EQ(HealthyWaitWith("supply: leader", "cut: peer0.org1, from: orderers"), 50s);
+  EXPECT_EQ(HealthyWaitWith("supply: leader", "slowDisk: peer0.org1, by: 1s"), 0s);
+  EXPECT_EQ(HealthyWaitWith("fabric: 1", "cut: peer0.org1, from: orderers"), 0s);
+}
+
+TEST(Disturbances, OnlyAHarmedContactBetweenPeersExplainsADeathInAStrictRun) {
+  const auto count = [](const std::string& strict, const std::string& event) {
+    const std::string text = "strict: " + strict + "\norganizations: {org1: 2}\nevents: [{at: 1s, " + event + "}]";
+    const Scenario scenario = ReadScenario(text, "").value();
+    return TroubledMachines(scenario, scenario.events.front()).size();
+  };
+  EXPECT_EQ(count("true", "link: {latency: 50ms}"), 0U);
+  EXPECT_EQ(count("false", "link: {latency: 50ms}"), 5U);
+  EXPECT_EQ(count("true", "link: {loss: 20%}"), 2U);
+  EXPECT_EQ(count("true", "cut: peer0.org1, from: orderers"), 0U);
+  EXPECT_EQ(count("true", "cut: peer0.org1"), 1U);
 }
 
 TEST(Disturbances, SmallFaultsExcuseNothing) {

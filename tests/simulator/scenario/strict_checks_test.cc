@@ -94,6 +94,19 @@ TEST(StrictChecks, OnlyALargeSweepMustTakeAllRecoveryPaths) {
   EXPECT_THAT(verdict, ::testing::Not(HasSubstr("block-repaired")));
 }
 
+TEST(StrictChecks, TheSummaryCountsTheSeedsThatMeetAKnownLimit) {
+  const auto scenario = ReadScenario(R"(
+strict: true
+organizations: {org1: {peers: 1, supply: packaged}}
+applications: {calls: [privateTransfer, privateList, purge], every: 300ms, for: 14s, slow: 0%, hasty: 0%}
+blocks: 0
+events: [{at: 3s, losePrivate: mychannel}, {at: 7s, restart: peer0.org1, for: 1s}])",
+                                     "");
+  const Summary summary = Summarize({scenario::Run(scenario.value(), 1), Outcome()});
+  EXPECT_TRUE(summary.failed.empty());
+  EXPECT_EQ(summary.limited, std::vector<std::uint64_t>{1});
+}
+
 TEST(StrictChecks, KeptSeedsPass) {
   for (const auto& file : std::filesystem::directory_iterator(testing::TestData() / "swarm")) {
     const std::uint64_t seed = std::stoull(file.path().stem());

@@ -3,10 +3,16 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <span>
 
+#include "config/levels.h"
+#include "config/source.h"
+#include "scenario/library.h"
 #include "scenario/reader.h"
 #include "scenario/run.h"
+#include "scenario/settings.h"
+#include "scenario/spares.h"
 #include "support/seeds.h"
 
 namespace grapevine::scenario {
@@ -57,6 +63,48 @@ TEST(Swarm, DrawsScenarios) {
     ASSERT_TRUE(scenario) << "seed " << seed << ": " << scenario.error().message << "\n" << text;
     ASSERT_EQ(text, DrawSwarm(seed));
   }
+}
+
+TEST(Swarm, AtLeastHalfOfItsOrganizationsAreNewInstallations) {
+  int balance = 0;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    const Scenario scenario = ReadScenario(DrawSwarm(seed), "swarm").value();
+    for (const Organization& one : scenario.organizations) {
+      if (!one.name.starts_with("gone")) balance += one.supply == Supply::kPackaged ? 1 : -1;
+    }
+  }
+  EXPECT_GE(balance, 0);
+}
+
+TEST(Swarm, ANewInstallationHasThePackagedKeysAndTheDefaultsOfTheirLevel) {
+  const Scenario scenario = ReadScenario("organizations: {org1: {supply: packaged}}", "").value();
+  EXPECT_EQ(scenario.organizations.front().core, config::ReadCoreYaml(std::string(PackagedCoreYaml())).value());
+  const config::Configuration core = ConfigurationOf(scenario.organizations.front(), 0);
+  EXPECT_EQ(config::LevelOf(core.compatibility), config::kNewestLevel);
+  const config::ConfigKey& limit = *config::FindConfigKey(config::kQueryLimitKey);
+  EXPECT_EQ(FormatValue(limit, core), config::FindLevelDefault(config::kNewestLevel, limit.name));
+  EXPECT_TRUE(UnmodelledKeys(scenario).empty());
+}
+
+TEST(Swarm, SomeNetworksWithSparesAndWithoutHaveOneKindOfCall) {
+  std::set<bool> found;
+  for (std::uint64_t seed = 1; seed <= 600 && found.size() < 2; ++seed) {
+    if (!IsApplicationSeed(seed)) continue;
+    if (ReadScenario(DrawSwarm(seed), "swarm")->applications.calls.size() == 1) found.insert(IsSpareSeed(seed));
+  }
+  EXPECT_EQ(found.size(), 2U);
+}
+
+TEST(Swarm, AHealthyPeerThatWaitsTooLongFailsTheRun) {
+  const auto scenario = ReadScenario(R"(
+organizations: {org1: 2}
+blocks: {count: 20, size: 1 kB}
+events: [{at: 2s, powerLoss: leader.org1}]
+expect: {followerWait: 3s})",
+                                     "");
+  const Outcome outcome = scenario::Run(scenario.value(), 1);
+  ASSERT_EQ(outcome.violations.size(), 1U);
+  EXPECT_EQ(outcome.violations.front().expectation.figure, "followerWait");
 }
 
 }  // namespace
