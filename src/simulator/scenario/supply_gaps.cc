@@ -1,10 +1,16 @@
 #include "scenario/supply_gaps.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 
 namespace grapevine::scenario {
 namespace {
+
+// Grapevine's peer needs at most this long to give up one dead or silent orderer.
+constexpr base::Duration kOrdererChangeTime = std::chrono::seconds(10);
+// It probes its orderer after this part of the time for which the channel has been quiet.
+constexpr int kQuietTimePerProbePause = 4;
 
 // Returns whether a disturbance is at a machine, or at its link to `client`.
 bool HindersUseOf(const Disturbance& disturbance, const std::string& machine, const std::string& client) {
@@ -36,6 +42,21 @@ Periods JoinedPeriods(Periods periods) {
     joined.back().until = std::max(joined.back().until, period.until);
   }
   return joined;
+}
+
+// Returns when Grapevine's peer has left a faulty orderer. It may try each other faulty one first.
+base::Duration TimeOfOrdererChange(const ClientHistory& history, const std::string& peer, const Disturbance& fault) {
+  base::Duration time = fault.is_outage() ? fault.period.from : fault.period.until;
+  const auto later = std::ranges::upper_bound(history.blocks, time, {}, &ClientHistory::Block::time);
+  time += (time - (later == history.blocks.begin() ? base::Duration() : later[-1].time)) / kQuietTimePerProbePause;
+  const Period change{fault.period.from, time + kOrdererChangeTime};
+  for (const auto& entry : history.organizations) {
+    const auto is_in_the_way = [&](const Disturbance& other) {
+      return HindersUseOf(other, entry.first, peer) && other.period.Overlaps(change);
+    };
+    if (entry.second.empty() && std::ranges::any_of(history.disturbances, is_in_the_way)) time += kOrdererChangeTime;
+  }
+  return time;
 }
 
 // Adds what a sibling's faults explain. Followers replace a leader that is dead, silent or cut off from the orderers,
@@ -71,8 +92,9 @@ Periods FindTimesWithoutOrderers(const ClientHistory& history, const std::string
     for (const Disturbance& fault : history.disturbances) {
       if (!HindersUseOf(fault, orderer, peer)) continue;
       without_it.push_back(Prolonged(fault, history.rejoin_time));
-      const base::Duration noticed = fault.is_outage() ? fault.period.from : fault.period.until;
-      periods.push_back(changes_soon ? Period{fault.period.from, noticed + kOrdererChangeTime} : without_it.back());
+      periods.push_back(without_it.back());
+      if (changes_soon)
+        periods.back().until = std::min(periods.back().until, TimeOfOrdererChange(history, peer, fault));
     }
     without_any = JoinedPeriods(without_any ? CommonPeriods(*without_any, without_it) : without_it);
   }

@@ -1,17 +1,13 @@
 // Decides from the injected faults when a peer may get no blocks (docs/internals/simulation.md#waits-for-blocks). These
-// are pure functions, which read only the machines, the settings and the disturbances of a history.
+// are pure functions, which do not read a history's calls.
 #pragma once
 
-#include <chrono>
 #include <string>
 #include <vector>
 
 #include "scenario/history.h"
 
 namespace grapevine::scenario {
-
-// In a strict run, Grapevine's peer has left a dead or silent orderer after this time, if it reaches another one.
-inline constexpr base::Duration kOrdererChangeTime = std::chrono::seconds(10);
 
 using Periods = std::vector<Period>;
 

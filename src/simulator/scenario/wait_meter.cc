@@ -21,8 +21,8 @@ WaitMeter::WaitMeter(const Stage& stage)
       })) {}
 
 void WaitMeter::LookClosely() {
-  if (!is_wanted_) return;
-  const base::Duration now = stage_.Now() - begun_;
+  if (!is_wanted_ || !begun_) return;
+  const base::Duration now = stage_.Now() - *begun_;
   const base::Duration before = std::exchange(last_look_, now);
   for (const auto& [channel, state] : stage_.chains()) {
     for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
@@ -39,12 +39,17 @@ void WaitMeter::LookClosely() {
   }
 }
 
+void WaitMeter::Ordered(const std::string& channel, std::uint64_t, std::size_t) {
+  if (is_wanted_ && begun_) blocks_[channel].push_back({.time = stage_.Now() - *begun_});
+}
+
 void WaitMeter::AddTo(Figures& figures) const {
   if (!is_wanted_) return;
   Longest pullers;
   Longest followers;
   for (const auto& [channel, peers] : waits_) {
     ClientHistory history = DescribeChannel(stage_.scenario(), *stage_.chains().at(channel).description);
+    if (blocks_.contains(channel)) history.blocks = blocks_.at(channel);
     for (const Event& event : events_) {
       std::ranges::move(DisturbancesOf(stage_.scenario(), event, channel), std::back_inserter(history.disturbances));
     }

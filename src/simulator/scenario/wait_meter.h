@@ -1,8 +1,10 @@
 // Measures how long healthy peers wait for a block that the orderers have, to a second.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +23,7 @@ class WaitMeter final : public Meter {
 
   void Begin() override { begun_ = stage_.Now(); }
   void LookClosely() override;
+  void Ordered(const std::string& channel, std::uint64_t number, std::size_t bytes) override;
   void AddTo(Figures& figures) const override;
 
  private:
@@ -32,10 +35,12 @@ class WaitMeter final : public Meter {
   using Waits = std::map<MachineIndex, std::vector<Wait>>;
 
   const bool is_wanted_;
-  base::SteadyTime begun_{};
+  std::optional<base::SteadyTime> begun_;
   base::Duration last_look_{};
   std::vector<Event> events_;
-  std::map<std::string, Waits> waits_;  // by channel
+  // These are by channel.
+  std::map<std::string, Waits> waits_;
+  std::map<std::string, std::vector<ClientHistory::Block>> blocks_;
 };
 
 }  // namespace grapevine::scenario

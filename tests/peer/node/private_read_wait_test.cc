@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "node/private_data_node.h"
+#include "state/read_write_set.h"
 
 namespace grapevine::node {
 namespace {
@@ -108,15 +109,14 @@ void DefineReaders(PrivateDataNode& node, const std::string& name, const std::ve
   const std::string collections = testing::ConfigsFor(readers, testing::kCollection, 0, /*member_only_read=*/true);
   node.Approve(name, collections);
   testnet::Invocation invocation = testnet::CommitDefinition(name, {}, collections);
-  ::rwset::TxReadWriteSet results;
-  ASSERT_TRUE(results.ParseFromString(invocation.results));
-  for (auto& name_space : *results.mutable_ns_rwset()) {
-    ::kvrwset::KVRWSet set;
-    ASSERT_TRUE(set.ParseFromString(name_space.rwset()));
-    set.clear_reads();  // It replaces an earlier definition.
-    name_space.set_rwset(set.SerializeAsString());
+  testnet::Results results;  // It reads nothing, so that it can replace an earlier definition.
+  const auto parsed = state::ParseReadWriteSet(invocation.results).value();
+  for (const state::NamespaceSet& name_space : parsed.namespaces) {
+    for (const state::KeyWrite& write : name_space.writes) {
+      results[std::string(name_space.name)].writes[std::string(write.key)] = write.value;
+    }
   }
-  invocation.results = results.SerializeAsString();
+  invocation.results = testnet::Encode(results);
   node.Store(node.blocks.Invoke({invocation}));
   node.RunFor(2s);
 }

@@ -332,7 +332,7 @@ TEST_F(StrictHistoryTest, OneDeadOrdererExcusesALateBlockOnlyUntilThePeerHasChan
   ClientCall& status = Add(Method::kCommitStatus, 27s, {.first = "p0"});
   TimeOut(status);
   EXPECT_EQ(Broken(), "");
-  status.started = 29s;
+  status.started = 36s;
   TimeOut(status);
   history_.probes["b"] = {{40s, false, 3}};
   EXPECT_EQ(Broken(), "unprovokedFailures;wrongReadiness;");
@@ -396,12 +396,14 @@ base::Duration HealthyWaitWith(const std::string& organization, const std::strin
   const Scenario scenario = ReadScenario(text + "events: [{at: 10s, for: 50s, " + event + "}]", "").value();
   ClientHistory history = DescribeChannel(scenario, scenario.channels.front());
   history.disturbances = DisturbancesOf(scenario, scenario.events.front(), "mychannel");
+  history.blocks = {{6s, {}}};
   return HealthyPartOf(history, "peer1.org1", {10s, 70s});
 }
 
 TEST(HealthyWaits, OnlyFaultsThatAPeerCannotGoAroundExplainThem) {
   EXPECT_EQ(HealthyWaitWith("supply: packaged", "freeze: peer0.org1"), 60s);
-  EXPECT_EQ(HealthyWaitWith("supply: packaged", "freeze: orderer0"), 50s);
+  EXPECT_EQ(HealthyWaitWith("supply: packaged", "freeze: orderer0"), 49s);
+  EXPECT_EQ(HealthyWaitWith("supply: packaged", "freeze: [orderer0, orderer1]"), 39s);
   EXPECT_EQ(HealthyWaitWith("supply: packaged", "withhold: orderer0"), 0s);
   EXPECT_EQ(HealthyWaitWith("supply: packaged", "crash: [orderer0, orderer1, orderer2]"), 0s);
   EXPECT_EQ(HealthyWaitWith("supply: packaged", "freeze: peer1.org1"), 0s);

@@ -98,9 +98,9 @@ TEST(StrictChecks, TheSummaryCountsTheSeedsThatMeetAKnownLimit) {
   const auto scenario = ReadScenario(R"(
 strict: true
 organizations: {org1: {peers: 1, supply: packaged}}
-applications: {calls: [privateTransfer, privateList, purge], every: 300ms, for: 14s, slow: 0%, hasty: 0%}
+applications: {calls: [privateTransfer, privateList, purge], every: 1s, for: 40s, slow: 0%, hasty: 0%}
 blocks: 0
-events: [{at: 3s, losePrivate: mychannel}, {at: 7s, restart: peer0.org1, for: 1s}])",
+events: [{at: 14.5s, losePrivate: mychannel}, {at: 29s, restart: peer0.org1, for: 1s}])",
                                      "");
   const Summary summary = Summarize({scenario::Run(scenario.value(), 1), Outcome()});
   EXPECT_TRUE(summary.failed.empty());
