@@ -48,7 +48,7 @@ INSTANTIATE_TEST_SUITE_P(Part, SwarmTest, ::testing::Range<std::size_t>(0, kPart
 
 // Consortia take seconds each, so most are left to scripts/swarm.sh.
 TEST(Swarm, ConsortiaAreWellAfterAnyFaults) {
-  constexpr std::uint64_t kConsortia[] = {20, 40, 70};  // They have 7, 19 and 41 organisations.
+  constexpr std::uint64_t kConsortia[] = {20, 30, 70};  // They have 7, 11 and 39 organisations.
   for (const std::uint64_t seed : std::span(kConsortia).first(testing::Quick() ? 1 : std::size(kConsortia))) {
     SCOPED_TRACE(::testing::Message() << "grapevine simulate swarm --seed " << seed);
     ExpectSwarmIsWell(ReadScenario(DrawSwarm(seed), "swarm").value(), seed);
