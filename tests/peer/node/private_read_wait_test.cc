@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "node/private_data_node.h"
+#include "state/read_write_set.h"
 
 namespace grapevine::node {
 namespace {
@@ -101,6 +102,69 @@ TEST(WholeStates, AChangeOfCollectionsThatRevokesNothingWaitsLikeAnyBlock) {
   EXPECT_EQ(node.Ask({"read:key", "range"}), "old, 1 rows");
   node.Push(late);
   EXPECT_EQ(node.Ask({"read:key"}), "new");
+}
+
+// Stores an approved definition whose collection only these organisations may read.
+void DefineReaders(PrivateDataNode& node, const std::string& name, const std::vector<std::string>& readers) {
+  const std::string collections = testing::ConfigsFor(readers, testing::kCollection, 0, /*member_only_read=*/true);
+  node.Approve(name, collections);
+  testnet::Invocation invocation = testnet::CommitDefinition(name, {}, collections);
+  testnet::Results results;  // It reads nothing, so that it can replace an earlier definition.
+  const auto parsed = state::ParseReadWriteSet(invocation.results).value();
+  for (const state::NamespaceSet& name_space : parsed.namespaces) {
+    for (const state::KeyWrite& write : name_space.writes) {
+      results[std::string(name_space.name)].writes[std::string(write.key)] = write.value;
+    }
+  }
+  invocation.results = testnet::Encode(results);
+  node.Store(node.blocks.Invoke({invocation}));
+  node.RunFor(2s);
+}
+
+ServingNode::Call BeginAsSecondOrganization(PrivateDataNode& node, const std::vector<std::string>& steps) {
+  ServingNode::Call call = node.Propose(testing::kChaincode, steps, node.network.organizations()[1].users[1]);
+  node.RunFor(100ms);
+  return call;
+}
+
+TEST(ChangedCollections, OnlyACallThatTouchesOneWaitsAndItUsesTheNewDefinition) {
+  PrivateDataNode node(testing::kCollection);
+  node.Write({{"key", "secret"}});
+  for (const bool is_member : {false, true}) {
+    node.HoldValidation();
+    DefineReaders(node, testing::kChaincode, {"Org1MSP", is_member ? "Org2MSP" : "Org3MSP"});
+    EXPECT_EQ(node.Ask({"get"}), "done");
+    const auto in_vain = BeginAsSecondOrganization(node, {"read:key"});
+    node.RunFor(4s);
+    const auto waiting = BeginAsSecondOrganization(node, {"read:key", "range"});
+    const auto slow = BeginAsSecondOrganization(node, {"pause", "pause", "read:key"});
+    node.RunFor(1s);
+    EXPECT_EQ(node.ResultOf(in_vain), "UNAVAILABLE");
+    EXPECT_EQ(node.ResultOf(waiting), "waits");
+    node.ReleaseValidation();
+    node.RunFor(4s);
+    EXPECT_EQ(node.ResultOf(waiting), is_member ? "secret, 1 rows" : "error, error");
+    EXPECT_EQ(node.ResultOf(slow), is_member ? "secret" : "error");
+  }
+}
+
+TEST(ChangedCollections, ACalledChaincodeDoesNotServeARemovedMember) {
+  PrivateDataNode node(testing::kCollection);
+  DefineReaders(node, "another", {"Org1MSP", "Org2MSP"});
+  const auto result_has = [&](const ServingNode::Call& call, const char* text) {
+    return node.ResultOf(call).contains(text);
+  };
+  EXPECT_TRUE(result_has(BeginAsSecondOrganization(node, {"call:another range"}), "0 rows"));
+  node.HoldValidation();
+  DefineReaders(node, "another", {"Org1MSP"});
+  EXPECT_TRUE(result_has(BeginAsSecondOrganization(node, {"range", "call:another get"}), "done"));
+  const auto waiting = BeginAsSecondOrganization(node, {"call:another range"});
+  const auto slow = BeginAsSecondOrganization(node, {"pause", "call:another range"});
+  EXPECT_EQ(node.ResultOf(waiting), "waits");
+  node.ReleaseValidation();
+  node.RunFor(3s);
+  EXPECT_TRUE(result_has(waiting, "error"));
+  EXPECT_TRUE(result_has(slow, "error")) << "the block was shown before the chaincode was called";
 }
 
 TEST(WholeStates, ReadsGetTheOlderStateAfterRestartsAndRebuilds) {
