@@ -7,10 +7,11 @@ namespace grapevine::base {
 
 enum class ErrorCause {
   kNone = 0,
-  kBlockDamage,      // A stored block is not what was written.
-  kFullDisk,         // A volume or a quota has no room; use LacksDiskSpace.
-  kNoAdministrator,  // An MSP's configuration makes no identity an administrator.
-  kSilentServer,     // A dial was neither answered nor refused.
+  kBlockDamage,       // A stored block is not what was written.
+  kFullDisk,          // A volume or a quota has no room; use LacksDiskSpace.
+  kNoAdministrator,   // An MSP's configuration makes no identity an administrator.
+  kSilentServer,      // A dial was neither answered nor refused.
+  kBrokenConnection,  // A server has answered, and then the connection broke.
 };
 
 inline std::unexpected<Error> WithCause(ErrorCause cause, std::unexpected<Error> failure) {

@@ -243,6 +243,22 @@ base::Handle Comm::DialFor(const wire::PkiId& pki_id, const base::Endpoint& endp
                          });
 }
 
+base::Handle Comm::DialWithin(const wire::PkiId& pki_id, const base::Endpoint& endpoint, base::Duration timeout) {
+  return dialer_.ConnectWithin(endpoint, timeout,
+                               [this, pki_id, endpoint](base::Result<std::unique_ptr<comm::Handshake>> handshake) {
+                                 Dialled(pki_id, endpoint, std::move(handshake));
+                               });
+}
+
+base::Handle Comm::RedialAfterResets(std::function<base::Endpoint(const wire::PkiId&)> endpoint_of) {
+  endpoint_after_reset_ = std::move(endpoint_of);
+  return base::Handle(lifetime_.Guard([this] { endpoint_after_reset_ = nullptr; }));
+}
+
+base::Endpoint Comm::EndpointAfterReset(const wire::PkiId& pki_id) {
+  return endpoint_after_reset_ == nullptr ? base::Endpoint() : endpoint_after_reset_(pki_id);
+}
+
 // A peer that answers with an unexpected PKI-ID is accepted only if it belongs to the expected peer's organisation. It
 // is then assumed to have renewed its certificate.
 base::Result<void> Comm::CheckExpected(const wire::PkiId& expected, const wire::PkiId& found) {

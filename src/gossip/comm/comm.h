@@ -103,6 +103,11 @@ class Comm : private PeerLinkHost {
     return identity_switch_.Observe(std::move(observer));
   }
 
+  // While the handle lives, a peer whose last stream is reset is dialled once without a message, so that a dead one is
+  // soon presumed dead. `endpoint_of` returns where, or an empty endpoint for a peer that does not matter. It must not
+  // call this object. There is one such function at a time.
+  base::Handle RedialAfterResets(std::function<base::Endpoint(const wire::PkiId&)> endpoint_of);
+
   // Closes all streams of the peer, cancels a dial in progress, and drops the peer's queued messages.
   void CloseConn(const wire::PkiId& pki_id);
   // Aborts the message that is arriving from the peer, by calling CloseConn. This is postponed while an acknowledgement
@@ -149,6 +154,8 @@ class Comm : private PeerLinkHost {
   void PresumeDead(const wire::PkiId& pki_id) override;
   void Retire(const wire::PkiId& pki_id) override;
   std::uint64_t NextStreamId() override { return next_id_++; }
+  base::Endpoint EndpointAfterReset(const wire::PkiId& pki_id) override;
+  base::Handle DialWithin(const wire::PkiId& pki_id, const base::Endpoint& endpoint, base::Duration timeout) override;
 
   PeerLink* LinkFor(const wire::PkiId& pki_id);  // Finds or creates the link; returns null at CommConfig::max_peers.
   PeerLink* FindLink(const wire::PkiId& pki_id);
@@ -183,6 +190,7 @@ class Comm : private PeerLinkHost {
   Demultiplexer<ReceivedMessagePtr> demultiplexer_;
   EventSet presumed_dead_;
   EventSet identity_switch_;
+  std::function<base::Endpoint(const wire::PkiId&)> endpoint_after_reset_;
   AckedSends acked_sends_;
   std::map<wire::PkiId, base::Handle> postponed_cancels_;
   PeerDialer dialer_;

@@ -56,6 +56,9 @@ struct CommConfig {
   // endpoint whose last one got no connection. Its handshake waits for a place again.
   base::Duration dial_patience = 200ms;
   std::size_t max_unanswered_dials = 256;  // such dials at a time; further ones keep their places
+  // The timeout of the dial that follows a reset (Comm::RedialAfterResets). The transport tries a refusing endpoint
+  // several times in it, so a proxy may reload.
+  base::Duration reset_dial_timeout = 800ms;
 };
 
 }  // namespace grapevine::comm

@@ -172,8 +172,10 @@ void Handshake::OnEnd(const base::Status& status) {
   // A probe has what it wants with our message, and may leave before we have checked its own.
   if (role_ == HandshakeRole::kResponder && claim_.probe) return;
   if (status.code == base::StatusCode::kResourceExhausted) return Fail(HandshakeFailure::kTooLarge, status.message);
-  Fail(HandshakeFailure::kStreamEnded, status.message.empty() ? "the other side ended the stream"
-                                                              : "the other side ended the stream: " + status.message);
+  Fail(
+      HandshakeFailure::kStreamEnded,
+      status.message.empty() ? "the other side ended the stream" : "the other side ended the stream: " + status.message,
+      /*is_broken=*/status.code == base::StatusCode::kUnavailable);
 }
 
 void Handshake::Succeed() {
@@ -186,11 +188,12 @@ void Handshake::Refuse(HandshakeFailure failure, const base::Error& error) {
   Fail(error.code == base::ErrorCode::kExhausted ? HandshakeFailure::kOverloaded : failure, error.message);
 }
 
-void Handshake::Fail(HandshakeFailure failure, std::string text) {
+void Handshake::Fail(HandshakeFailure failure, std::string text, bool is_broken) {
   timer_.Reset();
   signing_.Reset();
   checking_.Reset();
-  if (auto done = std::exchange(done_, nullptr)) done(std::unexpected(HandshakeError{failure, std::move(text)}));
+  if (auto done = std::exchange(done_, nullptr))
+    done(std::unexpected(HandshakeError{failure, std::move(text), is_broken}));
 }
 
 void Handshake::FailLater(HandshakeFailure failure, std::string text) {

@@ -40,6 +40,7 @@ const char* ToString(HandshakeFailure failure);
 struct HandshakeError {
   HandshakeFailure failure;
   std::string text;
+  bool is_broken = false;  // The connection broke, so the other side has refused nothing.
 };
 
 // One handshake. The responder sends its own message at once (R1); the initiator holds its own back until Commit, after
@@ -76,7 +77,7 @@ class Handshake final : public base::StreamHandler {
   void CheckSecret();
   void Succeed();
   void Refuse(HandshakeFailure failure, const base::Error& error);
-  void Fail(HandshakeFailure failure, std::string text);
+  void Fail(HandshakeFailure failure, std::string text, bool is_broken = false);
   void FailLater(HandshakeFailure failure, std::string text);
 
   const Context& context_;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/error_cause.h"
+
 namespace grapevine::comm {
 namespace {
 
@@ -9,12 +11,24 @@ namespace {
 constexpr std::size_t kMaxSilentEndpoints = 4096;
 constexpr std::size_t kMaxSilentEndpointBytes = 260;
 
+base::ErrorCause CauseOfEnd(bool is_broken) {
+  return is_broken ? base::ErrorCause::kBrokenConnection : base::ErrorCause::kNone;
+}
+
 }  // namespace
 
 base::Handle PeerDialer::Connect(base::Endpoint endpoint, bool probe, OnConnected done) {
   Attempt attempt;
   attempt.endpoint = std::move(endpoint);
   attempt.probe_flag = probe;
+  attempt.connected = std::move(done);
+  return Add(std::move(attempt));
+}
+
+base::Handle PeerDialer::ConnectWithin(base::Endpoint endpoint, base::Duration timeout, OnConnected done) {
+  Attempt attempt;
+  attempt.endpoint = std::move(endpoint);
+  attempt.dial_timeout = timeout;
   attempt.connected = std::move(done);
   return Add(std::move(attempt));
 }
@@ -82,7 +96,7 @@ void PeerDialer::StartNext() {
 void PeerDialer::Dial(std::uint64_t id) {
   Attempt& attempt = attempts_.at(id);
   attempt.pending = transport_.Dial(
-      attempt.endpoint, context_.config.dial_timeout,
+      attempt.endpoint, attempt.dial_timeout.value_or(context_.config.dial_timeout),
       [this, id](base::Result<std::unique_ptr<base::Connection>> connection) { Dialled(id, std::move(connection)); });
   if (!placed_.contains(id)) return;
   attempt.patience = context_.executor().After(context_.config.dial_patience, [this, id] {
@@ -115,9 +129,10 @@ void PeerDialer::Ping(std::uint64_t id) {
       [this, id](base::UnaryResult answer) {
         if (!answer.status.ok()) {
           context_.metrics.Dial("ping_failed");
-          return Finish(
-              id, base::Fail(base::ErrorCode::kUnavailable, "{} does not answer Ping: {} {}", attempts_.at(id).endpoint,
-                             base::ToString(answer.status.code), answer.status.message));
+          return Finish(id, base::WithCause(CauseOfEnd(answer.status.code == base::StatusCode::kUnavailable),
+                                            base::Fail(base::ErrorCode::kUnavailable, "{} does not answer Ping: {} {}",
+                                                       attempts_.at(id).endpoint, base::ToString(answer.status.code),
+                                                       answer.status.message)));
         }
         if (attempts_.at(id).probed != nullptr) return Finish(id, {});
         if (placed_.contains(id)) return OpenStream(id);
@@ -145,8 +160,9 @@ void PeerDialer::OpenStream(std::uint64_t id) {
         const bool own_fault =
             error.failure == HandshakeFailure::kTooLate || error.failure == HandshakeFailure::kOverloaded;
         const auto code = own_fault ? base::ErrorCode::kExhausted : base::ErrorCode::kDenied;
-        Finish(id, base::Fail(code, "handshake with {}: {}: {}", attempts_.at(id).endpoint, ToString(error.failure),
-                              error.text));
+        Finish(id, base::WithCause(CauseOfEnd(error.is_broken),
+                                   base::Fail(code, "handshake with {}: {}: {}", attempts_.at(id).endpoint,
+                                              ToString(error.failure), error.text)));
       });
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "base/inspection.h"
 
 namespace grapevine::comm {
@@ -10,6 +11,22 @@ namespace {
 
 // Streams of one peer that are on their way out; more are ended at once.
 constexpr std::size_t kMaxLeaving = 8;
+// TCP, TLS and HTTP/2 need three round trips, and one more is allowed for a lost packet.
+constexpr int kConnectRoundTrips = 4;
+// Ping and the handshake follow, and the other side may learn of a reset later than this one.
+constexpr int kReturnRoundTrips = 8;
+// A peer whose connections were all reset dials a few at a time, so it needs several times as long for the last.
+constexpr int kSiblingReturnRoundTrips = 30;
+// A near initiator usually returns within this time, which spares the responder its dial.
+constexpr base::Duration kShortestRedialPause = 100ms;
+
+// Returns how long the responder of a stream that was reset waits before it dials. Peers of one organisation at one
+// site seldom have a firewall between them, so they wait less.
+base::Duration RedialPause(const CommConfig& config, base::Duration round_trip, bool is_sibling) {
+  base::Duration grace = config.dial_timeout;
+  if (is_sibling) grace = std::min(grace, kSiblingReturnRoundTrips * round_trip);
+  return std::max({grace - config.reset_dial_timeout, kReturnRoundTrips * round_trip, kShortestRedialPause});
+}
 
 }  // namespace
 
@@ -19,7 +36,7 @@ PeerLink::PeerLink(const Context& context, PeerLinkHost& host, const wire::PkiId
       pki_id_(pki_id),
       queue_(context.config.send_buffer, context.config.send_buffer_bytes) {}
 
-bool PeerLink::idle() const { return !open() && leaving_.empty() && !dialling_ && queue_.empty(); }
+bool PeerLink::idle() const { return !open() && leaving_.empty() && !dialling_ && !redial_ && queue_.empty(); }
 
 void PeerLink::MaybeRetire() {
   if (idle()) host_.Retire(pki_id_);
@@ -157,7 +174,8 @@ void PeerLink::StartDial() {
     return;
   }
   GRAPEVINE_INVARIANT(!open());
-  dial_ = host_.DialFor(pki_id_, endpoint_);
+  dial_ = redial_ && redial_->has_begun ? host_.DialWithin(pki_id_, endpoint_, redial_->timeout)
+                                        : host_.DialFor(pki_id_, endpoint_);
 }
 
 std::uint64_t PeerLink::ReceivedBytes() const {
@@ -169,12 +187,34 @@ std::uint64_t PeerLink::ReceivedBytes() const {
 void PeerLink::CancelDial() {
   dialling_ = false;
   dial_.Reset();
+  redial_.reset();
 }
 
 void PeerLink::DialFailed(const base::Error& error) {
+  if (redial_ && !redial_->has_begun) {  // The initiator still has time to return, so the messages wait.
+    dialling_ = false;
+    return dial_.Reset();
+  }
+  const bool was_redial = redial_.has_value();
+  const bool was_initiator = was_redial && redial_->was_initiator;
   CancelDial();
   if (open()) return Pump();
-  if (error.code == base::ErrorCode::kExhausted && RedialSoon()) return;  // this node was too slow, the peer answered
+  if (was_redial && error.cause == base::ErrorCause::kSilentServer) {
+    // A short silence proves nothing. A peer that had dialled this one may be behind a firewall.
+    was_initiator ? StartDial() : EnsureStream();
+    return MaybeRetire();
+  }
+  const bool has_tried_long = error.code == base::ErrorCode::kTimeout || error.code == base::ErrorCode::kUnavailable;
+  if (was_redial && !was_initiator && !has_tried_long) {
+    // An unknown name, or another server at the endpoint, must not shorten the initiator's time to return.
+    dialling_ = true;
+    dial_ = context_.executor().After(context_.config.reset_dial_timeout, [this] { StartDial(); });
+    return;
+  }
+  // The peer has answered: either this node was too slow, or the connection broke.
+  const bool has_answered =
+      error.code == base::ErrorCode::kExhausted || error.cause == base::ErrorCause::kBrokenConnection;
+  if (has_answered && RedialSoon()) return;
   Unreachable("unreachable", error);
 }
 
@@ -329,8 +369,10 @@ void PeerLink::OnStreamEnd(PeerStream& stream, const base::Status& status) {
   if (ended == nullptr) return RemoveLeaving(stream.id());
   context_.metrics.StreamEnd(ended->outgoing(), status.ok() ? "ended" : "broken");
   PutBack(*ended);
+  const bool cut_short = ended->outgoing() && !ended->has_delivered() && ended->age() < context_.config.short_stream;
+  if (!status.ok() && !cut_short) AfterReset(*ended);
   if (ended->outgoing()) {
-    AfterOutgoingEnded(!ended->has_delivered() && ended->age() < context_.config.short_stream, status);
+    AfterOutgoingEnded(cut_short, status);
   } else if (!open() && !dialling_ && endpoint_.empty()) {
     DropQueue("no_stream", {base::ErrorCode::kUnavailable, "the peer's stream ended and its endpoint is not known"});
   }
@@ -347,6 +389,34 @@ void PeerLink::AfterOutgoingEnded(bool cut_short, const base::Status& status) {
   if (!RedialSoon()) {
     Unreachable("refused", {base::ErrorCode::kUnavailable, "the peer ended every stream at once: " + status.message});
   }
+}
+
+// The initiator dials again at once. The responder first gives it time for that, because it may be the only one of the
+// two that can dial.
+void PeerLink::AfterReset(const PeerStream& stream) {
+  if (open() || host_.EndpointAfterReset(pki_id_).empty()) return;
+  const auto& config = context_.config;
+  redial_ = Redial{.was_initiator = stream.outgoing(),
+                   .timeout = std::max(config.reset_dial_timeout, kConnectRoundTrips * stream.round_trip())};
+  if (stream.outgoing()) return BeginRedial();
+  const msp::IdentityMapper& mapper = context_.mapper;
+  const bool is_sibling = mapper.OrganizationOf(pki_id_) == mapper.OrganizationOf(mapper.own_pki_id());
+  redial_->pause =
+      context_.executor().After(RedialPause(config, stream.round_trip(), is_sibling), [this] { BeginRedial(); });
+}
+
+// This replaces a dial for a message, which would try a refusing endpoint for much longer.
+void PeerLink::BeginRedial() {
+  base::Endpoint endpoint = host_.EndpointAfterReset(pki_id_);
+  if (endpoint.empty() || !redial_) {
+    redial_.reset();
+    EnsureStream();
+    return MaybeRetire();
+  }
+  base::MarkRecovery("redial-after-reset");
+  endpoint_ = std::move(endpoint);
+  redial_->has_begun = true;
+  StartDial();
 }
 
 // False: it has been tried often enough.

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,13 @@ class PeerLinkHost {
   // The record has nothing left and may be forgotten, in a later event.
   virtual void Retire(const wire::PkiId& pki_id) = 0;
   virtual std::uint64_t NextStreamId() = 0;
+  // Returns where the peer is dialled after a reset. If that is empty, it is dialled only for a message.
+  virtual base::Endpoint EndpointAfterReset(const wire::PkiId& /*pki_id*/) { return {}; }
+  // Dials like DialFor, with another timeout for getting a connection.
+  virtual base::Handle DialWithin(const wire::PkiId& pki_id, const base::Endpoint& endpoint,
+                                  base::Duration /*timeout*/) {
+    return DialFor(pki_id, endpoint);
+  }
 };
 
 // One per PKI-ID, from the first message or stream until nothing is left. One fact, one owner: all rules about which
@@ -94,6 +102,13 @@ class PeerLink final : public PeerStreamOwner {
     StreamPtr stream;
     base::Handle timer;
   };
+  // The one dial that follows the reset of the last stream (docs/protocol/connections.md#after-a-reset).
+  struct Redial {
+    bool was_initiator = false;
+    base::Duration timeout{};
+    bool has_begun = false;
+    base::Handle pause{};
+  };
 
   // Ends a stream, and sends `text` to the remote as its status unless it is empty.
   void EndStream(PeerStream& stream, const char* reason, const std::string& text);
@@ -115,6 +130,8 @@ class PeerLink final : public PeerStreamOwner {
   void PutBack(PeerStream& stream);
   bool RedialSoon();
   void AfterOutgoingEnded(bool cut_short, const base::Status& status);
+  void AfterReset(const PeerStream& stream);
+  void BeginRedial();
   StreamPtr Extract(PeerStream& stream);
   void Leave(StreamPtr stream, base::Duration linger, base::Status status);
   void RemoveLeaving(std::uint64_t stream_id);
@@ -135,6 +152,7 @@ class PeerLink final : public PeerStreamOwner {
   std::vector<Leaving> leaving_;
   bool dialling_ = false;  // until the result is here; also while waiting for the moment to dial
   base::Handle dial_;      // the dial or the pause before it; empty while an own stream is leaving (R6)
+  std::optional<Redial> redial_;
   base::Handle expiry_;
   base::Handle silence_;
   base::Lifetime lifetime_;

@@ -31,6 +31,17 @@ Admission Meaning(Refusal refusal) {
   }
 }
 
+// A peer can be found dead sooner than its last alive message has been relayed to all others, which takes up to this
+// long.
+constexpr base::Duration kRelayTime = 3s;
+
+// Returns whether a relayed message may have been written before its author's process ended. A member that has failed
+// several dials in a row while others see it is only out of reach.
+bool MayBeLastMessage(const MemberRecord* member, const wire::PeerTime& timestamp, base::SteadyTime now) {
+  return member != nullptr && member->failed_dials == 1 && member->last_direct &&
+         timestamp.incarnation == member->timestamp.incarnation && now - member->dial_failed < kRelayTime;
+}
+
 }  // namespace
 
 AliveAdmission::AliveAdmission(const base::Environment& environment, msp::IdentityMapper& mapper,
@@ -196,7 +207,8 @@ Admission AliveAdmission::Take(const AliveOffer& offer, const MemberRecord* know
   if (!offer.direct && (known == nullptr || !known->alive)) {
     const base::Duration bound =
         config_.freshness_bound > base::Duration::zero() ? config_.freshness_bound : ForgettingTime(config_);
-    sighting.doubted = IsOlderThan(offer.alive->timestamp, bound);
+    sighting.doubted = IsOlderThan(offer.alive->timestamp, bound) ||
+                       MayBeLastMessage(known, offer.alive->timestamp, environment_.executor.Now());
   }
   switch (roster_.See(sighting)) {
     case MemberTable::Change::kDoubted:

@@ -99,6 +99,10 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
     watch_ = std::make_unique<MemberWatch>(config_, roster_.table());
     hints_ = std::make_unique<Hints>(environment_, parts_.comm, config_, self_, roster_.table(),
                                      std::bind_front(&Discovery::Introduce, this));
+    redials_ = parts_.comm.RedialAfterResets([this](const wire::PkiId& pki_id) {
+      const MemberRecord* const member = roster_.table().Find(pki_id);
+      return member != nullptr && member->alive ? member->peer.endpoint : base::Endpoint();
+    });
   }
   InsertOwnIdentity();
 }

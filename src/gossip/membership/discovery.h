@@ -167,6 +167,7 @@ class Discovery final : public gossip::PeerView {
   base::Handle synchronization_;
   base::Handle changes_;
   base::Handle presumed_dead_;
+  base::Handle redials_;
   base::Handle identity_switches_;
   base::Handle purges_;
   base::Lifetime lifetime_;

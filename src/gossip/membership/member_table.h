@@ -21,7 +21,7 @@ namespace grapevine::membership {
 struct MemberRecord {
   // First what every message and every response looks at.
   bool alive = false;
-  bool doubted = false;        // dead only because its newest message is old by its own account
+  bool doubted = false;        // dead although a newer message has come, because that may be out of date
   bool is_own = false;         // belongs to this node's organisation
   base::SteadyTime last_seen;  // when a newer message came, whichever way
   wire::PeerTime timestamp;    // the newest alive message's; equal and older ones have been seen
@@ -33,6 +33,7 @@ struct MemberRecord {
   base::SteadyTime last_arriving{};             // when a large message of it was last seen arriving
   std::uint64_t failed_dials = 0;               // deaths for that reason since it last spoke on its own connection
   base::SteadyTime first_seen{};
+  base::SteadyTime dial_failed{};  // when a failed dial last made it dead
 };
 
 // A valid alive message about another peer, on its way into the table. Borrows the message for the call.
@@ -41,7 +42,7 @@ struct Sighting {
   const wire::Envelope& envelope;
   std::string organization{};
   bool direct = false;   // it came on the connection of the peer that it is about
-  bool doubted = false;  // about a peer that is not alive: old by its own account, and not direct
+  bool doubted = false;  // about a peer that is not alive: it is not direct, and may be out of date
 };
 
 // A plain data structure: timestamps of every peer ever heard of, records of the peers that are not forgotten. A PKI-ID
@@ -71,6 +72,8 @@ class MemberTable {
 
   // Alive becomes dead because it cannot be reached; false if it was not alive.
   bool Kill(const wire::PkiId& pki_id);
+  // Records when that happened. Precondition: there is a record.
+  void NoteFailedDial(const wire::PkiId& pki_id, base::SteadyTime now) { members_.at(pki_id).dial_failed = now; }
   // Leaves a tombstone; false if there is no record.
   bool Forget(const wire::PkiId& pki_id);
 

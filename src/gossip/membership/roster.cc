@@ -80,6 +80,7 @@ void Roster::AdoptDead(const Sighting& sighting) {
 void Roster::PresumeDead(const wire::PkiId& pki_id) {
   const MemberRecord* const known = table_.Find(pki_id);
   if (known == nullptr || MayBeConnecting(*known, environment_.executor.Now()) || !table_.Kill(pki_id)) return;
+  table_.NoteFailedDial(pki_id, environment_.executor.Now());
   const MemberRecord& member = *known;
   const std::string reason = comm_.Peer(pki_id).value_or(comm::PeerState()).failure;
   if (member.failed_dials < kLastLoggedFailure) {

@@ -155,7 +155,7 @@ void SimulatedConnection::BounceLater(Side side, base::SteadyTime departure) {
 void SimulatedConnection::Dispatch(Side side, Packet packet, base::SteadyTime departure) {
   End& from = ends_[side];
   End& to = ends_[Other(side)];
-  // What leaves in one moment arrives in one: TCP makes one segment of it. Not while a test explores every order.
+  // What leaves in one moment arrives in one: TCP makes one segment of it. Not while a test searches the orders.
   if (!from.transit.empty() && from.last_departure == departure && !network_.scheduler_.explores()) {
     network_.scheduler_.MixIntoTrace(Fingerprint(packet));
     from.transit.back().followed = true;
@@ -403,8 +403,10 @@ void SimulatedConnection::Reset() {
     const End& end = ends_[side];
     if (!end.open) continue;
     const base::Duration latency = network_.Latency(*ends_[Other(side)].host, *end.host);
+    // A search of orders lets each end learn of the reset before or after any packet.
+    const std::uint64_t lane = network_.scheduler_.explores() ? end.executor->NewLane() : 0;
     network_.scheduler_.ScheduleDetached(
-        network_.scheduler_.Now() + latency, end.executor, {EventKind::kDelivery, id_},
+        network_.scheduler_.Now() + latency, end.executor, {EventKind::kDelivery, id_, lane},
         [self = shared_from_this(), side] { self->Break(side, "connection reset by the network"); });
   }
 }

@@ -1,5 +1,5 @@
-// Two peers that dial each other at the same time (docs/protocol/connections.md#crossing-dials), in many orders of
-// events.
+// Two peers that dial each other at the same time (docs/protocol/connections.md#crossing-dials), in random orders of
+// events and with steady traffic. scenarios/crossing_test.cc searches the orders systematically.
 #include <set>
 
 #include "harness.h"
@@ -88,7 +88,7 @@ TEST(CrossingTest, NodeWithNodeAlwaysEndsWithOneStreamAndLosesNothing) {
   ExpectOutcomes(outcomes, {"small's ", "great's", "small's great's"});
 }
 
-TEST(CrossingTest, NodeWithNodeInEveryOrderOfEvents) {
+TEST(CrossingTest, NodeWithNodeInRandomOrdersOfEvents) {
   std::set<std::string> outcomes;
   for (const std::uint64_t seed : testing::Seeds(300)) {
     SCOPED_TRACE(seed);
@@ -136,7 +136,7 @@ TEST(CrossingTest, NodeWithFabricPeerNeverEndsWithoutStream) {
   ExpectOutcomes(outcomes, {"node's ", "Fabric's"});
 }
 
-TEST(CrossingTest, NodeWithFabricPeerInEveryOrderOfEvents) {
+TEST(CrossingTest, NodeWithFabricPeerInRandomOrdersOfEvents) {
   std::set<std::string> outcomes;
   for (const std::uint64_t seed : testing::Seeds(1000)) {
     SCOPED_TRACE(seed);

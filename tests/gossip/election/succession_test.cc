@@ -119,16 +119,17 @@ struct LeaderEnd {
 };
 constexpr auto kKilledLeader = simulation::CrashKind::kProcess;
 constexpr auto kSilentLeader = simulation::CrashKind::kMachine;
+// Times count from 50 ms after the last declaration. A killed leader has left the view when the next one is late.
 constexpr LeaderEnd kLeaderEnds[] = {
     {"AStandbyReplacesAGreaterFabricLeader", "sF", kKilledLeader, "0", 0s, 1s},
     {"AStandbyReplacesAnyGrapevineLeader", "Gsf", kKilledLeader, "1", 0s, 1s},
     {"AFabricPeerBetweenGrapevinePeersMakesAStandby", "sfG", kKilledLeader, "0", 0s, 1s},
     {"OnlyTheSmallestWithTheRoleIsTheStandby", "gssF", kKilledLeader, "1", 0s, 1s},
     {"AFabricFollowerMakesNoSecondStandby", "fssF", kKilledLeader, "1", 0s, 1s},
-    {"ASmallerFabricLeaderIsLeftToAnElection", "Fs", kKilledLeader, "1", 6s, 9700ms},
-    {"OnlyAMixedOrganisationHasAStandby", "Gsxo", kKilledLeader, "1", 6s, 9700ms},
-    {"TheSmallestFollowerWinsTheElection", "Ggg", kKilledLeader, "1", 6s, 9700ms},
-    {"ASmallerFollowerGetsTimeToOutbid", "Gfg", kKilledLeader, "2", 11s, 15s},
+    {"ASmallerFabricLeaderIsLeftToAnElection", "Fs", kKilledLeader, "1", 5900ms, 6600ms},
+    {"OnlyAMixedOrganisationHasAStandby", "Gsxo", kKilledLeader, "1", 5900ms, 6600ms},
+    {"TheSmallestFollowerWinsTheElection", "Ggg", kKilledLeader, "1", 5900ms, 6600ms},
+    {"ASmallerFollowerGetsTimeToOutbid", "Gfg", kKilledLeader, "2", 10900ms, 11600ms},
     {"AFailedDialEndsASilentGreaterFabricLeader", "sF", kSilentLeader, "0", 6s, 9700ms},
     {"AFailedDialEndsASilentGrapevineLeader", "Gsf", kSilentLeader, "1", 6s, 9700ms},
     {"ASilentSmallerFabricLeaderGetsTwentySeconds", "Fs", kSilentLeader, "1", 19s, 21s},

@@ -42,19 +42,26 @@ class Party {
   }
   virtual OpenStreams Streams(const Party& to) const = 0;
   virtual std::size_t presumed_dead() const = 0;
+  virtual void Stop() = 0;
+  // Makes `member` a member, as membership does for a node.
+  virtual void Watch(Party& /*member*/) {}
 
   const std::set<std::uint64_t>& hellos() const { return hellos_; }
   const std::set<std::uint64_t>& digests() const { return digests_; }
+  // Returns how many digests had the nonce of an earlier one.
+  std::size_t repetitions() const { return repetitions_; }
 
  protected:
   void Received(const wire::Message& message) {
     if (const auto* hello = message.As<wire::PullHello>()) hellos_.insert(hello->nonce);
-    if (const auto* digest = message.As<wire::PullDigest>()) digests_.insert(digest->nonce);
+    const auto* digest = message.As<wire::PullDigest>();
+    if (digest != nullptr && !digests_.insert(digest->nonce).second) ++repetitions_;
   }
 
  private:
   std::set<std::uint64_t> hellos_;
   std::set<std::uint64_t> digests_;
+  std::size_t repetitions_ = 0;
 };
 
 class FabricParty final : public Party {
@@ -76,6 +83,7 @@ class FabricParty final : public Party {
     return {role == Role::kClient ? 1U : 0U, role == Role::kServer ? 1U : 0U};
   }
   std::size_t presumed_dead() const override { return peer_.presumed_dead().size(); }
+  void Stop() override { peer_.Stop(); }
   simulation::ModelFabricPeer& peer() { return peer_; }
 
  private:
@@ -111,6 +119,10 @@ class NodeParty final : public Party {
     return {};
   }
   std::size_t presumed_dead() const override { return presumed_dead_.size(); }
+  void Stop() override { comm_->Stop(); }
+  void Watch(Party& member) override {
+    redials_ = comm_->RedialAfterResets([endpoint = member.host().endpoint()](const wire::PkiId&) { return endpoint; });
+  }
   const std::set<wire::PkiId>& switches() const { return switches_; }
   comm::Comm& comm() { return *comm_; }
   msp::IdentityMapper& mapper() { return mapper_; }
@@ -134,6 +146,7 @@ class NodeParty final : public Party {
   comm::AcceptedMessages messages_;
   base::Handle presumed_dead_handle_;
   base::Handle switch_handle_;
+  base::Handle redials_;
 };
 
 enum class PartyKind { kFabric, kNode };
