@@ -5,7 +5,7 @@
 // A trial is two nodes with X.509 identities and mutual TLS whose first sends are 0, 2 or 5 ms apart; --trials (500) is
 // per skew. Trials run in batches that keep sending until the trim (R5) must have happened. Required of every trial: a
 // live stream as soon as the dials are over, at most one in each direction, no message lost, nobody presumed dead, and
-// exactly one stream at the end. Two Fabric 2.5.11 peers end without any connection in 44 % of such trials.
+// exactly one stream at the end. gossip.py compares such dials with Fabric's.
 // Prints a table and one line of JSON; exit code 1 if any trial violates a requirement.
 #include <fmt/format.h>
 

@@ -1,4 +1,5 @@
 // How fast networks of complete nodes run on virtual time: idle ledger, one channel, default timers, one core.
+// It also prints what an idle node sends, and how long the slowest of three blocks takes to the last node.
 //
 //   simulation_bench [NODES | ORGANIZATIONSxNODES ...]     default: 100 1000
 //
@@ -84,6 +85,26 @@ std::int64_t Window(std::size_t nodes) { return nodes <= 100 ? 300 : nodes <= 30
   network.RunFor(std::chrono::seconds(seconds));
 }
 
+// Returns the longest time that one of three blocks of 20 kB needs from the first node to all of its organisation, in
+// milliseconds. It is negative if a block has not arrived within a minute.
+double MeasureSlowestBlock(GossipNetwork& network, const Shape& shape) {
+  std::size_t arrivals = 0;
+  for (std::size_t node = 1; node < shape.members; ++node) {
+    network.peer(node).OnBlock([&](GossipPeer&, const std::string&, std::uint64_t) { ++arrivals; });
+  }
+  base::Duration slowest{};
+  bool have_arrived = true;
+  for (std::size_t block = 1; block <= 3 && have_arrived; ++block) {
+    const base::SteadyTime published = network.scheduler().Now();
+    network.PublishAt(0, 20'000);
+    have_arrived = network.scheduler().RunUntil([&] { return arrivals == block * (shape.members - 1); }, 1min);
+    slowest = std::max(slowest, network.scheduler().Now() - published);
+    network.RunFor(100ms);
+  }
+  for (std::size_t node = 1; node < shape.members; ++node) network.peer(node).OnBlock(nullptr);
+  return have_arrived ? std::chrono::duration<double, std::milli>(slowest).count() : -1;
+}
+
 void Measure(const Shape& shape) {
   const std::size_t nodes = shape.nodes();
   const std::uint64_t memory_before = ResidentBytes();
@@ -98,9 +119,13 @@ void Measure(const Shape& shape) {
   const std::int64_t window = Window(nodes);
   const std::uint64_t events = network.scheduler().executed();
   const std::uint64_t messages = network.network().messages();
+  std::uint64_t sent = 0;
+  network.network().Observe(
+      [&](const Host&, const Host&, const base::Bytes& message, bool) { sent += message.size(); });
   const double start = CpuSeconds();
   RunWindow(network, window);
   const double cpu = CpuSeconds() - start;
+  network.network().Observe({});
   const auto per_second = [&](std::uint64_t now, std::uint64_t before) {
     return static_cast<double>(now - before) / static_cast<double>(window) / static_cast<double>(nodes);
   };
@@ -108,13 +133,15 @@ void Measure(const Shape& shape) {
       "{{\"nodes\": {}, \"organizations\": {}, \"views_complete\": {}, \"complete_after_s\": {:.1f}, "
       "\"cpu_until_complete_s\": {:.1f}, "
       "\"times_real_time\": {:.1f}, \"events_per_cpu_second\": {:.0f}, \"messages_per_node_and_second\": {:.1f}, "
-      "\"model_11_15\": {:.1f}, \"events_per_message\": {:.2f}, \"bytes_per_node\": {:.0f}}}\n",
+      "\"model_11_15\": {:.1f}, \"events_per_message\": {:.2f}, \"bytes_per_node\": {:.0f}, ",
       nodes, shape.organizations, complete, std::chrono::duration<double>(converged_at).count(), converged - begun,
       static_cast<double>(window) / cpu, static_cast<double>(network.scheduler().executed() - events) / cpu,
       per_second(network.network().messages(), messages), 3 + 0.564 * static_cast<double>(nodes) + 2.25,
       static_cast<double>(network.scheduler().executed() - events) /
           static_cast<double>(network.network().messages() - messages),
       static_cast<double>(ResidentBytes() - memory_before) / static_cast<double>(nodes));
+  fmt::print("\"idle_bytes_per_node_and_second\": {:.0f}, \"slowest_block_ms\": {:.1f}}}\n", per_second(sent, 0),
+             MeasureSlowestBlock(network, shape));
   std::cout << std::flush;
 }
 

@@ -1,4 +1,4 @@
-# The parts of the simulated world that only tests and benchmarks use: ready-made networks, models of Fabric's connections
+# The parts of the simulated world that only tests and benchmarks use: ready-made networks
 # and transcripts. Their headers are "simulation/NAME.h". No library can include them; other projects get them with
 # Grapevine::simulation.
 file(GLOB sources CONFIGURE_DEPENDS simulation/*.cc)

@@ -30,6 +30,8 @@ constexpr std::array kFigureKinds = {
     FigureKind{"recovery", Unit::kTime, "until all was well, after the last block or event"},
     FigureKind{"leaderless", Unit::kTime, "longest time without a leader"},
     FigureKind{"rivals", Unit::kTime, "longest time with two leaders"},
+    FigureKind{"firstDetection", Unit::kTime, "until the first peer noticed that one had ended"},
+    FigureKind{"detection", Unit::kTime, "until all peers noticed that one had ended"},
     FigureKind{"presumedDead", Unit::kCount, "living peers that others took for dead"},
     FigureKind{"falseDeaths", Unit::kCount, "times that a living peer was taken for dead"},
     FigureKind{"unprovokedDeaths", Unit::kCount, "false deaths without a fault at either peer"},

@@ -9,6 +9,7 @@
 #include "scenario/checkup.h"
 #include "scenario/claim_meter.h"
 #include "scenario/cut_meter.h"
+#include "scenario/detection_meter.h"
 #include "scenario/director.h"
 #include "scenario/leader_meter.h"
 #include "scenario/life_meter.h"
@@ -181,6 +182,7 @@ class OneRun {
   CutMeter cuts_{stage_};
   LeaderMeter leaders_{stage_};
   LifeMeter life_{stage_};
+  DetectionMeter detections_{stage_};
   ClaimMeter claims_{stage_};
   StateMeter states_{stage_};
   TrafficMeter traffic_{stage_};
@@ -189,8 +191,8 @@ class OneRun {
                      List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)}, view::Severity::kWarning);
                    }};
   std::unique_ptr<Recorder> recorder_;  // null: nobody wants a record
-  std::vector<Meter*> meters_ = {&blocks_, &cuts_,    &leaders_, &life_,      &claims_,
-                                 &states_, &traffic_, &calls_,   &neighbours_};  // the recorder behind them
+  std::vector<Meter*> meters_ = {&blocks_,  &cuts_,  &leaders_,    &life_,      &claims_, &states_,
+                                 &traffic_, &calls_, &neighbours_, &detections_};  // the recorder behind them
   Director director_;
 };
 

@@ -44,6 +44,7 @@ struct SimulateOptions {
   std::size_t jobs = runtime::UsableProcessors();
   std::string report;  // file
   bool list = false;
+  bool compare = false;
   bool print = false;
   bool json = false;
 };
@@ -234,7 +235,22 @@ class Simulation {
   bool interrupted_ = false;
 };
 
+Result<void> CompareGossip(const SimulateOptions& options, std::ostream& out) {
+  const auto seeds = ParseSeeds(options.seeds);
+  if (!seeds) return std::unexpected(seeds.error());
+  if (seeds->last > seeds->first) return Fail(ErrorCode::kInvalid, "--compare takes one seed");
+  const auto situations = scenario::CompareWithFabric(seeds->first);
+  if (!situations) return std::unexpected(situations.error());
+  if (options.json) {
+    fmt::print(out, "{}\n", PrintableJson(ToJson(*situations, seeds->first)));
+  } else {
+    PrintComparison(*situations, seeds->first, out);
+  }
+  return {};
+}
+
 Result<void> Simulate(const SimulateOptions& options, CommandContext& context) {
+  if (options.compare) return CompareGossip(options, context.out);
   if (options.list) {
     PrintLibrary(context.out);
     return {};
@@ -271,12 +287,15 @@ void AddSimulateCommand(CLI::App& app, CommandContext& context) {
       ->type_name("FILE");
   simulate->add_flag("--list", options->list, "Show the scenarios that come with the program");
   simulate->add_flag("--print", options->print, "Print the scenario, as a template for another one");
+  simulate->add_flag("--compare", options->compare, "Show Grapevine's gossip beside a model of Fabric's")
+      ->excludes("scenario", "--events", "--report", "--list", "--print");
   simulate->add_flag("--json", options->json, "Print JSON");
   context.OnRun(*simulate, [&context, options] { return Simulate(*options, context); });
   simulate->footer(
       "Exit status 1: an expectation of the scenario was not met. docs/internals/simulation.md has the format.\n"
       "Examples:\n"
       "  grapevine simulate core.yaml\n"
+      "  grapevine simulate --compare\n"
       "  grapevine simulate --list\n"
       "  grapevine simulate leader-dies\n"
       "  grapevine simulate leader-dies --seeds 1..100\n"

@@ -223,4 +223,34 @@ json ToJson(const SimulateReport& report) {
   return description;
 }
 
+void PrintComparison(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed,
+                     std::ostream& out) {
+  TextTable table = {{fmt::format("SIMULATED, with seed {}", seed), "Grapevine", "model of Fabric"}};
+  for (const scenario::ComparedSituation& situation : situations) {
+    table.push_back({"", "", ""});
+    table.push_back({situation.description, "", ""});
+    for (const auto& [kind, grapevine, fabric] : situation.figures) {
+      table.push_back(
+          {fmt::format("  {}", kind.meaning), FigureText(kind.unit, grapevine), FigureText(kind.unit, fabric)});
+    }
+  }
+  PrintRows(table, out);
+  fmt::print(out,
+             "\nGrapevine's code ran on virtual time, beside a model of Fabric's rules. No Fabric peer ran.\n"
+             "bench/gossip.py in the sources measures real peers of both programs.\n");
+}
+
+json ToJson(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed) {
+  json figures = json::object();
+  for (const scenario::ComparedSituation& situation : situations) {
+    for (const auto& [kind, grapevine, fabric] : situation.figures) {
+      figures[std::string(kind.name)] = {{"situation", situation.description},
+                                         {"unit", UnitName(kind.unit)},
+                                         {"grapevine", FigureJson(grapevine)},
+                                         {"modelOfFabric", FigureJson(fabric)}};
+    }
+  }
+  return {{"simulated", true}, {"seed", seed}, {"figures", figures}};
+}
+
 }  // namespace grapevine::app

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "scenario/comparison.h"
 #include "scenario/run.h"
 #include "scenario/summary.h"
 #include "scenario/verdict.h"
@@ -25,5 +26,8 @@ struct SimulateReport {
 
 void PrintReport(const SimulateReport& report, std::ostream& out);
 nlohmann::json ToJson(const SimulateReport& report);
+
+void PrintComparison(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed, std::ostream& out);
+nlohmann::json ToJson(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed);
 
 }  // namespace grapevine::app

@@ -42,6 +42,22 @@ TEST(ScenarioRun, AnUndisturbedNetworkHasEveryBlockSoon) {
   EXPECT_GT(Value(outcome, "bytes"), Value(outcome, "ordererBytes"));
 }
 
+TEST(ScenarioRun, MeasuresHowLongAnEndedPeerStaysListed) {
+  const auto run = [](const std::string& event) {
+    return scenario::Run(Given("organizations: {org1: 3}\nblocks: 0\nduration: 40s\nevents: [{at: 5s, " + event + "}]"),
+                         1)
+        .figures;
+  };
+  const Figures killed = run("crash: peer2.org1");
+  EXPECT_GT(killed.at("firstDetection").value, 0);
+  EXPECT_LE(killed.at("detection").value, base::Duration(1s).count());
+  const Figures silent = run("powerLoss: peer2.org1");
+  EXPECT_GE(silent.at("firstDetection").value, base::Duration(20s).count());
+  EXPECT_FALSE(silent.at("detection").is_open);
+  EXPECT_TRUE(run("powerLoss: peer2.org1, for: 5s").at("detection").is_open);
+  EXPECT_FALSE(run("reset: peer2.org1").contains("detection"));
+}
+
 // The missing blocks take 6.4 s on the link, which is longer than repair waits for an answer.
 TEST(ScenarioRun, RepairCatchesUpOverASlowLink) {
   const Scenario scenario = Given(R"(

@@ -44,6 +44,20 @@ TEST_F(SimulateCommandTest, AnswersAQuestionOfTheLibrary) {
   EXPECT_THAT(run.out, HasSubstr("powerLoss: peer"));
 }
 
+TEST_F(SimulateCommandTest, ComparesTheGossipWithTheModelOfFabric) {
+  const Outcome run = Simulate({"--compare", "--json"});
+  ASSERT_EQ(run.status, 0) << run.err;
+  const auto result = nlohmann::json::parse(run.out);
+  EXPECT_EQ(result["simulated"], true);
+  for (const char* name : {"lostConnections", "lostMessages", "falseDeaths", "detection", "block"}) {
+    const auto& figure = result["figures"].at(name);
+    EXPECT_LT(figure["grapevine"]["value"].get<std::int64_t>(), figure["modelOfFabric"]["value"].get<std::int64_t>())
+        << name;
+  }
+  EXPECT_THAT(Simulate({"--compare", "--seeds", "1..2"}).err, HasSubstr("--compare takes one seed"));
+  EXPECT_THAT(Simulate({"--compare", "leader-dies"}).err, HasSubstr("excludes"));
+}
+
 TEST_F(SimulateCommandTest, TriesACoreYamlWithTheStandardFaults) {
   const Outcome run = Simulate({Write("peer: {id: a, gossip: {useLeaderElection: true, state: {enabled: true}}}")});
   EXPECT_THAT(run.out, StartsWith("PASSED: ")) << run.err;
