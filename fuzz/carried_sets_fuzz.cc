@@ -1,6 +1,6 @@
 // Reads the private data of a state response. It stays within its bound, and all its memory is free after its lifetime.
 #include "carried_set.h"
-#include "privatedata/carried_sets.h"
+#include "privatedata/asking/carried_sets.h"
 #include "simulation/scheduler.h"
 #include "target.h"
 

@@ -2,8 +2,8 @@
 // committed one.
 #include "crypto/hash.h"
 #include "ledger/varint.h"
-#include "privatedata/set_proof.h"
-#include "privatedata/value_entries.h"
+#include "privatedata/sets/set_proof.h"
+#include "privatedata/store/value_entries.h"
 #include "target.h"
 #include "wire/field_writer.h"
 

@@ -3,7 +3,7 @@
 
 #include "compat/released_classes.h"
 #include "crypto/hash.h"
-#include "privatedata/gatherer.h"
+#include "privatedata/gathering/gatherer.h"
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
 

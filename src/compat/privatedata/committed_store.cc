@@ -1,9 +1,9 @@
 // Released programs remove the private data that does not fit their chain.
-#include "privatedata/committed_store.h"
+#include "privatedata/store/committed_store.h"
 
-#include "privatedata/index_walk.h"
-#include "privatedata/set_proof.h"
-#include "privatedata/transient_keys.h"
+#include "privatedata/sets/set_proof.h"
+#include "privatedata/store/index_walk.h"
+#include "privatedata/store/transient_keys.h"
 
 namespace grapevine::privatedata {
 

@@ -1,4 +1,4 @@
-#include "privatedata/gatherer.h"
+#include "privatedata/gathering/gatherer.h"
 
 namespace grapevine::privatedata {
 

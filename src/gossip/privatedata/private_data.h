@@ -21,14 +21,14 @@
 #include "channel/gossip_service.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "privatedata/block_companion.h"
 #include "privatedata/config.h"
-#include "privatedata/push_receiver.h"
-#include "privatedata/set_collector.h"
-#include "privatedata/set_distributor.h"
-#include "privatedata/set_responder.h"
-#include "privatedata/set_writer.h"
-#include "privatedata/store_workers.h"
+#include "privatedata/gathering/set_writer.h"
+#include "privatedata/sharing/block_companion.h"
+#include "privatedata/sharing/push_receiver.h"
+#include "privatedata/sharing/set_distributor.h"
+#include "privatedata/sharing/set_responder.h"
+#include "privatedata/store/store_workers.h"
+#include "privatedata/waiting/set_collector.h"
 
 namespace grapevine::privatedata {
 

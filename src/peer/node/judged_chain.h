@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "follower/follower.h"
-#include "privatedata/committed_chain.h"
-#include "privatedata/committed_values.h"
+#include "privatedata/reading/committed_values.h"
+#include "privatedata/sets/committed_chain.h"
 
 namespace grapevine::node {
 

@@ -17,7 +17,7 @@
 #include "ledger/varint.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
-#include "privatedata/revisit.h"
+#include "privatedata/store/revisit.h"
 #include "state/state_store.h"
 #include "storage/data_folder.h"
 

@@ -5,8 +5,8 @@
 
 #include "follower/snapshot_files.h"
 #include "follower/snapshot_reader.h"
-#include "privatedata/committed_store.h"
-#include "privatedata/earlier_sets.h"
+#include "privatedata/store/committed_store.h"
+#include "privatedata/store/earlier_sets.h"
 
 namespace grapevine::runtime {
 

@@ -10,7 +10,7 @@
 
 #include "base/transport.h"
 #include "common/common.pb.h"
-#include "privatedata/set_distributor.h"
+#include "privatedata/sharing/set_distributor.h"
 #include "scenario/scenario.h"
 #include "testnet/block_maker.h"
 #include "testnet/transactions.h"

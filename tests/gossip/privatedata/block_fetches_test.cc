@@ -1,9 +1,9 @@
 // Checks how long applications and listeners wait for missing sets (docs/develop/applications.md#late-private-data).
-#include "privatedata/block_fetches.h"
+#include "privatedata/waiting/block_fetches.h"
 
 #include <gtest/gtest.h>
 
-#include "privatedata/outage.h"
+#include "privatedata/waiting/outage.h"
 #include "simulation/world.h"
 
 namespace grapevine::privatedata {

@@ -2,10 +2,10 @@
 // that knows what its blocks mean.
 #include "follower/trusted_blocks.h"
 #include "ledger/rwset/rwset.pb.h"
-#include "privatedata/collection_policy.h"
 #include "privatedata/private_data_world.h"
-#include "privatedata/value_cursor.h"
-#include "privatedata/visible_sets.h"
+#include "privatedata/reading/value_cursor.h"
+#include "privatedata/reading/visible_sets.h"
+#include "privatedata/sets/collection_policy.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::privatedata {

@@ -1,5 +1,5 @@
 // What chaincodes read of private data.
-#include "privatedata/committed_values.h"
+#include "privatedata/reading/committed_values.h"
 
 #include <gtest/gtest.h>
 

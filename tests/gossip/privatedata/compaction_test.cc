@@ -1,4 +1,4 @@
-#include "privatedata/compaction.h"
+#include "privatedata/store/compaction.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <deque>
 
-#include "privatedata/copied_index.h"
-#include "privatedata/earlier_sets.h"
-#include "privatedata/imported_sets.h"
-#include "privatedata/transient_store.h"
+#include "privatedata/store/copied_index.h"
+#include "privatedata/store/earlier_sets.h"
+#include "privatedata/store/imported_sets.h"
+#include "privatedata/store/transient_store.h"
 #include "simulation/world.h"
 
 namespace grapevine::privatedata {

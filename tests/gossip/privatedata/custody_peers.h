@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "privatedata/committed_values.h"
 #include "privatedata/custody_sequences.h"
 #include "privatedata/private_data.h"
-#include "privatedata/visible_sets.h"
+#include "privatedata/reading/committed_values.h"
+#include "privatedata/reading/visible_sets.h"
 #include "support/private_sets.h"
 #include "testnet/chaincode_definition.h"
 #include "validation/policy_resolver.h"

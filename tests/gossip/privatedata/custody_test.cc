@@ -8,7 +8,7 @@
 #include "follower/snapshot_import.h"
 #include "follower/snapshot_writer.h"
 #include "privatedata/custody_peers.h"
-#include "privatedata/revisit.h"
+#include "privatedata/store/revisit.h"
 #include "simulation/gossip_peer.h"
 #include "simulation/simulated_block.h"
 #include "simulation/simulated_disk.h"

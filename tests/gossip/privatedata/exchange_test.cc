@@ -4,8 +4,8 @@
 
 #include "base/damage_mark.h"
 #include "privatedata/channel_world.h"
-#include "privatedata/push_receivers.h"
-#include "privatedata/pushed_records.h"
+#include "privatedata/sharing/push_receivers.h"
+#include "privatedata/store/pushed_records.h"
 
 namespace grapevine::privatedata {
 namespace {

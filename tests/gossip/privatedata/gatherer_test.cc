@@ -1,4 +1,4 @@
-#include "privatedata/gatherer.h"
+#include "privatedata/gathering/gatherer.h"
 
 #include <gtest/gtest.h>
 
@@ -11,10 +11,10 @@
 #include "ledger/chain_start.h"
 #include "msp/identities.pb.h"
 #include "msp/serialized_identity.h"
-#include "privatedata/imported_sets.h"
 #include "privatedata/played_chain.h"
-#include "privatedata/revisit.h"
-#include "privatedata/value_entries.h"
+#include "privatedata/store/imported_sets.h"
+#include "privatedata/store/revisit.h"
+#include "privatedata/store/value_entries.h"
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
 #include "support/seeds.h"

@@ -2,11 +2,11 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "privatedata/committed_values.h"
 #include "privatedata/faulty_store.h"
-#include "privatedata/gatherer.h"
-#include "privatedata/set_proof.h"
-#include "privatedata/value_cursor.h"
+#include "privatedata/gathering/gatherer.h"
+#include "privatedata/reading/committed_values.h"
+#include "privatedata/reading/value_cursor.h"
+#include "privatedata/sets/set_proof.h"
 #include "support/private_sets.h"
 
 namespace grapevine::privatedata {

@@ -1,10 +1,10 @@
 // Checks how the private store recognises its ledger (docs/internals/design.md#what-does-the-private-store-believe).
-#include "privatedata/ledger_binding.h"
+#include "privatedata/gathering/ledger_binding.h"
 
 #include <gtest/gtest.h>
 
-#include "privatedata/revisit.h"
-#include "privatedata/store_comparison.h"
+#include "privatedata/gathering/store_comparison.h"
+#include "privatedata/store/revisit.h"
 #include "privatedata/store_world.h"
 #include "simulation/simulated_block.h"
 #include "simulation/simulated_crypto.h"

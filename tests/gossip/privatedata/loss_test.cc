@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/damage_mark.h"
+#include "privatedata/gathering/set_writer.h"
+#include "privatedata/gathering/store_job.h"
 #include "privatedata/played_chain.h"
-#include "privatedata/set_writer.h"
-#include "privatedata/store_job.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/workers.h"
 #include "support/kept_log.h"

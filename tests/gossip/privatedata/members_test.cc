@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "privatedata/committed_store.h"
 #include "privatedata/played_chain.h"
+#include "privatedata/store/committed_store.h"
 #include "simulation/gossip_peer.h"
 #include "simulation/node_network.h"
 #include "support/private_sets.h"

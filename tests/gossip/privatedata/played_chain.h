@@ -16,7 +16,7 @@
 #include "follower/empty_state.h"
 #include "follower/judged_blocks.h"
 #include "ledger/block.h"
-#include "privatedata/committed_chain.h"
+#include "privatedata/sets/committed_chain.h"
 #include "validation/parsed_block.h"
 #include "validation/validation_code.h"
 

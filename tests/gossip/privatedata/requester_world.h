@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "privatedata/asking/set_requester.h"
 #include "privatedata/private_data_world.h"
-#include "privatedata/set_requester.h"
 
 namespace grapevine::privatedata {
 

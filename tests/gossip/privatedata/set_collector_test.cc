@@ -1,4 +1,4 @@
-#include "privatedata/set_collector.h"
+#include "privatedata/waiting/set_collector.h"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
 // Checks which parts of a set's copies the chain proves, and when a set counts as whole.
-#include "privatedata/set_proof.h"
+#include "privatedata/sets/set_proof.h"
 
 #include <gtest/gtest.h>
 
-#include "privatedata/collection_rights.h"
-#include "privatedata/set_update.h"
+#include "privatedata/gathering/set_update.h"
+#include "privatedata/sets/collection_rights.h"
 #include "privatedata/store_world.h"
 
 namespace grapevine::privatedata {

@@ -1,5 +1,5 @@
 // Asking other peers for missing private data.
-#include "privatedata/set_requester.h"
+#include "privatedata/asking/set_requester.h"
 
 #include <gtest/gtest.h>
 

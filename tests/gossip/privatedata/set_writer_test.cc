@@ -1,5 +1,5 @@
 // Checks when the writer starts a job of the private store, what it passes to it, and what it reports.
-#include "privatedata/set_writer.h"
+#include "privatedata/gathering/set_writer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

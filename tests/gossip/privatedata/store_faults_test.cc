@@ -3,12 +3,12 @@
 #include <gtest/gtest.h>
 
 #include "base/damage_mark.h"
-#include "privatedata/committed_values.h"
-#include "privatedata/imported_sets.h"
-#include "privatedata/pushed_records.h"
+#include "privatedata/reading/committed_values.h"
+#include "privatedata/reading/visible_sets.h"
+#include "privatedata/store/imported_sets.h"
+#include "privatedata/store/pushed_records.h"
+#include "privatedata/store/value_entries.h"
 #include "privatedata/store_world.h"
-#include "privatedata/value_entries.h"
-#include "privatedata/visible_sets.h"
 
 namespace grapevine::privatedata {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/damage_mark.h"
-#include "privatedata/earlier_sets.h"
+#include "privatedata/store/earlier_sets.h"
 #include "privatedata/store_world.h"
 
 namespace grapevine::privatedata {

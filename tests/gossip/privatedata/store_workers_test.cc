@@ -1,4 +1,4 @@
-#include "privatedata/store_workers.h"
+#include "privatedata/store/store_workers.h"
 
 #include <gtest/gtest.h>
 

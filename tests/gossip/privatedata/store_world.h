@@ -6,9 +6,9 @@
 
 #include "ledger/ledger.h"
 #include "privatedata/faulty_store.h"
-#include "privatedata/imported_sets.h"
-#include "privatedata/store_job.h"
-#include "privatedata/value_cursor.h"
+#include "privatedata/gathering/store_job.h"
+#include "privatedata/reading/value_cursor.h"
+#include "privatedata/store/imported_sets.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/world.h"
 #include "support/private_sets.h"

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "privatedata/transient_store.h"
+#include "privatedata/store/transient_store.h"
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
 

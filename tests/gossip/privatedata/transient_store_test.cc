@@ -1,5 +1,5 @@
 // The shares of the store of uncommitted private data, and how each comes back.
-#include "privatedata/transient_store.h"
+#include "privatedata/store/transient_store.h"
 
 #include <gtest/gtest.h>
 

@@ -14,9 +14,9 @@
 
 #include "ledger/sealed_files.h"
 #include "os/throwaway_data.h"
-#include "privatedata/committed_store.h"
-#include "privatedata/transient_keys.h"
-#include "privatedata/transient_store.h"
+#include "privatedata/store/committed_store.h"
+#include "privatedata/store/transient_keys.h"
+#include "privatedata/store/transient_store.h"
 #include "runtime/fabric_import_world.h"
 #include "storage/data_folder_check.h"
 #include "storage/takeover/shared_folder.h"

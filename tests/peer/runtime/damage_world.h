@@ -14,8 +14,8 @@
 
 #include "ledger/transaction_id.h"
 #include "os/throwaway_data.h"
-#include "privatedata/committed_values.h"
-#include "privatedata/visible_sets.h"
+#include "privatedata/reading/committed_values.h"
+#include "privatedata/reading/visible_sets.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
 #include "storage/takeover/shared_folder.h"

@@ -17,7 +17,7 @@
 
 #include "database/leveldb_index.h"
 #include "ledger/block_files.h"
-#include "privatedata/imported_sets.h"
+#include "privatedata/store/imported_sets.h"
 #include "runtime/fabric_import_world.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"

@@ -7,7 +7,7 @@
 
 #include "follower/trusted_blocks.h"
 #include "os/throwaway_data.h"
-#include "privatedata/gatherer.h"
+#include "privatedata/gathering/gatherer.h"
 #include "privatedata/played_chain.h"
 #include "runtime/fabric_import_world.h"
 #include "storage/snapshot_ledger.h"

@@ -12,7 +12,7 @@
 
 #include "ledger/block_index.h"
 #include "peer/transient_store.pb.h"
-#include "privatedata/gatherer.h"
+#include "privatedata/gathering/gatherer.h"
 #include "privatedata/played_chain.h"
 #include "simulation/simulated_disk.h"
 #include "storage/takeover/transient_mirror.h"

@@ -17,7 +17,7 @@
 #include "follower/snapshot_writer.h"
 #include "follower/state_builder.h"
 #include "follower/trusted_blocks.h"
-#include "privatedata/committed_store.h"
+#include "privatedata/store/committed_store.h"
 #include "runtime/fabric_import_world.h"
 #include "storage/left_out_channels.h"
 #include "storage/takeover/shared_folder.h"

@@ -12,8 +12,8 @@
 
 #include "base/damage_mark.h"
 #include "database/leveldb_index.h"
-#include "privatedata/copied_index.h"
-#include "privatedata/imported_sets.h"
+#include "privatedata/store/copied_index.h"
+#include "privatedata/store/imported_sets.h"
 #include "runtime/mirror_world.h"
 #include "storage/takeover/fabric_missing_data.h"
 #include "support/scratch_folder.h"

@@ -10,7 +10,7 @@
 #include "crypto/hash.h"
 #include "follower/follower_world.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
-#include "privatedata/committed_store.h"
+#include "privatedata/store/committed_store.h"
 #include "services/event_world.h"
 
 namespace grapevine::services {

@@ -9,7 +9,7 @@
 #include "follower/snapshot_reader.h"
 #include "follower/snapshot_writer.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
-#include "privatedata/committed_store.h"
+#include "privatedata/store/committed_store.h"
 #include "services/queries/channel_queries.h"
 #include "services/queries/proposal.h"
 #include "services/query_world.h"

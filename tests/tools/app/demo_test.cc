@@ -16,7 +16,7 @@
 
 #include "app/commands.h"
 #include "os/posix_files.h"
-#include "privatedata/committed_store.h"
+#include "privatedata/store/committed_store.h"
 #include "storage/data_folder.h"
 
 namespace grapevine::app {

@@ -10,7 +10,7 @@
 #include "follower/follower.h"
 #include "follower/judged_channel.h"
 #include "node/serving/serving_state.h"
-#include "privatedata/committed_values.h"
+#include "privatedata/reading/committed_values.h"
 #include "services/judged_state.h"
 
 namespace grapevine::node {

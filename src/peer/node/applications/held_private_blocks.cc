@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "msp/policy.h"
-#include "privatedata/visible_sets.h"
+#include "privatedata/reading/visible_sets.h"
 #include "validation/known_identities.h"
 
 namespace grapevine::node {

@@ -6,8 +6,8 @@
 
 #include "base/environment.h"
 #include "follower/follower.h"
-#include "privatedata/committed_chain.h"
 #include "privatedata/private_data.h"
+#include "privatedata/sets/committed_chain.h"
 #include "services/events/private_blocks.h"
 
 namespace grapevine::node {

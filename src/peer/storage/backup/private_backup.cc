@@ -5,7 +5,7 @@
 
 #include "base/damage_mark.h"
 #include "database/rocksdb_checkpoint.h"
-#include "privatedata/committed_store.h"
+#include "privatedata/store/committed_store.h"
 #include "storage/backup/private_loss.h"
 #include "storage/backup/restore.h"
 

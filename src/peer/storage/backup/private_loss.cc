@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "crypto/hash.h"
-#include "privatedata/committed_store.h"
-#include "privatedata/imported_sets.h"
-#include "privatedata/transient_keys.h"
-#include "privatedata/value_entries.h"
+#include "privatedata/store/committed_store.h"
+#include "privatedata/store/imported_sets.h"
+#include "privatedata/store/transient_keys.h"
+#include "privatedata/store/value_entries.h"
 #include "state/state_keys.h"
 
 namespace grapevine::runtime {

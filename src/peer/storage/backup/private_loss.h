@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/files.h"
-#include "privatedata/missing_set.h"
+#include "privatedata/sets/missing_set.h"
 
 namespace grapevine::runtime {
 

@@ -18,7 +18,7 @@
 #include "ledger/sealed_files.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
-#include "privatedata/imported_sets.h"
+#include "privatedata/store/imported_sets.h"
 #include "storage/left_out_channels.h"
 #include "storage/snapshot_ledger.h"
 #include "storage/takeover/fabric_snapshots.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "database/leveldb_index.h"
-#include "privatedata/index_walk.h"
+#include "privatedata/store/index_walk.h"
 
 namespace grapevine::runtime {
 

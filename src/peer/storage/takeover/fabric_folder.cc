@@ -19,7 +19,7 @@
 #include "ledger/sealed_files.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
-#include "privatedata/index_walk.h"
+#include "privatedata/store/index_walk.h"
 #include "storage/takeover/fabric_missing_data.h"
 #include "storage/takeover/mirror_batch.h"
 #include "wire/field_reader.h"

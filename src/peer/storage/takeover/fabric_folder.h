@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
-#include "privatedata/missing_set.h"
+#include "privatedata/sets/missing_set.h"
 #include "storage/takeover/fabric_transient_store.h"
 
 namespace grapevine::runtime {

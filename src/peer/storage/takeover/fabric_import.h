@@ -13,7 +13,7 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/result.h"
-#include "privatedata/missing_set.h"
+#include "privatedata/sets/missing_set.h"
 
 namespace grapevine::runtime {
 

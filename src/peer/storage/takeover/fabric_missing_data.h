@@ -7,7 +7,7 @@
 
 #include "base/files.h"
 #include "base/result.h"
-#include "privatedata/missing_set.h"
+#include "privatedata/sets/missing_set.h"
 
 namespace grapevine::runtime {
 

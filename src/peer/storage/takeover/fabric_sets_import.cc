@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "privatedata/committed_store.h"
-#include "privatedata/imported_sets.h"
-#include "privatedata/transient_store.h"
+#include "privatedata/store/committed_store.h"
+#include "privatedata/store/imported_sets.h"
+#include "privatedata/store/transient_store.h"
 #include "storage/takeover/import_step.h"
 
 namespace grapevine::runtime {

@@ -12,7 +12,7 @@
 
 #include "base/files.h"
 #include "base/result.h"
-#include "privatedata/transient_store.h"
+#include "privatedata/store/transient_store.h"
 
 namespace grapevine::runtime {
 

@@ -2,9 +2,9 @@
 
 #include "crypto/hash.h"
 #include "os/read_file.h"
-#include "privatedata/committed_sets.h"
-#include "privatedata/private_set.h"
-#include "privatedata/set_proof.h"
+#include "privatedata/sets/committed_sets.h"
+#include "privatedata/sets/private_set.h"
+#include "privatedata/sets/set_proof.h"
 #include "validation/parsed_block.h"
 
 namespace grapevine::runtime {

@@ -14,9 +14,9 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
-#include "privatedata/missing_set.h"
-#include "privatedata/set_keys.h"
-#include "privatedata/transient_store.h"
+#include "privatedata/sets/missing_set.h"
+#include "privatedata/sets/set_keys.h"
+#include "privatedata/store/transient_store.h"
 #include "storage/takeover/fabric_transient_store.h"
 
 namespace grapevine::runtime {

@@ -5,12 +5,12 @@
 
 #include <algorithm>
 
-#include "privatedata/copied_index.h"
-#include "privatedata/imported_sets.h"
-#include "privatedata/index_walk.h"
-#include "privatedata/private_set.h"
-#include "privatedata/pushed_records.h"
-#include "privatedata/value_entries.h"
+#include "privatedata/sets/private_set.h"
+#include "privatedata/store/copied_index.h"
+#include "privatedata/store/imported_sets.h"
+#include "privatedata/store/index_walk.h"
+#include "privatedata/store/pushed_records.h"
+#include "privatedata/store/value_entries.h"
 
 namespace grapevine::runtime {
 

@@ -20,8 +20,8 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/result.h"
-#include "privatedata/missing_set.h"
-#include "privatedata/set_keys.h"
+#include "privatedata/sets/missing_set.h"
+#include "privatedata/sets/set_keys.h"
 #include "storage/takeover/mirror_batch.h"
 
 namespace grapevine::runtime {

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <limits>
 
-#include "privatedata/committed_store.h"
-#include "privatedata/imported_sets.h"
-#include "privatedata/index_walk.h"
-#include "privatedata/private_set.h"
-#include "privatedata/pushed_records.h"
-#include "privatedata/revisit.h"
+#include "privatedata/sets/private_set.h"
+#include "privatedata/store/committed_store.h"
+#include "privatedata/store/imported_sets.h"
+#include "privatedata/store/index_walk.h"
+#include "privatedata/store/pushed_records.h"
+#include "privatedata/store/revisit.h"
 #include "storage/takeover/transient_mirror.h"
 
 namespace grapevine::runtime {

@@ -18,7 +18,7 @@
 #include "base/result.h"
 #include "client/peer_client.h"
 #include "follower/judged_blocks.h"
-#include "privatedata/committed_store.h"
+#include "privatedata/store/committed_store.h"
 
 namespace grapevine::app {
 

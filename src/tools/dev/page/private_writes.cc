@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "crypto/hash.h"
-#include "privatedata/committed_values.h"
+#include "privatedata/reading/committed_values.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {

@@ -1,0 +1,414 @@
+#include "privatedata/gathering/block_step.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "ledger/block.h"
+#include "privatedata/store/value_entries.h"
+#include "validation/chaincode_definitions.h"
+#include "validation/validation_code.h"
+
+namespace grapevine::privatedata {
+
+using base::ByteView;
+using base::ErrorCode;
+using base::Result;
+
+namespace {
+
+constexpr ByteView kFieldsPrefix = "namespaces/fields/";
+constexpr ByteView kCollectionsSuffix = "/Collections";
+constexpr ByteView kLegacySuffix = "~collection";
+// The id of a valid transaction has this length. An invalid one may have any.
+constexpr std::size_t kMaxSampledIdBytes = 64;
+
+// Returns the chaincode whose collections this public key defines; empty if there is none.
+ByteView DefinedBy(ByteView name_space, ByteView key) {
+  const auto between = [&](ByteView prefix, ByteView suffix) {
+    if (key.size() < prefix.size() + suffix.size() || !key.starts_with(prefix) || !key.ends_with(suffix)) {
+      return ByteView();
+    }
+    return key.substr(prefix.size(), key.size() - prefix.size() - suffix.size());
+  };
+  if (name_space == validation::kLifecycleNamespace) return between(kFieldsPrefix, kCollectionsSuffix);
+  if (name_space == validation::kLegacyNamespace) return between({}, kLegacySuffix);
+  return {};
+}
+
+// Whether a collection that did not admit the organisation does so after this transaction of `block`.
+Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint64_t block, CommittedChain& chain,
+                          const std::string& organization) {
+  for (const state::NamespaceSet& part : transaction.results->namespaces) {
+    for (const state::KeyWrite& write : part.writes) {
+      const ByteView chaincode = DefinedBy(part.name, write.key);
+      if (chaincode.empty()) continue;
+      const auto earlier = chain.CollectionsFor(chaincode, block);
+      if (!earlier) return std::unexpected(earlier.error());
+      const auto later = chain.CollectionsFor(chaincode, block + 1);
+      if (!later) return std::unexpected(later.error());
+      for (const std::string& name : CollectionNames(*earlier)) {
+        const auto before = FindCollection(*earlier, name);
+        const auto after = FindCollection(*later, name);
+        if (before && !before->IsMember(organization) && after && after->IsMember(organization)) return true;
+      }
+    }
+  }
+  return false;
+}
+
+bool IsValid(const validation::ParsedBlock& block, std::size_t index) {
+  const auto& metadata = block.view.metadata;
+  return metadata.size() > ledger::kTransactionsFilterSlot &&
+         metadata[ledger::kTransactionsFilterSlot].size() > index &&
+         metadata[ledger::kTransactionsFilterSlot][index] == static_cast<char>(validation::Code::kValid);
+}
+
+// Describes a set from before the ledger's first block by the hashes of its record, which it borrows.
+class SetOfSnapshot {
+ public:
+  explicit SetOfSnapshot(const MissingRecord& record) {
+    const std::vector<ByteView> keys = SplitHashes(record.facts.key_hashes);
+    const std::vector<ByteView> values = SplitHashes(record.value_hashes);
+    if (keys.size() != values.size()) return;  // Releases up to 0.5 recorded no values.
+    for (std::size_t i = 0; i < keys.size(); ++i) writes_.push_back({.key = keys[i], .value = values[i]});
+    for (const state::KeyWrite& write : writes_) set_.writes.push_back(&write);
+    set_.key_hashes = record.facts.key_hashes;
+  }
+  SetOfSnapshot(const SetOfSnapshot&) = delete;
+  SetOfSnapshot& operator=(const SetOfSnapshot&) = delete;
+
+  const CommittedSet& set() const { return set_; }
+
+ private:
+  std::vector<state::KeyWrite> writes_;
+  CommittedSet set_;
+};
+
+}  // namespace
+
+Result<validation::ParsedBlock> ReadParsed(CommittedChain& chain, std::uint64_t number) {
+  auto block = chain.ReadBlock(number);
+  if (!block) return std::unexpected(block.error());
+  return validation::ParsedBlock::Parse(std::move(*block));
+}
+
+std::vector<KeyPurge> FindPurges(const validation::ParsedBlock& block) {
+  std::vector<KeyPurge> purges;
+  for (std::size_t i = 0; i < block.transactions.size(); ++i) {
+    if (!IsValid(block, i)) continue;
+    for (const CommittedSet& set : FindCommittedSets(block.transactions[i])) {
+      for (const state::KeyWrite* write : set.writes) {
+        if (!write->is_purge) continue;
+        purges.push_back(
+            {{block.number(), i, std::string(set.chaincode), std::string(set.collection)}, std::string(write->key)});
+      }
+    }
+  }
+  return purges;
+}
+
+MissingSet DescribeMissing(const SetPlace& place, const MissingRecord& record, const CollectionRights& rights) {
+  return {.place = place,
+          .tx_id = record.tx_id,
+          .hash = record.hash,
+          .organizations = rights.organizations,
+          .endorsers = record.endorsers,
+          .expires_with = record.facts.expires_with};
+}
+
+// ---- Blocks of the ledger
+
+Result<void> BlockStep::Look(std::uint64_t number) {
+  if (number < job_.chain.first_block()) return LookAtSnapshot(number);
+  if (auto loaded = LoadWaiting(number); !loaded) return loaded;
+  if (job_.chain.IsPublic(number) && imported_.empty()) return RemoveStrays(number);
+  const auto block = ReadParsed(job_.chain, number);
+  if (!block) return std::unexpected(block.error());
+  for (std::size_t i = 0; i < block->transactions.size(); ++i) {
+    const validation::Transaction& transaction = block->transactions[i];
+    for (const CommittedSet& set : FindCommittedSets(transaction)) {
+      const SetPlace place{number, i, std::string(set.chaincode), std::string(set.collection)};
+      if (set.key_hashes.empty() || !settled_.insert(place).second) continue;
+      if (auto looked = LookAt(transaction, set, place, IsValid(*block, i)); !looked) return looked;
+    }
+    if (!transaction.results || !IsValid(*block, i)) continue;
+    const auto admitted = IsAdmittedBy(transaction, number, job_.chain, job_.organization);
+    if (!admitted) return std::unexpected(admitted.error());
+    is_admitted_ = is_admitted_ || *admitted;
+  }
+  Result<void> done = Write();
+  if (done) done = RemoveStrays(number);
+  return done ? store_.Purge(FindPurges(*block)) : done;
+}
+
+Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const CommittedSet& set,
+                               const SetPlace& place, bool is_valid) {
+  const auto rights = job_.rights.Find({place.chaincode, place.collection}, place.block);
+  if (!rights) return std::unexpected(rights.error());
+  const SetName name{std::string(transaction.id), place.chaincode, place.collection};
+  if (!names_.insert(name).second) {  // A repeated transaction gets its set from the first one, which must be stored.
+    if (auto written = store_.Write(); !written) return written;
+  }
+  const auto pushed = job_.pushed.Take(name, set.hash, store_.batch());
+  if (!pushed) return std::unexpected(pushed.error());
+  job_.gathered.wrong += pushed->wrong;
+  if (pushed->wrong > 0) store_.LeaveGarbage(place.block);
+
+  const GatherProgress& progress = *store_.progress();
+  MissingRecord record{.tx_id = name.tx_id,
+                       .hash = std::string(set.hash),
+                       .endorsers = {},
+                       .facts = {.key_hashes = set.key_hashes, .expires_with = rights->ExpiresWith(place.block)},
+                       .since = job_.now};
+  const bool is_new = place.block >= std::max(progress.next, job_.trusted_height);
+  const bool is_over = store_.IsOver(record.facts);
+  const bool is_wanted = !is_over && rights->IsMember(job_.organization);
+  const bool has_copy = pushed->content || imported_.contains(place) || earlier_.contains(place);
+  if (!is_wanted && !has_copy && !progress.is_comparing) return {};
+  if (!transaction.id.empty() && transaction.id.size() <= kMaxSampledIdBytes && !std::exchange(has_sampled_, true)) {
+    store_.SampleTransaction(place, transaction.id);
+  }
+  SetUpdate update(store_, job_.chain, place, set, record);
+  const auto was_committed = OfferWaiting(update, place, is_over);
+  if (!was_committed) return std::unexpected(was_committed.error());
+  if (pushed->content) update.NoteDeleted(*pushed->content);
+  if (pushed->content && is_wanted) update.Offer(*pushed->content);
+  if (is_wanted && !update.is_exact()) {
+    if (auto offered = OfferRepeated(update, name, place); !offered) return offered;
+    record.endorsers = EndorsersOf(transaction, rights->organizations);
+    record.is_awaited = is_valid && is_new && !*was_committed;
+  }
+  const auto outcome = update.Finish(is_wanted);
+  if (!outcome) return std::unexpected(outcome.error());
+  if (*outcome != SetUpdate::Outcome::kNewlyMissing) return {};
+  std::vector<MissingSet>& missing = job_.gathered.missing;
+  missing.emplace_back(DescribeMissing(place, record, *rights)).is_valid = is_valid;
+  if (is_new && !*was_committed) std::swap(missing[job_.gathered.new_missing++], missing.back());
+  return store_.IndexEarlierValues(place, set.writes);
+}
+
+// Offers the set of an earlier transaction with the same id.
+Result<void> BlockStep::OfferRepeated(SetUpdate& update, const SetName& name, const SetPlace& place) {
+  const auto first = job_.chain.FindTransaction(name.tx_id);
+  if (!first) return first.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(first.error());
+  if (std::pair(first->block, first->index) >= std::pair(place.block, place.transaction)) return {};
+  const auto rwset = store_.Read({first->block, first->index, place.chaincode, place.collection});
+  if (!rwset) return std::unexpected(rwset.error());
+  if (*rwset) update.Offer(**rwset);
+  return {};
+}
+
+// A store of a release up to 0.5 may have records of another chain, at places where this block has no set.
+Result<void> BlockStep::RemoveStrays(std::uint64_t number) {
+  if (!store_.progress()->is_comparing) return {};
+  auto read = store_.ForEachHeld(number, number + 1, [&](const SetPlace& place, ByteView rwset) {
+    if (settled_.contains(place)) return true;
+    SetAside(place, std::string(rwset));
+    store_.Replace(place, rwset, std::nullopt);
+    return true;
+  });
+  if (!read) return read;
+  const auto missing = store_.MissingIn(number);
+  if (!missing) return std::unexpected(missing.error());
+  for (const SetPlace& place : *missing) {
+    if (!settled_.contains(place)) store_.EndMissing(place);
+  }
+  return store_.Write();
+}
+
+// ---- Copies that wait in the store
+
+Result<void> BlockStep::LoadWaiting(std::uint64_t number) {
+  if (number >= job_.imported_from) {
+    auto sets = job_.imported.Read(number);
+    if (!sets) return std::unexpected(sets.error());
+    imported_ = std::move(*sets);
+  }
+  if (!job_.binding.has_earlier_sets()) return {};
+  auto sets = job_.binding.earlier().Read(number);
+  if (!sets) return std::unexpected(sets.error());
+  earlier_ = std::move(*sets);
+  return {};
+}
+
+// Keeps values that may be another chain's only copies. During a recovery they are damaged values of this chain.
+void BlockStep::SetAside(const SetPlace& place, const std::string& unproved) {
+  if (unproved.empty() || place.block < store_.progress()->lost_to) return;
+  job_.binding.earlier().Put(place, {crypto::Sha256(unproved).ToString(), unproved}, store_.batch());
+}
+
+// Loads the update, and offers it the imported and earlier copies. They count even if the organisation is no member,
+// because a later definition may have admitted it. Returns whether one shows that this peer has committed the
+// transaction before, so that applications need not wait for the set again.
+Result<bool> BlockStep::OfferWaiting(SetUpdate& update, const SetPlace& place, bool is_over) {
+  const auto unproved = update.Load();
+  if (!unproved) return std::unexpected(unproved.error());
+  SetAside(place, *unproved);
+  bool was_committed = false;
+  if (const auto imported = imported_.find(place); imported != imported_.end()) {
+    update.NoteDeleted(imported->second);
+    update.NotePolicies(imported->second);
+    was_committed = !is_over && !update.Offer(imported->second).is_wrong;
+  }
+  const auto earlier = earlier_.find(place);
+  if (earlier == earlier_.end()) return was_committed;
+  // An expired set is taken too, because a policy may have renewed its values. The next expiry removes the others.
+  const std::uint64_t first_block = job_.chain.first_block();
+  for (const EarlierSet& set : earlier->second) {
+    ComparedSet compared = update.Offer(set.rwset);
+    const EarlierLedger* const own = job_.binding.FindOwnLedger(set.ledger);
+    if (own != nullptr && place.block < first_block && !compared.is_wrong) {
+      const auto kept = own->purged_to < first_block
+                            ? WithoutPossiblyPurged(job_.chain, place, set.rwset, own->purged_to)
+                            : set.rwset;
+      if (!kept) return std::unexpected(kept.error());
+      update.AddProved(*kept);
+      update.NotePolicies(set.rwset);
+      compared.rest.clear();
+    }
+    if (compared.rest.empty()) {
+      job_.binding.earlier().Remove(place, set.ledger, store_.batch());
+      was_committed = true;
+    } else if (!compared.proved.empty()) {
+      job_.binding.earlier().Put(place, {set.ledger, compared.rest}, store_.batch());
+    } else {
+      continue;
+    }
+    update.NoteDeleted(set.rwset);
+  }
+  return was_committed;
+}
+
+// The imported sets go in any case, because the Fabric peer's store still has them.
+Result<void> BlockStep::Write() {
+  for (const auto& [place, rwset] : imported_) {
+    job_.imported.Remove(place, store_.batch());
+    if (!settled_.contains(place)) store_.LeaveGarbage(place.block);
+  }
+  return store_.Write();
+}
+
+// ---- Blocks before the snapshot
+
+Result<void> BlockStep::LookAtSnapshot(std::uint64_t number) {
+  if (auto loaded = LoadWaiting(number); !loaded) return loaded;
+  auto sets = job_.snapshot.Take(number, store_.batch());
+  if (!sets) return std::unexpected(sets.error());
+  for (const auto& [place, rwset] : imported_) sets->try_emplace(place);
+  for (const auto& [place, copies] : earlier_) sets->try_emplace(place);
+  for (auto& [place, keys] : *sets) {
+    snapshot_keys_ += std::max<std::size_t>(keys.key_hashes.size() / kSetHashBytes, 1);
+    settled_.insert(place);
+    if (auto looked = LookAtSnapshotSet(place, std::move(keys)); !looked) return looked;
+  }
+  return Write();
+}
+
+// `keys` is empty if the snapshot has none of this set, or if they were taken before.
+Result<void> BlockStep::LookAtSnapshotSet(const SetPlace& place, SnapshotKeys keys, ByteView pushed) {
+  const auto rights = job_.rights.Find({place.chaincode, place.collection}, place.block);
+  const auto known = rights ? store_.FindMissing(place) : std::unexpected(rights.error());
+  if (!known) return std::unexpected(known.error());
+  MissingRecord record{
+      .tx_id = {},
+      .hash = {},
+      .endorsers = {},
+      .facts = {.key_hashes = std::move(keys.key_hashes), .expires_with = rights->ExpiresWith(place.block)},
+      .since = job_.now,
+      .value_hashes = std::move(keys.value_hashes)};
+  if (*known && record.value_hashes.empty()) record = **known;
+  const SetOfSnapshot committed(record);
+  const bool is_over = store_.IsOver(record.facts);
+  const bool is_member = rights->IsMember(job_.organization);
+  SetUpdate update(store_, job_.chain, place, committed.set(), record);
+  if (auto offered = OfferWaiting(update, place, is_over); !offered) return std::unexpected(offered.error());
+  if (is_member && !pushed.empty()) update.Offer(pushed);
+  const auto outcome = update.Finish(is_member && !is_over);
+  if (!outcome) return std::unexpected(outcome.error());
+  if (*outcome == SetUpdate::Outcome::kNewlyMissing) {
+    job_.gathered.missing.push_back(DescribeMissing(place, record, *rights));
+  }
+  return {};
+}
+
+// Returns false if the set must stay, because it has a current value but its place cannot be told. Only a current value
+// without a policy has the version of its set. Any other set must go, because no purge would find it.
+Result<bool> BlockStep::UsePushed(const PushedSet& set) {
+  const std::string hashed = state::HashedNamespace(set.name.chaincode, set.name.collection);
+  std::set<SetPlace> places;
+  bool has_current_value = false;
+  for (const WrittenValue& write : WrittenValuesOf(set.rwset)) {
+    const auto key = job_.chain.Get(hashed, crypto::Sha256(write.key).view());
+    if (!key) return std::unexpected(key.error());
+    if (!*key || (*key)->value != crypto::Sha256(write.value).view()) continue;
+    has_current_value = true;
+    const state::Version& version = (*key)->version;
+    if (!(*key)->metadata.empty() || version.block >= job_.chain.first_block()) continue;
+    places.insert({version.block, version.transaction, set.name.chaincode, set.name.collection});
+  }
+  if (places.empty()) return !has_current_value;
+  Result<void> done = LookAtSnapshotSet(*places.begin(), {}, set.rwset);
+  if (done) done = store_.Write();
+  return done ? Result<bool>(true) : std::unexpected(done.error());
+}
+
+Result<void> BlockStep::UsePushedBeforeSnapshot() {
+  std::set<SetName> used;
+  auto read = job_.pushed.reader().ForEach([&](const PushedSet& set) -> Result<void> {
+    const auto is_committed = job_.chain.HasTransaction(set.name.tx_id);
+    if (!is_committed) return std::unexpected(is_committed.error());
+    const auto location = job_.chain.FindTransaction(set.name.tx_id);
+    if (!location && location.error().code != ErrorCode::kNotFound) return std::unexpected(location.error());
+    if (!*is_committed || (location && location->block >= job_.chain.first_block())) return {};
+    const auto is_used = UsePushed(set);
+    if (!is_used) return std::unexpected(is_used.error());
+    if (*is_used) used.insert(set.name);
+    return {};
+  });
+  if (!read) return read;
+  for (const SetName& name : used) {
+    if (auto taken = job_.pushed.Take(name, {}, store_.batch()); !taken) return std::unexpected(taken.error());
+    store_.LeaveGarbage(0);
+  }
+  return store_.Write();
+}
+
+// ---- Copies from other peers
+
+Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rwset) {
+  auto missing = store_.FindMissing(place);
+  if (!missing) return std::unexpected(missing.error());
+  if (!*missing) return Receipt::kWhole;
+  MissingRecord& record = **missing;
+  const auto take = [&](const CommittedSet& set) -> Result<Receipt> {
+    if (auto written = store_.Write(); !written) return std::unexpected(written.error());
+    SetUpdate update(store_, job_.chain, place, set, record);
+    if (auto loaded = OfferWaiting(update, place, false); !loaded) return std::unexpected(loaded.error());
+    const bool is_wrong = update.Offer(rwset).is_wrong;
+    update.NoteClaimedPolicies(rwset);
+    const auto outcome = update.Finish(/*is_wanted=*/true);
+    if (!outcome) return std::unexpected(outcome.error());
+    if (*outcome == SetUpdate::Outcome::kWhole) return Receipt::kWhole;
+    return is_wrong ? Receipt::kWrong : Receipt::kPartial;
+  };
+  if (place.block < job_.chain.first_block()) return take(SetOfSnapshot(record).set());
+  // The usual answer needs no block.
+  if (crypto::Sha256(rwset).view() == record.hash && NamedKeyHashes(rwset) == record.facts.key_hashes) {
+    const Result<void> held = store_.Hold(place, rwset, record.facts, /*was_missing=*/true);
+    return held ? Result<Receipt>(Receipt::kWhole) : std::unexpected(held.error());
+  }
+  if (place.block >= job_.chain.height()) return Receipt::kPartial;  // The world state is being rebuilt.
+  std::optional<validation::ParsedBlock>& block = job_.received_block;
+  if (!block || block->number() != place.block) {
+    auto read = ReadParsed(job_.chain, place.block);
+    if (!read) return std::unexpected(read.error());
+    block = std::move(*read);
+  }
+  if (place.transaction >= block->transactions.size()) return Receipt::kWrong;
+  for (const CommittedSet& set : FindCommittedSets(block->transactions[place.transaction])) {
+    if (set.chaincode == place.chaincode && set.collection == place.collection) return take(set);
+  }
+  return Receipt::kWrong;
+}
+
+}  // namespace grapevine::privatedata

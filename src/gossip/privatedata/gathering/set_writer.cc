@@ -1,0 +1,246 @@
+#include "privatedata/gathering/set_writer.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
+namespace grapevine::privatedata {
+
+namespace {
+
+// Old sets are looked for each time that the ledger has grown by this part of the retention.
+constexpr std::uint64_t kPurgesPerRetention = 100;
+// Compared with what is kept by one job.
+constexpr std::uint64_t kMaxBlocksPerJob = 100;
+// The pause after a job that the disk refused.
+constexpr base::Duration kRetryPause = std::chrono::seconds(1);
+
+}  // namespace
+
+SetWriter::SetWriter(base::Environment environment, SetWriterParts parts, const std::string& channel,
+                     StoreConfig config, PrivateDataLimits limits, OnMissing on_missing)
+    : environment_(std::move(environment)),
+      parts_(std::move(parts)),
+      channel_(channel),
+      config_(config),
+      limits_(limits),
+      on_missing_(std::move(on_missing)),
+      store_(std::make_shared<PrivateStore>(parts_.index, parts_.blocks, channel, parts_.organization, limits)),
+      wrong_(environment_.metrics.GetCounter(
+          "gossip_privdata_wrong", "Private data sets removed because the committed transaction has another hash",
+          {{"channel", channel}})),
+      sets_gauge_(environment_.metrics.GetGauge("gossip_privdata_sets", "Pushed private data sets that are kept",
+                                                {{"channel", channel}})),
+      bytes_gauge_(environment_.metrics.GetGauge("gossip_privdata_bytes", "Bytes of these", {{"channel", channel}})),
+      gather_durations_(environment_.metrics.GetTimeHistogram("gossip_privdata_commit_block_duration",
+                                                              "Seconds to commit a block and its private data",
+                                                              {{"channel", channel}})),
+      purge_durations_(environment_.metrics.GetTimeHistogram("gossip_privdata_purge_duration",
+                                                             "Seconds to purge the transient store after a commit",
+                                                             {{"channel", channel}})),
+      health_(environment_, channel),
+      compaction_(environment_, parts_.index, channel, config.erase_expired_within),
+      height_(parts_.height),
+      checked_to_(parts_.height) {
+  Begin();
+}
+
+// A store keeps some of its records in memory, so no other job may write once it has read them.
+void SetWriter::Begin() {
+  constexpr base::Duration kPauseForPreviousJob = std::chrono::milliseconds(10);
+  pauses_ = parts_.previous_store != nullptr && !parts_.previous_store->expired();
+  if (pauses_) {
+    retry_ = environment_.executor.After(kPauseForPreviousJob, [this] { Begin(); });
+    return;
+  }
+  if (parts_.previous_store != nullptr) *parts_.previous_store = store_;
+  Work();  // reads what is there
+}
+
+SetWriter::~SetWriter() {
+  sets_gauge_.Set(0);
+  bytes_gauge_.Set(0);
+}
+
+bool SetWriter::HasRoom(const wire::PkiId& sender, std::size_t bytes) const {
+  const auto own = bytes_of_.find(sender);
+  const std::size_t free = limits_.max_waiting_bytes - std::min(waiting_bytes_, limits_.max_waiting_bytes);
+  return bytes <= free && (own == bytes_of_.end() ? 0 : own->second) <= free - bytes;
+}
+
+bool SetWriter::IsFillingUp() const {
+  return use_.bytes + waiting_bytes_ > limits_.max_bytes / (2 * TransientStore::kClientParts);
+}
+
+void SetWriter::Store(PushedSet set, Done done) {
+  set.time = environment_.executor.WallNow();
+  waiting_bytes_ += set.size();
+  bytes_of_[set.sender] += set.size();
+  pushes_.push_back({.set = std::move(set), .done = std::move(done)});
+  WorkIfNeeded();
+}
+
+void SetWriter::Complete(std::vector<ReceivedSet> sets, Compared done) {
+  comparisons_.push_back({.sets = std::move(sets), .done = std::move(done)});
+  WorkIfNeeded();
+}
+
+void SetWriter::EndWaits(const std::vector<SetPlace>& places) {
+  overdue_.insert(overdue_.end(), places.begin(), places.end());
+  more_to_gather_ = more_to_gather_ || !overdue_.empty();
+  WorkIfNeeded();
+}
+
+void SetWriter::SetHeight(std::uint64_t height) {
+  height_ = height;
+  more_to_gather_ = static_cast<bool>(parts_.chain);
+  if (empty() && pushes_.empty() && !job_) checked_to_ = height;  // there is nothing to compare
+  WorkIfNeeded();
+}
+
+void SetWriter::KeepIndexes(std::vector<IndexedCollection> indexes) {
+  indexes_ = std::make_shared<const std::vector<IndexedCollection>>(std::move(indexes));
+  more_to_gather_ = static_cast<bool>(parts_.chain);
+  WorkIfNeeded();
+}
+
+void SetWriter::GiveUpLoss() {
+  loss_is_final_ = true;
+  Suspect();
+}
+
+void SetWriter::Suspect() {
+  more_to_gather_ = static_cast<bool>(parts_.chain);
+  WorkIfNeeded();
+}
+
+bool SetWriter::PurgeIsDue() const {
+  if (height_ <= config_.retention_blocks || empty()) return false;
+  return more_to_purge_ || height_ - purged_at_ > config_.retention_blocks / kPurgesPerRetention;
+}
+
+void SetWriter::WorkIfNeeded() {
+  if (job_ || pauses_) return;
+  if (!pushes_.empty() || !comparisons_.empty() || more_to_gather_ || PurgeIsDue() || HasNewBlocks()) Work();
+}
+
+void SetWriter::Work() {
+  auto work = std::make_shared<StoreWork>();
+  Job& job = job_.emplace(Job{.work = work, .since = environment_.executor.Now(), .pushed = {}});
+  for (std::size_t bytes = 0; !pushes_.empty(); pushes_.pop_front()) {
+    Push& push = pushes_.front();
+    bytes += push.set.size();
+    if (!work->pushed.empty() && bytes > limits_.max_group_bytes) break;
+    work->pushed.push_back(std::move(push.set));
+    job.pushed.push_back(std::move(push.done));
+  }
+  for (Comparison& comparison : std::exchange(comparisons_, {})) {
+    job.received.emplace_back(comparison.sets.size(), std::move(comparison.done));
+    std::ranges::move(comparison.sets, std::back_inserter(work->received));
+  }
+  if (parts_.chain) work->chain = parts_.chain();
+  if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
+  if (work->chain != nullptr) work->overdue.swap(overdue_);
+  if (work->chain != nullptr) work->listener_wait = parts_.readers->TakeListenerWait();
+  work->removed = parts_.readers->removed();
+  work->outage = parts_.readers->outage();
+  work->indexes = indexes_;
+  more_to_gather_ = false;
+  work->loss_is_final = std::exchange(loss_is_final_, false) || !config_.reconciles;
+  work->garbage_is_gone = compaction_.is_done();
+  work->now = environment_.executor.WallNow();
+  work->purge_below = PurgeIsDue() ? height_ - config_.retention_blocks : 0;
+  if (work->purge_below > 0) purged_at_ = height_;
+  if (parts_.chain) work->retention = config_.retention_blocks;
+  if (HasNewBlocks()) {
+    work->first_block = checked_to_;
+    checked_to_ = std::min(height_, checked_to_ + kMaxBlocksPerJob);
+    work->end_block = checked_to_;
+  }
+  job.handle = environment_.workers.Run(
+      base::WorkKind::kDisk, [store = store_, work] { return store->Do(*work); },
+      [this](StoreOutcome outcome) { Worked(std::move(outcome)); });
+}
+
+void SetWriter::Count(const StoreOutcome& outcome) {
+  wrong_.Add(outcome.gathered.wrong);
+  use_ = outcome.pushed_use;
+  sets_gauge_.Set(static_cast<std::int64_t>(use_.sets));
+  bytes_gauge_.Set(static_cast<std::int64_t>(use_.bytes));
+  if (outcome.gathered_to == 0) return;
+  uses_ = outcome.uses;
+  gathered_to_ = outcome.gathered_to;
+  std::uint64_t bytes = 0;
+  for (const auto& [name, use] : uses_) bytes += use.bytes;
+  compaction_.SetSize(bytes, gathered_to_);
+}
+
+void SetWriter::TellOfPurged(const std::vector<PurgedValue>& values) const {
+  if (values.empty()) return;
+  const base::Logger log = environment_.log.Renamed("pvtdatastorage");
+  std::set<std::tuple<std::string, std::string, std::string>> keys;
+  for (const auto& [place, key] : values) {
+    keys.emplace(place.chaincode, place.collection, key);
+    if (!config_.logs_purged_keys) continue;
+    log.Audit(
+        "Purging private data from private data storage channel={} chaincode={} collection={} key={} blockNum={} "
+        "tranNum={}",
+        channel_, place.chaincode, place.collection, key, place.block, place.transaction);
+  }
+  log.Info(
+      "Purged private data from private data storage channel={} numKeysPurged={} numPrivateDataStoreRecordsPurged={}",
+      channel_, keys.size(), values.size());
+}
+
+void SetWriter::Worked(StoreOutcome outcome) {
+  Job job = std::move(*job_);
+  job_.reset();
+  const base::Duration duration = environment_.executor.Now() - job.since;
+  const std::size_t blocks = outcome.gathered.blocks;
+  for (std::size_t i = 0; i < blocks; ++i) gather_durations_.Observe(duration / blocks);
+  if (job.work->purge_below > 0) purge_durations_.Observe(duration);
+  for (const PushedSet& set : job.work->pushed) {
+    waiting_bytes_ -= set.size();
+    const auto own = bytes_of_.find(set.sender);
+    own->second -= set.size();
+    if (own->second == 0) bytes_of_.erase(own);
+  }
+  if (outcome.waiting_from) waiting_from_ = outcome.waiting_from;
+  health_.Update(outcome);
+  if (on_outcome_) on_outcome_(outcome);
+  TellOfPurged(outcome.purged_values);
+  if (outcome.health) {
+    loaded_ = true;
+    Count(outcome);
+  } else {
+    // Blocks must not be forgotten; the rest is tried at its next occasion.
+    pauses_ = true;
+    retry_ = environment_.executor.After(kRetryPause, [this] {
+      pauses_ = false;
+      WorkIfNeeded();
+    });
+  }
+  more_to_purge_ = outcome.more_to_purge;
+  more_to_gather_ =
+      more_to_gather_ || outcome.gathered.more || outcome.indexing.has_more || (!outcome.health && parts_.chain);
+  for (const std::string& news : outcome.indexing.news) environment_.log.Info("channel {}: {}", channel_, news);
+  compaction_.Add(outcome.removal, outcome.garbage_ranges, outcome.index_garbage);
+  WorkIfNeeded();  // first: what waits has waited long enough
+  const auto alive = lifetime_.Watch();
+  for (std::size_t i = 0; i < job.pushed.size() && !alive.expired(); ++i) job.pushed[i](outcome.pushed[i]);
+  auto next = outcome.received.begin();
+  for (auto& [count, done] : job.received) {
+    if (alive.expired()) return;
+    const auto end = outcome.received.empty() ? next : next + static_cast<std::ptrdiff_t>(count);
+    done(std::vector<bool>(next, end));
+    next = end;
+  }
+  const bool may_lack_some = parts_.chain && !outcome.health;  // noted before it failed
+  if (!alive.expired() && on_missing_ && (may_lack_some || !outcome.gathered.missing.empty())) {
+    on_missing_(std::move(outcome.gathered.missing));
+  }
+  if (!alive.expired() && on_change_) on_change_();
+}
+
+}  // namespace grapevine::privatedata

@@ -1,0 +1,142 @@
+#include "privatedata/gathering/snapshot_sets.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "follower/judged_blocks.h"
+#include "follower/snapshot_files.h"
+#include "privatedata/store/index_walk.h"
+#include "validation/chaincode_definitions.h"
+
+namespace grapevine::privatedata {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+// The store remembers so many of the snapshot's transactions. Their ids are hashes, so the first ones are a sample.
+constexpr std::size_t kSnapshotSamples = 64;
+
+// Lists the collections that are defined now, and the organisation's implicit collection of each chaincode.
+Result<std::vector<CollectionName>> ListCollections(CommittedChain& chain, const std::string& organization) {
+  auto chaincodes = chain.Chaincodes();
+  if (!chaincodes) return std::unexpected(chaincodes.error());
+  chaincodes->emplace_back(validation::kLifecycleNamespace);
+  std::vector<CollectionName> collections;
+  for (const std::string& chaincode : *chaincodes) {
+    const auto package = chain.CollectionsFor(chaincode, UINT64_MAX);
+    if (!package) return std::unexpected(package.error());
+    for (std::string& name : CollectionNames(*package)) collections.emplace_back(chaincode, std::move(name));
+    collections.emplace_back(chaincode, std::string(validation::kImplicitCollectionPrefix) + organization);
+  }
+  return collections;
+}
+
+// A snapshot that is absent or damaged must not stop the private data of new blocks. Other errors may pass.
+bool IsSnapshotUnusable(const base::Error& error) {
+  using enum base::ErrorCode;
+  return error.code == kNotFound || error.code == kCorrupt || error.code == kInvalid;
+}
+
+// Returns fewer ids if the file cannot be read.
+std::vector<std::string> SampleSnapshotIds(const follower::SnapshotSource& snapshot) {
+  std::vector<std::string> ids;
+  auto file = follower::SnapshotFileReader::Open(snapshot, std::string(follower::kTransactionIdsPair) + ".data");
+  while (file && ids.size() < kSnapshotSamples && file->HasMore().value_or(false)) {
+    const auto id = file->ReadBytes();
+    if (!id) break;
+    ids.emplace_back(*id);
+  }
+  return ids;
+}
+
+}  // namespace
+
+Result<void> SnapshotSets::Begin(CommittedStore& store, CommittedChain& chain) {
+  const auto names = ListCollections(chain, organization_);
+  if (!names) return std::unexpected(names.error());
+  for (const CollectionName& name : *names) collections_[state::HashedNamespace(name.first, name.second)] = name;
+  last_key_.clear();
+  source_ = Source::kWorldState;
+  if (chain.beginning() == nullptr) return {};
+  const auto frozen = chain.Freeze();
+  if (!frozen) return std::unexpected(frozen.error());
+  const follower::OpenState* const open = (*frozen)->frozen_state();
+  if (open == nullptr || open->origin == nullptr || !open->origin->beginning_files) return {};
+  const follower::SnapshotSource& snapshot = *open->origin->beginning_files;
+  store.SampleSnapshot(chain.first_block() - 1, SampleSnapshotIds(snapshot));
+  auto files = follower::SnapshotStateReader::Open(snapshot, follower::kHashedStatePair);
+  if (!files) return IsSnapshotUnusable(files.error()) ? Result<void>() : std::unexpected(files.error());
+  files_ = std::move(*files);
+  source_ = Source::kFiles;
+  return {};
+}
+
+Result<bool> SnapshotSets::ReadFiles(std::size_t max_keys, const CopyKey& copy) {
+  Result<void> copied;
+  auto more = files_->Read(max_keys, [&](const std::string& name_space, ByteView key, const state::StoredValue& value) {
+    const auto name = collections_.find(name_space);
+    if (name == collections_.end()) return copied;
+    return copied = copy(name->second, {std::string(key), value.value, value.version.block, value.version.transaction});
+  });
+  if (!more || !*more) files_.reset();
+  if (more || !copied || !IsSnapshotUnusable(more.error())) return more;
+  source_ = Source::kWorldState;
+  return true;
+}
+
+Result<bool> SnapshotSets::ReadWorldState(CommittedChain& chain, std::size_t max_keys, const CopyKey& copy) {
+  for (; !collections_.empty(); collections_.erase(collections_.begin())) {
+    const CollectionName& name = collections_.begin()->second;
+    const auto keys = chain.KeysOf(name.first, name.second, std::exchange(last_key_, {}), max_keys);
+    if (!keys) return std::unexpected(keys.error());
+    for (const HashedKey& key : *keys) {
+      if (auto copied = copy(name, key); !copied) return std::unexpected(copied.error());
+    }
+    max_keys -= std::min(max_keys, keys->size());
+    if (max_keys > 0 || keys->empty()) continue;
+    last_key_ = keys->back().key_hash;
+    return true;
+  }
+  return false;
+}
+
+Result<bool> SnapshotSets::CopyPart(CommittedStore& store, CommittedChain& chain, RightsFinder& rights,
+                                    std::size_t max_keys) {
+  if (source_ == Source::kNone) {
+    if (auto begun = Begin(store, chain); !begun) return std::unexpected(begun.error());
+  }
+  const CopyKey copy = [&](const CollectionName& name, const HashedKey& key) -> Result<void> {
+    // A transaction may give any bytes as hashes. No value can match those of another length.
+    const bool has_hashes = key.key_hash.size() == kSetHashBytes && key.value_hash.size() == kSetHashBytes;
+    if (key.block >= chain.first_block() || !has_hashes) return {};
+    const auto found = rights.Find(name, key.block);
+    if (!found) return std::unexpected(found.error());
+    if (!found->IsMember(organization_)) return {};
+    const SetPlace place{key.block, key.transaction, name.first, name.second};
+    store.batch().Put(prefix_ + PlaceKey(place) + key.key_hash, key.value_hash);
+    store.NoteSnapshotKey(name, key);
+    return {};
+  };
+  return source_ == Source::kFiles ? ReadFiles(max_keys, copy) : ReadWorldState(chain, max_keys, copy);
+}
+
+Result<std::optional<std::uint64_t>> SnapshotSets::FindBlock(std::uint64_t first) const {
+  return FindFirstBlock(index_, prefix_, first);
+}
+
+Result<std::map<SetPlace, SnapshotKeys>> SnapshotSets::Take(std::uint64_t block, base::IndexBatch& batch) const {
+  std::map<SetPlace, SnapshotKeys> sets;
+  const auto scanned = ScanBlock(index_, prefix_, block, [&](const SetPlace& place, ByteView key, ByteView value) {
+    SnapshotKeys& keys = sets[place];
+    keys.key_hashes += key;
+    keys.value_hashes += value;
+    batch.Delete(prefix_ + PlaceKey(place).append(key));
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return sets;
+}
+
+}  // namespace grapevine::privatedata

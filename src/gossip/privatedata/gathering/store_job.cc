@@ -1,0 +1,224 @@
+#include "privatedata/gathering/store_job.h"
+
+#include <algorithm>
+#include <charconv>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "privatedata/sets/committed_sets.h"
+#include "privatedata/store/removed_sets.h"
+#include "privatedata/waiting/block_fetches.h"
+#include "validation/parsed_block.h"
+
+namespace grapevine::privatedata {
+
+using base::Result;
+
+namespace {
+
+// A note is two syncs. An earlier copy that lacks less than this is completed all the same, without an alarm.
+constexpr base::Duration kNotePause = std::chrono::seconds(10);
+// After a restart, listeners go on waiting for at most so many sets whose wait was over for other clients.
+constexpr std::size_t kMaxListedMissing = 10'000;
+
+// Lists the awaited sets from the oldest block on, which decides the shown height, and then the newest other ones.
+Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const CommittedReader& store) {
+  auto newest = store.ListMissing(std::nullopt, kMaxListedMissing);
+  if (!newest || newest->size() < kMaxListedMissing) return newest;
+  std::vector<std::pair<SetPlace, MissingRecord>> listed;
+  for (SetPlace after{};;) {
+    auto part = store.ListLaterMissing(after, kMaxListedMissing);
+    if (!part) return part;
+    if (part->empty()) break;
+    after = part->back().first;
+    for (auto& [place, record] : *part) {
+      // Beyond its bound, BlockFetches has only one entry for each block.
+      const bool has_room = listed.size() <= BlockFetches::kMaxSets || listed.back().first.block != place.block;
+      if (record.is_awaited && has_room) listed.emplace_back(std::move(place), std::move(record));
+    }
+  }
+  std::erase_if(*newest, [](const auto& set) { return set.second.is_awaited; });
+  std::ranges::move(*newest, std::back_inserter(listed));
+  return listed;
+}
+
+}  // namespace
+
+// Drops sets that were pushed in the name of a transaction of these blocks and are not what it says. Blocks that cannot
+// be read are left out: requesters get private data by its hash only.
+std::size_t PrivateStore::DropWrongSets(std::uint64_t first, std::uint64_t end) {
+  std::size_t dropped = 0;
+  for (std::uint64_t number = first; number < end; ++number) {
+    auto block = blocks_.Read(number);
+    const auto parsed =
+        block ? validation::ParsedBlock::Parse(std::move(*block)) : std::unexpected(std::move(block.error()));
+    if (!parsed) continue;
+    for (const validation::Transaction& transaction : parsed->transactions) {
+      for (const CommittedSet& set : FindCommittedSets(transaction)) {
+        const SetName name{std::string(transaction.id), std::string(set.chaincode), std::string(set.collection)};
+        dropped += pushed_.Drop(name, set.hash).value_or(0);
+      }
+    }
+  }
+  return dropped;
+}
+
+void PrivateStore::ReadNote() {
+  const std::string text = blocks_.ReadNote(kStoreHeightNote).value_or("");
+  std::uint64_t height = 0;
+  std::from_chars(text.data(), text.data() + text.size(), height);
+  // The note has the height twice, so that damage shows. Earlier releases wrote it once.
+  const std::string line = std::to_string(height) + "\n";
+  noted_ = text == line || text == line + line ? height : 0;
+}
+
+// A missing note only means that a loss raises no alarm.
+Result<void> PrivateStore::WriteNote(base::WallTime now) {
+  CommittedStore& store = gatherer_.store();
+  const bool is_recent = now >= noted_at_ && now - noted_at_ < kNotePause;
+  if (is_recent || store.uses().empty() || store.progress()->next <= *noted_) return {};
+  noted_at_ = now;
+  const std::uint64_t height = store.progress()->next;
+  if (auto synced = store.Sync(); !synced) return synced;
+  const std::string line = std::to_string(height) + "\n";
+  if (blocks_.WriteNote(kStoreHeightNote, line + line)) noted_ = height;
+  return {};
+}
+
+// A repair of the index can bring back removed sets. With a chain the gatherer notices that.
+Result<void> PrivateStore::NoticeDamage() {
+  auto mark = gatherer_.store().DamageMark();
+  if (!mark) return std::unexpected(mark.error());
+  if (damage_mark_ && *damage_mark_ != *mark) {
+    if (auto mended = pushed_.Mend(); !mended) return mended;
+  }
+  damage_mark_ = std::move(*mark);
+  return {};
+}
+
+Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outcome) {
+  CommittedStore& store = gatherer_.store();
+  if (!gatherer_.is_confirmed() && (work.chain->height() == 0 || !work.chain->is_open())) return {};
+  const auto is_confirmed = gatherer_.Confirm(*work.chain);
+  if (!is_confirmed) return std::unexpected(is_confirmed.error());
+  outcome.gathered.more = !*is_confirmed;
+  if (!*is_confirmed) return {};
+  if (auto continued = store.ContinueRemovedSets(work.removed); !continued) return continued;
+  if (work.removed != nullptr) work.removed->SetOldestReader(work.oldest_reader, work.outage);
+  if (!noted_) ReadNote();
+  const auto is_ready = gatherer_.NoticeLoss(*work.chain, *noted_, work.now);
+  if (!is_ready) return std::unexpected(is_ready.error());
+  if (!*is_ready) return {};
+  if (work.garbage_is_gone) store.GarbageIsGone();
+  if (work.listener_wait) store.NoteListenerWait(*work.listener_wait);
+  if (auto ended = store.EndWaits(work.overdue); !ended) return ended;
+  Gathered late;  // what the blocks of late pushes say
+  for (const PushedSet& set : work.pushed) {
+    auto looked = gatherer_.LookAgain(*work.chain, set.name.tx_id, work.now);
+    if (!looked) return std::unexpected(looked.error());
+    std::ranges::move(looked->missing, std::back_inserter(late.missing));
+    late.wrong += looked->wrong;
+  }
+  auto right = gatherer_.Complete(*work.chain, work.received);
+  if (!right) return std::unexpected(right.error());
+  outcome.received = std::move(*right);
+  outcome.partial = gatherer_.TakePartial();
+  const bool was_comparing = store.progress() && store.progress()->is_comparing;
+  auto gathered = gatherer_.Gather(*work.chain, work.now);
+  if (!gathered) return std::unexpected(gathered.error());
+  outcome.gathered = std::move(*gathered);
+  if (auto ended = gatherer_.EndLoss(work.loss_is_final); !ended) return ended;
+  std::ranges::move(late.missing, std::back_inserter(outcome.gathered.missing));
+  outcome.gathered.wrong += late.wrong;
+  auto indexing = store.UpdateIndexes(*work.chain, work.indexes.get(), work.oldest_reader);
+  if (!indexing) return std::unexpected(indexing.error());
+  outcome.indexing = std::move(*indexing);
+  if (was_comparing && !store.progress()->is_comparing) {
+    outcome.indexing.news.emplace_back("the private data has been compared with all blocks");
+  }
+  auto reported = Report(outcome);
+  return reported && store.progress() ? WriteNote(work.now) : reported;
+}
+
+Result<void> PrivateStore::Report(StoreOutcome& outcome) {
+  CommittedStore& store = gatherer_.store();
+  outcome.was_foreign = outcome.gathered.has_foreign_sets;
+  if (gatherer_.hidden_to() > 0 && !std::exchange(has_reported_hidden_, true)) {
+    outcome.indexing.news.push_back(
+        fmt::format("the private data below height {} was stored with an earlier ledger; each value is used again once "
+                    "this ledger proves it",
+                    gatherer_.hidden_to()));
+  }
+  outcome.index_garbage = store.TakeIndexGarbage();
+  outcome.uses = store.uses();
+  outcome.garbage_ranges = store.garbage_ranges();
+  outcome.garbage = store.TakeGarbage();
+  outcome.removal = store.TakeRemoval();
+  outcome.purged_values = store.TakePurged();
+  outcome.found = store.TakeFound();
+  outcome.overtaken = store.TakeOvertaken();
+  if (!std::exchange(has_listed_missing_, true)) {
+    auto listed = ListResumedSets(store);
+    if (!listed) return std::unexpected(listed.error());
+    outcome.listed_missing = std::move(*listed);
+    const auto listener_wait = store.ReadListenerWait();
+    if (!listener_wait) return std::unexpected(listener_wait.error());
+    outcome.listener_wait = *listener_wait;
+  }
+  if (!store.progress()) return {};
+  const GatherProgress& progress = *store.progress();
+  outcome.gathered_to = gatherer_.gathered_to();
+  if (progress.lost_to > 0) outcome.loss = StoreLoss{.end = progress.lost_to, .since = progress.lost_since};
+  return {};
+}
+
+// The blocks that were not looked at, or not since damage, may still need what was pushed for them.
+std::uint64_t PrivateStore::PurgeBelow(const StoreWork& work) {
+  if (work.purge_below == 0 || !work.retention) return work.purge_below;
+  CommittedStore& store = gatherer_.store();
+  if (!store.Load()) return 0;  // another time
+  const GatherProgress progress = store.progress().value_or(GatherProgress());
+  const bool gathers = store.progress() || work.chain != nullptr;
+  if (gathers && store.DamageMark() != progress.damage) return 0;
+  if (!store.progress()) return work.purge_below;
+  if (!gatherer_.is_confirmed()) return 0;
+  const std::uint64_t next = progress.is_searching() ? progress.older : gatherer_.gathered_to();
+  return std::min(work.purge_below, next - std::min(next, *work.retention));
+}
+
+StoreOutcome PrivateStore::Do(const StoreWork& work) {
+  StoreOutcome outcome;
+  outcome.health = work.chain == nullptr ? NoticeDamage() : gatherer_.store().Load();
+  if (!outcome.health) {
+    gatherer_.Reload();
+    outcome.pushed.assign(work.pushed.size(), outcome.health);
+    return outcome;
+  }
+  outcome.pushed = pushed_.Add(work.pushed);
+  if (work.chain != nullptr) {
+    outcome.health = DoWithChain(work, outcome);
+    if (!outcome.health) {
+      gatherer_.Reload();
+      has_listed_missing_ = false;
+    }
+  } else {
+    outcome.gathered.wrong = DropWrongSets(work.first_block, work.end_block);
+  }
+  const auto purged = pushed_.Purge(PurgeBelow(work));
+  const auto has_garbage = purged ? pushed_.TakeGarbage(work.garbage_is_gone) : purged;
+  if (!has_garbage && outcome.health) outcome.health = std::unexpected(has_garbage.error());
+  // The erasure of any block includes the pushed sets.
+  if (has_garbage.value_or(false)) {
+    outcome.garbage = BlockRange::Around(outcome.garbage, outcome.garbage_ranges.emplace_back());
+    // Frequent restarts must not put the erasure off for ever.
+    outcome.removal = std::max(outcome.removal, is_first_job_ ? Removal::kOther : Removal::kUncommitted);
+  }
+  is_first_job_ = false;
+  if (gatherer_.is_confirmed()) outcome.waiting_from = gatherer_.waiting_from();
+  outcome.more_to_purge = purged.value_or(false);
+  outcome.pushed_use = pushed_.use();
+  return outcome;
+}
+
+}  // namespace grapevine::privatedata

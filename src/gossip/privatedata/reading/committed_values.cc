@@ -1,0 +1,265 @@
+#include "privatedata/reading/committed_values.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "crypto/hash.h"
+#include "privatedata/reading/value_cursor.h"
+#include "privatedata/store/removed_sets.h"
+
+namespace grapevine::privatedata {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+// Returns what a transaction wrote in a collection, or nothing if that is not here.
+Result<std::optional<std::string>> ReadWrites(const CommittedReader& sets, ByteView chaincode, ByteView collection,
+                                              const state::Version& version) {
+  return sets.Read({version.block, version.transaction, std::string(chaincode), std::string(collection)});
+}
+
+std::unexpected<base::Error> StoreIsOpening() {
+  return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened");
+}
+
+}  // namespace
+
+Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteView collection, ByteView key) const {
+  const std::string key_hash = crypto::Sha256(key).ToString();
+  const auto known = state_.Get(state::HashedNamespace(chaincode, collection), key_hash);
+  if (!known) return std::unexpected(known.error());
+  if (!*known) return std::nullopt;
+  // Nothing: the transaction says nothing of the value, or its set is not here.
+  const auto find = [&](const state::Version& version) -> Result<std::optional<KeyValue>> {
+    auto copy =
+        ReadCopiedValue(*sets_.index_, sets_.prefix_,
+                        {version.block, version.transaction, std::string(chaincode), std::string(collection)}, key);
+    if (!copy) return std::unexpected(copy.error());
+    if (*copy && crypto::Sha256(**copy).view() == (*known)->value) {
+      return KeyValue{.value = std::move(**copy), .version = (*known)->version};
+    }
+    const auto set = ReadWrites(sets_, chaincode, collection, version);
+    if (!set) return std::unexpected(set.error());
+    if (!*set) return std::nullopt;
+    const std::vector<WrittenValue> writes = WrittenValuesOf(**set);
+    const auto write = std::ranges::find(writes, key, &WrittenValue::key);
+    if (write == writes.end()) return std::nullopt;
+    const bool is_current = crypto::Sha256(write->value).view() == (*known)->value;
+    if (!is_current && version == (*known)->version) return std::nullopt;  // not that of this transaction
+    return KeyValue{.value = std::string(write->value), .version = is_current ? (*known)->version : version};
+  };
+  auto value = find((*known)->version);
+  if (!value || *value) return value;
+  // Only its metadata was written since, or the newest value never came. Those that invalid transactions would have
+  // written are here, too.
+  const auto versions = sets_.CandidatesFor(CollectionName(chaincode, collection), key, height_);
+  if (!versions) return std::unexpected(versions.error());
+  std::optional<KeyValue> outdated;
+  for (const state::Version& version : *versions) {
+    if (version >= (*known)->version) continue;
+    value = find(version);
+    if (!value || (*value && (*value)->version == (*known)->version)) return value;
+    if (*value && !outdated) outdated = std::move(*value);
+  }
+  auto removed =
+      RemovedValues(sets_.removed(), CollectionName(chaincode, collection), height_).Find(key, (*known)->value);
+  if (!removed) return std::unexpected(removed.error());
+  if (*removed) return KeyValue{.value = std::move(**removed), .version = (*known)->version};
+  return outdated;
+}
+
+// Keeps the values of the lowest keys of a range, as far as they fit.
+class CommittedValues::FirstValues {
+ public:
+  FirstValues(std::string start, ByteView end, std::size_t max_bytes)
+      : start_(std::move(start)), end_(end), max_bytes_(max_bytes) {}
+
+  // A row has no value while only other values of its key were found.
+  struct Row {
+    std::optional<std::string> value;
+    state::Version version;
+  };
+
+  bool Wants(ByteView key) const {
+    const auto row = values_.find(key);
+    return key >= start_ && (end_.empty() || key < end_) && (row == values_.end() || !row->second.value);
+  }
+  // The world state has this hash and version for the key. Returns whether the value is the current one.
+  bool Add(const WrittenValue& write, ByteView value_hash, const state::Version& version) {
+    const bool is_current = crypto::Sha256(write.value).view() == value_hash;
+    if (!Wants(write.key)) return is_current;
+    const auto [row, is_new] = values_.emplace(write.key, Row{.value = {}, .version = version});
+    if (is_new) bytes_ += BytesOf(*row);
+    if (is_current) bytes_ += row->second.value.emplace(write.value).size();
+    while (bytes_ > max_bytes_ && values_.size() > 1) {
+      bytes_ -= BytesOf(*values_.rbegin());
+      end_ = std::move(values_.extract(std::prev(values_.end())).key());
+      is_cut_ = true;
+    }
+    return is_current;
+  }
+
+  const auto& values() const { return values_; }
+  // Returns the first key that did not fit.
+  std::optional<std::string> rest() const { return is_cut_ ? std::optional(end_) : std::nullopt; }
+
+ private:
+  using Values = std::map<std::string, Row, std::less<>>;
+
+  static std::size_t BytesOf(const Values::value_type& entry) {
+    constexpr std::size_t kBytesOfNode = 128;
+    return kBytesOfNode + entry.first.size() + (entry.second.value ? entry.second.value->size() : 0);
+  }
+
+  const std::string start_;
+  std::string end_;
+  const std::size_t max_bytes_;
+  Values values_;
+  std::size_t bytes_ = 0;
+  bool is_cut_ = false;
+};
+
+Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
+                                   const std::function<bool(ByteView, ByteView)>& visit,
+                                   const ScanLimits& limits) const {
+  return ScanRows(CollectionName(chaincode, collection), KeyRange(start, end), visit, limits, nullptr);
+}
+
+Result<void> CommittedValues::ScanRows(const CollectionName& collection, const KeyRange& range,
+                                       const std::function<bool(ByteView, ByteView)>& visit, const ScanLimits& limits,
+                                       PreviousValues* previous) const {
+  RemovedValues removed(sets_.removed(), collection, height_, sets_.outage_);
+  query::Effort unbounded;
+  for (std::optional<std::string> next = range.first; next;) {
+    FirstValues first(std::move(*next), range.second, limits.max_bytes);
+    const auto is_small = FindByState(collection, limits.max_keys, first);
+    if (!is_small) return std::unexpected(is_small.error());
+    if (auto found = *is_small ? Result<void>() : FindInAllSets(collection, first); !found) return found;
+    if (auto updated = removed.Update(); !updated) return updated;
+    if (auto added = AddCurrent(collection, removed.values(), first); !added) return added;
+    for (const auto& [key, row] : first.values()) {
+      const auto value =
+          row.value || previous == nullptr ? row.value : previous->FindRow(key, row.version, removed, unbounded);
+      if (!value) return std::unexpected(value.error());
+      if (*value && !visit(key, **value)) return {};
+    }
+    next = first.rest();
+  }
+  return {};
+}
+
+Result<void> CommittedValues::AddCurrent(const CollectionName& collection, const std::vector<WrittenValue>& writes,
+                                         FirstValues& values) const {
+  const std::string hashed = state::HashedNamespace(collection.first, collection.second);
+  for (const WrittenValue& write : writes) {
+    if (!values.Wants(write.key)) continue;
+    const auto known = state_.Get(hashed, crypto::Sha256(write.key).view());
+    if (!known) return std::unexpected(known.error());
+    if (*known) values.Add(write, (*known)->value, (*known)->version);
+  }
+  return {};
+}
+
+Result<void> CommittedValues::FindInAllSets(const CollectionName& collection, FirstValues& values) const {
+  Result<void> looked_up;
+  const auto walked = sets_.ForEachHeld(0, UINT64_MAX, [&](const SetPlace& place, ByteView rwset) {
+    if (place.chaincode != collection.first || place.collection != collection.second) return true;
+    looked_up = AddCurrent(collection, WrittenValuesOf(rwset), values);
+    return looked_up.has_value();
+  });
+  return walked ? looked_up : walked;
+}
+
+Result<bool> CommittedValues::FindByState(const CollectionName& collection, std::size_t max_keys,
+                                          FirstValues& values) const {
+  // Groups the keys by the transaction that wrote them last, so that each transaction's set is read once.
+  std::map<state::Version, std::map<std::string, std::string>> by_version;  // hash of the key, of the value
+  std::size_t count = 0;
+  const auto scanned = state_.Scan(state::HashedNamespace(collection.first, collection.second), {}, {},
+                                   [&](ByteView key_hash, const state::StoredValue& value) {
+                                     by_version[value.version].emplace(key_hash, value.value);
+                                     return ++count <= max_keys;
+                                   });
+  if (!scanned) return std::unexpected(scanned.error());
+  if (count > max_keys) return false;
+  const auto take = [&](const state::Version& version, const state::Version& current,
+                        std::map<std::string, std::string>& wanted) -> Result<void> {
+    const auto set = ReadWrites(sets_, collection.first, collection.second, version);
+    if (!set) return std::unexpected(set.error());
+    if (!*set) return {};
+    for (const WrittenValue& write : WrittenValuesOf(**set)) {
+      const auto found = wanted.find(crypto::Sha256(write.key).ToString());
+      if (found != wanted.end() && values.Add(write, found->second, current)) wanted.erase(found);
+    }
+    return {};
+  };
+  for (auto& [version, keys] : by_version) {
+    if (auto taken = take(version, version, keys); !taken) return std::unexpected(taken.error());
+    // The remaining keys are those whose metadata was written last.
+    for (auto key = keys.begin(); key != keys.end();) {
+      std::map<std::string, std::string> wanted = {*key++};
+      const auto transactions = sets_.TransactionsWith(collection, wanted.begin()->first);
+      if (!transactions) return std::unexpected(transactions.error());
+      for (auto one = transactions->rbegin(); one != transactions->rend() && !wanted.empty(); ++one) {
+        if (auto taken = take({one->first, one->second}, version, wanted); !taken)
+          return std::unexpected(taken.error());
+      }
+    }
+  }
+  return true;
+}
+
+Result<std::shared_ptr<const follower::JudgedState>> HeldState::Freeze() const {
+  auto moment = AtOneMoment();
+  if (!moment) return std::unexpected(moment.error());
+  return std::make_shared<const HeldState>(std::move(*moment), sets_);
+}
+
+Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t block) const {
+  if (!collections_) collections_.emplace(*this);
+  return collections_->PackageBefore(chaincode, block);
+}
+
+Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteView collection, ByteView key) const {
+  if (!sets_) return std::nullopt;
+  return sets_->IsOpen() ? CommittedValues(*sets_, *this, height()).Find(chaincode, collection, key) : StoreIsOpening();
+}
+
+Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
+                                    const VisitPrivate& visit) const {
+  if (!sets_) return {};
+  const auto cursor =
+      OpenPrivate(chaincode, collection, {.columns = {}, .first = std::string(start), .end = std::string(end)});
+  if (!cursor) return std::unexpected(cursor.error());
+  if (*cursor == nullptr) {
+    const CollectionName name(chaincode, collection);
+    PreviousValues previous(*sets_, *this, name);
+    auto scanned = CommittedValues(*sets_, *this, height()).ScanRows(name, KeyRange(start, end), visit, {}, &previous);
+    return scanned ? CheckQueryIsWhole(*sets_, name) : scanned;
+  }
+  for (query::Effort unbounded;;) {
+    const auto row = (*cursor)->Next(unbounded);
+    if (!row) return std::unexpected(row.error());
+    if (!*row || !visit((*row)->key, (*row)->value)) return {};
+  }
+}
+
+Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView chaincode, ByteView collection,
+                                                                        const query::IndexRange& range) const {
+  if (!sets_) return nullptr;
+  if (!sets_->IsOpen()) return StoreIsOpening();
+  auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
+  cursor->UsePreviousValues(*this);
+  const auto is_usable = cursor->Open();
+  if (!is_usable) return std::unexpected(is_usable.error());
+  if (auto whole = CheckQueryIsWhole(*sets_, CollectionName(chaincode, collection)); !whole)
+    return std::unexpected(whole.error());
+  if (!*is_usable) return nullptr;
+  return cursor;
+}
+
+}  // namespace grapevine::privatedata

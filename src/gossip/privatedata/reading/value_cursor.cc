@@ -1,0 +1,251 @@
+#include "privatedata/reading/value_cursor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "crypto/hash.h"
+#include "ledger/varint.h"
+#include "query/sort_key.h"
+#include "validation/chaincode_definitions.h"
+
+namespace grapevine::privatedata {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+// Looking up a record takes about so many steps, and a set one more for so many of its bytes.
+constexpr std::uint64_t kStepsOfPrivateRecord = 300;
+constexpr std::uint64_t kSetBytesPerStep = 8;
+// Once so many consecutive rows of a range have come from one set, about so many bytes of its copies are read at once.
+constexpr std::size_t kCopiesBeforeReadingAhead = 4;
+constexpr std::size_t kBytesOfCopiesAhead = std::size_t{32} << 10;
+
+}  // namespace
+
+// No chaincode could be launched during a recovery if the approvals could not be listed.
+Result<void> CheckQueryIsWhole(const CommittedReader& sets, const CollectionName& collection) {
+  return collection.first == validation::kLifecycleNamespace ? Result<void>() : sets.CheckNothingLost(collection);
+}
+
+ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedState& state, CollectionName collection,
+                         const query::IndexRange& range)
+    : sets_(sets),
+      state_(state),
+      index_{std::move(collection), range.columns},
+      hashed_namespace_(state::HashedNamespace(index_.collection.first, index_.collection.second)),
+      prefix_(ValueEntryPrefix(sets.prefix_, index_)),
+      is_descending_(range.is_descending),
+      fields_(query::FieldsOfStoredIndex(range.columns)),
+      first_(ValueEntryStart(prefix_, range.first)),
+      end_(index_.is_by_key() && range.end.empty() ? prefix_ + '\xff' : ValueEntryStart(prefix_, range.end)),
+      removed_(sets.removed(), index_.collection, state.height(), sets.outage_) {
+  if (fields_) collator_.emplace();
+}
+
+Result<bool> ValueCursor::Open() {
+  const auto use = sets_.index_->Get(sets_.Key(kUseKind, CollectionKey(index_.collection)));
+  if (!use) return std::unexpected(use.error());
+  if (!*use) first_ = end_;  // The store has nothing of the collection.
+  if (is_over()) return true;
+  if (ledger::VarintField(**use, kIndexedUseField) == 0) return false;
+  const auto is_usable = IsIndexUsable();
+  return is_usable.value_or(false) ? ReadEntries() : is_usable;
+}
+
+Result<bool> ValueCursor::IsIndexUsable() const {
+  const auto catalog = ReadValueCatalog(*sets_.index_, sets_.prefix_);
+  if (!catalog) return std::unexpected(catalog.error());
+  if (!*catalog || (*catalog)->min_height > state_.height()) return false;
+  const auto& indexes = (*catalog)->indexes;
+  const auto found =
+      index_.is_by_key() ? indexes.begin() : std::ranges::find(indexes, index_, &ValueCatalog::Index::name);
+  return found != indexes.end() && found->phase == ValueCatalog::Phase::kComplete &&
+         (!collator_ || found->sort_version == query::SortKeyVersion(*collator_));
+}
+
+// The store has no snapshots, so this returns whether the index was still usable after the entries were read.
+Result<bool> ValueCursor::ReadEntries() {
+  std::size_t left = std::exchange(entries_at_once_, kMaxEntriesAtOnce);
+  bool is_damaged = false;
+  const auto take = [&](ByteView entry, ByteView value) {
+    if (entry >= end_) return false;
+    const auto text = TextOfValueEntry(entry.substr(prefix_.size()));
+    ledger::ByteReader content(value);
+    const auto length = content.Varint();
+    is_damaged = !text || !length || *length > text->size();
+    if (is_damaged) return false;
+    Candidate candidate{.sort_key = text->substr(0, *length), .key = text->substr(*length)};
+    if (candidates_.empty() || candidates_.back() != candidate) candidates_.push_back(std::move(candidate));
+    if (!content.rest().empty()) candidates_.back().has_copy = true;
+    return --left > 0;
+  };
+  const ByteView common(first_.begin(), std::ranges::mismatch(first_, end_).in1);
+  const auto read =
+      is_descending_ ? sets_.index_->ScanBackward(first_, end_, take) : sets_.index_->ScanFrom(common, first_, take);
+  if (!read) return std::unexpected(read.error());
+  if (is_damaged) return false;
+  KeyRange passed(first_, end_);
+  if (left > 0) {
+    first_ = end_;
+  } else if (const std::string last = candidates_.back().sort_key + candidates_.back().key; is_descending_) {
+    passed.first = end_ = ValueEntryStart(prefix_, last);
+  } else {
+    passed.second = first_ = ValueEntryStart(prefix_, last + '\0');
+  }
+  if (auto added = AddRemoved(passed.first, passed.second); !added) return std::unexpected(added.error());
+  return IsIndexUsable();
+}
+
+// Adds the candidates whose entries were in this range until their values were purged or expired.
+Result<void> ValueCursor::AddRemoved(const std::string& first, const std::string& end) {
+  if (auto updated = removed_.Update(); !updated) return updated;
+  for (; removed_seen_ < removed_.values().size(); ++removed_seen_) {
+    const auto& [key, value] = removed_.values()[removed_seen_];
+    if (value.empty()) continue;
+    auto sort_key = fields_ ? query::SortKeyOf(query::Document(key, value), *fields_, *collator_) : std::string();
+    if (!sort_key) continue;
+    const Candidate candidate{.sort_key = std::move(*sort_key), .key = std::string(key)};
+    removed_entries_.emplace(ValueEntryStart(prefix_, candidate.sort_key + candidate.key), candidate);
+  }
+  auto entry = removed_entries_.lower_bound(first);
+  if (entry == removed_entries_.end() || entry->first >= end) return {};
+  for (; entry != removed_entries_.end() && entry->first < end; ++entry) candidates_.push_back(entry->second);
+  std::ranges::sort(candidates_, {}, [](const Candidate& one) { return one.sort_key + one.key; });
+  candidates_.erase(std::ranges::unique(candidates_).begin(), candidates_.end());
+  if (is_descending_) std::ranges::reverse(candidates_);
+  return {};
+}
+
+Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
+  while (!is_over() && !part.is_exhausted()) {
+    if (candidates_.empty()) {
+      const auto is_usable = ReadEntries();
+      if (!is_usable) return std::unexpected(is_usable.error());
+      if (auto whole = CheckQueryIsWhole(sets_, index_.collection); !whole) return std::unexpected(whole.error());
+      if (*is_usable) continue;
+      return base::Fail(base::ErrorCode::kUnavailable,
+                        "an index of collection '{}' has changed during the query: try again",
+                        index_.collection.second);
+    }
+    Candidate candidate = std::move(candidates_.front());
+    candidates_.pop_front();
+    if (outdated_rows_.contains(candidate.key)) continue;
+    auto value = ValueOf(candidate, part);
+    if (!value) return std::unexpected(value.error());
+    if (!*value) continue;
+    if (fields_) {
+      part.Spend((*value)->size());
+      if (query::SortKeyOf(query::Document(candidate.key, **value), *fields_, *collator_) != candidate.sort_key)
+        continue;
+      if (is_outdated_) outdated_rows_.insert(candidate.key);
+    }
+    return Row{
+        .key = std::move(candidate.key), .value = std::move(**value), .is_cut = query::IsCut(candidate.sort_key)};
+  }
+  return std::nullopt;
+}
+
+Result<std::size_t> ValueCursor::Skip(std::size_t max) {
+  std::size_t skipped = 0;
+  while (skipped < max && !is_over()) {
+    if (candidates_.empty()) {
+      const auto is_usable = ReadEntries();
+      if (!is_usable) return std::unexpected(is_usable.error());
+      if (!*is_usable) return max;
+    } else {
+      candidates_.pop_front();
+      ++skipped;
+    }
+  }
+  return skipped;
+}
+
+Result<std::vector<std::vector<std::string>>> ValueCursor::ListIndexes() const {
+  const auto catalog = ReadValueCatalog(*sets_.index_, sets_.prefix_);
+  if (!catalog) return std::unexpected(catalog.error());
+  std::vector<std::vector<std::string>> columns;
+  if (!*catalog) return columns;
+  for (const ValueCatalog::Index& index : (*catalog)->indexes) {
+    if (index.name.collection == index_.collection && index.phase == ValueCatalog::Phase::kComplete) {
+      columns.push_back(index.name.columns);
+    }
+  }
+  return columns;
+}
+
+Result<std::optional<std::string>> ValueCursor::ValueOf(const Candidate& candidate, query::Effort& part) {
+  const std::string& key = candidate.key;
+  part.Spend(kStepsOfPrivateRecord);
+  is_outdated_ = false;
+  const auto key_hash = crypto::Sha256(key);
+  const auto known = state_.Get(hashed_namespace_, key_hash.view());
+  if (!known) return std::unexpected(known.error());
+  if (!*known) return std::nullopt;
+  auto value = FindInSet((*known)->version, candidate, (*known)->value, part);
+  if (!value || *value) return value;
+  // The last transaction wrote only metadata, or its set is missing.
+  const auto versions = sets_.CandidatesFor(index_.collection, key, state_.height());
+  if (!versions) return std::unexpected(versions.error());
+  for (auto version = versions->begin(); version != versions->end() && value && !*value; ++version) {
+    value = FindInSet(*version, candidate, (*known)->value, part);
+  }
+  if (!value || *value) return value;
+  if (auto whole = CheckQueryIsWhole(sets_, index_.collection); !whole) return std::unexpected(whole.error());
+  value = removed_.Find(key, (*known)->value);
+  if (!value || *value || !previous_) return value;
+  is_outdated_ = true;
+  return previous_->FindRow(key, (*known)->version, removed_, part);
+}
+
+Result<std::optional<std::string>> ValueCursor::ReadCopy(const SetPlace& place, const std::string& key) {
+  if (place != copies_place_) {
+    copies_place_ = place;
+    copies_in_row_ = 0;
+    copies_.clear();
+  }
+  if (fields_ || is_descending_ || ++copies_in_row_ <= kCopiesBeforeReadingAhead) {
+    return ReadCopiedValue(*sets_.index_, sets_.prefix_, place, key);
+  }
+  while (!copies_.empty() && copies_.front().first < key) copies_.pop_front();
+  if (copies_.empty()) {
+    const std::string prefix = CopiesPrefix(sets_.prefix_, place);
+    std::size_t bytes = 0;
+    const auto read = sets_.index_->ScanFrom(prefix, prefix + key, [&](ByteView record, ByteView value) {
+      copies_.emplace_back(record.substr(prefix.size()), value);
+      bytes += record.size() + value.size();
+      return bytes < kBytesOfCopiesAhead && copies_.size() < kCopiesBeforeReadingAhead * copies_in_row_;
+    });
+    if (!read) return std::unexpected(read.error());
+  }
+  if (copies_.empty() || copies_.front().first != key) return std::nullopt;
+  return copies_.front().second;
+}
+
+Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& version, const Candidate& candidate,
+                                                          ByteView value_hash, query::Effort& part) {
+  const SetPlace place{version.block, version.transaction, index_.collection.first, index_.collection.second};
+  if (candidate.has_copy) {
+    auto copy = ReadCopy(place, candidate.key);
+    if (!copy) return copy;
+    part.Spend(kStepsOfPrivateRecord + (*copy ? (*copy)->size() / kSetBytesPerStep : 0));
+    if (*copy && crypto::Sha256(**copy).view() == value_hash) return copy;
+  }
+  if (set_version_ != version) {
+    auto set = sets_.Read(place);
+    part.Spend(kStepsOfPrivateRecord);
+    if (!set || !*set) return set;
+    set_version_ = version;
+    set_ = std::move(**set);
+    set_writes_ = WrittenValuesOf(set_);
+    part.Spend(set_.size() / kSetBytesPerStep);
+  }
+  part.Spend(set_writes_.size());
+  for (const WrittenValue& write : set_writes_) {
+    if (write.key == candidate.key && crypto::Sha256(write.value).view() == value_hash) return std::string(write.value);
+  }
+  return std::nullopt;
+}
+
+}  // namespace grapevine::privatedata

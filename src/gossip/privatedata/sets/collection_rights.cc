@@ -1,0 +1,42 @@
+#include "privatedata/sets/collection_rights.h"
+
+#include <algorithm>
+#include <limits>
+
+namespace grapevine::privatedata {
+
+bool CollectionRights::IsMember(const std::string& organization) const {
+  return std::ranges::find(organizations, organization) != organizations.end();
+}
+
+std::uint64_t CollectionRights::ExpiresWith(std::uint64_t block) const {
+  const bool stays = block_to_live == 0 || block_to_live >= std::numeric_limits<std::uint64_t>::max() - block;
+  return stays ? 0 : block + block_to_live + 1;
+}
+
+const std::optional<CollectionTerms>& RightsFinder::TermsIn(const std::string& package, const CollectionName& name) {
+  std::vector<Known>& known = known_[name];
+  const auto found = std::ranges::find(known, package, &Known::package);
+  if (found != known.end()) return found->terms;
+  return known.emplace_back(Known{package, FindCollection(package, name.second)}).terms;
+}
+
+base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, std::uint64_t block) {
+  CollectionRights rights;
+  for (const std::uint64_t time : {block, std::numeric_limits<std::uint64_t>::max()}) {
+    // A definition that the world state has not reached yet may have removed members.
+    if (std::min(time, stored_height_) > chain_.height()) continue;
+    const auto package = chain_.CollectionsFor(name.first, time);
+    if (!package) return std::unexpected(package.error());
+    const auto& terms = TermsIn(*package, name);
+    if (!terms || std::ranges::find(rights.policies, terms->member_policy) != rights.policies.end()) continue;
+    rights.policies.push_back(terms->member_policy);
+    rights.block_to_live = terms->block_to_live;
+    for (const std::string& organization : terms->organizations) {
+      if (!rights.IsMember(organization)) rights.organizations.push_back(organization);
+    }
+  }
+  return rights;
+}
+
+}  // namespace grapevine::privatedata

@@ -1,0 +1,181 @@
+#include "privatedata/sharing/requested_sets.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "msp/block.h"
+#include "privatedata/sets/collection_policy.h"
+#include "privatedata/sets/collection_rights.h"
+#include "privatedata/sets/committed_sets.h"
+
+namespace grapevine::privatedata {
+
+using base::Result;
+using wire::PrivateDataDigest;
+
+namespace {
+
+// A set as a request's digest names it. There is none if the committed transaction at that place says something else.
+struct NamedSet {
+  SetName name;
+  std::optional<std::string> hash;
+};
+
+class CommittedNames {
+ public:
+  // `block` is empty if it is not here.
+  explicit CommittedNames(const base::Bytes& block)
+      : block_(block), view_(block.empty() ? msp::BlockView() : msp::ParseBlock(block_).value_or(msp::BlockView())) {}
+
+  std::optional<NamedSet> Find(const PrivateDataDigest& digest) {
+    NamedSet named{{digest.tx_id, digest.chaincode, digest.collection}, std::nullopt};
+    if (digest.tx_in_block < view_.transactions.size()) {
+      auto known = transactions_.find(digest.tx_in_block);
+      if (known == transactions_.end()) {
+        const base::ByteView envelope = view_.transactions[digest.tx_in_block];
+        known = transactions_.emplace(digest.tx_in_block, validation::ParseTransaction(envelope)).first;
+      }
+      const auto sets = FindCommittedSets(known->second);
+      const auto expected = std::ranges::find_if(sets, [&](const CommittedSet& set) {
+        return set.chaincode == digest.chaincode && set.collection == digest.collection;
+      });
+      if (expected == sets.end() || (!digest.tx_id.empty() && digest.tx_id != known->second.id)) return std::nullopt;
+      named.name.tx_id = known->second.id;
+      named.hash = std::string(expected->hash);
+    }
+    if (named.name.tx_id.empty()) return std::nullopt;
+    return named;
+  }
+
+ private:
+  base::Bytes block_;
+  msp::BlockView view_;
+  std::map<std::uint64_t, validation::Transaction> transactions_;  // each is taken apart once
+};
+
+bool IsAnswerFinal(const SetReaders& readers, std::uint64_t block) {
+  return readers.chain != nullptr && readers.chain->height() >= readers.collections_height &&
+         block < readers.waiting_from;
+}
+
+Result<void> AddUnlessExpired(const SetReaders& readers, RightsFinder& rights, const PrivateDataDigest& digest,
+                              std::vector<FoundSet>& sets) {
+  auto admitted = rights.Find({digest.chaincode, digest.collection}, digest.block);
+  if (!admitted) return std::unexpected(admitted.error());
+  if (!HasExpired(digest.block, admitted->block_to_live, readers.chain->height())) {
+    sets.push_back({digest, std::nullopt, std::move(admitted->policies)});
+  }
+  return {};
+}
+
+// Returns whether only the block can tell what a digest with a transaction id names.
+Result<bool> DigestNeedsBlock(const SetReaders& readers, const PrivateDataDigest& digest, bool is_held) {
+  if (digest.tx_id.empty() || (is_held && digest.block < readers.chain->first_block())) return false;
+  if (is_held) {
+    const auto location = readers.chain->FindTransaction(digest.tx_id);
+    return !location || location->block != digest.block || location->index != digest.tx_in_block;
+  }
+  const auto pushed = readers.pushed.Find({digest.tx_id, digest.chaincode, digest.collection}, std::nullopt);
+  if (!pushed) return std::unexpected(pushed.error());
+  return !pushed->empty();
+}
+
+}  // namespace
+
+Result<FoundSets> FindSettledSets(const SetReaders& readers, std::span<const WantedSets> blocks,
+                                  std::size_t max_bytes) {
+  FoundSets found;
+  if (readers.chain == nullptr) return found;
+  const auto checked = readers.committed.CheckPurgesHold(0);
+  if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return found;
+  if (!checked) return std::unexpected(checked.error());
+  const auto progress = readers.committed.ReadProgress();
+  if (!progress) return std::unexpected(progress.error());
+  RightsFinder rights(*readers.chain, readers.collections_height);
+  for (std::size_t bytes = 0; found.blocks < blocks.size() && bytes < max_bytes; ++found.blocks) {
+    const std::uint64_t block = blocks[found.blocks].front().block;
+    if (!progress->HasSettled(block) || block >= readers.chain->height()) break;
+    std::vector<FoundSet> sets;
+    for (const PrivateDataDigest& digest : blocks[found.blocks]) {
+      const auto held = readers.committed.Read(PlaceOf(digest));
+      if (!held) return std::unexpected(held.error());
+      const auto needs_block = DigestNeedsBlock(readers, digest, held->has_value());
+      if (!needs_block) return std::unexpected(needs_block.error());
+      if (*needs_block) return found;
+      if (!*held) continue;
+      bytes += (*held)->size();
+      if (auto added = AddUnlessExpired(readers, rights, digest, sets); !added) return std::unexpected(added.error());
+    }
+    std::ranges::move(sets, std::back_inserter(found.sets));
+    if (IsAnswerFinal(readers, block)) found.final_blocks.insert(block);
+  }
+  return found;
+}
+
+Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, const base::Bytes& block) {
+  const std::uint64_t number = wanted.front().block;
+  CommittedNames names(block);
+  FoundSets found{.blocks = 1};
+  std::optional<RightsFinder> rights;
+  if (readers.chain != nullptr) {
+    rights.emplace(*readers.chain, readers.collections_height);
+    const auto checked = readers.committed.CheckPurgesHold(number);
+    if (!checked && checked.error().code == base::ErrorCode::kUnavailable) return found;
+    if (!checked) return std::unexpected(checked.error());
+  }
+  if (IsAnswerFinal(readers, number)) found.final_blocks.insert(number);
+  const bool is_before_ledger = rights && number < readers.chain->first_block();
+  for (const PrivateDataDigest& digest : wanted) {
+    const auto named = names.Find(digest);
+    if (!named && !is_before_ledger) continue;
+    const bool is_committed = is_before_ledger || (rights && named->hash);
+    const auto standing = is_committed ? readers.committed.StandingOf(PlaceOf(digest)) : Standing::kUnknown;
+    if (!standing) return std::unexpected(standing.error());
+    if (*standing == Standing::kHeld) {
+      if (auto added = AddUnlessExpired(readers, *rights, digest, found.sets); !added)
+        return std::unexpected(added.error());
+      continue;
+    }
+    if (!named) continue;
+    auto sets = readers.pushed.Find(named->name, named->hash);
+    if (!sets) return std::unexpected(sets.error());
+    for (StoredSet& set : *sets) {
+      auto policy = MemberPolicy(set.collection_configs, digest.collection);
+      if (policy) found.sets.push_back({digest, std::move(set), {std::move(*policy)}});
+    }
+  }
+  return found;
+}
+
+Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<FoundSet>& found, std::size_t max_bytes) {
+  ReadSets read;
+  for (const FoundSet& wanted : found) {
+    read.is_cut = read.bytes > 0 && wanted.pushed && read.bytes + wanted.pushed->bytes > max_bytes;
+    if (read.is_cut) break;
+    auto content =
+        wanted.pushed ? readers.pushed.Read(wanted.pushed->id) : readers.committed.Read(PlaceOf(wanted.digest));
+    if (!content) return std::unexpected(content.error());
+    if (!*content) continue;
+    read.is_cut = read.bytes > 0 && read.bytes + (*content)->size() > max_bytes;
+    if (read.is_cut) break;
+    if (read.elements.empty() || read.elements.back().digest != wanted.digest) {
+      read.elements.push_back({.digest = wanted.digest, .rwsets = {}});
+    }
+    auto& rwsets = read.elements.back().rwsets;
+    base::Bytes rwset(std::move(**content));
+    if (std::ranges::find(rwsets, rwset) != rwsets.end()) continue;
+    read.bytes += rwset.size();
+    rwsets.push_back(std::move(rwset));
+  }
+  // The store may have been recovered since the sets were found.
+  std::uint64_t oldest = UINT64_MAX;
+  for (const wire::PrivateDataElement& element : read.elements) oldest = std::min(oldest, element.digest.block);
+  const auto checked =
+      readers.chain && !read.elements.empty() ? readers.committed.CheckPurgesHold(oldest) : Result<void>();
+  if (!checked) return std::unexpected(checked.error());
+  return read;
+}
+
+}  // namespace grapevine::privatedata

@@ -1,0 +1,75 @@
+#include "privatedata/store/imported_sets.h"
+
+#include <utility>
+
+#include "privatedata/store/index_walk.h"
+
+namespace grapevine::privatedata {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+// This kind of key follows kImportedKind in the store.
+constexpr char kImportPositionKind = 'j';  // -> the block at which the next import continues
+constexpr std::size_t kMaxClearedSets = 10'000;
+
+}  // namespace
+
+void ImportedSets::Add(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) const {
+  batch.Put(prefix_ + kImportedKind + PlaceKey(place), std::string(rwset));
+}
+
+void ImportedSets::Remove(const SetPlace& place, base::IndexBatch& batch) const {
+  batch.Delete(prefix_ + kImportedKind + PlaceKey(place));
+}
+
+Result<void> ImportedSets::Clear() const {
+  base::IndexBatch batch;
+  batch.Delete(prefix_ + kImportPositionKind);
+  auto cleared = WalkKeys(index_, prefix_ + kImportedKind, [&](ByteView place) -> Result<void> {
+    batch.Delete(prefix_ + kImportedKind + std::string(place));
+    return batch.changes.size() < kMaxClearedSets ? Result<void>() : index_.Write(std::exchange(batch, {}), false);
+  });
+  if (cleared) cleared = index_.Write(batch, true);
+  return cleared ? index_.Compact(prefix_ + kImportedKind, prefix_ + kImportPositionKind) : cleared;
+}
+
+Result<std::uint64_t> ImportedSets::Position() const {
+  const auto value = index_.Get(prefix_ + kImportPositionKind);
+  if (!value) return std::unexpected(value.error());
+  if (!*value) return 0;
+  ByteView rest = **value;
+  const auto version = TakeVersion(rest);
+  return version ? version->first : 0;
+}
+
+void ImportedSets::SetPosition(std::uint64_t block, base::IndexBatch& batch) const {
+  batch.Put(prefix_ + kImportPositionKind, VersionKey(block, 0));
+}
+
+Result<bool> ImportedSets::Has(const SetPlace& place) const {
+  const auto rwset = index_.Get(prefix_ + kImportedKind + PlaceKey(place));
+  if (!rwset) return std::unexpected(rwset.error());
+  return rwset->has_value();
+}
+
+Result<std::optional<std::uint64_t>> ImportedSets::FindBlock(std::uint64_t first) const {
+  return FindFirstBlock(index_, prefix_ + kImportedKind, first);
+}
+
+Result<std::map<SetPlace, std::string>> ImportedSets::Read(std::uint64_t block) const {
+  std::map<SetPlace, std::string> sets;
+  const auto scanned = ScanBlock(index_, prefix_ + kImportedKind, block,
+                                 [&](const SetPlace& place, ByteView, ByteView rwset) { sets.emplace(place, rwset); });
+  if (!scanned) return std::unexpected(scanned.error());
+  return sets;
+}
+
+KeyRange ImportedSets::KeysOf(const BlockRange& blocks) const {
+  const std::string kind = prefix_ + kImportedKind;
+  return {kind + VersionKey(blocks.first, 0), kind + VersionKey(blocks.last + 1, 0)};
+}
+
+}  // namespace grapevine::privatedata

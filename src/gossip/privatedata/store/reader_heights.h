@@ -1,0 +1,78 @@
+// Tracks the heights at which private data is being read, so that its indexes keep what these readers need. Internal to
+// the library.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "privatedata/sets/missing_set.h"
+
+namespace grapevine::privatedata {
+
+class RemovedSets;
+
+inline constexpr std::uint64_t kNoOutage = UINT64_MAX;
+
+// What a query does when it meets a key whose newest value is missing.
+struct OutdatedRows {
+  bool are_refused = false;
+  // Any thread calls this once for a query that gives a previous value, with the place of the newest one.
+  std::function<void(SetPlace)> report{};
+};
+
+// One executor.
+class ReaderHeights {
+ public:
+  ReaderHeights();
+
+  // Returns the values that the store has removed, and that these readers may need. Any thread may call it.
+  const std::shared_ptr<RemovedSets>& removed() const { return removed_; }
+
+  // Set this before there are readers. Any thread may then get it.
+  void SetOutdatedRows(OutdatedRows rows) { outdated_rows_ = std::move(rows); }
+  const OutdatedRows& outdated_rows() const { return outdated_rows_; }
+
+  // This is the block at which the present outage has begun (see outage.h), or kNoOutage.
+  void SetOutage(std::uint64_t block) { outage_ = block; }
+  std::uint64_t outage() const { return outage_; }
+
+  // These pass to the store's next job the first block for which only listeners still wait, or kNoOutage.
+  void SetListenerWait(std::uint64_t block) { listener_wait_ = block; }
+  std::optional<std::uint64_t> TakeListenerWait() { return std::exchange(listener_wait_, std::nullopt); }
+
+  // The height counts as long as a copy of the result lives. Any thread may destroy it.
+  std::shared_ptr<const void> Pin(std::uint64_t height) {
+    if (newest_ == nullptr || *newest_ != height) {
+      newest_ = pins_[height].lock();
+      if (newest_ == nullptr) pins_[height] = newest_ = std::make_shared<const std::uint64_t>(height);
+      DropExpired();
+    }
+    return newest_;
+  }
+
+  // Returns the lowest height of any reader, if later ones read at `current` or above.
+  std::uint64_t Oldest(std::uint64_t current) {
+    newest_ = nullptr;
+    DropExpired();
+    return pins_.empty() ? current : std::min(current, pins_.begin()->first);
+  }
+
+ private:
+  void DropExpired() {
+    std::erase_if(pins_, [](const auto& pin) { return pin.second.expired(); });
+  }
+
+  std::shared_ptr<RemovedSets> removed_;
+  OutdatedRows outdated_rows_;
+  std::uint64_t outage_ = kNoOutage;
+  std::optional<std::uint64_t> listener_wait_;
+  std::map<std::uint64_t, std::weak_ptr<const std::uint64_t>> pins_;
+  std::shared_ptr<const std::uint64_t> newest_;  // Keeping it saves an allocation for each reader.
+};
+
+}  // namespace grapevine::privatedata
