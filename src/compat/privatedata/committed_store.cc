@@ -1,4 +1,4 @@
-// Released programs remove the private data that does not fit their chain.
+// Released programs remove the private data that does not fit their chain, and take changes one by one.
 #include "privatedata/store/committed_store.h"
 
 #include "privatedata/sets/set_proof.h"
@@ -9,6 +9,17 @@ namespace grapevine::privatedata {
 
 using base::ByteView;
 using base::Result;
+
+std::vector<SetPlace> CommittedStore::TakeFound() {
+  changes_.arrived.clear();
+  return std::exchange(changes_.found, {});
+}
+
+std::optional<BlockRange> CommittedStore::TakeGarbage() {
+  std::optional<BlockRange> all;
+  for (const BlockRange& blocks : std::exchange(changes_.garbage, {})) all = BlockRange::Around(all, blocks);
+  return all;
+}
 
 // Until the new chain has reached the marked block, its sets wait among the pushed ones, and may be the only copies.
 Result<void> CommittedStore::ClearForAnotherChain() {

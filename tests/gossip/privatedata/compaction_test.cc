@@ -148,12 +148,12 @@ TEST(CompactionTest, RewritesASmallStoreOnceUnlessImportedSetsWait) {
   };
   const KeyRange pushed = ContentKeys("mychannel");
   const KeyRange committed = ContentKeys("mychannel", {3, 999});
-  const KeyRange earlier = EarlierSets(index, "mychannel").KeysOf({3, 999});
+  const KeyRange earlier = ContentKeys("mychannel", {3, 999}, kEarlierSetKind);
   EXPECT_EQ(compact(), std::vector{KeyRange(earlier.first, committed.second)});
 
   const ImportedSets imported(index, "mychannel");
   imported.Add({2000, 0, "chaincode", "collection"}, "set", index.imported);
-  EXPECT_EQ(compact(), (std::vector{pushed, imported.KeysOf({3, 999}), earlier, committed}));
+  EXPECT_EQ(compact(), (std::vector{pushed, ContentKeys("mychannel", {3, 999}, kImportedKind), earlier, committed}));
 }
 
 TEST(CompactionTest, SteadyRemovalsCauseOneCostlyPassAMinute) {

@@ -149,10 +149,12 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
   if (!names_.insert(name).second) {  // A repeated transaction gets its set from the first one, which must be stored.
     if (auto written = store_.Write(); !written) return written;
   }
-  const auto pushed = job_.pushed.Take(name, set.hash, store_.batch());
+  base::IndexBatch removal;
+  const auto pushed = job_.pushed.Take(name, set.hash, removal);
   if (!pushed) return std::unexpected(pushed.error());
   job_.gathered.wrong += pushed->wrong;
-  if (pushed->wrong > 0) store_.LeaveGarbage(place.block);
+  if (pushed->wrong > 0 || (!pushed->content && !removal.changes.empty()))
+    store_.Erase(std::exchange(removal, {}), place.block);
 
   const GatherProgress& progress = *store_.progress();
   MissingRecord record{.tx_id = name.tx_id,
@@ -171,7 +173,7 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
   SetUpdate update(store_, job_.chain, place, set, record);
   const auto was_committed = OfferWaiting(update, place, is_over);
   if (!was_committed) return std::unexpected(was_committed.error());
-  if (pushed->content) update.NoteDeleted(*pushed->content);
+  if (pushed->content) update.Discard(*pushed->content, std::move(removal));
   if (pushed->content && is_wanted) update.Offer(*pushed->content);
   if (is_wanted && !update.is_exact()) {
     if (auto offered = OfferRepeated(update, name, place); !offered) return offered;
@@ -246,7 +248,9 @@ Result<bool> BlockStep::OfferWaiting(SetUpdate& update, const SetPlace& place, b
   SetAside(place, *unproved);
   bool was_committed = false;
   if (const auto imported = imported_.find(place); imported != imported_.end()) {
-    update.NoteDeleted(imported->second);
+    base::IndexBatch removal;
+    job_.imported.Remove(place, removal);
+    update.Discard(imported->second, std::move(removal));
     update.NotePolicies(imported->second);
     was_committed = !is_over && !update.Offer(imported->second).is_wrong;
   }
@@ -266,15 +270,16 @@ Result<bool> BlockStep::OfferWaiting(SetUpdate& update, const SetPlace& place, b
       update.NotePolicies(set.rwset);
       compared.rest.clear();
     }
+    base::IndexBatch removal;
     if (compared.rest.empty()) {
-      job_.binding.earlier().Remove(place, set.ledger, store_.batch());
+      job_.binding.earlier().Remove(place, set.ledger, removal);
       was_committed = true;
     } else if (!compared.proved.empty()) {
-      job_.binding.earlier().Put(place, {set.ledger, compared.rest}, store_.batch());
+      job_.binding.earlier().Put(place, {set.ledger, compared.rest}, removal);
     } else {
       continue;
     }
-    update.NoteDeleted(set.rwset);
+    update.Discard(set.rwset, std::move(removal));
   }
   return was_committed;
 }
@@ -282,8 +287,10 @@ Result<bool> BlockStep::OfferWaiting(SetUpdate& update, const SetPlace& place, b
 // The imported sets go in any case, because the Fabric peer's store still has them.
 Result<void> BlockStep::Write() {
   for (const auto& [place, rwset] : imported_) {
-    job_.imported.Remove(place, store_.batch());
-    if (!settled_.contains(place)) store_.LeaveGarbage(place.block);
+    if (settled_.contains(place)) continue;
+    base::IndexBatch removal;
+    job_.imported.Remove(place, removal);
+    store_.Erase(std::move(removal), place.block);
   }
   return store_.Write();
 }
@@ -367,8 +374,9 @@ Result<void> BlockStep::UsePushedBeforeSnapshot() {
   });
   if (!read) return read;
   for (const SetName& name : used) {
-    if (auto taken = job_.pushed.Take(name, {}, store_.batch()); !taken) return std::unexpected(taken.error());
-    store_.LeaveGarbage(0);
+    base::IndexBatch removal;
+    if (auto taken = job_.pushed.Take(name, {}, removal); !taken) return std::unexpected(taken.error());
+    store_.Erase(std::move(removal), 0);
   }
   return store_.Write();
 }

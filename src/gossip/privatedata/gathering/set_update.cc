@@ -101,8 +101,8 @@ Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   if (has_purges) content_ = WithoutKeys(content_, is_purged);
   const bool is_whole = IsWhole([&](ByteView hash) { return has_purges && is_purged(hash); });
   if (!error_) return std::unexpected(error_.error());
-  if (std::ranges::any_of(deleted_, [&](ByteView copy) { return !copy.empty() && copy != content_; })) {
-    store_.LeaveGarbage(place_.block);
+  for (auto& [copy, removal] : discarded_) {
+    store_.Erase(std::move(removal), place_.block, copy.empty() || copy == content_ ? Removal::kNone : Removal::kOther);
   }
   // An empty set is held, as in Fabric, if all of its keys were purged.
   const bool is_held =
@@ -114,7 +114,9 @@ Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   const bool is_outdated =
       missing_ && (missing_->hash != record_.hash || missing_->value_hashes != record_.value_hashes);
   const bool is_noted = !is_whole && is_wanted && (!missing_ || is_outdated);
-  if (missing_ && (is_whole || store_.IsOver(record_.facts) || (is_outdated && !is_wanted))) store_.EndMissing(place_);
+  if (missing_ && (is_whole || store_.IsOver(record_.facts) || (is_outdated && !is_wanted))) {
+    store_.EndMissing(place_, /*has_arrived=*/is_whole && has_changed && !content_.empty());
+  }
   if (is_noted && missing_) {
     store_.Note(place_, record_);
   } else if (is_noted) {

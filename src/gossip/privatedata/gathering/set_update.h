@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -35,8 +36,8 @@ class SetUpdate {
   void NotePolicies(base::ByteView rwset);
   // Does the same for the word of another peer, which counts only for keys whose values are here.
   void NoteClaimedPolicies(base::ByteView rwset);
-  // Reports that the caller deletes this copy from the store. It is erased from the disk unless the store keeps it.
-  void NoteDeleted(base::ByteView copy) { deleted_.push_back(copy); }
+  // Has Finish delete a waiting copy by `removal`. It is erased from the disk unless the store keeps it.
+  void Discard(base::ByteView copy, base::IndexBatch removal) { discarded_.emplace_back(copy, std::move(removal)); }
   // Returns whether there is a copy with the committed hash, so that no other one is needed.
   bool is_exact() const { return is_exact_; }
 
@@ -65,7 +66,7 @@ class SetUpdate {
   std::string content_;
   std::map<std::string, PolicyKey, std::less<>> policy_keys_;  // These keys are sorted by their hashes.
   bool is_exact_ = false;
-  std::vector<base::ByteView> deleted_;
+  std::vector<std::pair<base::ByteView, base::IndexBatch>> discarded_;
   base::Result<void> error_;  // A look-up that fails inside a test of keys leaves its error here.
 };
 

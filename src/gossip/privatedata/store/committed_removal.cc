@@ -37,7 +37,6 @@ Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max, const 
     return !more;
   });
   if (!scanned) return std::unexpected(scanned.error());
-  const Removal earlier = removal_;
   std::set<SetPlace> places;  // After a repair, a set with renewed values has two entries.
   for (const auto& [key, key_hashes] : entries) {
     ByteView rest = ByteView(key).substr(prefix.size());
@@ -49,7 +48,7 @@ Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max, const 
     if (auto done = ExpireSet(*place, key_hashes, block, find_renewed); !done) return std::unexpected(done.error());
   }
   if (auto written = Write(); !written) return std::unexpected(written.error());
-  if (!entries.empty()) removal_ = std::max(earlier, Removal::kExpiry);
+  if (!entries.empty()) changes_.removal = std::max(changes_.removal, Removal::kExpiry);
   if (!more) expired_to_ = block;
   return more;
 }
@@ -67,15 +66,15 @@ Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashe
   if (!renewed) return std::unexpected(renewed.error());
   if (*missing) {
     EndMissing(place);
-    overtaken_.push_back({.place = place, .whole_at = (*missing)->facts.expires_with + 1});
+    changes_.overtaken.push_back({.place = place, .whole_at = (*missing)->facts.expires_with + 1});
   }
   std::set<ByteView> kept;
   if (*held && renewed->expires_with > block) {
     for (const ByteView hash : SplitHashes(renewed->key_hashes)) kept.insert(hash);
-    Replace(place, *held, WithoutKeys(**held, [&](ByteView hash) { return !kept.contains(hash); }));
+    Replace(place, *held, WithoutKeys(**held, [&](ByteView hash) { return !kept.contains(hash); }), Removal::kExpiry);
     Describe(place, *renewed);
   } else if (*held || *missing) {  // Otherwise the set was lost, and has not been looked for yet.
-    Replace(place, *held, std::nullopt);
+    Replace(place, *held, std::nullopt, Removal::kExpiry);
     ++UseOf(place).expired;
   }
   for (const ByteView hash : SplitHashes(key_hashes)) {
@@ -102,7 +101,7 @@ Result<void> CommittedStore::Purge(const std::vector<KeyPurge>& purges) {
                  VersionKey(at.block, at.transaction));
       CollectionUse& use = UseOf(at);
       ++use.purged;
-      if (use.held + use.expired > 0) removal_ = Removal::kPurge;
+      if (use.held + use.expired > 0) changes_.removal = Removal::kPurge;
     }
     auto scanned = ScanTransactionsWith(CollectionOf(at), purge.key_hash, {}, [&](const state::Version& version) {
       if (version > state::Version{at.block, at.transaction}) return false;
@@ -175,7 +174,8 @@ Result<void> CommittedStore::Trim(const SetPlace& place, const KeyTest& goes, st
   if (*held && rest != **held && readers_below > 0) {
     const std::string purged = SubtractSet(**held, rest);
     KeepForReaders(place, purged, readers_below);
-    for (const WrittenValue& write : WrittenValuesOf(purged)) purged_values_.push_back({place, std::string(write.key)});
+    for (const WrittenValue& write : WrittenValuesOf(purged))
+      changes_.purged.push_back({place, std::string(write.key)});
   }
   // A snapshot names only values, for which policies do not make up.
   std::string present;
@@ -188,7 +188,7 @@ Result<void> CommittedStore::Trim(const SetPlace& place, const KeyTest& goes, st
   if (!is_whole) return std::unexpected(is_whole.error());
   if (*is_whole) EndMissing(place);
   if (*missing && readers_below > place.block + 1) {
-    overtaken_.push_back({.place = place, .whole_at = readers_below, .has_rest = !*is_whole});
+    changes_.overtaken.push_back({.place = place, .whole_at = readers_below, .has_rest = !*is_whole});
     if ((*missing)->is_awaited) NoteRemoval(place, readers_below);
   }
   // A set without keys is held only if it is whole.

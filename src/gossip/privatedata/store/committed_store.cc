@@ -1,5 +1,6 @@
 #include "privatedata/store/committed_store.h"
 
+#include <iterator>
 #include <utility>
 
 #include "base/damage_mark.h"
@@ -124,8 +125,8 @@ Result<MissingRecords> ScanMissing(ByteView prefix, std::size_t max, const auto&
 
 }  // namespace
 
-KeyRange ContentKeys(const std::string& channel, const BlockRange& blocks) {
-  const std::string prefix = channel + '\0' + kHeldKind;
+KeyRange ContentKeys(const std::string& channel, const BlockRange& blocks, char kind) {
+  const std::string prefix = channel + '\0' + kind;
   return {prefix + VersionKey(blocks.first, 0), prefix + VersionKey(blocks.last + 1, 0)};
 }
 
@@ -288,9 +289,9 @@ Result<void> CommittedStore::Load() {
     if (!blocks) return Undecodable("the blocks of removed sets");
     garbage_ = BlockRange{blocks->first, blocks->second};
   }
-  new_garbage_.clear();
-  if (garbage_) new_garbage_.push_back(*garbage_);
-  if (garbage_) removal_ = Removal::kPurge;  // The cause is not stored.
+  changes_.garbage.clear();
+  if (garbage_) changes_.garbage.push_back(*garbage_);
+  if (garbage_) changes_.removal = Removal::kPurge;  // The cause is not stored.
   written_progress_ = progress_;
   const std::string prefix = Key(kUseKind, {});
   bool good = true;
@@ -317,8 +318,9 @@ Result<IndexWork> CommittedStore::UpdateIndexes(const follower::JudgedState& cha
   Result<void> done = Write();
   if (done && wanted != nullptr)
     indexes_.Plan(*wanted, [&](const CollectionName& name) { return uses_.contains(name); }, work);
-  if (done) done = indexes_.Continue(batch_, work);
-  if (work.has_removed) LeaveGarbage(0);  // A crash must not make the compaction forgotten.
+  base::IndexBatch part;
+  if (done) done = indexes_.Continue(part, work);
+  Erase(std::move(part), 0, work.has_removed ? Removal::kOther : Removal::kNone);
   if (done) done = Write();
   if (done) done = indexes_.Prune(chain, oldest_reader, batch_, work);
   if (done) done = Write();
@@ -332,15 +334,16 @@ IndexGarbage CommittedStore::TakeIndexGarbage() {
   return indexes_.TakeGarbage(bytes);
 }
 
-std::optional<BlockRange> CommittedStore::TakeGarbage() {
-  std::optional<BlockRange> all;
-  for (const BlockRange& blocks : std::exchange(new_garbage_, {})) all = BlockRange::Around(all, blocks);
-  return all;
+StoreChanges CommittedStore::TakeChanges() {
+  changes_.index_garbage = TakeIndexGarbage();
+  return std::exchange(changes_, {});
 }
 
-void CommittedStore::LeaveGarbage(std::uint64_t block) {
-  removal_ = std::max(removal_, Removal::kOther);
-  if (new_garbage_.empty() || new_garbage_.back().last != block) new_garbage_.push_back({block, block});
+void CommittedStore::Erase(base::IndexBatch removal, std::uint64_t block, Removal cause) {
+  std::ranges::move(removal.changes, std::back_inserter(batch_.changes));
+  if (cause == Removal::kNone) return;
+  changes_.removal = std::max(changes_.removal, cause);
+  if (changes_.garbage.empty() || changes_.garbage.back().last != block) changes_.garbage.push_back({block, block});
   const BlockRange all = BlockRange::Around(garbage_, {block, block});
   if (garbage_ == all) return;
   garbage_ = all;
@@ -348,7 +351,7 @@ void CommittedStore::LeaveGarbage(std::uint64_t block) {
 }
 
 void CommittedStore::GarbageIsGone() {
-  if (new_garbage_.empty() && std::exchange(garbage_, std::nullopt)) batch_.Delete(Key(kGarbageKind, {}));
+  if (changes_.garbage.empty() && std::exchange(garbage_, std::nullopt)) batch_.Delete(Key(kGarbageKind, {}));
 }
 
 CollectionUse& CommittedStore::UseOf(const SetPlace& place) {
@@ -356,30 +359,28 @@ CollectionUse& CommittedStore::UseOf(const SetPlace& place) {
   return uses_[CollectionOf(place)];
 }
 
-void CommittedStore::Replace(const SetPlace& place, std::optional<ByteView> before, std::optional<ByteView> after) {
+void CommittedStore::Replace(const SetPlace& place, std::optional<ByteView> before, std::optional<ByteView> after,
+                             Removal cause) {
   if (before == after) return;
   CollectionUse& use = UseOf(place);
   // A release up to 0.5 may have left counters that are too low.
   use.held = use.held - (before && use.held > 0 ? 1 : 0) + (after ? 1 : 0);
   use.bytes = use.bytes - std::min<std::uint64_t>(use.bytes, before.value_or("").size()) + after.value_or("").size();
   const std::string key = Key(kHeldKind, PlaceKey(place));
-  if (!after) {
-    indexes_.Remove(place, *before, {}, batch_);
-    batch_.Delete(key);
-    return LeaveGarbage(place.block);
-  }
-  if (const std::string lost = before ? SubtractSet(*before, *after) : ""; !lost.empty()) {
-    indexes_.Remove(place, lost, [](ByteView) { return true; }, batch_);
-    LeaveGarbage(place.block);
-  }
-  if (!before || !SubtractSet(*after, *before).empty()) indexes_.Add(place, *after, batch_);
-  batch_.Put(key, std::string(*after));
+  const std::string lost = before && after ? SubtractSet(*before, *after) : "";
+  base::IndexBatch change;
+  if (!after) indexes_.Remove(place, *before, {}, change);
+  if (!lost.empty()) indexes_.Remove(place, lost, [](ByteView) { return true; }, change);
+  if (after && (!before || !SubtractSet(*after, *before).empty())) indexes_.Add(place, *after, change);
+  after ? change.Put(key, std::string(*after)) : change.Delete(key);
+  Erase(std::move(change), place.block, after && lost.empty() ? Removal::kNone : cause);
 }
 
-void CommittedStore::EndMissing(const SetPlace& place) {
+void CommittedStore::EndMissing(const SetPlace& place, bool has_arrived) {
   if (CollectionUse& use = UseOf(place); use.missing > 0) --use.missing;
   batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));
-  found_.push_back(place);
+  changes_.found.push_back(place);
+  if (has_arrived) changes_.arrived.push_back(place);
 }
 
 Result<void> CommittedStore::Hold(const SetPlace& place, ByteView rwset, const SetFacts& facts, bool was_missing) {
@@ -390,7 +391,7 @@ Result<void> CommittedStore::Hold(const SetPlace& place, ByteView rwset, const S
       HasPurges(place) ? WithoutKeys(rwset, PurgedKeysOf(place, looked_up)) : std::string(rwset);
   if (!looked_up) return looked_up;
   if (was_missing) {
-    EndMissing(place);
+    EndMissing(place, /*has_arrived=*/true);
   } else {
     Describe(place, facts);
   }

@@ -113,6 +113,17 @@ struct BlockRange {
 // Says why content was removed, in ascending order of urgency.
 enum class Removal : std::uint8_t { kNone, kUncommitted, kExpiry, kOther, kPurge };
 
+// What a CommittedStore has changed. Removed content stays on the disk until KeyValueIndex::Compact has been there.
+struct StoreChanges {
+  std::vector<BlockRange> garbage{};  // Content of these blocks was removed, after Load also by an earlier process.
+  IndexGarbage index_garbage{};       // Entries in these ranges of the indexes were removed.
+  Removal removal = Removal::kNone;   // This is the most urgent cause of the garbage.
+  std::vector<PurgedValue> purged{};
+  std::vector<SetPlace> found{};    // These sets were missing, and no longer are.
+  std::vector<SetPlace> arrived{};  // A copy of each of these found sets was stored.
+  std::vector<OvertakenSet> overtaken{};
+};
+
 // What outlives the block in which a set was committed.
 struct SetFacts {
   std::string key_hashes;          // 32 bytes each
@@ -138,8 +149,8 @@ struct MissingRecord {
   std::string value_hashes{};  // If there is no `hash`, the snapshot has these 32 bytes for each key of `facts`.
 };
 
-// The keys of an index whose values are the sets of these blocks.
-KeyRange ContentKeys(const std::string& channel, const BlockRange& blocks);
+// The keys of an index whose values are the held sets of these blocks, or their sets of another kind.
+KeyRange ContentKeys(const std::string& channel, const BlockRange& blocks, char kind = kHeldKind);
 
 // Any thread, also while CommittedStore writes. The index must outlive it.
 class CommittedReader {
@@ -237,8 +248,8 @@ class CommittedStore : public CommittedReader {
   // Forgets all that, and changes that are not written.
   void Reload() {
     loaded_ = false;
-    found_.clear();
-    overtaken_.clear();
+    changes_.found = changes_.arrived = {};
+    changes_.overtaken.clear();
   }
   const std::optional<GatherProgress>& progress() const { return progress_; }
   // Goes to the disk with the next change, or after some blocks.
@@ -259,10 +270,14 @@ class CommittedStore : public CommittedReader {
   }
   // The set is missing already; more is known of it now.
   void Note(const SetPlace& place, const MissingRecord& record);
-  // The set was missing, and is whole or no longer needed.
-  void EndMissing(const SetPlace& place);
+  // The set was missing, and is whole or no longer needed. It `has_arrived` if a copy of it is being stored.
+  void EndMissing(const SetPlace& place, bool has_arrived = false);
   // Changes the held set, which is `before`. Every change of one goes through here, and what it loses is erased.
-  void Replace(const SetPlace& place, std::optional<base::ByteView> before, std::optional<base::ByteView> after);
+  void Replace(const SetPlace& place, std::optional<base::ByteView> before, std::optional<base::ByteView> after,
+               Removal cause = Removal::kOther);
+  // Adds changes that delete values of a block to the batch, and notes in the same batch that they must leave the disk.
+  // The cause is kNone only if the store keeps the same values elsewhere. Any block's erasure includes the pushed sets.
+  void Erase(base::IndexBatch removal, std::uint64_t block, Removal cause = Removal::kOther);
   // Indexes a set, so that it is found when it expires or one of its keys is purged.
   void Describe(const SetPlace& place, const SetFacts& facts);
   // Clears MissingRecord::is_awaited of the sets that are still missing, and writes.
@@ -309,31 +324,17 @@ class CommittedStore : public CommittedReader {
   // Does the same with a set that expires, and also keeps it for the time of an outage.
   void KeepExpired(const SetPlace& place, base::ByteView rwset, std::uint64_t height);
 
-  // What was removed by purges since the last call.
-  std::vector<PurgedValue> TakePurged() { return std::exchange(purged_values_, {}); }
-  // Returns the sets that were missing, and have been stored or have expired since the last call.
-  std::vector<SetPlace> TakeFound() { return std::exchange(found_, {}); }
-  // Returns the missing sets that a purge or expiry has reached since the last call.
-  std::vector<OvertakenSet> TakeOvertaken() { return std::exchange(overtaken_, {}); }
-
-  // Returns the blocks whose content was removed since the last call; after Load, also what an earlier process has
-  // left. It stays on the disk until KeyValueIndex::Compact has been there.
-  std::optional<BlockRange> TakeGarbage();
-  // Returns the ranges that the next result of TakeGarbage spans.
-  const std::vector<BlockRange>& garbage_ranges() const { return new_garbage_; }
-  // Returns the most urgent cause of the removals since the last call.
-  Removal TakeRemoval() { return std::exchange(removal_, Removal::kNone); }
-  // Others have removed content of the block from the same index.
-  void LeaveGarbage(std::uint64_t block);
-  // All that TakeGarbage has told of has left the disk.
+  // Returns what has changed since the last call. Call it after the last Write of a job.
+  StoreChanges TakeChanges();
+  // Other code removes content of the block from the same index.
+  void LeaveGarbage(std::uint64_t block) { Erase({}, block); }
+  // All garbage that TakeChanges has told of has left the disk.
   void GarbageIsGone();
 
   // Does and writes the next part of the work on the indexes. `wanted` has the indexes of fields, or is null if they
   // are not known. No query reads a world state below the height `oldest_reader`.
   base::Result<IndexWork> UpdateIndexes(const follower::JudgedState& chain,
                                         const std::vector<IndexedCollection>* wanted, std::uint64_t oldest_reader);
-  // Returns the ranges of the indexes that must be compacted, as TakeGarbage does for sets.
-  IndexGarbage TakeIndexGarbage();
 
   // What the index says of its damage; empty: nothing.
   base::Result<std::string> DamageMark() const;
@@ -356,7 +357,16 @@ class CommittedStore : public CommittedReader {
   // Remembers the value that a key has in the snapshot, which a query gives while later values are missing.
   void NoteSnapshotKey(const CollectionName& collection, const follower::HashedKey& key);
 
-  // The next four functions serve released programs. The peer sets aside what its ledger does not confirm.
+  // These serve released programs. Each takes one part of StoreChanges, and TakeGarbage spans all of garbage_ranges().
+  std::vector<PurgedValue> TakePurged() { return std::exchange(changes_.purged, {}); }
+  std::vector<SetPlace> TakeFound();
+  std::vector<OvertakenSet> TakeOvertaken() { return std::exchange(changes_.overtaken, {}); }
+  std::optional<BlockRange> TakeGarbage();
+  const std::vector<BlockRange>& garbage_ranges() const { return changes_.garbage; }
+  Removal TakeRemoval() { return std::exchange(changes_.removal, Removal::kNone); }
+  IndexGarbage TakeIndexGarbage();
+
+  // The next four functions serve released programs too. The peer sets aside what its ledger does not confirm.
   //
   // Removes all that the index has of the channel, pushed sets too. The progress goes last, so after a crash or an
   // error it is done again.
@@ -393,11 +403,7 @@ class CommittedStore : public CommittedReader {
   base::IndexBatch batch_;
   std::uint64_t expired_to_ = 0;       // nothing is left that goes with blocks up to this one
   std::optional<BlockRange> garbage_;  // the range that the index records
-  std::vector<BlockRange> new_garbage_;
-  Removal removal_ = Removal::kNone;
-  std::vector<PurgedValue> purged_values_;
-  std::vector<SetPlace> found_;
-  std::vector<OvertakenSet> overtaken_;
+  StoreChanges changes_;
   std::shared_ptr<RemovedSets> removed_;
   ValueIndexes indexes_{*index_, prefix_};
 };

@@ -53,8 +53,8 @@ base::Result<void> Compact(base::KeyValueIndex& index, const std::string& channe
   std::vector<KeyRange> ranges = JoinNearEntries(index, entries);
   if (!blocks.empty()) {  // What was pushed, imported or set aside has left copies, too.
     ranges.push_back(ContentKeys(channel));
-    ranges.push_back(imported.KeysOf({blocks.front().first, blocks.back().last}));
-    ranges.push_back(earlier.KeysOf({blocks.front().first, blocks.back().last}));
+    ranges.push_back(ContentKeys(channel, {blocks.front().first, blocks.back().last}, kImportedKind));
+    ranges.push_back(ContentKeys(channel, {blocks.front().first, blocks.back().last}, kEarlierSetKind));
   }
   for (const BlockRange& range : blocks) ranges.push_back(ContentKeys(channel, range));
   // All ranges of a small store lie in the same few tables. The size of waiting sets is not known.

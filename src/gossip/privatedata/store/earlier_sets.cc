@@ -51,11 +51,6 @@ void EarlierSets::Remove(const SetPlace& place, const std::string& ledger, base:
   batch.Delete(prefix_ + kEarlierSetKind + PlaceKey(place) + ledger);
 }
 
-KeyRange EarlierSets::KeysOf(const BlockRange& blocks) const {
-  const std::string kind = prefix_ + kEarlierSetKind;
-  return {kind + VersionKey(blocks.first, 0), kind + VersionKey(blocks.last + 1, 0)};
-}
-
 Result<EarlierLedgers> EarlierSets::ReadLedgers() const {
   const std::string kind = prefix_ + kEarlierLedgerKind;
   EarlierLedgers ledgers;

@@ -40,8 +40,6 @@ class EarlierSets {
   base::Result<EarlierSetsByPlace> Read(std::uint64_t block) const;
   void Put(const SetPlace& place, const EarlierSet& set, base::IndexBatch& batch) const;
   void Remove(const SetPlace& place, const std::string& ledger, base::IndexBatch& batch) const;
-  // Returns the keys whose values are the sets of these blocks.
-  KeyRange KeysOf(const BlockRange& blocks) const;
 
   base::Result<EarlierLedgers> ReadLedgers() const;
   // Returns the new ledger's id.

@@ -67,9 +67,4 @@ Result<std::map<SetPlace, std::string>> ImportedSets::Read(std::uint64_t block) 
   return sets;
 }
 
-KeyRange ImportedSets::KeysOf(const BlockRange& blocks) const {
-  const std::string kind = prefix_ + kImportedKind;
-  return {kind + VersionKey(blocks.first, 0), kind + VersionKey(blocks.last + 1, 0)};
-}
-
 }  // namespace grapevine::privatedata

@@ -40,8 +40,6 @@ class ImportedSets {
   // Returns the first block from `first` on for which a set waits.
   base::Result<std::optional<std::uint64_t>> FindBlock(std::uint64_t first) const;
   base::Result<std::map<SetPlace, std::string>> Read(std::uint64_t block) const;
-  // Returns the keys whose values are the sets of these blocks.
-  KeyRange KeysOf(const BlockRange& blocks) const;
 
  private:
   base::KeyValueIndex& index_;
