@@ -1,13 +1,15 @@
 // Released programs wait for the private data of a transaction or a height, and then check a collection.
 #include "privatedata/private_data.h"
 
+#include "privatedata/waiting/missing_table.h"
+
 namespace grapevine::privatedata {
 
 std::optional<base::Handle> PrivateData::AwaitTransaction(std::uint64_t block, std::uint64_t index,
                                                           std::function<void()> done) {
   if (!collector_ || config_.pull_time <= base::Duration::zero()) return std::nullopt;
   const auto is_pending = [this, block, index] {
-    return gathered_to() <= block || collector_->fetches().FindAwaited({block, index}, {block, index}) != nullptr;
+    return gathered_to() <= block || collector_->table().FindAwaited({block, index}, {block, index}) != nullptr;
   };
   if (!is_pending()) return std::nullopt;
   auto change = std::make_unique<base::Handle>();
@@ -21,7 +23,7 @@ std::optional<base::Handle> PrivateData::AwaitTransaction(std::uint64_t block, s
 }
 
 bool PrivateData::IsSettled(std::uint64_t height) const {
-  return !collector_ || (gathered_to() >= height && !collector_->IsFetchingBelow(height));
+  return !collector_ || (gathered_to() >= height && !collector_->table().IsFetchingBelow(height));
 }
 
 base::Handle PrivateData::AwaitSettled(std::uint64_t height, std::function<void()> done) {
@@ -51,7 +53,7 @@ base::Result<void> PrivateData::CheckComplete(std::uint64_t height, base::ByteVi
   }
   const CollectionName name(chaincode, collection);
   if (config_.pull_time > base::Duration::zero() &&
-      collector_->fetches().FindAwaited({}, {height - 1, UINT64_MAX}, &name) != nullptr) {
+      collector_->table().FindAwaited({}, {height - 1, UINT64_MAX}, &name) != nullptr) {
     return base::Fail(base::ErrorCode::kUnavailable,
                       "private data of collection {} is still being fetched: try again, or ask another peer",
                       collection);

@@ -71,6 +71,8 @@ struct PrivateDataLimits {
 
   std::size_t first_sets_in_flight = 4;        // asked of all peers together while the size of sets is unknown
   std::size_t max_carried_bytes = 64UL << 20;  // sets from state responses that wait for their blocks
+  std::size_t max_missing =
+      200'000;  // So many sets wait one by one. One record stands for all further ones of a block.
 };
 
 }  // namespace grapevine::privatedata

@@ -1,5 +1,7 @@
 #include "privatedata/private_data.h"
 
+#include "privatedata/waiting/missing_table.h"
+
 namespace grapevine::privatedata {
 
 void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string& channel,
@@ -37,28 +39,34 @@ void PrivateData::ReportOutdatedRows(const std::string& channel) {
 // A failing store would delay every block. Only the reads that need it are refused instead.
 bool PrivateData::IsAwaited(std::uint64_t first, std::uint64_t end) const {
   if (!collector_) return false;
-  const BlockFetches& fetches = collector_->fetches();
+  const MissingTable& table = collector_->table();
   return (gathered_to() < end && !health().is_failing()) ||
-         fetches.FindAwaited({first, 0}, {fetches.SkipGap(end) - 1, UINT64_MAX}) != nullptr;
+         table.FindAwaited({first, 0}, {table.SkipGap(end) - 1, UINT64_MAX}) != nullptr;
 }
 
 base::SteadyTime PrivateData::WaitEnd(std::uint64_t end, base::SteadyTime since) const {
   if (!collector_ || config_.waits_one_round) return since + block_wait();
-  const BlockFetches& fetches = collector_->fetches();
-  since = std::max(since, fetches.LastArrival(end));
+  const MissingTable& table = collector_->table();
+  since = std::max(since, table.LastArrival(end));
   // Data of the later blocks of a gap adds at most one threshold, because a slow link could extend the gap for ever.
-  return std::clamp(fetches.LastArrival(fetches.SkipGap(end)), since, since + block_wait()) + block_wait();
+  return std::clamp(table.LastArrival(table.SkipGap(end)), since, since + block_wait()) + block_wait();
+}
+
+const SetPlace* PrivateData::FindAwaited() const {
+  return collector_ ? collector_->table().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
 }
 
 bool PrivateData::IsPending(std::uint64_t block) const {
-  return collector_ && (gathered_to() <= block || collector_->fetches().IsPending(block));
+  return collector_ && (gathered_to() <= block || collector_->table().IsPending(block));
 }
 
 // A read of one set also waits for the first attempt to reconcile it. Queries do not, because that can go on for hours.
 bool PrivateData::IsLate(const CollectionName& collection, const state::Version& first,
                          const state::Version& last) const {
-  return gathered_to() <= last.block || collector_->fetches().FindAwaited(first, last, &collection) != nullptr ||
-         (first == last && collector_->IsFetching({last.block, last.transaction, collection.first, collection.second}));
+  const MissingTable& table = collector_->table();
+  const auto* set = table.Find({last.block, last.transaction, collection.first, collection.second});
+  return gathered_to() <= last.block || table.FindAwaited(first, last, &collection) != nullptr ||
+         (first == last && set != nullptr && set->is_first);
 }
 
 // Implements one call of AwaitSets. It may outlive the PrivateData, and then ends with an error.

@@ -80,7 +80,7 @@ class PrivateData {
                  .chain = parts.chain,
                  .previous_store = parts.previous_store,
                  .readers = readers_},
-                channel, config, limits, [this](std::vector<MissingSet> sets) { collector_->Ask(std::move(sets)); }),
+                channel, config, limits),
         receiver_(environment_, parts.gossip, parts.crypto, parts.ledger, writer_, std::move(parts.is_undefined),
                   channel, config, limits),
         responder_(environment_,
@@ -127,9 +127,7 @@ class PrivateData {
   // Returns until when the blocks below `end` wait, if the last was validated at `since`. Arriving data prolongs that.
   base::SteadyTime WaitEnd(std::uint64_t end, base::SteadyTime since) const;
   // Returns the oldest set that is awaited, or null. It is valid until the end of the event.
-  const SetPlace* FindAwaited() const {
-    return collector_ ? collector_->fetches().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
-  }
+  const SetPlace* FindAwaited() const;
   // Returns whether the blocks below `height` may lack a set for which a reachable peer has not been asked yet.
   bool HasUnasked(std::uint64_t height) const { return collector_ && collector_->HasUnasked(height); }
 

@@ -11,7 +11,6 @@
 #include "privatedata/store/index_walk.h"
 #include "privatedata/store/removed_sets.h"
 #include "privatedata/store/value_entries.h"
-#include "privatedata/waiting/block_fetches.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/world.h"
 #include "support/kept_log.h"
@@ -44,87 +43,6 @@ class PrivateBookkeepingTest : public ::testing::Test {
   simulation::World world_{1};
   simulation::Host& host_ = world_.AddHost("peer");
 };
-
-TEST_F(PrivateBookkeepingTest, EachReconciliationReportsOnlyItsOwnBlocks) {
-  BlockFetches fetches(host_.environment(), "a", 1s, [] {});
-  for (const std::uint64_t block : {3U, 7U}) {
-    fetches.Found(At(block));
-    fetches.Found(At(block + 1));
-    fetches.Settled();
-    EXPECT_THAT(TakeLog(), HasSubstr(fmt::format(" 2 private data sets of blocks {} to {}", block, block + 1)));
-  }
-  fetches.Settled();
-  EXPECT_EQ(TakeLog(), "");
-}
-
-TEST_F(PrivateBookkeepingTest, AnOverdueBlockNamesTenOfItsSets) {
-  StoreOutcome outcome;
-  outcome.gathered.missing = {MissingAt(At(2))};
-  for (std::uint64_t i = 0; i < 13; ++i) outcome.gathered.missing.push_back(MissingAt(At(1, i)));
-  BlockFetches fetches(host_.environment(), "a", 1s, [] {});
-  fetches.Update(outcome);
-  EXPECT_FALSE(fetches.IsPending(1)) << "the block is not new";
-  for (const SetPlace& place : {At(1), At(1), At(2)}) fetches.Found(place);
-  EXPECT_FALSE(fetches.Has(At(1)));
-  world_.scheduler().RunFor(2s);
-  const std::string line = TakeLog();
-  EXPECT_THAT(line, HasSubstr(" 1 from other peers"));
-  EXPECT_THAT(line, HasSubstr("seq: 10, namespace: cc, collection: c; and 2 more]"));
-  EXPECT_EQ(host_.metrics().GetTimeHistogram("gossip_privdata_fetch_duration", "", {{"channel", "a"}}).count(), 2U);
-}
-
-TEST_F(PrivateBookkeepingTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout) {
-  BlockFetches fetches(host_.environment(), "a", 1s, [] {}, /*max_sets=*/2);
-  StoreOutcome outcome;
-  outcome.gathered = {.missing = {MissingAt(At(1, 0)), MissingAt(At(1, 1)), MissingAt(At(1, 2))}, .new_missing = 3};
-  outcome.found = {At(1, 0), At(1, 1)};
-  fetches.Update(outcome);
-  const CollectionName other("cc", "other");
-  EXPECT_NE(fetches.FindAwaited({1, 2}, {1, 2}, &other), nullptr);
-  world_.scheduler().RunFor(2s);
-  EXPECT_EQ(fetches.FindAwaited({}, {2, 0}), nullptr);
-  EXPECT_TRUE(fetches.empty());
-}
-
-TEST_F(PrivateBookkeepingTest, SetsBeyondTheBoundRestartTheTimeoutToo) {
-  BlockFetches fetches(host_.environment(), "a", 3s, [] {}, /*max_sets=*/1);
-  StoreOutcome outcome;
-  outcome.gathered = {.missing = {MissingAt(At(1)), MissingAt(At(2)), MissingAt(At(3))}, .new_missing = 3};
-  fetches.Update(outcome);
-  for (std::uint64_t block = 1; block <= 3; ++block) {
-    world_.scheduler().RunFor(2s);
-    EXPECT_TRUE(fetches.IsUrgent(At(block))) << block;
-    fetches.Found(At(block));
-  }
-}
-
-TEST_F(PrivateBookkeepingTest, ListenersWaitForEachBlockOnlyWhileAHolderIsUnreachable) {
-  bool reaches = true;
-  BlockFetches fetches(host_.environment(), "a", 10s, [] {}, BlockFetches::kMaxSets,
-                       {.reaches = [&](const Holders&) { return reaches; }});
-  const auto pending_after = [&](base::Duration time) {
-    world_.scheduler().RunFor(time);
-    std::string blocks;
-    for (std::uint64_t block = 1; block <= 4; ++block) blocks += fetches.IsPending(block) ? std::to_string(block) : "";
-    return blocks;
-  };
-  StoreOutcome outcome;
-  outcome.gathered = {.missing = {MissingAt(At(1)), MissingAt(At(2)), MissingAt(At(3)), MissingAt(At(4))},
-                      .new_missing = 4};
-  fetches.Update(outcome);
-  EXPECT_EQ(pending_after(11s), "");
-  reaches = false;
-  fetches.Update(outcome);
-  EXPECT_EQ(pending_after(11s), "234");
-  EXPECT_EQ(fetches.FindAwaited({}, {5, 0}), nullptr);
-  EXPECT_FALSE(fetches.EndRound(MissingAt(At(4)), {}));
-  EXPECT_EQ(pending_after(10s), "34");
-  reaches = true;
-  EXPECT_TRUE(fetches.EndRound(MissingAt(At(4)), {}));
-  EXPECT_EQ(pending_after(0s), "3");
-  EXPECT_EQ(pending_after(10s), "");
-  EXPECT_TRUE(fetches.empty());
-}
 
 TEST_F(PrivateBookkeepingTest, CarriedSetsAreBoundedAndGiveTheirRoomBack) {
   CarriedSets carried(host_.executor(), 600, 10s);

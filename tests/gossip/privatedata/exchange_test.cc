@@ -317,7 +317,7 @@ class RequestSharesTest : public ::testing::Test, public RequesterWorld {
     };
     requester_.reset();
     requester_ = std::make_unique<SetRequester>(
-        node_->host().environment(), node_->gossip(), kChannel, PrivateDataLimits{.max_wanted = 2},
+        node_->host().environment(), node_->gossip(), kChannel, PrivateDataLimits(),
         SetRequester::Observers{received, [](const MissingSet&, const std::vector<wire::PkiId>&) {},
                                 [](const SetPlace& place) { return place.block == 2; }});
   }
@@ -347,13 +347,6 @@ TEST_F(RequestSharesTest, TheBacklogGoesLastAndGetsAQuarterForAMinute) {
   world_.scheduler().RunFor(61s);
   EXPECT_EQ(FirstRequest(6, 0), "1111") << "the size of sets is measured anew";
   EXPECT_EQ(FirstRequest(6, 0), "111111");
-}
-
-TEST_F(RequestSharesTest, TheBacklogTakesNoRoomFromAwaitedSets) {
-  std::vector<MissingSet> sets = Sets(3, 3);
-  EXPECT_TRUE(requester_->KeepWhatFits(sets));
-  EXPECT_EQ(sets.size(), 4U);
-  EXPECT_FALSE(requester_->KeepWhatFits(sets));
 }
 
 TEST_F(RequestSharesTest, ALateAnswerCountsOnceAndItsSetWaitsForTheVerdict) {

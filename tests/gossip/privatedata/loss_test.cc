@@ -342,7 +342,7 @@ TEST_F(LossTest, AWriterWaitsForTheLastJobOfThePreviousOne) {
                     .organization = kOrg1,
                     .chain = {},
                     .previous_store = &previous_store},
-                   "mychannel", {}, {}, {});
+                   "mychannel", {}, {});
   scheduler.RunFor(std::chrono::seconds(1));
   EXPECT_EQ(workers.submitted(), 0U);
   previous_job.reset();
@@ -634,7 +634,7 @@ TEST_F(LossTest, AWriterErasesFromTheDiskWhatABlockPurges) {
                     .blocks = ledger_->reader(),
                     .organization = kOrg1,
                     .chain = [&] { return chain_.View(chain_.height()); }},
-                   "mychannel", {}, {}, [](const std::vector<MissingSet>&) {});
+                   "mychannel", {}, {});
   scheduler.RunFor(std::chrono::minutes(5));
   index.ranges.clear();
   chain_.AddUnsigned(

@@ -80,6 +80,7 @@ struct CollectorWorld : BuiltWorld {
     givers_.back()->Listen();
   }
   void SetReachable(bool is_reachable) { world_.network().Partition({&node_->host()}, is_reachable); }
+  base::Metrics& Metrics() { return node_->host().metrics(); }
   std::size_t Members() { return node_->gossip().PeersOfChannel(kChannel).size(); }
   base::SteadyTime Now() { return world_.scheduler().Now(); }
   void Run(base::Duration duration) { world_.scheduler().RunFor(duration); }
@@ -151,29 +152,62 @@ TEST(SetCollectorTest, NoBlockTimesOutWhileABacklogArrivesThatExceedsAllRoom) {
   EXPECT_FALSE(world.log.Has("Could not fetch"));
 }
 
-// The holder lacks the oldest sets for `lacks_for`, and they are three times as many as the retries have room for.
-// Returns how long it takes until the peer has `awaited` sets.
-base::Duration FetchBacklog(CollectorWorld& world, base::Duration lacks_for, std::uint64_t awaited) {
+// The holder lacks the 24 oldest of 120 sets for `lacks_for`, and all of them for `lacks_all_for`. It answers for two
+// sets after each `pause`. Returns how long it takes until the peer has `awaited` sets.
+base::Duration FetchBacklog(CollectorWorld& world, base::Duration pause, base::Duration lacks_for,
+                            std::uint64_t awaited, base::Duration lacks_all_for = {}) {
   const base::SteadyTime began = world.Now();
-  world.giver(0).play = [&world, until = began + lacks_for](const PlayedGiver::Request& request) {
-    PlayedGiver::Give(request, [&](const std::string& tx_id) {
-      return std::stoi(tx_id) < 24 && world.Now() < until ? std::string() : ContentOf(tx_id);
-    });
+  const auto gives = [&](const std::string& tx_id) {
+    return world.Now() - began < (std::stoi(tx_id) < 24 ? lacks_for : lacks_all_for) ? std::string() : ContentOf(tx_id);
   };
+  PlayedGiver& giver = world.giver(0);
+  giver.play = PlayedGiver::BeSilent;
   for (int i = 0; i < 120; ++i) world.AddBlock(std::to_string(i));
-  EXPECT_TRUE(world.RunUntil([&] { return world.Use().held == awaited; }, 1min)) << world.Use().held;
+  for (std::size_t answered = 0; world.Use().held < awaited && world.Now() - began < 1min;) {
+    world.Run(pause);
+    if (answered < giver.requests.size()) PlayedGiver::Give(giver.requests[answered++], gives);
+  }
+  EXPECT_EQ(world.Use().held, awaited);
   return world.Now() - began;
 }
 
-TEST(SetCollectorTest, NoBlockTimesOutIfTheHolderBrieflyLacksMoreThanTheRetriesHold) {
-  CollectorWorld world({.pull_time = 6s}, {.max_wanted = 8});
-  EXPECT_GT(FetchBacklog(world, 4s, 120), 12s);
+TEST(SetCollectorTest, NoBlockTimesOutIfTheHolderBrieflyLacksMoreThanThereIsRoomFor) {
+  CollectorWorld world({.pull_time = 6s}, {.max_wanted = 8, .max_request_sets = 2});
+  EXPECT_GT(FetchBacklog(world, 200ms, 4s, 120), 12s);
   EXPECT_FALSE(world.log.Has("Could not fetch"));
 }
 
-TEST(SetCollectorTest, LostSetsThatExceedTheRetriesDoNotHoldUpLaterOnes) {
-  CollectorWorld world({.pull_time = 1min}, {.max_wanted = 8});
-  EXPECT_LT(FetchBacklog(world, 1h, 96), 20s);
+TEST(SetCollectorTest, LostSetsThatExceedTheRoomDoNotHoldUpLaterOnes) {
+  CollectorWorld world({.pull_time = 1min}, {.max_wanted = 8, .max_request_sets = 2});
+  EXPECT_LT(FetchBacklog(world, 10ms, 1h, 96), 5s);
+}
+
+// Asking once for the lost sets takes longer than the pause between retries.
+TEST(SetCollectorTest, RetriesOfLostSetsDoNotMakeLaterOnesTimeOut) {
+  for (const base::Duration outage : {0s, 5s}) {
+    CollectorWorld world({.pull_time = 1min}, {.max_wanted = 16, .max_request_sets = 2});
+    EXPECT_LT(FetchBacklog(world, 150ms, 1h, 96, outage), 50s);
+  }
+}
+
+TEST(SetCollectorTest, SetsBeyondTheBoundOfTheTableArriveInTimeToo) {
+  CollectorWorld world({.pull_time = 6s, .reconciles = false}, {.max_request_sets = 2, .max_missing = 10});
+  EXPECT_GT(FetchBacklog(world, 200ms, 0s, 120), 12s);
+  EXPECT_TRUE(world.data->IsAwaited(120, 121)) << "such a block waits for its whole timeout";
+}
+
+TEST(SetCollectorTest, PurgesDoNotProlongAWait) {
+  CollectorWorld world({.pull_time = 5s});
+  world.giver(0).play = PlayedGiver::Refuse;
+  world.AddBlock("lost");
+  world.Run(3s);
+  world.meaning.AddUnsigned({testing::PrivateTransaction(
+      "purge", {{testing::kCollection, {{.key = "other", .is_delete = true, .is_purge = true}}}})});
+  world.AddBlock("");
+  world.Run(1s);
+  ASSERT_EQ(world.Use().purged, 1U);
+  const base::SteadyTime validated = world.Now() - 4s;
+  EXPECT_TRUE(world.data->WaitEnd(4, validated) == validated + 5s);
 }
 
 TEST(SetCollectorTest, ANewBlockGoesBeforeABacklogThatHasTakenAllRoom) {
@@ -356,6 +390,53 @@ TEST(SetCollectorTest, TellsOfWhatNobodyGivesInTimeAndWhenItIsHere) {
   world.giver(0).play = PlayedGiver::GiveAll;
   EXPECT_TRUE(world.RunUntil([&] { return world.log.Has("Reconciliation cycle finished successfully"); }, 1min));
   EXPECT_EQ(world.Use().held, 1U);
+}
+
+TEST(SetCollectorTest, AnOverdueBlockNamesTenOfItsSets) {
+  CollectorWorld world({.pull_time = 1s});
+  world.giver(0).play = [](const PlayedGiver::Request& request) {
+    PlayedGiver::Give(request, [](const std::string& id) { return id == "0" || id == "given" ? ContentOf(id) : ""; });
+  };
+  std::vector<std::string> transactions;
+  for (int i = 0; i < 13; ++i) transactions.push_back(testing::TransactionWith(std::to_string(i), "of 0"));
+  world.meaning.AddUnsigned(transactions);
+  world.AddBlock("given");
+  world.Run(3s);
+  EXPECT_TRUE(world.log.Has(" 1 from other peers"));
+  EXPECT_TRUE(world.log.Has("seq: 10, namespace: marbles, collection: prices; and 2 more]"));
+  EXPECT_EQ(world.Metrics().GetTimeHistogram("gossip_privdata_fetch_duration", "", {{"channel", kChannel}}).count(),
+            2U);
+}
+
+TEST(SetCollectorTest, EachReconciliationReportsOnlyItsOwnBlocks) {
+  CollectorWorld world({.pull_time = 1s});
+  for (const int block : {1, 3}) {
+    world.giver(0).play = PlayedGiver::Refuse;
+    for (const int number : {block, block + 1}) world.AddBlock(std::to_string(number));
+    world.Run(2s);
+    world.giver(0).play = PlayedGiver::GiveAll;
+    world.log.lines.clear();
+    world.Run(1min);
+    const auto tells = [](const std::string& line) { return line.contains("Reconciliation cycle"); };
+    EXPECT_EQ(std::ranges::count_if(world.log.lines, tells), 1);
+    EXPECT_TRUE(world.log.Has(fmt::format(" 2 private data sets of blocks {} to {}", block, block + 1)));
+  }
+}
+
+TEST(SetCollectorTest, TheBlockOfLateListenersIsShownAndStored) {
+  for (const bool stops : {false, true}) {
+    CollectorWorld world({.pull_time = 5s});
+    world.meaning.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1, "Org3MSP"}, testing::kCollection));
+    world.giver(0).play = PlayedGiver::Refuse;
+    for (const char* id : {"1", "2"}) world.AddBlock(id);
+    const auto& gauge = world.Metrics().GetGauge("grapevine_private_listener_wait_block", "", {{"channel", kChannel}});
+    world.Run(6s);
+    EXPECT_EQ(gauge.value(), 2);
+    EXPECT_EQ(CommittedStore(*world.private_data, kChannel).ReadListenerWait().value(), 2U);
+    EXPECT_TRUE(world.data->reader().PinnedAt(3).IsInOutage(2));
+    stops ? world.data.reset() : world.Run(5s);
+    EXPECT_EQ(gauge.value(), 0);
+  }
 }
 
 TEST(SetCollectorTest, SaysNothingOfWhatComesInTime) {

@@ -21,7 +21,8 @@ class SetWriterJobsTest : public OpenStoreWorld {
     writer_.emplace(
         host_.environment(),
         SetWriterParts{index_, ledger_->reader(), chain_.height(), testing::kOrg1, chain, nullptr, readers_},
-        "mychannel", config, limits_, [this](const std::vector<MissingSet>&) { ++reports_; });
+        "mychannel", config, limits_);
+    writer_->OnOutcome([this](const StoreOutcome& outcome) { failures_ += outcome.health ? 0 : 1; });
     writer_->OnChange([this] { ++jobs_; });
     Pass();
   }
@@ -38,7 +39,7 @@ class SetWriterJobsTest : public OpenStoreWorld {
   std::shared_ptr<ReaderHeights> readers_ = std::make_shared<ReaderHeights>();
   std::optional<SetWriter> writer_;
   bool has_state_ = true;
-  int reports_ = 0;
+  int failures_ = 0;
   int jobs_ = 0;
 };
 
@@ -56,7 +57,7 @@ TEST_F(SetWriterJobsTest, TheLogNamesAPurgedKeyOnlyIfAuditingIsOn) {
   Pass(2min);
   Update();
   EXPECT_EQ(Records(kGarbageKind), 0U);
-  EXPECT_EQ(reports_, 0);
+  EXPECT_EQ(failures_, 0);
 }
 
 TEST_F(SetWriterJobsTest, TheEndOfAWaitIsStoredWithoutANewBlockOnceThereIsAState) {
@@ -70,7 +71,7 @@ TEST_F(SetWriterJobsTest, TheEndOfAWaitIsStoredWithoutANewBlockOnceThereIsAState
   EXPECT_EQ(jobs_, 1);
   EXPECT_FALSE(reader_.FindMissing(At(1)).value().value().is_awaited);
   has_state_ = false;
-  readers_->SetListenerWait(2);
+  writer_->SetListenerWait(2);
   writer_->EndWaits({At(2)});
   Pass();
   EXPECT_EQ(writer_->gathered_to(), 3U);
@@ -85,13 +86,13 @@ TEST_F(SetWriterJobsTest, TheEndOfAWaitIsStoredWithoutANewBlockOnceThereIsAState
   EXPECT_EQ(CommittedStore(index_, "mychannel").ReadListenerWait().value(), 2U);
 }
 
-TEST_F(SetWriterJobsTest, AFailedJobIsRepeatedAndMayHaveNotedMissingSets) {
+TEST_F(SetWriterJobsTest, AFailedJobIsReportedAndRepeated) {
   Open();
   has_state_ = false;
   index_.left = 0;
   Update();
   EXPECT_TRUE(writer_->health().is_failing() && writer_->is_confirmed());
-  EXPECT_EQ(reports_, 1);
+  EXPECT_EQ(failures_, 1);
   EXPECT_EQ(log_.With("cannot be used").size(), 1U);
   Pass(2s);
   EXPECT_FALSE(writer_->health().is_failing());
@@ -142,7 +143,7 @@ TEST_F(SetWriterJobsTest, NoCallbackRunsAfterOneHasDestroyedTheWriter) {
   writer_->Store(Push("second", {{"a", "1"}}), [](const base::Result<void>&) { ADD_FAILURE(); });
   writer_->Complete({}, [](const std::vector<bool>&) { ADD_FAILURE(); });
   Pass();
-  EXPECT_EQ(jobs_ + reports_, 0);
+  EXPECT_EQ(jobs_, 0);
 }
 
 TEST_F(SetWriterJobsTest, OnlyAJobThatLooksForOldSetsCountsAsAPurge) {

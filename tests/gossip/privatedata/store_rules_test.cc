@@ -93,6 +93,7 @@ TEST_F(StoreRulesTest, OlderStatesAreRefusedAfterARestartOnlyIfAHeldOrAwaitedVal
       if (!expires) Commit("purges " + id, {Purge(id.c_str())});
       Settle();
       EXPECT_EQ(Held(At(block)), expires ? "none " : "");
+      EXPECT_TRUE(outcome_.arrived.empty()) << "neither the removed set nor that of the purge was stored";
       ASSERT_EQ(outcome_.overtaken.size(), fate == "held" ? 0U : 1U);
       for (const OvertakenSet& set : outcome_.overtaken) {
         EXPECT_TRUE(set.place == At(block) && set.whole_at == chain_.height() && !set.has_rest);
@@ -106,6 +107,16 @@ TEST_F(StoreRulesTest, OlderStatesAreRefusedAfterARestartOnlyIfAHeldOrAwaitedVal
       EXPECT_TRUE(ServesReaderAt(chain_.height()));
     }
   }
+}
+
+TEST_F(StoreRulesTest, AFetchedSetAndALatePushArriveButAPartDoesNot) {
+  const Writes both{{"a", "1"}, {"b", "1"}};
+  for (const char* id : {"fetched", "pushed", "in part"}) Commit(id, both);
+  Settle();
+  Receive(1, both);
+  Push("pushed", both);
+  Receive(3, {both[0]});
+  EXPECT_TRUE((Job().arrived == std::vector{At(2), At(1)}));
 }
 
 TEST_F(StoreRulesTest, APurgeSparesLaterWritesOfItsBlockAndReachesSetsThatArriveAfterIt) {

@@ -69,8 +69,8 @@ class Givers {
   void Answered(const wire::PkiId& peer, std::size_t sets, std::size_t bytes);
   void Unanswered(const wire::PkiId& peer, std::size_t sets, base::SteadyTime now, std::uint64_t received_bytes = 0);
 
-  // Whether the last request to a known peer is unanswered.
-  bool IsSilent(const wire::PkiId& peer) const { return givers_.at(peer).silences > 0; }
+  // Whether the last request to a peer is unanswered.
+  bool IsSilent(const wire::PkiId& peer) const { return givers_.contains(peer) && givers_.at(peer).silences > 0; }
   // Returns whether nothing at all has come from a silent peer for a while, going by comm::PeerState::received_bytes.
   bool IsCutOff(const wire::PkiId& peer, base::SteadyTime now, std::uint64_t received_bytes) const;
   // Stops leaving a silent peer out.

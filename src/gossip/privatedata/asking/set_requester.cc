@@ -69,23 +69,6 @@ SetRequester::~SetRequester() = default;
 
 // ---- What is wanted
 
-bool SetRequester::KeepWhatFits(std::vector<MissingSet>& sets) const {
-  std::size_t awaited = awaited_;
-  std::size_t all = wanted_.size();
-  const auto has_no_room = [&](const MissingSet& set) {
-    const bool is_awaited = observers_.is_awaited(set.place);
-    ++all;
-    if (is_awaited) ++awaited;
-    return (is_awaited ? awaited : all) > limits_.max_wanted;
-  };
-  return std::erase_if(sets, has_no_room) > 0;
-}
-
-std::size_t SetRequester::CountAwaited(std::uint64_t end) const {
-  const auto is_awaited = [](const auto& wanted) { return !wanted.second->is_backlog; };
-  return static_cast<std::size_t>(std::count_if(wanted_.begin(), wanted_.lower_bound({end, 0, {}, {}}), is_awaited));
-}
-
 void SetRequester::Ask(std::vector<MissingSet> sets) {
   if (wanted_.empty() && environment_.executor.Now() - last_request_ > kBudgetLifetime) {
     budget_ = gossip::RequestBudget(limits_.first_sets_in_flight);

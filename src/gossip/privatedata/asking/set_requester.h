@@ -60,11 +60,8 @@ class SetRequester {
   void Ask(std::vector<MissingSet> sets);
   // The number of sets that are being asked for.
   std::size_t size() const { return wanted_.size(); }
-  // Counts those that are awaited, and belong to a block below `end`.
-  std::size_t CountAwaited(std::uint64_t end) const;
-  // Removes the sets beyond PrivateDataLimits::max_wanted, and returns whether there were any. The backlog takes no
-  // room from awaited sets.
-  bool KeepWhatFits(std::vector<MissingSet>& sets) const;
+  // Returns whether a peer has not answered its last request.
+  bool IsSilent(const wire::PkiId& peer) const { return givers_.IsSilent(peer); }
   // Returns the members of the channel, without those that seem to be cut off.
   std::set<wire::PkiId> FindReachable() const;
   // Repeats the requests that a peer has not answered, because it is reachable again.

@@ -19,13 +19,12 @@ constexpr base::Duration kRetryPause = std::chrono::seconds(1);
 }  // namespace
 
 SetWriter::SetWriter(base::Environment environment, SetWriterParts parts, const std::string& channel,
-                     StoreConfig config, PrivateDataLimits limits, OnMissing on_missing)
+                     StoreConfig config, PrivateDataLimits limits)
     : environment_(std::move(environment)),
       parts_(std::move(parts)),
       channel_(channel),
       config_(config),
       limits_(limits),
-      on_missing_(std::move(on_missing)),
       store_(std::make_shared<PrivateStore>(parts_.index, parts_.blocks, channel, parts_.organization, limits)),
       wrong_(environment_.metrics.GetCounter(
           "gossip_privdata_wrong", "Private data sets removed because the committed transaction has another hash",
@@ -142,7 +141,7 @@ void SetWriter::Work() {
   if (parts_.chain) work->chain = parts_.chain();
   if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
   if (work->chain != nullptr) work->overdue.swap(overdue_);
-  if (work->chain != nullptr) work->listener_wait = parts_.readers->TakeListenerWait();
+  if (work->chain != nullptr) work->listener_wait.swap(listener_wait_);
   work->removed = parts_.readers->removed();
   work->outage = parts_.readers->outage();
   work->indexes = indexes_;
@@ -235,10 +234,6 @@ void SetWriter::Worked(StoreOutcome outcome) {
     const auto end = outcome.received.empty() ? next : next + static_cast<std::ptrdiff_t>(count);
     done(std::vector<bool>(next, end));
     next = end;
-  }
-  const bool may_lack_some = parts_.chain && !outcome.health;  // noted before it failed
-  if (!alive.expired() && on_missing_ && (may_lack_some || !outcome.gathered.missing.empty())) {
-    on_missing_(std::move(outcome.gathered.missing));
   }
   if (!alive.expired() && on_change_) on_change_();
 }

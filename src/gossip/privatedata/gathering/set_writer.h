@@ -41,11 +41,9 @@ class SetWriter {
  public:
   using Done = std::move_only_function<void(const base::Result<void>&)>;
   using Compared = std::move_only_function<void(const std::vector<bool>& right)>;
-  using OnMissing = std::function<void(std::vector<MissingSet> sets)>;
 
-  // `on_missing`: sets that were committed just now and are not here. None: the disk may have noted some, and failed.
   SetWriter(base::Environment environment, SetWriterParts parts, const std::string& channel, StoreConfig config,
-            PrivateDataLimits limits, OnMissing on_missing);
+            PrivateDataLimits limits);
   ~SetWriter();
   SetWriter(const SetWriter&) = delete;
   SetWriter& operator=(const SetWriter&) = delete;
@@ -61,6 +59,8 @@ class SetWriter {
   void Complete(std::vector<ReceivedSet> sets, Compared done);
   // Records that these sets were awaited in vain, so that they are not awaited again after a restart.
   void EndWaits(const std::vector<SetPlace>& places);
+  // Passes to the next job the first block for which only listeners still wait, or kNoOutage.
+  void SetListenerWait(std::uint64_t block) { listener_wait_ = block; }
   // The ledger has grown, or more of its blocks are judged.
   void SetHeight(std::uint64_t height);
   // Builds these indexes of rich queries, and removes all others.
@@ -120,7 +120,6 @@ class SetWriter {
   const std::string channel_;
   StoreConfig config_;
   PrivateDataLimits limits_;
-  OnMissing on_missing_;
   std::function<void()> on_change_;
   std::function<void(const StoreOutcome&)> on_outcome_;
   const std::shared_ptr<PrivateStore> store_;  // used by the one job only
@@ -135,6 +134,7 @@ class SetWriter {
   std::deque<Push> pushes_;
   std::vector<Comparison> comparisons_;
   std::vector<SetPlace> overdue_;
+  std::optional<std::uint64_t> listener_wait_;
   std::optional<Job> job_;
   std::size_t waiting_bytes_ = 0;                // with those that are being written
   std::map<wire::PkiId, std::size_t> bytes_of_;  // their size by sender; no entry is 0

@@ -8,7 +8,6 @@
 
 #include "privatedata/sets/committed_sets.h"
 #include "privatedata/store/removed_sets.h"
-#include "privatedata/waiting/block_fetches.h"
 #include "validation/parsed_block.h"
 
 namespace grapevine::privatedata {
@@ -23,7 +22,7 @@ constexpr base::Duration kNotePause = std::chrono::seconds(10);
 constexpr std::size_t kMaxListedMissing = 10'000;
 
 // Lists the awaited sets from the oldest block on, which decides the shown height, and then the newest other ones.
-Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const CommittedReader& store) {
+Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const CommittedReader& store, std::size_t max) {
   auto newest = store.ListMissing(std::nullopt, kMaxListedMissing);
   if (!newest || newest->size() < kMaxListedMissing) return newest;
   std::vector<std::pair<SetPlace, MissingRecord>> listed;
@@ -33,8 +32,8 @@ Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const Co
     if (part->empty()) break;
     after = part->back().first;
     for (auto& [place, record] : *part) {
-      // Beyond its bound, BlockFetches has only one entry for each block.
-      const bool has_room = listed.size() <= BlockFetches::kMaxSets || listed.back().first.block != place.block;
+      // Beyond its bound, the table of missing sets has only one record for each block.
+      const bool has_room = listed.size() <= max || listed.back().first.block != place.block;
       if (record.is_awaited && has_room) listed.emplace_back(std::move(place), std::move(record));
     }
   }
@@ -150,16 +149,18 @@ Result<void> PrivateStore::Report(StoreOutcome& outcome) {
                     "this ledger proves it",
                     gatherer_.hidden_to()));
   }
-  outcome.index_garbage = store.TakeIndexGarbage();
   outcome.uses = store.uses();
-  outcome.garbage_ranges = store.garbage_ranges();
-  outcome.garbage = store.TakeGarbage();
-  outcome.removal = store.TakeRemoval();
-  outcome.purged_values = store.TakePurged();
-  outcome.found = store.TakeFound();
-  outcome.overtaken = store.TakeOvertaken();
+  StoreChanges changes = store.TakeChanges();
+  for (const BlockRange& blocks : changes.garbage) outcome.garbage = BlockRange::Around(outcome.garbage, blocks);
+  outcome.garbage_ranges = std::move(changes.garbage);
+  outcome.index_garbage = std::move(changes.index_garbage);
+  outcome.removal = changes.removal;
+  outcome.purged_values = std::move(changes.purged);
+  outcome.found = std::move(changes.found);
+  outcome.arrived = std::move(changes.arrived);
+  outcome.overtaken = std::move(changes.overtaken);
   if (!std::exchange(has_listed_missing_, true)) {
-    auto listed = ListResumedSets(store);
+    auto listed = ListResumedSets(store, max_missing_);
     if (!listed) return std::unexpected(listed.error());
     outcome.listed_missing = std::move(*listed);
     const auto listener_wait = store.ReadListenerWait();

@@ -65,7 +65,7 @@ struct StoreOutcome {
   IndexWork indexing{};
   IndexGarbage index_garbage{};
   std::vector<BlockRange> garbage_ranges{};  // Only these parts of `garbage` have any.
-  std::vector<SetPlace> found{};             // These sets were missing, and are now stored or expired.
+  std::vector<SetPlace> found{};             // These sets were missing, and no longer are.
   // These are the newest missing sets on the disk, and the awaited ones. Only the first job, and the first after a
   // failure, list them.
   std::vector<std::pair<SetPlace, MissingRecord>> listed_missing{};
@@ -75,6 +75,7 @@ struct StoreOutcome {
   std::vector<OvertakenSet> overtaken{};
   std::optional<std::uint64_t> listener_wait{};  // It comes with `listed_missing`.
   Removal removal = Removal::kNone;              // This is the most urgent cause of the garbage.
+  std::vector<SetPlace> arrived{};               // A copy of each of these `found` sets was stored.
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.
@@ -83,6 +84,7 @@ class PrivateStore {
   PrivateStore(base::KeyValueIndex& index, ledger::BlockReader blocks, const std::string& channel,
                const std::string& organization, PrivateDataLimits limits)
       : blocks_(std::move(blocks)),
+        max_missing_(limits.max_missing),
         pushed_(index, channel, limits),
         gatherer_(index, channel, organization, pushed_, limits, blocks_) {}
 
@@ -98,6 +100,7 @@ class PrivateStore {
   std::size_t DropWrongSets(std::uint64_t first, std::uint64_t end);
 
   ledger::BlockReader blocks_;
+  std::size_t max_missing_;
   TransientStore pushed_;
   Gatherer gatherer_;
   // Beside the blocks, so that a store that was lost, or is an earlier copy, is known as such: private data of blocks

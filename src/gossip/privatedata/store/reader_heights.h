@@ -7,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "privatedata/sets/missing_set.h"
@@ -37,13 +36,9 @@ class ReaderHeights {
   void SetOutdatedRows(OutdatedRows rows) { outdated_rows_ = std::move(rows); }
   const OutdatedRows& outdated_rows() const { return outdated_rows_; }
 
-  // This is the block at which the present outage has begun (see outage.h), or kNoOutage.
+  // This is the block at which the present outage has begun (see MissingTable), or kNoOutage.
   void SetOutage(std::uint64_t block) { outage_ = block; }
   std::uint64_t outage() const { return outage_; }
-
-  // These pass to the store's next job the first block for which only listeners still wait, or kNoOutage.
-  void SetListenerWait(std::uint64_t block) { listener_wait_ = block; }
-  std::optional<std::uint64_t> TakeListenerWait() { return std::exchange(listener_wait_, std::nullopt); }
 
   // The height counts as long as a copy of the result lives. Any thread may destroy it.
   std::shared_ptr<const void> Pin(std::uint64_t height) {
@@ -70,7 +65,6 @@ class ReaderHeights {
   std::shared_ptr<RemovedSets> removed_;
   OutdatedRows outdated_rows_;
   std::uint64_t outage_ = kNoOutage;
-  std::optional<std::uint64_t> listener_wait_;
   std::map<std::uint64_t, std::weak_ptr<const std::uint64_t>> pins_;
   std::shared_ptr<const std::uint64_t> newest_;  // Keeping it saves an allocation for each reader.
 };

@@ -1,25 +1,32 @@
 #include "privatedata/waiting/set_collector.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
-#include "privatedata/waiting/awaited_sweep.h"
+#include "privatedata/waiting/missing_table.h"
+#include "privatedata/waiting/rounds.h"
 
 namespace grapevine::privatedata {
 
 namespace {
 
-constexpr base::Duration kFirstPause = std::chrono::seconds(1);
-constexpr base::Duration kLastPause = std::chrono::seconds(60);
-// Much that nobody has must not keep everybody busy: a round is a small part of the time.
-constexpr int kPausesPerRound = 10;
-constexpr std::size_t kPageSets = 1000;
-// Rounds whose pauses are shorter may come before everybody is there.
-constexpr base::Duration kPatience = std::chrono::seconds(16);
-// Then a loss ends even if nobody is there who could be asked.
-constexpr base::Duration kLongestLoneliness = std::chrono::hours(1);
-// A peer may not find a set while it commits the block, so a round includes a second attempt after this pause.
-constexpr base::Duration kCommitPause = std::chrono::milliseconds(100);
+void WarnOfFetch(const base::Logger& log, const std::string& channel, const MissingTable::EndedFetch& fetch) {
+  constexpr std::size_t kMaxNamed = 10;
+  std::string sets;
+  for (std::size_t i = 0; i < std::min(fetch.missing.size(), kMaxNamed); ++i) {
+    const MissingSet& set = fetch.missing[i];
+    sets += fmt::format("{}txID: {}, seq: {}, namespace: {}, collection: {}", i == 0 ? "" : "; ", set.tx_id,
+                        set.place.transaction, set.place.chaincode, set.place.collection);
+  }
+  if (fetch.missing.size() > kMaxNamed) sets += fmt::format("; and {} more", fetch.missing.size() - kMaxNamed);
+  log.Warn(
+      "channel {}: Could not fetch (or mark to reconcile later) {} eligible collection private write sets for block "
+      "[{}] (0 from local cache, 0 from transient store, {} from other peers). Will commit block with missing private "
+      "write sets:[{}]",
+      channel, fetch.missing.size() + fetch.found, fetch.block, fetch.found, sets);
+}
 
 }  // namespace
 
@@ -30,117 +37,82 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
       channel_(channel),
       config_(config),
       limits_(limits),
-      reader_(parts_.index, channel),
-      fetches_(environment_, channel, parts_.patience, [this] { EndWaits(); }, BlockFetches::kMaxSets,
-               {.config = config, .reaches = std::bind_front(&SetCollector::Reaches, this), .readers = parts_.readers}),
+      table_(std::make_unique<MissingTable>(parts_.patience, config, limits)),
+      rounds_(std::make_unique<Rounds>()),
+      listener_gauge_(environment_.metrics.GetGauge(
+          "grapevine_private_listener_wait_block",
+          "The shown block at which listeners for private data still wait, or 0", {{"channel", channel}})),
+      fetch_durations_(environment_.metrics.GetTimeHistogram(
+          "gossip_privdata_fetch_duration", "Seconds to fetch the missing private data of a block from peers",
+          {{"channel", channel}})),
       list_durations_(environment_.metrics.GetTimeHistogram("gossip_privdata_list_missing_duration",
                                                             "Seconds to list the missing private data of a block",
                                                             {{"channel", channel}})),
       round_durations_(environment_.metrics.GetTimeHistogram("gossip_privdata_reconciliation_duration",
                                                              "Seconds of one reconciliation", {{"channel", channel}})),
-      requester_(
-          environment_, parts_.gossip, channel, limits,
-          {.received = [this](std::vector<ReceivedSet> sets, auto done) { Received(std::move(sets), std::move(done)); },
-           .not_found = [this](const MissingSet& set, const std::vector<wire::PkiId>& asked) { NotFound(set, asked); },
-           .is_awaited = [this](const SetPlace& place) { return fetches_.IsUrgent(place); }}),
-      sweep_(std::make_unique<AwaitedSweep>(
-          environment_, AwaitedSweep::Parts{reader_, parts_.chain, parts_.writer, fetches_, requester_},
-          limits.max_wanted)),
-      pause_(kFirstPause) {
+      requester_(environment_, parts_.gossip, channel, limits,
+                 {.received = std::bind_front(&SetCollector::Received, this),
+                  .not_found = std::bind_front(&SetCollector::NotFound, this),
+                  .is_awaited = std::bind_front(&MissingTable::IsUrgent, table_.get())}) {
   parts_.writer.OnOutcome([this](const StoreOutcome& outcome) { Update(outcome); });
-  if (config_.reconciles) Wait();  // something may be missing since an earlier time
+  if (config_.reconciles && rounds_->Start(Now())) LookLater();  // Sets may be missing since an earlier start.
 }
 
-SetCollector::~SetCollector() = default;
+SetCollector::~SetCollector() { listener_gauge_.Set(0); }
 
-void SetCollector::Update(const StoreOutcome& outcome) {
-  is_gathering_ = outcome.gathered.more;
-  fetches_.Update(outcome);
-  for (const SetPlace& place : outcome.found) new_sets_.erase(place);
-  for (const SetPlace& place : outcome.partial) requester_.NotePartial(place);
-  if (outcome.listed_missing.empty() || config_.pull_time <= base::Duration::zero()) return;
-  sweep_->Restart();
-  Wait();
-}
-
-bool SetCollector::HasUnasked(std::uint64_t height) const {
-  if (parts_.writer.health().is_failing()) return false;
-  if (parts_.writer.gathered_to() < height || is_gathering_ || IsFetchingBelow(height)) return true;
-  return config_.reconciles && parts_.writer.health().missing() > 0 &&
-         (owes_round_ || is_owed_round_ || !std::ranges::includes(members_, requester_.FindReachable()));
-}
-
-void SetCollector::Ask(std::vector<MissingSet> sets) {
-  if (requester_.KeepWhatFits(sets)) {
-    owes_round_ = true;
-    if (config_.pull_time > base::Duration::zero()) sweep_->Request();
+// If a wait has ended without its data, this calls the writer, and an observer that may destroy this object.
+void SetCollector::Act() {
+  MissingTable::Actions actions = table_->Take();
+  for (const MissingTable::EndedFetch& fetch : actions.ended) {
+    fetch_durations_.Observe(fetch.duration);
+    if (!fetch.missing.empty()) WarnOfFetch(environment_.log, channel_, fetch);
   }
-  is_in_vain_ = false;
-  if (!config_.reconciles && config_.pull_time <= base::Duration::zero()) return;
-  for (const MissingSet& set : sets) new_sets_.emplace(set.place, environment_.executor.Now());
-  requester_.Ask(std::move(sets));
-  has_news_ = true;
-  Wait();
-}
-
-void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked) {
-  asked_[{set.place.chaincode, set.place.collection}].insert(asked.begin(), asked.end());
-  is_alone_ = is_alone_ || asked.empty();
-  if (requester_.size() == 0) fetches_.Settled();
-  const auto first = new_sets_.extract(set.place);
-  const bool is_quick = first && !asked.empty() && environment_.executor.Now() - first.mapped() < kFirstPause;
-  if (fetches_.Has(set.place)) RetrySoon(set, is_quick ? kCommitPause : kFirstPause);
-  if ((!is_quick && fetches_.EndRound(set, asked)) || first) EndWaits();
-}
-
-// The callback may destroy this object.
-void SetCollector::EndWaits() {
-  parts_.writer.EndWaits(fetches_.TakeOverdue());
+  reconciled_ += actions.reconciled.size();
+  for (const auto block : actions.reconciled)
+    reconciled_blocks_ = BlockRange::Around(reconciled_blocks_, {block, block});
+  if (reconciled_ > 0 && table_->busy() == 0) {
+    environment_.log.Info(
+        "channel {}: Reconciliation cycle finished successfully. {} private data sets of blocks {} to {} are here",
+        channel_, std::exchange(reconciled_, 0), reconciled_blocks_->first, reconciled_blocks_->last);
+    reconciled_blocks_.reset();
+  }
+  if (const auto block = actions.listener_wait) {
+    parts_.writer.SetListenerWait(*block);
+    listener_gauge_.Set(*block == kNoOutage ? 0 : static_cast<std::int64_t>(*block));
+  }
+  parts_.readers->SetOutage(actions.outage);
+  if (actions.owes_round) rounds_->Owe();
+  if (!actions.ask.empty()) requester_.Ask(std::move(actions.ask));
+  if (actions.deadline == MissingTable::kNever) timer_.Reset();
+  if (std::exchange(deadline_, actions.deadline) != actions.deadline && deadline_ != MissingTable::kNever) {
+    timer_ = environment_.executor.After(std::max(deadline_ - Now(), base::Duration::zero()), [this] {
+      deadline_ = MissingTable::kNever;
+      FindReached();
+      table_->Advance(Now());
+      Act();
+    });
+  }
+  if (!actions.has_changed) return;
+  parts_.writer.EndWaits(actions.overdue);
   const auto changed = parts_.changed;
   changed();
 }
 
-// A member that has just returned counts only once it was asked again. Without a threshold no member is waited for.
-bool SetCollector::Reaches(const Holders& holders) const {
-  if (config_.pull_time <= base::Duration::zero()) return true;
-  Holders left = holders;
-  left.endorsers.erase(parts_.gossip.Self().pki_id);
-  left.organizations.erase(parts_.gossip.organization());
-  const std::set<wire::PkiId> reachable = requester_.FindReachable();
-  for (const channel::ChannelMember& member : parts_.gossip.PeersOfChannel(channel_)) {
-    if (!members_.contains(member.peer.pki_id) || !reachable.contains(member.peer.pki_id)) continue;
-    left.endorsers.erase(member.peer.pki_id);
-    left.organizations.erase(member.peer.organization);
-  }
-  return left.endorsers.empty() && left.organizations.empty();
+void SetCollector::Update(const StoreOutcome& outcome) {
+  is_gathering_ = outcome.gathered.more;
+  table_->Update(outcome, Now());
+  for (const SetPlace& place : outcome.partial) requester_.NotePartial(place);
+  const bool has_news = !outcome.gathered.missing.empty() || !outcome.health;  // A failed job may have noted sets.
+  if (has_news) rounds_->NoteMissing();
+  if ((has_news || !outcome.listed_missing.empty()) && table_->may_ask() && rounds_->Start(Now())) LookLater();
+  Act();
 }
 
-// Clients wait for the data of new blocks, so its retries do not depend on the rounds, whose pauses may be long.
-void SetCollector::RetrySoon(const MissingSet& set, base::Duration pause) {
-  if (to_retry_.empty()) retry_ = environment_.executor.After(pause, [this] { Retry(); });
-  to_retry_.emplace(set.place, set);
-}
-
-// Retries have room of their own, because data of later blocks does not restart their timeouts.
-void SetCollector::Retry() {
-  std::vector<MissingSet> sets;
-  for (auto& [place, set] : std::exchange(to_retry_, {})) {
-    if (!fetches_.Has(place)) continue;
-    if (sets.size() == limits_.max_wanted) {
-      sweep_->NoteDropped(place.block);
-      break;
-    }
-    sets.push_back(std::move(set));
-  }
-  requester_.Ask(std::move(sets));
-}
-
-void SetCollector::AskAgain(std::vector<MissingSet> sets) {
-  if (!config_.reconciles) std::erase_if(sets, [&](const MissingSet& set) { return !fetches_.IsWanted(set.place); });
-  if (is_owed_round_) {
-    for (const MissingSet& set : sets) new_sets_.emplace(set.place, environment_.executor.Now());
-  }
-  requester_.Ask(std::move(sets));
+bool SetCollector::HasUnasked(std::uint64_t height) const {
+  if (parts_.writer.health().is_failing()) return false;
+  if (parts_.writer.gathered_to() < height || is_gathering_ || table_->IsFetchingBelow(height)) return true;
+  return config_.reconciles && parts_.writer.health().missing() > 0 &&
+         (rounds_->is_any_owed() || !std::ranges::includes(members_, requester_.FindReachable()));
 }
 
 void SetCollector::Received(std::vector<ReceivedSet> sets,
@@ -149,97 +121,102 @@ void SetCollector::Received(std::vector<ReceivedSet> sets,
   for (const ReceivedSet& set : sets) places.push_back(set.wanted.place);
   parts_.writer.Complete(std::move(sets), [this, places = std::move(places),
                                            done = std::move(done)](const std::vector<bool>& right) mutable {
-    if (right.empty()) is_in_vain_ = false;  // they may be right
+    if (right.empty() || std::ranges::count(right, true) > 0) rounds_->NoteProgress();  // Unchecked sets may be right.
     for (std::size_t i = 0; i < right.size(); ++i) {
-      if (!right[i]) continue;
-      is_in_vain_ = false;
-      new_sets_.erase(places[i]);
-      if (fetches_.Has(places[i])) fetches_.Found(places[i]);
+      if (right[i]) table_->Received(places[i], Now());
     }
     done(right);
-    if (requester_.size() == 0) fetches_.Settled();
+    Act();
   });
 }
 
-void SetCollector::Wait() {
-  if (std::exchange(active_, true)) return;
-  due_ = environment_.executor.Now() + pause_;
-  step_ = environment_.executor.After(kFirstPause, [this] { Look(); });
+void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked) {
+  asked_[CollectionOf(set.place)].insert(asked.begin(), asked.end());
+  if (asked.empty()) rounds_->NoteAlone();
+  if (table_->NeedsReached(set.place)) FindReached();
+  const bool has_waited =
+      std::ranges::any_of(asked, [&](const wire::PkiId& peer) { return requester_.IsSilent(peer); });
+  table_->NotFound(set.place, asked.size(), has_waited, Now());
+  Act();
 }
 
-bool SetCollector::HasNewMember() {
-  std::set<wire::PkiId> members = requester_.FindReachable();
-  for (const wire::PkiId& member : members) {
-    if (!members_.contains(member)) requester_.AskAgain(member);
+// A member that has just returned counts only once a look has had it asked again.
+void SetCollector::FindReached() {
+  Holders reached{{parts_.gossip.Self().pki_id}, {parts_.gossip.organization()}};
+  const std::set<wire::PkiId> reachable = requester_.FindReachable();
+  for (const channel::ChannelMember& member : parts_.gossip.PeersOfChannel(channel_)) {
+    if (!members_.contains(member.peer.pki_id) || !reachable.contains(member.peer.pki_id)) continue;
+    reached.endorsers.insert(member.peer.pki_id);
+    reached.organizations.insert(member.peer.organization);
   }
-  const bool has_new = !std::ranges::includes(members_, members);
-  members_ = std::move(members);
-  return has_new;
+  table_->SetReached(std::move(reached));
 }
 
-// The next page, once it is time for a round and there is room for more.
+// While sets may be missing, the collector looks for new members and for pages to read, each second and after each
+// page.
+void SetCollector::LookLater() {
+  look_ = environment_.executor.After(Rounds::kFirstPause, [this] { Look(); });
+}
+
 void SetCollector::Look() {
-  const base::SteadyTime now = environment_.executor.Now();
-  if (HasNewMember()) {
-    owes_round_ = true;
-    sweep_->Restart();
+  const std::set<wire::PkiId> before = std::exchange(members_, requester_.FindReachable());
+  for (const wire::PkiId& member : members_) {
+    if (before.contains(member)) continue;
+    requester_.AskAgain(member);
+    rounds_->Owe();
   }
-  if (fetches_.EndFleeting()) ended_ = environment_.executor.After({}, [this] { EndWaits(); });
-  if (!last_ && owes_round_) {
-    due_ = now;
-    is_in_vain_ = false;
-  }
-  auto chain = now >= due_ && requester_.size() + kPageSets <= limits_.max_wanted ? parts_.chain() : nullptr;
-  if (chain == nullptr) {
-    step_ = environment_.executor.After(kFirstPause, [this] { Look(); });
-    return;
-  }
-  if (!last_) BeginRound(now);
-  page_since_ = now;
-  step_ = environment_.workers.Run(
-      base::WorkKind::kDisk,
-      [reader = reader_, chain = std::shared_ptr<CommittedChain>(std::move(chain)), last = last_] {
-        return ListMissingSets(reader, *chain, last, kPageSets);
-      },
-      [this](base::Result<std::vector<MissingSet>> sets) { Listed(std::move(sets)); });
+  FindReached();
+  table_->EndFleeting(Now());
+  ReadPage();
+  Act();
 }
 
-void SetCollector::BeginRound(base::SteadyTime now) {
+void SetCollector::ReadPage() {
+  const std::optional<SetPlace> unread = table_->NextUnread(Now());
+  const bool is_round =
+      !unread && rounds_->IsDue(Now()) && table_->busy() + MissingTable::kPageSets <= limits_.max_wanted;
+  const std::shared_ptr<CommittedChain> chain = unread || is_round ? parts_.chain() : nullptr;
+  if (chain == nullptr) return LookLater();
   const auto& loss = parts_.writer.health().loss();
-  if (loss && is_in_vain_ && requester_.size() == 0 && pause_ >= kPatience &&
-      (!is_alone_ || environment_.executor.WallNow() - loss->since > kLongestLoneliness)) {
+  if (is_round && loss && table_->busy() == 0 && rounds_->IsInVain(environment_.executor.WallNow() - loss->since)) {
     parts_.writer.GiveUpLoss();
   }
-  is_owed_round_ = std::exchange(owes_round_, false);
-  has_news_ = false;
-  is_in_vain_ = true;
-  is_alone_ = false;
-  since_ = now;
+  look_ = environment_.workers.Run(
+      base::WorkKind::kDisk,
+      [store = CommittedReader(parts_.index, channel_), chain, is_round,
+       last = is_round ? rounds_->BeginPage(Now()) : unread] {
+        return is_round ? ListMissingSets(store, *chain, last, MissingTable::kPageSets)
+                        : ListLaterMissingSets(store, *chain, *last, MissingTable::kPageSets);
+      },
+      [this, is_round, since = Now()](base::Result<std::vector<MissingSet>> sets) {
+        list_durations_.Observe(Now() - since);
+        if (is_round) return Listed(std::move(sets));
+        table_->Read(std::move(sets).value_or(std::vector<MissingSet>()), Now());
+        Look();
+      });
 }
 
 void SetCollector::Listed(base::Result<std::vector<MissingSet>> sets) {
-  list_durations_.Observe(environment_.executor.Now() - page_since_);
-  const bool is_empty = sets && sets->empty() && !last_ && !has_news_;
-  const bool is_full = sets && sets->size() == kPageSets;
-  if (is_full) last_ = sets->back().place;
+  const bool is_empty = sets && sets->empty() && rounds_->IsDoneIfEmpty();
+  const bool is_full = sets && sets->size() == MissingTable::kPageSets;
+  if (is_full) rounds_->Continue(sets->back().place);
   if (sets) {
-    AskAgain(std::move(*sets));
+    table_->Listed(std::move(*sets), rounds_->is_owed(), Now());
   } else {
-    is_in_vain_ = false;
+    rounds_->NoteProgress();
     parts_.writer.Suspect();
   }
   if (is_full) return Look();
-  last_.reset();
-  active_ = is_owed_round_ = false;
-  if (is_empty || (!config_.reconciles && fetches_.empty())) {
-    pause_ = kFirstPause;
+  const bool is_done = is_empty || (!config_.reconciles && !table_->has_waits());
+  const base::Duration duration = rounds_->End(is_done, Now());
+  if (is_done) {
     asked_.clear();
-    return;
+  } else {
+    round_durations_.Observe(duration);
+    rounds_->Start(Now());
+    LookLater();
   }
-  const base::Duration round = environment_.executor.Now() - since_;
-  round_durations_.Observe(round);
-  pause_ = std::max(std::min(2 * pause_, kLastPause), kPausesPerRound * round);
-  Wait();
+  Act();
 }
 
 }  // namespace grapevine::privatedata

@@ -1,0 +1,408 @@
+// Checks how long applications and listeners wait for missing sets (docs/develop/applications.md#late-private-data).
+#include "privatedata/waiting/missing_table.h"
+
+#include <gtest/gtest.h>
+
+#include "privatedata/missing_table_check.h"
+#include "simulation/world.h"
+
+namespace grapevine::privatedata {
+namespace {
+
+using namespace std::chrono_literals;
+
+// The threshold is 20 s.
+class FetchWaitsTest : public ::testing::Test {
+ protected:
+  FetchWaitsTest() { Start(); }
+
+  void Start(const StoreConfig& config = {}, const PrivateDataLimits& limits = {}) {
+    table_.emplace(20s, config, limits);
+    overdue_ = 0;
+    Act();
+  }
+  base::SteadyTime Now() { return world_.scheduler().Now(); }
+  // Carries out the table's actions, and returns whether it has reported a change.
+  bool Act() {
+    const MissingTable::Actions actions = table_->Take();
+    EXPECT_EQ(MissingTableCheck::Of(*table_), "");
+    outage_ = actions.outage;
+    if (actions.listener_wait) listener_wait_ = actions.listener_wait;
+    overdue_ += actions.overdue.size();
+    for (const MissingSet& set : actions.ask) asked_ += std::to_string(set.place.block);
+    timer_.Reset();
+    if (actions.deadline == MissingTable::kNever) return actions.has_changed;
+    timer_ = host_.executor().After(actions.deadline - Now(), [this] {
+      Reach();
+      table_->Advance(Now());
+      timeouts_ += Act() ? 1 : 0;
+    });
+    return actions.has_changed;
+  }
+  // The holders are unreachable if either the endorser or the organisation is.
+  void Reach() {
+    Holders reached{{wire::PkiId()}, {"Org1MSP"}};
+    if (!reaches_) (lacks_endorser_ = !lacks_endorser_) ? reached.endorsers.clear() : reached.organizations.clear();
+    table_->SetReached(reached);
+  }
+  void Update(const StoreOutcome& outcome) {
+    table_->Update(outcome, Now());
+    Act();
+  }
+  void Found(const SetPlace& place) {
+    StoreOutcome outcome;
+    outcome.received = {true};
+    outcome.found = outcome.arrived = {place};
+    table_->Update(outcome, Now());
+    table_->Received(place, Now());
+    Act();
+  }
+  // Lets a round ask for the set in vain.
+  bool EndRound(const MissingSet& set, std::size_t asked_peers = 0) {
+    table_->Listed({set}, /*is_owed=*/false, Now());
+    Act();
+    if (table_->NeedsReached(set.place)) Reach();
+    table_->NotFound(set.place, asked_peers, /*has_waited=*/false, Now());
+    return Act();
+  }
+  bool EndFleeting() {
+    Reach();
+    table_->EndFleeting(Now());
+    return Act();
+  }
+  bool IsWanted(const SetPlace& place) const {
+    return table_->Find(place) != nullptr && table_->Find(place)->wait <= MissingTable::Wait::kLateListeners;
+  }
+  static SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
+  static MissingSet Set(const SetPlace& place, std::uint64_t block_to_live = 0, bool is_valid = true) {
+    return {place,
+            "id",
+            "hash",
+            {"Org1MSP"},
+            {wire::PkiId()},
+            is_valid,
+            block_to_live == 0 ? 0 : place.block + block_to_live + 1};
+  }
+  void Miss(const std::vector<MissingSet>& sets, bool are_new = true) {
+    StoreOutcome outcome;
+    outcome.gathered = {.missing = sets, .new_missing = are_new ? sets.size() : 0};
+    Update(outcome);
+  }
+  void Remove(const OvertakenSet& set) {
+    StoreOutcome outcome;
+    outcome.overtaken = {set};
+    if (!set.has_rest) outcome.found = {set.place};
+    Update(outcome);
+  }
+  // Returns a letter for each block from 1 to 4: all applications wait (A), only listeners (L), or none (-).
+  std::string WaitsAfter(base::Duration time) {
+    world_.scheduler().RunFor(time);
+    std::string waits;
+    for (std::uint64_t block = 1; block <= 4; ++block) {
+      waits += table_->FindAwaited({block, 0}, {block, 9}) ? 'A' : table_->IsPending(block) ? 'L' : '-';
+    }
+    return waits;
+  }
+  // Returns the height that is shown in the place of each one from 1 to 9.
+  std::string ShownHeights() const {
+    std::string heights;
+    for (std::uint64_t height = 1; height <= 9; ++height) heights += std::to_string(table_->SkipGap(height));
+    return heights;
+  }
+  std::uint64_t OutageAfter(base::Duration time) {
+    world_.scheduler().RunFor(time);
+    return outage_;
+  }
+
+  simulation::World world_{1};
+  simulation::Host& host_ = world_.AddHost("peer");
+  std::optional<MissingTable> table_;
+  std::uint64_t outage_ = kNoOutage;
+  std::optional<std::uint64_t> listener_wait_;
+  base::Handle timer_;
+  std::string asked_;  // This has the block of each set that was asked for.
+  std::size_t overdue_ = 0;
+  bool lacks_endorser_ = false;
+  bool reaches_ = false;
+  int timeouts_ = 0;
+};
+
+TEST_F(FetchWaitsTest, TheKindOfASetDecidesWhichWaitsARoundEnds) {
+  const struct {
+    const char* name;
+    MissingSet set;
+    const char* waits;  // The letters show the start, and the rounds that ask no member, one member and all members.
+    StoreConfig config{};
+  } cases[] = {
+      {"lasting", Set(At(1)), "AAAA"},
+      {"beyond the margin", Set(At(1), 11), "AAAA"},
+      {"within the margin", Set(At(1), 10), "AA--"},
+      {"invalid", Set(At(1), 0, false), "LLL-"},
+      {"invalid and skipped", Set(At(1), 0, false), "L---", {.skips_invalid_transactions = true}},
+      {"approval", Set({1, 0, "_lifecycle", "c"}), "ALLL"},
+      {"one round", Set(At(1)), "ALLL", {.waits_one_round = true}},
+  };
+  for (const auto& one : cases) {
+    SCOPED_TRACE(one.name);
+    Start(one.config);
+    Miss({one.set});
+    std::string waits = WaitsAfter(0s).substr(0, 1);
+    for (std::size_t asked = 0; asked < 3; ++asked) {
+      reaches_ = asked == 2;
+      const bool has_ended = EndRound(one.set, asked);
+      waits += WaitsAfter(0s)[0];
+      EXPECT_EQ(has_ended, asked == 0 || waits[asked] != waits[asked + 1]) << "the first attempt ends too";
+    }
+    EXPECT_EQ(waits, one.waits);
+    EXPECT_EQ(overdue_, waits.ends_with('-') ? 1U : 0U);
+    EXPECT_EQ(OutageAfter(2s), waits.ends_with('-') ? kNoOutage : 1);
+  }
+}
+
+TEST_F(FetchWaitsTest, AShortLivedSetIsGivenUpEarlyOnlyIfAHolderIsUnreachable) {
+  Miss({Set(At(1), 5), Set(At(2)), Set(At(4), 5)});
+  Found(At(4));
+  EXPECT_EQ(WaitsAfter(3s), "AA--");
+  Miss({Set(At(3), 5)});
+  reaches_ = true;
+  EXPECT_FALSE(EndFleeting());
+  reaches_ = false;
+  EXPECT_TRUE(EndFleeting());
+  EXPECT_EQ(WaitsAfter(0s), "-AA-");
+  EXPECT_TRUE(table_->IsPending(3));
+  EXPECT_EQ(WaitsAfter(21s), "----");
+
+  Start({.waits_one_round = true});
+  Miss({Set(At(1), 5)});
+  EXPECT_EQ(WaitsAfter(4s), "A---");
+  EXPECT_FALSE(EndFleeting());
+}
+
+TEST_F(FetchWaitsTest, AReadWaitsOnlyForItsCollectionAndItsTransactions) {
+  Miss({Set(At(2, 2))});
+  for (const CollectionName& name : {CollectionName("cc", "c"), {"cc", "other"}, {"other", "c"}}) {
+    EXPECT_EQ(table_->FindAwaited({2, 2}, {2, 2}, &name) != nullptr, name == CollectionOf(At(2)));
+  }
+  EXPECT_FALSE(table_->FindAwaited({2, 3}, {9, 0}) || table_->FindAwaited({}, {2, 1}));
+}
+
+TEST_F(FetchWaitsTest, BeyondTheBoundOldSetsAreLeftOutAndNewOnesAreStillAwaited) {
+  Start({}, {.max_missing = 1});
+  Miss({Set(At(1))});
+  Miss({Set(At(2))}, /*are_new=*/false);
+  EXPECT_FALSE(IsWanted(At(2)) || IsWanted({2, 0, "", ""}));
+  Miss({Set(At(3, 1), 5), Set(At(3, 2), 5), Set(At(1))});
+  Found(At(1));
+  EXPECT_EQ(WaitsAfter(5s), "--A-");
+  EXPECT_FALSE(IsWanted(At(3, 1)) || EndFleeting() || !table_->has_waits());
+  EXPECT_EQ(WaitsAfter(16s), "----");
+}
+
+TEST_F(FetchWaitsTest, OnlyAnAwaitedArrivalRestartsTheTimeoutOfItsBlockAndLaterOnes) {
+  reaches_ = true;
+  Miss({Set(At(1)), Set(At(1, 1), 0, false), Set(At(1, 2)), Set(At(2)), Set(At(2, 1)), Set(At(3)), Set(At(3, 1))});
+  EXPECT_EQ(WaitsAfter(5s), "AAA-");
+  Found(At(3, 1));
+  EXPECT_EQ(WaitsAfter(5s), "AAA-");
+  Found(At(2, 1));
+  Found(At(1, 1));
+  Remove({At(1, 2), 5});
+  EXPECT_EQ(WaitsAfter(11s), "-AA-");
+  EXPECT_EQ(WaitsAfter(8s), "-AA-");
+  EXPECT_EQ(WaitsAfter(2s).find('A'), std::string::npos);
+  EXPECT_EQ(timeouts_, 2);
+}
+
+TEST_F(FetchWaitsTest, BlocksFromAWriteToItsRemovalAreShownTogether) {
+  Miss({Set(At(1)), Set(At(2)), Set(At(3)), Set(At(4)), Set(At(7))});
+  Remove({At(7), 9});
+  Remove({At(4), 7});
+  Remove({At(2), 4, /*has_rest=*/true});
+  EXPECT_EQ(ShownHeights(), "124477799");
+  Remove({At(3), 5});
+  EXPECT_EQ(ShownHeights(), "127777799");
+  EXPECT_EQ(WaitsAfter(0s), "AA--");
+  for (const std::uint64_t block : {1U, 2U}) Found(At(block));
+  EXPECT_EQ(ShownHeights(), "123456789");
+}
+
+TEST_F(FetchWaitsTest, ASetThatBlocksDoNotWaitForLeavesNoGap) {
+  Miss({Set(At(1)), Set(At(2), 5), Set(At(3), 0, false)});
+  Miss({Set(At(4))}, /*are_new=*/false);
+  for (std::uint64_t block = 2; block <= 5; ++block) Remove({At(block), 9});
+  EXPECT_EQ(ShownHeights(), "123456789");
+  Start({.waits_one_round = true});
+  Miss({Set(At(1)), Set(At(2))});
+  Remove({At(2), 9});
+  EXPECT_EQ(ShownHeights(), "123456789");
+}
+
+TEST_F(FetchWaitsTest, ListenersGiveUpOneBlockPerThresholdAndCountRemovedOnes) {
+  Miss({Set(At(1)), Set(At(2)), Set(At(3)), Set(At(4))});
+  EXPECT_FALSE(listener_wait_);
+  EXPECT_EQ(WaitsAfter(21s), "-LLL");
+  EXPECT_EQ(listener_wait_, 2U);
+  EXPECT_TRUE(IsWanted(At(2)) && table_->has_waits());
+  Remove({At(2), 9});
+  EXPECT_EQ(WaitsAfter(20s), "--LL");
+  EXPECT_EQ(outage_, 2U);
+  EXPECT_EQ(WaitsAfter(20s), "---L");
+  EXPECT_EQ(WaitsAfter(20s), "----");
+  EXPECT_EQ(timeouts_, 4);
+  EXPECT_EQ(listener_wait_, kNoOutage);
+}
+
+TEST_F(FetchWaitsTest, ARestartContinuesBothKindsOfWait) {
+  StoreOutcome outcome;
+  for (std::uint64_t block = 1; block <= 4; ++block) {
+    outcome.listed_missing.emplace_back(At(block), MissingRecord()).second.is_awaited = block == 4;
+  }
+  outcome.listener_wait = 2;
+  Update(outcome);
+  EXPECT_EQ(outage_, 2U);
+  EXPECT_EQ(WaitsAfter(19s), "-LLA");
+  Found(At(4));
+  EXPECT_EQ(WaitsAfter(2s), "--L-");
+}
+
+TEST_F(FetchWaitsTest, AnOutageBeginsWithALongWaitAndOutlastsIt) {
+  Miss({Set(At(1))});
+  EXPECT_EQ(OutageAfter(MissingTable::kShortestOutage / 2), kNoOutage);
+  Found(At(1));
+  EXPECT_EQ(OutageAfter(5s), kNoOutage);
+  Miss({Set(At(2)), Set(At(3))});
+  EXPECT_EQ(OutageAfter(MissingTable::kShortestOutage + 1ms), 2U);
+  Found(At(2));
+  EXPECT_EQ(OutageAfter(MissingTable::kCatchUpTime - 1ms), 2U);
+  EXPECT_EQ(OutageAfter(2ms), 3U);
+  Found(At(3));
+  EXPECT_EQ(OutageAfter(MissingTable::kCatchUpTime + 1ms), kNoOutage);
+}
+
+TEST_F(FetchWaitsTest, AShortWaitIsNoOutageEvenIfAnotherOneFollows) {
+  Miss({Set(At(1))});
+  Found(At(1));
+  EXPECT_EQ(OutageAfter(2s), kNoOutage);
+  Miss({Set(At(2))});
+  EXPECT_EQ(OutageAfter(2s), 2U);
+  Found(At(2));
+  EXPECT_EQ(OutageAfter(1s), 2U);
+}
+
+TEST_F(FetchWaitsTest, ABlockKeepsItsTurnBehindOthersAndAGapThatHasEndedHasNone) {
+  Miss({Set(At(1))});
+  Remove({At(1), 2});
+  Miss({Set(At(2)), Set(At(3))});
+  EXPECT_EQ(WaitsAfter(5s), "-AA-");
+  Miss({Set(At(4))});
+  EXPECT_EQ(WaitsAfter(16s), "--LA");
+  reaches_ = true;
+  EXPECT_EQ(WaitsAfter(5s), "--LL");
+  for (const std::uint64_t block : {3U, 4U}) EXPECT_TRUE(EndRound(Set(At(block))));
+  EXPECT_EQ(WaitsAfter(60s), "----");
+  EXPECT_EQ(timeouts_, 2);
+}
+
+TEST_F(FetchWaitsTest, ARemovalRestartsNoTimeoutEvenIfItLeavesNoGap) {
+  reaches_ = true;
+  Miss({Set(At(1)), Set(At(1, 1)), Set(At(2))});
+  EXPECT_EQ(WaitsAfter(15s), "AA--");
+  StoreOutcome outcome;
+  outcome.found = {At(1, 1)};
+  Update(outcome);
+  table_->Received(At(1, 1), Now());
+  EXPECT_EQ(WaitsAfter(6s), "----");
+}
+
+TEST_F(FetchWaitsTest, NoApplicationWaitsForTheSetsOfAnOldBlock) {
+  Miss({Set(At(1)), Set(At(1, 1))}, /*are_new=*/false);
+  EXPECT_EQ(WaitsAfter(0s), "----");
+  for (int i = 0; i < 2; ++i) Found(At(1));
+  EXPECT_TRUE(!IsWanted(At(1)) && IsWanted(At(1, 1)));
+}
+
+TEST_F(FetchWaitsTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout) {
+  Start({}, {.max_missing = 2});
+  Miss({Set(At(1, 0)), Set(At(1, 1)), Set(At(1, 2))});
+  for (const SetPlace& place : {At(1, 0), At(1, 1)}) Found(place);
+  const CollectionName other("cc", "other");
+  EXPECT_NE(table_->FindAwaited({1, 2}, {1, 2}, &other), nullptr);
+  EXPECT_EQ(WaitsAfter(21s), "----");
+  EXPECT_FALSE(table_->has_waits());
+}
+
+TEST_F(FetchWaitsTest, SetsBeyondTheBoundAreReadAgainAndRestartTheTimeoutToo) {
+  Start({}, {.max_missing = 1});
+  Miss({Set(At(1)), Set(At(2)), Set(At(3))});
+  EXPECT_TRUE(table_->NextUnread(Now()) == (SetPlace{1, 0, "", ""}));
+  table_->Read({Set(At(2)), Set(At(3)), Set(At(9))}, Now());
+  Act();
+  EXPECT_EQ(asked_, "123");
+  for (std::uint64_t block = 1; block <= 3; ++block) {
+    EXPECT_EQ(WaitsAfter(15s)[block - 1], 'A');
+    EXPECT_TRUE(table_->IsUrgent(At(block))) << block;
+    Found(At(block));
+  }
+}
+
+TEST_F(FetchWaitsTest, ListenersWaitForEachBlockOnlyWhileAHolderIsUnreachable) {
+  const std::vector sets{Set(At(1)), Set(At(2)), Set(At(3)), Set(At(4))};
+  reaches_ = true;
+  Miss(sets);
+  EXPECT_EQ(WaitsAfter(21s), "----");
+  reaches_ = false;
+  Miss(sets);
+  EXPECT_EQ(WaitsAfter(21s), "-LLL");
+  EndRound(sets[3]);
+  EXPECT_FALSE(EndRound(sets[3]));
+  EXPECT_EQ(WaitsAfter(20s), "--LL");
+  reaches_ = true;
+  EXPECT_TRUE(EndRound(sets[3]));
+  EXPECT_EQ(WaitsAfter(0s), "--L-");
+  EXPECT_EQ(WaitsAfter(20s), "----");
+  EXPECT_FALSE(table_->has_waits());
+}
+
+TEST_F(FetchWaitsTest, TheBacklogGoesFromTheNewestAndTakesNoRoomFromAwaitedSets) {
+  Start({}, {.max_wanted = 2});
+  Miss({Set(At(1)), Set(At(2)), Set(At(3))}, /*are_new=*/false);
+  Miss({Set(At(6)), Set(At(5)), Set(At(4))});
+  EXPECT_EQ(asked_, "3245");
+  Found(At(3));
+  EXPECT_EQ(asked_, "3245");
+  EndRound(Set(At(4)));
+  EXPECT_EQ(asked_, "32456") << "a resting set gives up its room";
+}
+
+TEST_F(FetchWaitsTest, OnlyPromptRefusalsOfEarlierAttemptsProlongARestAndOnlyUntilDataArrives) {
+  for (const std::string event : {"refusal", "silence", "later attempt", "arrival"}) {
+    Start();
+    Miss({Set(At(1)), Set(At(2)), Set(At(4))});
+    if (event != "later attempt") Miss({Set(At(3))});
+    WaitsAfter(2s);
+    EndRound(Set(At(1)), 1);
+    WaitsAfter(500ms);
+    if (event == "later attempt") Miss({Set(At(3))});
+    if (event == "arrival") Found(At(2));
+    table_->NotFound(At(3), event == "later attempt" ? 0 : 1, /*has_waited=*/event == "silence", Now());
+    Act();
+    asked_.clear();
+    WaitsAfter(600ms);
+    EXPECT_EQ(asked_, event == "refusal" ? "" : "13") << event;
+    WaitsAfter(500ms);
+    EXPECT_EQ(asked_, "13") << event;
+  }
+}
+
+TEST_F(FetchWaitsTest, ManySetsRestLongerButAtMostATenthOfTheThreshold) {
+  Start({}, {.max_wanted = 1});
+  for (std::uint64_t block = 1; block <= 9; ++block) Miss({Set(At(block))});
+  for (std::uint64_t block = 1; block <= 9; ++block) EndRound(Set(At(block)));
+  WaitsAfter(1900ms);
+  EXPECT_EQ(asked_, "123456789");
+  WaitsAfter(200ms);
+  EXPECT_EQ(asked_, "1234567891");
+}
+
+}  // namespace
+}  // namespace grapevine::privatedata
