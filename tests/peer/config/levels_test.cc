@@ -46,6 +46,17 @@ TEST(ConfigLevelsTest, NoLevelMeans05) {
   }
 }
 
+TEST(ConfigLevelsTest, ShortLivedValuesAreAwaitedUpTo05UnlessAMarginIsSet) {
+  const std::string key = "peer.gossip.pvtData.btlPullMargin";
+  const auto margin = [](const ConfigValues& file) {
+    return ReadConfiguration(file).configuration.private_data.btl_pull_margin_blocks;
+  };
+  EXPECT_EQ(margin({}), 0U);
+  EXPECT_EQ(margin({{kLevelKey, "0.6"}}), 10U);
+  EXPECT_EQ(margin({{key, "10"}}), 10U);
+  EXPECT_THAT(AdviceOnLevel({}), ::testing::HasSubstr("btlPullMargin from 0 to 10"));
+}
+
 TEST(ConfigLevelsTest, Level06PushesOnlyWithElections) {
   for (const bool elects : {false, true}) {
     const ConfigReading reading = ReadConfiguration({{kLevelKey, "0.6"}, {kElectionKey, elects ? "true" : "false"}});

@@ -117,7 +117,7 @@ const std::vector<Row> kRows = {
     {'d', 'R', "peer.gossip.pvtData.pullRetryThreshold", "0s"},
     {'i', 'Z', "peer.gossip.pvtData.transientstoreMaxBlockRetention", "20000"},
     {'d', 'Z', "peer.gossip.pvtData.pushAckTimeout", "3s"},
-    {'i', 'S', "peer.gossip.pvtData.btlPullMargin", "10"},
+    {'i', 'S', "peer.gossip.pvtData.btlPullMargin", "0"},
     {'i', 'Z', "peer.gossip.pvtData.reconcileBatchSize", "10"},
     {'d', 'Z', "peer.gossip.pvtData.reconcileSleepInterval", "1m"},
     {'b', 'S', "peer.gossip.pvtData.reconciliationEnabled", "true"},
@@ -243,9 +243,16 @@ TEST(ConfigReaderTest, TheTableHasTheKeysOfTheSpecification) {
   }
 }
 
+// The margin had no effect in 0.5, which is the level without a setting.
+Configuration WithoutSettings() {
+  Configuration configuration;
+  configuration.private_data.btl_pull_margin_blocks = 0;
+  return configuration;
+}
+
 TEST(ConfigReaderTest, AbsentKeysHaveFabricsDefaults) {
   const ConfigReading reading = ReadConfiguration({});
-  EXPECT_EQ(reading.configuration, Configuration{});
+  EXPECT_EQ(reading.configuration, WithoutSettings());
   for (const Row& row : kRows) EXPECT_EQ(ValueOf(row.key, reading), row.value_if_absent) << row.key;
 }
 
@@ -253,7 +260,7 @@ TEST(ConfigReaderTest, EmptyValuesAreAbsent) {
   ConfigValues values;
   for (const ConfigKey& key : ConfigKeys()) values[std::string(key.name)] = "";
   const ConfigReading reading = ReadConfiguration(values);
-  EXPECT_EQ(reading.configuration, Configuration{});
+  EXPECT_EQ(reading.configuration, WithoutSettings());
   ASSERT_EQ(reading.findings.size(), 1u);
   EXPECT_EQ(reading.findings[0].key, "peer.gossip.sendBuffSize");
 }

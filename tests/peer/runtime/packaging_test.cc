@@ -197,6 +197,8 @@ TEST(InstallationsTest, AnUpgradeChangesNoSetting) {
     auto values = config::ReadCoreYaml(text).value();
     config::OverrideFromEnvironment(variables, values);
     const config::Configuration configuration = config::ReadConfiguration(values).configuration;
+    // The margin had no effect in 0.5, and only 0 has none now.
+    if (const char* margin = "peer.gossip.pvtData.btlPullMargin"; !values.contains(margin)) expected[margin] = "0";
     expected.insert(defaults.begin(), defaults.end());
     for (const auto& [key, value] : expected) {
       EXPECT_EQ(config::FormatValue(*config::FindConfigKey(key), configuration), value) << heading << ": " << key;
