@@ -21,14 +21,14 @@
 #include "channel/gossip_service.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "privatedata/block_companion.h"
 #include "privatedata/config.h"
-#include "privatedata/push_receiver.h"
-#include "privatedata/set_collector.h"
-#include "privatedata/set_distributor.h"
-#include "privatedata/set_responder.h"
-#include "privatedata/set_writer.h"
-#include "privatedata/store_workers.h"
+#include "privatedata/gathering/set_writer.h"
+#include "privatedata/sharing/block_companion.h"
+#include "privatedata/sharing/push_receiver.h"
+#include "privatedata/sharing/set_distributor.h"
+#include "privatedata/sharing/set_responder.h"
+#include "privatedata/store/store_workers.h"
+#include "privatedata/waiting/set_collector.h"
 
 namespace grapevine::privatedata {
 
@@ -80,7 +80,7 @@ class PrivateData {
                  .chain = parts.chain,
                  .previous_store = parts.previous_store,
                  .readers = readers_},
-                channel, config, limits, [this](std::vector<MissingSet> sets) { collector_->Ask(std::move(sets)); }),
+                channel, config, limits),
         receiver_(environment_, parts.gossip, parts.crypto, parts.ledger, writer_, std::move(parts.is_undefined),
                   channel, config, limits),
         responder_(environment_,
@@ -127,9 +127,7 @@ class PrivateData {
   // Returns until when the blocks below `end` wait, if the last was validated at `since`. Arriving data prolongs that.
   base::SteadyTime WaitEnd(std::uint64_t end, base::SteadyTime since) const;
   // Returns the oldest set that is awaited, or null. It is valid until the end of the event.
-  const SetPlace* FindAwaited() const {
-    return collector_ ? collector_->fetches().FindAwaited({}, {UINT64_MAX, 0}) : nullptr;
-  }
+  const SetPlace* FindAwaited() const;
   // Returns whether the blocks below `height` may lack a set for which a reachable peer has not been asked yet.
   bool HasUnasked(std::uint64_t height) const { return collector_ && collector_->HasUnasked(height); }
 
