@@ -3,7 +3,8 @@ grapevine_component(base LIBRARIES fmt::fmt PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
 grapevine_component(wire DEPENDS base LIBRARIES protobuf::libprotobuf)
 include(${PROJECT_SOURCE_DIR}/cmake/GrapevineProto.cmake)
 grapevine_component(crypto DEPENDS base PRIVATE_LIBRARIES OpenSSL::Crypto PkgConfig::GMP)
-grapevine_component(msp DEPENDS wire crypto PRIVATE_LIBRARIES OpenSSL::Crypto ${GRAPEVINE_YAML})
+grapevine_component(pairing DEPENDS base PRIVATE_LIBRARIES PkgConfig::GMP)
+grapevine_component(msp DEPENDS wire crypto pairing PRIVATE_LIBRARIES OpenSSL::Crypto ${GRAPEVINE_YAML})
 grapevine_component(ledger DEPENDS msp PRIVATE_LIBRARIES PkgConfig::ZSTD)
 grapevine_component(comm DEPENDS wire msp)
 grapevine_component(gossip DEPENDS comm)
@@ -85,8 +86,8 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   target_link_options(grapevine PRIVATE -Wl,-z,relro,-z,now)
   if(GRAPEVINE_JOIN_LIBRARIES)
-    grapevine_join(gossip base wire crypto msp comm gossip membership channel ledger statetransfer election delivery
-                   config simulation)
+    grapevine_join(gossip base wire crypto pairing msp comm gossip membership channel ledger statetransfer election
+                   delivery config simulation)
     grapevine_join(app ca ordering view testnet scenario client host project dev app)
     grapevine_join(peer services node rpc os embedding http database storage launching operations runtime)
     grapevine_join(state state query validation chaincode endorsement follower privatedata)
@@ -109,7 +110,7 @@ if(PROJECT_IS_TOP_LEVEL)
       base/executor.h base/result.h base/bytes.h)
   endif()
   install(TARGETS grapevine COMPONENT program)
-  grapevine_install(base view wire crypto msp comm gossip membership channel ledger state query validation chaincode
-                    follower endorsement services statetransfer privatedata election delivery ordering config node
-                    simulation testing rpc os embedding http database storage launching operations runtime)
+  grapevine_install(base view wire crypto pairing msp comm gossip membership channel ledger state query validation
+                    chaincode follower endorsement services statetransfer privatedata election delivery ordering config
+                    node simulation testing rpc os embedding http database storage launching operations runtime)
 endif()

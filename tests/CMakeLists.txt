@@ -49,6 +49,7 @@ if(TARGET crypto_test AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that
   set_tests_properties(crypto-symbols PROPERTIES LABELS static SKIP_RETURN_CODE 77)
   grapevine_extended(crypto-symbols)
 endif()
+grapevine_test(pairing DEPENDS pairing LIBRARIES PkgConfig::GMP LABELS unit)
 grapevine_test(msp DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit EXTENDED "GoX509Oracle.*"
   THREADED certificate_test.cc)
 grapevine_test(comm DEPENDS comm simulation LABELS unit)

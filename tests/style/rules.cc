@@ -110,7 +110,7 @@ std::vector<const Outside*> ForbiddenIn(std::string_view library) {
   static const Words kPure = {"wire",       "msp",           "comm",     "gossip",   "membership",
                               "channel",    "statetransfer", "election", "delivery", "privatedata",
                               "chaincode",  "endorsement",   "query",    "config",   "node",
-                              "simulation", "scenario",      "testnet",  "ca"};
+                              "simulation", "scenario",      "testnet",  "ca",       "pairing"};
   if (kPure.contains(library)) return {&kThreads, &kClocks, &kSockets, &kFiles, &kChance};
   if (library == "crypto" || library == "ledger") return {&kThreads, &kFiles};
   return {};

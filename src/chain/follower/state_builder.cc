@@ -48,6 +48,15 @@ void Count(const NextBlock& block, const std::string& codes, std::map<Transactio
   }
 }
 
+void NoteIdemixProblem(const NextBlock& block, std::vector<std::string>& lines) {
+  if (block.prepared == nullptr) return;
+  const auto& signers = block.prepared->signers;
+  const auto found = std::ranges::find_if(signers, [](const auto& one) { return !one.idemix_problem.empty(); });
+  if (found == signers.end()) return;
+  lines.push_back(
+      fmt::format("block {}, transaction {}: {}", block.number, found - signers.begin(), found->idemix_problem));
+}
+
 // Transactions that are not valid count too, as private data looks at them.
 bool IsPublic(const NextBlock& block) {
   if (block.prepared == nullptr) return false;
@@ -251,6 +260,7 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
     if (ids_.is_complete()) AddIds(block, ids_);
     if (!IsPublic(block)) state_->public_from = block.number + 1;
     Count(block, judged->codes, outcome.transactions);
+    NoteIdemixProblem(block, outcome.idemix_problems);
     if (judge_.position().config != outcome.chain.config) outcome.chain.config_number = block.number;
     outcome.chain.config = judge_.position().config;
     outcome.chain.height = judge_.position().height;

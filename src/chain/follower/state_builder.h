@@ -67,9 +67,10 @@ class StateBuilder {
     // The reason why the next block is not judged. kInvalid: nobody can judge it; kCorrupt as for Open; after others
     // the builder is of no use any more, and a new one goes on.
     std::optional<base::Error> error;
-    std::vector<CommittedBlock> blocks{};  // that have become durable
-    std::vector<FrozenChain> steps{};      // The last one is at `chain`.
-    std::uint64_t revoking_height = 0;     // The block before it is the last that revokes access to a collection.
+    std::vector<CommittedBlock> blocks{};        // that have become durable
+    std::vector<FrozenChain> steps{};            // The last one is at `chain`.
+    std::uint64_t revoking_height = 0;           // The block before it is the last that revokes access to a collection.
+    std::vector<std::string> idemix_problems{};  // These are lines for the log, at most one for each block.
   };
   // The next blocks of the chain. They are durable together; `judged` runs before they are written.
   // From block `steps_from` on, the outcome has a step before each block that touches a collection.

@@ -7,7 +7,6 @@
 
 #include "common/common.pb.h"
 #include "ledger/transaction_codes.h"
-#include "msp/idemix.h"
 #include "validation/ambiguous_hash.h"
 #include "validation/endorsement_judge.h"
 #include "validation/legacy_judge.h"
@@ -139,13 +138,9 @@ Result<void> ChainJudge::ValidateTransaction(Step& step, std::size_t index) {
   Code& code = step.codes[index];
   const bool has_headers = transaction.form == Code::kValid || transaction.stage != Transaction::Stage::kHeaders;
   if (has_headers && step.prepared.signers[index].creator == nullptr) {
-    const msp::ChannelConfig& config = *position_.config;
-    const auto idemix = msp::IdemixMspOf(config, transaction.creator);
-    if (idemix && transaction.channel_id == config.channel_id()) {
-      return Fail(ErrorCode::kInvalid,
-                  "its creator is of the Idemix MSP '{}', whose signatures cannot be verified here; only a Fabric peer "
-                  "can validate this channel further",
-                  *idemix);
+    if (const TransactionSigners& signers = step.prepared.signers[index]; signers.undecided_creator != nullptr) {
+      return Fail(ErrorCode::kInvalid, "{}; only a Fabric peer can validate this channel further",
+                  signers.idemix_problem);
     }
     code = Code::kBadCreatorSignature;
     return {};

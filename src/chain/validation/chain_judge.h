@@ -50,8 +50,8 @@ class ChainJudge {
   // is valid without checks. After an error the position is unchanged.
   //
   // kInvalid means that the block's result cannot be determined, so no later block can be validated either: Fabric does
-  // not define it, or it needs Idemix or a validation plugin. Other errors come from reading the state, and a retry may
-  // succeed.
+  // not define it, or it needs a validation plugin or an undecided Idemix verdict. Other errors come from reading the
+  // state, and a retry may succeed.
   base::Result<state::BlockChanges> Judge(const base::Bytes& block);
   // Validates a block that was parsed, and whose signatures were checked, in advance. That work is repeated if the
   // configuration has changed since.

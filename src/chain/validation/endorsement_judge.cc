@@ -1,11 +1,10 @@
 #include "validation/endorsement_judge.h"
 
 #include <algorithm>
-#include <optional>
 #include <string>
 #include <utility>
 
-#include "msp/idemix.h"
+#include "validation/anonymous_signers.h"
 #include "validation/read_fields.h"
 
 namespace grapevine::validation {
@@ -44,21 +43,15 @@ struct EndorsementJudge::Question {
   ByteView name_space;
   const ChaincodeDefinition& definition;
   const msp::PolicyPtr& policy;
-  std::vector<std::string> idemix_msps = {};  // one for each endorsement that cannot be verified
+  const TransactionSigners& signers;
+  const msp::MspManager& manager;
   std::vector<msp::PolicyPtr> satisfied = {};
 
   // Each policy is asked once.
-  Result<bool> Satisfies(const msp::PolicyPtr& asked, std::span<const msp::IdentityPtr> endorsers) {
+  Result<bool> Satisfies(const msp::PolicyPtr& asked) {
     if (std::ranges::find(satisfied, asked) != satisfied.end()) return true;
-    const std::optional<bool> answer = idemix_msps.empty() ? asked->EvaluateSigners(endorsers).has_value()
-                                                           : msp::EvaluateDespiteIdemix(*asked, endorsers, idemix_msps);
-    if (!answer) {
-      return Fail(ErrorCode::kInvalid,
-                  "its outcome depends on an endorser of the Idemix MSP '{}', whose signatures cannot be verified "
-                  "here; only a Fabric peer can validate this channel further",
-                  idemix_msps.front());
-    }
-    if (!*answer) return false;
+    if (auto decided = CheckDecided(*asked, manager, signers); !decided) return std::unexpected(decided.error());
+    if (!asked->EvaluateSigners(signers.endorsers)) return false;
     satisfied.push_back(asked);
     return true;
   }
@@ -101,24 +94,17 @@ Result<bool> EndorsementJudge::MayWrite(std::size_t transaction, ByteView name_s
   if (first_without_action_ < transaction) {
     return Fail(ErrorCode::kInvalid, "it follows transaction {}, which has no action", first_without_action_);
   }
-  Question question{transaction, name_space, definition, policy};
-  const auto& endorsements = block_.block.transactions[transaction].endorsements;
-  if (endorsements.size() != block_.signers[transaction].endorsers.size()) {
-    for (const Endorsement& endorsement : endorsements) {
-      if (auto id = msp::IdemixMspOf(*block_.config, endorsement.endorser))
-        question.idemix_msps.push_back(std::move(*id));
-    }
-  }
+  Question question{
+      transaction, name_space, definition, policy, block_.signers[transaction], block_.config->msp_manager()};
   const auto answer = Answer(question);
   if (answer) answers_[transaction].emplace(name_space, *answer);
   return answer;
 }
 
 Result<bool> EndorsementJudge::Answer(Question& question) {
-  const TransactionSigners& signers = block_.signers[question.transaction];
   if (rules_ < Rules::kV1_3) {
-    if (signers.has_garbage_endorser) return false;
-    return question.Satisfies(question.policy, signers.endorsers);
+    if (question.signers.has_garbage_endorser) return false;
+    return question.Satisfies(question.policy);
   }
   bool writes = false;
   const auto check = [&](ByteView collection, const auto& keys) -> Result<bool> {
@@ -141,7 +127,7 @@ Result<bool> EndorsementJudge::Answer(Question& question) {
     }
   }
   if (writes) return true;
-  return question.Satisfies(question.policy, signers.endorsers);
+  return question.Satisfies(question.policy);
 }
 
 Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collection, ByteView key) {
@@ -153,17 +139,16 @@ Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collecti
   if (*changed) return false;
   const auto own_policy = PolicyOfKey(question.name_space, collection, key);
   if (!own_policy) return std::unexpected(own_policy.error());
-  const auto& endorsers = block_.signers[question.transaction].endorsers;
   if (!own_policy->empty()) {
     if (rules_ >= Rules::kV2_0 && !msp::IsSignaturePolicy(*own_policy)) {
       return Fail(ErrorCode::kInvalid, "it writes a key whose own policy does not decode");
     }
-    return question.Satisfies(policies_.Signature(*own_policy), endorsers);
+    return question.Satisfies(policies_.Signature(*own_policy));
   }
-  if (collection.empty() || rules_ < Rules::kV2_0) return question.Satisfies(question.policy, endorsers);
+  if (collection.empty() || rules_ < Rules::kV2_0) return question.Satisfies(question.policy);
   const auto policy = PolicyOfCollection(question, collection);
   if (!policy) return std::unexpected(policy.error());
-  return question.Satisfies(*policy, endorsers);
+  return question.Satisfies(*policy);
 }
 
 Result<bool> EndorsementJudge::HasNewPolicy(const Question& question, ByteView collection, ByteView key) const {

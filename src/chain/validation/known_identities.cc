@@ -17,9 +17,26 @@ std::size_t MemoryOfIdentity(const msp::Identity& identity) {
   constexpr std::size_t kFixedBytes = 1792;
   constexpr std::size_t kOpenSslKeyBytes = 4096;  // A P-256 key has no such form.
   constexpr std::size_t kBytesPerUnit = 160;
+  if (identity.is_anonymous()) return kFixedBytes + identity.organizational_units().front().name.size();
   const bool is_p256 = identity.key().algorithm() == crypto::KeyAlgorithm::kEcdsaP256;
   return kFixedBytes + (is_p256 ? 0 : kOpenSslKeyBytes) + 2 * identity.certificate()->der().size() +
          kBytesPerUnit * identity.organizational_units().size();
+}
+
+// A false Idemix proof has cost as much as a good one, unless it was malformed.
+bool IsWorthKnowing(const msp::Identity& identity) {
+  const base::Result<void>& valid = identity.validation();
+  return valid || (identity.is_anonymous() && valid.error().code == base::ErrorCode::kDenied);
+}
+
+// Identities are known for as long as their owner lives, which is their Msp.
+using IdentityOwner = std::shared_ptr<const void>;
+
+// Anonymous identities have one owner that never goes, and their digests cover the issuer's key instead. The stored and
+// the validated configuration may each have an Msp for one key, and would otherwise both verify a proof.
+const IdentityOwner& OwnerOfAnonymous() {
+  static const auto* const kOwner = new IdentityOwner(std::make_shared<const bool>());
+  return *kOwner;
 }
 
 class KnownIdentities {
@@ -30,7 +47,7 @@ class KnownIdentities {
     return *kInstance;
   }
 
-  msp::IdentityPtr Find(const msp::MspPtr& msp, const crypto::Digest& digest) {
+  msp::IdentityPtr Find(const IdentityOwner& msp, const crypto::Digest& digest) {
     const std::scoped_lock lock(mutex_);
     const auto of_msp = by_msp_.find(msp);
     if (of_msp == by_msp_.end()) return nullptr;
@@ -40,7 +57,7 @@ class KnownIdentities {
 
   // The MSP with the most identities makes room, and the digest picks which one goes. Dropping the oldest one would
   // miss every time if slightly too many clients take turns.
-  void Add(const msp::MspPtr& msp, const crypto::Digest& digest, msp::IdentityPtr identity) {
+  void Add(const IdentityOwner& msp, const crypto::Digest& digest, msp::IdentityPtr identity) {
     const std::scoped_lock lock(mutex_);
     std::erase_if(by_msp_, [](const auto& one) { return one.first.expired(); });
     Identities& own = by_msp_[msp];
@@ -79,7 +96,7 @@ class KnownIdentities {
 
   std::mutex mutex_;
   std::size_t max_bytes_ = kUsualKnownIdentitiesMemory;
-  std::map<std::weak_ptr<const msp::Msp>, Identities, std::owner_less<>> by_msp_;
+  std::map<std::weak_ptr<const void>, Identities, std::owner_less<>> by_msp_;
 };
 
 }  // namespace
@@ -91,10 +108,12 @@ base::Result<msp::IdentityPtr> DeserializeKnown(const msp::MspManager& manager, 
   const auto parsed = msp::ParseSerializedIdentity(serialized);
   const auto issuer = parsed ? manager.msps().find(parsed->msp_id) : manager.msps().end();
   if (issuer == manager.msps().end()) return manager.Deserialize(serialized);
-  const crypto::Digest digest = crypto::Sha256(parsed->id_bytes);
-  if (auto known = KnownIdentities::Instance().Find(issuer->second, digest)) return known;
+  const base::ByteView key = issuer->second->issuer_hash();
+  const IdentityOwner owner = key.empty() ? issuer->second : OwnerOfAnonymous();
+  const crypto::Digest digest = key.empty() ? crypto::Sha256(parsed->id_bytes) : crypto::Sha256({key, serialized});
+  if (auto known = KnownIdentities::Instance().Find(owner, digest)) return known;
   auto identity = issuer->second->Deserialize(parsed->id_bytes);
-  if (identity && (*identity)->validation()) KnownIdentities::Instance().Add(issuer->second, digest, *identity);
+  if (identity && IsWorthKnowing(**identity)) KnownIdentities::Instance().Add(owner, digest, *identity);
   return identity;
 }
 

@@ -1,5 +1,5 @@
 // The valid identities that this process has deserialised. Endorsement, the gateway and validation share them, because
-// parsing and verifying a certificate costs more than the rest of a call.
+// verifying a certificate or an Idemix proof costs more than the rest of a call. False proofs are remembered too.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,8 @@ inline constexpr std::size_t kMaxKnownIdentityBytes = 4096;
 void LimitKnownIdentities(std::size_t memory_bytes);
 
 // Returns what MspManager::Deserialize does. An identity is known only to the Msp object that has validated it, so a
-// changed MSP validates it again. Any thread; run it on a worker.
+// changed MSP validates it again; an anonymous one is known to all with that issuer's key. Any thread; run it on a
+// worker.
 base::Result<msp::IdentityPtr> DeserializeKnown(const msp::MspManager& manager, base::ByteView serialized);
 
 // Returns what msp::AcceptedSigners does for one request: its signer, or nothing. The signature is verified each time.

@@ -8,6 +8,7 @@
 #include "crypto/precomputed_key.h"
 #include "crypto/verify_batch.h"
 #include "msp/serialized_identity.h"
+#include "validation/anonymous_signers.h"
 #include "validation/known_identities.h"
 #include "validation/precomputed_keys.h"
 
@@ -50,12 +51,6 @@ class SignerBatch {
   std::vector<std::pair<TransactionSigners*, msp::IdentityPtr>> claims_;
 };
 
-bool HasEndorser(const TransactionSigners& signers, const msp::Identity& endorser) {
-  return std::ranges::any_of(signers.endorsers, [&](const msp::IdentityPtr& other) {
-    return other->identifier() == endorser.identifier() && other->msp_id() == endorser.msp_id();
-  });
-}
-
 }  // namespace
 
 TransactionSigners SignatureChecker::Check(const msp::ChannelConfigPtr& config, Rules rules,
@@ -84,8 +79,13 @@ void SignatureChecker::CheckCreators(std::span<const Transaction> transactions, 
     const bool has_headers = transaction.form == Code::kValid || transaction.stage != Transaction::Stage::kHeaders;
     if (!has_headers || transaction.channel_id != config_->channel_id()) continue;
     msp::IdentityPtr creator = Deserialize(transaction.creator);
-    if (creator == nullptr || !creator->validation()) continue;
-    batch.Add(signers[i], std::move(creator), transaction.signature, {transaction.payload, {}});
+    if (creator == nullptr) {
+      NoteMalformedSigner(config_->msp_manager(), transaction.creator, "creator", signers[i]);
+    } else if (creator->is_anonymous()) {
+      CheckAnonymousCreator(creator, transaction, signers[i]);
+    } else if (creator->validation()) {
+      batch.Add(signers[i], std::move(creator), transaction.signature, {transaction.payload, {}});
+    }
   }
   batch.Verify([](TransactionSigners& found, msp::IdentityPtr creator) { found.creator = std::move(creator); });
 }
@@ -94,7 +94,7 @@ void SignatureChecker::CheckCreators(std::span<const Transaction> transactions, 
 void SignatureChecker::CheckEndorsers(Rules rules, std::span<const Transaction> transactions,
                                       std::span<TransactionSigners> signers) {
   const auto accept = [](TransactionSigners& found, msp::IdentityPtr endorser) {
-    if (!HasEndorser(found, *endorser)) found.endorsers.push_back(std::move(endorser));
+    if (!HasSigner(found.endorsers, *endorser)) found.endorsers.push_back(std::move(endorser));
   };
   SignerBatch batch;
   for (std::size_t i = 0; i < transactions.size(); ++i) {
@@ -109,7 +109,13 @@ void SignatureChecker::CheckEndorsers(Rules rules, std::span<const Transaction> 
         if (!identity || !tried.emplace(std::move(identity->msp_id), std::move(identity->id_bytes)).second) continue;
       }
       msp::IdentityPtr endorser = Deserialize(endorsement.endorser);
-      if (endorser == nullptr || HasEndorser(found, *endorser)) continue;
+      if (endorser == nullptr) NoteMalformedSigner(config_->msp_manager(), endorsement.endorser, "endorser", found);
+      if (endorser == nullptr || HasSigner(found.endorsers, *endorser)) continue;
+      if (endorser->is_anonymous()) {
+        batch.Verify(accept);  // This keeps the endorsers in their order.
+        CheckAnonymousEndorser(endorser, transaction, endorsement, found);
+        continue;
+      }
       batch.Add(found, std::move(endorser), endorsement.signature, {transaction.response, endorsement.endorser});
       if (batch.is_full()) batch.Verify(accept);
     }
@@ -139,7 +145,8 @@ msp::IdentityPtr SignatureChecker::Deserialize(ByteView identity) {
   }
   // A signer that has found no room for its key asks again after as many signatures.
   const bool signs_much = signer.signatures % crypto::PrecomputedKey::WorthAfter() == 0;
-  if (signs_much && signer.identity && signer.identity->validation() && !signer.identity->key().precomputed()) {
+  const bool has_key = signer.identity && signer.identity->validation() && !signer.identity->is_anonymous();
+  if (signs_much && has_key && !signer.identity->key().precomputed()) {
     if (auto key = Precompute(signer.identity->certificate()->public_key())) {
       signer.identity = signer.identity->With(std::move(key));
     }

@@ -23,6 +23,12 @@ struct TransactionSigners {
   std::vector<msp::IdentityPtr> endorsers;
   // Rules below V1_3 refuse a transaction with an endorser that is no identity at all.
   bool has_garbage_endorser = false;
+  // Fabric may or may not accept these Idemix signers (docs/protocol/idemix.md#undecided-verdicts), so they are not
+  // among those above. They answer principals as if it did.
+  msp::IdentityPtr undecided_creator{};
+  std::vector<msp::IdentityPtr> undecided_endorsers{};
+  // This says why the first Idemix signer was refused or is undecided. It is empty if none was.
+  std::string idemix_problem{};
 };
 
 // One thread at a time; several of them may check the transactions of one block side by side. Remembers identities as

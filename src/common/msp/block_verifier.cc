@@ -6,6 +6,7 @@
 
 #include "common/common.pb.h"
 #include "msp/block.h"
+#include "msp/idemix/member.h"
 #include "msp/policy.h"
 #include "msp/serialized_identity.h"
 #include "wire/field_reader.h"
@@ -90,8 +91,11 @@ base::Result<std::vector<SignedData>> SignatureSet(const BlockView& block, const
 base::Result<void> CheckSignatures(const BlockView& block, const ChannelConfig& config, BlockSigners& signers) {
   const auto signatures = SignatureSet(block, config);
   if (!signatures) return base::Wrap(signatures.error(), "block {}", block.header.number);
-  const auto accepted = AcceptedSigners(
-      [&](const base::Bytes& identity) { return signers.Deserialize(config.msp_manager(), identity); }, *signatures);
+  const auto deserialize = [&](const base::Bytes& identity) -> base::Result<IdentityPtr> {
+    const auto named = idemix::RefuseAnonymous(config.msp_manager(), identity);
+    return named ? signers.Deserialize(config.msp_manager(), identity) : std::unexpected(named.error());
+  };
+  const auto accepted = AcceptedSigners(deserialize, *signatures);
   if (auto verdict = config.policies().Get(kBlockValidation)->EvaluateSigners(accepted); !verdict) {
     return base::Wrap(verdict.error(), "block {}: policy {}", block.header.number, kBlockValidation);
   }

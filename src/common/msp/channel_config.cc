@@ -31,6 +31,7 @@ constexpr char kCapabilitiesKey[] = "Capabilities";
 constexpr char kOrderersKey[] = "Orderers";
 constexpr char kEndpointsKey[] = "Endpoints";
 constexpr std::uint32_t kFabricMspType = 0;
+constexpr std::uint32_t kIdemixMspType = 1;
 
 // A value that a group may have, and whether its bytes decode as the message that belongs there.
 struct KnownValue {
@@ -135,12 +136,14 @@ bool AllowsEndpointsOfOrganizations(const std::set<std::string>& capabilities) {
                              [&](const char* name) { return capabilities.contains(name); });
 }
 
-// The definition of an Idemix MSP has only the place of its name in common with that of an X.509 MSP.
-bool DecodeMspDefinition(const ::msp::MSPConfig& config, ::msp::FabricMSPConfig& definition) {
+// A peer needs only the name and the issuer's key of an IdemixMSPConfig. An MSP of an unknown type counts as one of
+// Idemix without a key, because its identities cannot be verified either.
+bool DecodeMspDefinition(const ::msp::MSPConfig& config, ::msp::FabricMSPConfig& definition, std::string& issuer_key) {
   if (config.type() == kFabricMspType) return DecodeConfigMessage(config.config(), definition);
   wire::FieldReader reader(config.config());
   while (reader.Next()) {
     if (reader.field().IsBytes(1)) definition.set_name(std::string(reader.field().bytes));
+    if (reader.field().IsBytes(2) && config.type() == kIdemixMspType) issuer_key = reader.field().bytes;
   }
   return !reader.malformed() && wire::IsUtf8(definition.name());
 }
@@ -192,6 +195,7 @@ class ChannelConfigBuilder {
     std::string path;
     ::msp::MSPConfig config;
     ::msp::FabricMSPConfig fabric;
+    std::string issuer_key{};  // for Idemix
   };
 
   const ConfigGroup* Child(const char* name) const {
@@ -276,7 +280,7 @@ class ChannelConfigBuilder {
     if (!group.groups().empty()) return Fail(ErrorCode::kInvalid, "{}: an organisation cannot have groups", path);
     if (auto checked = CheckValues(path, group, known); !checked) return std::unexpected(checked.error());
     MspDefinition definition{path, ValueOf<::msp::MSPConfig>(group, kMspKey), {}};
-    if (!DecodeMspDefinition(definition.config, definition.fabric)) {
+    if (!DecodeMspDefinition(definition.config, definition.fabric, definition.issuer_key)) {
       return Fail(ErrorCode::kInvalid, "{}: the definition of its MSP does not decode", path);
     }
     std::string msp_id = definition.fabric.name();
@@ -292,12 +296,14 @@ class ChannelConfigBuilder {
   Result<void> MakeMspManager() {
     std::vector<MspPtr> msps;
     for (const auto& [msp_id, definition] : msps_) {
-      // Peers have X.509 identities; members of an MSP of another type are unknown to gossip.
-      if (definition.config.type() != kFabricMspType) continue;
-      const auto digest = crypto::Sha256(definition.config.config());
+      const bool is_idemix = definition.config.type() != kFabricMspType;
+      const auto digest = is_idemix ? crypto::Sha256({"idemix", definition.issuer_key})
+                                    : crypto::Sha256({"x509", definition.config.config()});
       config_->msp_definitions_.emplace(msp_id, digest);
       MspPtr shared = FindShared(msp_id, digest);
-      if (shared == nullptr) {
+      if (shared == nullptr && is_idemix) {
+        shared = Msp::CreateIdemix(msp_id, definition.issuer_key, VersionFor(config_->channel_capabilities_));
+      } else if (shared == nullptr) {
         auto msp = Msp::Create(definition.fabric, VersionFor(config_->channel_capabilities_));
         if (!msp) return base::Wrap(msp.error(), "{}: MSP '{}'", definition.path, msp_id);
         shared = std::move(*msp);

@@ -1,5 +1,5 @@
-// A member of an MSP as its certificate describes it:
-// parsed and judged once, immutable, shared.
+// A member of an MSP, as its certificate or its Idemix proof describes it. It is parsed and validated once, and is then
+// immutable and shared.
 #pragma once
 
 #include <memory>
@@ -13,6 +13,10 @@
 #include "msp/certificate.h"
 
 namespace grapevine::msp {
+
+namespace idemix {
+struct Member;
+}
 
 // An OU of the certificate's subject, with the chain that vouches for it.
 struct OrganizationalUnit {
@@ -34,21 +38,30 @@ class Identity {
         organizational_units_(std::move(organizational_units)),
         hash_(hash),
         validation_(std::move(validation)) {}
+  // Makes an anonymous identity.
+  Identity(std::string msp_id, std::shared_ptr<const idemix::Member> member, std::string identifier,
+           OrganizationalUnit unit, base::Result<void> validation);
 
   const std::string& msp_id() const { return msp_id_; }
-  // Sanitised: what is compared with administrators and identity principals.
+  // An anonymous identity is of an Idemix MSP. It has a pseudonym in place of a certificate, and exactly one OU.
+  bool is_anonymous() const { return idemix_ != nullptr; }
+  // This is null unless it is anonymous. Only this project's libraries can look into it.
+  const std::shared_ptr<const idemix::Member>& idemix() const { return idemix_; }
+  // Sanitised: what is compared with administrators and identity principals. It is null if the identity is anonymous.
   const CertificatePtr& certificate() const { return certificate_; }
-  // Lower-case hexadecimal; equal for all serialisations of one certificate. De-duplicates signers.
+  // Lower-case hexadecimal; equal for all serialisations of one certificate or pseudonym. De-duplicates signers.
   const std::string& identifier() const { return identifier_; }
   // Empty if the chain is not one that may vouch for an identity.
   const std::vector<OrganizationalUnit>& organizational_units() const { return organizational_units_; }
   // The hash algorithm for signed messages.
   crypto::HashAlgorithm hash() const { return hash_; }
-  // The key is the certificate's, precomputed if With has made this identity.
-  const crypto::PublicKey& key() const { return precomputed_key_ ? *precomputed_key_ : certificate_->public_key(); }
+  // The key is the certificate's, precomputed if With has made this identity. That of an anonymous identity is of the
+  // kind kOther and verifies nothing, so use Verify.
+  const crypto::PublicKey& key() const { return own_key_ ? *own_key_ : certificate_->public_key(); }
   // Whether it is a valid member. Deserialising does not require it.
   const base::Result<void>& validation() const { return validation_; }
-  base::WallTime not_after() const { return certificate_->not_after(); }
+  // An anonymous identity never expires.
+  base::WallTime not_after() const { return is_anonymous() ? base::WallTime::max() : certificate_->not_after(); }
 
   // kInvalid with the reason; also for a key that cannot sign in Fabric (RSA). What stands behind r and s is ignored,
   // as it must be for blocks, so that one signature has one verdict wherever it is used.
@@ -59,11 +72,12 @@ class Identity {
  private:
   std::string msp_id_;
   CertificatePtr certificate_;
-  std::shared_ptr<const crypto::PublicKey> precomputed_key_;  // null: verifies with the certificate's
+  std::shared_ptr<const crypto::PublicKey> own_key_;  // null: verifies with the certificate's
   std::string identifier_;
   std::vector<OrganizationalUnit> organizational_units_;
   crypto::HashAlgorithm hash_;
   base::Result<void> validation_;
+  std::shared_ptr<const idemix::Member> idemix_;
 };
 
 using IdentityPtr = std::shared_ptr<const Identity>;

@@ -35,6 +35,10 @@ IdentityVerdict JudgeIdentity(const Deserializers& deserializers, base::ByteView
   for (const auto& [name, config] : deserializers.channels) {
     const Msp* msp = config->msp_manager().Find(serialized->msp_id);
     if (msp == nullptr) continue;
+    if (msp->is_idemix()) {
+      reason = fmt::format("MSP '{}' uses Idemix, but a peer needs a certificate", msp->id());
+      continue;
+    }
     auto identity = msp->Deserialize(serialized->id_bytes);
     if (!identity) {
       reason = identity.error().message;

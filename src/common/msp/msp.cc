@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "crypto/openssl_check.h"
+#include "msp/idemix/member.h"
 #include "msp/msp_state.h"
 #include "msp/sanitize.h"
 
@@ -20,12 +21,37 @@ using base::Result;
 Msp::Msp(std::unique_ptr<const State> state) : state_(std::move(state)) {}
 Msp::~Msp() = default;
 
+MspPtr Msp::CreateIdemix(std::string id, base::ByteView issuer_key, MspVersion version) {
+  auto state = std::make_unique<State>();
+  state->id = std::move(id);
+  state->version = version;
+  state->idemix_organization =
+      std::make_shared<const idemix::Organization>(idemix::Organization{idemix::Issuer::Read(issuer_key)});
+  return MspPtr(new Msp(std::move(state)));
+}
+
+bool Msp::is_idemix() const { return state_->idemix_organization != nullptr; }
+
+Result<void> Msp::CheckIssuerKey() const {
+  if (!is_idemix() || state_->idemix_organization->issuer) return {};
+  return std::unexpected(state_->idemix_organization->issuer.error());
+}
+
+base::ByteView Msp::issuer_hash() const {
+  if (!is_idemix() || !state_->idemix_organization->issuer) return {};
+  return state_->idemix_organization->issuer->hash;
+}
+
 const std::string& Msp::id() const { return state_->id; }
 MspVersion Msp::version() const { return state_->version; }
 const std::vector<CertificatePtr>& Msp::tls_roots() const { return state_->tls_roots; }
 const std::vector<CertificatePtr>& Msp::tls_intermediates() const { return state_->tls_intermediates; }
 
 Result<IdentityPtr> Msp::Deserialize(base::ByteView id_bytes) const {
+  if (is_idemix()) {
+    auto member = idemix::DeserializeMember(state_->id, state_->idemix_organization, id_bytes);
+    return member ? member : base::Wrap(member.error(), "identity of Idemix MSP {}", state_->id);
+  }
   auto certificate = Certificate::FromPem(id_bytes);
   if (!certificate) return base::Wrap(certificate.error(), "identity of MSP {}", state_->id);
   // Fabric accepts a configuration with an unknown hash family, but then rejects every signature that needs a hash.

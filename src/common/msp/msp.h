@@ -1,5 +1,6 @@
 // A membership service provider (MSP): an organisation's certificate authorities, and the rules that say which
-// identities are its members and in which role (docs/protocol/identities.md#msp-rules).
+// identities are its members and in which role (docs/protocol/identities.md#msp-rules). An MSP of the second kind,
+// Idemix, has an issuer's key instead, and anonymous members (docs/protocol/idemix.md).
 #pragma once
 
 #include <memory>
@@ -38,20 +39,29 @@ class Msp {
 
   // Checks the configuration and creates the MSP. An error names the offending field of FabricMSPConfig.
   static base::Result<std::shared_ptr<const Msp>> Create(const ::msp::FabricMSPConfig& config, MspVersion version);
+  // Creates an Idemix MSP from a serialised IssuerPublicKey. If the key fails its check, no identity is valid.
+  static std::shared_ptr<const Msp> CreateIdemix(std::string id, base::ByteView issuer_key, MspVersion version);
   ~Msp();
 
   const std::string& id() const;
   MspVersion version() const;
+  bool is_idemix() const;
+  // Returns kInvalid with the reason if this is an Idemix MSP whose key has failed its check.
+  base::Result<void> CheckIssuerKey() const;
+  // Returns the hash of an Idemix issuer's key that has passed its check, and otherwise nothing.
+  base::ByteView issuer_hash() const;
 
   // Parses the PEM certificate of an identity and validates it. It fails if the certificate is malformed, cannot be
   // used with this MSP, or is signed with ECDSA and has no unique chain to a root. Success does not mean that the
   // identity is valid: it may be revoked, for example. Identity::validation() has that result.
+  //
+  // An Idemix MSP verifies the identity's proof instead, which takes milliseconds, and fails if it does not decode.
   base::Result<IdentityPtr> Deserialize(base::ByteView id_bytes) const;
   // Returns kDenied with the reason if `identity` does not satisfy `principal`. A principal of another MSP is never
   // satisfied.
   base::Result<void> CheckPrincipal(const Identity& identity, const ::common::MSPPrincipal& principal) const;
 
-  // These return the organisation's TLS certificate authorities.
+  // These return the organisation's TLS certificate authorities. An Idemix MSP has none.
   const std::vector<CertificatePtr>& tls_roots() const;
   const std::vector<CertificatePtr>& tls_intermediates() const;
 

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "msp/idemix.h"
 #include "msp/serialized_identity.h"
 
 namespace grapevine::msp {
@@ -36,7 +35,6 @@ const Msp* MspManager::Find(const std::string& msp_id) const {
 }
 
 Result<void> MspManager::CheckPrincipal(const Identity& identity, const ::common::MSPPrincipal& principal) const {
-  if (identity.certificate() == nullptr) return GuessPrincipal(identity, principal);
   const Msp* msp = Find(identity.msp_id());
   if (msp == nullptr) return Fail(ErrorCode::kNotFound, "MSP '{}' is not defined on the channel", identity.msp_id());
   return msp->CheckPrincipal(identity, principal);

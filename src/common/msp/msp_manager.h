@@ -1,4 +1,4 @@
-// The MSPs of one channel configuration, one per MSP id.
+// The MSPs of one channel configuration, one per MSP id. They may be of both kinds, X.509 and Idemix.
 #pragma once
 
 #include <map>

@@ -8,6 +8,7 @@
 #include "base/lru_cache.h"
 #include "crypto/verification_cache.h"
 #include "msp/block_verifier.h"
+#include "msp/idemix/member.h"
 #include "msp/identity_judge.h"
 #include "msp/serialized_identity.h"
 
@@ -200,7 +201,9 @@ void MspMessageCrypto::State::Deserialize(const std::string& channel, const base
                                           VerdictJobs::Consumer consumer) {
   FindVerdict(channel, identity, std::move(consumer),
               [channel_config = deserializers->channels.at(channel), channel, identity]() -> VerdictPtr {
-                auto result = channel_config->msp_manager().Deserialize(identity);
+                const MspManager& manager = channel_config->msp_manager();
+                const Result<void> named = idemix::RefuseAnonymous(manager, identity);
+                auto result = named ? manager.Deserialize(identity) : std::unexpected(named.error());
                 const std::string organization = result ? (*result)->msp_id() : "";
                 return std::make_shared<const IdentityVerdict>(organization, std::move(result), channel);
               });

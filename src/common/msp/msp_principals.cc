@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "msp/idemix.h"
+#include "msp/idemix/member.h"
 #include "msp/msp.h"
 #include "msp/msp_principal.pb.h"
 #include "msp/msp_state.h"
@@ -109,6 +109,7 @@ class PrincipalCheck {
     const auto role = ReadSmall(bytes, 1, "MSPRole");
     if (!role) return std::unexpected(role.error());
     if (auto same = CheckMspId(role->bytes[1]); !same) return same;
+    if (identity_.is_anonymous()) return CheckAnonymousRole(role->numbers[2]);
     switch (role->numbers[2]) {
       case ::common::MSPRole::MEMBER:
         return identity_.validation();
@@ -126,12 +127,22 @@ class PrincipalCheck {
     }
   }
 
+  // Every member is a client, even an admin. None is a peer, whatever its credential says.
+  Result<void> CheckAnonymousRole(std::int32_t role) const {
+    const bool has_role = role == ::common::MSPRole::MEMBER ||
+                          (role == ::common::MSPRole::ADMIN && identity_.idemix()->role == role) ||
+                          (role == ::common::MSPRole::CLIENT && state_.version >= MspVersion::kV1_3);
+    if (has_role) return {};
+    return Fail(ErrorCode::kDenied, "the anonymous identity does not have role {}", role);
+  }
+
   Result<void> CheckOrganizationUnit(ByteView bytes) const {
     const auto unit = ReadSmall(bytes, 2, "OrganizationUnit");
     if (!unit) return std::unexpected(unit.error());
     if (auto same = CheckMspId(unit->bytes[1]); !same) return same;
     if (!identity_.validation()) return identity_.validation();
-    const OrganizationalUnit wanted{std::string(unit->bytes[2]), std::string(unit->bytes[3])};
+    const ByteView certifiers = identity_.is_anonymous() ? ByteView() : unit->bytes[3];  // Idemix ignores them.
+    const OrganizationalUnit wanted{std::string(unit->bytes[2]), std::string(certifiers)};
     if (std::ranges::find(identity_.organizational_units(), wanted) != identity_.organizational_units().end())
       return {};
     return Fail(ErrorCode::kDenied, "the identity has not the OU '{}' by the certifiers wanted", wanted.name);
@@ -141,6 +152,12 @@ class PrincipalCheck {
     const auto serialized = ParseSerializedIdentity(bytes);
     if (!serialized) return std::unexpected(serialized.error());
     if (auto same = CheckMspId(serialized->msp_id); !same) return same;
+    if (identity_.is_anonymous()) {
+      // An identity whose encoding is unknown may be the one wanted.
+      const auto& digest = identity_.idemix()->digest;
+      if (!digest || *digest == crypto::Sha256(bytes)) return {};
+      return Fail(ErrorCode::kDenied, "the identity is not the one wanted");
+    }
     const auto wanted = msp_.Deserialize(serialized->id_bytes);
     if (!wanted) return std::unexpected(wanted.error());
     if ((*wanted)->certificate()->der() == identity_.certificate()->der()) return identity_.validation();
@@ -151,6 +168,10 @@ class PrincipalCheck {
     if (auto known = CheckVersion(); !known) return known;
     const auto anonymity = ReadSmall(bytes, 0, "MSPIdentityAnonymity");
     if (!anonymity) return std::unexpected(anonymity.error());
+    if (identity_.is_anonymous()) {
+      if (anonymity->numbers[1] == ::common::MSPIdentityAnonymity::ANONYMOUS) return {};
+      return Fail(ErrorCode::kDenied, "Idemix identities are anonymous");
+    }
     if (anonymity->numbers[1] == ::common::MSPIdentityAnonymity::NOMINAL) return {};
     return Fail(ErrorCode::kDenied, "X.509 identities are not anonymous");
   }
@@ -170,38 +191,14 @@ class PrincipalCheck {
   const Identity& identity_;
 };
 
-// An Idemix identity is anonymous, and is never a peer or an orderer.
-bool MayIdemixSatisfyPart(ByteView msp_id, const Principal& principal) {
-  const auto fields = ReadSmall(principal.content, 0, "principal");
-  if (!fields) return false;
-  switch (principal.classification) {
-    case ::common::MSPPrincipal::ROLE:
-      return fields->bytes[1] == msp_id && fields->numbers[2] >= ::common::MSPRole::MEMBER &&
-             fields->numbers[2] <= ::common::MSPRole::CLIENT;
-    case ::common::MSPPrincipal::ORGANIZATION_UNIT:
-    case ::common::MSPPrincipal::IDENTITY:
-      return fields->bytes[1] == msp_id;
-    case ::common::MSPPrincipal::ANONYMITY:
-      return fields->numbers[1] == ::common::MSPIdentityAnonymity::ANONYMOUS;
-    default:
-      return false;
-  }
-}
-
 }  // namespace
 
-bool MayIdemixSatisfy(const std::string& msp_id, const ::common::MSPPrincipal& principal) {
-  std::vector<Principal> all{{principal.principal_classification(), principal.principal()}};
-  while (!all.empty()) {
-    const Principal one = all.back();
-    all.pop_back();
-    const bool is_combined = one.classification == ::common::MSPPrincipal::COMBINED;
-    if (is_combined ? !AddParts(one.content, all) : !MayIdemixSatisfyPart(msp_id, one)) return false;
-  }
-  return true;
-}
-
 Result<void> Msp::CheckPrincipal(const Identity& identity, const ::common::MSPPrincipal& principal) const {
+  if (identity.is_anonymous() != is_idemix()) {
+    return Fail(ErrorCode::kDenied, "the identity is of another kind of MSP than {}", id());
+  }
+  // An anonymous identity needs a valid proof for every principal.
+  if (identity.is_anonymous() && !identity.validation()) return identity.validation();
   return PrincipalCheck(*this, *state_, identity).Check({principal.principal_classification(), principal.principal()});
 }
 

@@ -16,6 +16,10 @@ struct evp_md_st;
 
 namespace grapevine::msp {
 
+namespace idemix {
+struct Organization;
+}
+
 // How an error begins that a folder of files can explain better.
 inline constexpr const char* kNoAdministrators = "admins is empty and no OU means admin";
 
@@ -44,6 +48,8 @@ struct Msp::State {
   bool node_ous_enabled = false;
   std::optional<NodeOu> client_ou, peer_ou, admin_ou, orderer_ou;
   std::string unknown_hash_family{};  // empty if `message_hash` is what the configuration names
+  // An Idemix MSP has only this, its id and its version.
+  std::shared_ptr<const idemix::Organization> idemix_organization{};
 
   base::Result<CertificateChain> FindChain(const CertificatePtr& certificate) const {
     return FindUniqueChain(certificate, roots, intermediates);

@@ -59,7 +59,7 @@ class ImplicitMetaPolicy : public RuledPolicy {
   MspManagerPtr manager_;
 };
 
-class NoneOfPolicy : public Policy {
+class NoneOfPolicy : public RuledPolicy {
  public:
   NoneOfPolicy(PolicyPtr any, MspManagerPtr manager) : any_(std::move(any)), manager_(std::move(manager)) {}
 
@@ -70,6 +70,10 @@ class NoneOfPolicy : public Policy {
     if (!any_->EvaluateSigners(signers)) return {};
     return base::Fail(base::ErrorCode::kDenied,
                       "an implicit policy with an unknown rule accepts only what none of its sub-policies accepts");
+  }
+  // Rules cannot express a negation, so they only say which principals are asked about.
+  SignatureRules rules() const override {
+    return {.rules = {{.kind = SignatureRule::Kind::kOutOf, .number = 1}}, .principals = RulesOf(*any_).principals};
   }
 
  private:
@@ -103,18 +107,21 @@ std::vector<IdentityPtr> AcceptedSigners(const DeserializeIdentity& deserialize,
   while (!signatures.empty()) {
     const auto batch = signatures.first(std::min(signatures.size(), crypto::SignaturesAtOnce()));
     signatures = signatures.subspan(batch.size());
-    std::vector<IdentityPtr> signers;
+    std::vector<std::pair<IdentityPtr, const SignedData*>> claims;
     std::vector<crypto::SignatureCheck> checks;
     for (const SignedData& signed_data : batch) {
       const IdentityPtr signer = deserialize(signed_data.identity).value_or(nullptr);
       if (signer == nullptr || seen.contains({signer->msp_id(), signer->identifier()})) continue;
-      signers.push_back(signer);
+      claims.emplace_back(signer, &signed_data);
+      if (signer->is_anonymous()) continue;
       checks.push_back({&signer->key(), signed_data.signature, {signed_data.data, {}}, signer->hash()});
     }
     crypto::VerifyBatch(checks);
-    for (std::size_t i = 0; i < checks.size(); ++i) {
-      const IdentityPtr& signer = signers[i];
-      if (checks[i].valid && seen.emplace(signer->msp_id(), signer->identifier()).second) accepted.push_back(signer);
+    auto check = checks.begin();
+    for (const auto& [signer, claim] : claims) {
+      const bool is_good =
+          signer->is_anonymous() ? signer->Verify(claim->data, claim->signature).has_value() : (check++)->valid;
+      if (is_good && seen.emplace(signer->msp_id(), signer->identifier()).second) accepted.push_back(signer);
     }
   }
   return accepted;

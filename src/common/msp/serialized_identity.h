@@ -18,7 +18,7 @@ inline constexpr std::size_t kMaxIdentitySize = 64 * 1024;
 // A msp.SerializedIdentity, taken apart.
 struct SerializedIdentity {
   std::string msp_id;
-  std::string id_bytes;  // PEM
+  std::string id_bytes;  // PEM, or a SerializedIdemixIdentity
 };
 
 // kInvalid if empty or undecodable.

@@ -19,8 +19,12 @@ Result<msp::IdentityPtr> FindSigner(const msp::ChannelConfig& config, const std:
   if (!identity) return identity;
   const auto signers = msp::AcceptedSigners([&](const base::Bytes&) { return identity; }, std::span(&request, 1));
   const auto allowed = config.policies().Get(policy)->EvaluateSigners(signers);
-  if (!allowed) return std::unexpected(allowed.error());
-  return identity;
+  if (allowed) return identity;
+  if (!(*identity)->is_anonymous()) return std::unexpected(allowed.error());
+  // A policy does not say why a signer has not counted.
+  Result<void> good = (*identity)->validation();
+  if (good && signers.empty()) good = (*identity)->Verify(request.data, request.signature);
+  return good ? std::unexpected(allowed.error()) : Fail(ErrorCode::kDenied, "{}", good.error().message);
 }
 
 }  // namespace

@@ -54,6 +54,7 @@ Admission::Admission(base::Executor& executor, base::Metrics& metrics, const Adm
       memory_bytes_(config.memory_bytes),
       memory_(executor, CallMemoryLimits(config.memory_bytes)),
       turns_(executor, TurnLimits(config.processors)),
+      proofs_(executor, std::max<std::size_t>(config.processors / 2, 1)),
       memory_held_(
           metrics.GetGauge("grapevine_admission_memory_bytes", "Memory that is set aside for the calls in progress")),
       waiting_for_memory_(WaitingGauge(metrics, "memory")),
@@ -67,6 +68,7 @@ void Admission::UpdateMetrics() {
 
 AdmittedCall::AdmittedCall(Admission& admission, const base::ClientPath& client, Kind kind, std::size_t request_bytes)
     : admission_(admission),
+      client_(client),
       kind_(kind),
       memory_(admission.memory_, MemoryPath(client, request_bytes), MemoryKind(kind, request_bytes)),
       request_bytes_(request_bytes),

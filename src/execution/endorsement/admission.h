@@ -13,6 +13,7 @@
 #include "base/fair_queue.h"
 #include "base/handle.h"
 #include "base/metrics.h"
+#include "msp/proof_turns.h"
 
 namespace grapevine::endorsement {
 
@@ -23,7 +24,7 @@ struct AdmissionConfig {
   std::size_t processors = 2;
 };
 
-// Owns the two queues that all calls of a peer share: one for memory, and one for turns at the chaincodes. One
+// Owns the queues that all calls of a peer share: for memory, for turns at the chaincodes, and for Idemix proofs. One
 // executor. It must outlive its calls, and `executor` and `metrics` must outlive it.
 class Admission {
  public:
@@ -41,6 +42,7 @@ class Admission {
   const std::size_t memory_bytes_;
   base::FairQueue memory_;
   base::FairQueue turns_;
+  msp::ProofTurns proofs_;
   std::size_t calls_ = 0;
   base::SteadyTime in_use_until_ = base::SteadyTime::min();
   base::Gauge& memory_held_;
@@ -121,6 +123,10 @@ class AdmittedCall {
   void EndTurn();
   // Charges the client for work that a turn has caused beyond its cost.
   void Charge(std::size_t cost);
+  // Starts the check of a creator that is not known yet, as msp::ProofTurns::Run does.
+  base::Handle CheckCreator(base::ByteView creator, msp::ProofTurns::Start start) {
+    return admission_.proofs_.Run(creator, client_, std::move(start));
+  }
 
   // The gateway leaves the proposal that it has decoded here, for this peer's endorser. It may be null.
   void SetProposal(std::shared_ptr<const DecodedProposal> proposal) { proposal_ = std::move(proposal); }
@@ -134,6 +140,7 @@ class AdmittedCall {
   void HoldMemory(std::size_t bytes);
 
   Admission& admission_;
+  const base::ClientPath client_;
   const Kind kind_;
   base::FairQueue::Share memory_;
   std::optional<base::FairQueue::Share> turn_;  // a submission has none

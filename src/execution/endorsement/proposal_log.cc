@@ -2,6 +2,7 @@
 
 #include "endorsement/proposal.h"
 #include "msp/certificate.h"
+#include "msp/idemix/claims.h"
 #include "msp/serialized_identity.h"
 
 namespace grapevine::endorsement {
@@ -20,7 +21,12 @@ std::string DescribeCreator(base::ByteView creator) {
   if (!identity) return kUnreadable;
   const std::string organization = ShortenForLog(identity->msp_id, kMaxLoggedName);
   const auto certificate = msp::Certificate::FromPem(identity->id_bytes);
-  if (!certificate) return fmt::format("{} of '{}'", kUnreadable, organization);
+  if (!certificate) {
+    const auto claims = msp::idemix::Claims::Read(identity->id_bytes);
+    if (!claims) return fmt::format("{} of '{}'", kUnreadable, organization);
+    return fmt::format("an anonymous {} of '{}' (OU '{}')", claims->role_name(), organization,
+                       ShortenForLog(claims->unit, kMaxLoggedName));
+  }
   return fmt::format("'{}' of '{}' (serial {})", ShortenForLog((*certificate)->subject_text(), kMaxLoggedName),
                      organization, ShortenForLog((*certificate)->serial(), kMaxLoggedName));
 }

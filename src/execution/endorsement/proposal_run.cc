@@ -126,8 +126,14 @@ void ProposalRun::Check(const ProposalTarget& target) {
   };
   // Only for clients that are known the state is opened before the signature is verified: one job does both.
   if (known_ != nullptr) return AwaitCollections(target.chaincode, std::move(check));
-  pending_ = context_.environment.workers.Run(base::WorkKind::kVerify, std::move(check),
-                                              [this](CheckedProposal proposal) { Checked(std::move(proposal)); });
+  auto start = [this, check = std::move(check)]() mutable {
+    return context_.environment.workers.Run(base::WorkKind::kVerify, std::move(check),
+                                            [this](CheckedProposal proposal) {
+                                              pending_.Reset();
+                                              Checked(std::move(proposal));
+                                            });
+  };
+  pending_ = admitted == nullptr ? start() : admitted->CheckCreator(target.creator, std::move(start));
 }
 
 bool ProposalRun::Accept(CheckedProposal proposal) {

@@ -115,18 +115,25 @@ SeekResult<void> DeliverStream::CheckCertificateHash(const SeekEnvelope& envelop
 
 void DeliverStream::CheckAccess(std::function<void()> granted) {
   busy_ = true;
-  request_->config_sequence = request_->source.config_sequence();
-  const SeekEnvelope& envelope = request_->envelope;
+  auto check = [this, granted = std::move(granted)]() mutable {
+    request_->config_sequence = request_->source.config_sequence();
+    const SeekEnvelope& envelope = request_->envelope;
+    return request_->source.CheckAccess(
+        envelope.identity, envelope.signature, envelope.payload,
+        [this, granted = std::move(granted)](base::Result<base::WallTime> expires) mutable {
+          HaveChecked(std::move(expires), std::exchange(granted, nullptr));
+        });
+  };
   pending_ =
-      request_->source.CheckAccess(envelope.identity, envelope.signature, envelope.payload,
-                                   [this, granted = std::move(granted)](base::Result<base::WallTime> expires) {
-                                     busy_ = false;
-                                     if (!expires) {
-                                       return Refuse(AccessRefusal(expires.error().code), expires.error().message);
-                                     }
-                                     request_->expires = *expires;
-                                     granted();
-                                   });
+      context_.proofs.Run(request_->envelope.identity, msp::ProofTurns::ClientAt(stream_->peer()), std::move(check));
+}
+
+void DeliverStream::HaveChecked(base::Result<base::WallTime> expires, const std::function<void()>& granted) {
+  busy_ = false;
+  pending_.Reset();
+  if (!expires) return Refuse(AccessRefusal(expires.error().code), expires.error().message);
+  request_->expires = *expires;
+  granted();
 }
 
 void DeliverStream::Begin() {

@@ -15,6 +15,7 @@
 #include "delivery/deliver_method.h"
 #include "delivery/seek_request.h"
 #include "delivery/send_budget.h"
+#include "msp/proof_turns.h"
 
 namespace grapevine::delivery {
 
@@ -24,6 +25,7 @@ struct DeliverContext {
   DeliverServiceConfig config;
   base::LogLimit refusals;  // lines about refused requests
   SendBudget budget;        // shared by all clients
+  msp::ProofTurns proofs{environment.executor};
 };
 
 // A method with its channels. Outlives its streams.
@@ -81,6 +83,7 @@ class DeliverStream final : public base::StreamHandler {
   SeekResult<void> Accept(const base::Bytes& message);
   SeekResult<void> CheckCertificateHash(const SeekEnvelope& envelope) const;
   void CheckAccess(std::function<void()> granted);
+  void HaveChecked(base::Result<base::WallTime> expires, const std::function<void()>& granted);
   void Begin();
   void Continue();
   bool HasRoom();

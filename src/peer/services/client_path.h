@@ -9,15 +9,17 @@
 
 #include "base/fair_queue.h"
 #include "base/transport.h"
+#include "msp/idemix/claims.h"
 #include "services/shared_limit.h"
 
 namespace grapevine::services {
 
 // `host` is what delivery::ClientOf returns. `creator` is the identity that the proposal claims: it is not verified
-// yet, so it can only divide the part that its host has.
+// yet, so it can only divide the part that its host has. Anonymous identities count as one, because each call may have
+// a new one.
 inline base::ClientPath PathOf(std::string_view host, std::string_view creator, const base::PeerInfo& peer) {
   const std::hash<std::string_view> hash;
-  return {hash(host), hash(creator), hash(peer.address)};
+  return {hash(host), msp::idemix::MayBeAnonymous(creator) ? 0 : hash(creator), hash(peer.address)};
 }
 
 // Takes a place of `limit` for a connection, which also counts for its identity, its host and its organisation.

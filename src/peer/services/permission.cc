@@ -6,7 +6,9 @@ namespace grapevine::services {
 
 void Permission::Ask(std::function<void(base::Result<void>)> done) {
   granted_ = false;
-  turn_ = turns_.Take([this, done = std::move(done)]() mutable { Check(std::move(done)); });
+  turn_ = proofs_.Run(request_.identity, connection_, [this, done = std::move(done)]() mutable {
+    return turns_.Take([this, done = std::move(done)]() mutable { Check(std::move(done)); });
+  });
 }
 
 void Permission::Check(std::function<void(base::Result<void>)> done) {

@@ -9,6 +9,7 @@
 #include "base/environment.h"
 #include "endorsement/known_creators.h"
 #include "msp/policy.h"
+#include "msp/proof_turns.h"
 #include "services/judged_channel.h"
 #include "services/turns.h"
 
@@ -18,12 +19,15 @@ namespace grapevine::services {
 // again under each new configuration. One executor.
 class Permission {
  public:
-  // `turns`, `clients` and `channel` are borrowed and must outlive it. Thousands may ask at once, as after a new
-  // configuration: the workers have others to serve besides.
-  Permission(const base::Environment& environment, Turns& turns, endorsement::KnownCreators& clients,
+  // `turns`, `proofs`, `clients` and `channel` are borrowed and must outlive it. Thousands may ask at once, as after a
+  // new configuration: the workers have others to serve besides.
+  Permission(const base::Environment& environment, Turns& turns, msp::ProofTurns& proofs,
+             const msp::ProofTurns::Client& connection, endorsement::KnownCreators& clients,
              const JudgedChannel& channel, std::string resource, msp::SignedData request)
       : environment_(environment),
         turns_(turns),
+        proofs_(proofs),
+        connection_(connection),
         clients_(clients),
         channel_(channel),
         resource_(std::move(resource)),
@@ -42,6 +46,8 @@ class Permission {
 
   base::Environment environment_;
   Turns& turns_;
+  msp::ProofTurns& proofs_;
+  msp::ProofTurns::Client connection_;
   endorsement::KnownCreators& clients_;
   const JudgedChannel& channel_;
   std::string resource_;

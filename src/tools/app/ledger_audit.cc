@@ -18,6 +18,7 @@
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
 #include "msp/block_verifier.h"
+#include "msp/idemix/member.h"
 #include "os/processors.h"
 #include "state/commit_hash.h"
 #include "state/memory_state.h"
@@ -220,7 +221,18 @@ class Auditor {
     }
     if (!block.prepared) return JudgeGenesis(block.bytes);
     if (!*block.prepared) return std::unexpected(block.prepared->error());
-    return Take((*block.prepared)->block, judge_.Judge(**block.prepared));
+    auto taken = Take((*block.prepared)->block, judge_.Judge(**block.prepared));
+    if (taken && report_.difference.empty()) CountAnonymous(**block.prepared);
+    return taken;
+  }
+
+  void CountAnonymous(const PreparedBlock& block) {
+    for (const validation::TransactionSigners& signers : block.signers) {
+      const msp::IdentityPtr& creator = signers.creator;
+      if (creator == nullptr || !creator->is_anonymous()) continue;
+      ++report_.anonymous_transactions[{creator->msp_id(), creator->organizational_units().front().name,
+                                        creator->idemix()->role_name}];
+    }
   }
 
   Result<void> JudgeGenesis(const Bytes& bytes) {

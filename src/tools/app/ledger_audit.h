@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "base/bytes.h"
@@ -17,6 +18,15 @@ struct AuditOptions {
   state::StateDatabase database = state::StateDatabase::kLevelDb;  // the database of the channel's peers
   // Called after some blocks with the part of the files that is done, 0 to 1. False ends the audit with kCancelled.
   std::function<bool(std::uint64_t height, double part)> progress;
+};
+
+// This is all that a ledger says about the creator of a transaction of an Idemix organisation.
+struct AnonymousCreator {
+  std::string msp_id;
+  std::string unit;
+  std::string role;
+
+  friend auto operator<=>(const AnonymousCreator&, const AnonymousCreator&) = default;
 };
 
 struct AuditReport {
@@ -36,6 +46,7 @@ struct AuditReport {
   // The block of `difference` is intact, and its peer has stored other codes or another commit hash. Either may be
   // wrong.
   bool verdicts_differ = false;
+  std::map<AnonymousCreator, std::uint64_t> anonymous_transactions{};  // Only verified creators count.
 };
 
 // Only reads `folder`, which has the block files of one channel; the world state grows in a temporary folder. Uses all

@@ -15,6 +15,7 @@
 #include "app/output_end.h"
 #include "app/subcommands.h"
 #include "base/bytes.h"
+#include "client/printable.h"
 #include "ledger/chain_verifier.h"
 #include "ledger/sealed_files.h"
 #include "os/folder_owner.h"
@@ -76,6 +77,11 @@ void Print(std::ostream& out, const std::string& folder, const CheckedChain& rep
 }
 
 nlohmann::json ToJson(const std::string& folder, const AuditReport& report) {
+  auto anonymous = nlohmann::json::array();
+  for (const auto& [creator, count] : report.anonymous_transactions) {
+    anonymous.push_back(
+        {{"msp_id", creator.msp_id}, {"unit", creator.unit}, {"role", creator.role}, {"transactions", count}});
+  }
   return {{"folder", folder},
           {"channel", report.channel},
           {"height", report.height},
@@ -85,7 +91,8 @@ nlohmann::json ToJson(const std::string& folder, const AuditReport& report) {
           {"blocks_with_codes", report.blocks_with_codes},
           {"blocks_with_commit_hash", report.blocks_with_hash},
           {"difference", report.difference},
-          {"unfinished_bytes", report.unfinished_bytes}};
+          {"unfinished_bytes", report.unfinished_bytes},
+          {"anonymous_creators", std::move(anonymous)}};
 }
 
 void Print(std::ostream& out, const std::string& folder, const AuditReport& report) {
@@ -94,6 +101,10 @@ void Print(std::ostream& out, const std::string& folder, const AuditReport& repo
                      report.transactions, report.valid_transactions)
       << fmt::format("  compared: the codes of {} blocks, the commit hashes of {}\n", report.blocks_with_codes,
                      report.blocks_with_hash);
+  for (const auto& [creator, count] : report.anonymous_transactions) {
+    out << fmt::format("  anonymous: {} transactions by {}, unit {}, role {}\n", count, Printable(creator.msp_id),
+                       Printable(creator.unit), creator.role);
+  }
   if (!report.commit_hash.empty()) out << fmt::format("  commit hash {}\n", base::ToHex(report.commit_hash));
   if (report.unfinished_bytes != 0) {
     out << fmt::format("  left out: the last {} bytes, of a block that was not completely written\n",

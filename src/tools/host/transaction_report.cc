@@ -13,6 +13,7 @@
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
 #include "msp/certificate.h"
+#include "msp/idemix/claims.h"
 #include "msp/serialized_identity.h"
 #include "peer/proposal.pb.h"
 #include "services/nested_fields.h"
@@ -144,7 +145,20 @@ json DescribeIdentity(ByteView serialized) {
   const auto identity = msp::ParseSerializedIdentity(serialized);
   if (!identity) return {{"mspId", ""}, {"subject", ""}};
   const auto certificate = msp::Certificate::FromPem(identity->id_bytes);
-  return {{"mspId", identity->msp_id}, {"subject", certificate ? (*certificate)->subject_text() : ""}};
+  if (certificate) return {{"mspId", identity->msp_id}, {"subject", (*certificate)->subject_text()}};
+  const auto claims = msp::idemix::Claims::Read(identity->id_bytes);
+  if (!claims) return {{"mspId", identity->msp_id}, {"subject", ""}};
+  return {{"mspId", identity->msp_id},
+          {"subject", fmt::format("anonymous {} of unit {}", claims->role_name(), claims->unit)},
+          {"unit", claims->unit},
+          {"role", claims->role_name()}};
+}
+
+std::string ShortSubject(const json& identity) {
+  std::string subject = identity.value("subject", "");
+  const std::size_t common_name = subject.find("CN=");
+  if (common_name == std::string::npos || identity.contains("unit")) return subject;
+  return subject.substr(common_name + 3, subject.find_first_of(",/", common_name) - common_name - 3);
 }
 
 std::string TimeOf(const validation::Transaction& transaction) {

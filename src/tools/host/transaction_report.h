@@ -32,8 +32,11 @@ base::Result<nlohmann::json> DescribeTransaction(const follower::JudgedState& bl
                                                  const std::string& typed_id, bool is_whole);
 base::Result<nlohmann::json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
                                                    state::Version place, bool is_whole);
-// {"mspId", "subject"} of a serialised identity; both empty if it is none.
+// {"mspId", "subject"} of a serialised identity; both empty if it is none. An anonymous one also has the "unit" and
+// "role" that it claims.
 nlohmann::json DescribeIdentity(base::ByteView serialized);
+// Returns the common name of a described identity, or its whole subject if it has none.
+std::string ShortSubject(const nlohmann::json& identity);
 // Returns the transaction's timestamp, which its client may set to anything. Empty if it is not a valid time.
 std::string TimeOf(const validation::Transaction& transaction);
 // Returns what the chaincode was called with, the function first; nothing if that cannot be told.

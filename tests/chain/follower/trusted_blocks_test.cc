@@ -77,7 +77,7 @@ INSTANTIATE_TEST_SUITE_P(Chains, TrustedChainTest,
                          [](const auto& chain) { return chain.param; });
 
 TEST(TrustedBlocksTest, NeedNoSignaturesEvenInARebuild) {
-  TakenOverChain world("agreement/idemix-member-signs");
+  TakenOverChain world("agreement/idemix-undecided");
   world.TakeOver(world.stored.size());
   EXPECT_EQ(world.follower->height(), world.stored.size());
   world.follower->Rebuild("a test");
@@ -89,6 +89,15 @@ TEST(TrustedBlocksTest, NeedNoSignaturesEvenInARebuild) {
   world.follower->Rebuild("the record describes another block");
   world.Run();
   EXPECT_THAT(world.follower->status().reason, HasSubstr("Idemix"));
+}
+
+// The last block begins with a creator whose issuer's key has been replaced.
+TEST(TrustedBlocksTest, AreFollowedByIdemixTransactionsWhoseRefusalsAreLogged) {
+  TakenOverChain world("agreement/idemix-policies");
+  world.TakeOver(world.stored.size() - 1);
+  ASSERT_EQ(world.follower->height(), world.stored.size()) << world.follower->status().reason;
+  EXPECT_THAT(world.log.With("Idemix"),
+              ::testing::ElementsAre(HasSubstr("block 8, transaction 0: creator of MSP Org3MSP: the Idemix proof")));
 }
 
 TEST(TrustedBlocksTest, AreNotDistrustedBecauseOfADamagedIndex) {

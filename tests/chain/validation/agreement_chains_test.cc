@@ -1,13 +1,10 @@
 // Unusual certificates, configurations and read-write sets get the codes and commit hashes that Fabric gave them
 // (tests/data/validation/README.md).
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <string>
 
-#include "ledger/block.h"
-#include "state/memory_state.h"
 #include "support/paths.h"
 #include "validation/golden_folder.h"
 
@@ -27,38 +24,17 @@ INSTANTIATE_TEST_SUITE_P(
     ::testing::Values("admin-ed25519-before-v3", "admin-ou-without-name", "approval-before-v2", "ca-inhibit-any-policy",
                       "config-deep-unknown-groups", "config-padded-length", "creator-empty-extended-usage",
                       "endorser-negative-serial", "endorser-rsa-pss-salt", "explicit-policy-required",
-                      "idemix-endorsement-not-decisive", "idemix-organisation-only-listed",
-                      "implicit-policy-absolute-path", "implicit-policy-unknown-rule", "lifecycle-majority-of-groups",
-                      "list-signed-with-sha224", "list-with-two-key-identifiers", "name-constraints",
-                      "read-in-nameless-collection", "read-in-namespace-with-nul", "second-root-with-same-key",
-                      "tls-root-policy-constraints", "tls-root-with-surplus", "unknown-hash-family"),
+                      "idemix-endorsement-not-decisive", "idemix-key-policies", "idemix-member-signs",
+                      "idemix-organisation-only-listed", "idemix-policies", "implicit-policy-absolute-path",
+                      "implicit-policy-unknown-rule", "lifecycle-majority-of-groups", "list-signed-with-sha224",
+                      "list-with-two-key-identifiers", "name-constraints", "read-in-nameless-collection",
+                      "read-in-namespace-with-nul", "second-root-with-same-key", "tls-root-policy-constraints",
+                      "tls-root-with-surplus", "unknown-hash-family"),
     [](const auto& chain) {
       std::string name = chain.param;
       std::ranges::replace(name, '-', '_');
       return name;
     });
-
-// The last block has one transaction that an Idemix member has created, and one that it has endorsed.
-TEST(IdemixMember, StopsValidationAtATransactionThatDependsOnItsSignature) {
-  const GoldenFolder chain = AgreementChain("idemix-member-signs");
-  state::MemoryState state;
-  TransactionIds ids;
-  ChainJudge judge(state, chain.database(), ids.Finder(), {});
-  for (std::size_t i = 0; i + 1 < chain.blocks().size(); ++i) {
-    const auto changes = judge.Judge(chain.blocks()[i]);
-    ASSERT_TRUE(changes) << changes.error().message;
-    EXPECT_EQ(chain.Compare(*changes), "");
-    state.Apply(*changes);
-  }
-  const auto stop_at = [&](std::size_t transaction) {
-    msp::BlockView block = msp::ParseBlock(chain.blocks().back()).value();
-    block.transactions = {block.transactions.at(transaction)};
-    const auto changes = judge.Judge(base::Bytes(ledger::SerializeBlock(block)));
-    return changes ? "" : changes.error().message;
-  };
-  EXPECT_THAT(stop_at(0), ::testing::HasSubstr("its creator is of the Idemix MSP 'Org3MSP'"));
-  EXPECT_THAT(stop_at(1), ::testing::HasSubstr("depends on an endorser of the Idemix MSP 'Org3MSP'"));
-}
 
 // Authorities that OpenSSL cannot read would make the TLS trust of the whole channel fail.
 TEST(UnusualTlsRoot, IsLeftOutOfTheTrustIfOpenSslCannotReadIt) {

@@ -65,6 +65,8 @@ TEST_F(KnownIdentitiesTest, TheirMemoryIsBoundedAndTheyGoWithTheirMsp) {
   const auto kept = [&] {
     return static_cast<std::size_t>(std::ranges::count_if(users, [](const auto& user) { return !user.expired(); }));
   };
+  LimitKnownIdentities(kMaxKnownIdentityBytes);
+  User(manager, 1000);  // It displaces the anonymous identities of other tests.
   LimitKnownIdentities(kUsualKnownIdentitiesMemory / 200);
   while (users.size() < 300) users.emplace_back(User(manager, users.size()));
   EXPECT_GT(kept(), 100U);

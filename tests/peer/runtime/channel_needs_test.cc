@@ -46,6 +46,15 @@ class ChannelNeedsTest : public FabricImportWorld {
       PutBlock(i, grapevine::testing::WholeFile(path));
     }
   }
+  // Gives it a chain with an Idemix organisation whose key fails its check.
+  void UseChainWithUnknownIdemixKey() const {
+    const std::string name = "agreement/idemix-member-signs";
+    UseChain(name);
+    std::string block =
+        grapevine::testing::WholeFile(grapevine::testing::TestData() / "validation" / name / "blocks/3.block");
+    block[block.find("RevocationHandle")] = 'r';
+    PutBlock(3, block);
+  }
   std::vector<std::string> Check(std::uint64_t max_bytes = kMaxSearchedBlockBytes) {
     std::vector<std::string> rules;
     for (const auto& finding : CheckChannelNeeds(files_, configuration_, max_bytes)) {
@@ -71,11 +80,13 @@ class ChannelNeedsTest : public FabricImportWorld {
   node::NeedsByChannel channels_;
 };
 
-TEST_F(ChannelNeedsTest, IdemixIsNamedInAChainOfAnySizeUntilItIsTakenOver) {
+TEST_F(ChannelNeedsTest, AnUnknownIdemixKeyIsNamedInAChainOfAnySizeUntilItIsTakenOver) {
   UseChain("agreement/idemix-member-signs");
-  EXPECT_THAT(Check(), ElementsAre(HasSubstr("uses Idemix")));
+  EXPECT_THAT(Check(), IsEmpty());
+  UseChainWithUnknownIdemixKey();
+  EXPECT_THAT(Check(), ElementsAre(HasSubstr("the Idemix key of 'Org3MSP' fails its check")));
   files_.read.clear();
-  EXPECT_THAT(Check(0), ElementsAre(HasSubstr("not its chaincodes"), HasSubstr("uses Idemix")));
+  EXPECT_THAT(Check(0), ElementsAre(HasSubstr("not its chaincodes"), HasSubstr("Idemix key")));
   EXPECT_FALSE(files_.read.contains("blockfile_000000"));
   configuration_.validation.enabled = false;
   EXPECT_THAT(Check(), IsEmpty());
@@ -160,7 +171,7 @@ TEST_F(ChannelNeedsTest, AnUnreadChannelExcusesAPackageButNoCapability) {
 }
 
 TEST_F(ChannelNeedsTest, AnUnjoinedChannelIsNotSearchedBeforeEachStart) {
-  UseChain("agreement/idemix-member-signs");
+  UseChainWithUnknownIdemixKey();
   std::filesystem::create_directories(configuration_.data_folder + "/grapevine");
   std::ofstream(configuration_.data_folder + "/grapevine/incarnation") << "1";
   EXPECT_THAT(Check(), IsEmpty());

@@ -68,6 +68,21 @@ TEST_F(LedgerAuditTest, ConfirmsWhatPeersHaveStored) {
   EXPECT_THAT(outcome.out, HasSubstr("everything is right"));
 }
 
+TEST_F(LedgerAuditTest, CountsAnonymousCreatorsByUnitAndRole) {
+  std::string records;
+  for (int number = 0; number < 5; ++number) {
+    const std::string bytes =
+        ContentOf(kChain.parent_path() / "agreement/idemix-member-signs/blocks" / (std::to_string(number) + ".block"));
+    ledger::AppendRecord(records, ledger::ParseBlock(bytes).value());
+  }
+  std::ofstream(folder_ / "blockfile_000000", std::ios::binary) << records;
+  EXPECT_THAT(Audit().out, HasSubstr("  anonymous: 1 transactions by Org3MSP, unit unit, role member\n"));
+  LedgerOptions options;
+  options.json = true;
+  EXPECT_EQ(nlohmann::json::parse(Audit(options).out).at(0).at("anonymous_creators").dump(),
+            R"([{"msp_id":"Org3MSP","role":"member","transactions":1,"unit":"unit"}])");
+}
+
 TEST_F(LedgerAuditTest, ExaminesBothProgramsBlocksInASharedFolder) {
   Store([](ledger::BlockView& block) { block.metadata.at(kHashSlot) = "\x0a\x02no"; });
   const fs::path own = scratch_.path() / "grapevine-node" / "ledgersData" / "chains" / "chains" / "mychannel";

@@ -37,12 +37,12 @@ struct NeedsComparison {
   }
 
   void CheckConfig(const msp::ChannelConfig& config) const {
-    std::set<std::string> organizations;
-    for (const auto& [id, organization] : config.application_organizations()) organizations.insert(id);
-    for (const auto& [group, organization] : config.orderer_organizations()) organizations.insert(organization.msp_id);
-    for (const std::string& id : organizations) {
-      if (config.msp_manager().Find(id) != nullptr) continue;
-      Add(fmt::format("organisation '{}' uses Idemix, so validation stops at its members' next transaction", id),
+    for (const auto& [id, msp] : config.msp_manager().msps()) {
+      const auto usable = msp->CheckIssuerKey();
+      if (usable) continue;
+      Add(fmt::format(
+              "the Idemix key of '{}' fails its check ({}), so validation stops at its members' next transaction", id,
+              usable.error().message),
           "keep a Fabric peer for this channel, unless they submit nothing");
     }
     if (HasCurrentLifecycle(config)) return;

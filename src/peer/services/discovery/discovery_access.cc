@@ -11,8 +11,9 @@ base::Result<void> CheckWriter(const msp::ChannelConfig& config, const msp::Sign
   auto allowed = config.policies().Get("/Channel/Application/Writers")->EvaluateSigners(signers);
   if (allowed) return allowed;
   // A policy does not say why a signature has not counted.
-  const auto identity = config.msp_manager().Deserialize(request.identity);
-  const base::Result<void> valid = identity ? (*identity)->validation() : std::unexpected(identity.error());
+  const auto identity = validation::DeserializeKnown(config.msp_manager(), request.identity);
+  base::Result<void> valid = identity ? (*identity)->validation() : std::unexpected(identity.error());
+  if (valid && (*identity)->is_anonymous()) valid = (*identity)->Verify(request.data, request.signature);
   return valid ? allowed : base::Fail(base::ErrorCode::kDenied, "{}", valid.error().message);
 }
 

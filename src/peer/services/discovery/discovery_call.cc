@@ -118,12 +118,15 @@ void DiscoveryCall::AnswerNext() {
   DiscoveryChannel& channel = found->second;
   checked_channel_ = &channel.judged;
   checked_sequence_ = channel.judged.config()->sequence();
-  pending_ = context_.environment.workers.Run(
-      base::WorkKind::kVerify,
-      [config = channel.judged.config(), request = signature_] { return CheckWriter(*config, request); },
-      [this, &query, &channel](const Result<void>& allowed) {
-        allowed ? AnswerWhenCurrent(query, channel) : Deny(allowed.error().message);
-      });
+  const auto check = [this, &query, &channel, config = channel.judged.config()] {
+    return context_.environment.workers.Run(
+        base::WorkKind::kVerify, [config, request = signature_] { return CheckWriter(*config, request); },
+        [this, &query, &channel](const Result<void>& allowed) {
+          pending_.Reset();
+          allowed ? AnswerWhenCurrent(query, channel) : Deny(allowed.error().message);
+        });
+  };
+  pending_ = context_.proofs.Run(signature_.identity, msp::ProofTurns::ClientAt(call_->peer()), check);
 }
 
 // Answers which peers this one knows, whatever their channels.

@@ -11,6 +11,7 @@
 #include "base/transport.h"
 #include "discovery/protocol.pb.h"
 #include "msp/policy.h"
+#include "msp/proof_turns.h"
 #include "services/discovery/discovery.h"
 #include "services/discovery/endorser_search.h"
 #include "services/discovery/member_identities.h"
@@ -32,6 +33,7 @@ struct DiscoveryContext {
   DiscoveryConfig config;
   DiscoverySources sources;
   std::map<std::string, DiscoveryChannel> channels;
+  msp::ProofTurns proofs{environment.executor};
 };
 
 class DiscoveryCall {

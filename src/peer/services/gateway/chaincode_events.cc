@@ -34,7 +34,8 @@ void ChaincodeEvents::Start() {
   if (!ChooseStart(request)) {
     return call_.Fail(StatusCode::kInvalidArgument, "events start at a given block or at the next one");
   }
-  permission_.emplace(context_.environment, context_.checks, channel_->clients, channel_->judged,
+  permission_.emplace(context_.environment, context_.checks, context_.proofs,
+                      msp::ProofTurns::ClientAt(call_.stream().peer()), channel_->clients, channel_->judged,
                       "gateway/ChaincodeEvents",
                       msp::SignedData{.data = base::Bytes(std::move(*signed_request.mutable_request())),
                                       .identity = base::Bytes(std::move(*request.mutable_identity())),

@@ -36,7 +36,8 @@ void CommitStatus::Start() {
   const auto is_caller = [&](const RankedPeer& peer) { return peer.member->identity.view() == identity; };
   const bool may_forward =
       channel_->submitter && std::ranges::none_of(ListPeers(context_, *channel_, {})->others, is_caller);
-  permission_.emplace(context_.environment, context_.checks, channel_->clients, channel_->judged,
+  permission_.emplace(context_.environment, context_.checks, context_.proofs,
+                      msp::ProofTurns::ClientAt(call_.stream().peer()), channel_->clients, channel_->judged,
                       "gateway/CommitStatus",
                       msp::SignedData{.data = message.Slice(signed_request->bytes[1]),
                                       .identity = content.Slice(identity),

@@ -162,7 +162,7 @@ class Gateway::Impl {
     for (const auto& [name, channel] : context_.channels) {
       const msp::ChannelConfigPtr config = channel->judged.config();
       const msp::Msp* msp = config->msp_manager().Find(organization);
-      if (msp == nullptr) continue;
+      if (msp == nullptr || msp->is_idemix()) continue;
       is_known = true;
       authorities.insert(authorities.end(), msp->tls_roots().begin(), msp->tls_roots().end());
       authorities.insert(authorities.end(), msp->tls_intermediates().begin(), msp->tls_intermediates().end());

@@ -10,6 +10,7 @@
 
 #include "base/environment.h"
 #include "endorsement/known_creators.h"
+#include "msp/proof_turns.h"
 #include "services/discovery/member_identities.h"
 #include "services/gateway/channel_members.h"
 #include "services/gateway/commit_watch.h"
@@ -78,6 +79,7 @@ struct GatewayContext {
   SharedLimit event_streams{config.max_event_streams};
   SharedLimit forwarded_statuses{kMaxForwardedStatuses};
   Turns checks{environment.executor, 100};  // access checks of clients that wait and listen
+  msp::ProofTurns proofs{environment.executor};
 
   // Ends a call about a channel that is not served: with `status`, unless it may be served soon.
   void RefuseChannel(GatewayCall& call, base::Status status) const {

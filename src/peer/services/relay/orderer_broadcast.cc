@@ -68,7 +68,9 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
     }
     envelope_ = std::move(message);
     service_.pending_bytes_ += envelope_.size();
-    CheckAccess(std::move(*parsed), channel->second->config());
+    check_ = service_.proofs_.Run(
+        parsed->request.identity, msp::ProofTurns::ClientAt(stream_->peer()),
+        [this, envelope = *parsed, config = channel->second->config()] { return CheckAccess(envelope, config); });
   }
   void OnSent(std::size_t) override {}
   void OnHalfClose() override {
@@ -78,13 +80,14 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
   void OnEnd(const base::Status&) override { service_.clients_.erase(id_); }
 
  private:
-  void CheckAccess(OrderedEnvelope envelope, msp::ChannelConfigPtr config) {
-    check_ = service_.environment_.workers.Run(
+  base::Handle CheckAccess(OrderedEnvelope envelope, msp::ChannelConfigPtr config) {
+    return service_.environment_.workers.Run(
         base::WorkKind::kVerify,
         [config = std::move(config), request = std::move(envelope.request)] {
           return CheckPolicy(*config, "/Channel/Writers", request);
         },
         [this, name = std::move(envelope.channel)](const Result<base::WallTime>& allowed) {
+          check_.Reset();
           if (!allowed) return Answer(common::FORBIDDEN, allowed.error().message);
           Submit(name);
         });

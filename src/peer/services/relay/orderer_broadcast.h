@@ -10,6 +10,7 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
+#include "msp/proof_turns.h"
 #include "services/relay/ordered_channel.h"
 #include "services/relay/orderer_links.h"
 #include "services/shared_limit.h"
@@ -56,6 +57,7 @@ class OrdererBroadcast {
   std::set<std::string> unreached_;  // channels whose orderers did not answer the last envelope
   std::size_t pending_bytes_ = 0;
   SharedLimit streams_{config_.max_streams};
+  msp::ProofTurns proofs_{environment_.executor};
   std::uint64_t next_id_ = 0;
   std::map<std::uint64_t, std::unique_ptr<Client>> clients_;
   base::Handle serving_;

@@ -133,10 +133,7 @@ const std::string& CallLog::NameOfCreator(base::ByteView identity) {
   if (const auto known = creators_.find(identity); known != creators_.end()) return known->second;
   if (creators_.size() >= kMaxKnownCreators) creators_.clear();
   const nlohmann::json described = DescribeIdentity(identity);
-  std::string name = described.value("subject", "");
-  if (const std::size_t start = name.find("CN="); start != std::string::npos) {
-    name = name.substr(start + 3, name.find_first_of(",/", start) - start - 3);
-  }
+  std::string name = ShortSubject(described);
   name = name.empty() ? "an unreadable identity" : fmt::format("{} ({})", name, described.value("mspId", ""));
   return creators_[std::string(identity)] = ShownValue(name, kCallNameBytes);
 }

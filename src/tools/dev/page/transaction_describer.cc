@@ -277,10 +277,7 @@ const std::string& TransactionDescriber::NameOf(ByteView identity) {
   const auto [known, is_new] = names_.try_emplace(std::string(identity));
   if (!is_new) return known->second;
   const json described = DescribeIdentity(identity);
-  std::string name = described.value("subject", "");
-  if (const std::size_t common_name = name.find("CN="); common_name != std::string::npos) {
-    name = name.substr(common_name + 3, name.find_first_of(",/", common_name) - common_name - 3);
-  }
+  const std::string name = ShortSubject(described);
   if (!name.empty()) known->second = Printable(fmt::format("{} ({})", name, described.value("mspId", "")));
   return known->second;
 }

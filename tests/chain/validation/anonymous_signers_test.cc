@@ -1,0 +1,174 @@
+// Validation accepts the Idemix signers that Fabric accepts, and stops only where its verdict cannot be computed.
+#include "validation/anonymous_signers.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "common/policies.pb.h"
+#include "ledger/block.h"
+#include "msp/idemix_vectors.h"
+#include "msp/implicit_policy.h"
+#include "state/memory_state.h"
+#include "validation/channel_fixture.h"
+#include "validation/golden_folder.h"
+#include "validation/known_identities.h"
+
+namespace grapevine::validation::testing {
+namespace {
+
+using ::testing::HasSubstr;
+
+// A recorded chain, validated up to its last block.
+struct IdemixChain {
+  explicit IdemixChain(const std::string& name)
+      : chain(grapevine::testing::TestData() / "validation" / "agreement" / name) {
+    for (std::size_t i = 0; i + 1 < chain.blocks().size(); ++i) {
+      const state::BlockChanges changes = judge.Judge(chain.blocks()[i]).value();
+      EXPECT_EQ(chain.Compare(changes), "");
+      state.Apply(changes);
+    }
+  }
+  // Returns why validation stops at one transaction of the last block under this configuration, or nothing.
+  std::string StopAt(std::size_t transaction, msp::ChannelConfigPtr config) {
+    msp::BlockView block = msp::ParseBlock(chain.blocks().back()).value();
+    block.transactions = {block.transactions.at(transaction)};
+    ChainJudge last(state, chain.database(), ids.Finder(), {block.header.number, {}, std::move(config)});
+    const auto changes = last.Judge(base::Bytes(ledger::SerializeBlock(block)));
+    return changes ? "" : changes.error().message;
+  }
+
+  const GoldenFolder chain;
+  state::MemoryState state;
+  TransactionIds ids;
+  ChainJudge judge{state, chain.database(), ids.Finder(), {}};
+};
+
+// The block before the last has undecided creators, and undecided endorsers that no policy asks about.
+TEST(UndecidedIdemix, ASumAtInfinityStopsOnlyWhereAPolicyAsksAboutItsEndorser) {
+  IdemixChain world("idemix-undecided");
+  for (std::size_t transaction = 0; transaction < 3; ++transaction) {
+    EXPECT_THAT(world.StopAt(transaction, world.judge.position().config), HasSubstr("has a sum at infinity"));
+  }
+}
+
+// The last block has one transaction that an Idemix member has created, and one that it has endorsed.
+TEST(UndecidedIdemix, AKeyThatFailsItsCheckStopsAtItsCreatorsAndEndorsers) {
+  IdemixChain world("idemix-member-signs");
+  std::string block = world.chain.blocks().end()[-2].ToString();
+  block[block.find("RevocationHandle")] = 'r';
+  const auto config = msp::ChannelConfig::FromBlock(block).value();
+  EXPECT_THAT(world.StopAt(0, config), HasSubstr("creator of MSP Org3MSP: the Idemix issuer's key fails its check"));
+  EXPECT_THAT(world.StopAt(1, config), HasSubstr("endorser of the Idemix MSP 'Org3MSP', whose issuer's key fails"));
+}
+
+class AnonymousSignersTest : public ::testing::Test {
+ protected:
+  ~AnonymousSignersTest() override { LimitKnownIdentities(kUsualKnownIdentitiesMemory); }
+
+  static msp::MspManagerPtr ManagerWithKeyOf(const std::string& organization) {
+    const auto one = msp::Msp::CreateIdemix("Org3MSP", msp::IdemixKey(organization), msp::MspVersion::kV1_4_3);
+    return msp::MspManager::Create({one}).value();
+  }
+  std::string Part(const std::string& row, const char* field) const {
+    return msp::IdemixBytes(msp::IdemixRow(vectors_, row), field);
+  }
+  msp::IdentityPtr Known(const std::string& row) const {
+    return DeserializeKnown(*manager_, Part(row, "identity")).value();
+  }
+  TransactionSigners CreatedBy(const std::string& row) const {
+    const std::string payload = Part(row, "message");
+    const std::string signature = Part(row, "signature");
+    Transaction transaction;
+    transaction.payload = payload;
+    transaction.signature = signature;
+    TransactionSigners found;
+    CheckAnonymousCreator(Known(row), transaction, found);
+    return found;
+  }
+  void Endorse(const std::string& row, TransactionSigners& found) const {
+    const std::string response = Part(row, "message");
+    const std::string signature = Part(row, "signature");
+    Transaction transaction;
+    transaction.response = response;
+    CheckAnonymousEndorser(Known(row), transaction, {.endorser = {}, .signature = signature}, found);
+  }
+  msp::PolicyPtr Policy(const std::string& envelope) const {
+    return msp::MakeSignaturePolicy(envelope, manager_).value();
+  }
+
+  static constexpr char kUndecided[] = "signature: t and pseudonym at infinity, hashed as (0, 1)";
+  const nlohmann::json vectors_ = msp::ReadIdemixFile("signatures.json");
+  const msp::MspManagerPtr manager_ = ManagerWithKeyOf("main");
+};
+
+TEST_F(AnonymousSignersTest, ABorrowedProofCountsInABlockButNotInARequest) {
+  const std::string row = "identity: not the proof's pseudonym, other secret";
+  const msp::PolicyPtr members = Policy(AnyMemberOf({"Org3MSP"}));
+  TransactionSigners found = CreatedBy(row);
+  ASSERT_NE(found.creator, nullptr);
+  Endorse(row, found);
+  EXPECT_TRUE(members->EvaluateSigners(found.endorsers));
+  EXPECT_EQ(found.idemix_problem, "");
+  const msp::SignedData request{.data = base::Bytes(Part(row, "message")),
+                                .identity = base::Bytes(Part(row, "identity")),
+                                .signature = base::Bytes(Part(row, "signature"))};
+  EXPECT_FALSE(members->EvaluateSigners(SignersOfRequest(*manager_, request)));
+}
+
+TEST_F(AnonymousSignersTest, ARefusedSignerHasItsReason) {
+  for (const auto& [row, reason] : {std::pair("proof: revocation_alg 1", "revocation algorithm 1 is unknown"),
+                                    std::pair("signature: c altered", "signature does not hold")}) {
+    const TransactionSigners found = CreatedBy(row);
+    EXPECT_EQ(found.creator, nullptr);
+    EXPECT_THAT(found.idemix_problem, HasSubstr(reason));
+  }
+  TransactionSigners found;
+  NoteMalformedSigner(*manager_, Part("identity: another MSP id", "identity"), "endorser", found);
+  EXPECT_EQ(found.idemix_problem, "");
+  NoteMalformedSigner(*manager_, Part("identity: pseudonym of 62 bytes", "identity"), "endorser", found);
+  EXPECT_THAT(found.idemix_problem, HasSubstr("has 62 bytes"));
+}
+
+TEST_F(AnonymousSignersTest, AnUndecidedEndorserMayHideALaterOneWithItsPseudonym) {
+  TransactionSigners found;
+  Endorse(kUndecided, found);
+  Endorse("identity: pseudonym (0, 0), signed for infinity", found);
+  Endorse("plain", found);
+  EXPECT_EQ(found.undecided_endorsers.size(), 2U);
+  EXPECT_EQ(found.endorsers, std::vector{Known("plain")});
+}
+
+// A channel's default policy for endorsements asks for peers of every organisation, so any writer could stop it.
+TEST_F(AnonymousSignersTest, AnUndecidedEndorserStopsNoPolicyThatItCannotSatisfy) {
+  TransactionSigners found;
+  Endorse(kUndecided, found);
+  ::common::SignaturePolicyEnvelope peers;
+  ASSERT_TRUE(peers.ParseFromString(AnyMemberOf({"Org3MSP"})));
+  peers.mutable_identities(0)->set_principal(wire::FieldWriter().Bytes(1, "Org3MSP").Integer(2, 3).Take());
+  EXPECT_TRUE(CheckDecided(*Policy(peers.SerializeAsString()), *manager_, found));
+  const msp::PolicyPtr members = Policy(AnyMemberOf({"Org3MSP"}));
+  EXPECT_FALSE(
+      CheckDecided(*msp::MakeImplicitMetaPolicy(msp::ImplicitMetaRule::kAny, {members}, manager_), *manager_, found));
+  EXPECT_FALSE(CheckDecided(*msp::MakeNoneOfPolicy("Endorsement", {members}, manager_), *manager_, found));
+}
+
+TEST_F(AnonymousSignersTest, AProofIsVerifiedOnceForEachKeyAndWithinTheMemory) {
+  for (const char* row : {"plain", "proof: c altered"}) EXPECT_EQ(Known(row), Known(row)) << row;
+  EXPECT_TRUE(Known("plain")->validation());
+  EXPECT_FALSE(Known("proof: c altered")->validation());
+  EXPECT_EQ(DeserializeKnown(*ManagerWithKeyOf("main"), Part("plain", "identity")).value(), Known("plain"));
+  EXPECT_FALSE(DeserializeKnown(*ManagerWithKeyOf("other"), Part("plain", "identity")).value()->validation());
+  // A malformed proof costs nothing, and so must not take the place of another.
+  const msp::IdentityPtr malformed = Known("proof: no A'");
+  EXPECT_EQ(malformed.use_count(), 1);
+  const std::weak_ptr<const msp::Identity> earlier = Known("plain");
+  LimitKnownIdentities(2000);
+  Known("library: member");
+  EXPECT_TRUE(earlier.expired());
+}
+
+}  // namespace
+}  // namespace grapevine::validation::testing
