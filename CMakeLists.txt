@@ -48,8 +48,8 @@ include(GrapevineJoin)
 # The libraries and the program (ARCHITECTURE.md).
 add_subdirectory(src)
 
-# Where tests and benchmarks find their data.
-if(GRAPEVINE_BUILD_TESTS OR GRAPEVINE_BUILD_BENCH)
+# Where tests, benchmarks and fuzz targets find their data.
+if(GRAPEVINE_BUILD_TESTS OR GRAPEVINE_BUILD_BENCH OR GRAPEVINE_BUILD_FUZZ)
   add_library(grapevine_paths STATIC tests/support/paths.cc)
   target_include_directories(grapevine_paths PUBLIC ${GRAPEVINE_TEST_ROOTS})
   target_compile_definitions(grapevine_paths PRIVATE GRAPEVINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"

@@ -16,6 +16,7 @@ foreach(source ${bench_sources})
   endforeach()
   target_link_libraries(${name} PRIVATE benchmark::benchmark grapevine_paths)
 endforeach()
+target_link_libraries(idemix_bench PRIVATE nlohmann_json::nlohmann_json)
 
 # Measure no time: the models behind the figures in docs/protocol.
 add_executable(push_study push_study.cc)
