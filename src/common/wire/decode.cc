@@ -60,7 +60,28 @@ bool IsUsualEncoding(const Descriptor& type, base::ByteView bytes, int depth) {
   return !reader.malformed();
 }
 
+void AddFieldCount(const Descriptor& type, base::ByteView bytes, int depth, std::size_t most, std::size_t& count) {
+  std::size_t unread = bytes.size();
+  for (FieldReader reader(bytes); count <= most && depth <= kMaxDepth && reader.Next();) {
+    const Field& field = reader.field();
+    unread -= field.raw.size();
+    // Protobuf keeps the fields of an unknown group one by one, and each has at least two bytes.
+    count += field.type == WireType::kGroupBegin ? field.raw.size() / 2 : 1;
+    if (field.type != WireType::kBytes || field.bytes.empty()) continue;
+    const FieldDescriptor* const known = type.FindFieldByNumber(static_cast<int>(field.number));
+    if (known == nullptr || known->type() != FieldDescriptor::TYPE_MESSAGE) continue;
+    AddFieldCount(*known->message_type(), field.bytes, depth + 1, most, count);
+  }
+  count += unread / 2;  // Protobuf may read on after a field that is malformed for Go.
+}
+
 }  // namespace
+
+std::size_t CountFields(const google::protobuf::Message& type, base::ByteView bytes, std::size_t most) {
+  std::size_t count = 0;
+  AddFieldCount(*type.GetDescriptor(), bytes, 0, most, count);
+  return count;
+}
 
 base::Result<void> DecodeInto(base::ByteView bytes, google::protobuf::Message& message) {
   const bool fits = bytes.size() <= std::numeric_limits<int>::max();
@@ -93,6 +114,18 @@ base::Result<FlatMessage> ReadInPlace(const google::protobuf::Message& type, bas
     bytes = base::Bytes(message->SerializeAsString());
   }
   return ReadFlat(bytes);
+}
+
+base::Result<FlatMessage> ReadInPlace(const google::protobuf::Message& type, base::Bytes& bytes,
+                                      std::size_t max_unusual_fields) {
+  if (IsUsualEncoding(*type.GetDescriptor(), bytes, 0)) return ReadFlat(bytes);
+  // Protobuf's C++ library accepts some tags that Go refuses, and at which all readers in place stop.
+  if (const char* const fault = FindFault(*type.GetDescriptor(), bytes, 0)) {
+    return base::Fail(base::ErrorCode::kInvalid, "{}", fault);
+  }
+  if (CountFields(type, bytes, max_unusual_fields) <= max_unusual_fields) return ReadInPlace(type, bytes);
+  return base::Fail(base::ErrorCode::kExhausted, "a message in an unusual encoding may have at most {} fields",
+                    max_unusual_fields);
 }
 
 }  // namespace grapevine::wire

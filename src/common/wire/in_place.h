@@ -19,6 +19,15 @@ base::Result<FlatMessage> ReadInPlace(base::Bytes& bytes) {
   return ReadInPlace(Message::default_instance(), bytes);
 }
 
+// Does the same for a sender that is not authenticated. Replacing an unusual encoding takes memory for each field, so
+// that fails with kExhausted if there are more than `max_unusual_fields`. It also refuses whatever Go refuses.
+base::Result<FlatMessage> ReadInPlace(const google::protobuf::Message& type, base::Bytes& bytes,
+                                      std::size_t max_unusual_fields);
+
+// Counts the fields of a message of this type, with those of nested messages, and allocates nothing. The count is only
+// an upper bound if the message is malformed, or has more than `most` fields.
+std::size_t CountFields(const google::protobuf::Message& type, base::ByteView bytes, std::size_t most);
+
 // Returns the fields of a message that has been checked, such as one nested in a result of ReadInPlace.
 inline FlatMessage ReadChecked(base::ByteView message) { return ReadFlat(message).value_or(FlatMessage()); }
 

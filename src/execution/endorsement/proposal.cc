@@ -11,9 +11,11 @@
 #include "base/utc_time.h"
 #include "common/common.pb.h"
 #include "endorsement/access.h"
+#include "endorsement/admission.h"
 #include "endorsement/proposal_form.h"
 #include "msp/certificate.h"
 #include "msp/serialized_identity.h"
+#include "peer/endorser.pb.h"
 #include "validation/known_identities.h"
 #include "validation/transaction.h"
 #include "wire/field_reader.h"
@@ -77,6 +79,13 @@ Problem Split(ByteView bytes, ByteView& first, ByteView& second, const char* wha
   return {};
 }
 
+// Reads a part of a proposal whose signature is not verified yet.
+template <typename Message>
+Result<wire::FlatMessage> ReadUnsigned(base::Bytes& bytes) {
+  constexpr std::size_t kMaxUnusualFields = 10'000;
+  return wire::ReadInPlace(Message::default_instance(), bytes, kMaxUnusualFields);
+}
+
 // Formats a duration of a second or more as Go does.
 std::string Period(base::Duration period) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(period).count();
@@ -131,7 +140,7 @@ Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms* terms, Part
   if (!read) return read;
   const bool has_window = terms != nullptr && terms->time_window > base::Duration::zero();
   parts.channel_message = bytes.Slice(parts.channel_header);
-  const auto header = wire::ReadInPlace<::common::ChannelHeader>(parts.channel_message);
+  const auto header = ReadUnsigned<::common::ChannelHeader>(parts.channel_message);
   if (!header)
     return RefuseEncoding(header.error(), "ChannelHeader", has_window ? "failed parsing channel header: " : "");
   parts.type = static_cast<std::int32_t>(header->integers[1]);
@@ -149,16 +158,16 @@ ByteView NameInId(ByteView chaincode_id) {
 }
 
 Problem DecodeInvocation(Parts& parts) {
-  const auto extension = wire::ReadInPlace<protos::ChaincodeHeaderExtension>(parts.extension);
+  const auto extension = ReadUnsigned<protos::ChaincodeHeaderExtension>(parts.extension);
   if (!extension) return RefuseEncoding(extension.error(), "ChaincodeHeaderExtension");
   if (!wire::IsPresent(extension->bytes[2])) return Refuse("ChaincodeHeaderExtension.ChaincodeId is nil");
   parts.chaincode = NameInId(extension->bytes[2]);
   if (parts.chaincode.empty()) return Refuse("ChaincodeHeaderExtension.ChaincodeId.Name is empty");
-  const auto payload = wire::ReadInPlace<protos::ChaincodeProposalPayload>(parts.payload);
+  const auto payload = ReadUnsigned<protos::ChaincodeProposalPayload>(parts.payload);
   if (!payload) return RefuseEncoding(payload.error(), "ChaincodeProposalPayload");
   parts.invocation_bytes = payload->bytes[1];
   parts.invocation = parts.payload.Slice(parts.invocation_bytes);
-  const auto invocation = wire::ReadInPlace<protos::ChaincodeInvocationSpec>(parts.invocation);
+  const auto invocation = ReadUnsigned<protos::ChaincodeInvocationSpec>(parts.invocation);
   if (!invocation) return RefuseEncoding(invocation.error(), "ChaincodeInvocationSpec");
   if (!wire::IsPresent(invocation->bytes[1])) return Refuse("chaincode invocation spec did not contain chaincode spec");
   const wire::FlatMessage spec = wire::ReadChecked(invocation->bytes[1]);
@@ -219,7 +228,14 @@ std::expected<msp::IdentityPtr, Refusal> CheckCreator(const ProposalTerms& terms
   return std::move(*creator);
 }
 
-Proposal Assemble(const base::Bytes& signed_proposal, const Parts& parts, bool needs_hash) {
+msp::SignedData SignedDataOf(const base::Bytes& signed_proposal, const Parts& parts) {
+  return {.data = signed_proposal.Slice(parts.proposal),
+          .identity = base::Bytes::Copy(parts.creator),
+          .signature = signed_proposal.Slice(parts.signature)};
+}
+
+// Decodes the arguments, which can take many times their size.
+Proposal Assemble(const base::Bytes& signed_proposal, const Parts& parts, msp::SignedData request, bool needs_hash) {
   Proposal proposal{
       .bytes = signed_proposal,
       .channel = std::string(parts.channel),
@@ -227,9 +243,7 @@ Proposal Assemble(const base::Bytes& signed_proposal, const Parts& parts, bool n
       .chaincode = std::string(parts.chaincode),
       .invoked_chaincode = std::string(parts.invoked_chaincode),
       .input = {},
-      .request = {.data = signed_proposal.Slice(parts.proposal),
-                  .identity = base::Bytes::Copy(parts.creator),
-                  .signature = signed_proposal.Slice(parts.signature)},
+      .request = std::move(request),
       .creator = nullptr,
       .access = {},
       .hash = {},
@@ -252,9 +266,10 @@ Problem CheckJoined(ByteView channel, const ProposalTerms& terms) {
 // Checks the creator, the signature and the access of a well-formed proposal.
 std::expected<Proposal, Refusal> Authenticate(const base::Bytes& signed_proposal, const Parts& parts,
                                               const ProposalTerms& terms) {
-  Proposal proposal = Assemble(signed_proposal, parts, terms.needs_hash);
-  auto creator = CheckCreator(terms, parts.channel, proposal.request);
+  msp::SignedData request = SignedDataOf(signed_proposal, parts);
+  auto creator = CheckCreator(terms, parts.channel, request);
   if (!creator) return std::unexpected(std::move(creator.error()));
+  Proposal proposal = Assemble(signed_proposal, parts, std::move(request), terms.needs_hash);
   proposal.creator = std::move(*creator);
   const bool may_propose = terms.known.may_propose && terms.known.serialized == proposal.request.identity.view();
   if (terms.config != nullptr && !may_propose) {
@@ -291,7 +306,7 @@ ProposalTarget TargetOf(ByteView signed_proposal) {
 Result<Proposal> ParseProposal(const base::Bytes& signed_proposal) {
   Parts parts;
   if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
-  return Assemble(signed_proposal, parts, /*needs_hash=*/true);
+  return Assemble(signed_proposal, parts, SignedDataOf(signed_proposal, parts), /*needs_hash=*/true);
 }
 
 Result<ProposalTarget> CheckForm(const base::Bytes& signed_proposal) {
@@ -317,6 +332,28 @@ std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposa
   if (auto good = CheckJoined(parts.channel, terms); !good) return std::unexpected(good.error());
   if (auto good = CheckHeaders(parts); !good) return Refuse("error validating proposal: " + good.error().message);
   return Authenticate(signed_proposal, parts, terms);
+}
+
+Result<std::size_t> WeighProposal(ByteView signed_proposal) {
+  // A decoded field takes up to 64 bytes, and AdmittedCall reckons with several copies of each byte.
+  constexpr std::size_t kFieldWeight = 64 / AdmittedCall::kProposalCopies;
+  if (signed_proposal.size() <= AdmittedCall::kSmallRequest) return signed_proposal.size();
+  std::size_t fields = 0;
+  const auto count = [&](const google::protobuf::Message& type, std::initializer_list<std::uint32_t> path) {
+    if (fields > kMaxProposalFields) return;
+    fields += wire::CountFields(type, ContentAt(signed_proposal, path), kMaxProposalFields - fields);
+  };
+  count(protos::SignedProposal::default_instance(), {});
+  count(protos::Proposal::default_instance(), {1});
+  count(::common::Header::default_instance(), {1, 1});
+  count(::common::ChannelHeader::default_instance(), {1, 1, 1});
+  count(protos::ChaincodeHeaderExtension::default_instance(), {1, 1, 1, 7});
+  count(::common::SignatureHeader::default_instance(), {1, 1, 2});
+  count(protos::ChaincodeProposalPayload::default_instance(), {1, 2});
+  count(protos::ChaincodeInvocationSpec::default_instance(), {1, 2, 1});
+  if (fields <= kMaxProposalFields) return signed_proposal.size() + fields * kFieldWeight;
+  return base::Fail(base::ErrorCode::kExhausted,
+                    "the proposal has more than the limit of {} arguments and other fields", kMaxProposalFields);
 }
 
 struct DecodedProposal {

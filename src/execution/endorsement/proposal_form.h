@@ -2,6 +2,7 @@
 // proposal.cc defines them.
 #pragma once
 
+#include <cstddef>
 #include <expected>
 #include <memory>
 #include <string>
@@ -21,6 +22,12 @@ struct ProposalForm {
   // This is null for an unusual encoding, whose parts are copies that the memory budget does not count.
   std::shared_ptr<const DecodedProposal> decoded;
 };
+
+inline constexpr std::size_t kMaxProposalFields = 1'000'000;
+
+// Returns the size with which a proposal counts towards the memory budget: its bytes, and what decoding its fields
+// adds. It allocates nothing, and does not check the form. kExhausted if there are more than kMaxProposalFields.
+base::Result<std::size_t> WeighProposal(base::ByteView signed_proposal);
 
 // Makes the checks of CheckForm.
 base::Result<ProposalForm> ReadForm(const base::Bytes& signed_proposal);

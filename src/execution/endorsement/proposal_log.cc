@@ -1,6 +1,7 @@
 #include "endorsement/proposal_log.h"
 
 #include "endorsement/proposal.h"
+#include "endorsement/system_chaincode.h"
 #include "msp/certificate.h"
 #include "msp/serialized_identity.h"
 
@@ -54,9 +55,12 @@ void LogFailure(const base::Logger& log, base::ByteView signed_proposal, std::st
 }
 
 void LogChaincodeError(const base::Logger& log, base::ByteView signed_proposal, int status, std::string_view message) {
-  WithProposal(log.Renamed(kEndorserLogger), signed_proposal)
-      .Info("the chaincode answered {} with status {}: {}", LoggedProposal{signed_proposal}, status,
-            ShortenForLog(message));
+  const base::Logger endorser = WithProposal(log.Renamed(kEndorserLogger), signed_proposal);
+  // Chaincodes often quote private data in their errors. The texts of system chaincodes are the peer's own.
+  const bool shows_text =
+      endorser.Enabled(base::LogLevel::kDebug) || IsSystemChaincode(TargetOf(signed_proposal).chaincode);
+  endorser.Info("the chaincode answered {} with status {}: {}", LoggedProposal{signed_proposal}, status,
+                shows_text ? ShortenForLog(message) : fmt::format("a message of {} bytes", message.size()));
 }
 
 }  // namespace grapevine::endorsement

@@ -373,6 +373,11 @@ ConfigFindings Advise(const Configuration& configuration) {
                         "turns the gateway off too, as in Fabric",
                         "set it to true, or set peer.gateway.enabled to false"});
   }
+  if (configuration.allows_core_dumps) {
+    findings.push_back({Severity::kWarning, "grapevine.coreDumps", "true",
+                        "a crash can write the peer's keys and private data into a file",
+                        "remove the key when the crash is explained"});
+  }
   if (!configuration.has_expiration_check) {
     findings.push_back({Severity::kWarning, "peer.handlers.authFilters", "without ExpirationCheck",
                         "clients whose certificates have expired can invoke chaincodes",

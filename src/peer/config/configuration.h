@@ -180,6 +180,8 @@ struct Configuration {
   std::vector<DeclaredChaincode> declared_chaincodes{};
   base::Duration max_connection_age = 0s;  // grapevine.maxConnectionAge; 0: unlimited
   std::uint64_t io_threads = 0;            // grapevine.ioThreads; 0: TLS and HTTP/2 run on the event loop
+  bool allows_core_dumps = false;          // grapevine.coreDumps
+  bool always_checks_timestamps = false;   // grapevine.alwaysCheckTimestamps
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
@@ -200,7 +202,8 @@ inline bool ServesGateway(const Configuration& configuration) {
 
 // Returns how far a proposal's timestamp may be from this peer's clock. Zero means that there is no limit.
 inline base::Duration ProposalTimeWindow(const Configuration& configuration) {
-  return configuration.has_time_window_check ? configuration.authentication_time_window : base::Duration::zero();
+  const bool is_checked = configuration.has_time_window_check || configuration.always_checks_timestamps;
+  return is_checked ? configuration.authentication_time_window : base::Duration::zero();
 }
 
 // Returns the folder into which channel snapshots are written.

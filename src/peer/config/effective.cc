@@ -81,6 +81,12 @@ ConfigFindings AdviseOnLevel(const SettingInputs& inputs) {
     findings.push_back({Severity::kWarning, kLevelKey, shown, fmt::format("{}, so {}", row.behaviour, row.hazard),
                         "raise the level (docs/reference/levels.md)"});
   }
+  if (present.at(kRelayKey).value == "true" && Keeps(level.value, FormerRule::kRelayNeedsNoRole)) {
+    findings.push_back({Severity::kNote, kRelayKey, "true",
+                        "from level 0.7, the relay is off unless this key is set, and peers of an MSP without NodeOUs "
+                        "get blocks only if event/Block allows it",
+                        "if Fabric's peers use this peer as their orderer, set the key before you raise the level"});
+  }
   SettingInputs raised = inputs;
   raised.environment[kLevelVariable] = newest;
   std::vector<std::string> changes;

@@ -168,6 +168,8 @@ constexpr ConfigKey kKeys[] = {
                 "peer.address", [](C& c) { c.listen_address = c.address; }),
     {"peer.authentication.timewindow", kUnlessPositive, "transport", &At<&C::authentication_time_window>,
      "maximum difference between a client's clock and this peer's"},
+    {"grapevine.alwaysCheckTimestamps", kRaw, "services", &At<&C::always_checks_timestamps>,
+     "proposals must be within that window even if peer.handlers.authFilters omits TimeWindowCheck"},
     {"peer.connectiontimeout", kUnlessPositive, "transport", &At<&C::connection_timeout>,
      "timeout of the TLS handshake with a client; not in the sample file"},
     {"peer.maxRecvMsgSize", kUnlessPositive, "transport", &At<&C::max_receive_bytes>,
@@ -539,7 +541,12 @@ constexpr ConfigKey kKeys[] = {
     Path({"operations.tls.clientRootCAs.files", kRaw, "operations",
           &At<&C::operations, &O::tls, &T::client_root_ca_files>, "CAs of the certificates of those clients"}),
     {"grapevine.operations.trustAllHosts", kRaw, "operations", &At<&C::operations, &O::trust_all_hosts>,
-     "without operations.tls, /logspec and the page of the network are served to other machines, too"},
+     "without operations.tls, /logspec and the page of the network are served to other machines, and under any host "
+     "name"},
+    {"grapevine.operations.allowCbc", kWhenAbsent, "operations", &At<&C::operations, &O::allows_cbc>,
+     "with operations.tls, clients may choose the cipher suites of TLS 1.2 that use CBC"},
+    {"grapevine.coreDumps", kRaw, "operations", &At<&C::allows_core_dumps>,
+     "a crash may write a core dump, which has keys and private data, and the peer's user may attach a debugger"},
     {kLoggerNamesKey, kRaw, "operations", &At<&C::operations, &O::former_logger_names>,
      "log as 0.2 did: the loggers are `node` and those below `gossip`, and `Committed block` lacks "
      "block_and_pvtdata_commit"},

@@ -14,6 +14,7 @@ namespace grapevine::config {
 inline constexpr const char* kLevelKey = "grapevine.compatibility";
 inline constexpr const char* kLevelVariable = "CORE_GRAPEVINE_COMPATIBILITY";
 inline constexpr const char* kQueryLimitKey = "ledger.state.totalQueryLimit";
+inline constexpr const char* kRelayKey = "grapevine.relay.enabled";
 inline constexpr const char* kBucketsKey = "grapevine.metrics.ledgerBuckets";
 inline constexpr const char* kLoggerNamesKey = "grapevine.logging.formerNames";
 
@@ -71,6 +72,7 @@ enum class FormerRule {
   kOwnVersion,
   kOneRootFile,
   kFewerStrictKinds,
+  kRelayNeedsNoRole,
 };
 
 struct LevelRule {

@@ -204,6 +204,7 @@ struct OperationsConfig {
   bool trust_all_hosts = false;  // without TLS, other machines may use /logspec and the page, too
   LedgerBuckets ledger_buckets = LedgerBuckets::kUnset;
   bool former_logger_names = false;  // grapevine.logging.formerNames
+  bool allows_cbc = true;            // grapevine.operations.allowCbc
 
   friend bool operator==(const OperationsConfig&, const OperationsConfig&) = default;
 };

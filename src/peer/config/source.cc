@@ -31,6 +31,9 @@ using base::Result;
 // Aliases can make a small file large.
 constexpr std::size_t kMaxKeys = 10'000;
 constexpr int kMaxDepth = 64;
+// What aliases may add to a document. A node costs one step, and one more for each kBytesPerStep of its key and text.
+constexpr std::size_t kMaxAliasSteps = 100'000;
+constexpr std::size_t kBytesPerStep = 256;
 
 int LineOf(const YAML::Node& node) { return node.Mark().line + 1; }
 
@@ -47,7 +50,10 @@ std::string Escape(const std::string& element) {
 // Puts what is below `node` into a flat map.
 class Flattener {
  public:
+  explicit Flattener(std::size_t document_bytes) : steps_left_(document_bytes + kMaxAliasSteps) {}
+
   Result<void> Add(const std::string& key, const YAML::Node& node, int depth) {
+    if (auto counted = CountSteps(key, node); !counted) return counted;
     if (depth > kMaxDepth) return Fail(ErrorCode::kInvalid, "line {}: nested too deeply", LineOf(node));
     switch (node.Type()) {
       case YAML::NodeType::Scalar:
@@ -64,6 +70,16 @@ class Flattener {
   ConfigValues Take() { return std::move(values_); }
 
  private:
+  // Nodes without a value count too, because they add no key.
+  Result<void> CountSteps(const std::string& key, const YAML::Node& node) {
+    const std::size_t steps = 1 + (key.size() + (node.IsScalar() ? node.Scalar().size() : 0)) / kBytesPerStep;
+    if (steps > steps_left_) {
+      return Fail(ErrorCode::kInvalid, "line {}: aliases repeat more than {} entries", LineOf(node), kMaxAliasSteps);
+    }
+    steps_left_ -= steps;
+    return {};
+  }
+
   Result<void> AddMap(const std::string& key, const YAML::Node& node, int depth) {
     for (const auto& entry : node) {
       if (!entry.first.IsScalar()) return Fail(ErrorCode::kInvalid, "line {}: a key must be text", LineOf(entry.first));
@@ -79,6 +95,7 @@ class Flattener {
     std::size_t place = 0;
     for (const YAML::Node& element : node) {
       if (element.IsScalar()) {
+        if (auto counted = CountSteps({}, element); !counted) return counted;
         joined += (joined.empty() ? "" : ",") + Escape(std::string(Trim(element.Scalar())));
       } else if (auto added = Add(fmt::format("{}.{}", key, place), element, depth + 1); !added) {
         return added;
@@ -109,6 +126,7 @@ class Flattener {
     return {};
   }
 
+  std::size_t steps_left_;
   ConfigValues values_;
 };
 
@@ -168,7 +186,7 @@ bool TakeYaml(const ConfigKey& key, const std::string& text, ConfigValues& value
   try {
     const YAML::Node root = base::LoadYaml(text).root;
     const std::string name(key.name);
-    Flattener flattener;
+    Flattener flattener(text.size());
     if (!flattener.Add(root.IsMap() ? name + ".0" : name, root, 0)) return false;
     Remove(key, values);
     values.merge(flattener.Take());
@@ -210,7 +228,7 @@ Result<ConfigValues> ReadCoreYaml(const std::string& text) {
     const base::YamlDocument document = base::LoadYaml(text);
     const YAML::Node& root = document.root;
     if (!root.IsMap() && !root.IsNull()) return Fail(ErrorCode::kInvalid, "core.yaml: must have keys, as peer:");
-    Flattener flattener;
+    Flattener flattener(text.size());
     if (auto added = flattener.Add("", root, 0); !added) return base::Wrap(added.error(), "core.yaml");
     ConfigValues values = flattener.Take();
     if (root.IsMap()) RemoveTemplates(document, values);

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/utc_time.h"
+#include "config/access_table.h"
+#include "http/host_name.h"
 #include "operations/operations_text.h"
 #include "view/page.h"
 
@@ -30,7 +32,7 @@ OperationsResponse AsJson(unsigned status, const Json& body) {
 OperationsResponse BadSpec(const std::string& why) { return AsJson(400, {{"error", why}}); }
 
 // Fabric takes the name in any case, and a body without it for an empty specification, which is the default.
-std::optional<std::string> SpecIn(const Json& body) {
+std::optional<std::string> SpecIn(const nlohmann::json& body) {
   if (!body.is_object()) return std::nullopt;
   std::string spec;
   for (const auto& [name, value] : body.items()) {
@@ -40,12 +42,6 @@ std::optional<std::string> SpecIn(const Json& body) {
     spec = value.get<std::string>();
   }
   return spec;
-}
-
-// A foreign page can make its own name lead to 127.0.0.1, but the browser still sends that name.
-bool NamesLoopback(std::string_view host) {
-  const std::string_view name = host.substr(0, host.rfind(':'));
-  return name == "127.0.0.1" || name == "localhost";
 }
 
 bool IsRead(std::string_view method) { return method == "GET" || method == "HEAD"; }
@@ -65,27 +61,24 @@ void OperationsHandler::CountRefused(const std::string& reason) {
 }
 
 OperationsResponse OperationsHandler::Handle(const OperationsRequest& request) {
-  const bool is_page = sources_.network &&
-                       (request.path == "/" || request.path == "/network.json" || request.path == "/transactions.json");
-  const bool protects =
-      request.path == "/metrics" || request.path == "/logspec" || request.path == "/troubles" || is_page;
-  if (protects && !request.trusted) {
+  const bool is_page = request.path == "/" || request.path == "/network.json" || request.path == "/transactions.json";
+  const config::AccessRule* const rule = config::FindAccessRule(config::Listener::kOperations, request.path);
+  if (rule == nullptr || (is_page && !sources_.network)) {
+    CountRefused("unknown_path");
+    return Text(404,
+                "404 page not found; there are /, /metrics, /healthz, /readyz, /troubles, /version and /logspec\n");
+  }
+  if (rule->audience != config::Audience::kAnyone && !request.trusted) {
     CountRefused("no_client_certificate");
     return Text(401, "a client certificate of a CA in operations.tls.clientRootCAs.files is required\n");
   }
-  if (request.is_remote && (request.path == "/logspec" || is_page)) {
+  if (rule->audience == config::Audience::kOperators && request.is_remote) {
     CountRefused("other_host");
     return Text(401,
                 "without TLS this is served to the peer's own machine only: enable operations.tls, or set "
                 "grapevine.operations.trustAllHosts (CORE_GRAPEVINE_OPERATIONS_TRUSTALLHOSTS=true)\n");
   }
   if (request.path == "/logspec") return LogSpec(request);
-  const bool known = protects || request.path == "/healthz" || request.path == "/readyz" || request.path == "/version";
-  if (!known) {
-    CountRefused("unknown_path");
-    return Text(404,
-                "404 page not found; there are /, /metrics, /healthz, /readyz, /troubles, /version and /logspec\n");
-  }
   if (!IsRead(request.method)) return WrongMethod("GET, HEAD");
   if (request.path == "/metrics") return Metrics();
   if (is_page) return Network(request);
@@ -147,7 +140,9 @@ OperationsResponse OperationsHandler::Network(const OperationsRequest& request) 
     response.body = view::Page();
   } else if (request.path == "/transactions.json") {
     response.body =
-        sources_.transactions && NamesLoopback(request.host) ? sources_.transactions(request.since) : "null";
+        sources_.transactions && IsLoopbackName(request.host) ? sources_.transactions(request.since) : "null";
+  } else if (request.has_foreign_host && sources_.network_without_log) {
+    response.body = sources_.network_without_log(request.since);
   } else {
     response.body = sources_.network(request.since);
   }
@@ -157,7 +152,8 @@ OperationsResponse OperationsHandler::Network(const OperationsRequest& request) 
 OperationsResponse OperationsHandler::LogSpec(const OperationsRequest& request) {
   if (IsRead(request.method)) return AsJson(200, {{"spec", sources_.log.spec().ToString()}});
   if (request.method != "PUT") return WrongMethod("GET, HEAD, PUT");
-  const auto text = SpecIn(Json::parse(request.body, nullptr, false));
+  // ordered_json would copy nested values recursively, and so overflow the stack.
+  const auto text = SpecIn(nlohmann::json::parse(request.body, nullptr, false));
   if (!text) {
     CountRefused("malformed_logspec");
     return BadSpec(R"(the body must be like {"spec":"gossip=debug:info"})");

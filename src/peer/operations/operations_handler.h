@@ -54,6 +54,8 @@ struct OperationsSources {
   base::TimeBuckets ledger_buckets = base::TimeBuckets::kBoth;
   // If this is set, /metrics omits the gauges of other channels, so that a channel that was left raises no alert.
   std::function<bool(const std::string& channel)> has_channel = {};
+  // If this is set, it replaces `network` for a request under a foreign host name, which gets no text of the log.
+  std::function<std::string(std::string_view since)> network_without_log = {};
 };
 
 struct OperationsRequest {
@@ -68,6 +70,8 @@ struct OperationsRequest {
   bool is_remote = false;
   std::string_view client = {};  // its address
   std::string_view host = {};    // the header of that name
+  // Nothing but the client's address vouches for it, and `host` may be a foreign web site's name for this machine.
+  bool has_foreign_host = false;
 };
 
 struct OperationsResponse {

@@ -1,6 +1,10 @@
 #include "operations/operations_server.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "config/access_table.h"
+#include "http/host_name.h"
 
 namespace grapevine::runtime {
 
@@ -40,6 +44,18 @@ bool IsRemote(const OperationsOptions& options, const base::HttpRequest& request
   return !options.tls && !options.trust_all_hosts && !IsOwnMachine(request.client, request.server);
 }
 
+// The address that the client has reached is no web site's name.
+bool IsForeignHost(const OperationsOptions& options, const base::HttpRequest& request, std::string_view host) {
+  return !options.tls && !options.trust_all_hosts && !IsLoopbackName(host) && host != request.server;
+}
+
+// The table has no rows for the routes of an embedding program, so only the options limit those.
+std::size_t BodyLimitOf(std::string_view path, std::size_t otherwise) {
+  const config::AccessRule* rule = config::FindAccessRule(config::Listener::kOperations, path);
+  if (rule == nullptr) rule = config::FindAccessRule(config::Listener::kDevPage, path);
+  return rule != nullptr ? std::min(rule->max_request_bytes, otherwise) : otherwise;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<OperationsServer>> OperationsServer::Listen(base::IoLoop& loop, OperationsOptions options,
@@ -55,20 +71,23 @@ Result<void> OperationsServer::Start(base::IoLoop& loop) {
   }
   const OperationsTls tls = options_.tls.value_or(OperationsTls{});
   const OperationsLimits& limits = options_.limits;
-  auto server = HttpServer::Listen(loop,
-                                   {.listen_address = options_.listen_address,
-                                    .identity = tls.identity,
-                                    .client_authorities = tls.client_cas,
-                                    .require_client_certificate = tls.require_client_certificate,
-                                    .max_connections = limits.max_connections,
-                                    .max_connections_per_host = limits.max_connections_per_host,
-                                    .connection_time = limits.connection_time,
-                                    .max_body_bytes = limits.max_body_bytes,
-                                    .connection_bytes = limits.connection_bytes,
-                                    .refused = [this](const std::string& reason) { handler_.CountRefused(reason); }},
-                                   [this](const base::HttpRequest& request, HttpServer::Respond respond) {
-                                     return AnswerWhenReady(request, std::move(respond));
-                                   });
+  auto server = HttpServer::Listen(
+      loop,
+      {.listen_address = options_.listen_address,
+       .identity = tls.identity,
+       .client_authorities = tls.client_cas,
+       .require_client_certificate = tls.require_client_certificate,
+       .max_connections = limits.max_connections,
+       .max_connections_per_host = limits.max_connections_per_host,
+       .connection_time = limits.connection_time,
+       .max_body_bytes = limits.max_body_bytes,
+       .connection_bytes = limits.connection_bytes,
+       .refused = [this](const std::string& reason) { handler_.CountRefused(reason); },
+       .allows_cbc = tls.allows_cbc,
+       .body_limit = [most = limits.max_body_bytes](std::string_view path) { return BodyLimitOf(path, most); }},
+      [this](const base::HttpRequest& request, HttpServer::Respond respond) {
+        return AnswerWhenReady(request, std::move(respond));
+      });
   if (!server) return Wrap(server.error(), "operations.listenAddress");
   server_ = std::move(*server);
   return {};
@@ -92,7 +111,8 @@ base::Handle OperationsServer::AnswerWhenReady(const base::HttpRequest& request,
 }
 
 base::HttpResponse OperationsServer::Answer(const base::HttpRequest& request) {
-  const auto host = request.headers.find("host");
+  const auto header = request.headers.find("host");
+  const std::string_view host = header == request.headers.end() ? std::string_view() : header->second;
   const auto since = request.arguments.find("since");
   OperationsResponse answer =
       handler_.Handle({.method = request.method,
@@ -102,7 +122,8 @@ base::HttpResponse OperationsServer::Answer(const base::HttpRequest& request) {
                        .since = since == request.arguments.end() ? std::string_view() : since->second,
                        .is_remote = IsRemote(options_, request),
                        .client = request.client,
-                       .host = host == request.headers.end() ? std::string_view() : host->second});
+                       .host = host,
+                       .has_foreign_host = IsForeignHost(options_, request, host)});
   base::HttpResponse response{.status = answer.status, .body = std::move(answer.body)};
   if (answer.status != 204) response.headers.emplace_back("Content-Type", answer.content_type);
   if (!answer.allow.empty()) response.headers.emplace_back("Allow", answer.allow);

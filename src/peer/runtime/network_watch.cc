@@ -236,13 +236,14 @@ class NetworkWatch::Look {
   void LookAtLog() {
     for (const auto& line : watch_.log_.SeriousAfter(last_line_)) {
       last_line_ = line.number;
-      Tell(line.text, line.level == base::LogLevel::kError ? view::Severity::kError : view::Severity::kWarning, 0);
+      Tell(line.text, line.level == base::LogLevel::kError ? view::Severity::kError : view::Severity::kWarning, 0,
+           /*is_from_log=*/true);
     }
   }
 
-  void Tell(std::string text, view::Severity severity, PeerIndex peer) {
+  void Tell(std::string text, view::Severity severity, PeerIndex peer, bool is_from_log = false) {
     if (text.size() > watch_.config_.max_event_bytes) text.resize(watch_.config_.max_event_bytes);
-    record_.AddEvent(Now(), {.text = std::move(text), .severity = severity, .peer = peer});
+    record_.AddEvent(Now(), {.text = std::move(text), .severity = severity, .peer = peer, .is_from_log = is_from_log});
   }
 
   const NetworkWatch& watch_;
@@ -266,10 +267,17 @@ NetworkWatch::NetworkWatch(base::Executor& executor, Peer& peer, const LogOutput
     : executor_(executor), peer_(peer), log_(log), version_(std::move(version)), config_(config) {}
 NetworkWatch::~NetworkWatch() = default;
 
-std::string NetworkWatch::Answer(std::string_view cursor) {
+std::string NetworkWatch::Answer(std::string_view cursor) { return Watch().ToJson(cursor); }
+
+std::string NetworkWatch::AnswerWithoutLog(std::string_view cursor) {
+  return Watch().ToJson(cursor,
+                        "has logged a line; to see it here, open the page as localhost, or enable operations.tls");
+}
+
+const view::Record& NetworkWatch::Watch() {
   if (look_ == nullptr || look_->is_over()) look_ = std::make_unique<Look>(*this);
   end_ = executor_.After(config_.patience, [this] { look_.reset(); });
-  return look_->record().ToJson(cursor);
+  return look_->record();
 }
 
 }  // namespace grapevine::runtime

@@ -38,9 +38,13 @@ class NetworkWatch {
 
   // Returns the record in the format of view::Record::ToJson.
   std::string Answer(std::string_view cursor);
+  // Does the same, but the log's warnings come without their texts.
+  std::string AnswerWithoutLog(std::string_view cursor);
 
  private:
   class Look;
+
+  const view::Record& Watch();
 
   base::Executor& executor_;
   Peer& peer_;

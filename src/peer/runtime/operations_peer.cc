@@ -150,7 +150,8 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
           .check_readiness = [&peer] { return CheckReadiness(peer); },
           .ledger_buckets = buckets,
           .has_channel =
-              [&peer](const std::string& name) { return peer.HasChannel(name) || LacksDeclaredChannel(peer, name); }};
+              [&peer](const std::string& name) { return peer.HasChannel(name) || LacksDeclaredChannel(peer, name); },
+          .network_without_log = [network](std::string_view since) { return network->AnswerWithoutLog(since); }};
 }
 
 OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls) {
@@ -159,7 +160,8 @@ OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, co
   if (config.tls.enabled) {
     options.tls = OperationsTls{.identity = tls.server,
                                 .client_cas = tls.client_authorities,
-                                .require_client_certificate = config.tls.client_auth_required};
+                                .require_client_certificate = config.tls.client_auth_required,
+                                .allows_cbc = config.allows_cbc};
   }
   return options;
 }

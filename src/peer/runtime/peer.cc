@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "config/access_table.h"
 #include "config/levels.h"
 #include "database/storage_memory.h"
 #include "launching/service_package.h"
@@ -91,6 +92,14 @@ void LimitRequests(const node::MemoryBudget& memory, rpc::ServerOptions& options
                             .continuing_methods = {"/gateway.Gateway/Submit", "/protos.Endorser/ProcessProposal",
                                                    "/orderer.AtomicBroadcast/Broadcast"},
                             .max_message_bytes = memory.largest_request()};
+}
+
+// An embedding program gets the server through these hooks, and may serve methods of its own there.
+rpc::RequestLimit MethodLimitsOf(const PeerHooks& hooks) {
+  rpc::RequestLimit listed = config::RequestLimitsOf(config::Listener::kPeer);
+  if (!hooks.network && !hooks.application_server) return listed;
+  return
+      [listed = std::move(listed)](std::string_view method) { return listed(method).value_or(config::kMessageLimit); };
 }
 
 // An address with port 0 stands for the port that the peer listens on.
@@ -278,6 +287,7 @@ Result<void> Peer::Listen() {
   options.limits.window_budget = window_budget_;
   options.io_threads = io_threads_;
   LimitRequests(node::MemoryBudget(configuration_), options);
+  options.request_limit = MethodLimitsOf(hooks_);
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
   options.min_ping_interval = configuration_.keepalive.server_min_interval;
   options.max_connection_age = configuration_.max_connection_age;
@@ -387,7 +397,8 @@ node::NodeSetup Peer::MakeNodeSetup() {
     const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
     setup.relay = node::OrdererServicesConfig{
         .blocks = {.time_window = configuration_.authentication_time_window, .mutual_tls = mutual_tls},
-        .envelopes = {.mutual_tls = mutual_tls}};
+        .envelopes = {.mutual_tls = mutual_tls},
+        .requires_roles = !config::Keeps(configuration_.compatibility, config::FormerRule::kRelayNeedsNoRole)};
     node::MemoryBudget(configuration_).Fit(setup.relay->blocks);
   }
   return setup;

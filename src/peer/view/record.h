@@ -76,8 +76,9 @@ struct Event {
   std::string text;
   Severity severity = Severity::kInfo;
   PeerIndex peer = kNobody;
-  bool is_fault = false;   // A fault that the scenario injects is marked on the timeline.
-  base::Duration lasts{};  // a fault's duration
+  bool is_fault = false;     // A fault that the scenario injects is marked on the timeline.
+  base::Duration lasts{};    // a fault's duration
+  bool is_from_log = false;  // Its text may quote callers' names and ledger data.
 };
 
 // An expectation of a scenario, and whether it was met.
@@ -125,6 +126,8 @@ class Record {
   // cursor, it has only the changes since. A cursor of another record, or from before data was thinned out, gets
   // everything.
   std::string ToJson(std::string_view cursor = {}) const;
+  // Does the same, with `log_substitute` in the place of each text from the log, unless that is empty.
+  std::string ToJson(std::string_view cursor, std::string_view log_substitute) const;
 
  private:
   // A table of names. Each is sent once, and other entries refer to it by its index.

@@ -73,7 +73,9 @@ std::uint64_t Record::Since(std::string_view cursor) const {
   return since <= sequence_ && since >= thinned_at_ ? since : 0;
 }
 
-std::string Record::ToJson(std::string_view cursor) const {
+std::string Record::ToJson(std::string_view cursor) const { return ToJson(cursor, {}); }
+
+std::string Record::ToJson(std::string_view cursor, std::string_view log_substitute) const {
   const std::uint64_t since = Since(cursor);
   Json head = {{"format", 1},
                {"next", fmt::format("{}-{}", source_.started.time_since_epoch().count(), sequence_)},
@@ -123,7 +125,8 @@ std::string Record::ToJson(std::string_view cursor) const {
   });
   AppendRows(out, "events", events_, since, [&](const auto& entry) {
     const Event& event = entry.value;
-    append("{},{},{},{:d},{}", IndexOrNone(event.peer), Dump(Word(kSeverities, event.severity)), Dump(event.text),
+    const std::string text = event.is_from_log && !log_substitute.empty() ? std::string(log_substitute) : event.text;
+    append("{},{},{},{:d},{}", IndexOrNone(event.peer), Dump(Word(kSeverities, event.severity)), Dump(text),
            event.is_fault, Milliseconds(event.lasts));
   });
   return out + "}";

@@ -1,5 +1,6 @@
 #include "http/http_server.h"
 
+#include <fcntl.h>
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
@@ -9,12 +10,14 @@
 #include <algorithm>
 #include <atomic>
 #include <cctype>
+#include <cerrno>
 #include <cstdint>
 #include <cstring>
 #include <map>
 #include <optional>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/client_host.h"
 #include "http/delegating_credentials.h"
 #include "http/http_thread.h"
@@ -62,11 +65,19 @@ class HttpServer::Impl {
     base::Handle deadline;
     std::string target;
     std::string body;
+    std::size_t max_body_bytes = 0;
     bool is_too_large = false;
     bool is_asked = false;      // the handler has been called
     bool is_suspended = false;  // the library leaves the connection alone until the handler responds
     base::Handle handling;
     std::optional<base::HttpResponse> response;
+  };
+
+  // The socket of a request that was refused before its body came.
+  struct Drain {
+    rpc::Socket socket;
+    std::unique_ptr<base::IoWatch> watch;
+    base::Handle deadline;
   };
 
   base::Result<void> StartDaemon(rpc::Socket listener) {
@@ -96,6 +107,7 @@ class HttpServer::Impl {
         items.push_back({MHD_OPTION_HTTPS_MEM_CERT, 0, chain.data()});
         items.push_back({MHD_OPTION_HTTPS_MEM_KEY, 0, key.data()});
       }
+      if (!options_.allows_cbc) priorities_ += ":-AES-128-CBC:-AES-256-CBC";
       items.push_back({MHD_OPTION_HTTPS_PRIORITIES, 0, priorities_.data()});
       if (!authorities.empty()) items.push_back({MHD_OPTION_HTTPS_MEM_TRUST, 0, authorities.data()});
     }
@@ -207,9 +219,9 @@ class HttpServer::Impl {
                               const char* /*version*/, const char* data, std::size_t* size, void** context) {
     auto& impl = *static_cast<Impl*>(self);
     Exchange& exchange = impl.exchanges_.at(connection);
-    if (std::exchange(*context, &exchange) == nullptr) return MHD_YES;
+    if (std::exchange(*context, &exchange) == nullptr) return impl.CheckHead(connection, exchange, path);
     if (*size != 0) {
-      exchange.is_too_large = exchange.is_too_large || exchange.body.size() + *size > impl.options_.max_body_bytes;
+      exchange.is_too_large = exchange.is_too_large || exchange.body.size() + *size > exchange.max_body_bytes;
       if (!exchange.is_too_large) exchange.body.append(data, *size);
       *size = 0;
       return MHD_YES;
@@ -223,11 +235,44 @@ class HttpServer::Impl {
     return MHD_YES;
   }
 
+  // Refuses a request at once if it announces too large a body. A body in chunks is refused at its end.
+  MHD_Result CheckHead(MHD_Connection* connection, Exchange& exchange, std::string_view path) {
+    exchange.max_body_bytes = options_.body_limit ? options_.body_limit(path) : options_.max_body_bytes;
+    const char* const length = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
+    const bool fits =
+        length == nullptr || base::ParseNumber<std::uint64_t>(length).value_or(0) <= exchange.max_body_bytes;
+    if (fits) return MHD_YES;
+    DropRestOfBody(connection);
+    return Send(connection, RefuseBody(exchange));
+  }
+
+  // Closing a socket with unread bytes resets the connection, and a client that is still sending would miss the answer.
+  // So a second descriptor stays open until the client has closed its side.
+  void DropRestOfBody(MHD_Connection* connection) {
+    if (drains_.size() >= options_.max_connections_per_host) return;
+    const int descriptor = fcntl(DescriptorOf(connection), F_DUPFD_CLOEXEC, 0);
+    if (descriptor < 0) return;
+    Drain& drain = drains_[descriptor];
+    drain.socket = rpc::Socket(descriptor);
+    drain.deadline = loop_.After(options_.connection_time, [this, descriptor] { drains_.erase(descriptor); });
+    drain.watch = loop_.Watch(descriptor, [this, descriptor](base::IoReady) {
+      constexpr std::size_t kDroppedAtOnce = 1UL << 20;
+      const ssize_t dropped = recv(descriptor, nullptr, kDroppedAtOnce, MSG_DONTWAIT | MSG_TRUNC);
+      if (dropped == 0 || (dropped < 0 && errno != EAGAIN && errno != EINTR)) drains_.erase(descriptor);
+    });
+    drain.watch->SetInterest(true, false);
+  }
+
+  base::HttpResponse RefuseBody(const Exchange& exchange) const {
+    if (options_.refused) options_.refused("body_too_large");
+    return {.status = 413,
+            .headers = {{"Content-Type", "text/plain"}},
+            .body = fmt::format("the body is too large: the limit is {} bytes\n", exchange.max_body_bytes)};
+  }
+
   void Ask(MHD_Connection* connection, Exchange& exchange, base::HttpRequest request) {
     if (exchange.is_too_large) {
-      if (options_.refused) options_.refused("body_too_large");
-      exchange.response = {
-          .status = 413, .headers = {{"Content-Type", "text/plain"}}, .body = "the body is too large\n"};
+      exchange.response = RefuseBody(exchange);
       return;
     }
     MHD_get_connection_values_n(connection, MHD_HEADER_KIND, &Collect, &request.headers);
@@ -280,6 +325,7 @@ class HttpServer::Impl {
   std::unique_ptr<DelegatingCredentials> credentials_;  // null unless the identity has a signer
   MHD_Daemon* daemon_ = nullptr;
   std::map<MHD_Connection*, Exchange> exchanges_;
+  std::map<int, Drain> drains_;               // by descriptor
   std::atomic<std::size_t> connections_ = 0;  // counts the exchanges for another thread
   std::unique_ptr<base::IoWatch> watch_;
   base::Handle again_;

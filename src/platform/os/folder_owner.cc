@@ -14,6 +14,8 @@
 #include <tuple>
 #include <utility>
 
+#include "os/crash_guard.h"
+
 namespace grapevine::runtime {
 namespace {
 
@@ -58,6 +60,7 @@ base::Result<void> ActingUser::Become(const FolderOwner& owner) {
   is_acting_ = getgroups(static_cast<int>(groups_.size()), groups_.data()) >= 0;
   if (is_acting_ && initgroups(owner.name.c_str(), owner.group) == 0 &&
       setresgid(owner.group, owner.group, owner.group) == 0 && setresuid(owner.user, owner.user, 0) == 0) {
+    RestoreCoreDumpChoice();
     return {};
   }
   const int reason = errno;
@@ -79,6 +82,7 @@ base::Result<void> ActingUser::Stay() {
   if (setresuid(getuid(), getuid(), getuid()) != 0) {
     return base::Fail(base::ErrorCode::kDenied, "cannot give up the rights of root: {}", std::strerror(errno));
   }
+  RestoreCoreDumpChoice();
   is_acting_ = false;
   return {};
 }
@@ -89,6 +93,7 @@ void ActingUser::Return() {
   std::ignore = setresuid(user_, 0, 0);
   std::ignore = setresgid(group_, group_, group_);
   std::ignore = setgroups(groups_.size(), groups_.data());
+  RestoreCoreDumpChoice();
 }
 
 }  // namespace grapevine::runtime

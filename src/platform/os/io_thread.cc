@@ -5,6 +5,7 @@
 #include <system_error>
 #include <thread>
 
+#include "os/crash_guard.h"
 #include "os/event_loop.h"
 #include "os/thread_name.h"
 
@@ -16,6 +17,7 @@ class IoThread {
   IoThread(base::IoLoop& main, std::size_t index)
       : crossing_(main, loop_), thread_([this, index] {
           NameThisThread(fmt::format("io-{}", index).c_str());
+          const CrashStack crash_stack;
           loop_.Run();
         }) {}
   ~IoThread() {

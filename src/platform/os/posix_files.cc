@@ -23,7 +23,8 @@ using base::Fail;
 using base::Result;
 
 constexpr mode_t kFileMode = 0660;
-constexpr mode_t kFolderMode = 0755;
+// The databases make their files readable for every user, so the folders keep others out.
+constexpr mode_t kFolderMode = 0750;
 
 std::unexpected<base::Error> Refused(const char* what, const std::string& path) {
   const int error = errno;

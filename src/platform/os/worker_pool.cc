@@ -19,6 +19,7 @@
 
 #include "base/work_queue.h"
 #include "os/allocator_arenas.h"
+#include "os/crash_guard.h"
 #include "os/thread_name.h"
 
 namespace grapevine::runtime {
@@ -208,6 +209,7 @@ class WorkerPool::State {
     try {
       crew.threads.emplace_back([self = self_.lock(), &crew, cores = cores_] {
         NameThisThread(crew.name);
+        const CrashStack crash_stack;
         JoinAllocatorArena(cores);
         self->Work(crew);
       });

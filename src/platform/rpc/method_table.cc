@@ -1,6 +1,8 @@
 #include "rpc/method_table.h"
 
 #include <algorithm>
+#include <cstdio>
+#include <cstdlib>
 #include <utility>
 
 namespace grapevine::rpc {
@@ -16,6 +18,7 @@ struct MethodTable::State {
     std::uint64_t id;
     std::shared_ptr<Handler> handler;
     std::shared_ptr<MethodMetrics> metrics;  // null: not counted
+    std::size_t max_request_bytes;
   };
   std::map<std::string, Entry, std::less<>> methods;
   std::uint64_t next_id = 0;
@@ -111,10 +114,15 @@ Handle MethodTable::ServeStream(std::string method, std::function<void(std::uniq
 }
 
 Handle MethodTable::Serve(std::string method, MethodKind kind, Handler handler) {
+  const auto limit = request_limit_ ? request_limit_(method) : base::Stream::kTransportLimit;
+  if (!limit) {
+    std::fprintf(stderr, "the server's table of access rules has no row for %s\n", method.c_str());
+    std::abort();
+  }
   const std::uint64_t id = state_->next_id++;
   auto metrics = metrics_ == nullptr ? nullptr : std::make_shared<MethodMetrics>(*metrics_, method, kind);
-  state_->methods.insert_or_assign(method,
-                                   State::Entry{id, std::make_shared<Handler>(std::move(handler)), std::move(metrics)});
+  state_->methods.insert_or_assign(
+      method, State::Entry{id, std::make_shared<Handler>(std::move(handler)), std::move(metrics), *limit});
   return Handle([weak = std::weak_ptr(state_), method = std::move(method), id] {
     const auto state = weak.lock();
     if (!state) return;
@@ -150,6 +158,7 @@ bool MethodTable::Dispatch(std::shared_ptr<StreamCore> request) {
     return false;
   }
   if (found->second.metrics) request->Measure(found->second.metrics);
+  request->SetReceiveLimit(found->second.max_request_bytes);
   const auto handler = found->second.handler;  // the handler may remove itself
   (*handler)(MakeStream(std::move(request)));
   return true;

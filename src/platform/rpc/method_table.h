@@ -14,6 +14,7 @@
 #include "base/metrics.h"
 #include "base/transport.h"
 #include "rpc/call_metrics.h"
+#include "rpc/options.h"
 #include "rpc/stream_core.h"
 
 namespace grapevine::rpc {
@@ -32,6 +33,8 @@ class MethodTable {
   base::Handle ServeUnary(std::string method, std::function<void(std::unique_ptr<base::UnaryCall>)> handler);
   // Sets the function that tells, when a method has no handler, whether one may come soon.
   void ExpectMethods(std::function<bool()> may_come) { may_come_ = std::move(may_come); }
+  // Sets the limits for the methods that are served from now on.
+  void LimitRequests(RequestLimit limit) { request_limit_ = std::move(limit); }
   // Hands `request` to its handler; a method that nobody serves is answered with kUnimplemented, or kUnavailable if it
   // may come (then false).
   bool Dispatch(std::shared_ptr<StreamCore> request);
@@ -46,6 +49,7 @@ class MethodTable {
   base::Metrics* metrics_;
   std::vector<std::string> unary_;
   std::function<bool()> may_come_;
+  RequestLimit request_limit_;
 };
 
 }  // namespace grapevine::rpc

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/executor.h"
@@ -96,6 +97,9 @@ struct RequestBudgetOptions {
   std::size_t max_message_bytes = 0;
 };
 
+// Returns the size of a method's largest request, or nothing if the server must not have that method.
+using RequestLimit = std::function<std::optional<std::size_t>(std::string_view method)>;
+
 struct ServerOptions {
   // Numeric host or empty host for every interface, port 0 for any; or "unix:/path" for the own user
   // and root (unix_socket.h).
@@ -125,6 +129,9 @@ struct ServerOptions {
   // A connection is retired at this age, give or take a tenth. Its open calls and streams go on. 0: never.
   base::Duration max_connection_age = {};
   std::shared_ptr<const IoThreads> io_threads = nullptr;  // null: TLS and HTTP/2 run on the loop
+  // Optional. A stream's handler can change the limit with SetReceiveLimit. Serving a method that has no limit is an
+  // error of the program, and aborts it.
+  RequestLimit request_limit = {};
 };
 
 }  // namespace grapevine::rpc

@@ -99,7 +99,9 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
         listener_(std::move(listener.socket)),
         file_(std::move(listener.file)),
         address_(std::move(listener.address)),
-        methods_(metrics, options_.unary_methods) {}
+        methods_(metrics, options_.unary_methods) {
+    methods_.LimitRequests(options_.request_limit);
+  }
 
   void Start() {
     watch_ = loop_.Watch(listener_.descriptor(), [this](base::IoReady) {

@@ -30,6 +30,7 @@
 #include "operations/log_output.h"
 #include "operations/process_metrics.h"
 #include "operations/statsd_sender.h"
+#include "os/crash_guard.h"
 #include "os/event_loop.h"
 #include "os/file_watch.h"
 #include "os/folder_owner.h"
@@ -164,6 +165,7 @@ class NodeProcess {
     auto loaded = runtime::LoadConfiguration(options_.config, environment);
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
+    if (configuration_.allows_core_dumps) runtime::AllowCoreDumps(true);
     if (configuration_.operations.former_logger_names) sink_.UseFormerLoggerNames();
     if (config::Keeps(configuration_.compatibility, config::FormerRule::kPlainStartLine)) out_.UsePlainText();
     workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));

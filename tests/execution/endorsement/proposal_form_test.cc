@@ -11,6 +11,7 @@
 
 #include "endorsement/recorded_family.h"
 #include "support/paths.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::endorsement::testing {
 namespace {
@@ -50,6 +51,38 @@ TEST(DecodedProposalTest, SkipsNoCheck) {
   for (const char* kind : {"accepted", "identity expired", "incorrect timestamp", "not found", "access denied"}) {
     EXPECT_THAT(answers, ::testing::Contains(::testing::HasSubstr(kind)));
   }
+}
+
+// Returns an unsigned proposal for a chaincode, whose ChaincodeInput has `before` and then so many empty arguments.
+base::Bytes ProposalWithArguments(std::string before, std::size_t count) {
+  const auto nest = [](std::string content, std::initializer_list<std::uint32_t> fields) {
+    for (const std::uint32_t field : fields) content = wire::FieldWriter().Element(field, content).Take();
+    return content;
+  };
+  for (std::size_t i = 0; i < count; ++i) before += nest("", {1});
+  return base::Bytes(nest(nest("basic", {2, 2, 7, 1, 1}) + nest(before, {3, 1, 1, 2}), {1}));
+}
+
+TEST(DecodedProposalTest, FieldsCountTowardsTheMemoryBudget) {
+  const base::Bytes small = ProposalWithArguments("", 10);
+  EXPECT_EQ(WeighProposal(small).value(), small.size());
+  const base::Bytes divided = ProposalWithArguments("", 50'000);
+  EXPECT_GT(WeighProposal(divided).value(), 4 * divided.size());
+}
+
+TEST(DecodedProposalTest, ATagThatOnlyGoRefusesHidesNoFields) {
+  const std::string overlong = "\xf0\xfb\xcb\xc8\x31\x31";
+  EXPECT_THAT(ReadForm(ProposalWithArguments(overlong, 1)).error().message, ::testing::HasSubstr("cannot parse"));
+  const base::Bytes divided = ProposalWithArguments(overlong, 50'000);
+  EXPECT_GT(WeighProposal(divided).value(), 4 * divided.size());
+}
+
+TEST(DecodedProposalTest, AnUnusualEncodingIsDecodedOnlyIfItHasFewFields) {
+  const std::string is_init = wire::FieldWriter().Integer(3, 1).Take();  // Libraries write it after the arguments.
+  using ::testing::HasSubstr;
+  EXPECT_THAT(ReadForm(ProposalWithArguments(is_init, 10'000)).error().message, HasSubstr("at most 10000 fields"));
+  EXPECT_THAT(ReadForm(ProposalWithArguments(is_init, 9000)).error().message, HasSubstr("invalid header type"));
+  EXPECT_THAT(ReadForm(ProposalWithArguments("", 10'000)).error().message, HasSubstr("invalid header type"));
 }
 
 }  // namespace

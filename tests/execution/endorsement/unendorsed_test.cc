@@ -83,6 +83,26 @@ TEST(Unendorsed, NamesOfAnyLengthMakeAShortLine) {
   EXPECT_LT(text.size(), 1000U);
 }
 
+TEST(Unendorsed, TheTextOfAChaincodesErrorIsLoggedOnlyAtDebug) {
+  struct LevelLog final : base::LogSink {
+    bool Enabled(base::LogLevel level, std::string_view) const override { return level >= lowest; }
+    void Write(base::LogLevel, std::string_view, std::string_view line) override { last = line; }
+
+    base::LogLevel lowest = base::LogLevel::kInfo;
+    std::string last;
+  } sink;
+  const auto line_for = [&](std::string message) {
+    // The fields lead from the chaincode's name to the signed proposal.
+    for (const std::uint32_t field : {2, 2, 7, 1, 1, 1}) message = wire::FieldWriter().Bytes(field, message).Take();
+    LogChaincodeError(base::Logger(&sink, "peer"), message, 500, "PRICE-4711");
+    return sink.last;
+  };
+  EXPECT_THAT(line_for("basic"), ::testing::EndsWith("with status 500: a message of 10 bytes"));
+  EXPECT_THAT(line_for("qscc"), ::testing::EndsWith(": PRICE-4711"));
+  sink.lowest = base::LogLevel::kDebug;
+  EXPECT_THAT(line_for("basic"), ::testing::EndsWith(": PRICE-4711"));
+}
+
 // Alarms of operators count on it.
 TEST(Unendorsed, TheOrdinaryErrorsOfChaincodesAreNoEndorsementFailures) {
   LoggedFamily chaincode("public");

@@ -2,10 +2,12 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <fstream>
 #include <string>
 #include <vector>
 
+#include "config/access_table.h"
 #include "config/keys.h"
 #include "config/levels.h"
 #include "support/paths.h"
@@ -73,6 +75,31 @@ TEST(ConfigDocumentTest, ShowsTheTablesOfTheLevels) {
                             row.hazard.empty() ? "-" : row.hazard);
   }
   EXPECT_EQ(documented, expected);
+}
+
+std::string TableRow(const AccessRule& rule) {
+  constexpr std::array kListeners = {"peer",           "chaincodes",   "admin socket", "operations",
+                                     "`dev`'s socket", "`dev`'s page", "orderer"};
+  constexpr std::array kAudiences = {"anyone",           "known identities",
+                                     "own organisation", "own administrators",
+                                     "policy",           "the launched chaincode",
+                                     "own user",         "monitoring",
+                                     "operators",        "own page"};
+  const bool is_limited = rule.max_request_bytes != kMessageLimit;
+  return fmt::format("| `{}` | {} | {}{}{} | {} |\n", rule.path, kListeners.at(static_cast<std::size_t>(rule.listener)),
+                     kAudiences.at(static_cast<std::size_t>(rule.audience)), rule.check.empty() ? "" : ": ", rule.check,
+                     is_limited ? fmt::format("{} KiB", rule.max_request_bytes >> 10) : "message");
+}
+
+TEST(ConfigDocumentTest, ShowsTheTableOfAccessRules) {
+  std::ifstream document(testing::SourceFolder() / "docs/operate/security.md");
+  std::string documented;
+  for (std::string line; std::getline(document, line);) {
+    if (line.starts_with("| `/")) documented += line + "\n";
+  }
+  std::string expected;
+  for (const AccessRule& rule : AccessRules()) expected += TableRow(rule);
+  EXPECT_TRUE(documented == expected) << "the table must be:\n" << expected;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "config/effective.h"
 #include "config/siblings.h"
@@ -53,6 +54,25 @@ TEST(ConfigLevelsTest, Level06PushesOnlyWithElections) {
     EXPECT_EQ(reading.configuration.deliver.block_gossip_enabled, elects);
     EXPECT_EQ(reading.configuration.election.org_leader, !elects);
   }
+}
+
+TEST(ConfigLevelsTest, Level07ChecksTimestampsAndEndsCbcAndTheRelay) {
+  ConfigValues values = {{kLevelKey, "0.6"}, {"peer.handlers.authFilters.0.name", "DefaultAuth"}};
+  const auto guards = [&] {
+    const Configuration read = ReadConfiguration(values).configuration;
+    return std::vector{ProposalTimeWindow(read) == 15min, !read.operations.allows_cbc, !read.relay_enabled};
+  };
+  EXPECT_THAT(guards(), ::testing::Each(false));
+  for (const char* named :
+       {"alwaysCheckTimestamps from false to true", "allowCbc from true to false", "use this peer as their orderer"}) {
+    EXPECT_THAT(AdviceOnLevel(values), ::testing::HasSubstr(named));
+  }
+  values[kLevelKey] = "0.7";
+  EXPECT_THAT(guards(), ::testing::Each(true));
+  values.insert(
+      {{"grapevine.alwaysCheckTimestamps", "false"}, {"grapevine.operations.allowCbc", "true"}, {kRelayKey, "true"}});
+  EXPECT_THAT(guards(), ::testing::Each(false));
+  EXPECT_FALSE(AdviceOnLevel({{kRelayKey, "false"}}).contains("their orderer"));
 }
 
 TEST(ConfigLevelsTest, AnUnknownLevelIsAnErrorThatNamesTheAcceptedOnes) {

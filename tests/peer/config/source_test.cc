@@ -533,6 +533,14 @@ TEST(ConfigSourceTest, RefusesWhatIsNoConfigurationFile) {
   }
 }
 
+TEST(ConfigSourceTest, BoundsAliasesThatHaveNoValue) {
+  std::string text = "a0: &a0 [{x: null}, [], {}]\n";
+  for (int i = 1; i < 40; ++i) text += fmt::format("a{0}: &a{0} {{x: *a{1}, y: *a{1}}}\n", i, i - 1);
+  const auto values = ReadCoreYaml(text);
+  ASSERT_FALSE(values);
+  EXPECT_THAT(values.error().message, ::testing::EndsWith("aliases repeat more than 100000 entries"));
+}
+
 // A small file with aliases of aliases of ... would have 10^9 keys.
 TEST(ConfigSourceTest, BoundsTheNumberOfKeysAndTheirDepth) {
   std::string text = "a0: &a0 {x: 1, y: 1, z: 1, u: 1, v: 1, w: 1, p: 1, q: 1, r: 1, s: 1}\n";

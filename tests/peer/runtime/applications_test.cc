@@ -187,6 +187,14 @@ TEST_F(ApplicationsTest, FindEveryServiceOfFabricBeforeTheFirstChannel) {
   EXPECT_EQ(listener->heard()[0], "NOT_FOUND");
 }
 
+TEST_F(ApplicationsTest, CannotReadTheFoldersOfANewPeer) {
+  const auto peer = StartInChannel();
+  for (const char* folder : {"first", "first/ledgersData"}) {
+    const auto mode = std::filesystem::status(world_.folder / folder).permissions();
+    EXPECT_EQ(mode & std::filesystem::perms::others_all, std::filesystem::perms::none) << folder;
+  }
+}
+
 TEST_F(ApplicationsTest, FindNoServiceThatIsSwitchedOff) {
   const auto is_served = [&](const std::string& method) {
     return Call(method, "\xff").status.code != base::StatusCode::kUnimplemented;

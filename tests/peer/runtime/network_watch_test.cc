@@ -76,6 +76,9 @@ TEST_F(NetworkWatchTest, TellsWarningsOfTheLog) {
   ASSERT_EQ(events.size(), 1U);
   EXPECT_EQ(events[0][2], "error");
   EXPECT_EQ(events[0][3], "the disk is full \xEF\xBF\xBD");
+  const json hidden = json::parse(watch.AnswerWithoutLog(""))["events"];
+  EXPECT_EQ(hidden[0][2], "error");
+  EXPECT_FALSE(hidden.dump().contains("disk"));
 }
 
 TEST_F(NetworkWatchTest, ForgetsWhenNobodyAsksAnyMore) {

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
+#include "config/access_table.h"
 #include "os/event_loop.h"
 #include "rpc/socket.h"
 #include "runtime/curl.h"
@@ -85,7 +86,8 @@ class OperationsServerTest : public ::testing::Test {
             .network = network_,
             .find_troubles = [] { return std::vector<FailedCheck>{{.component = "delivery", .reason = "no orderer"}}; },
             .transactions = [](std::string_view) { return "[]"; },
-            .check_readiness = [] { return std::vector<FailedCheck>{{.component = "catchup", .reason = "slow"}}; }};
+            .check_readiness = [] { return std::vector<FailedCheck>{{.component = "catchup", .reason = "slow"}}; },
+            .network_without_log = network_without_log_};
   }
   bool Until(const std::function<bool()>& done) { return loop_.RunUntil(done, kPatience); }
   // The whole answer to one request.
@@ -140,6 +142,7 @@ class OperationsServerTest : public ::testing::Test {
   bool show_metrics_ = true;
   std::vector<FailedCheck> failed_;
   std::function<std::string(std::string_view)> network_;
+  std::function<std::string(std::string_view)> network_without_log_;
   std::unique_ptr<OperationsServer> server_;
 };
 
@@ -278,6 +281,61 @@ TEST_F(OperationsServerTest, TransactionsAreShownOnlyUnderALoopbackName) {
   for (int round = 0; round < 2; ++round) {
     EXPECT_THAT(Get("/transactions.json"), EndsWith("\r\nnull"));
     EXPECT_THAT(Ask("GET /transactions.json HTTP/1.1\r\nHost: localhost:1\r\n\r\n"), EndsWith("\r\n[]"));
+  }
+}
+
+TEST_F(OperationsServerTest, AForeignHostNameGetsThePageWithoutTheLog) {
+  network_ = [](std::string_view) { return "all"; };
+  network_without_log_ = [](std::string_view) { return "no log"; };
+  const auto under = [&](const std::string& host) {
+    return Ask("GET /network.json HTTP/1.1\r\nHost: " + host + "\r\n\r\n");
+  };
+  Start();
+  for (const char* host : {"localhost", "LOCALHOST:1", "127.0.0.1:9443", "[::1]", "[::1]:1"})
+    EXPECT_THAT(under(host), EndsWith("all")) << host;
+  for (const char* host : {"node", "localhost.example:1", "127.0.0.1.example", "80"})
+    EXPECT_THAT(under(host), EndsWith("no log")) << host;
+  Start({.tls = {}, .limits = {}, .trust_all_hosts = true});
+  EXPECT_THAT(under("node"), EndsWith("all"));
+  Start(SecureOptions(false));
+  EXPECT_EQ(Curl(CurlTls(kTlsFolder), "/network.json"), "all 200");
+}
+
+TEST_F(OperationsServerTest, EachRouteHasTheAudienceAndTheLimitOfItsRow) {
+  network_ = [](std::string_view) { return "{}"; };
+  for (const config::AccessRule& rule : config::AccessRules()) {
+    if (rule.listener != config::Listener::kOperations) continue;
+    const std::string path(rule.path);
+    SCOPED_TRACE(path);
+    Start({.tls = {}, .limits = {.max_body_bytes = 1UL << 20}});
+    client_host_ = "127.0.0.1";
+    EXPECT_THAT(Get(path), ::testing::AnyOf(StartsWith("HTTP/1.1 200 "), StartsWith("HTTP/1.1 503 ")));
+    // The answer does not wait for the body.
+    EXPECT_THAT(Ask(fmt::format("PUT {} HTTP/1.1\r\nHost: node\r\nContent-Length: {}\r\n\r\n", path,
+                                rule.max_request_bytes + 1)),
+                ::testing::AllOf(StartsWith("HTTP/1.1 413 "),
+                                 HasSubstr(fmt::format("limit is {} bytes", rule.max_request_bytes))));
+    client_host_ = "127.0.0.2";
+    EXPECT_EQ(Get(path).starts_with("HTTP/1.1 401 "), rule.audience == config::Audience::kOperators);
+    Start(SecureOptions(false));
+    EXPECT_EQ(Curl(CurlTls(), path).ends_with(" 401"), rule.audience != config::Audience::kAnyone);
+  }
+}
+
+TEST_F(OperationsServerTest, DeeplyNestedLogLevelsDoNotOverflowTheStack) {
+  const std::string body = R"({"a":)" + std::string(100'000, '[') + std::string(100'000, ']') + R"(,"spec":"info"})";
+  OperationsHandler handler(loop_, Sources());
+  EXPECT_EQ(handler.Handle({.method = "PUT", .path = "/logspec", .body = body}).status, 204U);
+}
+
+TEST_F(OperationsServerTest, CbcCanBeRefused) {
+  for (const bool allows_cbc : {true, false}) {
+    OperationsOptions options = SecureOptions(false);
+    options.tls->allows_cbc = allows_cbc;
+    Start(options);
+    const std::string offer = CurlTls() + " --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128-";
+    EXPECT_THAT(Curl(offer + "SHA", "/version"), EndsWith(allows_cbc ? " 200" : " 000"));
+    EXPECT_THAT(Curl(offer + "GCM-SHA256", "/version"), EndsWith(" 200"));
   }
 }
 

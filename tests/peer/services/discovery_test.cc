@@ -208,6 +208,19 @@ TEST(Discovery, WhoIsAnswered) {
   }
 }
 
+TEST(Discovery, AnExpiredClientIsRefusedUnlessThePeerIgnoresExpiry) {
+  for (const bool refuses_expired : {true, false}) {
+    DiscoveryWorld world({.refuses_expired = refuses_expired});
+    const testnet::Member expired = testnet::IssueMember(
+        {.lifetime = std::chrono::hours(1)}, world.network.organizations()[0], testnet::Role::kAdmin, "expired");
+    discovery::Query local;
+    local.mutable_local_peers();
+    for (const discovery::Query& query : {ForPeers(), local}) {
+      EXPECT_EQ(world.Ask(query, expired).error().content(), refuses_expired ? "access denied" : "");
+    }
+  }
+}
+
 TEST(Discovery, OnlyTheLogSaysWhyAClientIsRefused) {
   DiscoveryWorld world;
   const testnet::Network earlier({.seed = 77, .organizations = 1, .peers = 1});

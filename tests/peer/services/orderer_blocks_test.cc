@@ -6,8 +6,10 @@
 
 #include "ledger/block.h"
 #include "orderer/configuration.pb.h"
+#include "peer/configuration.pb.h"
 #include "services/relay/ordered_block.h"
 #include "services/relay_world.h"
+#include "support/kept_log.h"
 
 namespace grapevine::services {
 namespace {
@@ -90,6 +92,52 @@ TEST(OrdererBlocks, ReadersOfTheChannelGetThem) {
   }
 }
 
+testnet::ConfigChange BlocksOnlyForAdmins() {
+  protos::ACLs acls;
+  (*acls.mutable_acls())["event/Block"].set_policy_ref("Org1MSP/Admins");
+  return {{"Application"}, "ACLs", acls.SerializeAsString()};
+}
+
+TEST(OrdererBlocks, AClientGetsOnlyWhatEventsWouldGiveIt) {
+  RelayWorld world;
+  const auto before = world.Listen(Following(3), world.user);
+  world.Run();
+  world.chain.Add(Judged(world.blocks.NextConfig({BlocksOnlyForAdmins()})));
+  const auto user = world.Listen(Following(4), world.user);
+  const auto foreign_admin = world.Listen(Following(4), world.network.organizations()[1].admin());
+  const auto admin = world.Listen(Following(4), world.network.organizations()[0].admin());
+  const auto peer = world.Listen(Following(4), world.network.peer(1, 0));
+  world.Run();
+  EXPECT_THAT(before->heard(), ElementsAre("block 3", "FORBIDDEN", "end OK"));
+  EXPECT_THAT(user->heard(), ElementsAre("FORBIDDEN", "end OK"));
+  EXPECT_THAT(foreign_admin->heard(), ElementsAre("FORBIDDEN", "end OK"));
+  EXPECT_THAT(admin->heard(), ElementsAre("block 4"));
+  EXPECT_THAT(peer->heard(), ElementsAre("block 4"));
+}
+
+TEST(OrdererBlocks, AReaderWithoutARoleIsServedWithAWarningUnlessRolesAreRequired) {
+  RelayWorld world;
+  grapevine::testing::KeptLog log;
+  base::Environment environment = world.node.environment();
+  environment.log = base::Logger(&log, "peer");
+  world.deliver.reset();
+  OrdererBlocks deliver(environment, world.node.server());
+  deliver.AddChannel("mychannel", world.ledger);
+  testnet::Organization plain = world.network.orderer_organization();  // Its members are Readers, but get no events.
+  plain.has_node_ous = false;
+  world.chain.Add(Judged(world.blocks.NextConfig({{{"Orderer", "OrdererOrg"}, "MSP", testnet::MspValue(plain, {})}})));
+  const auto ask = [&] {
+    const auto listener = world.Listen(Following(4), plain.nodes[0]);
+    world.Run();
+    return listener->heard();
+  };
+  EXPECT_THAT(ask(), ElementsAre("block 4"));
+  EXPECT_THAT(ask(), ElementsAre("block 4"));
+  EXPECT_THAT(log.With("member of OrdererMSP that event/Block refuses"), SizeIs(1));
+  deliver.RequireRoles();
+  EXPECT_THAT(ask(), ElementsAre("FORBIDDEN", "end OK"));
+}
+
 TEST(OrdererBlocks, DuringMaintenanceOnlyOrderersGetThem) {
   RelayWorld world;
   const auto before = world.Listen(Following(3));
@@ -151,11 +199,13 @@ TEST(OrdererBlocks, AChannelThatIsLeftAndANodeThatStops) {
   EXPECT_THAT(stopped->heard(), ElementsAre("block 3", "SERVICE_UNAVAILABLE", "end OK"));
 }
 
-TEST(OrdererBlocks, TheOrderersOrganisationGetsThemToo) {
+TEST(OrdererBlocks, OrderersGetThemTooButNotTheirClients) {
   RelayWorld world;
-  const auto listener = world.Listen(Following(3), world.network.orderer_organization().admin());
+  const auto orderer = world.Listen(Following(3), world.network.orderer_organization().nodes[0]);
+  const auto admin = world.Listen(Following(3), world.network.orderer_organization().admin());
   world.Run();
-  EXPECT_THAT(listener->heard(), ElementsAre("block 3"));
+  EXPECT_THAT(orderer->heard(), ElementsAre("block 3"));
+  EXPECT_THAT(admin->heard(), ElementsAre("FORBIDDEN", "end OK"));
 }
 
 }  // namespace

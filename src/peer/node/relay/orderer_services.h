@@ -17,6 +17,7 @@ struct OrdererServicesConfig {
   delivery::DeliverServiceConfig blocks{};
   services::OrdererBroadcastConfig envelopes{};
   services::CheckReader check_reader = services::CheckPolicy;
+  bool requires_roles = false;  // see OrdererBlocks::RequireRoles
 };
 
 // Serves all channels that are offered. The methods do not exist before the first one, and go soon after the last one:

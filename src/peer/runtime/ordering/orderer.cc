@@ -3,6 +3,7 @@
 #include <random>
 #include <utility>
 
+#include "config/access_table.h"
 #include "config/levels.h"
 #include "msp/signer.h"
 #include "rpc/socket.h"
@@ -71,6 +72,7 @@ Result<void> Orderer::Listen() {
   options.refused = [this](const std::string& client, const base::Error& reason) {
     log_.Warn("client {} did not get through TLS: {}", client, reason.message);
   };
+  options.request_limit = config::RequestLimitsOf(config::Listener::kOrderer);
   auto server = rpc::GrpcServer::Listen(host_.loop, std::move(options), &metrics_);
   if (!server) return base::Wrap(server.error(), "the orderer's port");
   server_ = std::move(*server);

@@ -27,6 +27,7 @@ struct DiscoveryConfig {
   std::size_t max_questions = 100;  // per call: queries, and the interests in them
   LayoutLimits layouts{};
   bool logs_missing_endorsers = false;  // as a warning, for a development network
+  bool refuses_expired = true;          // whether a client's certificate must still be valid
 };
 
 struct DiscoverySources {

@@ -6,9 +6,12 @@
 #include <functional>
 #include <utility>
 
+#include "endorsement/access.h"
 #include "endorsement/proposal_log.h"
 #include "services/discovery/discovery_access.h"
 #include "services/discovery/network_description.h"
+#include "validation/known_identities.h"
+#include "wire/in_place.h"
 
 namespace grapevine::services {
 
@@ -17,6 +20,8 @@ namespace {
 using base::Result;
 using base::StatusCode;
 using Terms = std::vector<EndorsementTerms>;
+
+constexpr char kDiscoveryDenied[] = "access denied";
 
 discovery::QueryResult ErrorResult(std::string message) {
   discovery::QueryResult result;
@@ -68,49 +73,68 @@ discovery::QueryResult DescribePeers(const std::vector<Member>& members) {
   return result;
 }
 
-}  // namespace
-
-void DiscoveryCall::Start() {
-  discovery::SignedRequest request;
-  const base::Bytes& serialized = call_->request();
-  if (!request.ParseFromArray(serialized.data(), static_cast<int>(serialized.size())) ||
-      !request_.ParseFromString(request.payload())) {
-    return Refuse(StatusCode::kInvalidArgument, "the request is malformed");
-  }
-  if (request_.authentication().client_identity().empty()) {
-    return Refuse(StatusCode::kInvalidArgument, "access denied, the request names no client identity");
-  }
-  if (const std::size_t questions = CountQuestions(); questions > context_.config.max_questions) {
-    return Refuse(StatusCode::kInvalidArgument, fmt::format("{} queries and interests in one request; {} are allowed",
-                                                            questions, context_.config.max_questions));
-  }
-  signature_ = {.data = base::Bytes(std::move(*request.mutable_payload())),
-                .identity = base::Bytes::Copy(request_.authentication().client_identity()),
-                .signature = base::Bytes(std::move(*request.mutable_signature()))};
-  AnswerNext();
-}
-
-std::size_t DiscoveryCall::CountQuestions() const {
-  auto questions = static_cast<std::size_t>(request_.queries_size());
-  for (const discovery::Query& query : request_.queries()) {
+std::size_t CountQuestions(const discovery::Request& request) {
+  auto questions = static_cast<std::size_t>(request.queries_size());
+  for (const discovery::Query& query : request.queries()) {
     questions += static_cast<std::size_t>(query.cc_query().interests_size());
   }
   return questions;
 }
 
-bool DiscoveryCall::Concerns(const std::string& channel) const {
-  return std::ranges::any_of(request_.queries(),
-                             [&](const discovery::Query& query) { return query.channel() == channel; });
+Result<void> CheckUnexpired(const Result<msp::IdentityPtr>& client, std::optional<base::WallTime> now) {
+  if (!client) return std::unexpected(client.error());
+  if (!now || *now <= (*client)->not_after()) return {};
+  return base::Fail(base::ErrorCode::kDenied, "the client's identity has expired");
 }
+
+}  // namespace
+
+// The request is decoded only to check its form. Until the client is authenticated, the call keeps just its bytes.
+void DiscoveryCall::Start() {
+  constexpr std::size_t kMaxRequestFields = 10'000;
+  const base::Bytes& serialized = call_->request();
+  const auto signed_request = wire::ReadFlat(serialized);
+  const base::ByteView payload = signed_request ? signed_request->bytes[1] : base::ByteView();
+  discovery::Request request;
+  if (wire::CountFields(request, payload, kMaxRequestFields) > kMaxRequestFields) {
+    return Refuse(StatusCode::kResourceExhausted,
+                  fmt::format("the request has more than the limit of {} fields", kMaxRequestFields));
+  }
+  if (!signed_request || !wire::DecodeInto(payload, request)) {
+    return Refuse(StatusCode::kInvalidArgument, "the request is malformed");
+  }
+  if (request.authentication().client_identity().empty()) {
+    return Refuse(StatusCode::kInvalidArgument, "access denied, the request names no client identity");
+  }
+  if (const std::size_t questions = CountQuestions(request); questions > context_.config.max_questions) {
+    return Refuse(StatusCode::kInvalidArgument, fmt::format("{} queries and interests in one request; {} are allowed",
+                                                            questions, context_.config.max_questions));
+  }
+  for (const discovery::Query& query : request.queries()) channels_.push_back(query.channel());
+  signature_ = {.data = serialized.Slice(payload),
+                .identity = base::Bytes::Copy(request.authentication().client_identity()),
+                .signature = serialized.Slice(signed_request->bytes[2])};
+  AnswerNext();
+}
+
+const discovery::Query& DiscoveryCall::DecodedQuery() {
+  if (request_.queries().empty()) (void)wire::DecodeInto(signature_.data, request_);  // Start has checked it.
+  return request_.queries(static_cast<int>(answered_));
+}
+
+std::optional<base::WallTime> DiscoveryCall::TimeForExpiry() const {
+  return context_.config.refuses_expired ? std::optional(context_.environment.executor.WallNow()) : std::nullopt;
+}
+
+bool DiscoveryCall::Concerns(const std::string& channel) const { return std::ranges::count(channels_, channel) > 0; }
 
 void DiscoveryCall::AnswerNext() {
   checked_channel_ = nullptr;
-  if (answered_ == request_.queries_size()) {
-    return End({.status = {}, .response = base::Bytes(response_.Take())});
-  }
-  const discovery::Query& query = request_.queries(answered_);
-  if (query.channel().empty()) return AnswerAboutPeer();
-  const auto found = context_.channels.find(query.channel());
+  if (answered_ == channels_.size()) return End({.status = {}, .response = base::Bytes(response_.Take())});
+  const std::string& name = channels_[answered_];
+  if (denied_.contains(name)) return AddError(kDiscoveryDenied);
+  if (name.empty()) return AnswerAboutPeer();
+  const auto found = context_.channels.find(name);
   if (found == context_.channels.end()) {
     const bool may_come = context_.sources.opens_channels && context_.sources.opens_channels();
     return may_come ? Refuse(StatusCode::kUnavailable, kOpeningChannels) : Deny("the peer is not in that channel");
@@ -120,9 +144,13 @@ void DiscoveryCall::AnswerNext() {
   checked_sequence_ = channel.judged.config()->sequence();
   pending_ = context_.environment.workers.Run(
       base::WorkKind::kVerify,
-      [config = channel.judged.config(), request = signature_] { return CheckWriter(*config, request); },
-      [this, &query, &channel](const Result<void>& allowed) {
-        allowed ? AnswerWhenCurrent(query, channel) : Deny(allowed.error().message);
+      [config = channel.judged.config(), request = signature_, now = TimeForExpiry()] {
+        const Result<void> allowed = CheckWriter(*config, request);
+        return allowed ? CheckUnexpired(validation::DeserializeKnown(config->msp_manager(), request.identity), now)
+                       : allowed;
+      },
+      [this, &channel](const Result<void>& allowed) {
+        allowed ? AnswerWhenCurrent(DecodedQuery(), channel) : Deny(allowed.error().message);
       });
 }
 
@@ -130,12 +158,14 @@ void DiscoveryCall::AnswerNext() {
 void DiscoveryCall::AnswerAboutPeer() {
   pending_ = context_.environment.workers.Run(
       base::WorkKind::kVerify,
-      [own = context_.own, request = signature_, any_member = context_.config.members_see_peers] {
-        return CheckOrganization(*own, request, any_member);
+      [own = context_.own, request = signature_, any_member = context_.config.members_see_peers,
+       now = TimeForExpiry()] {
+        const Result<void> allowed = CheckOrganization(*own, request, any_member);
+        return allowed ? CheckUnexpired(endorsement::FindMember(*own, request.identity), now) : allowed;
       },
       [this](const Result<void>& allowed) {
         if (!allowed) return Deny(allowed.error().message);
-        if (!request_.queries(answered_).has_local_peers()) return AddError("a query of this kind needs a channel");
+        if (!DecodedQuery().has_local_peers()) return AddError("a query of this kind needs a channel");
         const Members* members = context_.sources.everybody;
         if (members == nullptr && !context_.channels.empty()) members = &context_.channels.begin()->second.members;
         if (members == nullptr) return AddError("the peer serves no channel");
@@ -272,21 +302,25 @@ void DiscoveryCall::Add(const discovery::QueryResult& result) { AddSerialized(re
 
 // Only the log has the reason, so that no client learns which channels exist.
 void DiscoveryCall::Deny(std::string_view reason) {
+  const std::string& channel = channels_[answered_];
+  denied_.insert(channel);
   if (!std::exchange(has_logged_denial_, true)) {
-    const std::string& channel = request_.queries(answered_).channel();
     context_.environment.log.Renamed("discovery")
         .Warn("refused discovery of {} by {}: {}",
               channel.empty() ? "local peers" : "channel '" + endorsement::ShortenForLog(channel) + "'",
               endorsement::DescribeCreator(signature_.identity), endorsement::ShortenForLog(reason));
   }
-  AddError("access denied");
+  AddError(kDiscoveryDenied);
 }
 
 void DiscoveryCall::AddError(std::string message) { Add(ErrorResult(std::move(message))); }
 
 void DiscoveryCall::AddSerialized(base::ByteView result) {
   // A configuration block that came meanwhile may have revoked the client, so the query begins again.
-  if (checked_channel_ != nullptr && checked_channel_->config()->sequence() != checked_sequence_) return AnswerNext();
+  if (checked_channel_ != nullptr && checked_channel_->config()->sequence() != checked_sequence_) {
+    denied_.clear();
+    return AnswerNext();
+  }
   response_.Element(1, result);
   ++answered_;
   AnswerNext();

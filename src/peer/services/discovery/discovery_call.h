@@ -4,6 +4,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,7 +52,8 @@ class DiscoveryCall {
   using Search = std::function<discovery::QueryResult(const std::vector<EndorsementTerms>& terms,
                                                       const msp::ChannelConfig& config, std::vector<Candidate>&)>;
 
-  std::size_t CountQuestions() const;
+  std::optional<base::WallTime> TimeForExpiry() const;
+  const discovery::Query& DecodedQuery();
   void AnswerNext();
   void AnswerAboutPeer();
   void AnswerWhenCurrent(const discovery::Query& query, DiscoveryChannel& channel);
@@ -70,9 +73,11 @@ class DiscoveryCall {
   DiscoveryContext& context_;
   std::unique_ptr<base::UnaryCall> call_;
   std::function<void()> over_;
-  discovery::Request request_;
+  std::vector<std::string> channels_;  // one for each query
+  std::set<std::string> denied_;       // the channels whose policy has refused the client
+  discovery::Request request_;         // It is empty until the client has passed a check.
   msp::SignedData signature_;
-  int answered_ = 0;            // so many queries
+  std::size_t answered_ = 0;    // so many queries
   wire::FieldWriter response_;  // a discovery.Response
   bool has_logged_denial_ = false;
   // The channel of the present query, and the configuration that the client is checked against. Null without a channel.

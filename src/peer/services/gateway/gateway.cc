@@ -57,7 +57,8 @@ class Gateway::Impl {
     });
     Serve(kRelayedSubmit.path, [this](GatewayCall& call) {
       if (!Enter(call, context_.submissions)) return;
-      call.Admit(MakeAdmitted(call, PathOf(call.client(), {}, call.stream().peer()), AdmittedCall::Kind::kSubmit),
+      call.Admit(MakeAdmitted(call.request().size(), PathOf(call.client(), {}, call.stream().peer()),
+                              AdmittedCall::Kind::kSubmit),
                  [this, &call] { Relay(call, kRelayedSubmit); });
     });
     Serve("/gateway.Gateway/CommitStatus", [this](GatewayCall& call) {
@@ -129,16 +130,18 @@ class Gateway::Impl {
   // Only evaluations and endorsements are refused when the peer is busy: the other methods finish what they began.
   void AdmitProposal(GatewayCall& call, AdmittedCall::Kind kind, base::Task begin) {
     constexpr std::uint32_t kProposalField = 3;
+    const auto weight = WeighProposalRequest(call.request());
+    if (!weight) return call.Fail(StatusCode::kResourceExhausted, weight.error().message);
     const base::ByteView creator = endorsement::CreatorOf(ledger::BytesField(call.request(), kProposalField));
     const base::ClientPath client = PathOf(call.client(), creator, call.stream().peer());
     if (!Enter(call, TakePlace(context_.running, client, call.stream().peer()))) return;
-    call.Admit(MakeAdmitted(call, client, kind), std::move(begin));
+    call.Admit(MakeAdmitted(*weight, client, kind), std::move(begin));
   }
 
-  std::shared_ptr<AdmittedCall> MakeAdmitted(const GatewayCall& call, const base::ClientPath& client,
+  std::shared_ptr<AdmittedCall> MakeAdmitted(std::size_t request_bytes, const base::ClientPath& client,
                                              AdmittedCall::Kind kind) const {
     if (context_.config.admission == nullptr) return nullptr;
-    return std::make_shared<AdmittedCall>(*context_.config.admission, client, kind, call.request().size());
+    return std::make_shared<AdmittedCall>(*context_.config.admission, client, kind, request_bytes);
   }
 
   void Relay(GatewayCall& call, const RelayedMethod& method) {

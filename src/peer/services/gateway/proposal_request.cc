@@ -72,6 +72,21 @@ base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request, en
                          .has_transient_data = has_transient_data};
 }
 
+base::Result<std::size_t> WeighProposalRequest(const base::Bytes& request) {
+  constexpr std::size_t kMaxRequestFields = 1000;
+  std::size_t fields = 0;
+  for (wire::FieldReader reader(request); reader.Next();) {
+    if (++fields <= kMaxRequestFields) continue;
+    return Fail(ErrorCode::kExhausted, "the request has more than the limit of {} organisations and other fields",
+                kMaxRequestFields);
+  }
+  if (request.size() <= endorsement::AdmittedCall::kSmallRequest) return request.size();
+  const auto content = ReadContent(request);
+  if (!content || !*content) return request.size();  // ReadProposalRequest says what is wrong.
+  const auto weight = endorsement::WeighProposal(**content);
+  return weight ? *weight + request.size() - (*content)->size() : weight;
+}
+
 base::Result<SubmitRequest> ReadSubmitRequest(const base::Bytes& request) {
   const auto fields = wire::ReadFlat(request, {kRequestId, kRequestChannel});
   const auto content = ReadContent(request);

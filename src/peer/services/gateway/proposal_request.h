@@ -32,6 +32,9 @@ base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request);
 // Does the same, and leaves the decoded proposal with `call`, unless that is null.
 base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request, endorsement::AdmittedCall* call);
 
+// Does for such a request what endorsement::WeighProposal does for a proposal.
+base::Result<std::size_t> WeighProposalRequest(const base::Bytes& request);
+
 struct SubmitRequest {
   base::Bytes envelope;  // serialised common.Envelope
   std::string channel;

@@ -7,6 +7,7 @@
 #include "delivery/client_name.h"
 #include "endorsement/admission.h"
 #include "endorsement/proposal.h"
+#include "endorsement/proposal_form.h"
 #include "endorsement/proposal_log.h"
 #include "services/client_path.h"
 #include "validation/chaincode_definitions.h"
@@ -53,6 +54,8 @@ void ProposalService::AddChannel(const std::string& name, JudgedChannel& channel
 }
 
 void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
+  const auto weight = endorsement::WeighProposal(call->request());
+  if (!weight) return call->Respond(RefusalWith(base::StatusCode::kResourceExhausted, weight.error().message));
   const base::ClientPath client = PathOf(delivery::ClientOf(call->peer(), config_.mutual_tls),
                                          endorsement::CreatorOf(call->request()), call->peer());
   auto place = TakePlace(places_, client, call->peer());
@@ -71,7 +74,7 @@ void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
   running.call = std::move(call);
   if (config_.admission != nullptr) {
     running.admitted = std::make_shared<endorsement::AdmittedCall>(
-        *config_.admission, client, endorsement::AdmittedCall::Kind::kEndorsement, running.call->request().size());
+        *config_.admission, client, endorsement::AdmittedCall::Kind::kEndorsement, *weight);
     if (!running.admitted->TakeMemory()) return running.admitted->AwaitMemory([this, id] { Begin(id); });
   }
   Begin(id);

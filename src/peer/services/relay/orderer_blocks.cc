@@ -1,6 +1,10 @@
 #include "services/relay/orderer_blocks.h"
 
+#include <set>
 #include <utility>
+
+#include "msp/msp_principal.pb.h"
+#include "validation/known_identities.h"
 
 namespace grapevine::services {
 
@@ -11,13 +15,43 @@ constexpr char kDeliver[] = "/orderer.AtomicBroadcast/Deliver";
 // The size of the responses that are kept for peers that come a little later than the first.
 constexpr std::size_t kMaxSharedBytes = 64UL << 20;
 
+struct RelayVerdict {
+  base::Result<base::WallTime> allowed;
+  std::string msp_without_roles{};  // It is set if the caller is served only because it may be a peer.
+};
+
+bool HasMspRole(const msp::ChannelConfig& config, const msp::Identity& identity, ::common::MSPRole::MSPRoleType type) {
+  ::common::MSPRole role;
+  role.set_msp_identifier(identity.msp_id());
+  role.set_role(type);
+  ::common::MSPPrincipal principal;
+  principal.set_principal(role.SerializeAsString());
+  return config.msp_manager().CheckPrincipal(identity, principal).has_value();
+}
+
+// Runs on a worker.
+RelayVerdict CheckRelayReader(const CheckReader& check, const msp::ChannelConfig& config,
+                              const msp::SignedData& request, bool requires_roles) {
+  const auto reader = check(config, config.in_maintenance() ? "/Channel/Orderer/Readers" : "/Channel/Readers", request);
+  if (!reader) return {reader};
+  const auto identity = validation::DeserializeKnown(config.msp_manager(), request.identity);
+  const auto has_role = [&](auto type) { return identity && HasMspRole(config, **identity, type); };
+  if (has_role(::common::MSPRole::PEER) || has_role(::common::MSPRole::ORDERER)) return {reader};
+  const std::string policy = PolicyOf(config, "event/Block");
+  const auto client = check(config, policy, request);
+  if (client) return {reader};
+  // NodeOUs give each valid identity exactly one of the four roles.
+  if (requires_roles || !identity || has_role(::common::MSPRole::CLIENT) || has_role(::common::MSPRole::ADMIN)) {
+    return {base::Wrap(client.error(), "the caller does not have the role peer, and event/Block needs {}", policy)};
+  }
+  return {reader, (*identity)->msp_id()};
+}
+
 }  // namespace
 
 class OrdererBlocks::Source final : public delivery::DeliverSource {
  public:
-  Source(const base::Environment& environment, BlockResponses& responses, const CheckReader& check,
-         OrderedChannel& channel)
-      : environment_(environment), responses_(responses), check_(check), channel_(channel) {}
+  Source(OrdererBlocks& service, OrderedChannel& channel) : service_(service), channel_(channel) {}
 
   const OrderedChannel& channel() const { return channel_; }
 
@@ -25,29 +59,40 @@ class OrdererBlocks::Source final : public delivery::DeliverSource {
   std::uint64_t first_block() const override { return channel_.first_block(); }
   base::Handle ReadResponse(std::uint64_t number, bool headers_only, Done<base::Bytes> done) override {
     const ResponseForm form = headers_only ? ResponseForm::kOrderedHeader : ResponseForm::kOrderedBlock;
-    return responses_.Read(channel_, number, form, std::move(done));
+    return service_.responses_.Read(channel_, number, form, std::move(done));
   }
   base::Handle OnGrowth(std::function<void()> grown) override { return channel_.OnGrowth(std::move(grown)); }
   base::Handle CheckAccess(base::Bytes identity, base::Bytes signature, base::Bytes message,
                            Done<base::WallTime> done) override {
-    return environment_.workers.Run(
+    return service_.environment_.workers.Run(
         base::WorkKind::kVerify,
-        [check = check_, config = channel_.config(),
+        [check = service_.check_, config = channel_.config(), requires_roles = service_.requires_roles_,
          request =
              msp::SignedData{
                  .data = std::move(message), .identity = std::move(identity), .signature = std::move(signature)}] {
-          return check(*config, config->in_maintenance() ? "/Channel/Orderer/Readers" : "/Channel/Readers", request);
+          return CheckRelayReader(check, *config, request, requires_roles);
         },
-        std::move(done));
+        [this, done = std::move(done)](RelayVerdict verdict) mutable {
+          if (!verdict.msp_without_roles.empty()) WarnOfMissingRoles(verdict.msp_without_roles);
+          done(std::move(verdict.allowed));
+        });
   }
   std::uint64_t config_sequence() const override { return channel_.config()->sequence(); }
   bool is_supplied() const override { return channel_.is_supplied(); }
 
  private:
-  const base::Environment& environment_;
-  BlockResponses& responses_;
-  const CheckReader& check_;
+  void WarnOfMissingRoles(const std::string& msp_id) {
+    if (!warned_of_.insert(msp_id).second) return;
+    service_.environment_.log.Warn(
+        "channel {}: the relay gives blocks to a member of {} that event/Block refuses, because that MSP has no "
+        "NodeOUs "
+        "to tell peers from clients: enable them, or set grapevine.relay.enabled to false; level 0.7 refuses it",
+        channel_.config()->channel_id(), msp_id);
+  }
+
+  OrdererBlocks& service_;
   OrderedChannel& channel_;
+  std::set<std::string> warned_of_;  // MSP ids
 };
 
 OrdererBlocks::OrdererBlocks(const base::Environment& environment, base::Server& server,
@@ -62,7 +107,7 @@ OrdererBlocks::OrdererBlocks(const base::Environment& environment, base::Server&
 OrdererBlocks::~OrdererBlocks() = default;
 
 void OrdererBlocks::AddChannel(const std::string& name, OrderedChannel& channel) {
-  const auto added = sources_.try_emplace(name, std::make_unique<Source>(environment_, responses_, check_, channel));
+  const auto added = sources_.try_emplace(name, std::make_unique<Source>(*this, channel));
   streams_.AddChannel(kDeliver, name, *added.first->second);
 }
 

@@ -20,9 +20,10 @@ namespace grapevine::services {
 using CheckReader = std::function<base::Result<base::WallTime>(
     const msp::ChannelConfig& config, const std::string& policy, const msp::SignedData& request)>;
 
-// Serves the method from construction to destruction, with limits of its own. Clients that satisfy /Channel/Readers may
-// read; while the ordering service is in maintenance, /Channel/Orderer/Readers. Where no new blocks come, streams end
-// with SERVICE_UNAVAILABLE, so that peers go to another orderer. One executor.
+// Serves the method from construction to destruction, with limits of its own. Callers must satisfy /Channel/Readers;
+// while the ordering service is in maintenance, /Channel/Orderer/Readers. Those that are no peers or orderers must
+// satisfy the ACL event/Block too. Where no new blocks come, streams end with SERVICE_UNAVAILABLE, so that peers go to
+// another orderer. One executor.
 class OrdererBlocks {
  public:
   // `server` is borrowed and must outlive it.
@@ -36,6 +37,9 @@ class OrdererBlocks {
   void AddChannel(const std::string& name, OrderedChannel& channel);
   // Stops serving a channel. Its readers get NOT_FOUND.
   void RemoveChannel(const std::string& name);
+  // An identity of an MSP without NodeOUs may be a peer, so it is served with a warning. After this call it counts as a
+  // client.
+  void RequireRoles() { requires_roles_ = true; }
   // Tells all clients SERVICE_UNAVAILABLE for as long as this object and the server live. Call it before the server
   // shuts down.
   void Stop() { streams_.Stop(); }
@@ -45,6 +49,7 @@ class OrdererBlocks {
 
   base::Environment environment_;
   const CheckReader check_;
+  bool requires_roles_ = false;
   BlockResponses responses_;
   std::map<std::string, std::unique_ptr<Source>> sources_;
   delivery::DeliverStreams streams_;

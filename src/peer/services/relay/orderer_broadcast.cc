@@ -10,7 +10,10 @@
 #include "msp/consenters.h"
 #include "orderer/ab.pb.h"
 #include "services/access.h"
+#include "services/nested_fields.h"
 #include "services/relay/submission.h"
+#include "wire/field_reader.h"
+#include "wire/flat_message.h"
 
 namespace grapevine::services {
 
@@ -26,20 +29,20 @@ struct OrderedEnvelope {
   msp::SignedData request;
 };
 
-Result<OrderedEnvelope> ParseOrdered(base::ByteView message) {
-  common::Envelope envelope;
-  common::Payload payload;
-  common::ChannelHeader channel;
-  common::SignatureHeader signature;
-  if (!envelope.ParseFromArray(message.data(), static_cast<int>(message.size())) ||
-      !payload.ParseFromString(envelope.payload()) || !channel.ParseFromString(payload.header().channel_header()) ||
-      !signature.ParseFromString(payload.header().signature_header())) {
+// The sender is not authenticated yet, so the envelope is read in place.
+Result<OrderedEnvelope> ParseOrdered(const base::Bytes& message) {
+  const auto envelope = wire::ReadFlat(message);
+  const base::ByteView payload = envelope ? envelope->bytes[1] : base::ByteView();
+  // The fields lead through Payload and Header to ChannelHeader and SignatureHeader.
+  auto channel = Follow(payload, {{1, true}, {1}, {4}});
+  auto creator = Follow(payload, {{1, true}, {2}, {1}});
+  if (!envelope || !channel || !creator || !wire::IsUtf8(*channel)) {
     return base::Fail(base::ErrorCode::kInvalid, "the envelope or one of its headers does not decode");
   }
-  return OrderedEnvelope{.channel = channel.channel_id(),
-                         .request = {.data = base::Bytes::Copy(envelope.payload()),
-                                     .identity = base::Bytes::Copy(signature.creator()),
-                                     .signature = base::Bytes::Copy(envelope.signature())}};
+  return OrderedEnvelope{.channel = std::move(*channel),
+                         .request = {.data = message.Slice(payload),
+                                     .identity = base::Bytes(std::move(*creator)),
+                                     .signature = message.Slice(envelope->bytes[2])}};
 }
 
 }  // namespace

@@ -8,6 +8,8 @@
 #endif
 
 #include <algorithm>
+#include <array>
+#include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <string>
@@ -16,7 +18,10 @@
 #include <vector>
 
 #include "app/command_line.h"
+#include "config/value.h"
 #include "crypto/openssl_check.h"
+#include "dev/service_bridge.h"
+#include "os/crash_guard.h"
 #include "os/first_process.h"
 #include "os/simulation_memory.h"
 
@@ -34,8 +39,26 @@ constexpr bool kIsOptimised = true;
 constexpr bool kIsOptimised = false;
 #endif
 
+namespace {
+
+// These commands have only keys that follow from a seed, and developers attach debuggers to them.
+bool HasNoSecrets(std::string_view command) {
+  constexpr std::array kCommands = {"dev", grapevine::app::kBridgeCommand, "demo", "simulate", "testnet"};
+  return std::ranges::find(kCommands, command) != kCommands.end();
+}
+
+// Every command follows the variable of grapevine.coreDumps, and `node start` also the key in its file.
+bool AsksForCoreDumps() {
+  const char* const text = std::getenv("CORE_GRAPEVINE_COREDUMPS");
+  return text != nullptr && grapevine::config::ParseBoolean(grapevine::config::CleanVariable(text)).value_or(false);
+}
+
+}  // namespace
+
 int main(int argc, char** argv) {
+  if (argc < 2 || !HasNoSecrets(argv[1])) grapevine::runtime::AllowCoreDumps(AsksForCoreDumps());
   grapevine::runtime::SuperviseIfFirstProcess(argv);
+  grapevine::runtime::ReportCrashes("grapevine " GRAPEVINE_VERSION " (" GRAPEVINE_COMMIT ")");
   // A thread that waits for a token is left behind at the end, and may still use OpenSSL while the process exits.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   if (argc > 1 && std::string_view(argv[1]) == "simulate") grapevine::runtime::TuneForSimulation(argv);

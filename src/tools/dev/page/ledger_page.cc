@@ -11,6 +11,7 @@
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "client/printable.h"
+#include "config/access_table.h"
 #include "dev/calls/shown_text.h"
 #include "dev/compatibility.h"
 #include "dev/page/ledger_views.h"
@@ -31,9 +32,6 @@ using base::Result;
 using nlohmann::json;
 
 namespace {
-
-// This bounds the arguments and the transient data of a call.
-constexpr std::size_t kMaxPageBodyBytes = 4UL << 20;
 
 PageAccess AccessOf(const LedgerPageSources& page) { return {.token = page.token, .is_exposed = !page.token.empty()}; }
 
@@ -285,13 +283,13 @@ void GuardLogSpec(const DevWorld& world, const PageAccess& access, runtime::Oper
 void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& options,
                    runtime::OperationsSources& sources) {
   options.has_guarded_routes = true;
-  options.limits.max_body_bytes = kMaxPageBodyBytes;
+  options.limits.max_body_bytes = config::FindAccessRule(config::Listener::kDevPage, "/ledger/")->max_request_bytes;
   options.limits.connection_time = PeerClient::kCallTimeout;
   const auto page = std::make_shared<const LedgerPageSources>(std::move(page_sources));
   PageRoutes routes(page->world.waiter.loop(), sources.routes, AccessOf(*page));
   GuardLogSpec(page->world, AccessOf(*page), sources);
   routes.AddHtml("/network", view::Page(), view::PagePolicy());
-  // The operations endpoint serves this route on loopback, as on any peer. It has no ledger data.
+  // The operations endpoint serves this route on loopback, as on any peer.
   if (!page->token.empty()) {
     routes.AddImmediate("/network.json", [network = sources.network](const HttpRequest& request) {
       return PageResponse(network ? network(EntryOrEmpty(request.arguments, "since")) : "null");
@@ -317,6 +315,12 @@ void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& o
     return PageResponse(number ? page->calls.Describe(*number) : "null");
   });
   AddUserRoutes(page, routes);
+  // A route that the table of access rules lacks is not served.
+  std::erase_if(sources.routes, [](const auto& route) {
+    const std::string path = route.first.substr(route.first.find('/'));
+    return config::FindAccessRule(config::Listener::kDevPage, path) == nullptr &&
+           config::FindAccessRule(config::Listener::kOperations, path) == nullptr;
+  });
 }
 
 }  // namespace grapevine::app

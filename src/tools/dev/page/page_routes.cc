@@ -11,6 +11,7 @@
 #include "crypto/hash.h"
 #include "dev/dev_authorities.h"
 #include "dev/page/browser_parts.h"
+#include "http/host_name.h"
 #include "os/worker_pool.h"
 #include "view/assembled_page.h"
 
@@ -95,9 +96,7 @@ std::string MakePageToken() { return base::ToHex(DeviceRandomBytes(kPageTokenByt
 // Origin when a script asks across origins, and Sec-Fetch-Site also when an element does.
 base::Result<void> PageAccess::Check(const HttpRequest& request) const {
   const std::string host = EntryOrEmpty(request.headers, "host");
-  const std::size_t last = host.find_last_not_of("0123456789");
-  const std::string name = base::ToLower(last == host.rfind(':') ? host.substr(0, last) : host);
-  if (!is_exposed && name != "127.0.0.1" && name != "localhost" && name != "[::1]") {
+  if (!is_exposed && !runtime::IsLoopbackName(host)) {
     return Fail(ErrorCode::kDenied, "this is served only under the names 127.0.0.1 and localhost");
   }
   const std::string site = EntryOrEmpty(request.headers, "sec-fetch-site");

@@ -1,0 +1,90 @@
+#include "config/access_table.h"
+
+#include <algorithm>
+#include <array>
+
+namespace grapevine::config {
+namespace {
+
+constexpr std::size_t kEmptyRequestBytes = 1UL << 10;
+constexpr std::size_t kOperationsBodyBytes = 4UL << 10;
+constexpr std::size_t kGreetingBytes = 64UL << 10;
+// This is twice the largest identity that an MSP accepts.
+constexpr std::size_t kSignedQuestionBytes = 128UL << 10;
+constexpr std::size_t kQueryBytes = 1UL << 20;
+// This bounds the arguments and the transient data of a call from the web UI.
+constexpr std::size_t kPageCallBytes = 4UL << 20;
+
+constexpr auto MakeAccessRules() {
+  using enum Audience;
+  using enum Listener;
+  return std::to_array<AccessRule>({
+      {kPeer, "/protos.Endorser/ProcessProposal", kChannelPolicy, kMessageLimit,
+       "`peer/Propose`; system chaincodes have their own rules"},
+      {kPeer, "/gateway.Gateway/Evaluate", kChannelPolicy, kMessageLimit, "`peer/Propose`, at each endorser"},
+      {kPeer, "/gateway.Gateway/Endorse", kChannelPolicy, kMessageLimit, "`peer/Propose`, at each endorser"},
+      {kPeer, "/gateway.Gateway/Submit", kAnyone, kMessageLimit, "the orderer checks the envelope"},
+      {kPeer, "/gateway.Gateway/CommitStatus", kChannelPolicy, kSignedQuestionBytes, "`gateway/CommitStatus`"},
+      {kPeer, "/gateway.Gateway/ChaincodeEvents", kChannelPolicy, kSignedQuestionBytes, "`gateway/ChaincodeEvents`"},
+      {kPeer, "/protos.Deliver/Deliver", kChannelPolicy, kQueryBytes, "`event/Block`"},
+      {kPeer, "/protos.Deliver/DeliverFiltered", kChannelPolicy, kQueryBytes, "`event/FilteredBlock`"},
+      {kPeer, "/protos.Deliver/DeliverWithPrivateData", kChannelPolicy, kQueryBytes,
+       "`event/Block`, and each collection's policy"},
+      {kPeer, "/discovery.Discovery/Discover", kChannelPolicy, kQueryBytes,
+       "Writers; without a channel, own administrators"},
+      {kPeer, "/orderer.AtomicBroadcast/Deliver", kChannelPolicy, kQueryBytes,
+       "`/Channel/Readers`; clients also need `event/Block`"},
+      {kPeer, "/orderer.AtomicBroadcast/Broadcast", kChannelPolicy, kMessageLimit,
+       "`/Channel/Writers`; the orderer checks expiry"},
+      {kPeer, "/protos.Snapshot/Generate", kOwnAdmins, kSignedQuestionBytes},
+      {kPeer, "/protos.Snapshot/Cancel", kOwnAdmins, kSignedQuestionBytes},
+      {kPeer, "/protos.Snapshot/QueryPendings", kOwnAdmins, kSignedQuestionBytes},
+      {kPeer, "/grapevine.Network/Arrivals", kOwnOrganization, kSignedQuestionBytes},
+      {kPeer, "/gossip.Gossip/GossipStream", kKnownIdentities, kGreetingBytes, "the limit ends with the handshake"},
+      {kPeer, "/gossip.Gossip/Ping", kAnyone, kEmptyRequestBytes},
+      {kPeer, "/grpc.health.v1.Health/Check", kAnyone, kEmptyRequestBytes},
+      {kPeer, "/grpc.health.v1.Health/Watch", kAnyone, kEmptyRequestBytes},
+      {kChaincodes, "/protos.ChaincodeSupport/Register", kLaunchedChaincode, kGreetingBytes,
+       "the limit ends with the registration"},
+      {kAdminSocket, "/grapevine.Admin/*", kOwnUser, kMessageLimit},
+      {kOperations, "/healthz", kAnyone, kOperationsBodyBytes, "with TLS, the reasons need a certificate"},
+      {kOperations, "/readyz", kAnyone, kOperationsBodyBytes, "with TLS, the reasons need a certificate"},
+      {kOperations, "/version", kAnyone, kOperationsBodyBytes},
+      {kOperations, "/metrics", kMonitoring, kOperationsBodyBytes},
+      {kOperations, "/troubles", kMonitoring, kOperationsBodyBytes},
+      {kOperations, "/logspec", kOperators, kOperationsBodyBytes},
+      {kOperations, "/", kOperators, kOperationsBodyBytes},
+      {kOperations, "/network.json", kOperators, kOperationsBodyBytes, "no text of the log under a foreign host name"},
+      {kOperations, "/transactions.json", kOperators, kOperationsBodyBytes,
+       "empty, except in `dev` under a loopback name"},
+      {kDevSocket, "/grapevine.Dev/*", kOwnUser, kMessageLimit},
+      {kDevPage, "/network", kAnyone, kOperationsBodyBytes, "the page has no data"},
+      {kDevPage, "/ledger/*", kOwnPage, kPageCallBytes},
+      {kOrderer, "/orderer.AtomicBroadcast/Deliver", kChannelPolicy, kQueryBytes, "`/Channel/Readers`"},
+      {kOrderer, "/orderer.AtomicBroadcast/Broadcast", kChannelPolicy, kMessageLimit, "`/Channel/Writers`"},
+      {kOrderer, "/grpc.health.v1.Health/Check", kAnyone, kEmptyRequestBytes},
+  });
+}
+
+constexpr auto kAccessRules = MakeAccessRules();
+
+}  // namespace
+
+std::span<const AccessRule> AccessRules() { return kAccessRules; }
+
+const AccessRule* FindAccessRule(Listener listener, std::string_view path) {
+  const auto* const found = std::ranges::find_if(kAccessRules, [&](const AccessRule& rule) {
+    if (rule.listener != listener) return false;
+    return rule.path.ends_with('*') ? path.starts_with(rule.path.substr(0, rule.path.size() - 1)) : path == rule.path;
+  });
+  return found == kAccessRules.end() ? nullptr : found;
+}
+
+std::function<std::optional<std::size_t>(std::string_view method)> RequestLimitsOf(Listener listener) {
+  return [listener](std::string_view method) -> std::optional<std::size_t> {
+    const AccessRule* const rule = FindAccessRule(listener, method);
+    return rule != nullptr ? std::optional(rule->max_request_bytes) : std::nullopt;
+  };
+}
+
+}  // namespace grapevine::config
