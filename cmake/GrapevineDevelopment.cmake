@@ -44,6 +44,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # In a unity build it takes every type of an anonymous namespace in a .cc for one in a header.
   add_compile_options($<$<BOOL:${CMAKE_UNITY_BUILD}>:-Wno-subobject-linkage>)
 endif()
+include(${CMAKE_CURRENT_LIST_DIR}/GrapevineHardening.cmake)
 if(GRAPEVINE_SANITIZE)
   add_compile_options(-fsanitize=${GRAPEVINE_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${GRAPEVINE_SANITIZE})

@@ -25,6 +25,8 @@ install_in_package(program FILES grapevine.service grapevine@.service DESTINATIO
 install_in_package(program FILES debian/copyright DESTINATION /usr/share/doc/grapevine)
 install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/copy_manual.sh\"
                                  \"\$ENV{DESTDIR}/usr/share/doc/grapevine\" COMMAND_ERROR_IS_FATAL ANY)")
+install_in_package(program CODE "execute_process(COMMAND \"${CMAKE_CURRENT_SOURCE_DIR}/make_sbom.sh\" --program \"$<TARGET_FILE:grapevine>\"
+                                 OUTPUT_FILE \"\$ENV{DESTDIR}/usr/share/doc/grapevine/sbom.cdx.json\" COMMAND_ERROR_IS_FATAL ANY)")
 install_in_package(program DIRECTORY chart go chart/monitoring DESTINATION /usr/share/grapevine)
 install_in_package(development FILES debian/copyright DESTINATION /usr/share/doc/libgrapevine-dev)
 install_in_package(development DIRECTORY ${PROJECT_SOURCE_DIR}/examples/print_blocks

@@ -3,6 +3,7 @@
 . "$(dirname "$0")/common.sh"
 install_packages build libraries packages image
 build image -- grapevine >&2
+packaging/check_hardening.sh build/image/src/grapevine
 rm -rf build/image/root
 packaging/peer/make_root.sh build/image/src/grapevine build/image/root
 du -sh --si --apparent-size build/image/root

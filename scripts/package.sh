@@ -26,6 +26,9 @@ release=$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y%m%d%H%M%S 2> /de
 rm -rf build/packages
 cpack --config build/package/CPackConfig.cmake -B build/packages -D CPACK_DEBIAN_PACKAGE_RELEASE="$release" >&2
 rm -rf build/packages/_CPack_Packages
+packaging/check_hardening.sh build/package/src/grapevine
+# The packages are stripped. These files turn a backtrace into source lines (docs/operate/security.md#crashes).
+strip --only-keep-debug -o build/packages/grapevine-debian.debug build/package/src/grapevine
 
 make_archive() { # make_archive PRESET SYSTEM PROCESSOR
   local version
@@ -33,6 +36,7 @@ make_archive() { # make_archive PRESET SYSTEM PROCESSOR
   version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "build/$1/CMakeCache.txt")
   packaging/archive/make_archive.sh "build/$1/packaging/archive/grapevine_portable" build/package/packaging "$2" \
     "build/packages/grapevine-$version-linux-$3.tar.gz"
+  "${STRIP:-strip}" --only-keep-debug -o "build/packages/grapevine-linux-$3.debug" "build/$1/packaging/archive/grapevine_portable"
 }
 [ "$option" = --deb-only ] || make_archive package / "$(uname -m | sed s/aarch64/arm64/)"
 if [ "$option" = --arm64 ]; then

@@ -3,6 +3,9 @@ find_package(GTest REQUIRED)
 
 # Tests spend their time in the libraries, so their own code is compiled in the quickest way (docs/internals/design.md).
 add_compile_options(-O0)
+if(GRAPEVINE_IS_HARDENED)  # Some releases of glibc warn of this macro without optimisation.
+  add_compile_options(-Wp,-U_FORTIFY_SOURCE)
+endif()
 if(GRAPEVINE_SANITIZE MATCHES address AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # These checks of every member access take most of the time that sanitizers add to compiling. The libraries keep them.
   add_compile_options(-fsanitize-address-outline-instrumentation -fno-sanitize=alignment,function,null,vptr)

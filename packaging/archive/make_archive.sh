@@ -13,6 +13,7 @@ top=$work/$name
 mkdir -p "$top"/{bin,licenses/common-licenses}
 "${STRIP:-strip}" -o "$top/bin/grapevine" "$program"
 "$here/check_program.sh" "$top/bin/grapevine"
+"$here/../check_hardening.sh" "$program"
 install -D "$pages/grapevine.1.gz" "$top/share/man/man1/grapevine.1.gz"
 install -D "$pages/completion" "$top/share/bash-completion/completions/grapevine"
 "$here/../copy_manual.sh" "$top/share/doc/grapevine"
@@ -27,6 +28,8 @@ grep -v '^#' "$here/libraries.txt" | while read -r _ package licence; do
   cp "$system/usr/share/doc/$package/copyright" "$top/licenses/${origin%% *}.txt"
   echo "$origin${licence:+ $licence}"
 done | sort -u > "$top/licenses/packages.txt"
+mapfile -t packages < <(awk '!/^#/ {print $2}' "$here/libraries.txt")
+"$here/../make_sbom.sh" "$system" "${packages[@]}" > "$top/licenses/sbom.cdx.json"
 cp /usr/share/common-licenses/* "$top/licenses/common-licenses"
 
 find "$top" -type f -exec chmod 644 {} +

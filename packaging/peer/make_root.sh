@@ -43,6 +43,8 @@ for package in $(cat "$work/packages") base-files ca-certificates librocksdb-dev
   dpkg-query -s "$package" > "$root/var/lib/dpkg/status.d/$package"
   [ ! -e "/usr/share/doc/$package/copyright" ] || install -D -m 644 {,"$root"}"/usr/share/doc/$package/copyright"
 done
+mapfile -t packages < <(ls "$root/var/lib/dpkg/status.d")
+"$here/../make_sbom.sh" / "${packages[@]}" > "$root/usr/share/doc/grapevine/sbom.cdx.json"
 
 data=$(printf '%s\n' "${files[@]}" | grep /libicudata)
 "$here/../make_icu_data.sh" "$work/icu_data.S"

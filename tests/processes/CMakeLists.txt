@@ -20,6 +20,11 @@ add_test(NAME allocator COMMAND grapevine version)
 set_tests_properties(allocator PROPERTIES LABELS unit ENVIRONMENT MALLOC_CONF=stats_print:true
   PASS_REGULAR_EXPRESSION "opt.background_thread: true \\(background_thread: true\\)")
 
+if(GRAPEVINE_IS_HARDENED)
+  add_test(NAME hardening COMMAND ${PROJECT_SOURCE_DIR}/packaging/check_hardening.sh $<TARGET_FILE:grapevine>)
+  set_tests_properties(hardening PROPERTIES LABELS static)
+endif()
+
 add_library(refuse_sockets MODULE refuse_sockets.cc)
 add_test(NAME hosts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hosts_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:refuse_sockets>)
 add_test(NAME as_peer COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/as_peer_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} $<TARGET_FILE:refuse_sockets>)

@@ -11,7 +11,7 @@ trap '[ ! -s "$work/pids" ] || xargs kill < "$work/pids" 2> /dev/null || true; w
 for variable in $(compgen -e); do [[ $variable != @(CORE|FABRIC)_* ]] || unset "$variable"; done
 
 "$source/packaging/peer/make_root.sh" "$grapevine" "$work/root"
-for file in etc/os-release etc/debian_version var/lib/dpkg/status.d/{base-files,libc6}; do
+for file in etc/os-release etc/debian_version var/lib/dpkg/status.d/{base-files,libc6} usr/share/doc/grapevine/sbom.cdx.json; do
   [ -s "$work/root/$file" ] || { echo "scanners need /$file" >&2; exit 1; }
 done
 openssl x509 -noout -in "$work/root/etc/ssl/certs/ca-certificates.crt"

@@ -15,6 +15,8 @@ for file in usr/share/grapevine/core.yaml etc/default/grapevine lib/systemd/syst
   [ -s "$work/$file" ] || fail "$file is missing"
 done
 
+grep -q '"name": "libssl.*"purl": "pkg:deb/' "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "the bill of materials lacks OpenSSL"
+
 # An upgrade keeps a peer's settings: dpkg does not own core.yaml, and the image has the values that it always had.
 [ ! -e "$work/etc/grapevine/core.yaml" ] || fail "an upgrade would replace core.yaml"
 cp "$work/usr/share/grapevine/core.yaml" "$work/etc/grapevine/"

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# Prints a bill of materials in CycloneDX's JSON, from the database of dpkg.
+#   make_sbom.sh SYSTEM PACKAGE...   lists these Debian packages of SYSTEM, which is / or a sysroot
+#   make_sbom.sh --program PROGRAM   lists the packages of the shared libraries that PROGRAM loads on this system
+# Both add the libraries that consist of headers.
+set -euo pipefail
+export LC_ALL=C
+here=$(dirname "$0")
+version=$(grep -oP '^project\(Grapevine VERSION \K\S+' "$here/../CMakeLists.txt")
+system=$1
+packages=("${@:2}")
+if [ "$1" = --program ]; then
+  system=/
+  owners=$(ldd "$2" | grep -oP '(?<=\s)/\S+' | xargs realpath | while read -r file; do
+    dpkg-query -S "$file" 2> /dev/null || dpkg-query -S "${file#/usr}"
+  done | grep -v '^diversion' | cut -d: -f1)
+  mapfile -t packages <<< "$owners"
+fi
+# Other releases than Debian 12 have other numbers in these names.
+mapfile -t headers < <(awk '$1 == "-" && $2 ~ /-dev$/ {sub(/1\.74/, "1.[0-9][0-9]", $2); print $2}' "$here/archive/libraries.txt")
+distribution=$(sed -n 's/^ID=//p' /etc/os-release)
+release=$(sed -n 's/^VERSION_ID=//p' /etc/os-release | tr -d '"')
+
+# shellcheck disable=SC2016  # dpkg-query expands these.
+rows=$(dpkg-query --admindir="$system/var/lib/dpkg" -W -f '${Package} ${Architecture} ${source:Package} ${Version}\n' \
+  "${packages[@]}" "${headers[@]}" | sort -u)
+cat << END
+{
+  "bomFormat": "CycloneDX",
+  "specVersion": "1.5",
+  "version": 1,
+  "metadata": {
+    "component": {"type": "application", "name": "grapevine", "version": "$version", "licenses": [{"license": {"id": "Apache-2.0"}}]}
+  },
+  "components": [
+END
+# A package that is known but not installed has no version. Scanners look advisories up by `upstream`, the source package.
+awk -v distribution="$distribution" -v release="$release" '
+  function escaped(text) { gsub(/\+/, "%2B", text); return text }
+  NF == 4 {
+    printf "%s    {\"type\": \"library\", \"name\": \"%s\", \"version\": \"%s\", ", count++ ? ",\n" : "", $1, $4
+    printf "\"purl\": \"pkg:deb/%s/%s@%s?arch=%s&distro=%s-%s&upstream=%s\"}", distribution, escaped($1), escaped($4), $2, distribution, release, escaped($3)
+  }' <<< "$rows"
+printf '\n  ]\n}\n'
