@@ -56,8 +56,8 @@ class AccessTableTest : public ::testing::Test {
                  world_.blocks.NextConfig({{{"Application", own_.msp_id}, "MSP", testnet::MspValue(own_, {list})}}));
     ASSERT_TRUE(
         world_.AdvanceUntil([&] { return peer_->node()->FindChannel("mychannel")->follower()->height() == 3; }));
-    const auto identity = rpc::TlsIdentity::FromPem(client_.tls_certificate, client_.tls_key.PrivatePem()).value();
-    const auto trust = rpc::TlsTrust::FromPem({own_.tls_ca.certificate}).value();
+    auto identity = rpc::TlsIdentity::FromPem(client_.tls_certificate, client_.tls_key.PrivatePem()).value();
+    auto trust = rpc::TlsTrust::FromPem({own_.tls_ca.certificate}).value();
     rpc::ClientOptions client;
     client.tls = {.identity = [identity] { return identity; }, .trust = [trust] { return trust; }};
     transport_ = std::make_unique<rpc::GrpcTransport>(world_.manual_time, world_.workers, client);
@@ -94,9 +94,9 @@ class AccessTableTest : public ::testing::Test {
   std::string RequestFor(std::string_view path, const Member& caller) const {
     const std::string identity = caller.SerializedIdentity().ToString();
     const base::Bytes& certificate = connection_->peer().local_certificate;
-    const std::string proposal = Proposal(caller, Field(1, "GetChainInfo") + Field(1, "mychannel"));
+    std::string proposal = Proposal(caller, Field(1, "GetChainInfo") + Field(1, "mychannel"));
     const auto seek = delivery::From(delivery::Specified(0), delivery::Specified(0));
-    const std::string envelope =
+    std::string envelope =
         Signed(delivery::SeekPayload(seek, caller.SerializedIdentity(), world_.manual_time.WallNow(), certificate)
                    .SerializeAsString(),
                caller);
