@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "msp/idemix/claims.h"
@@ -25,11 +26,11 @@ inline std::string IdemixBytes(const nlohmann::json& row, const char* field) {
   return base::FromHex(row.at(field).get<std::string>()).value();
 }
 
-inline const nlohmann::json& IdemixRow(const nlohmann::json& rows, const std::string& name) {
+inline const nlohmann::json& IdemixRow(const nlohmann::json& rows, std::string_view name) {
   for (const nlohmann::json& row : rows) {
-    if (row.at("name") == name) return row;
+    if (row.at("name").get<std::string>() == name) return row;
   }
-  throw std::runtime_error("no row is named " + name);
+  throw std::runtime_error("no row is named " + std::string(name));
 }
 
 // Returns the IssuerPublicKey of a row of organisations.json.

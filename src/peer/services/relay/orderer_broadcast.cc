@@ -68,9 +68,11 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
     }
     envelope_ = std::move(message);
     service_.pending_bytes_ += envelope_.size();
-    check_ = service_.proofs_.Run(
-        parsed->request.identity, msp::ProofTurns::ClientAt(stream_->peer()),
-        [this, envelope = *parsed, config = channel->second->config()] { return CheckAccess(envelope, config); });
+    auto check = [this, request = parsed->request, name = parsed->channel, config = channel->second->config()] {
+      return CheckAccess(request, name, config);
+    };
+    check_ =
+        service_.proofs_.Run(parsed->request.identity, msp::ProofTurns::ClientAt(stream_->peer()), std::move(check));
   }
   void OnSent(std::size_t) override {}
   void OnHalfClose() override {
@@ -80,13 +82,11 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
   void OnEnd(const base::Status&) override { service_.clients_.erase(id_); }
 
  private:
-  base::Handle CheckAccess(OrderedEnvelope envelope, msp::ChannelConfigPtr config) {
+  base::Handle CheckAccess(const msp::SignedData& request, const std::string& name,
+                           const msp::ChannelConfigPtr& config) {
     return service_.environment_.workers.Run(
-        base::WorkKind::kVerify,
-        [config = std::move(config), request = std::move(envelope.request)] {
-          return CheckPolicy(*config, "/Channel/Writers", request);
-        },
-        [this, name = std::move(envelope.channel)](const Result<base::WallTime>& allowed) {
+        base::WorkKind::kVerify, [config, request] { return CheckPolicy(*config, "/Channel/Writers", request); },
+        [this, name](const Result<base::WallTime>& allowed) {
           check_.Reset();
           if (!allowed) return Answer(common::FORBIDDEN, allowed.error().message);
           Submit(name);
