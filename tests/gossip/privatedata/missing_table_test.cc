@@ -57,8 +57,9 @@ class FetchWaitsTest : public ::testing::Test {
     table_->Received(place, Now());
     Act();
   }
-  // Lets a round ask for the set in vain.
+  // Lets the next retry or round ask for the set in vain.
   bool EndRound(const MissingSet& set, std::size_t asked_peers = 0) {
+    if (table_->Find(set.place)->request == MissingTable::Request::kResting) WaitsAfter(1s);
     table_->Listed({set}, /*is_owed=*/false, Now());
     Act();
     if (table_->NeedsReached(set.place)) Reach();
@@ -155,6 +156,7 @@ TEST_F(FetchWaitsTest, TheKindOfASetDecidesWhichWaitsARoundEnds) {
     }
     EXPECT_EQ(waits, one.waits);
     EXPECT_EQ(overdue_, waits.ends_with('-') ? 1U : 0U);
+    if (waits == "LLL-") OutageAfter(MissingTable::kCatchUpTime);  // The two retries have made it a long wait.
     EXPECT_EQ(OutageAfter(2s), waits.ends_with('-') ? kNoOutage : 1);
   }
 }
@@ -260,6 +262,7 @@ TEST_F(FetchWaitsTest, ARestartContinuesBothKindsOfWait) {
   outcome.listener_wait = 2;
   Update(outcome);
   EXPECT_EQ(outage_, 2U);
+  EXPECT_EQ(listener_wait_, 2U);
   EXPECT_EQ(WaitsAfter(19s), "-LLA");
   Found(At(4));
   EXPECT_EQ(WaitsAfter(2s), "--L-");
@@ -392,6 +395,20 @@ TEST_F(FetchWaitsTest, OnlyPromptRefusalsOfEarlierAttemptsProlongARestAndOnlyUnt
     WaitsAfter(500ms);
     EXPECT_EQ(asked_, "13") << event;
   }
+}
+
+TEST_F(FetchWaitsTest, OnlyAnOwedRoundCutsARestShortAndItsRefusalsProlongTheRest) {
+  Miss({Set(At(1)), Set(At(2)), Set(At(3))});
+  for (const std::uint64_t block : {1U, 2U}) EndRound(Set(At(block)));
+  WaitsAfter(500ms);
+  for (const bool is_owed : {false, true}) {
+    table_->Listed({Set(At(2))}, is_owed, Now());
+    Act();
+    EXPECT_EQ(asked_, is_owed ? "1232" : "123");
+  }
+  EndRound(Set(At(2)));
+  WaitsAfter(900ms);
+  EXPECT_EQ(asked_, "1232");
 }
 
 TEST_F(FetchWaitsTest, ManySetsRestLongerButAtMostATenthOfTheThreshold) {

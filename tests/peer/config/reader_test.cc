@@ -332,10 +332,12 @@ TEST(ConfigReaderTest, NegativeValuesAreRefused) {
 
 TEST(ConfigReaderTest, NegativePullMarginIsTheDefault) {
   const OneKey read("peer.gossip.pvtData.btlPullMargin", "-1");
-  EXPECT_EQ(read.value, "10");
+  EXPECT_EQ(read.value, "0");
+  const ConfigValues later = {{"peer.gossip.pvtData.btlPullMargin", "-1"}, {"grapevine.compatibility", "0.6"}};
+  EXPECT_EQ(ReadConfiguration(later).configuration.private_data.btl_pull_margin_blocks, 10U);
   ASSERT_EQ(read.findings.size(), 1u);
   EXPECT_EQ(ToString(read.findings[0]),
-            "peer.gossip.pvtData.btlPullMargin = -1: is negative, so the default 10 is used, as in Fabric; correct it");
+            "peer.gossip.pvtData.btlPullMargin = -1: is negative, so the default 0 is used, as in Fabric; correct it");
 }
 
 TEST(ConfigReaderTest, BadValuesOfFormerlyIgnoredKeysGiveTheDefaultAndAWarning) {
@@ -490,7 +492,7 @@ TEST(ConfigReaderTest, PathsAreRelativeToTheFolderOfTheFile) {
                                              {"peer.deliveryclient.addressOverrides.0.caCertsFile", "ca.pem"},
                                              {"peer.address", "peer0:7051"}});
   ResolvePaths("/etc/fabric", reading.configuration);
-  Configuration expected;
+  Configuration expected = WithoutSettings();
   expected.msp_folder = "/etc/fabric/msp";
   expected.data_folder = "/etc/fabric/../data";
   expected.admin_socket = "/etc/fabric/../data/grapevine/admin.sock";

@@ -97,6 +97,7 @@ void MissingTable::Update(const StoreOutcome& outcome, base::SteadyTime now) {
     entry.wait = Wait::kLateListeners;
     File(entry);
     if (now >= next_turn_) next_turn_ = now + patience_;
+    actions_.listener_wait = listener_wait_;
   }
   for (const OvertakenSet& set : outcome.overtaken) Overtake(set);
   for (const SetPlace& place : outcome.arrived) {
@@ -215,7 +216,10 @@ void MissingTable::Offer(MissingSet set, bool is_round, bool is_first) {
   }
   set.is_valid = entry->set.is_valid;  // The store does not record it.
   entry->set = std::move(set);
-  MakeDue(*entry, is_first || entry->request == Request::kUnread);
+  // Only an owed round cuts a rest short, and the refusals of that attempt prolong the rest of the other sets.
+  const bool rests = entry->request == Request::kResting;
+  if (!rests || is_first) MakeDue(*entry, is_first || entry->request == Request::kUnread);
+  if (rests) entry->since = rests_[IsUrgentRecord(*entry)].began;
 }
 
 // ---- Answers
@@ -279,7 +283,7 @@ bool MissingTable::EndAttempt(Entry& entry, std::size_t asked_peers) {
   return entry.wait != before;
 }
 
-// Without a threshold no member is waited for.
+// No member is waited for without a threshold.
 bool MissingTable::Reaches(const Holders& holders) const {
   return config_.pull_time <= base::Duration::zero() ||
          (std::ranges::includes(reached_.endorsers, holders.endorsers) &&

@@ -159,9 +159,9 @@ class MissingTable {
   };
   struct ByPlace {
     using is_transparent = void;
-    static const SetPlace& Of(const Entry* entry) { return entry->set.place; }
-    static const SetPlace& Of(const SetPlace& place) { return place; }
-    bool operator()(const auto& a, const auto& b) const { return Of(a) < Of(b); }
+    bool operator()(const Entry* a, const Entry* b) const { return a->set.place < b->set.place; }
+    bool operator()(const Entry* a, const SetPlace& b) const { return a->set.place < b; }
+    bool operator()(const SetPlace& a, const Entry* b) const { return a < b->set.place; }
   };
   struct Fetch {
     base::SteadyTime since;
