@@ -242,7 +242,7 @@ Result<void> CompareGossip(const SimulateOptions& options, std::ostream& out) {
   const auto situations = scenario::CompareWithFabric(seeds->first);
   if (!situations) return std::unexpected(situations.error());
   if (options.json) {
-    fmt::print(out, "{}\n", PrintableJson(ToJson(*situations, seeds->first)));
+    fmt::print(out, "{}\n", PrintableJson(SituationsToJson(*situations, seeds->first)));
   } else {
     PrintComparison(*situations, seeds->first, out);
   }

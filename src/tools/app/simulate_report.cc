@@ -250,7 +250,7 @@ void PrintComparison(const std::vector<scenario::ComparedSituation>& situations,
              "bench/gossip.py in the sources measures real peers of both programs.\n");
 }
 
-json ToJson(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed) {
+json SituationsToJson(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed) {
   json figures = json::object();
   for (const scenario::ComparedSituation& situation : situations) {
     for (const auto& [kind, grapevine, fabric] : situation.figures) {

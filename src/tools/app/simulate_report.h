@@ -28,6 +28,6 @@ void PrintReport(const SimulateReport& report, std::ostream& out);
 nlohmann::json ToJson(const SimulateReport& report);
 
 void PrintComparison(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed, std::ostream& out);
-nlohmann::json ToJson(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed);
+nlohmann::json SituationsToJson(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed);
 
 }  // namespace grapevine::app
