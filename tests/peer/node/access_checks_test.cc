@@ -184,9 +184,10 @@ TEST_F(AccessChecksTest, AnOrdererRefusesClientsInMaintenanceAndWithoutAPolicy) 
 
 TEST_F(AccessChecksTest, APermissionEndsWithTheIdentityAndWithTheConfiguration) {
   services::Turns turns(host_.executor(), 1);
+  msp::ProofTurns proofs(host_.executor());
   endorsement::KnownCreators known;
-  services::Permission user(host_.environment(), turns, known, channel_, "a/b", Signed(user_));
-  services::Permission admin(host_.environment(), turns, known, channel_, "a/b", Signed(own_.admin()));
+  services::Permission user(host_.environment(), turns, proofs, {}, known, channel_, "a/b", Signed(user_));
+  services::Permission admin(host_.environment(), turns, proofs, {}, known, channel_, "a/b", Signed(own_.admin()));
   std::string outcome;
   const auto ask = [&](services::Permission& permission) {
     permission.Ask([&](const base::Result<void>& result) { outcome = result ? "granted" : result.error().message; });
@@ -207,9 +208,10 @@ TEST_F(AccessChecksTest, APermissionEndsWithTheIdentityAndWithTheConfiguration) 
 
 TEST_F(AccessChecksTest, APermissionDoesNotHoldUnderAConfigurationThatArrivesDuringItsCheck) {
   services::Turns turns(host_.executor(), 1);
+  msp::ProofTurns proofs(host_.executor());
   endorsement::KnownCreators known;
   bool is_granted = false;
-  services::Permission user(host_.environment(), turns, known, channel_, "a/b", Signed(user_));
+  services::Permission user(host_.environment(), turns, proofs, {}, known, channel_, "a/b", Signed(user_));
   world_.scheduler().RunFor(1s);
   user.Ask([&](const base::Result<void>& result) { is_granted = result.has_value(); });
   ASSERT_TRUE(world_.scheduler().Step());  // This event starts the check.
