@@ -104,6 +104,7 @@ class Stage {
     std::unique_ptr<TransactionMaker> transactions;  // null: likewise
     std::unique_ptr<Application> application;        // null without `privateData`
     std::vector<std::string> batch;                  // the clients' transactions for the next block
+    std::set<std::string> ordered{};                 // their transactions in earlier blocks
   };
 
   // `scenario` must outlive it.

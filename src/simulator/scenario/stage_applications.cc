@@ -87,8 +87,18 @@ void Stage::Broadcast(const std::string& channel, std::string envelope) {
   state.batch.push_back(std::move(envelope));
   if (state.batch.size() > 1) return;
   world_.After(kBatchTimeout, [this, &state] {
-    state.chain->Order(std::exchange(state.batch, {}));
-    Announce(state.description->name);
+    // Late copies get a block of their own, because Fabric has no result for some blocks that mix them with others.
+    std::vector<std::string> copies;
+    std::vector<std::string> fresh;
+    for (std::string& one : std::exchange(state.batch, {})) {
+      (state.ordered.contains(one) ? copies : fresh).push_back(std::move(one));
+    }
+    state.ordered.insert(fresh.begin(), fresh.end());
+    for (const std::vector<std::string>* block : {&copies, &fresh}) {
+      if (block->empty()) continue;
+      state.chain->Order(*block);
+      Announce(state.description->name);
+    }
   });
 }
 
