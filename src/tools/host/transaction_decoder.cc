@@ -13,10 +13,12 @@
 #include "crypto/hash.h"
 #include "host/transaction_report.h"
 #include "ledger/block.h"
+#include "msp/msp_config.pb.h"
 #include "msp/revocation_list.h"
 #include "peer/collection.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"
 #include "services/nested_fields.h"
+#include "wire/field_reader.h"
 
 namespace grapevine::app {
 
@@ -78,8 +80,29 @@ std::unique_ptr<pb::Message> NewConfigMessage(const std::string& name) {
 
 void AddMessageFacts(const std::string& path, const pb::Message& message, ConfigFacts& facts);
 
+// The fields of an Idemix MSP would also decode as those of FabricMSPConfig, with other meanings. Returns false for
+// the definition of another kind of MSP.
+bool AddIdemixFacts(const std::string& path, const std::string& bytes, ConfigFacts& facts) {
+  static const std::map<std::uint32_t, std::string> names = {{1, "name"},          {2, "ipk"},   {3, "signer"},
+                                                             {4, "revocation_pk"}, {5, "epoch"}, {6, "curve_id"}};
+  ::msp::MSPConfig definition;
+  if (!definition.ParseFromString(bytes) || definition.type() != 1) return false;
+  facts.emplace(path + "/type", "1");
+  wire::FieldReader reader(definition.config());
+  while (reader.Next()) {
+    const wire::Field& field = reader.field();
+    const bool is_text = field.IsBytes(1) || field.IsBytes(6);
+    std::string text = is_text ? std::string(field.bytes) : UndecodedText(field.bytes);
+    if (field.type == wire::WireType::kVarint) text = std::to_string(field.integer);
+    facts.emplace(path + "/config/" + (names.contains(field.number) ? names.at(field.number) : "?"), text);
+  }
+  if (reader.malformed()) facts.emplace(path + "/config/?", UndecodedText(definition.config()));
+  return true;
+}
+
 // Unknown fields mean another type, such as the metadata of BFT in place of Raft's.
 void AddBytesFacts(const std::string& path, const std::string& bytes, ConfigFacts& facts) {
+  if (path.ends_with("/MSP") && AddIdemixFacts(path, bytes, facts)) return;
   const auto message = NewConfigMessage(path.substr(path.rfind('/') + 1));
   if (message && message->ParseFromString(bytes) && message->GetReflection()->GetUnknownFields(*message).empty()) {
     AddMessageFacts(path, *message, facts);

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "msp/idemix_vectors.h"
+#include "ordering/test_channel.h"
 #include "simulation/node_network.h"
 #include "support/kept_log.h"
 
@@ -96,6 +98,17 @@ TEST_F(UnseenOrganizationsTest, BothSidesNameAMissingExternalEndpoint) {
   net_->StartAll();
   EXPECT_THAT(Report(1), ElementsAre("Org1MSP hidden: this peer has no peer.gossip.externalEndpoint"));
   EXPECT_THAT(Report(0), ElementsAre(AllOf(StartsWith("Org2MSP"), HasSubstr("external endpoint"))));
+}
+
+TEST_F(UnseenOrganizationsTest, AnIdemixOrganisationIsNeverMissed) {
+  Make({.peers = {1}});
+  net_->configuration().join.organizations = {"Org1MSP", "Org2MSP", "Org3MSP"};
+  ordering::TestChannel chain;
+  const std::string block =
+      chain.blocks.NextConfig({{{"Application", "Org2MSP"}, "MSP", msp::IdemixDefinition("Org2MSP")}});
+  net_->configuration().config = msp::ChannelConfig::FromBlock(base::Bytes(block)).value();
+  net_->StartAll();
+  EXPECT_THAT(Report(), ElementsAre(StartsWith("Org3MSP")));
 }
 
 TEST_F(UnseenOrganizationsTest, APeerThatIsNoMemberBlamesNoAnchorPeer) {

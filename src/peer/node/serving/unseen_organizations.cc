@@ -8,6 +8,8 @@
 #include <optional>
 #include <utility>
 
+#include "msp/peer_organizations.h"
+
 namespace grapevine::node {
 
 namespace {
@@ -89,6 +91,9 @@ std::set<std::string> FindUnseenMspIds(const ChannelContext& context) {
   const std::vector<std::string>& all = context.setup.configuration.join.organizations;
   std::set<std::string> unseen(all.begin(), all.end());
   unseen.erase(context.parts.gossip.Self().organization);
+  if (const msp::ChannelConfigPtr& config = context.setup.configuration.config) {
+    std::erase_if(unseen, [&](const std::string& msp_id) { return !msp::CanHavePeers(*config, msp_id); });
+  }
   if (unseen.empty()) return unseen;
   for (const auto& member : context.parts.gossip.PeersOfChannel(context.setup.name)) {
     unseen.erase(member.peer.organization);

@@ -10,6 +10,7 @@
 
 #include "base/inspection.h"
 #include "endorsement/proposal_log.h"
+#include "msp/peer_organizations.h"
 #include "services/gateway/payload_difference.h"
 #include "services/gateway/peer_choice.h"
 #include "services/gateway/prepared_transaction.h"
@@ -204,11 +205,10 @@ void EndorseCall::GoOnWithoutPlan(const std::string& reason) {
   std::set<std::string> seen = {context_.identity.msp->id()};
   for (const RankedPeer& peer : endorsers_) seen.insert(peer.member->organization);
   // Organisations appear one by one, so a call that has begun to wait goes on after the first.
-  const bool is_alone =
-      seen.size() < config_->application_organizations().size() && (seen.size() == 1 || has_awaited_members_);
+  const bool sees_all = seen.size() >= msp::CountPeerOrganizations(*config_);
+  const bool is_alone = !sees_all && (seen.size() == 1 || has_awaited_members_);
   base::Executor& executor = context_.environment.executor;
   if (!is_alone) {
-    const bool sees_all = seen.size() >= config_->application_organizations().size();
     Guess(StatusCode::kFailedPrecondition,
           reason + (sees_all ? "" : "; `grapevine node status` names the organisations that this peer does not see"));
   } else if (began_ - context_.started >= context_.config.warm_up) {
