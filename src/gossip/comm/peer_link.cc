@@ -396,11 +396,13 @@ void PeerLink::AfterOutgoingEnded(bool cut_short, const base::Status& status) {
 void PeerLink::AfterReset(const PeerStream& stream) {
   if (open() || host_.EndpointAfterReset(pki_id_).empty()) return;
   const auto& config = context_.config;
-  redial_ = Redial{.was_initiator = stream.outgoing(),
-                   .timeout = std::max(config.reset_dial_timeout, kConnectRoundTrips * stream.round_trip())};
-  if (stream.outgoing()) return BeginRedial();
   const msp::IdentityMapper& mapper = context_.mapper;
   const bool is_sibling = mapper.OrganizationOf(pki_id_) == mapper.OrganizationOf(mapper.own_pki_id());
+  // Another organisation's peer is often behind a proxy, which gets the whole timeout to restart.
+  const base::Duration timeout = stream.outgoing() && !is_sibling ? config.dial_timeout : config.reset_dial_timeout;
+  redial_ = Redial{.was_initiator = stream.outgoing(),
+                   .timeout = std::max(timeout, kConnectRoundTrips * stream.round_trip())};
+  if (stream.outgoing()) return BeginRedial();
   redial_->pause =
       context_.executor().After(RedialPause(config, stream.round_trip(), is_sibling), [this] { BeginRedial(); });
 }

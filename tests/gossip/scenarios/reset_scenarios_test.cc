@@ -64,16 +64,34 @@ TEST(ResetScenario, AKilledSiblingIsDeadWithinASecond) {
   }
 }
 
-TEST(ResetScenario, AKilledForeignPeerIsDeadWithinASecondWhereItWasDialledAndWithinFourEverywhere) {
+TEST(ResetScenario, AKilledForeignPeerIsDeadWithinFourSeconds) {
   for (const std::uint64_t seed : FewSeeds()) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
     ResetNetwork network(seed, 500us, {ResetNetwork::kOthers, 1});
-    const std::size_t initiators = network.network().AcceptedBy(network.last().host()).size();
     network.last().Crash(simulation::CrashKind::kProcess);
-    network.RunFor(1s);
-    EXPECT_EQ(network.CountListingLast(), ResetNetwork::kOthers - initiators);
-    network.RunFor(3s);
+    network.RunFor(4s);
     EXPECT_EQ(network.CountListingLast(), 0U);
+  }
+}
+
+TEST(ResetScenario, AForeignPeersProxyMayRestart) {
+  for (const std::uint64_t seed : FewSeeds()) {
+    SCOPED_TRACE(::testing::Message() << "seed " << seed);
+    ResetNetwork network(seed, 500us, {ResetNetwork::kOthers, 1});
+    const std::uint64_t deaths = network.Deaths();
+    // The first reset makes the other peers the initiators of all streams.
+    for (std::size_t i = 0; i < ResetNetwork::kOthers; ++i) {
+      network.network().SetDialable(network.last().host(), network.peer(i).host(), false);
+    }
+    network.ResetLast();
+    network.RunFor(20s);
+    ASSERT_EQ(network.network().AcceptedBy(network.last().host()).size(), ResetNetwork::kOthers);
+    network.last().host().SetListening(false);
+    network.ResetLast();
+    network.RunFor(1500ms);
+    network.last().host().SetListening(true);
+    network.RunFor(20s);
+    EXPECT_EQ(network.Deaths(), deaths);
   }
 }
 
