@@ -6,6 +6,7 @@
 #include "peer/collection.pb.h"
 #include "services/endorse_world.h"
 #include "testnet/certificate.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::services {
 namespace {
@@ -119,6 +120,29 @@ TEST(GatewayEndorse, AllEndorseTheSame) {
                                            HasSubstr("for chaincode 'basic'"), HasSubstr("order or encoding"))));
   world.AddEndorser(1, 1);
   EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer1.org2"));
+}
+
+TEST(GatewayEndorse, ASilentEndorserIsAwaitedIfItsSpareHasReadAnOlderState) {
+  const auto reading_block = [](std::uint64_t block) {
+    const std::string version = wire::FieldWriter().Integer(1, block).Take();
+    const std::string read = wire::FieldWriter().Bytes(1, "key").Bytes(2, version).Take();
+    const std::string keys = wire::FieldWriter().Bytes(1, read).Take();
+    const std::string name_space = wire::FieldWriter().Bytes(1, "basic").Bytes(2, keys).Take();
+    return GivenAnswers::PayloadOf(wire::FieldWriter().Bytes(2, name_space).Take());
+  };
+  for (const std::uint64_t spares_block : {4U, 6U}) {
+    EndorseWorld world;
+    OtherEndorser& silent = world.AddEndorser(1, 0);
+    world.own.answers.payload = silent.answers.payload = reading_block(5);
+    EXPECT_THAT(world.Endorse(), SizeIs(2));
+    world.AddEndorser(1, 1).answers.payload = reading_block(spares_block);
+    world.world.network().Partition({&silent.host}, /*open=*/false);
+    world.world.scheduler().RunFor(3s);
+    const auto call = world.CallFor(1s, "Endorse", world.EndorseRequest());
+    world.world.network().Partition({&silent.host}, /*open=*/true);
+    world.world.scheduler().RunFor(8s);
+    EXPECT_EQ(call->code(), spares_block < 5 ? StatusCode::kOk : StatusCode::kAborted);
+  }
 }
 
 TEST(GatewayEndorse, AfterAMismatchNoCallWaitsForASilentEndorser) {

@@ -238,7 +238,7 @@ void EndorseCall::RetryConnectingEndorsers() {
 }
 
 // A mismatch usually means that a block has changed the call's keys, so a silent peer that comes back would not match
-// either. The client's retry succeeds sooner.
+// either. The client's retry succeeds sooner. The result of a peer that is behind does not count as such a mismatch.
 void EndorseCall::GiveUpSilentEndorsers() {
   const auto is_silent = [this](std::size_t endorser) {
     const Member& peer = *endorsers_[endorser].member;
@@ -355,7 +355,7 @@ base::Status EndorseCall::Check(const Member& peer, const EndorserAnswer& answer
   } else if (!is_same) {
     Log().Warn("ProposalResponsePayloads do not match between {} and {} for {}: {}", first_endorser_, peer.endpoint,
                LoggedProposal{request_.signed_proposal}, LoggedDifference{first_.payload, answer.payload});
-    has_mismatch_ = true;
+    has_mismatch_ = has_mismatch_ || !HasReadOlderState(first_.payload, answer.payload);
     return fail("ProposalResponsePayloads do not match");
   }
   return {};

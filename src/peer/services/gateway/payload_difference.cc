@@ -96,7 +96,28 @@ bool MayBePrivate(const std::string& name) {
   return name == "response message" || name == "response payload" || name == "event payload";
 }
 
+std::optional<state::Version> NewestVersionRead(ByteView bytes) {
+  const auto payload = wire::Decode<protos::ProposalResponsePayload>(bytes);
+  if (!payload) return std::nullopt;
+  const auto action = wire::Decode<protos::ChaincodeAction>(payload->extension());
+  if (!action) return std::nullopt;
+  const auto results = state::ParseReadWriteSet(action->results());
+  if (!results) return std::nullopt;
+  std::optional<state::Version> newest;
+  const auto note = [&](const std::vector<state::KeyRead>& reads) {
+    for (const state::KeyRead& read : reads) newest = std::max(newest, read.version);
+  };
+  for (const state::NamespaceSet& name_space : results->namespaces) {
+    note(name_space.reads);
+    for (const state::RangeQuery& range : name_space.range_queries) note(range.rows);
+    for (const state::CollectionSet& collection : name_space.collections) note(collection.reads);
+  }
+  return newest;
+}
+
 }  // namespace
+
+bool HasReadOlderState(ByteView first, ByteView second) { return NewestVersionRead(second) < NewestVersionRead(first); }
 
 std::string DescribeDifference(ByteView first, ByteView second) {
   const auto ones = FactsOf(first);

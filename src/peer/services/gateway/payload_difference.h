@@ -14,6 +14,10 @@ namespace grapevine::services {
 // their sizes are told. The bytes may be anything, and the length of the text is bounded.
 std::string DescribeDifference(base::ByteView first, base::ByteView second);
 
+// Returns whether the newest version that `second` has read is older than the newest one in `first`. Its endorser is
+// then behind. The bytes may be anything.
+bool HasReadOlderState(base::ByteView first, base::ByteView second);
+
 // An argument for a log line. The payloads are compared only if the line is written.
 struct LoggedDifference {
   base::ByteView first;
