@@ -64,9 +64,11 @@ class EventEffects {
       case kRestart:
       case kCrash:
       case kDrain:
+        return Hit(Effect::kGone, whole_);
       case kFailingStores:
       case kFullDisk:  // Fabric's peer ends if it cannot store a block.
-        return Hit(Effect::kGone, whole_);
+        return Hit(Effect::kGone,
+                   {whole_.from, MayFailAnOpening() ? whole_.until + node::ChannelSet::kOpeningRetry : whole_.until});
       case kLeave:  // Executions in the channel fail, which ends the chaincode that all channels share.
         return event_.channel == channel ? Hit(Effect::kGone, whole_)
                                          : Hit(Effect::kNoChaincode, {event_.at, event_.at + kStartTime});
@@ -102,6 +104,16 @@ class EventEffects {
   }
 
  private:
+  // Returns whether a peer starts or joins while this event lasts, and the event ends at all.
+  bool MayFailAnOpening() const {
+    using enum Action;
+    return !IsPermanent(event_) && std::ranges::any_of(scenario_.events, [&](const Event& other) {
+      const base::Duration opening = other.at + other.lasts.value_or(0s);
+      return Has(std::array{kJoin, kLeave, kStop, kRestart, kCrash, kDrain, kPowerLoss}, other.action) &&
+             whole_.from <= opening && opening <= whole_.until;
+    });
+  }
+
   std::vector<Disturbance> Hit(Effect effect, Period period) const {
     std::vector<Disturbance> found;
     for (const std::string& machine : AffectedMachines(scenario_, event_)) found.push_back({effect, period, machine});

@@ -124,8 +124,11 @@ std::string FillIn(std::string_view text, const Figures& figures) {
     const std::string_view name = text.substr(1, close - 1);
     const auto figure = figures.find(name);
     const FigureKind* kind = FindFigure(name);
-    filled += kind == nullptr || figure == figures.end() ? std::string(text.substr(0, close + 1))
-                                                         : FigureText(kind->unit, figure->second);
+    if (kind == nullptr) {
+      filled += text.substr(0, close + 1);
+    } else {
+      filled += figure == figures.end() ? "(not measured)" : FigureText(kind->unit, figure->second);
+    }
     text.remove_prefix(close + 1);
   }
   return filled;

@@ -30,9 +30,10 @@ std::optional<std::size_t> LeaderMeter::CountLeaders(const Electorate& electorat
   return leaders == 1U || Stage::HasMember(electorate.chain, electorate.organization) ? leaders : std::nullopt;
 }
 
-bool LeaderMeter::OneEach() const {
-  return std::ranges::all_of(
-      electorates_, [this](const Electorate& electorate) { return CountLeaders(electorate).value_or(1) == 1; });
+std::string LeaderMeter::FindWithoutOneLeader() const {
+  const auto found = std::ranges::find_if(
+      electorates_, [this](const Electorate& electorate) { return CountLeaders(electorate).value_or(1) != 1; });
+  return found == electorates_.end() ? "" : found->organization;
 }
 
 void LeaderMeter::Begin() {

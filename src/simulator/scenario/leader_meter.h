@@ -14,7 +14,9 @@ class LeaderMeter final : public Meter {
   explicit LeaderMeter(const Stage& stage);
 
   // Whether each organisation that has a running, reachable peer has exactly one leader now.
-  bool OneEach() const;
+  bool OneEach() const { return FindWithoutOneLeader().empty(); }
+  // Returns the first organisation that has not, or an empty text.
+  std::string FindWithoutOneLeader() const;
 
   void Begin() override;
   void Look() override;

@@ -19,24 +19,24 @@ LifeMeter::LifeMeter(const Stage& stage)
   }
 }
 
-bool LifeMeter::AllKnowAll() const {
+std::string LifeMeter::FindUnknownMember() const {
   const auto& machines = stage_.machines();
   for (const auto& [name, state] : stage_.chains()) {
     std::vector<MachineIndex> members;
     for (MachineIndex i = 0; i < machines.size(); ++i) {
       if (stage_.IsReachable(i) && Stage::HasMember(state, machines[i].organization)) members.push_back(i);
     }
-    const bool all = std::ranges::all_of(members, [&](MachineIndex member) {
+    for (const MachineIndex member : members) {
       std::set<wire::PkiId> known;
       for (const auto& other : machines[member].peer->gossip().PeersOfChannel(name)) known.insert(other.peer.pki_id);
-      return std::ranges::all_of(members, [&](MachineIndex other) {
-        return other == member || AreModels(member, other) ||
-               known.contains(machines[other].peer->gossip().Self().pki_id);
-      });
-    });
-    if (!all) return false;
+      for (const MachineIndex other : members) {
+        if (other == member || AreModels(member, other)) continue;
+        if (known.contains(machines[other].peer->gossip().Self().pki_id)) continue;
+        return machines[member].name + ", which does not know " + machines[other].name;
+      }
+    }
   }
-  return true;
+  return {};
 }
 
 bool LifeMeter::AreModels(MachineIndex one, MachineIndex other) const {

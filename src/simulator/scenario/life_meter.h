@@ -16,7 +16,9 @@ class LifeMeter final : public Meter {
 
   // Each peer of a channel that runs and reaches the others knows all the others as members. Two models of Fabric's
   // peers need not know each other.
-  bool AllKnowAll() const;
+  bool AllKnowAll() const { return FindUnknownMember().empty(); }
+  // Names a peer and a member that it does not know, or returns an empty text.
+  std::string FindUnknownMember() const;
   // Notes a fault, whose machines are named one by one.
   void Happened(const Event& event);
 

@@ -129,6 +129,9 @@ class OneRun {
       settled = i % kBetweenViews == 0 && leaders_.OneEach() && life_.AllKnowAll() && calls_.AllAreReady();
     }
     outcome_.figures["settled"] = {.value = (stage_.Now() - started).count(), .is_open = !settled};
+    if (settled) return;
+    const std::string organization = leaders_.FindWithoutOneLeader();
+    outcome_.figures["settled"].where = organization.empty() ? life_.FindUnknownMember() : organization;
   }
 
   bool IsOver() {
