@@ -386,7 +386,7 @@ void StateInfoExchange::Request(base::Random& random, bool quiet) {
   }
 }
 
-// In an idle channel, foreign peers have the same state infos, and the digest says so in fewer bytes.
+// Foreign peers of an idle channel have the same state infos, and the digest says so in fewer bytes.
 bool StateInfoExchange::GetsSummary(const gossip::Peer& peer) const {
   return config_.is_scheduled && HasRole(cache_.Find(peer.pki_id), kSummaryRole) &&
          (peer.organization == own_organization() || unchanged_rounds_ < kRoundsUntilIdle);

@@ -156,7 +156,7 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
                 Proposing("cscc/GetConfigBlock", true, "cscc", {"GetConfigBlock", kChannel}),
                 Discovering("configuration", true, [](discovery::Query& query) { query.mutable_config_query(); }),
                 Discovering("peers", false, [](discovery::Query& query) { query.mutable_peer_query(); }),
-                Delivering("/orderer.AtomicBroadcast/Deliver", ""),
+                Delivering("/orderer.AtomicBroadcast/Deliver", "event/Block"),
                 {"Broadcast", "", false, [this] { return Broadcast(); }},
                 {"gossip's private data", "", false, [this] { return PullPrivateData(); }}});
     return all;
