@@ -30,7 +30,7 @@ std::string LifeMeter::FindUnknownMember() const {
       std::set<wire::PkiId> known;
       for (const auto& other : machines[member].peer->gossip().PeersOfChannel(name)) known.insert(other.peer.pki_id);
       for (const MachineIndex other : members) {
-        if (other == member || AreModels(member, other) || machines[other].has_rare_heartbeats) continue;
+        if (other == member || AreModels(member, other)) continue;
         if (known.contains(machines[other].peer->gossip().Self().pki_id)) continue;
         return machines[member].name + ", which does not know " + machines[other].name;
       }

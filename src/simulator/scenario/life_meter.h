@@ -15,7 +15,7 @@ class LifeMeter final : public Meter {
   explicit LifeMeter(const Stage& stage);
 
   // Each peer of a channel that runs and reaches the others knows all the others as members. Two models of Fabric's
-  // peers need not know each other, and no peer need know a model whose heartbeats are too rare for Fabric's own peers.
+  // peers need not know each other.
   bool AllKnowAll() const { return FindUnknownMember().empty(); }
   // Names a peer and a member that it does not know, or returns an empty text.
   std::string FindUnknownMember() const;

@@ -123,8 +123,11 @@ class OneRun {
   void Settle() {
     constexpr int kBetweenViews = 5;  // looking at everybody's view is work
     const base::SteadyTime started = stage_.Now();
+    const auto expected = std::ranges::find(scenario_.expectations, "settled", &Expectation::figure);
+    const base::Duration limit =
+        std::max(kSettlesWithin, base::Duration(expected == scenario_.expectations.end() ? 0 : expected->most));
     bool settled = false;
-    for (int i = 1; !settled && !outcome_.interrupted && stage_.Now() - started < kSettlesWithin; ++i) {
+    for (int i = 1; !settled && !outcome_.interrupted && stage_.Now() - started < limit; ++i) {
       Advance();
       settled = i % kBetweenViews == 0 && leaders_.OneEach() && life_.AllKnowAll() && calls_.AllAreReady();
     }

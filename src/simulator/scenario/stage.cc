@@ -172,10 +172,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
     machine.disk_cost = machine.host->options().costs.disk;
     machine.relay = RelayOf(organization, i);
     machine.joins_later = late.contains(machine.name);
-    const config::Configuration configuration = ConfigurationOf(organization, i);
-    machine.elects = configuration.election.use_leader_election;
-    machine.has_rare_heartbeats =
-        machine.models_fabric && configuration.gossip.alive_interval > membership::MembershipConfig().alive_expiration;
+    machine.elects = ConfigurationOf(organization, i).election.use_leader_election;
     machine.peer->OnBlock(
         [this, index = machines_.size()](simulation::NodePeer&, const std::string& channel, std::uint64_t number) {
           for (StageObserver* observer : observers_) observer->Committed(index, channel, number);

@@ -95,8 +95,6 @@ class Stage {
     bool is_fabric = false;                    // It is one of its organisation's `fabric_peers`.
     base::Duration disk_cost{};                // the time of an access while the disk has no fault
     std::shared_ptr<BankService> chaincode{};  // null: an orderer
-    // It is a model of Fabric whose heartbeats are too rare for a Fabric peer with the default timeout.
-    bool has_rare_heartbeats = false;
   };
   struct ChainState {
     const Channel* description = nullptr;

@@ -92,7 +92,11 @@ class Swarm {
     text += DrawEvents();
     if (random_.Chance(1, 3)) text += DrawLine(may_be_far);
     if (is_consortium_) text += "duration: 2m30s\n";  // It outlasts what the faults explain.
-    return text + kSwarmExpectations;
+    std::string expectations = kSwarmExpectations;
+    // A Fabric peer that is no anchor is found by asking its organisation, at pauses of up to 100 s.
+    if (is_consortium_ && text.contains("gossip: fabric"))
+      expectations.insert(expectations.rfind('}'), ", settled: 4m");
+    return text + expectations;
   }
 
  private:
