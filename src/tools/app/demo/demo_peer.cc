@@ -44,13 +44,10 @@ base::Result<config::Configuration> MakeConfiguration(const DemoWorld& world, co
         "the genesis block must be of the same network",
         world.genesis_config->channel_id(), files.folder);
   }
-  configuration.listen_address = "127.0.0.1:0";
   configuration.msp_folder = files.folder + "/msp";
   configuration.data_folder = folder;
   configuration.tls.enabled = true;
   configuration.tls.client_auth_required = true;
-  configuration.gossip.endpoint = "127.0.0.1:0";
-  configuration.gossip.external_endpoint = "127.0.0.1:0";
   configuration.always_listed = true;  // there are no applications
   if (!bootstrap.empty()) configuration.gossip.bootstrap = {bootstrap};
   configuration.gossip.publish_state_info_interval = 1s;
@@ -86,6 +83,10 @@ base::Result<std::unique_ptr<DemoPeer>> DemoPeer::Create(const DemoWorld& world,
   std::unique_ptr<DemoPeer> peer(new DemoPeer(world, files.name));
   auto configuration = MakeConfiguration(world, files, folder, bootstrap);
   if (!configuration) return base::Wrap(configuration.error(), "{}", files.name);
+  std::uint16_t port = 0;
+  if (auto reserved = peer->port_.Reserve(port); !reserved) return base::Wrap(reserved.error(), "{}", files.name);
+  configuration->listen_address = fmt::format("127.0.0.1:{}", port);
+  configuration->gossip.endpoint = configuration->gossip.external_endpoint = configuration->listen_address;
   configuration->operations.listen_address = page;
   configuration->operations.trust_all_hosts = true;
   auto content = MakeFiles(files);

@@ -12,6 +12,7 @@
 #include "app/demo/cable.h"
 #include "app/network_folder.h"
 #include "base/metrics.h"
+#include "dev/dev_ports.h"
 #include "follower/follower.h"
 #include "host/hosted_peer.h"
 #include "ledger/ledger.h"
@@ -92,6 +93,7 @@ class DemoPeer {
   base::Histogram latency_;
   std::uint64_t last_height_ = 0;
   std::optional<base::Error> join_failure_;
+  PortReservation port_;          // It keeps the port for the restart while the peer is down.
   std::unique_ptr<Cable> cable_;  // exists while the node runs
   std::unique_ptr<HostedPeer> hosted_;
 };
