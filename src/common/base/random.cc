@@ -2,16 +2,13 @@
 
 #include <bit>
 
+#include "base/mix_bits.h"
+
 namespace grapevine::base {
 
 namespace {
 // Spreads a seed over the state (splitmix64), so that neighbouring seeds give unrelated sequences.
-std::uint64_t SplitMix(std::uint64_t& seed) {
-  std::uint64_t z = (seed += 0x9e3779b97f4a7c15ULL);
-  z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ULL;
-  z = (z ^ (z >> 27)) * 0x94d049bb133111ebULL;
-  return z ^ (z >> 31);
-}
+std::uint64_t SplitMix(std::uint64_t& seed) { return MixBits(seed += 0x9e3779b97f4a7c15ULL); }
 }  // namespace
 
 Random::Random(std::uint64_t seed) {

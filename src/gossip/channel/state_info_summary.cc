@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mix_bits.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -21,13 +22,6 @@ constexpr int kBitsBelowSecond = 30;
 
 constexpr std::uint64_t LowBits(std::uint64_t value, int count) { return value & ((std::uint64_t{1} << count) - 1); }
 
-// This is the output function of SplitMix64.
-constexpr std::uint64_t MixBits(std::uint64_t value) {
-  value = (value ^ (value >> 30)) * 0xbf58476d1ce4e5b9;
-  value = (value ^ (value >> 27)) * 0x94d049bb133111eb;
-  return value ^ (value >> 31);
-}
-
 }  // namespace
 
 StateInfoSummary::StateInfoSummary(std::uint32_t salt, std::span<const ChannelMember* const> records) : salt_(salt) {
@@ -38,9 +32,9 @@ StateInfoSummary::StateInfoSummary(std::uint32_t salt, std::span<const ChannelMe
 
 StateInfoSummary::Entry StateInfoSummary::EntryOf(const ChannelMember& record) const {
   const std::uint64_t author =
-      MixBits(MixBits(salt_ ^ base::FirstWord(record.peer.pki_id.view())) ^ record.timestamp.incarnation);
+      base::MixBits(base::MixBits(salt_ ^ base::FirstWord(record.peer.pki_id.view())) ^ record.timestamp.incarnation);
   return {.author = LowBits(author, kAuthorBits),
-          .fingerprint = LowBits(MixBits(author ^ record.timestamp.sequence), kFingerprintBits),
+          .fingerprint = LowBits(base::MixBits(author ^ record.timestamp.sequence), kFingerprintBits),
           .second = record.timestamp.sequence >> kBitsBelowSecond};
 }
 

@@ -3,20 +3,17 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "base/mix_bits.h"
+
 namespace grapevine::gossip {
 
 namespace {
 
-// The finaliser of SplitMix64: every input bit changes every output bit with probability one half.
-std::uint64_t Mix(std::uint64_t value) {
-  value = (value ^ (value >> 30)) * 0xbf58476d1ce4e5b9;
-  value = (value ^ (value >> 27)) * 0x94d049bb133111eb;
-  return value ^ (value >> 31);
-}
-
 std::uint64_t SeedOf(base::ByteView key) {
-  std::uint64_t seed = Mix(key.size() + 1);
-  for (; !key.empty(); key.remove_prefix(std::min(sizeof seed, key.size()))) seed = Mix(seed ^ base::FirstWord(key));
+  std::uint64_t seed = base::MixBits(key.size() + 1);
+  for (; !key.empty(); key.remove_prefix(std::min(sizeof seed, key.size()))) {
+    seed = base::MixBits(seed ^ base::FirstWord(key));
+  }
   return seed;
 }
 
@@ -94,7 +91,7 @@ class RingPush final : public PushStrategy {
   }
 
   // Where a node stands on the ring of one message.
-  static std::uint64_t PointOf(std::uint64_t seed, std::uint64_t word) { return Mix(seed ^ word); }
+  static std::uint64_t PointOf(std::uint64_t seed, std::uint64_t word) { return base::MixBits(seed ^ word); }
 
  private:
   // Whether the node has no children in any tree, as two thirds have with one tree and a third with two: clear after a
