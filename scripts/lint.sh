@@ -2,13 +2,16 @@
 # clang-format and clang-tidy for C++, ShellCheck, ESLint, tsc, flake8, mypy, gofmt and go vet. `scripts/api.sh --self-test` lints its own Python.
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
-#   scripts/lint.sh --changed    what differs from the commit in $BASE, else from the merge base with main; on main itself, from the last release
+#   scripts/lint.sh --changed    what differs from the commit in $BASE, else from the merge base with main; on main itself, the last merge and what follows it
+#   scripts/lint.sh --release    what differs from the last release, with the checks of --changed
 # clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
 # finds nothing. Headers are compiled by themselves, too, as for a program that includes them first; with --changed only the installed ones.
 # What has passed before with the same content is not checked again (remembered.sh).
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
+# shellcheck source=scripts/changes.sh
+. scripts/changes.sh
 shopt -s extglob
 # shellcheck disable=SC2119
 install_packages
@@ -26,29 +29,18 @@ code_of() { sed -E '/^#include/d; s,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; 
 has_new_code() { # has_new_code FILE: whether more than its place, comments and includes differ from $base
   [ -z "$base" ] || [ "$(git show "$base:${former_name[$1]:-$1}" 2>/dev/null | code_of)" != "$(code_of <"$1")" ]
 }
-# A shallow clone lacks old commits, so its oldest one takes their place.
-available() {
-  git rev-parse --quiet --verify "$1^{commit}" && return
-  say "this clone lacks $1, so only changes within its history are checked; 'git fetch --unshallow' brings the rest"
-  git rev-list --max-parents=0 HEAD | tail -n 1
-}
-default_base() {
-  local fork releases=(tests/api/releases/[0-9]*)
-  fork=$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD main 2>/dev/null || true)
-  if [ -n "$fork" ] && [ "$fork" != "$(git rev-parse HEAD)" ]; then
-    echo "$fork"
-  else
-    available "${releases[-1]##*-}"
-  fi
-}
-if [ "${1:-}" = --changed ]; then
+if [[ ${1:-} == --@(changed|release) ]]; then
   analyser=$without_analyser$without_slow
   for_tests+=$without_slow
-  base=${BASE:-$(default_base)}
+  if [ "$1" = --release ]; then base=$(last_release); else base=${BASE:-$(recent_base)}; fi
   changed=$(git diff --name-only --diff-filter=d "$base")
   mapfile -t files <<<"$changed"
   while IFS=$'\t' read -r _ former now; do former_name[$now]=$former; done < <(git diff --name-status -M20% -l0 --diff-filter=R "$base")
-  say "${#files[@]} files have changed since $base"
+  if [ -n "$changed" ]; then
+    say "${#files[@]} files have changed since $base"
+  else
+    say "warning: no file has changed since $base, so clang-tidy checks none; name an earlier commit in BASE"
+  fi
 elif [ $# -eq 0 ]; then
   mapfile -t files < <(git ls-files)
 fi
@@ -110,7 +102,7 @@ for file in "${files[@]}"; do
 done | "${compile[@]}" -x c++
 # No test builds the benchmarks. clang-tidy compiles those that have new code.
 if [ -n "$base" ]; then
-  for file in bench/*.cc; do has_new_code "$file" || printf '%s\n' "$file"; done | "${compile[@]}" -Itests -x c++
+  for file in bench/*/*.cc; do has_new_code "$file" || printf '%s\n' "$file"; done | "${compile[@]}" -Itests -x c++
 fi
 
 # The sources of a joined unit are checked in a unit beside it that has only those to check.

@@ -6,7 +6,7 @@ set -euo pipefail
 file=${!#}
 memory=${XDG_CACHE_HOME:-$HOME/.cache}/grapevine/lint
 groups=(src/*/)
-roots=(. "${groups[@]}" "${groups[@]/#src/tests}" tests testing bench)
+roots=(. "${groups[@]}" "${groups[@]/#src/tests}" tests testing)
 # A unit of a unity build only names its sources, by paths that differ from checkout to checkout.
 mapfile -t inputs < <(clang++-19 -std=c++23 -M -MG -w "${roots[@]/#/-I}" -isystem build/lint/proto -x c++ "$file" |
   sed -E '1s/^[^:]*://; s/ \\$//; s/([^\\]) +/\1\n/g; s/\\ / /g' | sed -E 's/^ +//; /^$/d; /_cxx\.cxx$/d')

@@ -20,6 +20,8 @@ jobs:
             command: .ci/run optimised
           - name: sweeps
             command: .ci/run sweeps
+          - name: lint
+            command: scripts/lint.sh --release
           - name: fuzzing
             command: scripts/fuzz.sh
           - name: tests-with-new-seeds
@@ -39,6 +41,7 @@ jobs:
         run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates
       - uses: actions/checkout@v7
         with:
+          fetch-depth: 0  # The linter compares with the last release.
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
