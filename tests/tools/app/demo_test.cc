@@ -129,6 +129,7 @@ TEST(Demo, LeavesNothingBehindWhenItIsInterrupted) {
   ASSERT_EQ(setenv("TMPDIR", scratch.path().c_str(), 1), 0);
   DemoOptions options;
   options.peers = 2;
+  options.live = true;
   EXPECT_EQ(RunUntilInterrupted(options, "elect their leaders"), 130);
   EXPECT_TRUE(fs::is_empty(scratch.path()));
   unsetenv("TMPDIR");
@@ -159,6 +160,8 @@ TEST(Demo, LateKilledAndCutOffPeersCatchUp) {
   const Outcome outcome = RunWith(options);
   EXPECT_EQ(outcome.status, 0) << outcome.err;
   EXPECT_NE(outcome.out.find("all 8 ledgers are equal"), std::string::npos) << outcome.out;
+  // The run takes several seconds, but only a terminal gets more than the last table.
+  EXPECT_EQ(CountOf(outcome.out, " s: the "), 1U) << outcome.out;
 }
 
 TEST(Demo, PeersThatStayAwayAreLeftOut) {
@@ -178,6 +181,7 @@ TEST(Demo, AKilledLeaderIsFollowedByAnother) {
   DemoOptions options = SmallDemo();
   options.rate = 30;
   options.kills = {ParseDemoFault("leader1@1.5+6").value()};
+  options.live = true;
   const Outcome outcome = RunWith(options);
   EXPECT_EQ(outcome.status, 0) << outcome.err;
   EXPECT_NE(outcome.out.find("all 4 ledgers are equal"), std::string::npos) << outcome.out;

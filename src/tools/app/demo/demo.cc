@@ -315,8 +315,7 @@ void Demo::Tick() {
     if (auto trouble = peer->trouble()) Fail(std::move(*trouble));
   }
   if (const auto& failure = orderer_->chain().failure()) Fail(*failure);
-  const auto interval = options_.live ? std::chrono::milliseconds(200) : std::chrono::milliseconds(1000);
-  if (loop_.Now() - drawn_ >= interval) Draw();
+  if (options_.live && loop_.Now() - drawn_ >= std::chrono::milliseconds(200)) Draw();
 }
 
 // Every running peer sees all others alive, and those of its organisation in the channel; each organisation has
@@ -340,19 +339,20 @@ bool Demo::IsReady() const {
 
 void Demo::BeginToFlow() {
   flowing_ = true;
+  drawn_ = loop_.Now();  // The next table's rates leave out the time before the first block.
   ScheduleFaults();
   released_.resize(1);  // the genesis block comes from the administrator
   releases_ = orderer_->chain().OnGrowth([this] { released_.resize(orderer_->chain().height(), loop_.Now()); });
   orderer_->chain().Grow(options_.rate);
 }
 
-// A terminal gets the table drawn in place.
+// A terminal gets the table drawn in place. Any other output gets only the last one.
 void Demo::Draw() {
   const auto elapsed = loop_.Now() - drawn_;
   drawn_ = loop_.Now();
   const auto seconds = std::chrono::duration<double>(loop_.Now() - start_).count();
   const ReplayChain& chain = orderer_->chain();
-  std::string text = options_.live && drawn_lines_ > 0 ? fmt::format("\x1b[{}A\x1b[J", drawn_lines_) : "";
+  std::string text = drawn_lines_ > 0 ? fmt::format("\x1b[{}A\x1b[J", drawn_lines_) : "";
   text += flowing_ ? fmt::format("{:.1f} s: the ordering service has delivered {} of {} blocks", seconds,
                                  chain.height(), chain.recorded().height())
                    : fmt::format("{:.1f} s: the peers find each other and elect their leaders", seconds);
