@@ -109,17 +109,20 @@ TEST(OrdererBroadcast, ARefusalIsFinal) {
   EXPECT_EQ(world.Taken(), 1U);
 }
 
-// The texts are those of Fabric 3 and of Fabric 2.
+// The answers are those of Fabric 3, and of Fabric 2 with and without a system channel.
 TEST(OrdererBroadcast, AnOrdererWithoutTheChannelIsPassedOverUnlessAllLackIt) {
-  for (const std::string info :
-       {"channel does not exist",
-        "channel creation request not allowed because the orderer system channel is not defined"}) {
+  const std::pair<common::Status, std::string> answers[] = {
+      {common::BAD_REQUEST, "channel does not exist"},
+      {common::NOT_FOUND, "channel does not exist"},
+      {common::BAD_REQUEST, "channel creation request not allowed because the orderer system channel is not defined"}};
+  for (const auto& [status, info] : answers) {
     RelayWorld world;
     for (const auto& orderer : world.orderers) {
-      orderer->status = common::BAD_REQUEST;
+      orderer->status = status;
       orderer->info = info;
     }
-    EXPECT_THAT(world.Answer(world.Envelope(world.user)), ElementsAre("BAD_REQUEST: " + info, "end OK"));
+    EXPECT_THAT(world.Answer(world.Envelope(world.user)),
+                ElementsAre(common::Status_Name(status) + ": " + info, "end OK"));
     EXPECT_EQ(world.Taken(), 3U);
     world.orderers[1]->status = common::SUCCESS;
     world.orderers[1]->info = "";

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::int32_t kSuccessStatus = 200;
 constexpr std::int32_t kBadRequestStatus = 400;
+constexpr std::int32_t kNotFoundStatus = 404;
 constexpr std::int32_t kFirstServerError = 500;
 constexpr std::size_t kMaxQuoted = 256;  // cuts the reason that an orderer gives
 
@@ -28,9 +29,10 @@ bool IsSuccess(const BroadcastAnswer& answer) { return answer.status == kSuccess
 bool IsRefusal(const BroadcastAnswer& answer) {
   return answer.status >= kBadRequestStatus && answer.status < kFirstServerError;
 }
-// Returns whether the orderer has not joined the channel, as after the loss of its disk. The second text is Fabric 2's.
+// Returns whether the orderer has not joined the channel, as after the loss of its disk. Fabric 2 says 404 if it has
+// a system channel, and gives the second text if it has none.
 bool LacksChannel(const BroadcastAnswer& answer) {
-  return answer.status == kBadRequestStatus &&
+  return (answer.status == kBadRequestStatus || answer.status == kNotFoundStatus) &&
          (answer.info == "channel does not exist" ||
           answer.info == "channel creation request not allowed because the orderer system channel is not defined");
 }
