@@ -126,12 +126,14 @@ TEST_F(ElectorTimingTest, ALeaderThatLeavesIsReplacedAtOnceOnlyWhileItsOfferStan
 }
 
 TEST_F(ElectorTimingTest, TheHeightOfALeaderThatHasReturnedCountsAgain) {
-  Add(3, 1000);
-  StartFollowing(3);
-  RunTo(10s);
-  Declaration(3);
-  elector_->TakeOver();
-  EXPECT_FALSE(elector_->is_leader());
+  for (const bool is_far_ahead : {false, true}) {
+    Add(3, is_far_ahead ? 1000 : 1);
+    StartFollowing(3);
+    RunTo(10s);
+    Declaration(3);
+    elector_->TakeOver();
+    EXPECT_EQ(elector_->is_leader(), !is_far_ahead);
+  }
 }
 
 TEST_F(ElectorTimingTest, ALeaderConcedesAfterTwentySecondsWithoutAGapInOneTerm) {
