@@ -1,4 +1,4 @@
-// The chaincode of bench/backup.sh. Each key has a private value, and its digest as the public one.
+// The chaincode of run.sh. Each key has a private value, and its digest as the public one.
 'use strict';
 const { createHash } = require('node:crypto');
 const { Contract } = require('fabric-contract-api');

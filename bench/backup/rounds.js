@@ -1,4 +1,4 @@
-// The rounds of bench/backup.sh, which prepares the working folder:   node rounds.js GRAPEVINE BACKUPS SEED
+// The rounds of run.sh, which prepares the working folder:   node rounds.js GRAPEVINE BACKUPS SEED
 'use strict';
 const { execFileSync, spawn } = require('node:child_process');
 const { createHash, randomBytes } = require('node:crypto');

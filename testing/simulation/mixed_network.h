@@ -1,4 +1,4 @@
-// A simulated organisation with peers of both programs, and the measurements that tests and bench/mixed_study share.
+// A simulated organisation with peers of both programs, and the measurements that tests and mixed_study share.
 #pragma once
 
 #include <cstddef>

@@ -247,7 +247,7 @@ void PrintComparison(const std::vector<scenario::ComparedSituation>& situations,
   PrintRows(table, out);
   fmt::print(out,
              "\nGrapevine's code ran on virtual time, beside a model of Fabric's rules. No Fabric peer ran.\n"
-             "bench/gossip.py in the sources measures real peers of both programs.\n");
+             "bench/gossip/real_peers.py in the sources measures real peers of both programs.\n");
 }
 
 json SituationsToJson(const std::vector<scenario::ComparedSituation>& situations, std::uint64_t seed) {

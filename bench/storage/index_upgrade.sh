@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Upgrades a chaincode twice while it answers indexed queries, at one peer with Fabric's orderer. The first package has
 # the same indexes, and is installed after its definition's commit. The second one replaces all indexes.
-#   bench/index_upgrade.sh GRAPEVINE [DOCUMENTS]        (1000000, and a tenth as many private ones)
+#   bench/storage/index_upgrade.sh GRAPEVINE [DOCUMENTS]        (1000000, and a tenth as many private ones)
 # The status is 1 if a query fails or has wrong rows, or if an unchanged index is removed.
 # Needs Node.js, and Fabric's programs and configuration in $FABRIC_BIN and $FABRIC_CFG.
 set -uo pipefail
@@ -11,7 +11,7 @@ BENCH=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 WORK=$(mktemp -d) peer=peer0.org1
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_PEERS=$peer LEADER=static LOGSPEC=info MTLS=0
 # shellcheck source=tests/interop/network/common.sh
-. "$BENCH/../tests/interop/network/common.sh"
+. "$BENCH/../../tests/interop/network/common.sh"
 finish() {
   local status=$?
   "$HERE/down.sh" > /dev/null

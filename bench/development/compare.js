@@ -1,4 +1,4 @@
-// The measurements of dev_compare.sh, which runs this file in a copy of examples/assets.
+// The measurements of compare.sh, which runs this file in a copy of examples/assets.
 'use strict';
 const { execFile, execFileSync, spawn } = require('node:child_process');
 const { once } = require('node:events');

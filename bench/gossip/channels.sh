@@ -2,7 +2,7 @@
 # What many channels cost: two nodes of one organisation, as operators run them, in N channels (default 100). Prints the
 # memory of one, and its CPU time per second over SECONDS (default 30) of idling, beside the same node in one channel;
 # then how long it takes to start again, until it takes part in all of them.
-#   bench/channels_bench.sh GRAPEVINE [N [SECONDS]]
+#   bench/gossip/channels.sh GRAPEVINE [N [SECONDS]]
 set -euo pipefail
 grapevine=$1 channels=${2:-100} seconds=${3:-30}
 work=$(mktemp -d)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures a take-over with and without `node prepare`: the gap between a Fabric peer's last endorsement and Grapevine's
 # first, which reads the newest key, and the CPU time until then.
-#   bench/take_over.sh GRAPEVINE [TRANSACTIONS...]        (100000 1000000)
+#   bench/storage/take_over.sh GRAPEVINE [TRANSACTIONS...]        (100000 1000000)
 # take_over_bench writes the transactions into the Fabric peer's files; each has two endorsements and 200 bytes.
 #   GRAPEVINE_PREVIOUS  an earlier release, which is measured too
 #   TAKE_OVER_BENCH     that program (bench/take_over_bench in the build folder of GRAPEVINE)
@@ -13,7 +13,7 @@ GRAPEVINE=$(realpath "$1") PRIVATE=${PRIVATE_KEYS:-}
 MAKER=${TAKE_OVER_BENCH:-$(dirname "$GRAPEVINE")/../bench/take_over_bench}
 shift
 [ $# -gt 0 ] || set -- 100000 1000000
-INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
+INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../tests/interop" && pwd)
 WORK=$(mktemp -d)
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1 FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static
 # shellcheck source=tests/interop/network/common.sh

@@ -342,4 +342,4 @@ if __name__ == "__main__":
     try:
         main()
     except (RuntimeError, OSError, subprocess.CalledProcessError) as error:
-        sys.exit(f"gossip.py: {error}; --out keeps the logs")
+        sys.exit(f"real_peers.py: {error}; --out keeps the logs")

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstdlib>
 
-#include "../tests/support/real_comm_node.h"
+#include "../../tests/support/real_comm_node.h"
 #include "comm_bench_loop.h"
 #include "os/worker_pool.h"
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# dev_compare.sh GRAPEVINE: measures `grapevine dev` with the chaincode of examples/assets and the official gateway client.
+# compare.sh GRAPEVINE: measures `grapevine dev` with the chaincode of examples/assets and the official gateway client.
 # With FABRIC_SAMPLES (a checkout of fabric-samples), FABRIC_BIN and FABRIC_CFG it measures test-network-nano-bash beside it,
 # in a copy. Both use their usual ports, one after the other.
-# GO_PROGRAMS names a folder with the programs of bench/go, which measure a chaincode and a client in Go as well. They need the
+# GO_PROGRAMS names a folder with the Go programs of this folder, which measure a chaincode and a client in Go as well. They need the
 # modules fabric-chaincode-go/v2 and fabric-gateway.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -10,8 +10,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/bin" "$work/assets"
 ln -s "$(realpath "${1:?the program}")" "$work/bin/grapevine"
-tar -C "$here/../examples/assets" --exclude node_modules -c . | tar -C "$work/assets" -x
-cp "$here/dev_compare.js" "$work/assets/test"
+tar -C "$here/../../examples/assets" --exclude node_modules -c . | tar -C "$work/assets" -x
+cp "$here/compare.js" "$work/assets/test"
 if [ -n "${FABRIC_SAMPLES:-}" ]; then
   mkdir "$work/samples"
   cp -r "$FABRIC_SAMPLES/test-network-nano-bash" "$work/samples"
@@ -32,4 +32,4 @@ fi
 [ -z "${GO_PROGRAMS:-}" ] || GO_PROGRAMS=$(realpath "$GO_PROGRAMS")
 cd "$work/assets"
 npm ci --prefer-offline --no-audit --no-fund --loglevel=error >&2
-PATH=$work/bin:$PATH node test/dev_compare.js
+PATH=$work/bin:$PATH node test/compare.js

@@ -1,4 +1,4 @@
-// The functions Create and Transfer of examples/assets as a chaincode in Go, for dev_compare.sh.
+// The functions Create and Transfer of examples/assets as a chaincode in Go, for compare.sh.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Submits transactions one after the other with Fabric's gateway client for Go, for dev_compare.sh. It takes the
+// Submits transactions one after the other with Fabric's gateway client for Go, for compare.sh. It takes the
 // variables of `grapevine dev env`, and prints the time of each submit and its own CPU time as JSON, in milliseconds.
 package main
 

@@ -7,7 +7,7 @@ const fs = require('node:fs');
 const http2 = require('node:http2');
 const { setTimeout: pause } = require('node:timers/promises');
 const run = require('node:util').promisify(require('node:child_process').execFile);
-const { message, sha256, signerOf } = require('../tests/page/fill');
+const { message, sha256, signerOf } = require('../../tests/page/fill');
 
 const [documents, work, logFile] = process.argv.slice(2);
 const { env } = process;

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Measures a peer's CPU for a submit by Fabric's command line: the endorsement, the commit and its event, with their TLS
 # handshakes. An anonymous submit has a new pseudonym. Fabric's peer is measured first, and then Grapevine takes it over.
-#   bench/idemix.sh GRAPEVINE [SUBMITS]        (30)
+#   bench/idemix/submits.sh GRAPEVINE [SUBMITS]        (30)
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, labcc and labload included.
 set -uo pipefail
 GRAPEVINE=$(realpath "${1:?name the program}") SUBMITS=${2:-30}
-INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
+INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../tests/interop" && pwd)
 MEMBER=$(realpath "$INTEROP/../data/idemix/member")
 WORK=$(mktemp -d)
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1 FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static

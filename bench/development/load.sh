@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# dev_load.sh GRAPEVINE [KEYS [COLLECTION]]: times `state load` of KEYS keys and of ten times as many, in a network of two peers.
+# load.sh GRAPEVINE [KEYS [COLLECTION]]: times `state load` of KEYS keys and of ten times as many, in a network of two peers.
 # It then loads the list of the first keys into another chaincode, and fails unless that lists the same keys and values.
 # A COLLECTION such as _implicit_org_Org1MSP makes the keys private.
 set -euo pipefail
