@@ -1,5 +1,5 @@
 # Joined builds compile many folders in one unit. Most compile time goes into templates that all files share, so this
-# takes half the work (docs/internals/design.md).
+# takes half the work (CONTRIBUTING.md).
 
 # grapevine_unit(TARGET NAME SOURCE...): compiles the sources as one unit, joined/NAME.cc, of the target.
 # The unit names them relative to the project, so that ccache finds the result in every build folder and checkout.

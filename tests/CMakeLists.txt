@@ -1,7 +1,7 @@
 # The tests of each folder, and what they need. tests/support is shared by all of them.
 find_package(GTest REQUIRED)
 
-# Tests spend their time in the libraries, so their own code is compiled in the quickest way (docs/internals/design.md).
+# Tests spend their time in the libraries, so their own code is compiled in the quickest way (CONTRIBUTING.md).
 add_compile_options(-O0)
 if(GRAPEVINE_IS_HARDENED)  # Some releases of glibc warn of this macro without optimisation.
   add_compile_options(-Wp,-U_FORTIFY_SOURCE)

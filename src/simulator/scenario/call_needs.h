@@ -1,5 +1,5 @@
 // Decides from the injected faults which calls must succeed, and how soon, in a run that is not strict. Users'
-// scenarios rely on these rules (docs/internals/simulation.md#what-is-checked), so stricter ones belong in excuses.h.
+// scenarios rely on these rules (scenario/README.md#runs-that-are-not-strict), so stricter ones belong in excuses.h.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Examines a network that has healed: it must be as good as new (docs/internals/simulation.md#after-healing).
+// Examines a network that has healed: it must be as good as new (scenario/README.md#after-healing).
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Decides from the injected faults what a client of Fabric's peer would suffer too. The manual lists these excuses of
-// strict runs, and where they go beyond Fabric (docs/internals/simulation.md#strict-runs).
+// strict runs, and where they go beyond Fabric (scenario/README.md#strict-runs).
 #pragma once
 
 #include <cstdint>

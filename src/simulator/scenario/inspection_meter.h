@@ -1,4 +1,4 @@
-// Collects what a strict run finds inside its peers (docs/internals/simulation.md#checks-inside-the-peers).
+// Collects what a strict run finds inside its peers (scenario/README.md#checks-inside-the-peers).
 #pragma once
 
 #include <array>

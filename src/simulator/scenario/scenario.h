@@ -192,7 +192,7 @@ struct Scenario {
   base::Duration patience = 2min;  // All peers must have all data this long after the last block and event.
   Applications applications{};
   std::vector<std::string> warnings{};  // A peer would log these about the core.yaml files that the scenario names.
-  // Selects the swarm's checks, clients and model of Fabric (docs/internals/simulation.md#strict-runs).
+  // Selects the swarm's checks, clients and model of Fabric (scenario/README.md#strict-runs).
   bool is_strict = false;
 
   bool has_applications() const { return !applications.calls.empty(); }

@@ -1,5 +1,5 @@
 // Networks with a spare for everything, in which one machine fails: the swarm draws them, and no application at another
-// peer may notice the fault (docs/internals/simulation.md#networks-with-spares). These are pure functions.
+// peer may notice the fault (scenario/README.md#networks-with-spares). These are pure functions.
 #pragma once
 
 #include <cstdint>

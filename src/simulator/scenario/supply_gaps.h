@@ -1,4 +1,4 @@
-// Decides from the injected faults when a peer may get no blocks (docs/internals/simulation.md#waits-for-blocks). These
+// Decides from the injected faults when a peer may get no blocks (scenario/README.md#waits-for-blocks). These
 // are pure functions, which do not read a history's calls.
 #pragma once
 

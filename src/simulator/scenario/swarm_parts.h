@@ -7,7 +7,7 @@
 
 namespace grapevine::scenario {
 
-// This is the last line of each scenario (docs/internals/simulation.md#swarm).
+// This is the last line of each scenario (scenario/README.md#swarm).
 inline constexpr char kSwarmExpectations[] =
     "expect: {recovery: 2m, unprovokedDeaths: 0, pullerWait: 15s, followerWait: 40s}\n";
 

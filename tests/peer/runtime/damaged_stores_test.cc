@@ -83,7 +83,7 @@ class DamagedStoresTest : public DamageWorld {
   }
 };
 
-// bench/README.md says how these two are run as a benchmark.
+// tests/README.md says how to run these two with many seeds.
 TEST_F(DamagedStoresTest, RandomDamageIsRepairedBesideASoundPeer) { Sweep(/*is_alone=*/false); }
 TEST_F(DamagedStoresTest, RandomDamageIsRepairedOrNamedAlone) { Sweep(/*is_alone=*/true); }
 

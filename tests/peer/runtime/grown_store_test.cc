@@ -126,7 +126,7 @@ class GrownStoreTest : public GrownStoreWorld {
   }
 };
 
-// bench/README.md says how these two are run as a benchmark.
+// tests/README.md says how to run these two with many seeds.
 TEST_F(GrownStoreTest, RandomFaultsOfThePrivateStore) { Sweep({store_}, kFaults); }
 TEST_F(GrownStoreTest, RandomFaultsOfStateAndIndex) {
   Sweep({folder_ / "ledgersData/stateLeveldb/mychannel", folder_ / "ledgersData/chains/index"}, 2);
