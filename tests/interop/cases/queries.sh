@@ -6,7 +6,8 @@ case_queries() {
   set_up $node $STATIC CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=false
   start_node $node
   until_true 60 equal_chains $node peer0.org1 > /dev/null
-  until_true 120 judged $node > /dev/null # Applications see only the validated blocks.
+  # Applications see a block once it is validated and its private data has arrived.
+  until_true 120 metric_reaches "$(ops $node)" grapevine_shown_height "$(height_of peer0.org1)" > /dev/null
   report queries "channel list" asked_alike $node channel list
   report queries "channel getinfo" asked_alike $node channel getinfo -c $CHANNEL
   report queries "channel list, asked by an administrator of the other organisation" refused_to_others $node
