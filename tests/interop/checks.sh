@@ -131,6 +131,11 @@ define() { # define POLICY [COLLECTIONS]: of the chaincode anew, approved by bot
     { echo "not committed: $(tail -n 1 "$LOGS/cli.log")"; return 1; }
 }
 update() { "$INTEROP/network/config-update.sh" "$@" >> "$LOGS/cli.log" 2>&1 || { echo "config update failed"; tail -n 2 "$LOGS/cli.log"; return 1; }; }
+allow_purges() { # An earlier case may have allowed them, and an update without a difference is an error.
+  fetch_config "$WORK/capabilities.block" || return 1
+  grep -qa V2_5 "$WORK/capabilities.block" ||
+    update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {"V2_5": {}}'
+}
 cut_blocks() { # cut_blocks TRANSACTIONS: in a block, from now on
   update orderer ".channel_group.groups.Orderer.values.BatchSize.value.max_message_count = $1"
 }

@@ -57,7 +57,6 @@ is_committing() { [ "$(tac "$LOGS/$1.log" | grep -aoE -m 1 '(Received|Committed)
 quietly() { "$@" >> "$LOGS/cli.log" 2>&1 || { tail -n 1 "$LOGS/cli.log"; return 1; }; }
 has_height() { [ "$(metric "$(ops "$1")" ledger_blockchain_height)" -ge "$2" ]; }
 install_bank() { quietly as_admin "$1" lifecycle chaincode install "$ART/bank.tgz"; }
-allow_purges() { update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {V2_5: {}}'; }
 
 # Usage: catches_up PEER. A Fabric peer that takes a turn can lack thousands of blocks, so each adds a second to the limit.
 catches_up() {

@@ -113,7 +113,7 @@ purged() { # purged NODE...
   secret=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
   invoke '{"Args":["putpvt","colpush","doomed"]}' --transient "{\"value\":\"$(printf %s "$secret" | base64 -w 0)\"}"
   for node in "$@"; do until_true 30 grep -rqsa "$secret" "$DATA/$node" > /dev/null || { echo "$node does not get the value"; return 1; }; done
-  update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {"V2_5": {}}' || return 1
+  allow_purges || return 1
   invoke '{"Args":["purgepvt","colpush","doomed"]}'
   for node in "$@"; do until_true 120 not grep -rqsa "$secret" "$DATA/$node" || return 1; done
 }

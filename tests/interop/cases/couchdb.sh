@@ -54,7 +54,7 @@ couch_network() {
   jq '. + ([{name: "own1", policy: "OR(\"Org1MSP.member\")"}, {name: "own2", policy: "OR(\"Org2MSP.member\")"}] +
     ([{name: "shared"}, {name: "brief", blockToLive: 4}] | map(. + {policy: "OR(\"Org1MSP.member\",\"Org2MSP.member\")",
     requiredPeerCount: 1, maxPeerCount: 1})))' "$INTEROP/network/collections/collections.json" > "$WORK/collections.json"
-  update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {"V2_5": {}}' &&
+  allow_purges &&
     update orderer '.channel_group.groups.Orderer.values |= (.BatchSize.value.max_message_count = 100 | .BatchTimeout.value.timeout = "2s")' &&
     serves_again $COUCH_PEER > /dev/null && http_get "$(couch_address $COUCH_PEER)" / | grep -o '"version":"[^"]*"'
 }

@@ -29,7 +29,7 @@ prepare_random_turns() {
   jq --argjson blocks $BRIEF_BLOCKS '. + ([{name: "own"}, {name: "brief", blockToLive: $blocks}] |
     map(. + {policy: "OR(\"Org2MSP.member\")", requiredPeerCount: 0, maxPeerCount: 0}))' \
     "$INTEROP/network/collections/collections.json" > "$WORK/collections.json"
-  update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {"V2_5": {}}' &&
+  allow_purges &&
     define "OR('Org1MSP.peer','Org2MSP.peer')" "$WORK/collections.json" || return
   # A Fabric peer would wait a minute at each block whose data was purged or has expired.
   set_up $RANDOM_PEER CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=1s
