@@ -16,6 +16,7 @@
 #               and docker, which needs root, podman and Fabric's images (cases/docker.sh)
 #               and wan, alone, which needs OWN_NETWORK=1
 #               and consortium, alone, which starts twenty peers
+#               and deploy, alone, which needs npm, and starts three organisations
 #               and mixed, alone, which starts ten peers of one organisation
 #               and departed, alone, which stops all Fabric peers
 #               and gossip_alone, alone, which needs the target gossip_member
@@ -91,7 +92,7 @@ echo
 echo "| item | what | result | evidence |"
 echo "|---|---|---|---|"
 case $CASES in
-  soak | upgrade | migration | consortium | mixed | couchdb) ;; # These start a network of their own.
+  soak | upgrade | migration | consortium | deploy | mixed | couchdb) ;; # These start a network of their own.
   *) fresh_network || exit 1 ;;
 esac
 for name in $CASES; do

@@ -35,5 +35,5 @@ test('the tutorial leads from an empty folder to tests that pass', async (t) => 
     }
   }
   assert.equal(outputsSeen, page.match(/```text/g).length);
-  assert.match(output, /^Check: 1 deterministic/m);
+  assert.match(output, /^transaction \w+ is valid/m);
 });

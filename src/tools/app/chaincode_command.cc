@@ -318,8 +318,9 @@ void AddClientOptions(CLI::App& command, ClientArguments& client) {
 
 void AddChaincodeCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const chaincode =
-      app.add_subcommand("chaincode", "Call chaincodes, and see what is missing until they run");
+      app.add_subcommand("chaincode", "Deploy and call chaincodes, and see what is missing until they run");
   chaincode->require_subcommand(1);
+  AddDeployCommand(*chaincode, context);
   AddChaincodeAction(*chaincode, "invoke", "Submit a transaction, and wait for its commit", &InvokeChaincode, context)
       ->footer(
           "What follows FUNCTION are its arguments.\n"

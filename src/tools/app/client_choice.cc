@@ -254,6 +254,14 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   return chosen;
 }
 
+std::vector<std::string> ListOwnProfilePeers(const std::string& connection_profile) {
+  const auto list = [](const base::YamlNode& root) {
+    return root["organizations"][root["client"]["organization"].Text()]["peers"].Texts();
+  };
+  const std::string text = runtime::ReadFile(connection_profile, "the connection profile").value_or("");
+  return project::ReadYaml(text, connection_profile, list).value_or(std::vector<std::string>());
+}
+
 Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer) {
   const auto payload = peer.Propose({.channel = {}, .chaincode = "cscc", .arguments = {"GetChannels"}});
   if (!payload) return std::unexpected(payload.error());

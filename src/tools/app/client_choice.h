@@ -38,6 +38,9 @@ base::Result<ChosenClient> ChooseClient(const ClientArguments& arguments,
                                         const runtime::ProcessEnvironment& environment,
                                         const std::string& default_user);
 
+// Returns the names of the peers that a connection profile lists for its client's organisation, if it can be read.
+std::vector<std::string> ListOwnProfilePeers(const std::string& connection_profile);
+
 // Returns the names in order. kNotFound if there is none.
 base::Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer);
 

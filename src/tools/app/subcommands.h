@@ -29,6 +29,7 @@ void AddVersionCommand(CLI::App& app, CommandContext& context);
 // The man page and the completion describe all commands of `app`, those that are added later, too.
 void AddManualCommands(CLI::App& app, CommandContext& context);
 
+void AddDeployCommand(CLI::App& chaincode, CommandContext& context);
 void AddDevControlCommands(CLI::App& dev, CommandContext& context);
 // Adds --folder, which names a running development network.
 CLI::Option* AddDevFolderOption(CLI::App& command, std::string& folder);

@@ -15,10 +15,9 @@ namespace grapevine::app {
 namespace {
 
 // These words belong to `grapevine peer lifecycle chaincode`.
-constexpr std::array<std::string_view, 11> kLifecycleWords = {
+constexpr std::array<std::string_view, 10> kLifecycleWords = {
     "lifecycle", "package",        "install",       "approve",        "approveformyorg",
-    "commit",    "queryinstalled", "queryapproved", "querycommitted", "checkcommitreadiness",
-    "deploy"};
+    "commit",    "queryinstalled", "queryapproved", "querycommitted", "checkcommitreadiness"};
 
 std::vector<const CLI::App*> CommandsBelow(const CLI::App& command) {
   return command.get_subcommands([](const CLI::App*) { return true; });
@@ -66,8 +65,9 @@ std::string SuggestCommand(const CLI::App& app, const std::string& typed, const 
   std::vector<std::string> meant;
   FindNamesakes(app, app.get_name(), word, meant);
   if (meant.empty() && std::ranges::find(kLifecycleWords, word) != kLifecycleWords.end()) {
-    return "`grapevine peer lifecycle chaincode` deploys chaincodes (docs/operate/chaincode.md), and `grapevine "
-           "chaincode status` shows how far they are";
+    return "`grapevine chaincode deploy` takes all steps of the lifecycle, and `grapevine peer lifecycle chaincode` "
+           "has "
+           "Fabric's single commands";
   }
   const std::string nearest = scenario::Nearest(word, names);
   if (meant.empty() && !nearest.empty()) meant.push_back(fmt::format("`{} {}`", typed, nearest));

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "client/lifecycle_client.h"
 #include "client/policy_text.h"
 #include "client/printable.h"
 #include "peer/collection.pb.h"
@@ -17,28 +16,6 @@ using base::Result;
 using nlohmann::json;
 
 namespace {
-
-json DescribeTerms(const ChaincodeTerms& terms) {
-  common::ApplicationPolicy policy;
-  policy.ParseFromString(terms.validation_parameter());
-  protos::CollectionConfigPackage collections;
-  collections.ParseFromString(terms.collections());
-  json described = {{"sequence", terms.sequence()},
-                    {"version", terms.version()},
-                    {"policy", policy.has_signature_policy() ? PolicyText(policy.signature_policy())
-                                                             : policy.channel_config_policy_reference()},
-                    {"collections", json::array()}};
-  for (const auto& collection : collections.config()) {
-    const protos::StaticCollectionConfig& config = collection.static_collection_config();
-    described["collections"].push_back(config.name());
-    described["collectionDetails"].push_back({{"name", config.name()},
-                                              {"policy", PolicyText(config.member_orgs_policy().signature_policy())},
-                                              {"blockToLive", config.block_to_live()},
-                                              {"memberOnlyRead", config.member_only_read()},
-                                              {"memberOnlyWrite", config.member_only_write()}});
-  }
-  return described;
-}
 
 std::string OrganizationsWith(const json& terms, bool has_approved) {
   std::vector<std::string> organizations;
@@ -65,9 +42,10 @@ std::string FindMissingStep(const json& chaincode, const std::string& channel, c
                        command("commit", approved));
   }
   if (committed.empty()) {
-    return fmt::format("the channel does not define it: {}{}, then commit it",
-                       is_administrator && !chaincode.value("installed", false) ? "install its package, " : "",
-                       "approve it with " + command("approveformyorg", committed));
+    return fmt::format(
+        "the channel does not define it: {}{}, then commit it; `grapevine chaincode deploy` does all that",
+        is_administrator && !chaincode.value("installed", false) ? "install its package, " : "",
+        "approve it with " + command("approveformyorg", committed));
   }
   if (!committed["approvals"].value(own, false)) {
     return fmt::format("{} has not approved the committed definition: {}", own, command("approveformyorg", committed));
@@ -104,14 +82,33 @@ Result<json> DescribeOneChaincode(LifecycleClient& lifecycle, const std::string&
   chaincode["approved"]["packageId"] = (*approved)->package_id;
   chaincode["installed"] = std::ranges::count(*installed, (*approved)->package_id) > 0;
   if (!*committed || (*approved)->terms.sequence() > (*committed)->terms.sequence()) {
-    const auto approvals = lifecycle.Readiness((*approved)->terms);
-    if (!approvals) return std::unexpected(approvals.error());
-    chaincode["approved"]["approvals"] = *approvals;
+    const auto readiness = lifecycle.CheckReadiness((*approved)->terms);
+    if (!readiness) return std::unexpected(readiness.error());
+    chaincode["approved"]["approvals"] = readiness->approvals;
   }
   return chaincode;
 }
 
 }  // namespace
+
+json DescribeTerms(const ChaincodeTerms& terms) {
+  protos::CollectionConfigPackage collections;
+  collections.ParseFromString(terms.collections());
+  json described = {{"sequence", terms.sequence()},
+                    {"version", terms.version()},
+                    {"policy", ApplicationPolicyText(terms.validation_parameter())},
+                    {"collections", json::array()}};
+  for (const auto& collection : collections.config()) {
+    const protos::StaticCollectionConfig& config = collection.static_collection_config();
+    described["collections"].push_back(config.name());
+    described["collectionDetails"].push_back({{"name", config.name()},
+                                              {"policy", PolicyText(config.member_orgs_policy().signature_policy())},
+                                              {"blockToLive", config.block_to_live()},
+                                              {"memberOnlyRead", config.member_only_read()},
+                                              {"memberOnlyWrite", config.member_only_write()}});
+  }
+  return described;
+}
 
 Result<json> DescribeChaincodeStatus(PeerClient& peer, const std::string& channel, const std::string& name,
                                      const json& executed) {

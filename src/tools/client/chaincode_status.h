@@ -5,9 +5,12 @@
 #include <ostream>
 #include <string>
 
-#include "client/peer_client.h"
+#include "client/lifecycle_client.h"
 
 namespace grapevine::app {
+
+// Returns {"sequence", "version", "policy", "collections": [names], "collectionDetails"}.
+nlohmann::json DescribeTerms(const ChaincodeTerms& terms);
 
 // Asks the peer about the chaincode `name`, or if that is empty about all that the channel defines, and returns
 // {"channel", "installed": [package ids], "chaincodes": [{"name", "committed": {"sequence", "version", "policy",

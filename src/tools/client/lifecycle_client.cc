@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "client/policy_text.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::app {
@@ -29,6 +30,25 @@ To CopyTerms(const std::string& name, const From& from) {
 }
 
 }  // namespace
+
+ChaincodeTerms DefaultTerms(const std::string& name) {
+  common::ApplicationPolicy policy;
+  policy.set_channel_config_policy_reference(kDefaultEndorsementPolicy);
+  ChaincodeTerms terms;
+  terms.set_name(name);
+  terms.set_version("1.0");
+  terms.set_endorsement_plugin("escc");
+  terms.set_validation_plugin("vscc");
+  terms.set_validation_parameter(policy.SerializeAsString());
+  return terms;
+}
+
+std::string ApplicationPolicyText(const std::string& bytes) {
+  common::ApplicationPolicy policy;
+  policy.ParseFromString(bytes);
+  return policy.has_signature_policy() ? PolicyText(policy.signature_policy())
+                                       : policy.channel_config_policy_reference();
+}
 
 std::string ApprovalArgument(const ChaincodeTerms& terms, const std::string& package_id) {
   auto approval = CopyTerms<::lifecycle::ApproveChaincodeDefinitionForMyOrgArgs>(terms.name(), terms);
@@ -96,11 +116,17 @@ Result<std::optional<LifecycleClient::Approved>> LifecycleClient::FindApproved(c
                   .package_id = answer->source().local_package().package_id()};
 }
 
-Result<std::map<std::string, bool>> LifecycleClient::Readiness(const ChaincodeTerms& terms) {
+Result<LifecycleClient::Readiness> LifecycleClient::CheckReadiness(const ChaincodeTerms& terms) {
   const auto answer =
       Ask<::lifecycle::CheckCommitReadinessResult>(channel_, "CheckCommitReadiness", terms.SerializeAsString());
   if (!answer) return std::unexpected(answer.error());
-  return std::map<std::string, bool>(answer->approvals().begin(), answer->approvals().end());
+  Readiness readiness{.approvals = {answer->approvals().begin(), answer->approvals().end()}, .mismatches = {}};
+  for (const auto& [msp_id, parts] : answer->mismatches()) {
+    // A peer names the whole record if the organisation has no approval for this sequence.
+    if (parts.items().empty() || parts.items(0) == "ChaincodeParameters") continue;
+    readiness.mismatches[msp_id] = {parts.items().begin(), parts.items().end()};
+  }
+  return readiness;
 }
 
 Result<void> LifecycleClient::Install(std::string package) {

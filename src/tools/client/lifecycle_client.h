@@ -16,6 +16,14 @@ namespace grapevine::app {
 // What organisations agree upon: name, sequence, version, policy and collections.
 using ChaincodeTerms = ::lifecycle::CheckCommitReadinessArgs;
 
+inline constexpr char kDefaultEndorsementPolicy[] = "/Channel/Application/Endorsement";
+
+// Returns version 1.0 with Fabric's defaults, and with the sequence 0.
+ChaincodeTerms DefaultTerms(const std::string& name);
+
+// Returns a serialised common.ApplicationPolicy as its signature policy's text, or as the path that it refers to.
+std::string ApplicationPolicyText(const std::string& bytes);
+
 // Returns the argument of ApproveChaincodeDefinitionForMyOrg. An empty package id means that the organisation agrees,
 // but runs nothing itself.
 std::string ApprovalArgument(const ChaincodeTerms& terms, const std::string& package_id);
@@ -43,6 +51,13 @@ class LifecycleClient {
     ChaincodeTerms terms;
     std::string package_id;  // empty: the approval names none
   };
+  // The keys are MSP ids.
+  struct Readiness {
+    std::map<std::string, bool> approvals;
+    // These are the parts in which an organisation's approval differs: EndorsementInfo, ValidationInfo or Collections.
+    // Fabric's peers before 3.0 do not report them, so another approval looks like none.
+    std::map<std::string, std::vector<std::string>> mismatches;
+  };
 
   // `peer` must outlive it.
   LifecycleClient(PeerClient& peer, std::string channel) : peer_(peer), channel_(std::move(channel)) {}
@@ -55,8 +70,8 @@ class LifecycleClient {
   base::Result<std::optional<Committed>> FindCommitted(const std::string& name);
   // Returns the approval of the peer's organisation for a sequence (0: the newest), or nothing.
   base::Result<std::optional<Approved>> FindApproved(const std::string& name, std::int64_t sequence = 0);
-  // Returns, by MSP id, whether the organisations have approved terms that are not committed yet.
-  base::Result<std::map<std::string, bool>> Readiness(const ChaincodeTerms& terms);
+  // Returns whether the organisations have approved these terms, which must have the next sequence.
+  base::Result<Readiness> CheckReadiness(const ChaincodeTerms& terms);
 
   base::Result<void> Install(std::string package);
   base::Result<void> Approve(const ChaincodeTerms& terms, const std::string& package_id);

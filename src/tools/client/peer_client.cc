@@ -146,13 +146,19 @@ Result<std::unique_ptr<ClientConnection>> DialWithNewCertificate(Waiter& waiter,
 }
 
 std::vector<DiscoveredPeer> ReadDiscoveredPeers(const ::discovery::PeerMembershipResult& members) {
+  constexpr std::uint32_t kChaincodes = 3;  // of gossip.Properties; each has a name and a version
   std::vector<DiscoveredPeer> found;
   for (const auto& [msp_id, peers] : members.peers_by_org()) {
     for (const ::discovery::Peer& peer : peers.peers()) {
       // The paths are payload.alive_msg.membership.endpoint and payload.state_info.properties of gossip.Envelope.
       const auto endpoint = services::Follow(peer.membership_info(), {{1}, {5}, {1}, {1}});
-      const auto properties = services::Follow(peer.state_info(), {{1}, {15}, {5}});
-      found.push_back({msp_id, endpoint.value_or(""), ledger::VarintField(properties.value_or(""), 1)});
+      const std::string properties = services::Follow(peer.state_info(), {{1}, {15}, {5}}).value_or("");
+      found.push_back({msp_id, endpoint.value_or(""), ledger::VarintField(properties, 1), peer.identity()});
+      for (wire::FieldReader fields(properties); fields.Next();) {
+        if (!fields.field().IsBytes(kChaincodes)) continue;
+        const base::ByteView chaincode = fields.field().bytes;
+        found.back().chaincodes.emplace(ledger::BytesField(chaincode, 1), ledger::BytesField(chaincode, 2));
+      }
     }
   }
   std::ranges::sort(found);
@@ -194,6 +200,7 @@ Result<std::string> PeerClient::Propose(const ChaincodeRequest& request) {
   if (auto id = user_.MakeProposal(request, connection_->certificate_hash(), proposal); !id) return id;
   const auto answer = Call<protos::ProposalResponse>(kProcessProposalMethod, proposal);
   if (!answer) return std::unexpected(answer.error());
+  last_endorser_ = answer->endorsement().endorser();
   const protos::Response& response = answer->response();
   if (response.status() < kFirstErrorStatus) return response.payload();
   return Fail(response.status() == kStatusNotFound ? ErrorCode::kNotFound : ErrorCode::kInvalid, "{}",

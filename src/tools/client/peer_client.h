@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -48,6 +49,8 @@ struct DiscoveredPeer {
   std::string msp_id;
   std::string endpoint;  // It is empty if the peer announces no external endpoint.
   std::uint64_t height = 0;
+  std::string identity{};                           // serialised
+  std::map<std::string, std::string> chaincodes{};  // the sequences that it executes, by name
 
   auto operator<=>(const DiscoveredPeer&) const = default;
 };
@@ -84,6 +87,8 @@ class PeerClient {
 
   // Returns the transaction id of the last request for the gateway, even if that has failed.
   const std::string& last_id() const { return last_id_; }
+  // Returns the serialised identity that has signed the last answer to Propose; answers without a channel have none.
+  const std::string& last_endorser() const { return last_endorser_; }
   const ClientProfile& profile() const { return profile_; }
   const ClientUser& user() const { return user_; }
   ClientConnection& connection() { return *connection_; }
@@ -100,6 +105,7 @@ class PeerClient {
   const ClientUser user_;
   const std::unique_ptr<ClientConnection> connection_;
   std::string last_id_;
+  std::string last_endorser_;
 };
 
 }  // namespace grapevine::app

@@ -49,6 +49,7 @@ Result<void> WalkSourceFolder(const SourceLayout& layout, const std::filesystem:
     const bool begins_metadata = entry->path() == layout.metadata;
     if (is_metadata ? name.starts_with('.') : !begins_metadata && layout.is_left_out(name, is_folder)) continue;
     if (entry->path() == skipped) continue;
+    if (!is_metadata && !begins_metadata && layout.is_ignored && layout.is_ignored(entry->path(), is_folder)) continue;
     Result<void> done;
     if (is_folder && !entry->is_symlink(unknown)) {
       done =
@@ -155,6 +156,16 @@ SourceSurvey SurveySourceFiles(const SourceLayout& layout, const std::filesystem
   };
   survey.is_complete = WalkSourceFolder(layout, layout.folder, layout.prefix, skipped, add).has_value();
   return survey;
+}
+
+void AddFolderEntries(PackedFiles& files) {
+  PackedFiles folders;
+  for (const auto& [name, content] : files) {
+    for (std::size_t slash = name.find('/'); slash != std::string::npos; slash = name.find('/', slash + 1)) {
+      folders.try_emplace(name.substr(0, slash + 1));
+    }
+  }
+  files.merge(folders);
 }
 
 Result<ChaincodeSource> CollectNodeSource(const std::string& folder) { return CollectFolder(NodeLayout(folder)); }

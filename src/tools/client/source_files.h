@@ -12,6 +12,8 @@
 
 namespace grapevine::app {
 
+inline constexpr int kCodeOwner = 500;  // the user that builds in Fabric's images
+
 struct ChaincodeSource {
   std::string path;  // what metadata.json says
   PackedFiles files;
@@ -22,6 +24,8 @@ struct SourceLayout {
   std::filesystem::path metadata;  // this folder becomes META-INF; its files must be definitions of indexes
   std::string prefix;              // the names of all other files begin with it
   std::function<bool(const std::string& name, bool is_folder)> is_left_out;  // it is not asked about metadata
+  // If this is set, it is asked about the rest, and about a folder before its content.
+  std::function<bool(const std::filesystem::path& path, bool is_folder)> is_ignored{};
 };
 
 SourceLayout NodeLayout(const std::filesystem::path& folder);
@@ -47,6 +51,9 @@ SourceSurvey SurveySourceFiles(const SourceLayout& layout, const std::filesystem
 
 // Adds what is below the folder to `files`. A link to a file counts as that file; other links are errors.
 base::Result<void> AddSourceFiles(const SourceLayout& layout, PackedFiles& files);
+
+// Gives each folder an entry of its own, so that it belongs to the user that builds a chaincode in Go.
+void AddFolderEntries(PackedFiles& files);
 
 base::Result<ChaincodeSource> CollectNodeSource(const std::string& folder);
 base::Result<ChaincodeSource> CollectJavaSource(const std::string& folder);

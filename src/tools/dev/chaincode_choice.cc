@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "client/collections_file.h"
+#include "client/policy_signers.h"
 #include "client/policy_text.h"
 #include "dev/check/findings.h"
 #include "dev/dev_files.h"
-#include "msp/msp_principal.pb.h"
 #include "os/read_file.h"
 #include "project/yaml_tree.h"
 #include "validation/system_chaincodes.h"
@@ -24,12 +24,6 @@ using base::Fail;
 using base::Result;
 
 namespace {
-
-// Shells leave a tilde behind an equals sign as it is.
-std::string UserPath(const std::string& typed) {
-  const char* const home = std::getenv("HOME");
-  return FullPath(typed.starts_with("~/") && home != nullptr ? home + typed.substr(1) : typed);
-}
 
 bool IsMeant(const DevDefinition& chaincode, const std::string& name) {
   return name == chaincode.name || name == chaincode.name + "@" + chaincode.channel;
@@ -97,24 +91,10 @@ common::SignaturePolicyEnvelope SignaturePolicyIn(const std::string& policy) {
   return parsed.signature_policy();
 }
 
-std::string MspIdOfRole(const common::MSPPrincipal& principal) {
-  common::MSPRole role;
-  role.ParseFromString(principal.principal());
-  return role.msp_identifier();
-}
-
-// Says whether a rule holds if all organisations but `strangers` sign as often as it asks.
-bool HoldsWithout(const std::set<std::string>& strangers, const common::SignaturePolicyEnvelope& policy,
-                  const common::SignaturePolicy& rule) {
-  if (!rule.has_n_out_of()) return !strangers.contains(MspIdOfRole(policy.identities(rule.signed_by())));
-  const auto holds = [&](const common::SignaturePolicy& part) { return HoldsWithout(strangers, policy, part); };
-  return std::count_if(rule.n_out_of().rules().begin(), rule.n_out_of().rules().end(), holds) >= rule.n_out_of().n();
-}
-
 Result<void> CheckSatisfiable(const std::string& policy, const DevChannel& channel) {
   const std::set<std::string> strangers = FindStrangers(policy, channel);
   const common::SignaturePolicyEnvelope signatures = SignaturePolicyIn(policy);
-  if (strangers.empty() || HoldsWithout(strangers, signatures, signatures.rule())) return {};
+  if (strangers.empty() || CanSatisfy({channel.members.begin(), channel.members.end()}, signatures)) return {};
   return Fail(ErrorCode::kInvalid, "the policy {} can never be satisfied: channel {} has no {}, but {}",
               PolicyText(signatures), channel.name, fmt::join(strangers, ", "), fmt::join(channel.members, ", "));
 }
@@ -149,6 +129,11 @@ Result<void> CompleteChaincode(const DevPlan& plan, DevDefinition& chaincode) {
 
 }  // namespace
 
+std::string UserPath(const std::string& typed) {
+  const char* const home = std::getenv("HOME");
+  return FullPath(typed.starts_with("~/") && home != nullptr ? home + typed.substr(1) : typed);
+}
+
 Result<std::string> ParseApplicationPolicy(const std::string& text) {
   common::ApplicationPolicy policy;
   policy.set_channel_config_policy_reference(text);
@@ -161,9 +146,7 @@ Result<std::string> ParseApplicationPolicy(const std::string& text) {
 }
 
 std::set<std::string> FindStrangers(const std::string& policy, const DevChannel& channel) {
-  const common::SignaturePolicyEnvelope signatures = SignaturePolicyIn(policy);
-  std::set<std::string> strangers;
-  for (const common::MSPPrincipal& principal : signatures.identities()) strangers.insert(MspIdOfRole(principal));
+  std::set<std::string> strangers = OrganizationsIn(SignaturePolicyIn(policy));
   for (const std::string& member : channel.members) strangers.erase(member);
   return strangers;
 }

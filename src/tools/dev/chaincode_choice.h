@@ -29,6 +29,9 @@ struct ChaincodeArguments {
 // name the option, or the place in the plan's file. Precondition: the plan's channels are complete.
 base::Result<void> ChooseChaincodes(const ChaincodeArguments& arguments, DevPlan& plan);
 
+// Returns the absolute path. It expands a tilde, because shells leave one behind an equals sign as it is.
+std::string UserPath(const std::string& typed);
+
 // Turns a signature policy, or the path of one of the channel's policies, into a serialised common.ApplicationPolicy.
 base::Result<std::string> ParseApplicationPolicy(const std::string& text);
 

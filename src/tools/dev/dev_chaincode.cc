@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "chaincode/package.h"
-#include "client/policy_text.h"
 #include "client/printable.h"
 #include "dev/chaincode_choice.h"
 #include "dev/compatibility.h"
@@ -33,8 +32,6 @@ constexpr base::Duration kLaunchTimeout = std::chrono::minutes(10);
 constexpr base::Duration kSlowBuild = std::chrono::seconds(1);
 // The output becomes part of a gRPC status, where a byte can take three, and clients accept 8 kB.
 constexpr std::size_t kMaxBuildOutput = 2000;
-
-constexpr char kDefaultPolicy[] = "/Channel/Application/Endorsement";
 
 // builder.sh starts a chaincode as a service if its output folder has one of these files. It writes the first one
 // itself.
@@ -316,13 +313,7 @@ Result<std::optional<std::string>> DevChaincode::ChoosePolicy(const DevDefinitio
 Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
                                                  const std::optional<LifecycleClient::Committed>& committed) const {
   const DevDefinition& planned = *definition.planned;
-  ChaincodeTerms terms;
-  terms.set_name(name());
-  terms.set_version("1.0");
-  terms.set_endorsement_plugin("escc");
-  terms.set_validation_plugin("vscc");
-  terms.set_validation_parameter(*ParseApplicationPolicy(kDefaultPolicy));
-  if (committed) terms = committed->terms;
+  ChaincodeTerms terms = committed ? committed->terms : DefaultTerms(name());
   const auto imposed = ChoosePolicy(planned);
   if (!imposed) return std::unexpected(imposed.error());
   const std::string file = EarlierPolicyFile(world_.layout, planned);
@@ -341,14 +332,10 @@ void DevChaincode::NoteTerms(const Definition& definition, const ChaincodeTerms&
   const auto warn = [&](const std::string& text) {
     world_.Say(fmt::format("Warning: chaincode {} in channel {} {}", name(), planned.channel, text));
   };
-  const std::string& policy = terms.validation_parameter();
-  if (is_managed() && !planned.policy && policy != *ParseApplicationPolicy(kDefaultPolicy)) {
-    common::ApplicationPolicy kept;
-    kept.ParseFromString(policy);
-    warn(fmt::format(
-        "keeps the policy {} of its earlier definition; --policy {}={} sets the default",
-        kept.has_signature_policy() ? PolicyText(kept.signature_policy()) : kept.channel_config_policy_reference(),
-        name(), kDefaultPolicy));
+  const std::string policy = ApplicationPolicyText(terms.validation_parameter());
+  if (is_managed() && !planned.policy && policy != kDefaultEndorsementPolicy) {
+    warn(fmt::format("keeps the policy {} of its earlier definition; --policy {}={} sets the default", policy, name(),
+                     kDefaultEndorsementPolicy));
   }
   if (!definition.collections && !terms.collections().empty() && world_.plan.snapshot_hash.empty()) {
     warn("keeps the collections of its earlier definition, because Fabric removes none; --fresh begins a new chain");

@@ -207,13 +207,17 @@ Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan) {
   DevFiles files = {{layout.own() + "/.gitignore", "*\n"}};
   for (const DevNode& peer : plan.peers) files[layout.Node(peer.name) + "/core.yaml"] = DevCoreYaml(layout, plan, peer);
   if (auto put = PutFiles(layout, files); !put) return put;
+  return WriteBuilder(layout.builder());
+}
+
+Result<void> WriteBuilder(const std::string& folder) {
   for (const char* program : {"detect", "build", "run", "compile"}) {
-    const std::string path = layout.builder() + "/bin/" + program;
+    const std::string path = folder + "/bin/" + program;
     if (auto put = PutFile(path, kBuilderScript, kExecutable); !put) return put;
     std::error_code ignored;  // a copy of the folder may have lost the mode
     std::filesystem::permissions(path, kExecutable, ignored);
   }
-  return PutFile(layout.builder() + "/node_build.cjs", kNodeBuildScript);
+  return PutFile(folder + "/node_build.cjs", kNodeBuildScript);
 }
 
 Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPlan& plan) {

@@ -37,6 +37,9 @@ base::Result<void> CheckInside(const DevLayout& layout, const std::string& path)
 // Writes each peer's core.yaml, and the builder of chaincodes.
 base::Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan);
 
+// Writes the programs of builder.sh into the subfolder bin.
+base::Result<void> WriteBuilder(const std::string& folder);
+
 // Makes the plan's copies, and returns a sentence for each that has replaced files.
 base::Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPlan& plan);
 

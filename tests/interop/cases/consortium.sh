@@ -31,16 +31,17 @@ organisation_yaml() { # organisation_yaml MSP_ID FOLDER FURTHER_KEY
 }
 implicit_policies() { # implicit_policies NAME=RULE...
   local policy
-  for policy in Readers=Readers Writers=Writers Admins=Admins "$@"; do echo -n "${policy%=*}: {Type: ImplicitMeta, Rule: ANY ${policy#*=}}, "; done
+  for policy in Readers=Readers Writers=Writers Admins=Admins; do echo -n "${policy%=*}: {Type: ImplicitMeta, Rule: ANY ${policy#*=}}, "; done
+  for policy; do echo -n "${policy%=*}: {Type: ImplicitMeta, Rule: ${QUORUM:-ANY} ${policy#*=}}, "; done
 }
-make_consortium() { # certificates, the genesis block, and the peers' settings
+make_consortium() { # certificates, the genesis block, and the peers' settings; PEERS_EACH is 1 and APPROVING is ANY by default
   local name org tls=$ORD_DIR/tls/server.crt
   mkdir -p "$ART" "$LOGS"
   {
     echo "OrdererOrgs: [{Name: Orderer, Domain: example.com, EnableNodeOUs: true, Specs: [{Hostname: orderer}]}]"
     echo "PeerOrgs:"
     for name in $CONSORTIUM; do
-      echo "- {Name: ${name#*.}, Domain: ${name#*.}.example.com, EnableNodeOUs: true, Template: {Count: 1, SANS: [localhost, 127.0.0.1]}}"
+      echo "- {Name: ${name#*.}, Domain: ${name#*.}.example.com, EnableNodeOUs: true, Template: {Count: ${PEERS_EACH:-1}, SANS: [localhost, 127.0.0.1]}}"
     done
   } > "$ART/crypto.yaml"
   "$BIN/cryptogen" generate --config "$ART/crypto.yaml" --output "$CRYPTO" || return
@@ -51,7 +52,7 @@ make_consortium() { # certificates, the genesis block, and the peers' settings
     echo "    EtcdRaft: {Consenters: [{Host: 127.0.0.1, Port: ${ORDERER#*:}, ClientTLSCert: $tls, ServerTLSCert: $tls}]},"
     echo "    Organizations: [$(organisation_yaml OrdererMSP "$CRYPTO/ordererOrganizations/example.com" "OrdererEndpoints: ['$ORDERER']")]},"
     echo "  Application: {Capabilities: {V2_0: true},"
-    echo "    Policies: {$(implicit_policies Endorsement=Endorsement LifecycleEndorsement=Endorsement)}, Organizations: ["
+    echo "    Policies: {$(QUORUM=${APPROVING:-} implicit_policies Endorsement=Endorsement LifecycleEndorsement=Endorsement)}, Organizations: ["
     for name in $CONSORTIUM; do
       org=${name#*.}
       echo "    $(organisation_yaml "${org^}MSP" "$CRYPTO/peerOrganizations/$org.example.com" "AnchorPeers: [{Host: 127.0.0.1, Port: $(port_of "$name")}]"),"

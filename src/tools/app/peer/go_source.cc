@@ -87,14 +87,7 @@ Result<ChaincodeSource> CollectGoSource(const std::string& path) try {
   if (!is_module) return std::unexpected(is_module.error());
   auto source = *is_module ? CollectGoModule(path) : CollectGoPath(path);
   if (!source) return source;
-  // Folders have entries of their own, so that they belong to the user that builds.
-  PackedFiles folders;
-  for (const auto& [name, content] : source->files) {
-    for (std::size_t slash = name.find('/'); slash != std::string::npos; slash = name.find('/', slash + 1)) {
-      folders.try_emplace(name.substr(0, slash + 1));
-    }
-  }
-  source->files.merge(folders);
+  AddFolderEntries(source->files);
   return source;
 } catch (const nlohmann::json::exception& error) {
   return Fail(ErrorCode::kInvalid, "the output of 'go list' cannot be read: {}", error.what());

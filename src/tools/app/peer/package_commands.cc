@@ -30,7 +30,6 @@ Result<ChaincodeSource> CollectSource(const std::string& language, const std::st
 }
 
 Result<void> RunPackage(PeerSession& session) {
-  constexpr int kCodeOwner = 500;  // the user that builds in Fabric's images
   if (session.arguments().size() != 1) {
     return Fail(ErrorCode::kInvalid, "invalid number of args. expected only the output file");
   }

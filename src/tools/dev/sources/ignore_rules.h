@@ -7,6 +7,10 @@
 
 namespace grapevine::app {
 
+// Libraries, logs, and the files of editors and other tools. The project's ignore files can override these.
+inline constexpr char kUsuallyIgnored[] =
+    ".*/\nnode_modules\ngrapevine-dev/\n*.log\n*.tmp\n*.tsbuildinfo\n*~\n.*.sw?\n.#*\n\\#*#\n4913\n*___jb_*\n.DS_Store";
+
 class IgnoreRules {
  public:
   // Adds the lines of an ignore file in `folder`, an absolute path; "" is the root. Later lines override earlier ones.

@@ -16,15 +16,7 @@ namespace grapevine::app {
 
 namespace {
 
-// Libraries, logs, and the files of editors and other tools. The project's ignore files can override these.
-constexpr char kUsuallyIgnored[] =
-    ".*/\nnode_modules\ngrapevine-dev/\n*.log\n*.tmp\n*.tsbuildinfo\n*~\n.*.sw?\n.#*\n\\#*#\n4913\n*___jb_*\n.DS_Store";
 constexpr std::time_t kCoarsestFileClock = 2;  // seconds
-
-std::string IgnoreTextOf(const std::string& folder) {
-  return ReadPlainFile(folder + "/.gitignore", "patterns").value_or("") + "\n" +
-         ReadPlainFile(folder + "/.grapevineignore", "patterns").value_or("");
-}
 
 // Returns the rules of the repository's folders above `root`, unless they exclude the root itself.
 std::shared_ptr<const IgnoreRules> RulesAbove(const std::string& root) {
@@ -36,7 +28,7 @@ std::shared_ptr<const IgnoreRules> RulesAbove(const std::string& root) {
   IgnoreRules own;
   while (end > 0 && end < root.size()) {
     const std::string folder = root.substr(0, end);
-    const std::string text = IgnoreTextOf(folder);
+    const std::string text = ReadIgnoreFiles(folder);
     all.Add(folder, text);
     own.Add(folder, text);
     end = root.find('/', end + 1);
@@ -54,6 +46,11 @@ bool IsOwnOutput(const struct stat& file) {
 }
 
 }  // namespace
+
+std::string ReadIgnoreFiles(const std::string& folder) {
+  return ReadPlainFile(folder + "/.gitignore", "patterns").value_or("") + "\n" +
+         ReadPlainFile(folder + "/.grapevineignore", "patterns").value_or("");
+}
 
 void SourceList::Add(std::string_view lines) {
   for (std::size_t end = 0; (end = lines.find('\n')) != std::string_view::npos; lines.remove_prefix(end + 1)) {
@@ -130,7 +127,7 @@ void SourceFiles::ReadFolder(const std::string& path, bool is_following) {
 
 // Returns the names of the files that count, and reads the subfolders that are new.
 std::set<std::string> SourceFiles::ListFolder(const std::string& path, Folder& folder, bool is_following) {
-  std::string text = IgnoreTextOf(path);
+  std::string text = ReadIgnoreFiles(path);
   const bool has_other_rules = text != folder.ignore_text;
   std::shared_ptr<const IgnoreRules> rules = folder.inherited;
   if (text != "\n") {

@@ -19,6 +19,9 @@ inline constexpr std::size_t kMaxSourceFiles = 1'000'000;  // folders count, too
 // A larger file counts as changed whenever it is written.
 inline constexpr std::size_t kMaxComparedBytes = std::size_t{8} << 20;
 
+// Returns the texts of a folder's .gitignore and .grapevineignore, with a line feed between them. Blocks on the disk.
+std::string ReadIgnoreFiles(const std::string& folder);
+
 // What the builder, and a chaincode in Node.js, tell about a chaincode's files. Paths are absolute.
 struct SourceList {
   // The files below a folder whose names match the pattern count, unless an ignore file excludes them.

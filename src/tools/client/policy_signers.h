@@ -1,0 +1,20 @@
+// Tells whether a set of organisations can satisfy a policy, if each of them signs as often, and in whichever role, the
+// policy asks. Pure functions.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "common/configtx.pb.h"
+#include "common/policies.pb.h"
+
+namespace grapevine::app {
+
+// Returns the MSP ids that the policy's principals name.
+std::set<std::string> OrganizationsIn(const common::SignaturePolicyEnvelope& policy);
+
+bool CanSatisfy(const std::set<std::string>& msp_ids, const common::SignaturePolicyEnvelope& policy);
+// `path` is absolute, such as /Channel/Application/Endorsement. Nothing satisfies a policy that `channel` lacks.
+bool CanSatisfy(const std::set<std::string>& msp_ids, const common::ConfigGroup& channel, const std::string& path);
+
+}  // namespace grapevine::app

@@ -1,0 +1,113 @@
+#!/usr/bin/env bash
+# deploy_test.sh GRAPEVINE STORE_CHAINCODE: runs `grapevine chaincode deploy` for three organisations of a development network.
+set -euo pipefail
+if [ "${3:-}" != inside ]; then
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  mkdir "$work/bin"
+  ln -s "$(realpath "$1")" "$work/bin/grapevine"
+  run=$(printf '%q ' "$(realpath "$0")" "$1" "$(realpath "$2")" inside)
+  cd "$work"
+  cat > grapevine-dev.yaml <<'END'
+organizations:
+  - {msp_id: Org1MSP, peers: [peer0.org1.test, peer1.org1.test]}
+  - {msp_id: Org2MSP, peers: [peer0.org2.test]}
+  - {msp_id: Org3MSP, peers: [peer0.org3.test]}
+END
+  PATH=$work/bin:$PATH TMPDIR=$work grapevine dev --port 0 --run "$run" 2> terminal || { tail -n 30 terminal; exit 1; }
+  exit
+fi
+exec 2>&1 < /dev/null
+
+fail() { echo "FAILED in line ${BASH_LINENO[-2]}: $*"; exit 1; }
+# expect STATUS PATTERN ARGUMENT...: runs the command, whose output is then in $said.
+expect() {
+  local status=0
+  said=$(grapevine chaincode deploy "${@:3}" 2>&1) || status=$?
+  [[ $status = "$1" && $said =~ $2 ]] || fail "status $status of ${*:3}: $said"
+}
+height() { grapevine peer channel getinfo -c mychannel 2> /dev/null | sed 's/.*"height":\([0-9]*\).*/\1/'; }
+sequence() { grapevine chaincode status "$1" | sed -n 's/^ *committed .*sequence //p'; }
+# pack LABEL TYPE FILE: writes LABEL.tgz. The network's builder runs the program that a file `location` names.
+pack() {
+  echo "{\"type\": \"$2\", \"label\": \"$1\"}" > metadata.json
+  tar -czf code.tar.gz "$3"
+  tar -czf "$1.tgz" metadata.json code.tar.gz
+}
+printf '%s\n' "$2" "$PWD" > location
+for label in one two three; do pack $label grapevine-dev location; done
+echo "[{\"name\": \"prices\", \"policy\": \"OR('Org1MSP.member', 'Org2MSP.member')\"}]" > 'the collections.json'
+
+echo "Bad input is refused before anything is approved"
+before=$(height)
+expect 1 "no folder or package 'nowhere'" store=nowhere
+expect 1 "neither a chaincode's folder nor a package" store=location
+expect 1 'needs an administrator' store=one.tgz --user User1
+expect 1 'is not in channel other, but in mychannel' store=one.tgz -c other
+expect 1 "cannot reach the peer at $ORDERER_ADDRESS" store=one.tgz --address "$CORE_PEER_ADDRESS" --address "$ORDERER_ADDRESS"
+expect 1 'can never be satisfied' store=one.tgz --policy "AND('Org1MSP.peer', 'Org9MSP.peer')"
+expect 1 'can never be satisfied' store=one.tgz --policy /Channel/Application/Endorsment
+expect 1 'would refuse the definition: invalid chaincode version' store=one.tgz --version 'a b'
+sed s/Org2/Org9/ 'the collections.json' > stranger.json
+expect 1 "member 'Org9MSP' is not part of the channel" store=one.tgz --collections stranger.json
+mkdir src && touch src/index.js && pack broken node src
+expect 1 'has not installed the package.*could not build chaincode' store=broken.tgz
+expect 1 'needs confirmation.*of Org1MSP lacks the package' store=one.tgz --address "$CORE_PEER_ADDRESS"
+expect 0 'steps +install at [^,]*, install at [^,]*, approve.Nothing was done' store=one.tgz --dry-run
+[ "$(height)" = "$before" ] || fail "a transaction was sent"
+
+echo "Each organisation needs one command, and a repeat sends nothing"
+expect 2 'Not approved yet by Org2MSP, Org3MSP' store=one.tgz --policy "store=OR('Org1MSP.peer', 'Org2MSP.peer')"
+printed=$(grep -e '--org Org2MSP' <<< "$said")
+expect 2 'steps +none' store=one.tgz --policy "OR('Org1MSP.peer', 'Org2MSP.peer')"
+expect 1 'another definition by Org1MSP \(policy' store=one.tgz --org Org2
+eval "$printed"
+grapevine chaincode invoke store put a first
+expect 0 'Approved sequence 1' store=one.tgz --org Org3
+before=$(height)
+for org in Org1 Org2 Org3; do expect 0 '"committed":true.*"steps":\[\]' store=one.tgz --org $org --json; done
+[ "$(height)" = "$before" ] || fail "a transaction was sent"
+
+echo "An upgrade with a new collection is confirmed, keeps the policy, and can be waited for"
+expect 1 'needs confirmation.*collection prices is added' store=two.tgz --collections 'the collections.json'
+exec 3< <(grapevine chaincode deploy store=two.tgz --collections 'the collections.json' --yes --wait)
+waiting=$!
+while read -r line <&3 && [[ $line != 'Waiting for the approval'* ]]; do [[ $line != *'--org Org2MSP' ]] || printed=$line; done
+eval "$printed --yes"
+wait $waiting
+grapevine chaincode invoke store putpvt prices a --transient value=secret
+[[ $(grapevine chaincode status store) = *"OR('Org1MSP.peer', 'Org2MSP.peer')"* ]] || fail "the policy was reset"
+echo '[]' > none.json
+expect 1 'would refuse the definition: .*previously defined collections' store=two.tgz --collections none.json --yes
+
+echo "Three organisations that deploy new code at once end with one sequence"
+commands=()
+for org in Org1 Org2 Org3; do
+  grapevine chaincode deploy store=three.tgz --org $org --wait > $org.log 2>&1 &
+  commands+=($!)
+done
+for command in "${commands[@]}"; do wait "$command" || fail "$(cat Org?.log)"; done
+[ "$(sequence store)" = 3 ] || fail "$(cat Org?.log)"
+[ "$(grapevine chaincode query store getpvt prices a --org Org2)" = secret ] || fail "the collection is gone"
+
+echo "A service has the package that peers derive from its address"
+expect 0 'start it at service.invalid:9999 with CHAINCODE_ID=remote:[0-9a-f]{64}.*Init required' remote=service.invalid:9999 --init-required --dry-run
+
+echo "Equal sources give an equal package, wherever they are and whatever is ignored"
+package_of() { expect 0 'package +(jar:[0-9a-f]+)' "jar=$1" --dry-run && package=${BASH_REMATCH[1]}; }
+mkdir -p here/lib here/sub
+echo code > here/lib/chaincode.jar
+printf '%s\n' '*.jar' /notes > here/.gitignore
+echo local > here/sub/.gitignore
+package_of here && first=$package
+cp -r here 'there too'
+mkdir 'there too'/{grapevine-dev,organizations}
+touch 'there too'/{notes,sub/local,build.log,organizations/priv_sk}
+package_of 'there too'
+[[ $package = "$first" && $said = *'leaves out what is ignored: notes, sub/local'* ]] || fail "$said"
+echo changed > here/lib/chaincode.jar
+package_of here
+[ "$package" != "$first" ] || fail "the ignored jar is not in the package"
+mkdir -p here/META-INF/statedb/couchdb/indexes
+echo '{' > here/META-INF/statedb/couchdb/indexes/a.json
+expect 1 'peers could not use.*not a valid JSON' jar=here

@@ -1,0 +1,267 @@
+// What `grapevine chaincode deploy` decides, in a channel of three organisations that is only a table of approvals.
+#include "app/deploy/deployment_plan.h"
+
+#include <fmt/ranges.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/collections_file.h"
+#include "client/policy_signers.h"
+#include "client/policy_text.h"
+#include "dev/chaincode_choice.h"
+
+namespace grapevine::app {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class DeploymentPlanTest : public ::testing::Test {
+ protected:
+  DeploymentPlanTest() {
+    for (const std::string id : {"A", "B", "C"}) {
+      SetSignatures((*application().mutable_groups())[id], "Endorsement", "OR('" + id + ".peer')");
+    }
+    SetLifecycleRule(common::ImplicitMetaPolicy::MAJORITY);
+  }
+
+  common::ConfigGroup& application() { return (*channel_.mutable_groups())["Application"]; }
+  static void SetSignatures(common::ConfigGroup& group, const std::string& name, const std::string& text) {
+    common::Policy& policy = *(*group.mutable_policies())[name].mutable_policy();
+    policy.set_type(common::Policy::SIGNATURE);
+    policy.set_value(ParsePolicyText(text).value().SerializeAsString());
+  }
+  void SetLifecycleRule(common::ImplicitMetaPolicy::Rule rule) {
+    common::ImplicitMetaPolicy meta;
+    meta.set_rule(rule);
+    meta.set_sub_policy("Endorsement");
+    common::Policy& policy = *(*application().mutable_policies())["LifecycleEndorsement"].mutable_policy();
+    policy.set_type(common::Policy::IMPLICIT_META);
+    policy.set_value(meta.SerializeAsString());
+  }
+
+  std::optional<LifecycleClient::Approved> ApprovalOf(const std::string& id, std::int64_t sequence) const {
+    const auto found = approvals_.find({id, sequence});
+    return found == approvals_.end() ? std::nullopt : std::optional(found->second);
+  }
+  LifecycleClient::Readiness ReadinessOf(const ChaincodeTerms& terms) const {
+    LifecycleClient::Readiness readiness;
+    for (const char* id : {"A", "B", "C"}) {
+      const auto approval = ApprovalOf(id, terms.sequence());
+      readiness.approvals[id] = approval && approval->terms.SerializeAsString() == terms.SerializeAsString();
+      if (!approval || readiness.approvals[id] || !reports_mismatches_) continue;
+      const bool has_other_collections = approval->terms.collections() != terms.collections();
+      readiness.mismatches[id] = {has_other_collections ? "Collections" : "ValidationInfo"};
+    }
+    return readiness;
+  }
+
+  base::Result<DeploymentPlan> Plan(const std::string& id, const DeploymentWish& wish) const {
+    LifecycleFacts facts{.msp_id = id, .channel = channel_};
+    if (committed_) facts.committed = {*committed_, ReadinessOf(*committed_).approvals};
+    const ChaincodeTerms next = NextTerms(wish, facts.committed);
+    facts.own_committed = ApprovalOf(id, next.sequence() - 1);
+    facts.own_next = ApprovalOf(id, next.sequence());
+    facts.next = ReadinessOf(next);
+    return PlanDeployment(wish, facts);
+  }
+
+  // Takes the plan's first step, and returns its name; an empty one if there is none.
+  std::string Step(const std::string& id, const DeploymentWish& wish, const DeploymentPlan& plan) {
+    if (plan.approves) {
+      approvals_[{id, plan.terms.sequence()}] = {plan.terms, wish.package_id};
+    } else if (plan.commits) {
+      committed_ = plan.terms;
+    } else {
+      return "";
+    }
+    return fmt::format("{} {}", plan.approves ? "approve" : "commit", plan.terms.sequence());
+  }
+
+  // Runs the command to its end, and returns its steps or its error.
+  std::string Deploy(const std::string& id, DeploymentWish wish) {
+    std::vector<std::string> steps;
+    for (;;) {
+      const auto plan = Plan(id, wish);
+      if (!plan) return plan.error().message;
+      wish = PinWish(wish, plan->terms);
+      const std::string step = Step(id, wish, *plan);
+      if (step.empty()) return fmt::format("{}", fmt::join(steps, ", "));
+      steps.push_back(step);
+    }
+  }
+  void DeployAtAll(const DeploymentWish& wish) {
+    for (const char* id : {"A", "B", "C"}) ASSERT_THAT(Deploy(id, wish), HasSubstr("approve"));
+  }
+
+  static DeploymentWish Code(const std::string& package) { return {.name = "cc", .package_id = package}; }
+  static DeploymentWish WithPolicy(DeploymentWish wish, const std::string& text) {
+    wish.policy = ParseApplicationPolicy(text).value();
+    return wish;
+  }
+  static DeploymentWish WithCollections(DeploymentWish wish, const std::string& json) {
+    wish.collections = ParseCollections(json).value();
+    return wish;
+  }
+  static DeploymentWish At(std::int64_t sequence, DeploymentWish wish) {
+    wish.sequence = sequence;
+    return wish;
+  }
+
+  common::ConfigGroup channel_;
+  std::optional<ChaincodeTerms> committed_;
+  std::map<std::pair<std::string, std::int64_t>, LifecycleClient::Approved> approvals_;
+  bool reports_mismatches_ = true;
+};
+
+TEST_F(DeploymentPlanTest, TheSecondOrganizationCommitsAndTheThirdApprovesTheCommittedSequence) {
+  for (const std::string sequence : {"1", "2"}) {
+    const DeploymentWish wish = Code("code" + sequence);
+    EXPECT_EQ(Deploy("A", wish), "approve " + sequence);
+    EXPECT_THAT(Plan("A", wish)->missing, ElementsAre("B", "C"));
+    EXPECT_FALSE(Plan("A", wish)->is_committed);
+    EXPECT_EQ(Deploy("A", wish), "");
+    EXPECT_TRUE(Plan("B", wish)->commits);
+    EXPECT_THAT(Plan("B", wish)->changes, IsEmpty());
+    EXPECT_EQ(Deploy("B", wish), fmt::format("approve {0}, commit {0}", sequence));
+    EXPECT_THAT(Plan("A", wish)->missing, ElementsAre("C"));
+    EXPECT_EQ(Deploy("C", wish), "approve " + sequence);
+    for (const char* id : {"A", "B", "C"}) EXPECT_EQ(Deploy(id, wish), "");
+  }
+}
+
+TEST_F(DeploymentPlanTest, OrganizationsThatDeployAtOnceEndWithOneSequenceInEveryOrderAndAfterKills) {
+  DeployAtAll(Code("old"));
+  const auto before = std::pair(committed_, approvals_);
+  for (const bool is_killed : {false, true}) {
+    std::string turns = "AABBCC";
+    do {
+      std::tie(committed_, approvals_) = before;
+      std::map<char, DeploymentWish> wishes = {{'A', Code("a")}, {'B', Code("b")}, {'C', Code("c")}};
+      for (const char turn : turns) {
+        const auto plan = Plan({turn}, wishes[turn]);
+        ASSERT_TRUE(plan) << turns;
+        if (!is_killed) wishes[turn] = PinWish(wishes[turn], plan->terms);
+        Step({turn}, wishes[turn], *plan);
+      }
+      EXPECT_EQ(committed_->sequence(), 2) << turns;
+      for (const auto& [turn, wish] : wishes) EXPECT_EQ(Deploy({turn}, wish), "") << turns;
+    } while (std::ranges::next_permutation(turns).found);
+  }
+}
+
+TEST_F(DeploymentPlanTest, OmittedOptionsKeepTheCommittedValues) {
+  DeploymentWish first =
+      WithCollections(WithPolicy(Code("old"), "OR('A.peer')"), R"x([{"name": "p", "policy": "OR('A.member')"}])x");
+  first.version = "7";
+  first.is_init_required = true;
+  DeployAtAll(first);
+  ChaincodeTerms expected = *committed_;
+  expected.set_sequence(2);
+  EXPECT_EQ(Deploy("A", Code("old")), "");
+  EXPECT_EQ(Plan("A", Code("new"))->terms.SerializeAsString(), expected.SerializeAsString());
+  EXPECT_THAT(Plan("A", Code("new"))->changes, IsEmpty());
+}
+
+TEST_F(DeploymentPlanTest, APolicyWithOtherBytesAndTheSameTextIsNoChange) {
+  const DeploymentWish typed = WithPolicy(Code("old"), "OR('A.peer', 'B.peer')");
+  common::ApplicationPolicy policy;
+  policy.ParseFromString(*typed.policy);
+  policy.mutable_signature_policy()->mutable_identities()->SwapElements(0, 1);
+  for (auto& rule : *policy.mutable_signature_policy()->mutable_rule()->mutable_n_out_of()->mutable_rules())
+    rule.set_signed_by(1 - rule.signed_by());
+  DeploymentWish other = typed;
+  other.policy = policy.SerializeAsString();
+  ASSERT_NE(other.policy, typed.policy);
+  DeployAtAll(other);
+  EXPECT_EQ(Deploy("A", typed), "");
+}
+
+TEST_F(DeploymentPlanTest, ChangesOfPolicyAndCollectionsNeedConfirmationOnce) {
+  DeployAtAll(WithCollections(Code("old"), R"x([{"name": "p", "policy": "OR('A.member')"},
+                                                 {"name": "q", "policy": "OR('A.member')"}])x"));
+  const DeploymentWish wish = WithCollections(WithPolicy(Code("old"), "OR('B.peer')"), R"x([
+      {"name": "p", "policy": "OR('B.member')"}, {"name": "q", "policy": "OR('A.member')", "memberOnlyRead": true},
+      {"name": "r", "policy": "OR('C.member')"}])x");
+  EXPECT_THAT(Plan("A", wish)->changes,
+              ElementsAre(HasSubstr("members of the collection p change"), HasSubstr("settings of the collection q"),
+                          HasSubstr("collection r is added"), HasSubstr("from /Channel/Application/Endorsement to")));
+  EXPECT_EQ(Deploy("A", wish), "approve 2");
+  EXPECT_THAT(Plan("A", wish)->changes, IsEmpty());
+  EXPECT_EQ(Plan("B", wish)->changes.size(), 4U);
+  EXPECT_THAT(Plan("A", Code("new"))->changes, ::testing::Contains(HasSubstr("pending approval of A, the policy")));
+}
+
+TEST_F(DeploymentPlanTest, AnotherOrganizationsDifferentApprovalStopsItUnlessThatIsIgnored) {
+  const DeploymentWish abandoned = WithPolicy(Code("code"), "OR('A.peer')");
+  EXPECT_EQ(Deploy("A", abandoned), "approve 1");
+  DeploymentWish wish = Code("code");
+  EXPECT_THAT(Deploy("B", wish), HasSubstr("another definition by A (policy or plugin)"));
+  wish.ignores_other_approvals = true;
+  EXPECT_EQ(Deploy("B", wish), "approve 1");
+  EXPECT_EQ(Deploy("B", Code("code")), "");
+  EXPECT_THAT(Plan("A", abandoned)->differing, ElementsAre(::testing::Key("B")));
+  EXPECT_EQ(Deploy("C", wish), "approve 1, commit 1");
+  // A command that has waited for its own definition proposes no further sequence by itself.
+  EXPECT_THAT(Deploy("A", At(1, abandoned)), HasSubstr("sequence 1 is committed with another definition"));
+  EXPECT_EQ(Deploy("A", Code("code")), "approve 1");
+}
+
+TEST_F(DeploymentPlanTest, APeerThatReportsNoMismatchesShowsADifferentApprovalAsMissing) {
+  reports_mismatches_ = false;
+  EXPECT_EQ(Deploy("A", WithPolicy(Code("code"), "OR('A.peer')")), "approve 1");
+  EXPECT_EQ(Deploy("B", Code("code")), "approve 1");
+  EXPECT_THAT(Plan("B", Code("code"))->missing, ElementsAre("A", "C"));
+}
+
+TEST_F(DeploymentPlanTest, UnchangedCodeJoinsAPendingSequenceOnlyIfThatIsNamed) {
+  DeployAtAll(Code("old"));
+  EXPECT_EQ(Deploy("A", Code("new")), "approve 2");
+  EXPECT_EQ(Deploy("B", Code("old")), "");
+  EXPECT_THAT(Plan("B", Code("old"))->notes, ElementsAre(HasSubstr("sequence 2 is pending, approved by A")));
+  EXPECT_EQ(Deploy("B", At(2, Code("old"))), "approve 2, commit 2");
+  EXPECT_EQ(Deploy("B", At(2, Code("old"))), "");
+}
+
+TEST_F(DeploymentPlanTest, TheCommittedSequenceTakesAnotherPackageIfItIsNamedOrHasNone) {
+  DeployAtAll(Code("old"));
+  EXPECT_EQ(Deploy("A", At(1, Code("moved"))), "approve 1");
+  approvals_[{"B", 1}].package_id.clear();
+  EXPECT_EQ(Deploy("B", Code("old")), "approve 1");
+  EXPECT_THAT(Deploy("A", At(3, Code("old"))), HasSubstr("the next one is 2; is the peer behind?"));
+  EXPECT_THAT(Deploy("A", At(0, Code("old"))), HasSubstr("the next one is 2"));
+}
+
+TEST_F(DeploymentPlanTest, TheChannelsPolicyDecidesWhenApprovalsAreEnough) {
+  const auto can_commit = [&](const std::set<std::string>& ids) { return CanCommit(ids, {.channel = channel_}); };
+  SetLifecycleRule(common::ImplicitMetaPolicy::ANY);
+  EXPECT_TRUE(can_commit({"C"}));
+  EXPECT_FALSE(can_commit({"Stranger"}));
+  SetLifecycleRule(common::ImplicitMetaPolicy::ALL);
+  EXPECT_FALSE(can_commit({"A", "B"}));
+  EXPECT_TRUE(can_commit({"A", "B", "C"}));
+  SetSignatures(application(), "LifecycleEndorsement", "OR('A.peer', AND('B.peer', 'C.member'))");
+  EXPECT_TRUE(can_commit({"A"}));
+  EXPECT_FALSE(can_commit({"B"}));
+  EXPECT_TRUE(can_commit({"B", "C"}));
+  application().mutable_policies()->clear();
+  EXPECT_FALSE(can_commit({"A"}));
+  EXPECT_TRUE(can_commit({"A", "C"}));
+  EXPECT_TRUE(CanSatisfy({"A"}, channel_, "/Channel/Application/A/Endorsement"));
+  EXPECT_FALSE(CanSatisfy({"A"}, channel_, "/Channel/Application/A/Endorsment"));
+  // Half is no majority.
+  SetLifecycleRule(common::ImplicitMetaPolicy::MAJORITY);
+  application().mutable_groups()->erase("C");
+  EXPECT_FALSE(can_commit({"A"}));
+}
+
+}  // namespace
+}  // namespace grapevine::app
