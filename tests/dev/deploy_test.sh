@@ -65,7 +65,7 @@ eval "$printed"
 grapevine chaincode invoke store put a first
 expect 0 'Approved sequence 1' store=one.tgz --org Org3
 before=$(height)
-for org in Org1 Org2 Org3; do expect 0 '"committed":true.*"steps":\[\]' store=one.tgz --org $org --json; done
+for org in Org1 Org2 Org3; do expect 0 '"committed": true.*"steps": \[\]' store=one.tgz --org $org --json; done
 [ "$(height)" = "$before" ] || fail "a transaction was sent"
 
 echo "An upgrade with a new collection is confirmed, keeps the policy, and can be waited for"
@@ -76,7 +76,7 @@ while read -r line <&3 && [[ $line != 'Waiting for the approval'* ]]; do [[ $lin
 eval "$printed --yes"
 wait $waiting
 grapevine chaincode invoke store putpvt prices a --transient value=secret
-[[ $(grapevine chaincode status store) = *"OR('Org1MSP.peer', 'Org2MSP.peer')"* ]] || fail "the policy was reset"
+[[ $(grapevine chaincode status store) = *"OR('Org1MSP.peer','Org2MSP.peer')"* ]] || fail "the policy was reset"
 echo '[]' > none.json
 expect 1 'would refuse the definition: .*previously defined collections' store=two.tgz --collections none.json --yes
 
@@ -99,12 +99,16 @@ mkdir -p here/lib here/sub
 echo code > here/lib/chaincode.jar
 printf '%s\n' '*.jar' /notes > here/.gitignore
 echo local > here/sub/.gitignore
-package_of here && first=$package
 cp -r here 'there too'
 mkdir 'there too'/{grapevine-dev,organizations}
 touch 'there too'/{notes,sub/local,build.log,organizations/priv_sk}
+ln -s ../here 'there too/link'
+expect 1 "link' is neither a file nor a link" 'jar=there too'
+echo link > 'there too/.grapevineignore'
+cp 'there too/.grapevineignore' here
+package_of here && first=$package
 package_of 'there too'
-[[ $package = "$first" && $said = *'leaves out what is ignored: notes, sub/local'* ]] || fail "$said"
+[[ $package = "$first" && $said = *'leaves out what is ignored: link, notes, sub/local'* ]] || fail "$said"
 echo changed > here/lib/chaincode.jar
 package_of here
 [ "$package" != "$first" ] || fail "the ignored jar is not in the package"

@@ -38,7 +38,7 @@ make_consortium() { # certificates, the genesis block, and the peers' settings; 
   local name org tls=$ORD_DIR/tls/server.crt
   mkdir -p "$ART" "$LOGS"
   {
-    echo "OrdererOrgs: [{Name: Orderer, Domain: example.com, EnableNodeOUs: true, Specs: [{Hostname: orderer}]}]"
+    echo "OrdererOrgs: [{Name: Orderer, Domain: example.com, EnableNodeOUs: true, Specs: [{Hostname: orderer, SANS: [127.0.0.1]}]}]"
     echo "PeerOrgs:"
     for name in $CONSORTIUM; do
       echo "- {Name: ${name#*.}, Domain: ${name#*.}.example.com, EnableNodeOUs: true, Template: {Count: ${PEERS_EACH:-1}, SANS: [localhost, 127.0.0.1]}}"

@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # `grapevine chaincode deploy` for three organisations. Org1 has two of Fabric's peers, Org2 one, and Org3 a Grapevine peer.
 # STARTER names the language of the project that the peers build: typescript, javascript or go.
+# shellcheck source=tests/interop/cases/consortium.sh
 . "$INTEROP/cases/consortium.sh"
 DEPLOY_PEERS="peer0.org1 peer1.org1 peer0.org2 peer0.org3"
 
 case_deploy() {
-  have_cc && command -v npm > /dev/null || { row deploy "" "not checked" "needs chaincode and npm"; return; }
+  if ! have_cc || ! command -v npm > /dev/null; then row deploy "" "not checked" "needs chaincode and npm"; return; fi
   start_deploy_network > "$WORK/up.log" 2>&1 || { cat "$WORK/up.log" >&2; echo up >> "$WORK/failed"; return; }
   report deploy "a wrong identity, an unreachable peer, a failed build, a refused definition and a forgotten peer are named" refuses_bad_input
   report deploy "a starter goes from its folder to a valid transaction with one command each for Org1 and Org2" deploys_starter
@@ -99,7 +100,7 @@ kill_after() { # kill_after PATTERN ORG ARGUMENT...: kills the command as soon a
   [[ $line =~ $1 ]] || { echo "no line '$1' from ${*:2}: $(tail -n 1 "$LOGS/deploy.log")"; return 1; }
 }
 serve() { # serve NAME ADDRESS: runs labcc as the service of this package
-  launch "service-${2##*:}" "$BIN/labcc" "$(exec_deploy org2 "$1=$2" --dry-run --json | tail -n 1 | jq -r .packageId)" "$2" && wait_port "$2" 10
+  launch "service-${2##*:}" "$BIN/labcc" "$(exec_deploy org2 "$1=$2" --dry-run --json | sed -n '/^{/,$p' | jq -r .packageId)" "$2" && wait_port "$2" 10
 }
 survives_kills() { # survives_kills SEQUENCE OPTION...
   local sequence=$1 address=127.0.0.1:$((BASE + 990 + $1)) step
@@ -131,8 +132,8 @@ deploy_at_once() {
 reports_difference() {
   deploy 2 'Approved sequence 6' org1 "race=$CC_ADDR" --policy "OR('Org1MSP.peer')" --yes && wait_deploy_heights &&
     deploy 1 'another definition by Org1MSP \(policy' org3 "race=$CC_ADDR" --sequence 6 || return
-  case ${fabric_version#v} in
-    2.*) deploy 0 'Not approved yet by Org1MSP' org2 "race=$CC_ADDR" --sequence 6 --dry-run && echo "only by Grapevine's peer" ;;
+  case $("$BIN/peer" version) in
+    *'Version: v2.'* | *'Version: 2.'*) deploy 0 'Not approved yet by Org1MSP' org2 "race=$CC_ADDR" --sequence 6 --dry-run && echo "only by Grapevine's peer" ;;
     *) deploy 1 'another definition by Org1MSP \(policy' org2 "race=$CC_ADDR" --sequence 6 && echo "by both" ;;
   esac
 }

@@ -89,7 +89,9 @@ Result<void> BuildForDeployment(const check::BuiltChaincode& chaincode, Waiter& 
 
 Result<void> CheckDeployable(const check::BuiltChaincode& chaincode) {
   std::vector<std::string> problems = check::FindPackageProblems(chaincode, chaincode.source + "/grapevine-dev");
-  for (std::string& problem : check::ReadBuildProblems(chaincode, "outdated-lock")) problems.push_back(problem);
+  // Packing itself refuses such a link, unless it is ignored.
+  std::erase_if(problems, [](const std::string& problem) { return problem.contains("neither a file nor a link"); });
+  for (const std::string& problem : check::ReadBuildProblems(chaincode, "outdated-lock")) problems.push_back(problem);
   if (std::error_code ignored; std::filesystem::exists(chaincode.output + "/service-code", ignored)) {
     return Fail(ErrorCode::kInvalid, "'{}' only runs as a service: start it, and name its address as NAME=HOST:PORT",
                 chaincode.source);
@@ -103,7 +105,7 @@ Result<void> CheckDeployable(const check::BuiltChaincode& chaincode) {
 }
 
 PackingRecipe ChooseNodeRecipe(const std::string& folder) {
-  PackingRecipe recipe{"node", "", NodeLayout(folder), {"dist", "build", "lib", "out", ".npmrc"}};
+  PackingRecipe recipe{"node", "", NodeLayout(folder), {"dist", "build", "lib", "out"}};
   const auto manifest = nlohmann::json::parse(SourceTextOf(folder + "/package.json"), nullptr, false);
   if (manifest.contains("main") && manifest["main"].is_string()) {
     const auto main = std::filesystem::path(manifest["main"].get<std::string>()).lexically_normal();

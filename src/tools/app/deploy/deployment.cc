@@ -7,8 +7,7 @@
 #include <utility>
 
 #include "app/client_choice.h"
-#include "client/policy_signers.h"
-#include "client/policy_text.h"
+#include "client/unknown_outcome.h"
 #include "dev/dev_world.h"
 #include "endorsement/definition_check.h"
 #include "validation/validation_code.h"
@@ -189,8 +188,14 @@ Result<void> Deployment::Install(const DeployedPackage& package) {
         waiter_.loop(), [&] { say_(fmt::format("{} is still building the package ({} s)", address, seconds())); });
     const auto done = LifecycleClient(*peer.client, "").Install(package.bytes);
     // A peer goes on building for a command that was killed.
-    if (!done && !done.error().message.contains("already successfully installed"))
-      return base::Wrap(done.error(), "{} has not installed the package", address);
+    if (!done && !done.error().message.contains("already successfully installed")) {
+      const bool is_late = done.error().message.contains("timeout expired");
+      return WithAdvice(
+          base::Wrap(done.error(), "{} has not installed the package", address).error(),
+          is_late
+              ? "The build has exceeded the peer's chaincode.installTimeout, and may go on: repeat the command later."
+              : "No approval was sent. The peer's log may have more output of the build.");
+    }
     peer.has_package = true;
     steps_.push_back({.kind = "install", .peer = address});
     say_(fmt::format("Installed at {} ({} s)", address, seconds()));
@@ -213,6 +218,8 @@ std::optional<Deployment::Failure> Deployment::SubmitStep(const DeploymentPlan& 
   const auto outcome = gateway().Submit(request, [&](const std::string&) { is_sent = true; });
   if (!outcome) {
     std::string message = fmt::format("{} has failed: {}", what, outcome.error().message);
+    if (message.contains("unknown service"))
+      return Failure{{ErrorCode::kInvalid, message + "\nThe peer needs its gateway: set peer.gateway.enabled"}, false};
     if (message.contains("any endorsing peers"))
       message += "\nThe peer must see a peer of each: are they running, and does the channel have anchor peers?";
     return Failure{{outcome.error().code, std::move(message)}, !is_sent};
