@@ -48,6 +48,7 @@ expect 1 "cannot reach the peer at $ORDERER_ADDRESS" store=one.tgz --address "$C
 expect 1 'can never be satisfied' store=one.tgz --policy "AND('Org1MSP.peer', 'Org9MSP.peer')"
 expect 1 'can never be satisfied' store=one.tgz --policy /Channel/Application/Endorsment
 expect 1 'would refuse the definition: invalid chaincode version' store=one.tgz --version 'a b'
+expect 1 'is not a regular file' store=one.tgz --collections /dev/null
 sed s/Org2/Org9/ 'the collections.json' > stranger.json
 expect 1 "member 'Org9MSP' is not part of the channel" store=one.tgz --collections stranger.json
 mkdir src && touch src/index.js && pack broken node src

@@ -13,7 +13,6 @@
 #include "client/policy_text.h"
 #include "dev/check/findings.h"
 #include "dev/dev_files.h"
-#include "os/read_file.h"
 #include "project/yaml_tree.h"
 #include "validation/system_chaincodes.h"
 
@@ -157,7 +156,7 @@ Result<std::string> ReadCollectionsFile(const std::string& path) {
     return base::Fail(base::ErrorCode::kInvalid, "'{}' has more than {} bytes: name the file that has the collections",
                       path, project::kMaxYamlBytes);
   }
-  auto text = runtime::ReadFile(path, "the collections");
+  auto text = ReadPlainFile(path, "the collections");
   if (!text) return text;
   auto collections = ParseCollections(std::move(*text));
   if (!collections) return base::Wrap(collections.error(), "the collections in '{}'", path);

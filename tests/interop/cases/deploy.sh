@@ -14,7 +14,9 @@ case_deploy() {
   report deploy "a repeat sends no transaction" repeats_nothing
   report deploy "a command that is killed after each step goes on, and Org3 approves the committed sequence" survives_kills 1
   report deploy "so it does in an upgrade" survives_kills 2 --collections "$INTEROP/network/collections/collections.json" --yes
+  report deploy "so it does if its approval or its commit is still being ordered" survives_kills_in_flight
   report deploy "three organisations that deploy at once end with one sequence, five times" deploy_at_once
+  report deploy "a command waits for others while its peer restarts" waits_through_restart
   report deploy "a different approval is reported as far as the peer tells" reports_difference
   report deploy "the commit leaves out an approver whose peer has died" commits_without_dead_peer
   rm "$WORK/nodes"
@@ -99,6 +101,17 @@ kill_after() { # kill_after PATTERN ORG ARGUMENT...: kills the command as soon a
   exec {lines}<&-
   [[ $line =~ $1 ]] || { echo "no line '$1' from ${*:2}: $(tail -n 1 "$LOGS/deploy.log")"; return 1; }
 }
+broadcasts() { total "$ORDERER_OPS" broadcast_processed_count; }
+has_broadcasts_above() { [ "$(broadcasts)" -gt "$1" ]; }
+kill_in_flight() { # kill_in_flight ORG ARGUMENT...: kills the command when the orderer has its transaction, 2 s before the block
+  local before pid
+  before=$(broadcasts)
+  exec_deploy "$@" >> "$LOGS/deploy.log" &
+  pid=$!
+  poll 60 has_broadcasts_above "$before" || { echo "no transaction from $*"; return 1; }
+  kill -KILL $pid 2> /dev/null
+  wait $pid 2> /dev/null || true
+}
 serve() { # serve NAME ADDRESS: runs labcc as the service of this package
   launch "service-${2##*:}" "$BIN/labcc" "$(exec_deploy org2 "$1=$2" --dry-run --json | sed -n '/^{/,$p' | jq -r .packageId)" "$2" && wait_port "$2" 10
 }
@@ -111,6 +124,12 @@ survives_kills() { # survives_kills SEQUENCE OPTION...
   for step in ^Installed '^Approved|^steps +commit' '^Committed|^Sequence'; do kill_after "$step" org2 "$@" || return; done
   deploy 0 'steps +none' org2 "$@" && deploy 0 "Approved sequence $sequence" org3 "$@" && sequence_is killed "$sequence" &&
     until_true 30 is_valid org3 killed put key "$sequence"
+}
+survives_kills_in_flight() {
+  set -- "killed=127.0.0.1:$((BASE + 992))" --version 3
+  kill_in_flight org1 "$@" && deploy 2 'Sequence 3 of killed is approved' org1 "$@" && wait_deploy_heights &&
+    kill_after ^Approved org2 "$@" && kill_in_flight org2 "$@" && deploy 0 'Sequence 3 of killed is deployed' org2 "$@" &&
+    sequence_is killed 3 && echo "sequence 3"
 }
 
 deploy_at_once() {
@@ -126,6 +145,18 @@ deploy_at_once() {
     until_true 10 sequence_is race $round > /dev/null || return
   done
   is_valid org1 race put key value && echo "sequence 5"
+}
+
+waits_through_restart() {
+  local pid log=$LOGS/waiting.log
+  set -- "killed=127.0.0.1:$((BASE + 992))" --version 4 --wait
+  exec_deploy org3 "$@" > "$log" &
+  pid=$!
+  if ! { poll 60 grep -q '^Waiting for the approval' "$log" && kill_hard peer0.org3 && poll 60 grep -q '^Waiting for the peer' "$log" &&
+    start peer0.org3 && until_true 120 sees_deploy_peers peer0.org3 && deploy 0 'Sequence 4 of killed is deployed' org2 "$@"; }; then
+    kill $pid
+  fi
+  wait $pid && grep deployed "$log"
 }
 
 # Fabric 2 does not tell another approval from none.

@@ -218,7 +218,7 @@ std::optional<Deployment::Failure> Deployment::SubmitStep(const DeploymentPlan& 
   const auto outcome = gateway().Submit(request, [&](const std::string&) { is_sent = true; });
   if (!outcome) {
     std::string message = fmt::format("{} has failed: {}", what, outcome.error().message);
-    if (message.contains("unknown service"))
+    if (message.contains("unknown service") || message.contains("unknown method"))
       return Failure{{ErrorCode::kInvalid, message + "\nThe peer needs its gateway: set peer.gateway.enabled"}, false};
     if (message.contains("any endorsing peers"))
       message += "\nThe peer must see a peer of each: are they running, and does the channel have anchor peers?";
