@@ -78,7 +78,7 @@ Result<void> BuildForDeployment(const check::BuiltChaincode& chaincode, Waiter& 
                         .variables = {}};
   for (const auto& [variable, unused] : runtime::ReadProcessEnvironment()) compile.variables.push_back(variable);
   runtime::PosixProcesses processes(waiter.loop());
-  const auto begin = [&](auto ended) {
+  const auto begin = [&](const auto& ended) {
     return processes.Start(compile, [&](std::string_view line) { say(fmt::format("[build] {}", line)); }, ended);
   };
   const auto built = waiter.For<void>(begin, Waiter::kForever, "the build");
