@@ -57,6 +57,17 @@ void NoteIdemixProblem(const NextBlock& block, std::vector<std::string>& lines) 
       fmt::format("block {}, transaction {}: {}", block.number, found - signers.begin(), found->idemix_problem));
 }
 
+// A block has only the hashes of private keys, so no line can name one.
+void NotePolicyFailures(std::uint64_t block, const std::vector<validation::PolicyFailure>& failures,
+                        std::vector<std::string>& lines) {
+  for (const validation::PolicyFailure& failure : failures) {
+    const bool is_changed = failure.kind == validation::PolicyFailure::Kind::kChangedKey;
+    lines.push_back(fmt::format("transaction {}.{} is invalid, ENDORSEMENT_POLICY_FAILURE: {} {}", block,
+                                failure.transaction, validation::NameOfPolicy(failure),
+                                is_changed ? "is changed earlier in the block" : "is not satisfied"));
+  }
+}
+
 // Transactions that are not valid count too, as private data looks at them.
 bool IsPublic(const NextBlock& block) {
   if (block.prepared == nullptr) return false;
@@ -261,6 +272,7 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
     if (!IsPublic(block)) state_->public_from = block.number + 1;
     Count(block, judged->codes, outcome.transactions);
     NoteIdemixProblem(block, outcome.idemix_problems);
+    NotePolicyFailures(block.number, judge_.policy_failures(), outcome.policy_failures);
     if (judge_.position().config != outcome.chain.config) outcome.chain.config_number = block.number;
     outcome.chain.config = judge_.position().config;
     outcome.chain.height = judge_.position().height;

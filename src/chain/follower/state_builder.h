@@ -71,6 +71,7 @@ class StateBuilder {
     std::vector<FrozenChain> steps{};            // The last one is at `chain`.
     std::uint64_t revoking_height = 0;           // The block before it is the last that revokes access to a collection.
     std::vector<std::string> idemix_problems{};  // These are lines for the log, at most one for each block.
+    std::vector<std::string> policy_failures{};  // These are lines for the log, one for each transaction.
   };
   // The next blocks of the chain. They are durable together; `judged` runs before they are written.
   // From block `steps_from` on, the outcome has a step before each block that touches a collection.

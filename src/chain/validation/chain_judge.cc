@@ -129,8 +129,18 @@ Result<state::BlockChanges> ChainJudge::Judge(const PreparedBlock& prepared) {
   if (rules_ < Rules::kV2_0) step.legacy.MarkUpgradeConflicts(step.codes);
   if (auto good = CheckCollections(block); !good) return base::Wrap(good.error(), "block {}", number);
   auto changes = Apply(block, step.codes);
+  if (changes) policy_failures_ = step.endorsements.TakeFailures();
   if (changes && step.next_config != nullptr) Use(std::move(step.next_config));
   return changes;
+}
+
+Result<std::vector<PolicyFailure>> ChainJudge::FindPolicyFailures(const PreparedBlock& block,
+                                                                  std::span<const std::size_t> transactions) {
+  Step step(block, rules_, state_, *definitions_, *policies_);
+  for (const std::size_t index : transactions) {
+    if (auto validated = ValidateTransaction(step, index); !validated) return std::unexpected(validated.error());
+  }
+  return step.endorsements.TakeFailures();
 }
 
 Result<void> ChainJudge::ValidateTransaction(Step& step, std::size_t index) {
@@ -304,6 +314,7 @@ Result<state::BlockChanges> ChainJudge::ChangesOf(const state::CheckedBlock& blo
 
 void ChainJudge::Advance(const state::BlockChanges& changes) {
   definitions_->Forget(changes.updates);
+  policy_failures_.clear();
   ++position_.height;
   position_.commit_hash = changes.commit_hash;
 }

@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
@@ -17,6 +19,7 @@
 #include "state/state_reader.h"
 #include "state/update_batch.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/policy_failure.h"
 #include "validation/policy_resolver.h"
 #include "validation/prepared_block.h"
 #include "validation/signature_checker.h"
@@ -61,7 +64,15 @@ class ChainJudge {
   // the block has another commit hash than its transactions give.
   base::Result<state::BlockChanges> Replay(const ParsedBlock& block);
 
+  // Checks only the endorsements of some transactions of the next block, given in ascending order, and returns their
+  // failures. They must include the transactions that change the policies of their keys. Only their signatures need to
+  // be checked, under the position's configuration. The position is unchanged; the errors are those of Judge.
+  base::Result<std::vector<PolicyFailure>> FindPolicyFailures(const PreparedBlock& block,
+                                                              std::span<const std::size_t> transactions);
+
   const ChainPosition& position() const { return position_; }
+  // Returns the failed endorsement policies of the last block. There are none after Replay has trusted its codes.
+  const std::vector<PolicyFailure>& policy_failures() const { return policy_failures_; }
 
  private:
   struct Step;  // the state of the block that is being validated
@@ -82,6 +93,7 @@ class ChainJudge {
   FindTransactionId find_id_;
   ChainPosition position_;
   SignatureChecker checker_;
+  std::vector<PolicyFailure> policy_failures_;
   // These are derived from the current configuration.
   Rules rules_ = Rules::kV2_0;
   std::unique_ptr<PolicyResolver> policies_;

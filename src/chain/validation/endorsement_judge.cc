@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "validation/anonymous_signers.h"
-#include "validation/read_fields.h"
 
 namespace grapevine::validation {
 
@@ -13,30 +12,6 @@ using base::ByteView;
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
-
-namespace {
-
-constexpr ByteView kPolicyEntry = "VALIDATION_PARAMETER";
-
-// Returns the endorsement policy in a serialised kvrwset.KVMetadataWrite.
-std::string PolicyIn(ByteView metadata) {
-  std::string policy;
-  ReadFields(metadata, [&](const wire::Field& field) {
-    if (!field.IsBytes(2)) return true;
-    ByteView name;
-    ByteView value;
-    ReadFields(field.bytes, [&](const wire::Field& part) {
-      if (part.IsBytes(1)) name = part.bytes;
-      if (part.IsBytes(2)) value = part.bytes;
-      return true;
-    });
-    if (name == kPolicyEntry) policy = value;
-    return true;
-  });
-  return policy;
-}
-
-}  // namespace
 
 struct EndorsementJudge::Question {
   std::size_t transaction;
@@ -46,6 +21,10 @@ struct EndorsementJudge::Question {
   const TransactionSigners& signers;
   const msp::MspManager& manager;
   std::vector<msp::PolicyPtr> satisfied = {};
+  // These say what was asked last, which after a refusal is its reason.
+  PolicyFailure::Kind owner = PolicyFailure::Kind::kChaincode;
+  ByteView collection = {};
+  ByteView key = {};
 
   // Each policy is asked once.
   Result<bool> Satisfies(const msp::PolicyPtr& asked) {
@@ -98,6 +77,10 @@ Result<bool> EndorsementJudge::MayWrite(std::size_t transaction, ByteView name_s
       transaction, name_space, definition, policy, block_.signers[transaction], block_.config->msp_manager()};
   const auto answer = Answer(question);
   if (answer) answers_[transaction].emplace(name_space, *answer);
+  if (answer && !*answer) {
+    failures_.push_back({transaction, question.owner, std::string(name_space), std::string(question.collection),
+                         std::string(question.key)});
+  }
   return answer;
 }
 
@@ -134,6 +117,9 @@ Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collecti
   if (first_undecodable_ < question.transaction) {
     return Fail(ErrorCode::kInvalid, "it writes after transaction {}, which does not decode", first_undecodable_);
   }
+  question.collection = collection;
+  question.key = key;
+  question.owner = PolicyFailure::Kind::kChangedKey;
   const auto changed = HasNewPolicy(question, collection, key);
   if (!changed) return changed;
   if (*changed) return false;
@@ -143,12 +129,15 @@ Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collecti
     if (rules_ >= Rules::kV2_0 && !msp::IsSignaturePolicy(*own_policy)) {
       return Fail(ErrorCode::kInvalid, "it writes a key whose own policy does not decode");
     }
+    question.owner = PolicyFailure::Kind::kKey;
     return question.Satisfies(policies_.Signature(*own_policy));
   }
+  question.owner = PolicyFailure::Kind::kChaincode;
   if (collection.empty() || rules_ < Rules::kV2_0) return question.Satisfies(question.policy);
   const auto policy = PolicyOfCollection(question, collection);
   if (!policy) return std::unexpected(policy.error());
-  return question.Satisfies(*policy);
+  if (*policy != nullptr) question.owner = PolicyFailure::Kind::kCollection;
+  return question.Satisfies(*policy != nullptr ? *policy : question.policy);
 }
 
 Result<bool> EndorsementJudge::HasNewPolicy(const Question& question, ByteView collection, ByteView key) const {
@@ -173,11 +162,11 @@ Result<std::string> EndorsementJudge::PolicyOfKey(ByteView name_space, ByteView 
   const auto metadata = collection.empty() ? state_.MetadataOf(name_space, key)
                                            : state_.MetadataOf(state::HashedNamespace(name_space, collection), key);
   if (!metadata) return std::unexpected(metadata.error());
-  return PolicyIn(*metadata);
+  return KeyPolicyIn(*metadata);
 }
 
 Result<msp::PolicyPtr> EndorsementJudge::PolicyOfCollection(const Question& question, ByteView collection) {
-  if (question.definition.is_legacy) return question.policy;
+  if (question.definition.is_legacy) return nullptr;
   if (collection.starts_with(kImplicitCollectionPrefix)) {
     return policies_.ImplicitCollection(std::string(collection.substr(kImplicitCollectionPrefix.size())));
   }
@@ -186,7 +175,7 @@ Result<msp::PolicyPtr> EndorsementJudge::PolicyOfCollection(const Question& ques
     return msp::MakeRejectingPolicy("of collection " + std::string(collection));
   }
   const std::string& own_policy = found->second.endorsement_policy;
-  return own_policy.empty() ? question.policy : policies_.Application(own_policy);
+  return own_policy.empty() ? msp::PolicyPtr() : policies_.Application(own_policy);
 }
 
 }  // namespace grapevine::validation

@@ -7,6 +7,7 @@
 #include <set>
 #include <span>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -14,6 +15,7 @@
 #include "msp/policy.h"
 #include "state/state_reader.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/policy_failure.h"
 #include "validation/policy_resolver.h"
 #include "validation/prepared_block.h"
 
@@ -28,6 +30,8 @@ class EndorsementJudge {
   // ascending order: a key's policy depends on earlier transactions. kInvalid: the protocol does not define the answer.
   base::Result<bool> MayWrite(std::size_t transaction, base::ByteView name_space, const ChaincodeDefinition& definition,
                               const msp::PolicyPtr& policy);
+  // Returns the reason of each refusal since the last call, in order.
+  std::vector<PolicyFailure> TakeFailures() { return std::exchange(failures_, {}); }
 
  private:
   // Namespace, collection or nothing, key or its hash.
@@ -42,6 +46,7 @@ class EndorsementJudge {
   base::Result<bool> HasNewPolicy(const Question& question, base::ByteView collection, base::ByteView key) const;
   // The key's own policy; empty if it has none.
   base::Result<std::string> PolicyOfKey(base::ByteView name_space, base::ByteView collection, base::ByteView key) const;
+  // Returns null if the policy of the chaincode applies.
   base::Result<msp::PolicyPtr> PolicyOfCollection(const Question& question, base::ByteView collection);
 
   const PreparedBlock& block_;
@@ -54,6 +59,7 @@ class EndorsementJudge {
   // The first transactions on whose writes later ones cannot depend, because nobody can tell them.
   std::size_t first_without_action_;
   std::size_t first_undecodable_;
+  std::vector<PolicyFailure> failures_;
 };
 
 }  // namespace grapevine::validation

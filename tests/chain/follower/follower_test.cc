@@ -203,6 +203,25 @@ TEST(FollowerTest, GivesTheStateOfOneMoment) {
   EXPECT_NE(read(world.follower->blocks()), before);
 }
 
+TEST(FollowerTest, LogsWhosePolicyHasFailed) {
+  FollowerWorld world("policies");
+  world.Start();
+  world.CommitAll();
+  ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
+  const auto expect = [&](const std::string& place, const std::string& reason) {
+    EXPECT_THAT(world.log.With("transaction " + place + " is invalid"),
+                ::testing::ElementsAre(HasSubstr("ENDORSEMENT_POLICY_FAILURE: the policy of " + reason)));
+  };
+  expect("5.10", "chaincode and is not satisfied");
+  expect("12.2", "key 'L' in chaincode or is not satisfied");
+  // This is the hash of the private key P.
+  expect("12.6", "key hash 5c62e091b8c0565f1bafad0dad5934276143ae2ccef7a5381e8ada5b1a8d26d2 in collection c12 of");
+  expect("13.1", "key 'Q' in chaincode or is changed earlier in the block");
+  expect("17.1", "collection cand of chaincode or is not satisfied");
+  expect("17.7", "chaincode and is not satisfied");
+  EXPECT_THAT(world.log.With("transaction 12.1 "), ::testing::IsEmpty());
+}
+
 TEST(FollowerTest, CountsWhatBecameOfTransactions) {
   FollowerWorld world("state");
   world.Start();
