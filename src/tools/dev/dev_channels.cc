@@ -14,7 +14,7 @@ using base::Result;
 
 namespace {
 
-// A channel without a profile has the sizes of the test network, and the name of its ordering organisation.
+// A channel without a profile is that of the test network; tests/tools/app/dev_channels_test.cc compares them.
 Result<project::Profile> ProfileOfChannel(const project::Configtx& configtx, const DevPlan& plan,
                                           const DevChannel& channel) {
   if (!channel.profile.empty()) {
@@ -25,6 +25,8 @@ Result<project::Profile> ProfileOfChannel(const project::Configtx& configtx, con
   project::Profile profile;
   profile.orderer.max_message_count = 10;
   profile.orderer.absolute_max_bytes = 99U << 20;
+  profile.orderer.preferred_max_bytes = 512U << 10;
+  profile.orderer.has_addresses = true;
   if (configtx.organizations.empty() && plan.orderer().msp_id == "OrdererMSP") {
     project::ConfigtxOrganization& organization = profile.orderer.organizations.emplace_back();
     organization.name = "OrdererOrg";
