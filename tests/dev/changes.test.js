@@ -156,7 +156,7 @@ test('calls wait for saved code, also through another chaincode, and --no-stale-
   save('inner', '}');
   await assert.rejects(contract.evaluateTransaction('Get'), /FAILED_PRECONDITION: chaincode inner is broken[^]*SyntaxError/);
   assert.match(network.try('chaincode', 'query', 'outer', 'Get').stderr, /could not launch chaincode inner/);
-  const { inner } = await (await fetch(new URL('/ledger/builds.json', /page +(\S+)/.exec(network.output)[1]))).json();
+  const { inner } = await (await fetch(new URL('/ledger/builds.json', /web UI +(\S+)/.exec(network.output)[1]))).json();
   assert.deepEqual([inner.state, inner.answers, inner.message.includes('SyntaxError')], ['broken', false, true]);
   // A call that changes no state leaves the status file alone.
   const statusFile = path.join(variables.GRAPEVINE_DEV, 'grapevine-dev/builds.json');

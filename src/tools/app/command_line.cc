@@ -1,10 +1,12 @@
 #include "app/command_line.h"
 
+#include <fmt/ranges.h>
 #include <poll.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "app/command_context.h"
@@ -34,11 +36,29 @@ base::Result<void> CheckLevelVariable(const std::vector<std::string>& arguments)
   return {};
 }
 
+// The help lists its groups in the order of their first commands. A command that is not named here is for operators.
+void ArrangeHelp(CLI::App& app) {
+  const std::set<std::string> for_developers = {"dev", "chaincode", "explore", "tx", "state"};
+  const std::set<std::string> only_named = {"orderer",  "testnet", "demo",       "replay-orderer",
+                                            "simulate", "version", "completion", "manual"};
+  std::vector<std::string> others;
+  for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
+    const std::string& name = command->get_name();
+    command->group(for_developers.contains(name) ? "For developers" : only_named.contains(name) ? "" : "For operators");
+    if (only_named.contains(name)) others.push_back(name);
+  }
+  app.footer(
+      fmt::format("Other commands: {}\n\n`grapevine dev new FOLDER` writes a first project, and `grapevine help "
+                  "COMMAND` explains a "
+                  "command.\nThe manual (docs/README.md) is in /usr/share/doc/grapevine, and in the sources.",
+                  fmt::join(others, ", ")));
+}
+
 }  // namespace
 
 int RunCommandLine(const ProgramInfo& program, std::vector<std::string> arguments, std::ostream& out,
                    std::ostream& err) {
-  CLI::App app("Grapevine: a peer for Hyperledger Fabric networks", "grapevine");
+  CLI::App app("Grapevine: a development network and a peer for Hyperledger Fabric", "grapevine");
   app.failure_message([](const CLI::App*, const CLI::Error& error) {
     return std::string("Error: ") + error.what() + "\nRun with --help for more information.\n";
   });
@@ -77,8 +97,8 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddSimulateCommand(app, context);
   AddVersionCommand(app, context);
   AddManualCommands(app, context);
-  // The footer is set last, because subcommands that are added afterwards would inherit it.
-  app.footer("The manual (docs/README.md) is in /usr/share/doc/grapevine, and in the sources.");
+  // The help is arranged last, because subcommands that are added afterwards would inherit the footer.
+  ArrangeHelp(app);
   if (!arguments.empty() && arguments.front() == "help") {
     arguments.erase(arguments.begin());
     arguments.emplace_back("--help");

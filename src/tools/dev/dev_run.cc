@@ -38,6 +38,8 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
              plan.channels.size() > 1
                  ? "The network is ready"
                  : fmt::format("Channel {} is ready at height {}", first.name, network.nodes().height(first.name)));
+  row("web UI",
+      plan.Page(plan.PeerFor("", first)) + ReadPlainFile(layout.page_query(), "the token").value_or("") + "\n");
   for (const DevNode& peer : plan.peers) node_row(peer.msp_id, peer.port, peer.name);
   node_row("orderer", plan.orderer().port, plan.orderer().name);
   for (const DevOrganization& organization : plan.organizations) {
@@ -51,7 +53,6 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
     row("channel", fmt::format("{:<16} height {}; {}", channel.name, network.nodes().height(channel.name),
                                fmt::join(channel.members, ", ")));
   }
-  row("page", plan.Page(plan.PeerFor("", first)) + ReadPlainFile(layout.page_query(), "the token").value_or(""));
   for (const DevChaincode& chaincode : network.chaincodes()) {
     std::string name = chaincode.name();
     for (const std::string& line : chaincode.Describe()) row(std::exchange(name, ""), line);

@@ -418,6 +418,15 @@ TEST(CommandLineTest, ShowsExamplesInTheHelpOfEveryCommand) {
   EXPECT_EQ(RunCommand({"channel", "explode"}).status, 1);
 }
 
+TEST(CommandLineTest, TheHelpBeginsWithTheCommandsOfDevelopersAndNamesAll) {
+  const std::string help = RunCommand({"--help"}).out;
+  EXPECT_THAT(help, ::testing::ContainsRegex("For developers:\n  dev .*\n  state .*For operators:\n  node .*\n  backup "
+                                             ".*Other commands: orderer, .*manual\n"));
+  EXPECT_EQ(help.find("\n  testnet "), std::string::npos);
+  EXPECT_THAT(RunCommand({"testnet", "--help"}).out, HasSubstr("Usage: grapevine testnet"));
+  EXPECT_THAT(RunCommand({"manual"}).out, HasSubstr("grapevine testnet"));
+}
+
 TEST(CommandLineTest, AMistypedCommandGetsAHint) {
   EXPECT_EQ(RunCommand({"chanel", "list"}).err,
             "Error: `grapevine` has no command 'chanel'; did you mean `grapevine channel`?\n");
@@ -428,7 +437,7 @@ TEST(CommandLineTest, AMistypedCommandGetsAHint) {
   EXPECT_THAT(RunCommand({"node"}).err, HasSubstr("`grapevine node` needs a command: start, check"));
   EXPECT_THAT(RunCommand({"node", "status", "--nothing"}).err, StartsWith("Error: "));
   EXPECT_EQ(RunCommand({"help", "node", "start"}).out, RunCommand({"node", "start", "--help"}).out);
-  EXPECT_THAT(RunCommand({"help"}).out, StartsWith("Grapevine: a peer for"));
+  EXPECT_THAT(RunCommand({"help"}).out, StartsWith("Grapevine: a development network"));
   EXPECT_THAT(RunCommand({"completion"}).out, HasSubstr(" leader-dies "));
 }
 
