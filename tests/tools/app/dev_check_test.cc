@@ -380,6 +380,25 @@ TEST(CheckMistakes, AReadCountsOnlyIfItMissesAnEarlierWriteOfItsTransaction) {
   EXPECT_EQ(find(Answered(Put("c", "new", "prices")), Answered(Get("c"), "old")), "");
 }
 
+TEST(CheckMistakes, APolicyIsDroppedUnlessItsKeyEndsWithAValue) {
+  const auto guard = [](const std::string& key, const std::string& policy = "policy") {
+    protos::PutStateMetadata put;
+    put.set_key(key);
+    put.mutable_metadata()->set_value(policy);
+    return Answered(MessageOf(Message::PUT_STATE_METADATA, put));
+  };
+  const auto find = [](std::vector<Exchange> exchanges) {
+    const auto exists = [](const LedgerAccess& access) { return access.key == "old"; };
+    return BriefOf(FindDroppedPolicy(EffectsOf({.exchanges = std::move(exchanges)}), exists));
+  };
+  EXPECT_EQ(find({guard("new")}), "set the policy of 'new' of cc, which has no value");
+  EXPECT_NE(find({guard("new"), Answered(Put("new", "1", "prices"))}), "");
+  EXPECT_NE(find({guard("old"), Answered(Put("old", ""))}), "");
+  EXPECT_EQ(find({guard("old")}), "");
+  EXPECT_EQ(find({guard("new"), Answered(Put("new", "1"))}), "");
+  EXPECT_EQ(find({guard("new"), guard("new", "")}), "");
+}
+
 TEST(CheckMistakes, AQueryThatThePeerHasCutIsNamed) {
   EXPECT_EQ(BriefOf(FindCutQuery({.reached_query_limit = 7})), "reached the limit of 7 rows in a query");
   EXPECT_EQ(BriefOf(FindCutQuery({})), "");

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/printable.h"
+#include "crypto/hash.h"
 #include "dev/check/mistakes.h"
 #include "dev/check/private_leaks.h"
 #include "dev/compatibility.h"
@@ -34,6 +35,16 @@ std::shared_ptr<const Execution> InChannel(const std::string& channel, std::shar
 std::string FindPackageId(runtime::Peer& peer, const LoggedCall& call) {
   const auto* const invocable = peer.chaincodes()->Find(call.channel);
   return invocable != nullptr && invocable->contains(call.chaincode) ? invocable->at(call.chaincode).package_id : "";
+}
+
+// A key counts as existing if the state cannot be read, so that there is no false warning.
+bool HasCommittedKey(const follower::Follower* follower, const LedgerAccess& access) {
+  if (follower == nullptr) return true;
+  const auto stored = access.collection.empty()
+                          ? follower->blocks().Get(access.chaincode, access.key)
+                          : follower->blocks().Get(state::HashedNamespace(access.chaincode, access.collection),
+                                                   crypto::Sha256(access.key).view());
+  return !stored || stored->has_value();
 }
 
 // A parsed proposal has the arguments three times.
@@ -169,8 +180,9 @@ void Checker::Submit(const std::shared_ptr<Transaction>& transaction) {
   const ExecutionPtr own = InChannel(channel, recording.execution);
   const Effects effects = EffectsOf(*own);
   transaction->writes = !effects.writes.empty();
+  const auto exists = std::bind_front(HasCommittedKey, nodes_.FindFollower(recording.peer, channel));
   for (const auto& finding : {FindReadAfterWrite(effects), FindWriteInOtherChannel(channel, *recording.execution),
-                              FindEventOfCalledChaincode(*recording.execution)}) {
+                              FindEventOfCalledChaincode(*recording.execution), FindDroppedPolicy(effects, exists)}) {
     reporter_.Report(transaction->call, finding);
   }
   for (const Finding& finding : risks_.Add(channel, effects)) reporter_.Report(transaction->call, finding);

@@ -15,10 +15,10 @@ namespace {
 // clang-format off
 constexpr std::array kFindingNames = {
     "package", "sort-without-index", "read-after-write", "private-data-in-block", "dropped-write", "dropped-event",
-    "late-request", "ignored-limit", "cut-query", "query-without-index", "query-from-memory", "reads-clock",
-    "reads-random", "opens-connection", "missing-file", "ignored-error", "fails-at-one-peer", "returned-error",
-    "shared-field", "stuck", "hot-key", "phantom-read", "unrepeated-query", "outdated-lock", "jar-name",
-    "stale-output", "not-deterministic"};
+    "dropped-policy", "late-request", "ignored-limit", "cut-query", "query-without-index", "query-from-memory",
+    "reads-clock", "reads-random", "opens-connection", "missing-file", "ignored-error", "fails-at-one-peer",
+    "returned-error", "shared-field", "stuck", "hot-key", "phantom-read", "unrepeated-query", "outdated-lock",
+    "jar-name", "stale-output", "not-deterministic"};
 // clang-format on
 static_assert(kFindingNames.size() == std::to_underlying(FindingKind::kNotDeterministic) + 1);
 

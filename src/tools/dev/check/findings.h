@@ -25,6 +25,7 @@ enum class FindingKind : std::uint8_t {
   kPrivateDataInBlock,
   kDroppedWrite,
   kDroppedEvent,
+  kDroppedPolicy,
   kLateRequest,
   kIgnoredLimit,
   kCutQuery,

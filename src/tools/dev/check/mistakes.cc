@@ -77,6 +77,23 @@ std::optional<Finding> FindWriteOfQuery(const Effects& effects) {
                  "it " + brief + ", so that is not stored. Submit the call instead of evaluating it"};
 }
 
+std::optional<Finding> FindDroppedPolicy(const Effects& effects,
+                                         const std::function<bool(const LedgerAccess&)>& exists) {
+  OwnWrites written;
+  for (const LedgerAccess& write : effects.writes) {
+    if (write.has_succeeded()) written[PlaceOfAccess(write)] = &write;
+  }
+  for (const auto& [place, policy] : written) {
+    if (policy->kind != LedgerAccess::Kind::kPolicy || policy->value.empty()) continue;
+    const auto value = written.find({false, policy->chaincode, policy->collection, policy->key});
+    if (value != written.end() ? !value->second->value.empty() : exists(*policy)) continue;
+    const std::string brief = fmt::format("set the {}, which has no value", NameOfAccess(*policy));
+    return Finding{FindingKind::kDroppedPolicy, brief,
+                   "it " + brief + ": Fabric drops that policy, and the key stays unguarded. Write a value with it"};
+  }
+  return {};
+}
+
 std::optional<Finding> FindWriteInOtherChannel(const std::string& channel, const Execution& execution) {
   for (const LedgerAccess& write : EffectsOf(execution).writes) {
     const std::string& other = execution.exchanges[write.request].request.channel_id();

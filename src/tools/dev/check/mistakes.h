@@ -2,6 +2,7 @@
 // first mistake of its kind. Pure functions.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -13,6 +14,9 @@ namespace grapevine::app::check {
 // `effects` are those in one channel.
 std::optional<Finding> FindReadAfterWrite(const Effects& effects);
 std::optional<Finding> FindWriteOfQuery(const Effects& effects);
+// `exists` tells whether the world state has a key. It is asked only about keys that get a policy but no value.
+std::optional<Finding> FindDroppedPolicy(const Effects& effects,
+                                         const std::function<bool(const LedgerAccess&)>& exists);
 // `channel` is that of the transaction.
 std::optional<Finding> FindWriteInOtherChannel(const std::string& channel, const endorsement::Execution& execution);
 std::optional<Finding> FindEventOfCalledChaincode(const endorsement::Execution& execution);
