@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "app/client_choice.h"
+#include "app/invalid_transaction.h"
 #include "app/subcommands.h"
 #include "client/chaincode_status.h"
 #include "client/printable.h"
@@ -123,8 +124,8 @@ Result<void> InvokeChaincode(const ChaincodeCaller& caller) {
                  {"codeName", validation::CodeName(code)}});
   }
   if (code != 0) {
-    return Fail(ErrorCode::kInvalid, "transaction {} is invalid in block {}, {}: {}", committed->id, committed->block,
-                validation::CodeName(code), validation::DescribeOutcome(code));
+    return Fail(ErrorCode::kInvalid, "transaction {} is invalid in block {}, {}", committed->id, committed->block,
+                DescribeInvalid(caller.peer, caller.chosen, caller.request.channel, committed->id, code));
   }
   if (!caller.options.json)
     fmt::print(caller.context.err, "transaction {} is valid in block {}\n", committed->id, committed->block);
@@ -149,8 +150,8 @@ Result<void> ShowTransactionOutcome(const ChaincodeCaller& caller) {
     fmt::print(caller.context.out, "transaction {} is valid\n", id);
   }
   if (code == 0) return {};
-  return Fail(ErrorCode::kInvalid, "transaction {} is invalid, {}: {}", id, validation::CodeName(code),
-              validation::DescribeOutcome(code));
+  return Fail(ErrorCode::kInvalid, "transaction {} is invalid, {}", id,
+              DescribeInvalid(caller.peer, caller.chosen, caller.request.channel, caller.options.transaction_id, code));
 }
 
 // Returns the development network that has the chosen peer, if there is one.

@@ -1,6 +1,7 @@
 // `grapevine tx`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
+#include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -53,10 +54,22 @@ void PrintDecodedUpdate(const json& update, std::ostream& out) {
   if (update.contains("leftOut")) PrintFact(out, "left out", update["leftOut"].dump() + " changes");
 }
 
+void PrintPolicyFailure(const json& failure, std::ostream& out) {
+  PrintFact(out, "failed",
+            failure.value("kind", "") == "changedKey" ? failure.value("text", "") : failure.value("failed", ""));
+  PrintFact(out, "requires", failure.value("policy", ""));
+  PrintFact(out, "could sign",
+            fmt::format("{}", fmt::join(failure.value("couldEndorse", std::vector<std::string>()), ", ")));
+  for (const std::string& endorser : failure.value("ignored", std::vector<std::string>()))
+    PrintFact(out, "ignored", endorser);
+  PrintFact(out, "note", failure.value("note", ""));
+}
+
 void PrintTransaction(const json& transaction, std::ostream& out) {
   const bool valid = transaction.value("valid", false);
   fmt::print(out, "{}: {} ({})\n", valid ? "valid" : "invalid", transaction.value("reason", ""),
              transaction.value("codeName", ""));
+  if (transaction.contains("policyFailure")) PrintPolicyFailure(transaction["policyFailure"], out);
   fmt::print(out, "where      block {}, transaction {} of channel {}\n", transaction.value("block", std::uint64_t{0}),
              transaction.value("transaction", std::uint64_t{0}), Printable(transaction.value("channel", "")));
   if (const std::string time = transaction.value("time", ""); !time.empty()) {

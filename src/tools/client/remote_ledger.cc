@@ -192,6 +192,7 @@ Result<void> RemoteLedger::Scan(ByteView name_space, ByteView start, ByteView en
       state::StoredValue stored;
       stored.value = BytesOfEntry(entry);
       stored.version = VersionOfEntry(entry);
+      stored.metadata = base::DecodeBase64(entry.value("metadataBase64", "")).value_or("");
       if (!visit(entry.value("key", ""), stored)) return;
     }
     next = part.value("next", "");

@@ -20,6 +20,7 @@ constexpr std::string_view kBuilderLogger = "chaincode.externalbuilder.dev.";
 // system chaincodes, and none that a peer turns away because it has too many.
 bool IsToldAsCall(std::string_view line) {
   if (line.contains("no index of its package serves that query")) return true;
+  if (line.contains(" is invalid, ENDORSEMENT_POLICY_FAILURE: ")) return true;
   constexpr std::string_view kBeforeName = "] for chaincode '";
   const std::size_t position = line.find(kBeforeName);
   if (position == std::string_view::npos || line.contains("too many proposals at a time")) return false;

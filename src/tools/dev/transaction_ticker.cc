@@ -1,11 +1,14 @@
 #include "dev/transaction_ticker.h"
 
+#include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
+#include "host/policy_explainer.h"
 #include "host/transaction_report.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
@@ -23,6 +26,7 @@ struct TickedTransaction {
   std::string id;
   std::uint8_t code = 0;
   std::string line;  // without its end; empty if it is not shown
+  std::string reason{};
 };
 
 std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, std::uint64_t number,
@@ -33,6 +37,7 @@ std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, 
   if (!view) return {};
   const base::ByteView codes = view->metadata.at(ledger::kTransactionsFilterSlot);
   std::vector<TickedTransaction> ticked;
+  std::optional<PolicyExplainer> explainer;
   for (std::size_t i = 0; i < std::min(view->transactions.size(), codes.size()); ++i) {
     const auto code = static_cast<std::uint8_t>(codes[i]);
     ticked.push_back({.id = ledger::TransactionId(view->transactions[i]), .code = code, .line = {}});
@@ -41,10 +46,15 @@ std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, 
     const std::string call = transaction.chaincode
                                  ? fmt::format("{} {}", transaction.chaincode->name, FunctionOf(transaction))
                                  : "configuration";
-    ticked.back().line = fmt::format(
-        "block {}  {}  {}  {}", number, Printable(transaction.id.substr(0, kShownIdCharacters)),
-        ShownValue(call, kShownCallBytes),
-        code == 0 ? "valid" : fmt::format("{}: {}", validation::CodeName(code), validation::DescribeOutcome(code)));
+    std::string& reason = ticked.back().reason = validation::DescribeOutcome(code);
+    if (IsPolicyFailure(code)) {
+      if (!explainer) explainer.emplace(blocks);
+      reason = explainer->Explain({number, i}).value("text", "");
+    }
+    ticked.back().line =
+        fmt::format("block {}  {}  {}  {}", number, Printable(transaction.id.substr(0, kShownIdCharacters)),
+                    ShownValue(call, kShownCallBytes),
+                    code == 0 ? "valid" : fmt::format("{}: {}", validation::CodeName(code), reason));
   }
   return ticked;
 }
@@ -75,8 +85,8 @@ void TransactionTicker::Read() {
       [number, shown = shown_](const follower::JudgedBlocks& blocks) { return ReadTicked(blocks, number, shown); },
       [this, number](const std::vector<TickedTransaction>& ticked) {
         std::string lines;
-        for (const auto& [id, code, line] : ticked) {
-          const std::string more = calls_.Committed(id, number, code, !line.empty());
+        for (const auto& [id, code, line, reason] : ticked) {
+          const std::string more = calls_.Committed(id, number, code, !line.empty(), reason);
           if (!line.empty()) lines += prefix_ + line + more + '\n';
         }
         terminal_ << lines << std::flush;

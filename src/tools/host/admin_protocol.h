@@ -68,8 +68,9 @@ inline constexpr const char* kAdminTransaction = "/grapevine.Admin/Transaction";
 inline constexpr const char* kAdminTransactions = "/grapevine.Admin/Transactions";
 // {"channel", "chaincode", "key", "history": optional, true} ->
 // {"channel", "chaincode", "key", "height", "exists", "value" or, if it is no text, "valueBase64", "block",
-//  "transaction", "history": [{"block", "transaction", "id", "time", "deleted", "value" or "valueBase64"}], newest
-//  first, "historyComplete", "snapshotBlock": the last block of the snapshot with which the ledger begins, if any}
+//  "transaction", "policy": the key's own, if any, "history": [{"block", "transaction", "id", "time", "deleted",
+//  "value" or "valueBase64"}], newest first, "historyComplete", "snapshotBlock": the last block of the snapshot with
+//  which the ledger begins, if any}
 inline constexpr const char* kAdminState = "/grapevine.Admin/State";
 // {"channel", "chaincode", "prefix": optional, "start": optional, the first key} ->
 // {"keys": [{"key", "value" or "valueBase64", "block", "transaction"}], "next": the start of the rest, if there is one}

@@ -6,6 +6,7 @@
 
 #include "base/utc_time.h"
 #include "client/printable.h"
+#include "host/transaction_decoder.h"
 #include "host/transaction_report.h"
 
 namespace grapevine::app {
@@ -59,6 +60,7 @@ Result<json> DescribeKey(const follower::JudgedState& blocks, const StateQuestio
     AddBytes((*value)->value, "value", description);
     description["block"] = (*value)->version.block;
     description["transaction"] = (*value)->version.transaction;
+    AddKeyPolicy((*value)->metadata, description);
   }
   if (question.with_history) {
     const auto history = blocks.ReadHistory(question.chaincode, question.key);

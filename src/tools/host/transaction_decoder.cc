@@ -18,6 +18,7 @@
 #include "peer/collection.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"
 #include "services/nested_fields.h"
+#include "validation/policy_failure.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {
@@ -34,6 +35,7 @@ constexpr std::size_t kMaxUndecodedBytes = 200;
 constexpr std::size_t kShortHashBytes = 8;
 // Any writer can put a definition into a block, and the text of a policy repeats a principal for each use.
 constexpr std::size_t kMaxDecodedDefinitionBytes = 1UL << 20;
+constexpr std::size_t kMaxDecodedPolicyBytes = 16UL << 10;
 constexpr std::size_t kMaxDecodedPrincipalBytes = 256;
 constexpr int kMaxDecodedCollections = 10'000;
 
@@ -237,6 +239,17 @@ std::string DefinitionArgument(const validation::Transaction& transaction) {
 std::string UndecodedText(ByteView bytes) {
   const std::string text = "0x" + base::ToHex(bytes.substr(0, kMaxUndecodedBytes));
   return bytes.size() <= kMaxUndecodedBytes ? text : fmt::format("{}... (SHA-256 {}...)", text, ShortHashOf(bytes));
+}
+
+std::string SignaturePolicyText(ByteView policy) {
+  common::SignaturePolicyEnvelope parsed;
+  const bool decodes = policy.size() <= kMaxDecodedPolicyBytes && parsed.ParseFromString(std::string(policy));
+  return decodes ? DecodedPolicy(parsed) : UndecodedText(policy);
+}
+
+void AddKeyPolicy(ByteView metadata, json& description) {
+  const std::string policy = validation::KeyPolicyIn(metadata);
+  if (!policy.empty()) description["policy"] = SignaturePolicyText(policy);
 }
 
 json DecodeDefinition(const validation::Transaction& transaction) {

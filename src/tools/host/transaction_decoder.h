@@ -17,6 +17,10 @@ void AddDecoded(const follower::JudgedState& blocks, std::uint64_t block, const 
 nlohmann::json DecodeDefinition(const validation::Transaction& transaction);
 // Returns "basic 1.0, sequence 1".
 std::string DefinitionTitle(const nlohmann::json& definition);
+// Returns the text of a serialised common.SignaturePolicyEnvelope.
+std::string SignaturePolicyText(base::ByteView policy);
+// Adds "policy" if the metadata of a key has an endorsement policy.
+void AddKeyPolicy(base::ByteView metadata, nlohmann::json& description);
 // Returns "0x0a1b". Long values are cut, and told apart by their hash.
 std::string UndecodedText(base::ByteView bytes);
 

@@ -9,6 +9,7 @@
 #include "client/printable.h"
 #include "common/common.pb.h"
 #include "host/feed_position.h"
+#include "host/policy_explainer.h"
 #include "host/transaction_decoder.h"
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
@@ -204,6 +205,7 @@ Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const st
                       {"configuration", transaction.type == ::common::CONFIG}};
   if (transaction.type != ::common::CONFIG) AddInvocation(transaction, description);
   AddDecoded(blocks, place.block, transaction, description);
+  if (IsPolicyFailure(code)) description["policyFailure"] = PolicyExplainer(blocks).Explain(place);
   if (is_whole) AddWholeContent(envelope, transaction, description);
   return description;
 }

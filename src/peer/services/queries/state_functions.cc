@@ -64,6 +64,8 @@ Result<std::string> GetRange(const StateCall& question) {
                                              json entry = DescribeVersion(value.version);
                                              entry["key"] = key;
                                              AddStateValue(value.value, entry);
+                                             if (!value.metadata.empty())
+                                               entry["metadataBase64"] = base::EncodePaddedBase64(value.metadata);
                                              entries.push_back(std::move(entry));
                                              return true;
                                            });

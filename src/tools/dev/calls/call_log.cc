@@ -275,17 +275,20 @@ CallLog::GatewayEnded CallLog::BeginSubmit(std::string_view id) {
   };
 }
 
-std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown) {
+std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown,
+                               std::string_view reason) {
   for (const Observer& observer : observers_) {
     if (observer.committed) observer.committed(id);
   }
-  const std::string remedy(code == 0 ? "" : FindRemedy(validation::CodeName(code)));
+  if (reason.empty()) reason = validation::DescribeOutcome(code);
+  const std::string error = code == 0 ? "" : fmt::format("{}: {}", validation::CodeName(code), reason);
+  const std::string remedy(code == 0 ? "" : FindRemedy(error));
   const CallPtr call = Find(id);
   // A transaction that is sent again does not change what became of the first one.
   if (call != nullptr && !call->block) {
     call->block = block;
     call->state = code == 0 ? CallState::kValid : CallState::kInvalid;
-    call->error = code == 0 ? "" : fmt::format("{}: {}", validation::CodeName(code), validation::DescribeOutcome(code));
+    call->error = error;
     call->remedy = remedy;
     call->is_notable = call->is_notable || code != 0;
     Touch(*call);

@@ -79,7 +79,9 @@ class CallLog {
   // Passes a finding about a transaction to the observers.
   void Report(std::string_view id, const check::Finding& finding);
   // Reports a transaction in a block. Returns what its line in the terminal adds about it, which may be empty.
-  std::string Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown);
+  // `reason` replaces the code's general one.
+  std::string Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown,
+                        std::string_view reason = {});
   // Reports that a channel has only `height` blocks, as after a restore.
   void SetHeight(const std::string& channel, std::uint64_t height);
   // Writes a warning about a transaction into its row and, if `is_shown`, to the terminal. `text` is printable.

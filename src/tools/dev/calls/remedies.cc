@@ -28,12 +28,24 @@ constexpr std::string_view kAddChaincode =
 constexpr std::string_view kAddChannel = "check the channel's name, or start the network with --channel NAME";
 constexpr std::string_view kAddOrganization =
     "check the MSP id, or start the network with --org MSPID for each organisation, or with --orgs NUMBER";
+constexpr std::string_view kAddEndorsers = "let more organisations endorse";
 constexpr std::string_view kChangePolicy = "let more organisations endorse, or start the network with another --policy";
 constexpr std::string_view kUseDebugger =
     "look for an endless loop, or a wait that never ends; with --debug NAME a transaction may take a day";
 
 // The first entry that fits counts.
 constexpr std::array kKnownErrors = std::to_array<KnownError>({
+    {"ENDORSEMENT_POLICY_FAILURE: the policy of chaincode _lifecycle ", "", kAddEndorsers},
+    {"ENDORSEMENT_POLICY_FAILURE: the policy of chaincode ", "", kChangePolicy},
+    {"ENDORSEMENT_POLICY_FAILURE: the policy of collection _implicit_org_", "",
+     "let the collection's organisation endorse"},
+    {"ENDORSEMENT_POLICY_FAILURE: the policy of collection ", "",
+     "let more organisations endorse, or change the collection's endorsementPolicy"},
+    {"ENDORSEMENT_POLICY_FAILURE: the policy of key ", " is changed by an earlier transaction",
+     "submit it again, so that the key's new policy applies"},
+    {"ENDORSEMENT_POLICY_FAILURE: the policy of key ", "",
+     "let the organisations of the key's policy endorse; the chaincode has set it, and it replaces all others"},
+    {"ENDORSEMENT_POLICY_FAILURE", "", kAddEndorsers},
     {"ExecuteQuery", "not supported for leveldb", "rich queries need a network that is started with --couchdb"},
     {"not defined in the collection config", "", kDefineCollection},
     {"collection ", " could not be found", kDefineCollection},
@@ -66,7 +78,6 @@ constexpr std::array kKnownErrors = std::to_array<KnownError>({
     {"failed to find any endorsing peers for org(s)", "", kAddOrganization},
     {"no combination of peers can be derived", "", kChangePolicy},
     {"failed constructing descriptor", "", kChangePolicy},
-    {"ENDORSEMENT_POLICY_FAILURE", "", kChangePolicy},
     {"channel application capability of", "is required",
      "raise the capability in the `configtx` of grapevine-dev.yaml, and begin a new chain with --fresh"},
     {"ttribute '", "' was not found", "`grapevine dev user add NAME --attr NAME=VALUE` makes a user with attributes"},

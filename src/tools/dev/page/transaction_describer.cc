@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "client/policy_text.h"
 #include "client/printable.h"
 #include "client/remote_ledger.h"
 #include "dev/calls/shown_text.h"
@@ -30,10 +29,8 @@ std::string VersionText(const std::optional<state::Version>& version) {
 }
 
 std::string PolicyOfKey(const state::MetadataWrite& write) {
-  common::SignaturePolicyEnvelope policy;
-  if (write.entries.empty() || !policy.ParseFromString(std::string(write.entries.front().value)))
-    return "no policy of its own";
-  return "policy " + Printable(PolicyText(policy));
+  const std::string policy = validation::KeyPolicyIn(write.Stored());
+  return policy.empty() ? "no policy of its own" : "policy " + SignaturePolicyText(policy);
 }
 
 // Returns a key that the transaction at `place` has written, and that the range does not show as it was left there.
@@ -107,6 +104,7 @@ json TransactionDescriber::Describe(const validation::Transaction& transaction, 
   described_ = Summarize(transaction, place, code);
   for (const char* list : {"reasons", "endorsers", "arguments", "reads", "writes"}) described_[list] = json::array();
   if (code != 0) described_["reasons"].push_back(validation::DescribeOutcome(code));
+  if (IsPolicyFailure(code)) ExplainPolicyFailure();
   for (const validation::Endorsement& endorsement : transaction.endorsements) {
     if (Takes("endorsers")) described_["endorsers"].push_back(NameOf(endorsement.endorser));
   }
@@ -130,6 +128,16 @@ json TransactionDescriber::Describe(const validation::Transaction& transaction, 
     for (const state::CollectionSet& collection : set.collections) AddCollection(set.name, collection, is_routine);
   }
   return std::move(described_);
+}
+
+// Adds the name of a private key if this peer holds it.
+void TransactionDescriber::ExplainPolicyFailure() {
+  if (!policies_) policies_.emplace(ledger_.blocks);
+  json& failure = described_["policyFailure"] = policies_->Explain(place_);
+  if (!failure.contains("keyHash")) return;
+  const auto* const held = private_.Find(failure.value("chaincode", ""), failure.value("collection", ""), place_,
+                                         base::FromHex(failure.value("keyHash", "")).value_or(""));
+  if (held != nullptr) failure["key"] = ShownKey(held->key, ledger_.bounds.linked_key_bytes);
 }
 
 void TransactionDescriber::AddReads(const state::NamespaceSet& set, bool is_routine) {
@@ -250,6 +258,11 @@ void TransactionDescriber::AddCollection(ByteView chaincode, const state::Collec
     if (read == collection.reads.end() || !read->version) continue;
     const auto* const earlier = private_.Find(chaincode, collection.name, *read->version, write.key);
     if (earlier != nullptr && earlier->value) row["before"] = Shown(*earlier->value);
+  }
+  for (const state::MetadataWrite& write : collection.metadata_writes) {
+    if (!Takes("writes")) continue;
+    const auto* const held = private_.Find(chaincode, collection.name, place_, write.key);
+    AddRow("writes", chaincode, collection.name, name_of(write.key, held), PolicyOfKey(write));
   }
 }
 

@@ -11,6 +11,7 @@
 
 #include "dev/page/ledger_views.h"
 #include "dev/page/private_writes.h"
+#include "host/policy_explainer.h"
 #include "host/transaction_report.h"
 #include "validation/transaction.h"
 
@@ -32,6 +33,7 @@ class TransactionDescriber {
   nlohmann::json Describe(const validation::Transaction& transaction, state::Version place, std::uint8_t code);
 
  private:
+  void ExplainPolicyFailure();
   void AddReads(const state::NamespaceSet& set, bool is_routine);
   void AddWrites(const state::NamespaceSet& set);
   void AddEarlierValue(const state::NamespaceSet& set, base::ByteView key, nlohmann::json& row);
@@ -48,6 +50,7 @@ class TransactionDescriber {
 
   const BrowsedLedger& ledger_;
   PrivateWrites private_;
+  std::optional<PolicyExplainer> policies_;
   std::map<std::string, std::string> names_;  // by serialised identity
   std::size_t searched_keys_ = 0;
   std::size_t parsed_transactions_ = 0;

@@ -1,0 +1,198 @@
+#include "host/earlier_state.h"
+
+#include "client/remote_ledger.h"
+#include "host/transaction_report.h"
+#include "validation/chaincode_definitions.h"
+
+namespace grapevine::app {
+
+using base::ByteView;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// Splits a name that state::HashedNamespace has made. The collection is empty for any other name.
+std::pair<ByteView, ByteView> ChaincodeAndCollection(ByteView name_space) {
+  const std::string separator = state::HashedNamespace({}, {});
+  const std::size_t end = name_space.find(separator);
+  return {name_space.substr(0, end), end == ByteView::npos ? "" : name_space.substr(end + separator.size())};
+}
+
+bool HoldsDefinitions(ByteView name_space) {
+  return name_space == validation::kLifecycleNamespace || name_space == validation::kLegacyNamespace;
+}
+
+}  // namespace
+
+EarlierState::EarlierState(const follower::JudgedState& blocks, EarlierStateBounds bounds)
+    : remote_(dynamic_cast<const RemoteLedger*>(&blocks)),
+      frozen_(remote_ == nullptr ? blocks.Freeze().value_or(nullptr) : nullptr),
+      blocks_(frozen_ == nullptr ? blocks : *frozen_),
+      bounds_(bounds) {}
+
+void EarlierState::MoveTo(std::uint64_t block) {
+  block_ = block;
+  has_guessed_ = false;
+  found_.clear();
+}
+
+Result<void> EarlierState::Scan(ByteView /*name_space*/, ByteView /*start*/, ByteView /*end*/,
+                                const std::function<bool(ByteView, const state::StoredValue&)>& /*visit*/) const {
+  return Fail(ErrorCode::kInvalid, "the keys of an earlier state cannot be listed");
+}
+
+Result<std::vector<state::ExpiringKey>> EarlierState::ExpiringAt(std::uint64_t /*block*/) const {
+  return Fail(ErrorCode::kInvalid, "the expiring keys of an earlier state cannot be listed");
+}
+
+// A ledger remembers each namespace that has ever had metadata.
+Result<bool> EarlierState::MayHaveMetadata(ByteView name_space) const {
+  if (HoldsDefinitions(ChaincodeAndCollection(name_space).first)) return false;
+  return blocks_.MayHaveMetadata(name_space);
+}
+
+Result<std::optional<state::StoredValue>> EarlierState::Get(ByteView name_space, ByteView key) const {
+  const Key name(name_space, key);
+  const bool is_definition = HoldsDefinitions(name_space);
+  if (!found_.contains(name)) {
+    auto found = is_definition ? FindValue(name) : FindMetadata(name);
+    if (!found) return std::unexpected(found.error());
+    found_.emplace(name, std::move(*found));
+  }
+  state::StoredValue stored;
+  if (found_.at(name).empty()) return std::nullopt;
+  (is_definition ? stored.value : stored.metadata) = found_.at(name);
+  return stored;
+}
+
+// Definitions are never deleted. A Fabric peer offers neither keys nor their history.
+Result<std::string> EarlierState::FindValue(const Key& key) const {
+  const auto present = blocks_.Get(key.first, key.second);
+  if (present && !*present) return std::string();
+  if (present && (*present)->version.block < block_) return (*present)->value;
+  if (const auto history = present ? blocks_.ReadHistory(key.first, key.second) : std::unexpected(present.error())) {
+    for (const validation::KeyChange& change : history->changes) {
+      if (change.version.block < block_) return change.value.value_or("");
+    }
+    if (history->is_complete) return std::string();
+  }
+  const auto change = FindChange(key, {block_, 0}, 0);
+  if (!change) return base::Wrap(change.error(), "the chaincode's definition was not found");
+  return *change == nullptr ? "" : (*change)->value.value_or("");
+}
+
+Result<std::string> EarlierState::FindMetadata(const Key& key) const {
+  const auto [chaincode, collection] = ChaincodeAndCollection(key.first);
+  validation::ChaincodeDefinitions definitions(*this, state::StateDatabase::kLevelDb, false);
+  const auto block_to_live = collection.empty() ? std::uint64_t{0} : definitions.BlockToLive(chaincode, collection);
+  if (!block_to_live) return std::unexpected(block_to_live.error());
+  const auto present = blocks_.Get(key.first, key.second);
+  const std::string metadata = present && *present ? (*present)->metadata : "";
+  // The peers of earlier releases leave metadata out of their answers.
+  if (present && (remote_ == nullptr || !metadata.empty())) {
+    if (*present && (*present)->version.block < block_) return metadata;
+    if (*block_to_live == 0 && KeepsItsMetadata(key, *present)) return metadata;
+  }
+  const auto earlier = SearchMetadata(key, *block_to_live);
+  has_guessed_ = has_guessed_ || !earlier;
+  return earlier.value_or(metadata);
+}
+
+// Tells whether it is certain that the key has been neither deleted nor given metadata since the block.
+bool EarlierState::KeepsItsMetadata(const Key& key, const std::optional<state::StoredValue>& present) const {
+  if (!present && ChaincodeAndCollection(key.first).second.empty()) {
+    const auto newest = blocks_.VersionsOf(key.first, key.second, 1);
+    return newest && (newest->empty() || newest->front().block < block_);
+  }
+  state::Version before{blocks_.height(), 0};
+  if (present) before = {present->version.block, present->version.transaction + 1};
+  while (true) {
+    constexpr std::size_t kPercentOfBounds = 50;  // The rest is left for SearchMetadata.
+    const auto change = FindChange(key, before, block_, kPercentOfBounds);
+    if (!change || *change == nullptr) return change.has_value();
+    if ((*change)->deletes || (*change)->metadata) return false;
+    before = (*change)->Next();
+  }
+}
+
+// Goes back to the last write of metadata, which counts only if the key had a value then and has existed ever since.
+Result<std::string> EarlierState::SearchMetadata(const Key& key, std::uint64_t block_to_live) const {
+  state::Version before{block_, 0};
+  std::optional<std::string> metadata;
+  for (std::uint64_t needed_in = block_;;) {
+    const bool may_expire = block_to_live > 0 && block_to_live < needed_in;
+    const auto found = FindChange(key, before, may_expire ? needed_in - block_to_live - 1 : 0);
+    if (!found) return std::unexpected(found.error());
+    const Change* const change = *found;
+    if (change == nullptr || change->deletes) return std::string();
+    if (!metadata) metadata = change->metadata;
+    if (metadata && (change->value || change->previous)) return *metadata;
+    if (change->creates) return std::string();
+    before = change->Next();
+    needed_in = change->version.block;
+  }
+}
+
+Result<const EarlierState::Change*> EarlierState::FindChange(const Key& key, state::Version before,
+                                                             std::uint64_t oldest, std::size_t percent) const {
+  const auto exceeds = [percent](std::size_t used, std::size_t bound) { return used * 100 >= bound * percent; };
+  for (std::uint64_t number = before.block + (before.transaction > 0 ? 1 : 0); number-- > oldest;) {
+    const bool may_read = !exceeds(by_block_.size(), bounds_.blocks) && !exceeds(read_bytes_, bounds_.bytes) &&
+                          (remote_ == nullptr || !remote_->is_overdue());
+    if (exceeds(visits_++, bounds_.visits) || (!may_read && !by_block_.contains(number)))
+      return Fail(ErrorCode::kExhausted, "the search has ended at block {}", number);
+    if (auto read = ReadChanges(number); !read) return std::unexpected(read.error());
+    const Changes& changes = by_block_.at(number);
+    const auto of_key = changes.find(key);
+    if (of_key == changes.end()) continue;
+    for (auto change = of_key->second.rbegin(); change != of_key->second.rend(); ++change) {
+      if (change->version < before) return &*change;
+    }
+  }
+  return nullptr;
+}
+
+void EarlierState::AddChanges(const std::string& name_space, const auto& set, state::Version version,
+                              Changes& changes) {
+  std::map<ByteView, Change> written;
+  for (const state::KeyWrite& write : set.writes) {
+    Change& change = written[write.key];
+    change.deletes = change.deletes || write.is_delete;
+    change.value = HoldsDefinitions(name_space) ? write.value : "";
+  }
+  for (const state::MetadataWrite& write : set.metadata_writes) written[write.key].metadata = write.Stored();
+  for (const state::KeyRead& read : set.reads) {
+    const auto change = written.find(read.key);
+    if (change == written.end()) continue;
+    // A false block of a remote peer must not lead the search in a circle.
+    if (read.version < version) change->second.previous = read.version;
+    change->second.creates = !read.version;
+  }
+  for (auto& [key, change] : written) {
+    change.version = version;
+    changes[Key(name_space, key)].push_back(std::move(change));
+  }
+}
+
+Result<void> EarlierState::ReadChanges(std::uint64_t number) const {
+  if (by_block_.contains(number)) return {};
+  const auto block = BrowsedBlock::Read(blocks_, number);
+  if (!block) return std::unexpected(block.error());
+  read_bytes_ += block->bytes.size();
+  Changes& changes = by_block_[number];
+  for (std::size_t i = 0; i < block->codes.size(); ++i) {
+    if (block->code(i) != 0) continue;
+    const validation::Transaction transaction = validation::ParseTransaction(block->view.transactions[i]);
+    if (!transaction.results) continue;
+    for (const state::NamespaceSet& set : transaction.results->namespaces) {
+      AddChanges(std::string(set.name), set, {number, i}, changes);
+      for (const state::CollectionSet& collection : set.collections)
+        AddChanges(state::HashedNamespace(set.name, collection.name), collection, {number, i}, changes);
+    }
+  }
+  return {};
+}
+
+}  // namespace grapevine::app
