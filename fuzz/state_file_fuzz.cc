@@ -5,16 +5,18 @@
 namespace grapevine::fuzz {
 
 std::vector<std::string> Seeds() {
-  return {R"({"a": "text", "b": {"size": [1, 2.5, null]}})", R"({"keys": [{"key": "a", "value": "b"}]})"};
+  return {R"({"a": "text", "b": {"size": [1, 2.5, null]}})", R"({"keys": [{"key": "a", "value": "b"}]})",
+          R"({"documentsRead": 1, "entries": [{"key": "a", "value": "b"}], "bookmark": "c"})",
+          R"({"channel": "c", "chaincode": "d", "key": "a", "exists": true, "value": "b"})"};
 }
 
 bool Fuzz(std::string_view input) {
-  const auto entries = app::ParseStateFile(std::string(input), "");
-  if (!entries) {
-    Require(!entries.error().message.empty(), "a refusal has a cause");
+  const auto file = app::ParseStateFile(std::string(input), "");
+  if (!file) {
+    Require(!file.error().message.empty(), "a refusal has a cause");
     return false;
   }
-  for (const app::StateFileEntry& entry : *entries) Require(!entry.key.empty(), "each entry has a key");
+  for (const app::StateFileEntry& entry : file->entries) Require(!entry.key.empty(), "each entry has a key");
   return true;
 }
 

@@ -47,6 +47,17 @@ chaincodes: [{name: store, channel: trade, path: ${JSON.stringify(process.env.ST
     assertFails(network.try('state', 'list', 'store', '--collection', 'prices', '--org', 'Org1'), /no peer of Org1MSP is a member/);
   });
 
+  await t.test('the output of a query, of one key and of a cut listing is loaded as its rows', () => {
+    const before = valuesOf(list());
+    for (const command of [['query', 'store', '{"selector":{"n":1}}'], ['get', 'store', 'first', '--history']]) {
+      const printed = JSON.parse(network.run('state', ...command, '--json'));
+      load({ first: null });
+      assert.match(load(printed).output, /^Keys of store: 1 written/);
+      assert.deepEqual(valuesOf(list()), before);
+    }
+    assert.match(load(list('--limit', '1')).stderr, /^Warning: standard input: this listing was cut/);
+  });
+
   await t.test('a faulty file, or a peer that is named otherwise, gets no write', () => {
     const before = list();
     assertFails(load({ good: 1, bad: { _id: 1 } }), /entry 2 \('bad'\): field \[_id\]/);

@@ -101,6 +101,7 @@ std::string PlaceOf(const json& entry) {
 void PrintKey(const json& state, std::ostream& out) {
   if (state.value("exists", false)) {
     fmt::print(out, "value    {}\nversion  {}\n", ValueOf(state), PlaceOf(state));
+    if (state.contains("policy")) fmt::print(out, "policy   {}\n", Printable(state.value("policy", "")));
   } else {
     fmt::print(out, "deleted\n");
   }
@@ -164,6 +165,7 @@ Result<void> ListState(const StateOptions& options, CommandContext& context) {
                    Printable(all.value("next", "")));
         break;
       }
+      entry.erase("policy");  // Only `state get` shows it, as for public keys.
       target->json ? all["keys"].push_back(std::move(entry)) : PrintStateEntry(entry, out);
     }
     request["start"] = (*part)["next"];
@@ -216,7 +218,9 @@ Result<void> LoadStateFile(const StateOptions& options, CommandContext& context)
   const auto text = ReadStateFile(options.file);
   const auto answer =
       text ? AskDevNetwork(options, kDevLoadState, CompactJson(head) + '\n' + *text) : std::unexpected(text.error());
-  if (!answer) return base::Wrap(answer.error(), "{}", options.file == "-" ? "standard input" : options.file);
+  const std::string name = options.file == "-" ? "standard input" : options.file;
+  if (!answer) return base::Wrap(answer.error(), "{}", name);
+  if (answer->contains("warning")) fmt::print(context.err, "Warning: {}: {}\n", name, answer->value("warning", ""));
   return PrintAnswer(*target, answer, context.out, [&](const json& loaded) {
     fmt::print(context.out, "Keys of {}: {} written, {} deleted{}\n", target->chaincode, loaded.value("written", 0),
                loaded.value("deleted", 0), loaded.contains("block") ? ", in block " + loaded["block"].dump() : "");
@@ -236,7 +240,8 @@ void AddStateLoad(CLI::App& state, CommandContext& context) {
   AddChannelOption(*load, options->target);
   load->add_option("CHAINCODE", options->target.chaincode, "Name of the chaincode")->required();
   load->add_option("FILE", options->file,
-                   "An object of keys and values, or what `state list --json` prints; - is standard input")
+                   "An object of keys and values, or what `state list`, `query` or `get` prints with --json; - is "
+                   "standard input")
       ->required();
   AddCollectionOption(*load, *options);
   load->footer(

@@ -118,10 +118,15 @@ Result<std::string> ControlSocket::Restore(const std::string& name) {
 Result<std::string> ControlSocket::LoadState(const std::string& request) {
   const std::size_t line_end = request.find('\n');
   const auto text = TextsOfRequest(request.substr(0, line_end));
-  const auto entries = ParseStateFile(request.substr(line_end + 1), text("collection"));
-  if (!entries) return std::unexpected(entries.error());
-  const auto loaded = LoadDevState(network_.world(), network_.nodes(), text("channel"), text("chaincode"), *entries);
+  const auto file = ParseStateFile(request.substr(line_end + 1), text("collection"));
+  if (!file) return std::unexpected(file.error());
+  auto loaded = LoadDevState(network_.world(), network_.nodes(), text("channel"), text("chaincode"), file->entries);
   if (!loaded) return std::unexpected(loaded.error());
+  if (!file->warning.empty()) {
+    (*loaded)["warning"] = file->warning;
+    // The test libraries show the network's output, but not that of a command that succeeds.
+    network_.world().Say("Warning: state load: " + file->warning);
+  }
   return CompactJson(*loaded);
 }
 

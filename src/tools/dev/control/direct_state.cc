@@ -13,6 +13,7 @@
 #include "endorsement/collections.h"
 #include "endorsement/read_write_set_builder.h"
 #include "endorsement/stored_values.h"
+#include "host/transaction_decoder.h"
 #include "host/transaction_report.h"
 #include "node/channel_peer.h"
 #include "privatedata/reading/committed_values.h"
@@ -231,6 +232,7 @@ Result<json> ScanPrivateKeys(const follower::JudgedState& held, const KeysQuesti
     if (!*hashed) continue;
     entry["block"] = (*hashed)->version.block;
     entry["transaction"] = (*hashed)->version.transaction;
+    AddKeyPolicy((*hashed)->metadata, entry);
   }
   return answer;
 }

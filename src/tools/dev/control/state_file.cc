@@ -1,10 +1,12 @@
 #include "dev/control/state_file.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 #include <unordered_set>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "base/text.h"
 #include "client/printable.h"
@@ -159,18 +161,78 @@ Result<std::string> ReadListHead(const StateFileObject& members) {
   return collection;
 }
 
+const StateFileMember* FindStateMember(const StateFileObject& members, std::string_view name) {
+  const auto found = std::ranges::find(members, name, &StateFileMember::name);
+  return found == members.end() ? nullptr : &*found;
+}
+
+// Tells whether an object has all members of `required`, and only those of `optional` beside them. So a file of keys
+// and values is not taken for the output of a command because of one name.
+bool HasStateShape(const StateFileObject& members, std::initializer_list<std::string_view> required,
+                   std::initializer_list<std::string_view> optional) {
+  return std::ranges::all_of(required, [&](auto name) { return FindStateMember(members, name) != nullptr; }) &&
+         std::ranges::all_of(members, [&](const StateFileMember& member) {
+           return std::ranges::count(required, member.name) + std::ranges::count(optional, member.name) > 0;
+         });
+}
+
+// Turns the output of `state query` or `state get` into that of `state list`. Returns a warning, or an empty text.
+Result<std::string> ConvertToList(StateFileSplitter& file) {
+  const auto has = [&](const char* name) { return FindStateMember(file.top, name) != nullptr; };
+  if (file.has_list) {
+    return has("next") ? "this listing was cut, and lacks the keys from `next` on: list them with a higher --limit"
+                       : "";
+  }
+  if (HasStateShape(file.top, {"written", "deleted"}, {"id", "block", "warning"}))
+    return Fail(ErrorCode::kInvalid, "it is the report of `state load`, which has no keys");
+  StateFileObject top;
+  std::string warning;
+  if (HasStateShape(file.top, {"entries", "documentsRead"},
+                    {"scan", "keepsIndexes", "index", "suggestedIndex", "sortLacksIndex", "bookmark"})) {
+    if (has("bookmark")) warning = "this query stopped at `bookmark`, so rows may be missing: raise its --limit";
+    const StateFileMember& rows = *FindStateMember(file.top, "entries");
+    StateFileSplitter list;
+    if (rows.is_string || !nlohmann::json::sax_parse("{\"keys\":" + rows.text + "}", &list) || !list.has_list)
+      return Fail(ErrorCode::kInvalid, R"("entries" must be a list of objects with "key" and "value")");
+    file.listed = std::move(list.listed);
+  } else if (HasStateShape(file.top, {"channel", "chaincode", "key", "exists"},
+                           {"collection", "value", "valueBase64", "block", "transaction", "height", "policy", "history",
+                            "historyComplete", "snapshotBlock"})) {
+    if (has("policy")) warning = "the key's endorsement policy is not loaded";
+    StateFileObject& entry = file.listed.emplace_back();
+    if (FindStateMember(file.top, "exists")->text == "false") entry.push_back({"value", "null"});
+    for (StateFileMember& member : file.top) {
+      if (member.name == "collection") {
+        top.push_back(std::move(member));
+      } else if (member.name == "key" || member.name.starts_with("value")) {
+        entry.push_back(std::move(member));
+      }
+    }
+  } else {
+    return warning;
+  }
+  file.top = std::move(top);
+  file.has_list = true;
+  return warning;
+}
+
 }  // namespace
 
 std::string NameStateEntry(std::size_t index, std::string_view key) {
   return fmt::format("entry {} ('{}')", index + 1, ShownKey(key, kShownEntryBytes));
 }
 
-Result<std::vector<StateFileEntry>> ParseStateFile(std::string text, const std::string& collection) {
+Result<StateFile> ParseStateFile(std::string text, const std::string& collection) {
   text = base::DecodeText(std::move(text));
   // The parser would take a zero byte for the end of the file.
   if (text.contains('\0')) return Fail(ErrorCode::kInvalid, "it has zero bytes: save it as JSON in UTF-8");
   StateFileSplitter file;
-  if (!nlohmann::json::sax_parse(text, &file)) return Fail(ErrorCode::kInvalid, "{}", file.error);
+  if (!nlohmann::json::sax_parse(text, &file)) {
+    return Fail(ErrorCode::kInvalid, "{}{}", file.error,
+                base::Trim(text).starts_with('{') ? "" : "; the commands of `state` print such a file with --json");
+  }
+  auto warning = ConvertToList(file);
+  if (!warning) return std::unexpected(warning.error());
   const auto own_collection = file.has_list ? ReadListHead(file.top) : std::string();
   if (!own_collection) return std::unexpected(own_collection.error());
   std::vector<StateFileEntry> entries(file.has_list ? file.listed.size() : file.top.size(),
@@ -184,7 +246,7 @@ Result<std::vector<StateFileEntry>> ParseStateFile(std::string text, const std::
       read = Fail(ErrorCode::kInvalid, "an earlier entry has the same key: remove one of them");
     if (!read) return base::Wrap(read.error(), "{}", NameStateEntry(i, entry.key));
   }
-  return entries;
+  return StateFile{std::move(entries), std::move(*warning)};
 }
 
 }  // namespace grapevine::app

@@ -21,9 +21,14 @@ struct StateFileEntry {
   friend bool operator==(const StateFileEntry&, const StateFileEntry&) = default;
 };
 
-// Takes what `state list --json` prints, or an object of keys and values. Entries without a collection get
-// `collection`, or else the one that the list names. kInvalid names the entry or the line.
-base::Result<std::vector<StateFileEntry>> ParseStateFile(std::string text, const std::string& collection);
+struct StateFile {
+  std::vector<StateFileEntry> entries{};
+  std::string warning{};  // It says what the file lacks, or what of it is not loaded.
+};
+
+// Takes what `state list`, `query` or `get` prints with --json, or an object of keys and values. Entries without a
+// collection get `collection`, or else the one that the file names. kInvalid names the entry or the line.
+base::Result<StateFile> ParseStateFile(std::string text, const std::string& collection);
 
 // Returns "entry 3 ('asset7')" for the index 2.
 std::string NameStateEntry(std::size_t index, std::string_view key);
