@@ -23,6 +23,9 @@ function message(fields) {
 
 const sha256 = (...parts) => crypto.createHash('sha256').update(Buffer.concat(parts)).digest();
 
+// Returns the policy that asks for a peer of the organisation.
+const peerPolicy = (mspId) => message({ 2: message({ 2: message({ 1: 1, 2: message({ 1: 0 }) }) }), 3: message({ 2: message({ 1: mspId, 2: 3 }) }) });
+
 function signerOf(mspId, folder) {
   const firstFile = (name) => fs.readFileSync(path.join(folder, name, fs.readdirSync(path.join(folder, name))[0]));
   const key = crypto.createPrivateKey(firstFile('keystore'));
@@ -41,14 +44,15 @@ function signerOf(mspId, folder) {
   return { identity: message({ 1: mspId, 2: firstFile('signcerts') }), sign };
 }
 
-function envelopeOf({ client, peer, channel, chaincode }, { args, reads = [], writes, event }) {
+function envelopeOf({ client, peer, channel, chaincode }, { args, reads = [], writes, owners = {}, event }) {
   const nonce = crypto.randomBytes(24);
   const id = sha256(nonce, client.identity).toString('hex');
   const name = message({ 2: chaincode, 3: '1' });
   const channelHeader = message({ 1: 3, 3: message({ 1: Math.floor(new Date() / 1000) }), 4: channel, 5: id, 7: message({ 2: name }) });
   const signatureHeader = message({ 1: client.identity, 2: nonce });
   const proposal = message({ 1: message({ 1: message({ 2: name, 3: message({ 1: args }) }) }) });
-  const set = message({ 1: reads.map((key) => message({ 1: key })), 3: Object.entries(writes).map(([key, value]) => message({ 1: key, 3: value })) });
+  const set = message({ 1: reads.map((key) => message({ 1: key })), 3: Object.entries(writes).map(([key, value]) => message({ 1: key, 3: value })),
+    4: Object.entries(owners).map(([key, mspId]) => message({ 1: key, 2: message({ 1: 'VALIDATION_PARAMETER', 2: peerPolicy(mspId) }) })) });
   const action = message({ 1: message({ 2: message({ 1: chaincode, 2: set }) }),
     2: event && message({ 1: chaincode, 2: id, 3: event[0], 4: event[1] }), 3: message({ 1: 200 }), 4: name });
   const response = message({ 1: sha256(channelHeader, signatureHeader, proposal), 2: action });
@@ -59,7 +63,8 @@ function envelopeOf({ client, peer, channel, chaincode }, { args, reads = [], wr
 }
 
 // Submits what `make` returns for 0 to count - 1: {args, writes: {key: value}, reads: keys that were absent, event: [name,
-// payload]}. `variables` are those of `grapevine dev env`. Returns the ids when the orderer has accepted all.
+// payload], owners: {key: the MSP id in its policy}}. `variables` are those of `grapevine dev env`.
+// Returns the ids when the orderer has accepted all.
 async function fill(variables, chaincode, count, make) {
   const parties = { channel: variables.CHANNEL_NAME, chaincode,
     client: signerOf(variables.MSP_ID, path.dirname(variables.KEY_DIRECTORY_PATH)),

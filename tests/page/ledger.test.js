@@ -125,6 +125,7 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
     await browser.shows('#detail', /^counter .* count 59 History, newest first .*count 10 Older/);
     await browser.click('#detail a', 'Older');
     await browser.shows('#detail', /first Block \d+ [^B]*count 9 .*count 0 . Newest$/);
+    assert.doesNotMatch(await browser.shows('#list', /car00/), /owner~car/);
     await browser.click('#pages a', 'Next');
     await browser.shows('#list', /car59 value 59 .*large x+\.\.\. \(300000 bytes\)/);
     await browser.enter('#tools input', 'Tom');
@@ -186,13 +187,52 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
   await t.test('writes and histories mark the changed fields, as text', async () => {
     invoke('store', 'put', 'record', '{"same":1,"n":12345678901234567890,"gone":true,"in":{"list":[1]}}');
     const id = invoke('store', 'put', 'record', '{"n":12345678901234567891,"same":1,"in":{"list":[1,"<b>"]}}');
-    const changes = /\} \u2212 n: 12345678901234567890 \+ n: 12345678901234567891 \u2212 gone: true \+ in\.list\[1\]: "<b>" [A-Z]/;
+    const changes = /[^}] \u2212 n: 12345678901234567890 \+ n: 12345678901234567891 \u2212 gone: true \+ in\.list\[1\]: "<b>" Whole value [A-Z]/;
     await browser.open(`${network.page}/#transactions?id=${id}`);
     await browser.shows('#detail', changes);
+    await browser.click('#detail summary', 'Whole value');
+    await browser.shows('#detail', /Whole value \{ "n": 12345678901234567891, "same": 1/);
     await browser.click('#detail a', 'record');
     await browser.shows('#detail', new RegExp(`History.*${changes.source}`));
     await browser.view('Chaincodes');
     await browser.shows('#list', /Collections prices for Org2MSP Values stay for ever/);
+  });
+
+  await t.test("a key's policy is shown, and is named when it fails", async () => {
+    const [guarded] = await fill(network.variables, 'store', 1, () => ({ args: ['Guard'], writes: { deed: '1' }, owners: { deed: 'Org2MSP' } }));
+    await browser.open(`${network.page}/#transactions?id=${guarded}`);
+    await browser.shows('#detail', /deed policy OR\('Org2MSP.peer'\)/);
+    const sentence = /FAILURE: the policy of key 'deed' in chaincode store is OR\('Org2MSP.peer'\); endorsed by peer0.org1.example.com \(Org1MSP\); could have endorsed: Org2MSP.peer/;
+    assert.throws(() => network.run('chaincode', 'invoke', 'store', 'put', 'deed', '2', '--endorser', 'Org1MSP'),
+      ({ message }) => sentence.test(message) && /remedy: let the organisations of the key's policy/.test(message));
+    await browser.view('Calls');
+    await browser.shows('#detail', /Failed the policy of key 'deed' in chaincode store It requires OR\('Org2MSP.peer'\) .* Could have endorsed Org2MSP.peer Remedy let the org/);
+    await browser.shows('#list', sentence);
+    await browser.click('#detail a', 'deed');
+    await browser.shows('#detail', /^deed .* Policy OR\('Org2MSP.peer'\)/);
+    for (const remote of [[], ['--user', 'User1']]) assert.match(network.run('state', 'get', 'store', 'deed', ...remote), /\npolicy +OR\('Org2MSP.peer'\)\n/);
+  });
+
+  await t.test('arrow keys choose a row, and Tab stops at only one', async () => {
+    const press = (key) => browser.send('Input.dispatchKeyEvent', { type: 'rawKeyDown', key });
+    await browser.open(`${network.page}/#keys?chaincode=store&text=car0`);
+    await browser.shows('#detail', /^car00/);
+    for (const key of ['ArrowUp', 'ArrowDown', 'ArrowDown', 'ArrowDown', 'ArrowUp']) await press(key);
+    await browser.shows('#detail', /^car02/);
+    await browser.shows('#list tr:has([aria-current])', /^car02/);
+    assert.deepEqual(await browser.run(() => [...globalThis.document.querySelectorAll('#list a')].filter((one) => one.tabIndex === 0).map((one) => one.textContent)), ['car02']);
+  });
+
+  await t.test('the overview draws no bars for the time before the transactions that it has read', async () => {
+    // The answer is that of a longer ledger, which had 100 transactions a second.
+    await browser.run(() => {
+      const original = globalThis.fetch;
+      const rows = Array.from({ length: 1000 }, (_, i) => ({ block: 5000 - i, transaction: 0, time: new Date(1e12 - 1 - 10 * i), valid: true, chaincode: 'store', mspId: 'A' }));
+      globalThis.fetch = async (address, options) => (address.includes('activity') ? Response.json({ rows, next: '4000' }) : original(address, options));
+      globalThis.location.hash = 'overview';
+    });
+    await browser.shows('#detail', /^The newest 1,000 transactions/);
+    assert.deepEqual(await browser.run(() => [...globalThis.document.querySelector('.bars').children].map((bar) => bar.title.endsWith('store: 100'))), Array(10).fill(true));
   });
 
   await t.test('an open page follows new transactions and a restore', async () => {

@@ -112,6 +112,18 @@ TEST_F(LedgerViewsTest, PagesLeaveNothingOutAtAnyBound) {
   EXPECT_EQ(keys[2]["link"], TypedKey(two["next"].get<std::string>()));
 }
 
+TEST_F(LedgerViewsTest, PlainKeysComeBeforeCompositeOnesOnRequest) {
+  const json sorted = Ask(ViewKeys, {{"chaincode", "s"}}, {.rows = 10'000}).at("rows");
+  json plain = json::array();
+  json composite = json::array();
+  for (const json& row : sorted) (row.value("key", "").starts_with("\\0") ? composite : plain).push_back(row);
+  ASSERT_GT(composite.size(), 1U);
+  plain.insert(plain.end(), composite.begin(), composite.end());
+  EXPECT_EQ(ExpectPagedAlike(ViewKeys, {{"chaincode", "s"}, {"first", "plain"}}, "start", {{.rows = 1}, {.rows = 2}}),
+            plain);
+  EXPECT_NE(plain, sorted);
+}
+
 TEST_F(LedgerViewsTest, FindsWhatIsThereAndExplainsWhatIsNot) {
   EXPECT_EQ(Ask(ViewSearch, {{"text", IdOf(5, 1).substr(0, 8)}})["ids"], json::array({IdOf(5, 1)}));
   EXPECT_EQ(Ask(ViewSearch, {{"text", IdOf(5, 1) + "0"}})["ids"], json::array());

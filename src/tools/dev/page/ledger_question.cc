@@ -45,7 +45,8 @@ Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::stri
                           .only_chain = only == "chain",
                           .channel = argument("channel"),
                           .query = argument("query"),
-                          .bookmark = argument("bookmark")};
+                          .bookmark = argument("bookmark"),
+                          .has_plain_first = argument("first") == "plain"};
   if (!question.from && !argument("from").empty()) return refuse("from", "BLOCK or BLOCK.TRANSACTION");
   if (!only.empty() && !question.only_invalid && !question.only_events && !question.only_chain)
     return refuse("only", "invalid or events");

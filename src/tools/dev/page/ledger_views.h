@@ -69,7 +69,8 @@ struct LedgerQuestion {
   std::string channel{};
   std::string query{};  // a rich query
   std::string bookmark{};
-  std::uint64_t height = 0;  // If the page knows it, a remote peer is not asked for it.
+  std::uint64_t height = 0;      // If the page knows it, a remote peer is not asked for it.
+  bool has_plain_first = false;  // first=plain: composite keys are listed after the others
 };
 base::Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::string>& arguments);
 

@@ -12,6 +12,7 @@
 #include "dev/page/ledger_views.h"
 #include "dev/page/private_writes.h"
 #include "dev/page/transaction_describer.h"
+#include "host/transaction_decoder.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/key_change.h"
 
@@ -69,19 +70,27 @@ Result<json> ListPublicKeys(const BrowsedLedger& ledger, const LedgerQuestion& q
   std::size_t examined = 0;
   std::size_t read_bytes = 0;
   std::string last;
-  const auto scanned =
-      ledger.blocks.Scan(question.chaincode, question.start, {}, [&](ByteView key, const state::StoredValue& stored) {
-        if (rows.size() >= bounds.rows || examined++ >= bounds.examined_keys || read_bytes >= bounds.read_bytes) {
-          answer["next"] = StartBetween(last, key, bounds);
-          return false;
-        }
-        last = key;
-        read_bytes += key.size() + stored.value.size();
-        if (!key.contains(question.text)) return true;
-        rows.push_back(
-            KeyRow(LinkToKey(key, bounds), ShownValue(stored.value, bounds.row_value_bytes), stored.version));
-        return true;
-      });
+  const auto visit = [&](ByteView key, const state::StoredValue& stored) {
+    const bool is_full =
+        rows.size() >= bounds.rows || examined++ >= bounds.examined_keys || read_bytes >= bounds.read_bytes;
+    if (is_full && !key.empty()) {  // An empty start would mean the beginning of the list.
+      answer["next"] = StartBetween(last, key, bounds);
+      return false;
+    }
+    last = key;
+    read_bytes += key.size() + stored.value.size();
+    if (!key.contains(question.text)) return true;
+    rows.push_back(KeyRow(LinkToKey(key, bounds), ShownValue(stored.value, bounds.row_value_bytes), stored.version));
+    return true;
+  };
+  // Composite keys begin with a zero byte.
+  const ByteView first_plain = question.has_plain_first ? "\x01" : "";
+  const bool is_in_composite = !question.start.empty() && question.start < first_plain;
+  Result<void> scanned;
+  if (!is_in_composite)
+    scanned = ledger.blocks.Scan(question.chaincode, std::max<ByteView>(question.start, first_plain), {}, visit);
+  if (scanned && question.has_plain_first && !answer.contains("next"))
+    scanned = ledger.blocks.Scan(question.chaincode, is_in_composite ? question.start : "", first_plain, visit);
   if (!scanned) return std::unexpected(scanned.error());
   return answer;
 }
@@ -270,6 +279,7 @@ Result<json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question
   (*answer)["first"] = ledger.blocks.first_block();
   if (!*stored) return answer;
   (*answer)["version"] = PlaceText((*stored)->version);
+  AddKeyPolicy((*stored)->metadata, *answer);
   const auto value = is_private ? writes.FindCurrent(question.chaincode, question.collection, key_hash, **stored)
                                 : std::optional(std::move((*stored)->value));
   const std::size_t max_bytes = ledger.bounds.whole_value_bytes;

@@ -71,12 +71,27 @@ interface Access {
   changedBy?: string; // the place of the transaction that made it stale
 }
 
+/** host/policy_explainer.h explains it. A private key has its name here if the peer holds it. */
+interface PolicyFailure {
+  text: string;
+  kind?: 'chaincode' | 'collection' | 'key' | 'changedKey';
+  failed?: string;
+  key?: string;
+  keyHash?: string;
+  policy?: string;
+  endorsedBy?: string[];
+  ignored?: string[];
+  couldEndorse?: string[];
+  note?: string;
+}
+
 interface Transaction extends TransactionRow {
   definition?: { name: string; version: string; sequence: number; initRequired: boolean; packageId?: string; policy: string;
     endorsementPlugin: string; validationPlugin: string; collections: CollectionDefinition[] };
   update?: { sequence: number; signers: { mspId: string; subject: string }[]; changes: { path: string; removed: string[]; added: string[] }[];
     note?: string; leftOut?: number };
   reasons: string[];
+  policyFailure?: PolicyFailure;
   endorsers: string[];
   arguments: string[];
   reads: Access[];
@@ -105,6 +120,7 @@ interface KeyDetails extends Part<TransactionRow & { value?: string }> {
   key: string;
   value?: string;
   version?: string;
+  policy?: string; // the key's own endorsement policy
   first: number; // the ledger's first block
   historyError?: string;
 }

@@ -1,8 +1,9 @@
 // The view of the calls that chaincodes have had since the network started, in all channels.
-import {accessText, callText} from './chain.mjs';
+import {accessText, callText, policyFacts} from './chain.mjs';
 import {choice, code, counted, facts, indented, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {calls, findingFacts} from './known_calls.mjs';
 import {indexText} from './query.mjs';
+import {valueText} from './values.mjs';
 import {PAGE_ROWS, request} from './visit.mjs';
 
 /** @type {(call: CallRow) => boolean} */
@@ -39,18 +40,20 @@ export async function readCall(number) {
  */
 export function callDetails(visit, [call, transaction], result) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, call.chaincode);
-  const written = (/** @type {Access} */ one) => access({...one, before: call.reads?.find(({place, key}) => place === one.place && key === one.key)?.text});
+  const written = (/** @type {Access} */ one) => accessText(visit,
+    {...one, before: call.reads?.find(({place, key}) => place === one.place && key === one.key)?.text}, call.chaincode, call.writes?.length === 1);
   return [make('h2', {}, callText(call)), facts([
-    ['Outcome', stateText(call), call.error, call.panic && span('bad', call.panic), ...(transaction?.reasons.slice(1) ?? [])],
+    ['Outcome', stateText(call), transaction?.policyFailure ? transaction.codeName : call.error, call.panic && span('bad', call.panic), ...(transaction?.reasons.slice(1) ?? [])],
+    ...policyFacts(transaction?.policyFailure),
     ...findingFacts(call),
     ['Response', result && make('pre', {}, indented(result))],
-    ['Arguments', ...call.arguments.map((argument) => code(argument || '""'))],
+    ['Arguments', ...call.arguments.map((argument) => valueText(argument || '""'))],
     ['Transient data', ...(call.transient ?? []).map(code)],
     ['Again', !call.detailsDropped && link(visit.address('call', {channel: call.channel, chaincode: call.chaincode, repeat: call.number}), 'Repeat, or copy as a command')],
     ['Rich queries', ...(call.queries ?? []).map((plan) => `${counted(plan.documentsRead, 'document')} read; index: ${indexText(plan)}`)],
-    ['Read', ...(call.reads ?? []).map(access)],
     [call.state === 'valid' ? 'Written' : ['endorsed', 'submitted'].includes(call.state) ? 'To be written' : 'Not written', ...(call.writes ?? []).map(written)],
-    ['Response', !result && call.response && code(call.response)],
+    ['Read', ...(call.reads ?? []).map(access)],
+    ['Response', !result && call.response && valueText(call.response, !call.writes?.length)],
     ['Event', call.event && code(call.event)],
     // The network has escaped the colours and the tabs.
     ['Output', call.output && make('pre', {}, call.output.replace(/\\u001b\[[\d;]*m/g, '').replace(/^\\t/gm, '  '))],

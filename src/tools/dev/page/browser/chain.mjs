@@ -1,7 +1,7 @@
 // The views of transactions, events and blocks.
 import {choice, code, count, counted, facts, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {callOf, findingFacts} from './known_calls.mjs';
-import {changedValue, changeLines} from './values.mjs';
+import {changedValue, changeLines, valueText} from './values.mjs';
 import {PAGE_ROWS, routeAddress} from './visit.mjs';
 
 /** @type {(row: {block: number, transaction: number}) => string} */
@@ -21,18 +21,27 @@ export function callText(row, summary) {
   return span('', span('muted', `${row.chaincode} `), row.function, summary && span('muted', `(${summary})`));
 }
 
-// Shows a key that was read or written. Its chaincode is named only if it is another one than was called.
-/** @type {(visit: Visit, access: Access, called: string | undefined) => HTMLElement} */
-export function accessText(visit, access, called) {
+// Shows a key that was read or written. Its chaincode is named only if it is another one than was called. `open` unfolds a new value.
+/** @type {(visit: Visit, access: Access, called: string | undefined, open?: boolean) => HTMLElement} */
+export function accessText(visit, access, called, open) {
   const {place, chaincode, collection, link: key, version, changedBy} = access;
   return span('', place !== called && span('muted', `${place} `),
     key === undefined || !visit.hasState ? keyText(access.key) : link(visit.address('keys', {chaincode, collection, key}), keyText(access.key)), ' ',
-    version === undefined ? span('', ...changedValue(access.text, access.before)) : span('muted', 'as of ', placeLink(visit, version)),
+    version === undefined ? span('', ...changedValue(access.text, access.before, open)) : span('muted', 'as of ', placeLink(visit, version)),
     changedBy !== undefined && span('', ', ', span('bad', 'changed by '), placeLink(visit, changedBy)));
 }
 
 /** @type {(row: TransactionRow) => HTMLElement} */
 const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad', row.codeName));
+
+/** @type {(failure: PolicyFailure | undefined) => Fact[]} */
+export const policyFacts = (failure) => (failure === undefined ? [] : [
+  ['Failed', failure.kind === 'changedKey' ? failure.text : failure.failed, failure.keyHash && failure.key && span('', 'The key is ', keyText(failure.key))],
+  ['It requires', failure.policy && code(failure.policy)],
+  ['Counted', failure.policy && (failure.endorsedBy?.join(', ') || 'no endorsement')],
+  ['Not counted', ...failure.ignored ?? []],
+  ['Could have endorsed', failure.couldEndorse?.join(', ')],
+  ['Note', failure.note]]);
 
 /** @type {(collection: CollectionDefinition) => HTMLElement} The names are those of a collections file. */
 const collectionText = ({name, policy, ...settings}) => span('', span('key', name), ...Object.entries({policy, ...settings}).map(([setting, value]) =>
@@ -57,18 +66,19 @@ const configurationChanges = ({update}) => (!update?.changes.length ? [] : [
 
 /** @type {(visit: Visit, transaction: Transaction) => Content[]} */
 function transactionDetails(visit, transaction) {
-  const access = (/** @type {Access} */ one) => accessText(visit, one, transaction.chaincode);
+  const access = (/** @type {Access} */ one) => accessText(visit, one, transaction.chaincode, transaction.writes.length === 1);
   const call = callOf(transaction);
   /** @type {Fact[]} */
-  const accesses = [['Read', ...transaction.reads.map(access)], [transaction.valid ? 'Written' : 'Not written', ...transaction.writes.map(access)]];
+  const accesses = [[transaction.valid ? 'Written' : 'Not written', ...transaction.writes.map(access)], ['Read', ...transaction.reads.map(access)]];
   const whole = routeAddress('whole', {channel: visit.channel, peer: visit.query.peer, from: placeOf(transaction)});
   return [make('h2', {}, callText(transaction)), facts([
-    ['Outcome', outcomeText(transaction), ...transaction.reasons],
+    ['Outcome', outcomeText(transaction), ...transaction.reasons.slice(transaction.policyFailure?.failed ? 1 : 0)],
+    ...policyFacts(transaction.policyFailure),
     ...findingFacts(call),
     ...systemFacts(transaction),
-    ['Arguments', ...transaction.arguments.slice(transaction.definition ? 1 : 0).map((argument) => code(argument || '""'))],
+    ['Arguments', ...transaction.arguments.slice(transaction.definition ? 1 : 0).map((argument) => valueText(argument || '""'))],
     ...(transaction.definition ? [] : accesses),
-    ['Response', transaction.response && code(transaction.response)],
+    ['Response', transaction.response && valueText(transaction.response)],
     [transaction.valid ? 'Event' : 'Event, not sent', transaction.event && code(transaction.event)],
     ['Left out', transaction.leftOut !== undefined && counted(transaction.leftOut, 'more row')],
     ['Submitted by', transaction.creator],

@@ -81,7 +81,8 @@ export function indented(value) {
  */
 
 /**
- * Makes a table whose rows lead to addresses. The first column that grows has the link, for the keyboard.
+ * Makes a table whose rows lead to addresses. The first column that grows has the link, for the keyboard. Tab stops at one
+ * row, and the arrow keys lead to the others.
  * @template Row
  * @param {Column<Row>[]} columns
  * @param {Row[]} rows
@@ -90,11 +91,12 @@ export function indented(value) {
  */
 export function table(columns, rows, addressOf, chosen) {
   const linked = Math.max(0, columns.findIndex(({className}) => className === 'grow' || className === 'half'));
+  const stop = [...rows.filter((row) => row === chosen), ...rows].find((row) => addressOf(row) !== undefined);
   const body = rows.map((row) => {
     const address = addressOf(row);
     const cells = columns.map(({cell, className = ''}, index) => {
       if (index !== linked || address === undefined) return make('td', {className}, cell(row));
-      return make('td', {className}, make('a', {href: address, ariaCurrent: row === chosen ? 'true' : null}, cell(row)));
+      return make('td', {className}, make('a', {href: address, className: 'choice', tabIndex: row === stop ? 0 : -1, ariaCurrent: row === chosen ? 'true' : null}, cell(row)));
     });
     const open = (/** @type {MouseEvent} */ event) => {
       if (address !== undefined && !(event.target instanceof Element && event.target.closest('a'))) location.hash = address;

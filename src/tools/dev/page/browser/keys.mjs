@@ -17,7 +17,8 @@ async function showKey(visit, chaincode, key) {
   visit.fill('detail', details, () => [
     make('h2', {}, keyText(details.key)),
     facts([['Chaincode', chaincode], ['Collection', collection],
-      ['Version', details.version === undefined ? 'the key does not exist' : placeLink(visit, details.version)]]),
+      ['Version', details.version === undefined ? 'the key does not exist' : placeLink(visit, details.version)],
+      ['Policy', details.policy && code(details.policy)]]),
     details.value !== undefined && make('pre', {tabIndex: 0}, indented(details.value)),
     rows.length > 0 && make('h3', {}, `History, ${isOldestFirst ? 'oldest' : 'newest'} first`),
     ...rows.map((row, i) => make('div', {className: 'change'},
@@ -63,8 +64,9 @@ export async function showKeys(visit) {
     return visit.fill('list', null, () => [note('This channel has no chaincode. ', code('grapevine dev --chaincode NAME=PATH'), ' defines one.')]);
   }
   visit.fill('tools', defined, () => keyTools(visit, defined));
+  const isComposite = (/** @type {KeyRow} */ row) => Number(row.key.startsWith('\\0'));
   /** @type {(rows: KeyRow[]) => KeyRow[]} */
-  const sorted = (rows) => (collection === undefined ? rows : rows.toSorted((a, b) => (a.key < b.key ? -1 : 1)));
+  const sorted = (rows) => (collection === undefined ? rows : rows.toSorted((a, b) => isComposite(a) - isComposite(b) || (a.key < b.key ? -1 : 1)));
   /** @type {(part: Part<KeyRow>, isComplete: boolean) => void} */
   const showList = (part, isComplete) => {
     const rows = sorted(part.rows);
@@ -77,7 +79,7 @@ export async function showKeys(visit) {
       collection !== undefined && (part.next ?? start) !== undefined && span('muted', 'Private keys are divided into pages by their hashes.')]));
   };
   const show = (/** @type {string} */ shown) => visit.attempt('detail', () => showKey(visit, chaincode, shown));
-  const [{rows}] = await Promise.all([visit.list('keys', {chaincode, collection, text, start}, showList), key !== undefined && show(key)]);
+  const [{rows}] = await Promise.all([visit.list('keys', {chaincode, collection, text, start, first: 'plain'}, showList), key !== undefined && show(key)]);
   if (key !== undefined) return;
   const first = sorted(rows)[0]?.link;
   if (first === undefined) visit.fill('detail', null, () => []);

@@ -150,6 +150,22 @@ addEventListener('hashchange', ({oldURL, newURL}) => {
   void refreshOrReport(true);
 });
 
+// The arrow keys move in the table that has the focus, or else in the list. They choose a row whose details are beside it.
+addEventListener('keydown', (event) => {
+  const step = {ArrowUp: -1, ArrowDown: 1}[event.key];
+  const focused = document.activeElement ?? document.body;
+  if (step === undefined || event.altKey || event.ctrlKey || event.metaKey || event.shiftKey || focused.matches('input, select, textarea')) return;
+  const rows = focused.closest('tbody, #detail') ?? byId('list');
+  const links = rows.id === 'detail' ? [] : /** @type {HTMLAnchorElement[]} */ ([...rows.querySelectorAll('a.choice')]);
+  if (links.length === 0) return;
+  event.preventDefault();
+  const from = links.find((one) => one === focused) ?? links.find((one) => one.ariaCurrent);
+  const next = links[from ? links.indexOf(from) + step : 0];
+  if (next === undefined) return;
+  next.focus();
+  if (byId('list').contains(next) && next.hash.startsWith(`#${current?.view}?`)) location.replace(next.href);
+});
+
 byId('search').addEventListener('submit', (event) => {
   event.preventDefault();
   const text = searchField.value.trim();

@@ -1,7 +1,8 @@
 // Shows values with the fields in which they differ from earlier ones.
-import {code, count, make, span} from './elements.mjs';
+import {code, count, indented, make, span} from './elements.mjs';
 
 const MAX_CHANGED_FIELDS = 20;
+const MAX_INLINE_CHARACTERS = 60;
 
 /** @type {(text: string) => Map<string, string> | undefined} Returns the texts in a JSON object or array by their paths. */
 function fieldsOf(text) {
@@ -28,16 +29,25 @@ function fieldsOf(text) {
 /** @type {(removed: string[], added: string[]) => HTMLElement[]} */
 export const changeLines = (removed, added) => [...removed.map((text) => make('del', {}, code(`\u2212 ${text}`))), ...added.map((text) => make('ins', {}, code(`+ ${text}`)))];
 
-/** @type {(value: string, before?: string) => Content[]} A long value is broken at its commas. */
-export function changedValue(value, before = '') {
-  const whole = make('code', {}, ...value.split(/(?<=,)/).flatMap((part) => [part, make('wbr', {})]));
+/** @type {(value: string, title: Content, open?: boolean) => HTMLElement} */
+const foldedValue = (value, title, open = false) => make('details', {className: 'value', open}, make('summary', {}, title), make('pre', {}, indented(value)));
+
+/** @type {(value: string, open?: boolean) => HTMLElement} Long JSON is indented, and folded to one line unless `open`. Other values are broken at their commas. */
+export function valueText(value, open = false) {
+  if (value.length > MAX_INLINE_CHARACTERS && fieldsOf(value)) return foldedValue(value, code(value), open);
+  return make('code', {}, ...value.split(/(?<=,)/).flatMap((part) => [part, make('wbr', {})]));
+}
+
+/** @type {(value: string, before?: string, open?: boolean) => Content[]} Returns the changed fields and then the folded value, or else only the value. */
+export function changedValue(value, before = '', open = false) {
   const old = fieldsOf(before);
   const now = old && fieldsOf(value);
-  if (!old || !now) return [whole];
+  if (!old || !now) return [valueText(value, open)];
   const paths = [...new Set([...old.keys(), ...now.keys()])].filter((path) => old.get(path) !== now.get(path));
   /** @type {(fields: Map<string, string>, path: string) => string[]} */
   const line = (fields, path) => (fields.has(path) ? [`${path}: ${fields.get(path)}`] : []);
-  return [whole, ...paths.slice(0, MAX_CHANGED_FIELDS).flatMap((path) => changeLines(line(old, path), line(now, path))),
+  return [...paths.slice(0, MAX_CHANGED_FIELDS).flatMap((path) => changeLines(line(old, path), line(now, path))),
     paths.length === 0 && span('muted', ' No field has changed.'),
-    paths.length > MAX_CHANGED_FIELDS && span('muted', `and ${count(paths.length - MAX_CHANGED_FIELDS)} more`)];
+    paths.length > MAX_CHANGED_FIELDS && span('muted', `and ${count(paths.length - MAX_CHANGED_FIELDS)} more`),
+    foldedValue(value, 'Whole value')];
 }
