@@ -7,15 +7,21 @@ const os = require('node:os');
 const path = require('node:path');
 const { test } = require('node:test');
 
-test('the npm command writes a project whose test passes, and whose errors name a line of TypeScript', () => {
+test('the npm command writes a project whose test passes quietly, and whose errors name a line of TypeScript', () => {
   const cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'starter '));
   const commands = 'exec 2>&1; "$0" dev new assets; cd assets; npm test --ignore-scripts=false --omit=optional';
   const { status, stdout } = spawnSync('bash', ['-ec', commands, path.resolve('node_modules/.bin/grapevine')], { cwd, encoding: 'utf8' });
   assert.equal(status, 0, stdout);
   assert.match(stdout, /pass 5/);
-  const line = fs.readFileSync(`${cwd}/assets/src/index.ts`, 'utf8').split('\n').findIndex((text) => text.includes('does not own')) + 1;
-  assert.ok(stdout.includes(`/assets/src/index.ts:${line}:`), stdout);
+  assert.doesNotMatch(stdout, /does not own|error:/i);
   assert.ok(require(`${cwd}/assets/package-lock.json`).packages['node_modules/grapevine-fabric'].link, 'the library came from a registry');
+
+  const source = fs.readFileSync(`${cwd}/assets/src/index.ts`, 'utf8');
+  fs.writeFileSync(`${cwd}/assets/src/index.ts`, source.replace('does not own', 'has no'));
+  const failed = spawnSync('bash', ['-c', 'exec 2>&1; npm test'], { cwd: `${cwd}/assets`, encoding: 'utf8' });
+  assert.equal(failed.status, 1, failed.stdout);
+  const line = source.split('\n').findIndex((text) => text.includes('does not own')) + 1;
+  assert.match(failed.stdout, new RegExp(`output of the development network:.*/assets/src/index.ts:${line}:`, 's'));
 
   fs.appendFileSync(`${cwd}/assets/src/index.ts`, "export const wrong: number = 'text';\n");
   assert.notEqual(spawnSync('npm', ['run', 'build'], { cwd: `${cwd}/assets` }).status, 0);

@@ -5,7 +5,7 @@ export type FindingKind =
   | 'package' | 'sort-without-index' | 'not-deterministic' | 'read-after-write' | 'private-data-in-block' | 'dropped-write' | 'dropped-event'
   | 'late-request' | 'ignored-limit' | 'cut-query' | 'query-from-memory' | 'hot-key' | 'phantom-read' | 'unrepeated-query'
   | 'reads-clock' | 'reads-random' | 'opens-connection' | 'missing-file' | 'ignored-error' | 'fails-at-one-peer' | 'stuck'
-  | 'returned-error' | 'shared-field' | 'outdated-lock' | 'jar-name' | 'stale-output' | 'query-without-index';
+  | 'returned-error' | 'shared-field' | 'outdated-lock' | 'jar-name' | 'stale-output' | 'query-without-index' | 'dropped-policy';
 
 export interface ChaincodeOptions {
   /** A folder with a chaincode in Go, JavaScript, TypeScript or Java, or a program. */
@@ -48,6 +48,8 @@ export interface StartOptions {
   cwd?: string;
   /** Receives each line that builds, chaincodes and peers write. The default writes it to the standard error. */
   log?: (line: string) => void;
+  /** Whether the default `log` writes only warnings at once, and the other lines if the test's process ends with a failure. */
+  quiet?: boolean;
   /** Cancels the start. It has no effect on a network that has started. */
   signal?: AbortSignal;
 }
@@ -78,7 +80,7 @@ function chaincodeArguments(name: string, given: string | ChaincodeOptions): str
 
 /** @internal */
 export function argumentsOf(options: StartOptions): string[] {
-  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'check', 'args', 'cwd', 'log', 'signal', 'coverage', 'staleCode']);
+  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'check', 'args', 'cwd', 'log', 'signal', 'coverage', 'staleCode', 'quiet']);
   const { chaincodes = {}, file, organizations = [], channels = [], couchdb, check, args = [] } = options;
   if (typeof chaincodes !== 'object' || Array.isArray(chaincodes)) {
     throw new TypeError("chaincodes must map names to paths, as in { assets: './chaincode' }");

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { StartOptions } from './options';
+import { holdLine, writeLine } from './output';
 import { findProgram } from './program';
 
 // An error quotes at most this many of the network's last lines.
@@ -37,7 +38,7 @@ export class NetworkProcess {
   private readonly ended: Promise<string | undefined>;
   private isRunning = true;
 
-  constructor(args: string[], { cwd = '.', log = (line) => process.stderr.write(`${line}\n`) }: StartOptions) {
+  constructor(args: string[], { cwd = '.', quiet, log = quiet ? holdLine : writeLine }: StartOptions) {
     this.cwd = path.resolve(cwd);
     if (!statSync(this.cwd, { throwIfNoEntry: false })?.isDirectory()) throw new Error(`cwd '${this.cwd}' is not a folder`);
     this.folder = realpathSync(mkdtempSync(path.join(tmpdir(), 'grapevine-test-')));

@@ -11,7 +11,8 @@ describe('a bicycle', () => {
   const owner = async () => Buffer.from(await alice.evaluateTransaction('Owner', 'bicycle')).toString();
 
   before(async () => {
-    network = await start({ chaincodes: { assets: '.' }, couchdb: true, staleCode: false });
+    // With `quiet`, the chaincode's output appears only if a case fails.
+    network = await start({ chaincodes: { assets: '.' }, couchdb: true, staleCode: false, quiet: true });
     alice = await assetsOf('alice');
     await alice.submitTransaction('Create', 'bicycle');
     withBicycle = await network.snapshot();
