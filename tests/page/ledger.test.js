@@ -208,6 +208,8 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
     await browser.view('Calls');
     await browser.shows('#detail', /Failed the policy of key 'deed' in chaincode store It requires OR\('Org2MSP.peer'\) .* Could have endorsed Org2MSP.peer Remedy let the org/);
     await browser.shows('#list', sentence);
+    await browser.click('#detail a', 'in block');
+    await browser.shows('#detail', /FAILURE Failed the policy of key 'deed' .*Not written deed 2 .*Submitted by/);
     await browser.click('#detail a', 'deed');
     await browser.shows('#detail', /^deed .* Policy OR\('Org2MSP.peer'\)/);
     for (const remote of [[], ['--user', 'User1']]) assert.match(network.run('state', 'get', 'store', 'deed', ...remote), /\npolicy +OR\('Org2MSP.peer'\)\n/);
