@@ -6,6 +6,7 @@
 
 #include "follower/collection_history.h"
 #include "ledger/block.h"
+#include "ledger/block_run.h"
 #include "ledger/transaction_codes.h"
 #include "wire/field_writer.h"
 
@@ -28,9 +29,28 @@ void SetSlot(std::vector<base::ByteView>& metadata, std::size_t slot, base::Byte
   metadata[slot] = content;
 }
 
+// The slot holds a common.Metadata, which is empty if it has no value.
+constexpr std::uint32_t kMetadataValueField = 1;
+
+// Gives each block of the run its verdict. The slots of all blocks share one new buffer.
+void SetVerdicts(ledger::BlockRun& run, const std::vector<state::BlockVerdict>& verdicts) {
+  wire::FieldWriter slots;
+  std::vector<std::size_t> sizes;
+  for (const state::BlockVerdict& verdict : verdicts) {
+    const std::size_t before = slots.written().size();
+    sizes.push_back(slots.Raw(verdict.codes).Bytes(kMetadataValueField, verdict.commit_hash).written().size() - before);
+  }
+  base::ByteView rest = run.buffers.emplace_back(slots.Take());
+  for (std::size_t i = 0; i < verdicts.size(); ++i) {
+    const base::ByteView both = rest.substr(0, sizes[i]);
+    SetSlot(run.blocks[i].metadata, ledger::kTransactionsFilterSlot, both.substr(0, verdicts[i].codes.size()));
+    SetSlot(run.blocks[i].metadata, ledger::kCommitHashSlot, both.substr(verdicts[i].codes.size()));
+    rest.remove_prefix(both.size());
+  }
+}
+
 Bytes Serialize(ledger::BlockView& block, const state::BlockVerdict& verdict) {
-  // The slot holds a common.Metadata, which is empty if it has no value.
-  const std::string commit_hash = wire::FieldWriter().Bytes(1, verdict.commit_hash).Take();
+  const std::string commit_hash = wire::FieldWriter().Bytes(kMetadataValueField, verdict.commit_hash).Take();
   SetSlot(block.metadata, ledger::kTransactionsFilterSlot, verdict.codes);
   SetSlot(block.metadata, ledger::kCommitHashSlot, commit_hash);
   return Bytes(ledger::SerializeBlock(block));
@@ -73,6 +93,24 @@ Result<Bytes> JudgedBlocks::Read(std::uint64_t number) const {
   if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
   const auto block = blocks_.Read(number);
   return block ? Fill(*block) : block;
+}
+
+Result<ledger::BlockRun> JudgedBlocks::ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {
+  if (first >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", first);
+  auto run = blocks_.ReadRun(first, std::min(last, height_ - 1), max_bytes);
+  if (!run) return run;
+  std::vector<state::BlockVerdict> verdicts;
+  if (run->blocks.size() > 1 && state_ != nullptr) {
+    if (auto found = state_->store.VerdictsFrom(first, run->blocks.size())) verdicts = std::move(*found);
+  }
+  if (verdicts.empty()) {  // A look-up costs less than a scan, and says what is wrong.
+    auto verdict = ReadVerdict(first);
+    if (!verdict) return std::unexpected(verdict.error());
+    verdicts.push_back(std::move(*verdict));
+  }
+  run->blocks.resize(verdicts.size());
+  SetVerdicts(*run, verdicts);
+  return run;
 }
 
 Result<Bytes> JudgedBlocks::ReadByHash(base::ByteView header_hash) const {
@@ -178,21 +216,10 @@ Result<std::string> JudgedBlocks::CollectionsFor(base::ByteView chaincode, std::
 }
 
 Result<std::vector<Bytes>> JudgedBlocks::ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {
-  std::vector<Bytes> blocks;
-  std::size_t bytes = 0;
-  for (std::uint64_t number = first; number <= last; ++number) {
-    auto block = blocks_.Read(number);
-    if (!block && !blocks.empty()) break;  // the next request for it gets the error
-    if (!block) return std::unexpected(block.error());
+  return ledger::ReadSerialized(blocks_, first, last, max_bytes, [this](ledger::BlockView& block) {
     // A state that cannot be read at the moment is no reason to withhold a block.
-    auto filled = number < height_ ? Fill(*block) : WithVerdict(*block, {});
-    if (!filled) filled = WithVerdict(*block, {});
-    if (!filled) return std::unexpected(filled.error());
-    bytes += filled->size();
-    if (!blocks.empty() && bytes > max_bytes) break;
-    blocks.push_back(std::move(*filled));
-  }
-  return blocks;
+    return Serialize(block, ReadVerdict(block.header.number).value_or(state::BlockVerdict()));
+  });
 }
 
 }  // namespace grapevine::follower

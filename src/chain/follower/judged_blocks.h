@@ -119,6 +119,9 @@ class JudgedBlocks : public JudgedState {
   // nothing is known. Stops as Ledger::ReadBlocks does.
   base::Result<std::vector<base::Bytes>> ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
 
+  // Reads like BlockReader::ReadRun, but only validated blocks, with their codes and commit hashes.
+  base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
+
   // Returns the validation codes and the commit hash of a block, without reading the block.
   base::Result<state::BlockVerdict> ReadVerdict(std::uint64_t number) const;
 

@@ -74,7 +74,7 @@ class JudgedChannel : public ChannelBlocks {
   virtual std::optional<SnapshotBlock> snapshot_block() const;
   base::Handle OnGrowth(std::function<void()> grown) override { return observers_.Add(std::move(grown)); }
 
-  // JudgedState says what these read.
+  // JudgedState says what these read. Streams of events read from the state itself if has_state() is true.
   base::Handle ReadBlock(std::uint64_t number, BlockDone done) override;
   base::Handle ReadBlockByHash(std::string header_hash, BlockDone done) const;
   base::Handle ReadBlockByTransactionId(std::string id, BlockDone done) const;

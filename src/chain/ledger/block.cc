@@ -1,5 +1,7 @@
 #include "ledger/block.h"
 
+#include <algorithm>
+
 #include "ledger/varint.h"
 #include "wire/field_writer.h"
 
@@ -21,6 +23,9 @@ constexpr std::uint32_t kPreviousHashField = 2;
 constexpr std::uint32_t kDataHashField = 3;
 constexpr std::uint32_t kItemField = 1;
 
+// A count may be damaged, so room for more items is made only as they are found.
+constexpr std::size_t kReservedItems = 512;
+
 char BytesTag(std::uint32_t field) { return static_cast<char>(field << 3 | 2); }
 
 std::size_t PrefixedSize(ByteView bytes) { return VarintSize(bytes.size()) + bytes.size(); }
@@ -41,10 +46,18 @@ std::size_t ItemsSize(const std::vector<ByteView>& items, std::size_t overhead) 
   return size;
 }
 
+// The fields of a header are left out if they are zero or empty.
+std::size_t HeaderSize(const msp::BlockHeader& header) {
+  const auto size_of = [](ByteView hash) { return hash.empty() ? 0 : 1 + PrefixedSize(hash); };
+  return (header.number == 0 ? 0 : 1 + VarintSize(header.number)) + size_of(header.previous_hash) +
+         size_of(header.data_hash);
+}
+
 // varint(count) count x bytes(item)
 bool TakeItems(ByteReader& reader, std::vector<ByteView>& items) {
   const auto count = reader.Varint();
   if (!count || *count > msp::kMaxBlockItems) return false;
+  items.reserve(std::min<std::uint64_t>(*count, kReservedItems));
   for (std::uint64_t i = 0; i < *count; ++i) {
     const auto item = reader.LengthPrefixed();
     if (!item) return false;
@@ -55,24 +68,33 @@ bool TakeItems(ByteReader& reader, std::vector<ByteView>& items) {
 
 }  // namespace
 
-std::string SerializeBlock(const BlockView& block) {
-  const std::string header = wire::FieldWriter()
-                                 .Integer(kNumberField, block.header.number)
-                                 .Bytes(kPreviousHashField, block.header.previous_hash)
-                                 .Bytes(kDataHashField, block.header.data_hash)
-                                 .Take();
-  const std::size_t data_size = ItemsSize(block.transactions, 1);
-  const std::size_t metadata_size = ItemsSize(block.metadata, 1);
+std::size_t SerializedSize(const BlockView& block) {
+  return wire::ElementSize(kHeaderField, HeaderSize(block.header)) +
+         wire::ElementSize(kDataField, ItemsSize(block.transactions, 1)) +
+         wire::ElementSize(kMetadataField, ItemsSize(block.metadata, 1));
+}
 
-  std::string out;
-  out.reserve(3 + PrefixedSize(header) + VarintSize(data_size) + data_size + VarintSize(metadata_size) + metadata_size);
-  AppendField(out, kHeaderField, header);
+void AppendSerialized(std::string& out, const BlockView& block) {
+  out.push_back(BytesTag(kHeaderField));
+  AppendVarint(out, HeaderSize(block.header));
+  if (block.header.number != 0) {
+    out.push_back(static_cast<char>(kNumberField << 3));
+    AppendVarint(out, block.header.number);
+  }
+  if (!block.header.previous_hash.empty()) AppendField(out, kPreviousHashField, block.header.previous_hash);
+  if (!block.header.data_hash.empty()) AppendField(out, kDataHashField, block.header.data_hash);
   out.push_back(BytesTag(kDataField));
-  AppendVarint(out, data_size);
+  AppendVarint(out, ItemsSize(block.transactions, 1));
   for (const ByteView transaction : block.transactions) AppendField(out, kItemField, transaction);
   out.push_back(BytesTag(kMetadataField));
-  AppendVarint(out, metadata_size);
+  AppendVarint(out, ItemsSize(block.metadata, 1));
   for (const ByteView item : block.metadata) AppendField(out, kItemField, item);
+}
+
+std::string SerializeBlock(const BlockView& block) {
+  std::string out;
+  out.reserve(SerializedSize(block));
+  AppendSerialized(out, block);
   return out;
 }
 

@@ -24,6 +24,9 @@ inline constexpr std::size_t kTransactionsFilterSlot = 2;
 
 // The canonical serialised form, as Go writes a block that it has read from a file.
 std::string SerializeBlock(const BlockView& block);
+// These give the size and the bytes of that form, for a message that contains the block.
+std::size_t SerializedSize(const BlockView& block);
+void AppendSerialized(std::string& out, const BlockView& block);
 
 // record = varint(BodySize) body.
 std::size_t BodySize(const BlockView& block);

@@ -46,16 +46,32 @@ std::string EncodeLocation(std::uint64_t file, std::uint64_t offset, std::uint64
 // Reads a value that begins with the fields of EncodeLocation. `decode` gets the location, the length, and a reader of
 // the further fields, which Fabric and earlier releases ignore.
 template <typename T, typename Decode>
+std::optional<T> DecodeLocated(ByteView value, const Decode& decode, bool& is_malformed) {
+  ByteReader reader(value);
+  const auto file = reader.Varint();
+  const auto offset = reader.Varint();
+  const auto length = reader.Varint();
+  is_malformed = !file || !offset || !length;
+  if (is_malformed) return std::nullopt;
+  return decode(RecordLocation{*file, *offset}, *length, reader);
+}
+
+template <typename T, typename Decode>
 Result<std::optional<T>> FindLocated(base::KeyValueIndex& index, const std::string& key, const Decode& decode) {
   const auto value = index.Get(key);
   if (!value) return std::unexpected(value.error());
   if (!*value) return std::nullopt;
-  ByteReader reader(**value);
-  const auto file = reader.Varint();
-  const auto offset = reader.Varint();
-  const auto length = reader.Varint();
-  if (!file || !offset || !length) return Corrupt(key);
-  return decode(RecordLocation{*file, *offset}, *length, reader);
+  bool is_malformed = false;
+  auto found = DecodeLocated<T>(**value, decode, is_malformed);
+  if (is_malformed) return Corrupt(key);
+  return found;
+}
+
+BlockEntry DecodeBlockEntry(RecordLocation location, std::uint64_t /*length*/, ByteReader& more) {
+  return {.location = location,
+          .checksum = more.Varint(),
+          .body_bytes = more.Varint().value_or(0),
+          .header_hash = std::string(more.rest())};
 }
 
 std::string WithVarint(std::string value, std::uint64_t number) {
@@ -159,13 +175,36 @@ Result<std::optional<TransactionExtent>> BlockIndex::FindExtent(std::uint64_t bl
 }
 
 Result<std::optional<BlockEntry>> BlockIndex::FindEntry(std::uint64_t number) const {
-  const std::string key = NumberKey(kNumberKind, number);
-  return FindLocated<BlockEntry>(index_, key, [](RecordLocation location, std::uint64_t, ByteReader& more) {
-    return BlockEntry{.location = location,
-                      .checksum = more.Varint(),
-                      .body_bytes = more.Varint().value_or(0),
-                      .header_hash = std::string(more.rest())};
+  return FindLocated<BlockEntry>(index_, NumberKey(kNumberKind, number), DecodeBlockEntry);
+}
+
+Result<std::vector<BlockEntry>> BlockIndex::FindAdjacentEntries(std::uint64_t first, std::uint64_t last,
+                                                                std::size_t max_bytes) const {
+  std::vector<BlockEntry> entries;
+  std::uint64_t bytes = 0;
+  const auto add = [&](std::optional<BlockEntry> entry) {
+    if (!entry || !entry->checksum) return false;
+    const RecordLocation begin = entries.empty() ? entry->location : entries.front().location;
+    if (entry->location != RecordLocation{begin.file, begin.offset + bytes}) return false;
+    bytes += VarintSize(entry->body_bytes) + entry->body_bytes;
+    entries.push_back(std::move(*entry));
+    return bytes < max_bytes && first + entries.size() <= last;
+  };
+  if (first == last) {  // A look-up costs less than a scan.
+    auto entry = FindEntry(first);
+    if (!entry) return std::unexpected(entry.error());
+    add(std::move(*entry));
+    return entries;
+  }
+  const std::string prefix = prefix_ + kNumberKind;
+  const auto scanned = index_.ScanFrom(prefix, NumberKey(kNumberKind, first), [&](ByteView key, ByteView value) {
+    key.remove_prefix(prefix.size());
+    bool is_malformed = false;
+    return TakeOrderPreserving(key) == first + entries.size() &&
+           add(DecodeLocated<BlockEntry>(value, DecodeBlockEntry, is_malformed));
   });
+  if (!scanned) return std::unexpected(scanned.error());
+  return entries;
 }
 
 Result<std::optional<std::uint64_t>> BlockIndex::FindBlockNumber(ByteView header_hash) const {

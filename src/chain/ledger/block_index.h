@@ -3,10 +3,12 @@
 // One index serves all channels of a node: each key begins with the channel's name and a zero byte.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/files.h"
@@ -78,6 +80,10 @@ class BlockIndex {
   base::Result<std::optional<RecordLocation>> FindBlock(base::ByteView header_hash) const;
   base::Result<std::optional<TransactionExtent>> FindExtent(std::uint64_t block, std::uint64_t index) const;
   base::Result<std::optional<BlockEntry>> FindEntry(std::uint64_t number) const;
+  // Returns the entries of the blocks from `first` to `last`, as far as they have checksums and their records follow
+  // each other in one file. The last entry is at most the one whose record reaches `max_bytes`.
+  base::Result<std::vector<BlockEntry>> FindAdjacentEntries(std::uint64_t first, std::uint64_t last,
+                                                            std::size_t max_bytes) const;
   // Returns the number of the block with this hash. Releases up to 0.3 wrote none.
   base::Result<std::optional<std::uint64_t>> FindBlockNumber(base::ByteView header_hash) const;
   // Returns the codes with which the block was stored. It fails with kInvalid if it had other transactions.

@@ -23,6 +23,7 @@
 namespace grapevine::ledger {
 
 class BlockMaintenance;
+struct BlockRun;
 struct StoreSharing;
 
 struct BlockStoreConfig {
@@ -49,6 +50,9 @@ class BlockReader {
   // Returns a serialised common.Block. It fails with kNotFound if the store does not have the block, and with kCorrupt
   // if the block is damaged. A node then repairs it.
   base::Result<base::Bytes> Read(std::uint64_t number) const;
+  // Reads block `first` and following ones up to `last`, and stops at the latest when it has `max_bytes`. Only the
+  // error of the first block is returned, as by Read. The type is internal to the libraries (block_run.h).
+  base::Result<BlockRun> ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
   // Returns the lowest block below `height` that has a transaction with this id.
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id, std::uint64_t height) const;
@@ -81,6 +85,8 @@ class BlockReader {
   using Visitor = std::function<void(const BlockView& block, const BlockEntry& entry)>;
 
   base::Result<BlockEntry> FindEntry(std::uint64_t number) const;
+  // Returns the sound blocks that one read of a file yields, which may be none.
+  BlockRun ReadAdjacent(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
   // Passes the block to `visit` if it is sound, and otherwise records its damage.
   base::Result<void> Visit(std::uint64_t number, const Visitor& visit) const;
   base::Result<void> VisitOnce(std::uint64_t number, const Visitor& visit) const;

@@ -1,10 +1,12 @@
 #include "ledger/ledger.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
 #include "base/backoff.h"
 #include "base/inspection.h"
+#include "ledger/block_run.h"
 #include "ledger/store_sharing.h"
 
 namespace grapevine::ledger {
@@ -317,17 +319,8 @@ Handle Ledger::ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t m
         if (first >= height) {
           return Fail(ErrorCode::kNotFound, "block {} does not exist yet, the height is {}", first, height);
         }
-        std::vector<Bytes> blocks;
-        std::size_t bytes = 0;
-        for (std::uint64_t number = first; number <= last && number < height; ++number) {
-          auto block = reader.Read(number);
-          if (!block && !blocks.empty()) break;  // A later read that starts at this block gets the error.
-          if (!block) return std::unexpected(block.error());
-          bytes += block->size();
-          if (!blocks.empty() && bytes > max_bytes) break;
-          blocks.push_back(std::move(*block));
-        }
-        return blocks;
+        return ReadSerialized(reader, first, std::min(last, height - 1), max_bytes,
+                              [](const BlockView& block) { return Bytes(SerializeBlock(block)); });
       },
       std::move(done));
 }

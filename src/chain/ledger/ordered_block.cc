@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "ledger/block.h"
 #include "ledger/transaction_codes.h"
 
 namespace grapevine::ledger {
@@ -10,10 +9,14 @@ namespace grapevine::ledger {
 base::Result<base::Bytes> AsOrdered(const base::Bytes& block) {
   auto view = ParseBlock(block);
   if (!view) return std::unexpected(view.error());
-  view->metadata.resize(std::max(view->metadata.size(), kCommitHashSlot + 1));
-  view->metadata[kTransactionsFilterSlot] = {};
-  view->metadata[kCommitHashSlot] = {};
+  MakeOrdered(*view);
   return base::Bytes(SerializeBlock(*view));
+}
+
+void MakeOrdered(BlockView& block) {
+  block.metadata.resize(std::max(block.metadata.size(), kCommitHashSlot + 1));
+  block.metadata[kTransactionsFilterSlot] = {};
+  block.metadata[kCommitHashSlot] = {};
 }
 
 }  // namespace grapevine::ledger

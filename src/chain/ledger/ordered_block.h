@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "ledger/block.h"
 
 namespace grapevine::ledger {
 
@@ -12,5 +13,7 @@ namespace grapevine::ledger {
 // slots of metadata as Fabric 3 demands. Header, data and the orderers' signatures stay as they are. kInvalid if it is
 // no block.
 base::Result<base::Bytes> AsOrdered(const base::Bytes& block);
+// Does the same to a parsed block.
+void MakeOrdered(BlockView& block);
 
 }  // namespace grapevine::ledger

@@ -25,6 +25,13 @@ std::unexpected<base::Error> Damaged(ByteView key) {
               base::ToHex(key));
 }
 
+std::optional<BlockVerdict> DecodeValidationResults(ByteView value) {
+  ledger::ByteReader reader(value);
+  const auto commit_hash = reader.LengthPrefixed();
+  if (!commit_hash) return std::nullopt;
+  return BlockVerdict{std::string(reader.rest()), std::string(*commit_hash)};
+}
+
 std::string EncodeValidationResults(const BlockChanges& block) {
   std::string encoded;
   ledger::AppendVarint(encoded, block.commit_hash.size());
@@ -292,10 +299,23 @@ Result<std::optional<BlockVerdict>> StateStore::VerdictOf(std::uint64_t block) c
   const auto value = index_.Get(key);
   if (!value) return std::unexpected(value.error());
   if (!*value) return std::nullopt;
-  ledger::ByteReader reader(**value);
-  const auto commit_hash = reader.LengthPrefixed();
-  if (!commit_hash) return Damaged(key);
-  return BlockVerdict{std::string(reader.rest()), std::string(*commit_hash)};
+  auto verdict = DecodeValidationResults(**value);
+  if (!verdict) return Damaged(key);
+  return verdict;
+}
+
+Result<std::vector<BlockVerdict>> StateStore::VerdictsFrom(std::uint64_t first, std::size_t count) const {
+  std::vector<BlockVerdict> verdicts;
+  verdicts.reserve(count);
+  const std::string start = BlockKey(first);
+  const auto scanned = index_.ScanFrom(start.substr(0, 1), start, [&](ByteView key, ByteView value) {
+    auto verdict = DecodeValidationResults(value);
+    if (!verdict || verdicts.size() == count || key != BlockKey(first + verdicts.size())) return false;
+    verdicts.push_back(std::move(*verdict));
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return verdicts;
 }
 
 Result<bool> StateStore::HasSnapshotId(ByteView transaction_id) const {

@@ -65,7 +65,8 @@ struct DeliverServiceConfig {
   // keep the others out.
   std::size_t max_streams = 2500;
   std::size_t max_request_bytes = 1UL << 20;
-  // Queued on one stream: a reader that is behind costs no more memory. One block is always sent, whatever its size.
+  // A stream reads no further blocks while so much is queued on it. One read yields a block of any size, or at a peer a
+  // run of small ones.
   std::size_t max_unsent = 8;
   std::size_t max_unsent_bytes = 16UL << 20;
   // The time that a client gets to read the end of its stream before it is cut off.

@@ -5,6 +5,7 @@
 
 #include "crypto/hash.h"
 #include "delivery/resumable_stream.h"
+#include "delivery/run_source.h"
 
 namespace grapevine::delivery {
 
@@ -101,6 +102,7 @@ SeekResult<void> DeliverStream::Accept(const base::Bytes& message) {
               .seek = *seek,
               .source = *channel->second,
               .blocks_sent = Count(metrics, "deliver_blocks_sent", "Blocks that the Deliver service sent.", labels)});
+  ++context_.requests[channel->second];
   return {};
 }
 
@@ -168,23 +170,42 @@ void DeliverStream::Continue() {
     return Refuse({DeliverStatus::kForbidden, "identity_expired"});
   }
   if (request_->config_sequence != request_->source.config_sequence()) return CheckAccess([this] { Continue(); });
-  busy_ = true;
-  const SeekEnvelope& envelope = request_->envelope;
-  pending_ = request_->source.ReadResponseFor(
-      {.identity = envelope.identity, .signature = envelope.signature, .message = envelope.payload}, request_->next,
-      request_->seek.headers_only, [this](base::Result<base::Bytes> response) { HaveRead(std::move(response)); });
+  Read();
 }
 
-void DeliverStream::HaveRead(base::Result<base::Bytes> response) {
+void DeliverStream::Read() {
+  busy_ = true;
+  const SeekEnvelope& envelope = request_->envelope;
+  const DeliverReader reader{
+      .identity = envelope.identity, .signature = envelope.signature, .message = envelope.payload};
+  const std::uint64_t first = request_->next;
+  if (auto* const runs = dynamic_cast<RunSource*>(&request_->source)) {
+    const WantedRun wanted{.first = first,
+                           .last = HasRoomForRun() ? std::min(request_->last, runs->height() - 1) : first,
+                           .headers_only = request_->seek.headers_only,
+                           .is_only_reader = context_.requests.at(runs) == 1};
+    pending_ = runs->ReadResponses(reader, wanted,
+                                   [this](base::Result<RunSource::Responses> run) { HaveRead(std::move(run)); });
+    return;
+  }
+  pending_ = request_->source.ReadResponseFor(reader, first, request_->seek.headers_only,
+                                              [this](const base::Result<base::Bytes>& response) {
+                                                if (!response) return HaveRead(std::unexpected(response.error()));
+                                                HaveRead(std::vector{*response});
+                                              });
+}
+
+void DeliverStream::HaveRead(base::Result<std::vector<base::Bytes>> responses) {
   busy_ = false;
-  if (!response) return Refuse(ReadRefusal(response.error().code), response.error().message);
-  // The read may have waited for long, and the client may have been revoked or have expired meanwhile.
+  if (!responses) return Refuse(ReadRefusal(responses.error().code), responses.error().message);
+  // The read may have waited for long, and the client may have been revoked or have expired meanwhile. All responses
+  // are queued in this event, so this check holds for each of them.
   if (request_->config_sequence != request_->source.config_sequence() ||
       request_->expires < context_.environment.executor.WallNow()) {
     return Continue();
   }
   // Others may have filled the budget meanwhile: then it is read again later.
-  if (HasRoom()) SendBlock(std::move(*response));
+  if (HasRoom()) SendBlocks(std::move(*responses));
 }
 
 // Whether the budgets have room for the next response. Clients at the head of the chain share one response, and always
@@ -200,11 +221,21 @@ bool DeliverStream::HasRoom() {
   return false;
 }
 
-void DeliverStream::SendBlock(base::Bytes response) {
-  Send(std::move(response));
-  request_->blocks_sent.Add();
-  if (request_->next == request_->last) return Complete();
-  ++request_->next;
+bool DeliverStream::HasRoomForRun() const {
+  return context_.budget.is_ample() && owner_.budget.is_ample() && unsent_bytes_ < context_.config.max_unsent_bytes;
+}
+
+void DeliverStream::SendBlocks(std::vector<base::Bytes> responses) {
+  for (base::Bytes& response : responses) {
+    Send(std::move(response));
+    request_->blocks_sent.Add();
+    if (request_->next == request_->last) {
+      RecordPosition(*stream_, request_->envelope.channel, request_->next);
+      return Complete();
+    }
+    ++request_->next;
+    if (!HasRoomForRun()) break;
+  }
   Continue();
 }
 
@@ -230,6 +261,7 @@ void DeliverStream::EndRequest(bool success) {
   base::Labels labels = ChannelLabels(request_->envelope.channel);
   labels.emplace_back("success", success ? "true" : "false");
   Count(context_.environment.metrics, "deliver_requests_completed", "Requests that have ended.", labels).Add();
+  if (--context_.requests.at(&request_->source) == 0) context_.requests.erase(&request_->source);
   request_.reset();
 }
 

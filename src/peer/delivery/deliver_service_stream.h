@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/environment.h"
 #include "base/transport.h"
@@ -26,6 +27,7 @@ struct DeliverContext {
   base::LogLimit refusals;  // lines about refused requests
   SendBudget budget;        // shared by all clients
   msp::ProofTurns proofs{environment.executor};
+  std::map<const DeliverSource*, std::size_t> requests{};  // counts those that are being answered
 };
 
 // A method with its channels. Outlives its streams.
@@ -87,8 +89,10 @@ class DeliverStream final : public base::StreamHandler {
   void Begin();
   void Continue();
   bool HasRoom();
-  void HaveRead(base::Result<base::Bytes> response);
-  void SendBlock(base::Bytes response);
+  bool HasRoomForRun() const;
+  void Read();
+  void HaveRead(base::Result<std::vector<base::Bytes>> responses);
+  void SendBlocks(std::vector<base::Bytes> responses);
   void Send(base::Bytes message);
   void ForgetFirstUnsent();
   void EndRequest(bool success);

@@ -14,6 +14,8 @@ class SendBudget {
   explicit SendBudget(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
   bool full() const { return bytes_ >= max_bytes_; }
+  // Streams queue whole runs only while this holds, so that stalled readers of small blocks do not fill the budget.
+  bool is_ample() const { return bytes_ < max_bytes_ / 4; }
   void Add(const base::Bytes& response) {
     if (++holders_[response.data()] == 1) bytes_ += response.size();
   }

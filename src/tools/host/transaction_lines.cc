@@ -9,6 +9,8 @@
 #include "client/printable.h"
 #include "common/common.pb.h"
 #include "host/transaction_report.h"
+#include "ledger/block_run.h"
+#include "ledger/transaction_codes.h"
 #include "state/transaction_writes.h"
 #include "validation/transaction.h"
 
@@ -67,7 +69,7 @@ class LinesReader {
 
   Result<FeedLines> Read() {
     while (lines_.next.block < blocks_.height() && !is_full()) {
-      if (auto read = ReadBlock(); !read) return std::unexpected(read.error());
+      if (auto read = ReadRun(); !read) return std::unexpected(read.error());
     }
     return std::move(lines_);
   }
@@ -75,15 +77,28 @@ class LinesReader {
  private:
   bool is_full() const { return lines_.text.size() >= bounds_.answer_bytes || read_bytes_ >= bounds_.read_bytes; }
 
-  // What is left of the next block, or as much as fits.
-  Result<void> ReadBlock() {
+  Result<void> ReadRun() {
+    const std::uint64_t first = lines_.next.block;
+    // BrowsedBlock explains why the ledger lacks a block.
+    if (first < blocks_.first_block()) return std::unexpected(BrowsedBlock::Read(blocks_, first).error());
+    const auto run = blocks_.ReadRun(first, UINT64_MAX, std::min(ledger::kRunBytes, bounds_.read_bytes - read_bytes_));
+    if (!run) return std::unexpected(run.error());
+    read_bytes_ += run->bytes;
+    for (const ledger::BlockView& block : run->blocks) {
+      if (lines_.text.size() >= bounds_.answer_bytes) break;
+      if (auto added = AddBlock(block); !added) return added;
+    }
+    return {};
+  }
+
+  // Adds what is left of the next block, or as much as fits.
+  Result<void> AddBlock(const ledger::BlockView& block) {
     FeedPosition& next = lines_.next;
-    const auto block = BrowsedBlock::Read(blocks_, next.block);
-    if (!block) return std::unexpected(block.error());
-    read_bytes_ += block->bytes.size();
-    for (; next.transaction < block->codes.size(); ++next.transaction) {
+    const auto codes = ledger::TransactionCodes(block);
+    if (!codes) return std::unexpected(codes.error());
+    for (; next.transaction < codes->size(); ++next.transaction) {
       if (lines_.text.size() >= bounds_.answer_bytes) return {};
-      Add(block->view.transactions[next.transaction], block->code(next.transaction));
+      Add(block.transactions[next.transaction], static_cast<std::uint8_t>((*codes)[next.transaction]));
     }
     next = {.block = next.block + 1, .transaction = 0};
     return {};

@@ -9,6 +9,7 @@
 #include "follower/collection_lookup.h"
 #include "follower/follower_world.h"
 #include "ledger/block.h"
+#include "ledger/block_run.h"
 #include "ledger/transaction_id.h"
 #include "msp/block.h"
 #include "support/seeds.h"
@@ -175,6 +176,26 @@ TEST(FollowerTest, GivesBlocksWithWhatItKnowsAndWithoutClaimsOfOthers) {
     changes.commit_hash = msp::ParseBlockMetadata(commit_hash).value().value;
     EXPECT_EQ(world.golden->Compare(changes), "");
   }
+}
+
+TEST(FollowerTest, ARunHasValidatedBlocksWithTheirResults) {
+  FollowerWorld world("state");
+  world.Start();
+  world.CommitAll();
+  ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
+  const JudgedBlocks blocks = world.follower->blocks().Until(world.golden->blocks().size() - 1);
+  std::size_t runs = 0;
+  std::uint64_t next = 0;
+  for (; next < blocks.height(); ++runs) {
+    const ledger::BlockRun run = blocks.ReadRun(next, UINT64_MAX, ledger::kRunBytes).value();
+    for (const ledger::BlockView& block : run.blocks) {
+      EXPECT_TRUE(ledger::SerializeBlock(block) == blocks.Read(next++).value().view()) << block.header.number;
+    }
+  }
+  EXPECT_LT(runs, blocks.height() / 2);
+  EXPECT_EQ(blocks.ReadRun(next, next, ledger::kRunBytes).error().code, base::ErrorCode::kNotFound);
+  const JudgedBlocks without_state(world.ledger->reader(), nullptr, blocks.height());
+  EXPECT_EQ(without_state.ReadRun(0, 2, ledger::kRunBytes).error().code, base::ErrorCode::kUnavailable);
 }
 
 // What somebody reads for minutes neither changes nor holds up blocks.

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "ledger/block_maintenance.h"
+#include "ledger/block_run.h"
 #include "ledger/chain_fixture.h"
 #include "ledger/chain_verifier.h"
 #include "ledger/checksum.h"
@@ -80,6 +81,15 @@ struct MaintainedStore : StoreOnDisk {
     }
     EXPECT_TRUE(index().Write(batch, true));
   }
+  // Returns the length of a run, after comparing its blocks with the chain.
+  std::size_t CountRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes = kRunBytes) {
+    const BlockRun run = store().reader().ReadRun(first, last, max_bytes).value_or(BlockRun());
+    for (const BlockView& block : run.blocks) {
+      EXPECT_EQ(SerializeBlock(block), chain[first++].view());
+      EXPECT_EQ(SerializedSize(block), SerializeBlock(block).size());
+    }
+    return run.blocks.size();
+  }
   void ExpectSound() {
     ASSERT_GE(store().height(), kHeight);
     ASSERT_FALSE(store().Append(std::span(chain).subspan(store().height())).error);
@@ -152,6 +162,38 @@ TEST(BlockChecks, AFlippedBitInAnyByteIsFoundAndRepaired) {
       on_disk.ExpectSound();
     }
   }
+}
+
+TEST(BlockRuns, EndWithTheirFileRangeOrSize) {
+  MaintainedStore on_disk;
+  for (const bool is_sealed : {false, true}) {
+    ASSERT_TRUE(!is_sealed || SealFullBlockFiles(on_disk.disk(), kFolder));
+    EXPECT_EQ(on_disk.CountRun(0, UINT64_MAX), 3U);
+    EXPECT_EQ(on_disk.CountRun(4, UINT64_MAX), 2U);
+    EXPECT_EQ(on_disk.CountRun(6, UINT64_MAX), 2U);
+    EXPECT_EQ(on_disk.CountRun(3, 4), 2U);
+    EXPECT_EQ(on_disk.CountRun(3, 3), 1U);
+    EXPECT_EQ(on_disk.CountRun(3, 5, 0), 1U);
+    EXPECT_EQ(on_disk.CountRun(3, 5, StoredRecord(on_disk.chain[3]).size() + 1), 2U);
+    EXPECT_EQ(on_disk.store().reader().ReadRun(8, 9, kRunBytes).error().code, ErrorCode::kNotFound);
+  }
+  on_disk.RemoveChecksums();
+  EXPECT_EQ(on_disk.CountRun(1, UINT64_MAX), 7U);
+  EXPECT_EQ(on_disk.CountRun(1, 4), 4U);
+  EXPECT_EQ(on_disk.CountRun(1, 4, 1), 1U);
+}
+
+TEST(BlockRuns, EndBeforeAFlippedBitWhichTheNextOneReports) {
+  MaintainedStore on_disk;
+  for (std::size_t offset = 0; offset < StoredRecord(on_disk.chain[4]).size(); ++offset) {
+    SCOPED_TRACE(fmt::format("byte {}", offset));
+    on_disk.FlipInBlock(4, offset);
+    EXPECT_EQ(on_disk.CountRun(3, 5), 1U);
+    const auto run = on_disk.store().reader().ReadRun(4, 5, kRunBytes);
+    ASSERT_TRUE(!run && IsBlockDamage(run.error())) << Message(run);
+    on_disk.FlipInBlock(4, offset);
+  }
+  EXPECT_EQ(on_disk.damaged(), std::set<std::uint64_t>{4});
 }
 
 TEST(BlockChecks, ACopyMustBelongToTheChain) {

@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "base/damage_mark.h"
 #include "ledger/rwset/rwset.pb.h"
 #include "node/given_channel.h"
 #include "privatedata/played_chain.h"
@@ -159,6 +160,45 @@ TEST_F(HeldPrivateBlocksTest, OnlyMembersGetACollectionWithMemberOnlyRead) {
   follower_->SetStoredConfig(msp::ChannelConfig::FromBlock(block).value());
   EXPECT_EQ(read_as(own.users[1]), "");
   EXPECT_EQ(read_as(own.admin()), testing::PrivateSet("42"));
+}
+
+TEST_F(HeldPrivateBlocksTest, ARunHasWhatSingleReadsGiveAndEndsBeforeAWait) {
+  meaning_.Define(testing::kChaincode, 0, testing::ConfigsFor({testing::kOrg1}, testing::kCollection, 0, true));
+  for (const char* id : {"tx1", "tx3", "late"}) {
+    Add(id);
+    meaning_.AddUnsigned({"public"});
+    data_->HeightChanged();
+  }
+  Push("tx1");
+  Push("tx3");
+  world_.scheduler().RunFor(1s);
+  for (const std::size_t organization : {0U, 1U}) {
+    const testnet::Member& client = network_.organizations()[organization].users[1];
+    const msp::SignedData request{.data = base::Bytes("data"),
+                                  .identity = client.SerializedIdentity(),
+                                  .signature = base::Bytes(client.key.Sign("data"))};
+    std::vector<Sets> singly;
+    for (std::uint64_t block = 0; block < 5; ++block) {
+      Read(block, request);
+      EXPECT_EQ(Answer().second.empty(), organization == 1 || block % 2 == 0) << block;
+      singly.push_back(answer_->value());
+    }
+    EXPECT_EQ(held_->PrepareRun(0, request)(6).value(), singly);
+    EXPECT_EQ(held_->PrepareRun(1, request)(2).value().size(), 2U);
+    EXPECT_FALSE(held_->PrepareRun(5, request));
+    EXPECT_FALSE(held_->PrepareRun(7, request));
+  }
+}
+
+TEST_F(HeldPrivateBlocksTest, ARunOfADamagedStoreFailsInsteadOfLackingSets) {
+  for (int i = 0; i < 2; ++i) meaning_.AddUnsigned({"public"});
+  data_->HeightChanged();
+  ASSERT_TRUE(RunUntil([&] { return data_->gathered_to() == 3; }));
+  auto read = held_->PrepareRun(0, {});
+  base::IndexBatch batch;
+  batch.Put(std::string(base::kDamageMark), "new");
+  ASSERT_TRUE(private_data_->Write(batch, true));
+  EXPECT_FALSE(read(2));
 }
 
 TEST_F(HeldPrivateBlocksTest, WhatDoesNotComeHoldsEventsUpForAWhileOnly) {

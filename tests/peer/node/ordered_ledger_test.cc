@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "delivery/run_source.h"
+#include "delivery/seek_request.h"
+#include "ledger/ordered_block.h"
+#include "services/events/block_responses.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/world.h"
 #include "testnet/block_maker.h"
@@ -60,6 +64,30 @@ TEST_F(OrderedLedgerTest, ABlockIsShownOnceWhileItIsStoredAndAfterwards) {
   EXPECT_TRUE(Read(1).has_value());
   EXPECT_EQ(host_.workers().submitted(), jobs + 1) << "from the disk: it is not in memory any more";
   EXPECT_EQ(told_, 1);
+}
+
+TEST_F(OrderedLedgerTest, OneJobReadsTheStoredBlocksOfARun) {
+  ordered_.Configure(msp::ChannelConfig::FromBlock(blocks_.genesis()).value(), {});
+  std::vector<base::Bytes> expected;
+  for (std::uint64_t number = 1; number <= 4; ++number) {
+    const base::Bytes block(blocks_.Next());
+    expected.push_back(delivery::BlockResponse(ledger::AsOrdered(block).value()));
+    ordered_.Storing(number, block);
+    if (number < 4) Commit(block);
+  }
+  services::BlockResponses responses(host_.environment(), 0);
+  const auto read_from = [&](std::uint64_t first) {
+    std::vector<base::Bytes> read;
+    const std::uint64_t jobs = host_.workers().submitted();
+    const base::Handle reading =
+        responses.ReadRun(ordered_, {.first = first, .last = 4}, services::ResponseForm::kOrderedBlock,
+                          [&](const auto& run) { read = run.value(); });
+    EXPECT_TRUE(world_.scheduler().RunUntil([&] { return !read.empty(); }, 1min));
+    EXPECT_EQ(host_.workers().submitted(), jobs + 1);
+    return read;
+  };
+  EXPECT_TRUE(read_from(1) == std::vector(expected.begin(), expected.end() - 1));
+  EXPECT_TRUE(read_from(4) == std::vector{expected.back()});
 }
 
 TEST_F(OrderedLedgerTest, ThereAreNoGaps) {

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "ledger/block_run.h"
 #include "peer/configuration.pb.h"
 #include "services/event_world.h"
 #include "services/events/block_responses.h"
@@ -191,7 +192,7 @@ TEST(BlockEvents, ABlockIsReadOnceForAllListeners) {
     if (i % 4 == 0) world.world.scheduler().RunFor(10ms);
   }
   world.Settle();
-  EXPECT_EQ(world.chain.reads(), 40U);
+  EXPECT_EQ(world.chain.reads(), 12U) << "the blocks have come in six groups, and are sent in two forms";
   for (const auto& listener : listeners) EXPECT_EQ(listener->heard().size(), 20U);
 }
 
@@ -213,6 +214,58 @@ TEST(BlockEvents, TheNewestResponsesAreKept) {
       EXPECT_EQ(reads_for(number), 0U) << number;
     }
     responses.Forget(world.chain);
+  }
+}
+
+TEST(BlockEvents, AReplayTakesOneJobForEachRunWhichIsKeptOnlyForOtherReaders) {
+  EventWorld world;
+  for (int i = 0; i < 96; ++i) world.AddBlock();
+  std::size_t bytes = 0;
+  for (std::uint64_t number = 0; number < 100; ++number) bytes += world.chain.block(number).size();
+  const std::size_t runs = bytes / ledger::kRunBytes + 1;
+  ASSERT_GT(runs, 1U);
+  EXPECT_EQ(world.Answer(kBlocks, From(Oldest(), Newest())).size(), 101U);
+  EXPECT_EQ(world.chain.reads(), runs);
+  const auto other = world.Listen(kBlocks, From(NextCommit(), Forever()));
+  world.Settle();
+  // The later replays begin and end within runs.
+  for (const auto& [first, last] : {std::pair{10U, 12U}, {0U, 99U}, {7U, 90U}}) {
+    Heard expected;
+    for (unsigned number = first; number <= last; ++number) expected.push_back(fmt::format("block {}", number));
+    expected.emplace_back("SUCCESS");
+    EXPECT_EQ(world.Answer(kBlocks, From(Specified(first), Specified(last))), expected);
+  }
+  EXPECT_GT(world.chain.reads(), 2 * runs);
+  EXPECT_LE(world.chain.reads(), 2 * runs + 2);
+}
+
+TEST(BlockEvents, ARunEndsBeforeADisputedBlock) {
+  EventWorld world;
+  const auto other = world.Listen(kBlocks, From(NextCommit(), Forever()));
+  world.Settle();
+  world.chain.disputed_block = 2;
+  for (const bool is_kept : {false, true}) {
+    EXPECT_THAT(world.Answer(kBlocks, From(Oldest(), Forever())),
+                ElementsAre("block 0", "block 1", "SERVICE_UNAVAILABLE", "end OK"))
+        << is_kept;
+  }
+}
+
+TEST(BlockEvents, AStalledReaderHoldsOneRunOrFewBlocksIfMemoryIsShort) {
+  for (const bool is_short : {false, true}) {
+    EventWorld world({.max_client_unsent_bytes = is_short ? 100'000UL : 64UL << 20});
+    for (int i = 0; i < 200; ++i) world.AddBlock();
+    const auto stalled = world.Listen(kBlocks, world.Request(From(Specified(1), Newest())), 0);
+    world.Settle();
+    const std::uint64_t sent = world.peer.metrics().CounterValue(
+        "deliver_blocks_sent", {{"channel", "mychannel"}, {"filtered", "false"}, {"data_type", "block"}});
+    // The client's window takes 64 KiB.
+    const std::size_t run = ledger::kRunBytes / world.chain.block(1).size() + 1;
+    EXPECT_GT(sent, 0U);
+    EXPECT_LE(sent, is_short ? run / 2 : run);
+    stalled->stream().Read(Listener::kReadAll);
+    world.Settle();
+    EXPECT_EQ(stalled->heard().size(), 204U);
   }
 }
 

@@ -10,6 +10,7 @@
 #include "follower/follower_world.h"
 #include "node/applications/followed_channel.h"
 #include "services/gateway_world.h"
+#include "support/unreadable_files.h"
 
 namespace grapevine::services {
 namespace {
@@ -127,15 +128,32 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
   EXPECT_TRUE(has_failed) << "the index has named a block without that transaction";
 }
 
+// Counts the jobs that read a block file.
 class ReadCountingChannel final : public node::FollowedChannel {
  public:
-  using FollowedChannel::FollowedChannel;
-  base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) override {
-    ++reads;
-    return FollowedChannel::ReadBlock(number, std::move(done));
+  explicit ReadCountingChannel(follower::testing::FollowerWorld& world)
+      : FollowedChannel(*world.follower), world_(world) {}
+
+  mutable std::size_t reads = 0;
+
+ private:
+  base::Handle RunJob(StateTask job, base::Task done) const override {
+    auto counted = [this, job = std::move(job)](const follower::JudgedState& state) mutable {
+      test::UnreadableFiles files(world_.disk);
+      bool has_read = false;
+      files.fails = [&](const std::string&) {
+        has_read = true;
+        return false;
+      };
+      const auto frozen = state.Freeze().value();
+      job(follower::JudgedBlocks({files, *world_.index, {"chains/mychannel", "mychannel", {}, {}}},
+                                 {frozen, frozen->frozen_state()}, state.height()));
+      reads += has_read ? 1 : 0;
+    };
+    return FollowedChannel::RunJob(std::move(counted), std::move(done));
   }
 
-  std::size_t reads = 0;
+  follower::testing::FollowerWorld& world_;
 };
 
 class HeldBlockTest : public ::testing::Test {
@@ -144,7 +162,7 @@ class HeldBlockTest : public ::testing::Test {
     ASSERT_TRUE(world_.Start());
     world_.Commit(1);
     world_.Run();
-    channel_.emplace(*world_.follower);
+    channel_.emplace(world_);
     outcomes_.emplace(world_.environment(), *channel_);
     watch_.emplace(*channel_, *outcomes_);
     waiting_ = watch_->Wait("never", [](const base::Result<Commit>&) { ADD_FAILURE(); });

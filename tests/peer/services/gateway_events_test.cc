@@ -135,10 +135,19 @@ TEST(GatewayChaincodeEvents, ListenersAtTheHeadShareOneRead) {
   AddEvents(world);
   world.Settle();
   for (const auto& call : calls) EXPECT_THAT(HeardEvents(*call), ElementsAre("4: one three", "6: five"));
-  EXPECT_EQ(world.chain.reads(), reads + 3);
+  EXPECT_EQ(world.chain.reads(), reads + 1) << "the three blocks are one run";
   calls.clear();
   world.Settle();
   EXPECT_EQ(world.chain.subscribers(), 0U);
+}
+
+TEST(GatewayChaincodeEvents, ARunEndsBeforeADisputedBlock) {
+  GatewayWorld world;
+  AddEvents(world);
+  world.chain.disputed_block = 6;
+  const auto call = world.Ask("ChaincodeEvents", world.EventsRequest(FromBlock(0)));
+  EXPECT_THAT(HeardEvents(*call), ElementsAre("4: one three"));
+  EXPECT_EQ(call->code(), StatusCode::kUnavailable);
 }
 
 TEST(GatewayChaincodeEvents, ASlowReaderGetsAllOfThemLater) {

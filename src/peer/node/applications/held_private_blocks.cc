@@ -1,8 +1,11 @@
 #include "node/applications/held_private_blocks.h"
 
+#include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "ledger/block_run.h"
 #include "msp/policy.h"
 #include "privatedata/reading/visible_sets.h"
 #include "validation/known_identities.h"
@@ -10,18 +13,68 @@
 namespace grapevine::node {
 
 using base::Result;
-using privatedata::VisibleSets;
 
 namespace {
 
-// Reads the sets that the requester may see. Runs on a worker.
-Result<VisibleSets> ReadFor(const msp::SignedData& request, const msp::ChannelConfigPtr& config,
-                            const privatedata::CommittedReader& reader, privatedata::CommittedChain& chain,
-                            std::uint64_t block) {
-  return privatedata::ReadVisibleSets(reader, chain, block, [&](const std::string& policy) {
-    const auto made = msp::MakeSignaturePolicy(policy, msp::MspManagerPtr(config, &config->msp_manager()));
-    return made && (*made)->EvaluateSigners(validation::SignersOfRequest(config->msp_manager(), request));
+// The event loop checks at most so many blocks of a run for pending data.
+constexpr std::uint64_t kMaxPrivateRunBlocks = 256;
+
+// The blocks of a range that have no private data in the store, as far as one scan has shown.
+struct BlocksWithoutSets {
+  std::uint64_t end = 0;  // Nothing is known from this block on.
+  std::set<std::uint64_t> exceptions{};
+
+  bool Has(std::uint64_t block) const { return block < end && !exceptions.contains(block); }
+};
+
+// An error leaves all blocks to ReadVisibleSets, and so does a loss of sets.
+BlocksWithoutSets FindBlocksWithoutSets(const privatedata::CommittedReader& reader, std::uint64_t first,
+                                        std::uint64_t end) {
+  const auto is_whole = [&] {
+    const auto progress = reader.ReadProgress();
+    return progress && progress->lost_to <= first && reader.CheckNothingLost(first);
+  };
+  if (end - first == 1 || !is_whole()) return {};
+  BlocksWithoutSets found{.end = end};
+  std::size_t bytes = 0;
+  const auto scanned = reader.ForEachHeld(first, end, [&](const privatedata::SetPlace& place, base::ByteView rwset) {
+    found.exceptions.insert(place.block);
+    bytes += rwset.size();
+    if (bytes >= ledger::kRunBytes) found.end = place.block;
+    return bytes < ledger::kRunBytes;
   });
+  // Another thread may have recovered the store since the first check.
+  return scanned && is_whole() ? found : BlocksWithoutSets();
+}
+
+// Reads the sets that the requester may see, until they fill a run. Runs on a worker.
+Result<std::vector<HeldPrivateBlocks::Sets>> ReadSetsOfRun(const msp::SignedData& request,
+                                                           const msp::ChannelConfigPtr& config,
+                                                           const privatedata::CommittedReader& reader,
+                                                           privatedata::CommittedChain& chain, std::uint64_t first,
+                                                           std::uint64_t end) {
+  std::map<std::string, bool> memberships;  // by policy
+  const privatedata::IsMemberBy is_member = [&](const std::string& policy) {
+    const auto [known, is_new] = memberships.try_emplace(policy);
+    if (!is_new) return known->second;
+    const auto made = msp::MakeSignaturePolicy(policy, msp::MspManagerPtr(config, &config->msp_manager()));
+    known->second = made && (*made)->EvaluateSigners(validation::SignersOfRequest(config->msp_manager(), request));
+    return known->second;
+  };
+  const BlocksWithoutSets without_sets = FindBlocksWithoutSets(reader, first, end);
+  std::vector<HeldPrivateBlocks::Sets> run;
+  std::size_t bytes = 0;
+  for (std::uint64_t block = first; block < end && bytes < ledger::kRunBytes; ++block) {
+    if (without_sets.Has(block) && !reader.IsInOutage(block)) {
+      run.emplace_back();
+      continue;
+    }
+    auto sets = privatedata::ReadVisibleSets(reader, chain, block, is_member);
+    if (!sets && !run.empty()) break;  // A later run that begins with this block gets the error.
+    if (!sets) return std::unexpected(sets.error());
+    for (const auto& [index, set] : run.emplace_back(std::move(sets->transactions))) bytes += set.size();
+  }
+  return run;
 }
 
 }  // namespace
@@ -52,6 +105,26 @@ base::Handle HeldPrivateBlocks::Read(std::uint64_t block, msp::SignedData reques
   return base::Handle(lifetime_.Guard([this, id] { readings_.erase(id); }));
 }
 
+HeldPrivateBlocks::ReadRun HeldPrivateBlocks::PrepareRun(std::uint64_t first, const msp::SignedData& request) {
+  const std::uint64_t limit = std::min(data_.gathered_to(), first + kMaxPrivateRunBlocks);
+  std::uint64_t end = first;
+  while (end < limit && !data_.IsPending(end)) ++end;
+  return end == first ? nullptr : MakeJob(first, end, request);
+}
+
+HeldPrivateBlocks::ReadRun HeldPrivateBlocks::MakeJob(std::uint64_t first, std::uint64_t end,
+                                                      const msp::SignedData& request) const {
+  return [request, config = follower_.stored_config() ? follower_.stored_config() : follower_.config(),
+          reader = data_.reader().PinnedAt(follower_.shown().height), chain = chain_(), first,
+          end](std::uint64_t last) -> Result<std::vector<Sets>> {
+    if (config == nullptr || chain == nullptr) {
+      return base::Fail(base::ErrorCode::kUnavailable, "the world state is not open");
+    }
+    if (!reader.IsOpen()) return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened");
+    return ReadSetsOfRun(request, config, reader, *chain, first, std::min(end - 1, last) + 1);
+  };
+}
+
 void HeldPrivateBlocks::Changed() {
   std::vector<std::uint64_t> waiting;
   for (const auto& [id, reading] : readings_) waiting.push_back(id);
@@ -74,20 +147,12 @@ void HeldPrivateBlocks::Look(std::uint64_t id) {
   reading.busy = true;
   reading.job = environment_.workers.Run(
       base::WorkKind::kQuery,
-      [request = reading.request, config = follower_.stored_config() ? follower_.stored_config() : follower_.config(),
-       reader = data_.reader().PinnedAt(follower_.shown().height), chain = chain_(),
-       block = reading.block]() -> Result<VisibleSets> {
-        if (config == nullptr || chain == nullptr) {
-          return base::Fail(base::ErrorCode::kUnavailable, "the world state is not open");
-        }
-        if (!reader.IsOpen()) {
-          return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened");
-        }
-        return ReadFor(request, config, reader, *chain, block);
+      [job = MakeJob(reading.block, reading.block + 1, reading.request), block = reading.block]() mutable {
+        return job(block);
       },
-      [this, id](Result<VisibleSets> sets) {
+      [this, id](Result<std::vector<Sets>> sets) {
         if (!sets) return End(id, std::unexpected(sets.error()));
-        End(id, std::move(sets->transactions));
+        End(id, std::move(sets->front()));
       });
 }
 

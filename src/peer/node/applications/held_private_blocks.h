@@ -28,6 +28,7 @@ class HeldPrivateBlocks final : public services::PrivateBlocks {
 
   base::Handle Read(std::uint64_t block, msp::SignedData request,
                     std::move_only_function<void(base::Result<Sets>)> done) override;
+  ReadRun PrepareRun(std::uint64_t first, const msp::SignedData& request) override;
   bool IsPending(std::uint64_t block) const override { return data_.IsPending(block); }
   std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index,
                                                std::function<void()> done) override {
@@ -45,6 +46,8 @@ class HeldPrivateBlocks final : public services::PrivateBlocks {
     bool late = false;  // takes what there is
   };
 
+  // Returns a function that reads the blocks from `first` on and below `end`, whatever they still wait for.
+  ReadRun MakeJob(std::uint64_t first, std::uint64_t end, const msp::SignedData& request) const;
   void Look(std::uint64_t id);
   void Changed();
   void End(std::uint64_t id, base::Result<Sets> sets);

@@ -42,6 +42,7 @@ class OrderedLedger final : public services::OrderedChannel {
   msp::ChannelConfigPtr config() const override { return config_; }
   bool is_supplied() const override { return supply_.is_supplied(); }
   const services::OrderingService& ordering_service() const override { return service_; }
+  const ledger::Ledger* stored_blocks() const override { return &ledger_; }
 
  private:
   void SupplyChanged(bool is_supplied);

@@ -1,10 +1,12 @@
 #include "services/events/block_events.h"
 
+#include <algorithm>
 #include <array>
 #include <list>
 #include <optional>
 #include <utility>
 
+#include "delivery/run_source.h"
 #include "services/access.h"
 #include "services/events/private_responses.h"
 
@@ -29,7 +31,7 @@ constexpr EventMethod kPrivateMethod{"/protos.Deliver/DeliverWithPrivateData", "
                                      false};
 
 // Provides the blocks of one channel in the form that one of the methods sends.
-class EventSource : public delivery::DeliverSource {
+class EventSource : public delivery::RunSource {
  public:
   EventSource(const base::Environment& environment, BlockResponses& responses, JudgedChannel& channel,
               const EventMethod& method)
@@ -37,10 +39,11 @@ class EventSource : public delivery::DeliverSource {
 
   std::uint64_t height() const override { return channel_.height(); }
   std::uint64_t first_block() const override { return channel_.first_block(); }
-  base::Handle ReadResponse(std::uint64_t number, bool headers_only, Done<base::Bytes> done) override {
-    const ResponseForm whole = method_.filtered ? ResponseForm::kFilteredBlock : ResponseForm::kBlock;
-    return responses_.Read(channel_, number, headers_only && !method_.filtered ? ResponseForm::kHeader : whole,
-                           UnlessDisputed(number, std::move(done)));
+  base::Handle ReadResponses(const delivery::DeliverReader& /*reader*/, const delivery::WantedRun& wanted,
+                             ResponsesDone done) override {
+    const ResponseForm unfiltered = wanted.headers_only ? ResponseForm::kHeader : ResponseForm::kBlock;
+    return responses_.ReadRun(channel_, wanted, method_.filtered ? ResponseForm::kFilteredBlock : unfiltered,
+                              UnlessDisputed(wanted.first, std::move(done)));
   }
   base::Handle OnGrowth(std::function<void()> grown) override { return channel_.OnGrowth(std::move(grown)); }
   base::Handle CheckAccess(base::Bytes identity, base::Bytes signature, base::Bytes message,
@@ -58,12 +61,15 @@ class EventSource : public delivery::DeliverSource {
   std::uint64_t config_sequence() const override { return channel_.config()->sequence(); }
 
  protected:
-  // Wraps `done` so that it fails if other peers dispute the block's validation results. The check runs when the
-  // response is ready, because it may come from a cache or after a wait.
-  Done<base::Bytes> UnlessDisputed(std::uint64_t number, Done<base::Bytes> done) const {
-    return [this, number, done = std::move(done)](base::Result<base::Bytes> response) mutable {
-      const auto undisputed = channel_.CheckUndisputed(number);
-      done(undisputed ? std::move(response) : std::unexpected(undisputed.error()));
+  // Wraps `done` so that the run ends before a block whose validation results other peers dispute, and fails if that is
+  // the first. The check runs when the responses are ready, because they may come from a cache or after a wait.
+  ResponsesDone UnlessDisputed(std::uint64_t first, ResponsesDone done) const {
+    return [this, first, done = std::move(done)](base::Result<Responses> run) mutable {
+      if (const auto undisputed = channel_.CheckUndisputed(first); !undisputed) {
+        return done(std::unexpected(undisputed.error()));
+      }
+      if (run) run->resize(std::min<std::uint64_t>(run->size(), channel_.first_disputed() - first));
+      done(std::move(run));
     };
   }
 
@@ -82,11 +88,11 @@ class PrivateEventSource final : public EventSource {
       : EventSource(environment, responses, channel, kPrivateMethod),
         private_responses_(environment, channel, private_blocks) {}
 
-  base::Handle ReadResponseFor(const delivery::DeliverReader& reader, std::uint64_t number, bool /*headers_only*/,
-                               Done<base::Bytes> done) override {
-    return private_responses_.Read(number,
+  base::Handle ReadResponses(const delivery::DeliverReader& reader, const delivery::WantedRun& wanted,
+                             ResponsesDone done) override {
+    return private_responses_.Read(wanted.first, wanted.last,
                                    {.data = reader.message, .identity = reader.identity, .signature = reader.signature},
-                                   UnlessDisputed(number, std::move(done)));
+                                   UnlessDisputed(wanted.first, std::move(done)));
   }
 
  private:

@@ -1,50 +1,86 @@
 #include "services/events/block_responses.h"
 
+#include <algorithm>
+#include <iterator>
+#include <span>
 #include <string>
 #include <utility>
 
+#include "delivery/run_source.h"
 #include "delivery/seek_request.h"
+#include "ledger/ordered_block.h"
 #include "peer/events.pb.h"
+#include "services/block_runs.h"
 #include "services/events/filtered_block.h"
-#include "services/relay/ordered_block.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::services {
 
 namespace {
 
-base::Result<base::Bytes> EncodeResponse(const std::string& channel, const base::Bytes& block, ResponseForm form) {
-  if (form == ResponseForm::kBlock) return delivery::BlockResponse(block);
-  if (form == ResponseForm::kHeader) return delivery::BlockResponse(delivery::WithoutData(block));
-  if (form == ResponseForm::kOrderedBlock || form == ResponseForm::kOrderedHeader) {
-    const auto ordered = AsOrdered(block);
-    if (!ordered) return std::unexpected(ordered.error());
-    return EncodeResponse(channel, *ordered,
-                          form == ResponseForm::kOrderedBlock ? ResponseForm::kBlock : ResponseForm::kHeader);
+base::Result<base::Bytes> EncodeResponse(const std::string& channel, ledger::BlockView& block, ResponseForm form) {
+  if (form == ResponseForm::kFilteredBlock) {
+    auto filtered = FilterParsedBlock(channel, block);
+    if (!filtered) return std::unexpected(filtered.error());
+    protos::DeliverResponse response;
+    *response.mutable_filtered_block() = std::move(*filtered);
+    return base::Bytes(response.SerializeAsString());
   }
-  auto filtered = FilterBlock(channel, block);
-  if (!filtered) return std::unexpected(filtered.error());
-  protos::DeliverResponse response;
-  *response.mutable_filtered_block() = std::move(*filtered);
-  return base::Bytes(response.SerializeAsString());
+  if (form == ResponseForm::kOrderedBlock || form == ResponseForm::kOrderedHeader) ledger::MakeOrdered(block);
+  if (form == ResponseForm::kHeader || form == ResponseForm::kOrderedHeader) {
+    return delivery::BlockResponse(delivery::WithoutData(base::Bytes(ledger::SerializeBlock(block))));
+  }
+  constexpr std::uint32_t kBlockField = protos::DeliverResponse::kBlockFieldNumber;
+  const std::size_t size = ledger::SerializedSize(block);
+  wire::FieldWriter writer;
+  writer.Reserve(wire::ElementSize(kBlockField, size));
+  std::string response = writer.Header(kBlockField, size).Take();
+  ledger::AppendSerialized(response, block);
+  return base::Bytes(std::move(response));
+}
+
+std::size_t BytesOfResponses(const BlockResponses::Run& run) {
+  std::size_t bytes = 0;
+  for (const base::Bytes& response : run) bytes += response.size();
+  return bytes;
 }
 
 }  // namespace
 
 base::Handle BlockResponses::Read(ChannelBlocks& channel, std::uint64_t number, ResponseForm form,
                                   Done<base::Bytes> done) {
-  const Key key{.channel = &channel, .number = number, .form = form};
-  if (const auto kept = kept_.find(key); kept != kept_.end()) {
+  return ReadRun(channel, {.first = number, .last = number}, form,
+                 [done = std::move(done)](const base::Result<Run>& run) mutable {
+                   if (!run) return done(std::unexpected(run.error()));
+                   done(run->front());
+                 });
+}
+
+base::Handle BlockResponses::ReadRun(ChannelBlocks& channel, const delivery::WantedRun& wanted, ResponseForm form,
+                                     Done<Run> done) {
+  const Key key{.channel = &channel, .form = form, .first = wanted.first};
+  if (Run kept = FindKept(key, wanted.last); !kept.empty()) {
     return environment_.executor.After(
-        {}, [response = kept->second, done = std::move(done)]() mutable { done(std::move(response)); });
+        {}, [kept = std::move(kept), done = std::move(done)]() mutable { done(std::move(kept)); });
   }
   std::shared_ptr<Pending>& pending = pending_[key];
   if (pending == nullptr) {
+    std::uint64_t last = wanted.last;
+    // The run ends where a kept one begins, so that clients keep sharing that.
+    if (const auto next = kept_.upper_bound(key);
+        next != kept_.end() && next->first.channel == &channel && next->first.form == form) {
+      last = std::min(last, next->first.first - 1);
+    }
     pending = std::make_shared<Pending>();
-    pending->work = channel.ReadBlock(number, [this, key](base::Result<base::Bytes> block) {
-      if (!block) return Complete(key, block);
-      Encode(key, *block);
-    });
+    pending->work = EncodeEachBlock<base::Bytes>(
+        environment_.workers, channel, wanted.first, last,
+        [name = channel.config()->channel_id(), form](ledger::BlockView& block) {
+          return EncodeResponse(name, block, form);
+        },
+        [this, key](const base::Result<Run>& run) { Complete(key, run); });
   }
+  // A replay that nobody shares reuses its memory, because filling new pages costs more than reading the blocks.
+  if (!wanted.is_only_reader || wanted.first == wanted.last) pending->is_kept = true;
   const std::uint64_t id = pending->next_id++;
   pending->waiting.emplace(id, std::move(done));
   return base::Handle([weak = std::weak_ptr(pending), id] {
@@ -52,31 +88,34 @@ base::Handle BlockResponses::Read(ChannelBlocks& channel, std::uint64_t number, 
   });
 }
 
-void BlockResponses::Encode(const Key& key, const base::Bytes& block) {
-  pending_.at(key)->work = environment_.workers.Run(
-      base::WorkKind::kBlock,
-      [channel = key.channel->config()->channel_id(), block, form = key.form] {
-        return EncodeResponse(channel, block, form);
-      },
-      [this, key](const base::Result<base::Bytes>& response) { Complete(key, response); });
+// Returns the rest of the kept run that has the key's block, up to `last`.
+BlockResponses::Run BlockResponses::FindKept(const Key& key, std::uint64_t last) const {
+  const auto next = kept_.upper_bound(key);
+  if (next == kept_.begin()) return {};
+  const auto& [found, run] = *std::prev(next);
+  if (found.channel != key.channel || found.form != key.form || key.first - found.first >= run.size()) return {};
+  const auto rest = std::span(run).subspan(key.first - found.first);
+  const auto part = rest.first(std::min<std::uint64_t>(rest.size() - 1, last - key.first) + 1);
+  return {part.begin(), part.end()};
 }
 
-void BlockResponses::Complete(const Key& key, const base::Result<base::Bytes>& response) {
+void BlockResponses::Complete(const Key& key, const base::Result<Run>& run) {
   const std::shared_ptr<Pending> pending = std::move(pending_.extract(key).mapped());
-  if (response) Keep(key, *response);
+  if (run && pending->is_kept) Keep(key, *run);
   // A callback may cancel other waiters.
   while (!pending->waiting.empty()) {
     const auto first = pending->waiting.extract(pending->waiting.begin());
-    first.mapped()(response);
+    first.mapped()(run);
   }
 }
 
-void BlockResponses::Keep(const Key& key, const base::Bytes& response) {
-  if (response.size() > max_kept_bytes_) return;
-  kept_.emplace(key, response);
+void BlockResponses::Keep(const Key& key, const Run& run) {
+  const std::size_t bytes = BytesOfResponses(run);
+  if (bytes > max_kept_bytes_) return;
+  kept_.emplace(key, run);
   kept_order_.push_back(key);
-  for (kept_bytes_ += response.size(); kept_bytes_ > max_kept_bytes_; kept_order_.pop_front()) {
-    kept_bytes_ -= kept_.extract(kept_order_.front()).mapped().size();
+  for (kept_bytes_ += bytes; kept_bytes_ > max_kept_bytes_; kept_order_.pop_front()) {
+    kept_bytes_ -= BytesOfResponses(kept_.extract(kept_order_.front()).mapped());
   }
 }
 
@@ -85,7 +124,7 @@ void BlockResponses::Forget(const ChannelBlocks& channel) {
   std::erase_if(kept_order_, [&](const Key& key) { return key.channel == &channel; });
   std::erase_if(kept_, [&](const auto& entry) {
     if (entry.first.channel != &channel) return false;
-    kept_bytes_ -= entry.second.size();
+    kept_bytes_ -= BytesOfResponses(entry.second);
     return true;
   });
 }

@@ -7,9 +7,14 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "base/environment.h"
 #include "services/channel_blocks.h"
+
+namespace grapevine::delivery {
+struct WantedRun;
+}
 
 namespace grapevine::services {
 
@@ -21,8 +26,8 @@ enum class ResponseForm : std::uint8_t {
   kOrderedHeader
 };
 
-// One executor; blocks are encoded on the workers. Clients that wait for the same response, or come a little later, get
-// the same buffer: listeners at the head of a chain cost one read, one encoding and one buffer together.
+// One executor; one job reads and encodes a run of blocks. Clients that wait for the same response, or come a little
+// later, get the same buffer: listeners at the head of a chain cost one read, one encoding and one buffer together.
 class BlockResponses {
  public:
   // `max_kept_bytes` of responses are kept for clients that come later.
@@ -32,31 +37,35 @@ class BlockResponses {
   // The serialised protos.DeliverResponse with block `number`, below the channel's height. `done` runs as an event of
   // its own; destroying the handle suppresses it.
   base::Handle Read(ChannelBlocks& channel, std::uint64_t number, ResponseForm form, Done<base::Bytes> done);
+  // Reads likewise the responses of a run, as delivery::RunSource says. That interface is internal to the libraries.
+  using Run = std::vector<base::Bytes>;
+  base::Handle ReadRun(ChannelBlocks& channel, const delivery::WantedRun& wanted, ResponseForm form, Done<Run> done);
   // The channel goes: nobody waits for it any more.
   void Forget(const ChannelBlocks& channel);
 
  private:
   struct Key {
     const ChannelBlocks* channel = nullptr;
-    std::uint64_t number = 0;
     ResponseForm form = ResponseForm::kBlock;
+    std::uint64_t first = 0;
 
     friend auto operator<=>(const Key&, const Key&) = default;
   };
   struct Pending {
-    base::Handle work;  // reading, then encoding
+    base::Handle work;
+    bool is_kept = false;
     std::uint64_t next_id = 0;
-    std::map<std::uint64_t, Done<base::Bytes>> waiting;
+    std::map<std::uint64_t, Done<Run>> waiting;
   };
 
-  void Encode(const Key& key, const base::Bytes& block);
-  void Complete(const Key& key, const base::Result<base::Bytes>& response);
-  void Keep(const Key& key, const base::Bytes& response);
+  Run FindKept(const Key& key, std::uint64_t last) const;
+  void Complete(const Key& key, const base::Result<Run>& run);
+  void Keep(const Key& key, const Run& run);
 
   base::Environment environment_;
   std::size_t max_kept_bytes_;
   std::map<Key, std::shared_ptr<Pending>> pending_;
-  std::map<Key, base::Bytes> kept_;
+  std::map<Key, Run> kept_;
   std::deque<Key> kept_order_;  // oldest first
   std::size_t kept_bytes_ = 0;
 };

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "ledger/block.h"
 #include "ledger/transaction_codes.h"
 #include "peer/events.pb.h"
 #include "services/nested_fields.h"
@@ -77,14 +76,17 @@ std::optional<protos::FilteredTransaction> FilterTransaction(base::ByteView enve
 
 base::Result<protos::FilteredBlock> FilterBlock(const std::string& channel, base::ByteView block) {
   const auto view = ledger::ParseBlock(block);
-  if (!view) return std::unexpected(view.error());
-  const auto codes = ledger::TransactionCodes(*view);
+  return view ? FilterParsedBlock(channel, *view) : std::unexpected(view.error());
+}
+
+base::Result<protos::FilteredBlock> FilterParsedBlock(const std::string& channel, const ledger::BlockView& block) {
+  const auto codes = ledger::TransactionCodes(block);
   if (!codes) return std::unexpected(codes.error());
   protos::FilteredBlock filtered;
   filtered.set_channel_id(channel);
-  filtered.set_number(view->header.number);
+  filtered.set_number(block.header.number);
   for (std::size_t i = 0; i < codes->size(); ++i) {
-    if (auto transaction = FilterTransaction(view->transactions[i], (*codes)[i])) {
+    if (auto transaction = FilterTransaction(block.transactions[i], (*codes)[i])) {
       *filtered.add_filtered_transactions() = std::move(*transaction);
     }
   }

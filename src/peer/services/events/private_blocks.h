@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/handle.h"
 #include "base/result.h"
@@ -33,6 +34,12 @@ class PrivateBlocks {
                                                        std::function<void()> /*done*/) {  // NOLINT(performance-*)
     return std::nullopt;
   }
+
+  // Returns what Read would for the first blocks of a range that ends with `last`: for at least one, or that one's
+  // error. It blocks on the disk, and runs once on a worker.
+  using ReadRun = std::move_only_function<base::Result<std::vector<Sets>>(std::uint64_t last)>;
+  // Returns such a function for the range that begins with block `first`, or null if Read must be used for that block.
+  virtual ReadRun PrepareRun(std::uint64_t /*first*/, const msp::SignedData& /*request*/) { return nullptr; }
 };
 
 }  // namespace grapevine::services

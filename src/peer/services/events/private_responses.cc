@@ -1,7 +1,10 @@
 #include "services/events/private_responses.h"
 
+#include <memory>
+#include <string>
 #include <utility>
 
+#include "services/block_runs.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::services {
@@ -9,45 +12,53 @@ namespace grapevine::services {
 namespace {
 
 // protos.DeliverResponse with a protos.BlockAndPrivateData.
-base::Bytes EncodeWithPrivateData(const base::Bytes& block, const PrivateBlocks::Sets& sets) {
-  wire::FieldWriter content;
-  content.Element(1, block);
-  for (const auto& [index, set] : sets) {
-    content.Element(2, wire::FieldWriter().Integer(1, index).Element(2, set).Take());
-  }
-  return base::Bytes(wire::FieldWriter().Element(4, content.Take()).Take());
+base::Bytes EncodeWithPrivateData(const ledger::BlockView& block, const PrivateBlocks::Sets& sets) {
+  wire::FieldWriter entries;
+  for (const auto& [index, set] : sets)
+    entries.Element(2, wire::FieldWriter().Integer(1, index).Element(2, set).Take());
+  const std::size_t block_size = ledger::SerializedSize(block);
+  const std::size_t size = wire::ElementSize(1, block_size) + entries.written().size();
+  wire::FieldWriter writer;
+  writer.Reserve(wire::ElementSize(4, size));
+  std::string response = writer.Header(4, size).Header(1, block_size).Take();
+  ledger::AppendSerialized(response, block);
+  response += entries.written();
+  return base::Bytes(std::move(response));
 }
 
 }  // namespace
 
-base::Handle PrivateResponses::Read(std::uint64_t number, msp::SignedData request, Done<base::Bytes> done) {
-  const std::uint64_t id = next_id_++;
-  Pending& pending = pending_[id];
-  pending.done = std::move(done);
-  pending.step = blocks_.Read(number, std::move(request), [this, id, number](base::Result<PrivateBlocks::Sets> sets) {
-    if (!sets) return End(id, std::unexpected(sets.error()));
-    ReadBlock(id, number, std::move(*sets));
-  });
-  return base::Handle(lifetime_.Guard([this, id] { pending_.erase(id); }));
-}
-
-void PrivateResponses::ReadBlock(std::uint64_t id, std::uint64_t number, PrivateBlocks::Sets sets) {
-  pending_.at(id).step =
-      channel_.ReadBlock(number, [this, id, sets = std::move(sets)](const base::Result<base::Bytes>& block) mutable {
-        if (!block) return End(id, block);
-        Encode(id, *block, std::move(sets));
+base::Handle PrivateResponses::Read(std::uint64_t first, std::uint64_t last, msp::SignedData request,
+                                    Done<std::vector<base::Bytes>> done) {
+  if (auto read_sets = blocks_.PrepareRun(first, request)) {
+    return Encode(first, last, std::move(read_sets), std::move(done));
+  }
+  auto encoding = std::make_unique<base::Handle>();
+  base::Handle waiting = blocks_.Read(
+      first, std::move(request),
+      [this, first, encoding = encoding.get(), done = std::move(done)](base::Result<PrivateBlocks::Sets> sets) mutable {
+        if (!sets) return std::exchange(done, nullptr)(std::unexpected(sets.error()));
+        auto given = [all = std::vector{std::move(*sets)}](std::uint64_t) mutable { return std::move(all); };
+        *encoding = Encode(first, first, std::move(given), std::move(done));
       });
+  return base::Handle([waiting = std::move(waiting), encoding = std::move(encoding)]() mutable {
+    waiting.Reset();
+    encoding.reset();
+  });
 }
 
-void PrivateResponses::Encode(std::uint64_t id, const base::Bytes& block, PrivateBlocks::Sets sets) {
-  pending_.at(id).step = environment_.workers.Run(
-      base::WorkKind::kBlock, [block, sets = std::move(sets)] { return EncodeWithPrivateData(block, sets); },
-      [this, id](base::Bytes response) { End(id, std::move(response)); });
-}
-
-void PrivateResponses::End(std::uint64_t id, base::Result<base::Bytes> response) {
-  Pending pending = std::move(pending_.extract(id).mapped());
-  pending.done(std::move(response));
+base::Handle PrivateResponses::Encode(std::uint64_t first, std::uint64_t last, PrivateBlocks::ReadRun read_sets,
+                                      Done<std::vector<base::Bytes>> done) {
+  auto encode = [first, read_sets = std::move(read_sets)](
+                    const ledger::BlockRun& run) mutable -> base::Result<std::vector<base::Bytes>> {
+    const auto sets = read_sets(first + run.blocks.size() - 1);
+    if (!sets) return std::unexpected(sets.error());
+    std::vector<base::Bytes> responses;
+    for (std::size_t i = 0; i < sets->size(); ++i)
+      responses.push_back(EncodeWithPrivateData(run.blocks[i], (*sets)[i]));
+    return responses;
+  };
+  return EncodeRun<base::Bytes>(environment_.workers, channel_, first, last, std::move(encode), std::move(done));
 }
 
 }  // namespace grapevine::services

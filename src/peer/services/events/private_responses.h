@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <vector>
 
 #include "base/environment.h"
 #include "services/events/private_blocks.h"
@@ -11,33 +11,25 @@
 
 namespace grapevine::services {
 
-// One channel. One executor; destroying it suppresses what is pending.
+// One channel. One executor. It must outlive the handles of its reads.
 class PrivateResponses {
  public:
   // All borrowed.
   PrivateResponses(const base::Environment& environment, JudgedChannel& channel, PrivateBlocks& blocks)
       : environment_(environment), channel_(channel), blocks_(blocks) {}
 
-  // The serialised protos.DeliverResponse with block `number`, below the channel's height. `done` runs as an event of
-  // its own; destroying the handle suppresses it.
-  base::Handle Read(std::uint64_t number, msp::SignedData request, Done<base::Bytes> done);
+  // Reads the serialised protos.DeliverResponse with block `first`, and those of following blocks up to `last` whose
+  // private data needs no wait. `done` runs as an event of its own; destroying the handle suppresses it.
+  base::Handle Read(std::uint64_t first, std::uint64_t last, msp::SignedData request,
+                    Done<std::vector<base::Bytes>> done);
 
  private:
-  struct Pending {
-    base::Handle step;
-    Done<base::Bytes> done;
-  };
-
-  void ReadBlock(std::uint64_t id, std::uint64_t number, PrivateBlocks::Sets sets);
-  void Encode(std::uint64_t id, const base::Bytes& block, PrivateBlocks::Sets sets);
-  void End(std::uint64_t id, base::Result<base::Bytes> response);
+  base::Handle Encode(std::uint64_t first, std::uint64_t last, PrivateBlocks::ReadRun read_sets,
+                      Done<std::vector<base::Bytes>> done);
 
   const base::Environment& environment_;
   JudgedChannel& channel_;
   PrivateBlocks& blocks_;
-  std::map<std::uint64_t, Pending> pending_;
-  std::uint64_t next_id_ = 0;
-  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::services

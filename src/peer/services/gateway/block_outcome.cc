@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/common.pb.h"
-#include "ledger/block.h"
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
 #include "ledger/varint.h"
@@ -68,6 +67,8 @@ bool ReadActions(std::size_t position, base::ByteView transaction, GrowingRespon
   return writes_private_data;
 }
 
+}  // namespace
+
 base::Result<BlockOutcomePtr> OutcomeOfView(const ledger::BlockView& view) {
   const auto codes = ledger::TransactionCodes(view);
   if (!codes) return std::unexpected(codes.error());
@@ -86,8 +87,6 @@ base::Result<BlockOutcomePtr> OutcomeOfView(const ledger::BlockView& view) {
   }
   return outcome;
 }
-
-}  // namespace
 
 base::Result<BlockOutcomePtr> ReadOutcome(base::ByteView block) {
   const auto view = ledger::ParseBlock(block);

@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "ledger/block.h"
 
 namespace grapevine::services {
 
@@ -40,6 +41,8 @@ using BlockOutcomePtr = std::shared_ptr<const BlockOutcome>;
 // Reads the outcome of a serialised common.Block that has its codes. Pure function, any thread. kCorrupt if there is
 // not a code for each transaction.
 base::Result<BlockOutcomePtr> ReadOutcome(base::ByteView block);
+// Does the same with a parsed block.
+base::Result<BlockOutcomePtr> OutcomeOfView(const ledger::BlockView& view);
 // Does the same with these validation codes, whatever the block's metadata says.
 base::Result<BlockOutcomePtr> ReadOutcomeWithCodes(base::ByteView block, base::ByteView codes);
 

@@ -100,18 +100,26 @@ void ChaincodeEvents::Continue() {
   }
   if (!permission_->holds()) return AskPermission(&ChaincodeEvents::Continue);
   busy_ = true;
-  read_ = channel_->outcomes.Read(next_block_, [this](const base::Result<BlockOutcomePtr>& outcome) {
+  const std::uint64_t last = channel_->judged.height() - 1;
+  read_ = channel_->outcomes.ReadRun(next_block_, last, [this](const base::Result<OutcomeReader::Run>& run) {
     busy_ = false;
-    if (!outcome) {
-      const bool is_gone = outcome.error().code == base::ErrorCode::kNotFound;  // the ledger began after it
-      return call_.Fail(is_gone ? StatusCode::kAborted : StatusCode::kUnavailable, outcome.error().message);
-    }
+    if (run) return SendRun(*run);
+    const bool is_gone = run.error().code == base::ErrorCode::kNotFound;  // the ledger began after it
+    call_.Fail(is_gone ? StatusCode::kAborted : StatusCode::kUnavailable, run.error().message);
+  });
+}
+
+// Blocks that are left over are read again, after the client has been checked or has taken its messages.
+void ChaincodeEvents::SendRun(const OutcomeReader::Run& run) {
+  const bool is_permitted = permission_->holds();  // That cannot change within this event.
+  for (const BlockOutcomePtr& outcome : run) {
     if (const auto undisputed = channel_->judged.CheckUndisputed(next_block_); !undisputed) {
       return call_.Fail(StatusCode::kUnavailable, undisputed.error().message);
     }
-    if (permission_->holds()) Send(**outcome);  // Otherwise the client is checked, and the block is read again.
-    Continue();
-  });
+    if (!is_permitted || unsent_bytes_ >= context_.config.max_unsent_bytes) break;
+    Send(*outcome);
+  }
+  Continue();
 }
 
 void ChaincodeEvents::Send(const BlockOutcome& outcome) {

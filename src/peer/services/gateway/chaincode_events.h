@@ -17,7 +17,7 @@ class ChaincodeEventsRequest;
 
 namespace grapevine::services {
 
-// Reads one block at a time, and none while its client is behind.
+// Reads one run of blocks at a time, and none while its client is behind.
 class ChaincodeEvents final : public GatewayTask {
  public:
   ChaincodeEvents(GatewayContext& context, GatewayCall& call) : context_(context), call_(call) {}
@@ -32,6 +32,7 @@ class ChaincodeEvents final : public GatewayTask {
   void AskPermission(void (ChaincodeEvents::*next)());
   void Begin();
   void Continue();
+  void SendRun(const OutcomeReader::Run& run);
   void Send(const BlockOutcome& outcome);
 
   GatewayContext& context_;

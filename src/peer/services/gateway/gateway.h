@@ -36,7 +36,7 @@ struct GatewayConfig {
   std::size_t max_calls = 500;             // evaluations and endorsements; 0: any number
   std::size_t max_waiting = 20000;         // submissions, and as many waits for a commit
   std::size_t max_event_streams = 2500;    // streams of chaincode events
-  std::size_t max_unsent = 8;              // messages on one event stream; then it waits for its client
+  std::size_t max_unsent = 8;              // messages on one event stream; then it reads no more blocks
   std::size_t max_unsent_bytes = 1 << 18;  // per event stream; one message is always sent
   base::Duration finish_timeout = 30s;     // a client's time to take its answer
   base::Duration dial_timeout = 3s;        // to another peer

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "follower/judged_blocks.h"
+#include "services/block_runs.h"
 
 namespace grapevine::services {
 namespace {
@@ -19,20 +20,27 @@ base::Result<BlockOutcomePtr> OutcomeOfHeldBlock(const follower::JudgedState& st
   return verdict ? ReadOutcomeWithCodes(held, verdict->codes) : std::unexpected(verdict.error());
 }
 
-}  // namespace
-
-base::Handle OutcomeReader::Answer(BlockOutcomePtr outcome, Done<BlockOutcomePtr> done) {
-  return environment_.executor.After(
-      {}, [outcome = std::move(outcome), done = std::move(done)]() mutable { done(std::move(outcome)); });
+template <typename T>
+base::Handle AnswerWithKept(base::Executor& executor, T kept, Done<T> done) {
+  return executor.After({}, [kept = std::move(kept), done = std::move(done)]() mutable { done(std::move(kept)); });
 }
 
+}  // namespace
+
 base::Handle OutcomeReader::Read(std::uint64_t number, Done<BlockOutcomePtr> done) {
-  const auto kept = std::ranges::find(kept_, number, [](const BlockOutcomePtr& outcome) { return outcome->number; });
-  if (kept != kept_.end()) return Answer(*kept, std::move(done));
-  std::shared_ptr<Pending>& pending = pending_[number];
+  return ReadRun(number, number, [done = std::move(done)](const base::Result<Run>& run) mutable {
+    if (!run) return done(std::unexpected(run.error()));
+    done(run->front());
+  });
+}
+
+base::Handle OutcomeReader::ReadRun(std::uint64_t first, std::uint64_t last, Done<Run> done) {
+  const auto kept = std::ranges::find(kept_, first, [](const BlockOutcomePtr& outcome) { return outcome->number; });
+  if (kept != kept_.end()) return AnswerWithKept(environment_.executor, Run{*kept}, std::move(done));
+  std::shared_ptr<Pending>& pending = pending_[first];
   if (pending == nullptr) {
     pending = std::make_shared<Pending>();
-    pending->work = Begin(number);
+    pending->work = Begin(first, last);
   }
   const std::uint64_t id = pending->next_id++;
   pending->waiting.emplace(id, std::move(done));
@@ -47,36 +55,30 @@ void OutcomeReader::Hold(std::uint64_t number, const base::Bytes& block) {
   if (channel_.has_state() && held_.size() < kMaxHeldBlocks && bytes <= kMaxHeldBytes) held_.emplace(number, block);
 }
 
-base::Handle OutcomeReader::Begin(std::uint64_t number) {
-  if (const auto held = held_.extract(number)) {
+base::Handle OutcomeReader::Begin(std::uint64_t first, std::uint64_t last) {
+  auto complete = [this, first](const base::Result<Run>& run) { Complete(first, run); };
+  if (const auto held = held_.extract(first)) {
     return channel_.ReadState(
-        [number, block = held.mapped()](const follower::JudgedState& state) {
-          return OutcomeOfHeldBlock(state, number, block);
+        [first, block = held.mapped()](const follower::JudgedState& state) -> base::Result<Run> {
+          auto outcome = OutcomeOfHeldBlock(state, first, block);
+          if (!outcome) return std::unexpected(outcome.error());
+          return Run{std::move(*outcome)};
         },
-        [this, number](const base::Result<BlockOutcomePtr>& outcome) { Complete(number, outcome); });
+        complete);
   }
-  return channel_.ReadBlock(number, [this, number](const base::Result<base::Bytes>& block) {
-    if (!block) return Complete(number, std::unexpected(block.error()));
-    Parse(number, *block);
-  });
+  // The run ends before a block that is held, which would otherwise keep its place.
+  if (const auto held = held_.upper_bound(first); held != held_.end()) last = std::min(last, held->first - 1);
+  return EncodeEachBlock<BlockOutcomePtr>(environment_.workers, channel_, first, last, OutcomeOfView, complete);
 }
 
-void OutcomeReader::Parse(std::uint64_t number, const base::Bytes& block) {
-  pending_.at(number)->work = environment_.workers.Run(
-      base::WorkKind::kBlock, [block] { return ReadOutcome(block); },
-      [this, number](const base::Result<BlockOutcomePtr>& outcome) { Complete(number, outcome); });
-}
-
-void OutcomeReader::Complete(std::uint64_t number, const base::Result<BlockOutcomePtr>& outcome) {
-  const std::shared_ptr<Pending> pending = std::move(pending_.extract(number).mapped());
-  if (outcome) {
-    kept_.push_back(*outcome);
-    if (kept_.size() > kKept) kept_.pop_front();
-  }
+void OutcomeReader::Complete(std::uint64_t first, const base::Result<Run>& run) {
+  const std::shared_ptr<Pending> pending = std::move(pending_.extract(first).mapped());
+  if (run) kept_.insert(kept_.end(), run->begin(), run->end());
+  while (kept_.size() > kKept) kept_.pop_front();
   // A callback may cancel other waiters.
   while (!pending->waiting.empty()) {
-    const auto first = pending->waiting.extract(pending->waiting.begin());
-    first.mapped()(outcome);
+    const auto waiter = pending->waiting.extract(pending->waiting.begin());
+    waiter.mapped()(run);
   }
 }
 
@@ -109,7 +111,8 @@ base::Handle OutcomeReader::FindCommit(const std::string& transaction, Done<Comm
 }
 
 base::Handle OutcomeReader::Find(const std::string& transaction, Done<BlockOutcomePtr> done) {
-  if (BlockOutcomePtr kept = FindKept(transaction)) return Answer(std::move(kept), std::move(done));
+  if (BlockOutcomePtr kept = FindKept(transaction))
+    return AnswerWithKept(environment_.executor, std::move(kept), std::move(done));
   struct Search {
     base::Handle work;
     Done<BlockOutcomePtr> done;

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/environment.h"
 #include "services/gateway/block_outcome.h"
@@ -20,7 +21,8 @@ struct Commit {
   std::uint8_t code = 0;  // protos.TxValidationCode
 };
 
-// One executor; blocks are parsed on the workers. The last few outcomes are kept for callers that come a little later.
+// One executor; one job reads and parses a run of blocks. The last few outcomes are kept for callers that come a little
+// later.
 class OutcomeReader {
  public:
   // `channel` is borrowed and must outlive it.
@@ -30,6 +32,10 @@ class OutcomeReader {
   // Reads the outcome of block `number`, which is below the channel's height. `done` runs as an event of its own;
   // destroying the handle suppresses it.
   base::Handle Read(std::uint64_t number, Done<BlockOutcomePtr> done);
+  // Reads likewise the outcomes of a run that begins with block `first`. It has at least that one, and goes beyond
+  // `last` only if another caller has asked for more.
+  using Run = std::vector<BlockOutcomePtr>;
+  base::Handle ReadRun(std::uint64_t first, std::uint64_t last, Done<Run> done);
   // Finds the outcome of the first judged block that has the transaction; kNotFound if none does.
   base::Handle Find(const std::string& transaction, Done<BlockOutcomePtr> done);
   // Finds only what became of that transaction, which takes no reading of its block.
@@ -45,16 +51,14 @@ class OutcomeReader {
   static constexpr std::size_t kMaxHeldBytes = std::size_t{8} << 20;
 
   struct Pending {
-    base::Handle work;  // reading, then parsing
+    base::Handle work;
     std::uint64_t next_id = 0;
-    std::map<std::uint64_t, Done<BlockOutcomePtr>> waiting;
+    std::map<std::uint64_t, Done<Run>> waiting;
   };
 
   BlockOutcomePtr FindKept(const std::string& transaction) const;
-  base::Handle Answer(BlockOutcomePtr outcome, Done<BlockOutcomePtr> done);
-  base::Handle Begin(std::uint64_t number);
-  void Parse(std::uint64_t number, const base::Bytes& block);
-  void Complete(std::uint64_t number, const base::Result<BlockOutcomePtr>& outcome);
+  base::Handle Begin(std::uint64_t first, std::uint64_t last);
+  void Complete(std::uint64_t first, const base::Result<Run>& run);
 
   base::Environment environment_;
   JudgedChannel& channel_;

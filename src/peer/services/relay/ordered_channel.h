@@ -6,6 +6,10 @@
 #include "delivery/orderer_sources.h"
 #include "services/channel_blocks.h"
 
+namespace grapevine::ledger {
+class Ledger;
+}
+
 namespace grapevine::services {
 
 // The real orderers of a channel.
@@ -21,6 +25,8 @@ class OrderedChannel : public ChannelBlocks {
   virtual bool is_supplied() const = 0;
   // Returns the ordering service of the configuration in force.
   virtual const OrderingService& ordering_service() const = 0;
+  // Returns a ledger whose blocks may be read in runs instead of by ReadBlock, or null.
+  virtual const ledger::Ledger* stored_blocks() const { return nullptr; }
 };
 
 }  // namespace grapevine::services

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "delivery/run_source.h"
 #include "msp/msp_principal.pb.h"
 #include "validation/known_identities.h"
 
@@ -49,7 +50,7 @@ RelayVerdict CheckRelayReader(const CheckReader& check, const msp::ChannelConfig
 
 }  // namespace
 
-class OrdererBlocks::Source final : public delivery::DeliverSource {
+class OrdererBlocks::Source final : public delivery::RunSource {
  public:
   Source(OrdererBlocks& service, OrderedChannel& channel) : service_(service), channel_(channel) {}
 
@@ -57,9 +58,10 @@ class OrdererBlocks::Source final : public delivery::DeliverSource {
 
   std::uint64_t height() const override { return channel_.height(); }
   std::uint64_t first_block() const override { return channel_.first_block(); }
-  base::Handle ReadResponse(std::uint64_t number, bool headers_only, Done<base::Bytes> done) override {
-    const ResponseForm form = headers_only ? ResponseForm::kOrderedHeader : ResponseForm::kOrderedBlock;
-    return service_.responses_.Read(channel_, number, form, std::move(done));
+  base::Handle ReadResponses(const delivery::DeliverReader& /*reader*/, const delivery::WantedRun& wanted,
+                             ResponsesDone done) override {
+    const ResponseForm form = wanted.headers_only ? ResponseForm::kOrderedHeader : ResponseForm::kOrderedBlock;
+    return service_.responses_.ReadRun(channel_, wanted, form, std::move(done));
   }
   base::Handle OnGrowth(std::function<void()> grown) override { return channel_.OnGrowth(std::move(grown)); }
   base::Handle CheckAccess(base::Bytes identity, base::Bytes signature, base::Bytes message,

@@ -1,0 +1,65 @@
+#include "services/block_runs.h"
+
+#include <algorithm>
+
+#include "follower/judged_blocks.h"
+#include "ledger/ledger.h"
+#include "services/judged_channel.h"
+#include "services/relay/ordered_channel.h"
+
+namespace grapevine::services {
+
+namespace {
+
+base::Result<ledger::BlockRun> ReadJudgedRun(const follower::JudgedState& state, std::uint64_t first,
+                                             std::uint64_t last) {
+  if (const auto* const blocks = dynamic_cast<const follower::JudgedBlocks*>(&state)) {
+    return blocks->ReadRun(first, last, ledger::kRunBytes);
+  }
+  return ledger::ReadRunSingly(first, last, ledger::kRunBytes,
+                               [&](std::uint64_t number) { return state.Read(number); });
+}
+
+base::Handle VisitRunOfOneBlock(base::Workers& workers, ChannelBlocks& channel, std::uint64_t number, UseRun use,
+                                base::Task done) {
+  auto job = std::make_unique<base::Handle>();
+  base::Handle read = channel.ReadBlock(number, [&workers, job = job.get(), use = std::move(use),
+                                                 done = std::move(done)](base::Result<base::Bytes> block) mutable {
+    auto visit = [block = std::move(block), use = std::move(use)]() mutable {
+      use(ledger::ReadRunSingly(0, 0, 0, [&](std::uint64_t) { return block; }));
+    };
+    *job = workers.Submit(base::WorkKind::kBlock, std::move(visit), std::move(done));
+  });
+  return base::Handle([read = std::move(read), job = std::move(job)]() mutable {
+    read.Reset();
+    job.reset();
+  });
+}
+
+}  // namespace
+
+base::Handle VisitRun(base::Workers& workers, ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
+                      UseRun use, base::Task done) {
+  if (const auto* const judged = dynamic_cast<const JudgedChannel*>(&channel); judged && judged->has_state()) {
+    return judged->ReadState(
+        [first, last, use = std::move(use)](const follower::JudgedState& state) mutable {
+          use(ReadJudgedRun(state, first, last));
+          return true;
+        },
+        [done = std::move(done)](bool) mutable { done(); });
+  }
+  const auto* const ordered = dynamic_cast<const OrderedChannel*>(&channel);
+  const ledger::Ledger* const stored = ordered == nullptr ? nullptr : ordered->stored_blocks();
+  if (stored == nullptr || first >= stored->height()) {
+    return VisitRunOfOneBlock(workers, channel, first, std::move(use), std::move(done));
+  }
+  return workers.Run(
+      base::WorkKind::kDisk,
+      [reader = stored->reader(), first, last = std::min(last, stored->height() - 1), use = std::move(use)]() mutable {
+        use(reader.ReadRun(first, last, ledger::kRunBytes));
+        return true;
+      },
+      [done = std::move(done)](bool) mutable { done(); });
+}
+
+}  // namespace grapevine::services
