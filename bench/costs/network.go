@@ -38,6 +38,7 @@ type network struct {
 	measured, other *peer
 	peers           []*peer // These have been started.
 	newest          *transaction
+	hasEvents       bool // Each generated transaction has a chaincode event.
 }
 
 func address(port int) string { return fmt.Sprint("127.0.0.1:", port) }

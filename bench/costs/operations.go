@@ -16,6 +16,19 @@ func (r *run) readKeys() {
 	r.measure(func() { inParallel(r.calls, func(i int) { r.measured.call("read", r.oldKeys(i)) }) })
 }
 
+// connect reads like readKeys, but with a new connection for each call.
+func (r *run) connect() {
+	r.fill()
+	r.measure(func() {
+		inParallel(r.calls, func(i int) {
+			fresh := *r.measured
+			fresh.connection = fresh.dial()
+			defer fresh.connection.Close()
+			fresh.call("read", r.oldKeys(i))
+		})
+	})
+}
+
 func (r *run) listKeys() {
 	r.fill()
 	sorted := make([]string, r.ledger)

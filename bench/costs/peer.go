@@ -34,6 +34,12 @@ type peer struct {
 	connection *grpc.ClientConn
 }
 
+func (p *peer) dial() *grpc.ClientConn {
+	security := must(credentials.NewClientTLSFromFile(p.network.folder+"/artifacts/tlsca-bundle.pem", ""))
+	return must(grpc.NewClient(address(p.port), grpc.WithTransportCredentials(security), grpc.WithNoProxy(),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessageBytes))))
+}
+
 func (p *peer) start(settings ...string) {
 	n := p.network
 	log := must(os.OpenFile(n.folder+"/"+p.name+".log", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644))
@@ -41,9 +47,7 @@ func (p *peer) start(settings ...string) {
 	command := exec.Command(n.program, "node", "start")
 	command.Env = slices.Concat(os.Environ(), strings.Split(string(n.read(p.name+".env")), "\n"), n.settings, settings)
 	command.Stdout, command.Stderr, command.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	security := must(credentials.NewClientTLSFromFile(n.folder+"/artifacts/tlsca-bundle.pem", ""))
-	p.connection = must(grpc.NewClient(address(p.port), grpc.WithTransportCredentials(security), grpc.WithNoProxy(),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessageBytes))))
+	p.connection = p.dial()
 	check(command.Start())
 	running, ended := context.WithCancel(context.Background())
 	p.process, p.running = command.Process, running

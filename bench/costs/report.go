@@ -12,6 +12,7 @@ const (
 
 	// A figure is nearly idle if it is below these at both peers.
 	idleCPU, idleShare, idleBytes = 0.05, 0.02, 1e6
+	idleReplayCPU                 = 0.01 // A replay of thousands of blocks can take less than idleCPU.
 	// A ratio's divisor is at least this part of these bounds, so that it is never zero.
 	minDivisor = 0.1
 
@@ -43,6 +44,8 @@ func (l *line) ratios(other *result, cpuGoal, bytesGoal float64) []string {
 	idle := idleCPU
 	if l.isTimed() {
 		idle = max(idle, idleShare*float64(l.seconds))
+	} else if l.operation == "replay" {
+		idle = idleReplayCPU
 	}
 	// Reads have no ratio of their own, because Fabric's peer reads nothing at all in most rows.
 	return []string{l.ratio(l.own.CPU, other.CPU, idle, cpuGoal),
@@ -59,6 +62,8 @@ func (l *line) note() string {
 	case "expire":
 		scale := secondsOfADay / float64(l.seconds) / 1e9
 		return fmt.Sprintf("%.1f / %.1f GB written a day", a.Written*scale, b.Written*scale)
+	case "replay", "listen":
+		return fmt.Sprintf("%.0f / %.0f µs a block", a.CPU*1e6/float64(l.blocks()), b.CPU*1e6/float64(l.blocks()))
 	case "idle":
 		return ""
 	}

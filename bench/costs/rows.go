@@ -10,7 +10,8 @@ import (
 
 var operations = []string{"read-public", "read-private", "list-public", "list-private", "write-public", "write-private",
 	"delete-public", "delete-private", "purge-private", "expire-private", "supply-public", "supply-private",
-	"catchup-public", "catchup-private", "idle-public", "idle-private"}
+	"catchup-public", "catchup-private", "idle-public", "idle-private", "replay-blocks", "replay-filtered", "replay-events",
+	"replay-private", "listen-blocks", "listen-filtered", "listen-events", "listen-private", "connect-public"}
 
 // shapes has the choices of a sample for each property. An empty choice leaves the default.
 var shapes = [][]string{{"", "", "keys=10", "keys=100", "keys=1000", "keys=10000"}, {"", "scattered"}, {"", "block=100"},
@@ -34,9 +35,9 @@ const (
 
 // A row is an operation in a shape. bench/README.md explains the properties.
 type row struct {
-	name, operation                                             string
-	keys, calls, block, users, bytes, ledger, imported, seconds int
-	private, scattered, lost, shared, tenfold                   bool
+	name, operation, data                                                  string
+	keys, calls, block, users, bytes, ledger, imported, seconds, listeners int
+	private, scattered, lost, shared, tenfold                              bool
 }
 
 func parseRow(name string) row {
@@ -44,10 +45,10 @@ func parseRow(name string) row {
 	words := strings.FieldsFunc(cmp.Or(namedRows[first], first)+","+rest, func(c rune) bool { return c == ',' })
 	require(first != "" && slices.Contains(operations, words[0]), "there is no row %q; see --help", first)
 	operation, data, _ := strings.Cut(words[0], "-")
-	r := row{name: strings.Join(words, ","), operation: operation, private: data == "private",
-		keys: 1, block: 1, users: 1, bytes: 200, imported: 200, seconds: 65}
+	r := row{name: strings.Join(words, ","), operation: operation, data: data, private: data == "private",
+		keys: 1, block: 1, users: 1, bytes: 200, imported: 200, seconds: 65, listeners: 100}
 	numbers := map[string]*int{"keys": &r.keys, "calls": &r.calls, "block": &r.block, "users": &r.users, "bytes": &r.bytes,
-		"ledger": &r.ledger, "import": &r.imported, "seconds": &r.seconds}
+		"ledger": &r.ledger, "import": &r.imported, "seconds": &r.seconds, "listeners": &r.listeners}
 	switches := map[string]*bool{"scattered": &r.scattered, "lost": &r.lost, "shared": &r.shared, "tenfold": &r.tenfold}
 	for _, word := range words[1:] {
 		property, text, _ := strings.Cut(word, "=")
@@ -65,14 +66,18 @@ func parseRow(name string) row {
 // complete chooses the sizes that the row's name leaves open.
 func (r *row) complete() {
 	calls := min(keysOfARow/r.keys, maxBlocks*r.block)
+	limit := maxCalls
 	switch r.operation {
-	case "read":
+	case "replay":
+		calls, limit = keysOfARow/r.keys, keysOfARow
+	case "read", "connect":
 		calls = keysOfARow / r.keys
 	case "list":
 		calls = listedKeysOfARow / r.keys
 	}
-	r.calls = cmp.Or(r.calls, max(1, min(calls, maxCalls)))
-	needed := map[string]int{"read": r.keys, "list": r.keys, "delete": r.calls * r.keys, "purge": r.calls * r.keys}[r.operation]
+	r.calls = cmp.Or(r.calls, max(1, min(calls, limit)))
+	needed := map[string]int{"read": r.keys, "connect": r.keys, "list": r.keys,
+		"delete": r.calls * r.keys, "purge": r.calls * r.keys}[r.operation]
 	r.ledger = cmp.Or(r.ledger, max(needed, keysOfARow))
 	require(r.ledger >= needed, "%s needs at least ledger=%d", r.name, needed)
 	if r.tenfold {

@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"os/exec"
+	"regexp"
 	"sync"
 	"syscall"
 )
@@ -17,7 +19,15 @@ var commonSettings = []string{
 	// These restore the values of Fabric's sample file, which the interop network changes.
 	"CORE_PEER_GOSSIP_STATE_ENABLED=false", "CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=false",
 	"CORE_CHAINCODE_EXECUTETIMEOUT=" + timeout.String(),
-	"CORE_GRAPEVINE_COMPATIBILITY=0.7", "CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=0s",
+	"CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=0s",
+}
+
+// levelOf returns the setting of a Grapevine's own level, which is the newest that it accepts. Fabric's peer needs none.
+func levelOf(program string) []string {
+	if release := regexp.MustCompile(`^grapevine (\d+\.\d+)`).FindSubmatch(must(exec.Command(program, "version").Output())); release != nil {
+		return []string{"CORE_GRAPEVINE_COMPATIBILITY=" + string(release[1])}
+	}
+	return nil
 }
 
 // machine is held by the one run that computes. Other runs may meanwhile start their peers, or wait for timers.
@@ -42,6 +52,10 @@ func (r *run) execute(ports int) {
 	if r.operation == "supply" && !r.private {
 		r.settings = append(r.settings, "CORE_PEER_GOSSIP_STATE_ENABLED=true", "CORE_PEER_GOSSIP_STATE_CHECKINTERVAL=1s")
 	}
+	if r.operation == "listen" { // Fabric counts streams of chaincode events as calls of its gateway.
+		r.settings = append(r.settings, fmt.Sprint("CORE_PEER_LIMITS_CONCURRENCY_GATEWAYSERVICE=", r.listeners+maxCalls))
+	}
+	r.hasEvents = r.data == "events" || r.data == "filtered"
 	defer r.down()
 	r.up(ports, r.users)
 	r.startPeers()
@@ -49,7 +63,8 @@ func (r *run) execute(ports int) {
 	r.yieldMachine = sync.OnceFunc(machine.Unlock)
 	defer r.yieldMachine()
 	map[string]func(){"read": r.readKeys, "list": r.listKeys, "write": r.write, "delete": r.remove, "purge": r.purge,
-		"expire": r.expire, "supply": r.supply, "catchup": r.catchUp, "idle": r.idle}[r.operation]()
+		"expire": r.expire, "supply": r.supply, "catchup": r.catchUp, "idle": r.idle,
+		"replay": r.replay, "listen": r.listen, "connect": r.connect}[r.operation]()
 	valid, all := r.measured.metric(`ledger_transaction_count.*"VALID"`), r.measured.metric("ledger_transaction_count")
 	require(valid > 0 && valid == all, "only %d of %d transactions are valid", valid, all)
 }

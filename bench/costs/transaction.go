@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-const nonceBytes = 24
+const nonceBytes, eventBytes = 24, 100
 
 // A transaction begins as a proposal, and gets its envelope once it is endorsed.
 type transaction struct {
@@ -50,7 +50,11 @@ func (t *transaction) seal(response []byte, endorsements ...*pb.Endorsement) *tr
 func (n *network) generate(result *rwset.NsReadWriteSet) *transaction {
 	t := propose(n.nextUser(), channelName, chaincodeName, "write", nil)
 	result.Namespace = chaincodeName
-	action := encode(&pb.ChaincodeAction{Results: encode(&rwset.TxReadWriteSet{NsRwset: []*rwset.NsReadWriteSet{result}}),
+	var event []byte
+	if n.hasEvents {
+		event = encode(&pb.ChaincodeEvent{ChaincodeId: chaincodeName, TxId: t.id, EventName: "written", Payload: randomBytes(eventBytes)})
+	}
+	action := encode(&pb.ChaincodeAction{Events: event, Results: encode(&rwset.TxReadWriteSet{NsRwset: []*rwset.NsReadWriteSet{result}}),
 		Response:    &pb.Response{Status: int32(cb.Status_SUCCESS)},
 		ChaincodeId: &pb.ChaincodeID{Name: chaincodeName, Version: chaincodeVersion}})
 	response := encode(&pb.ProposalResponsePayload{Extension: action,
