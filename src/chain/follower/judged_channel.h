@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 
 #include "base/environment.h"
@@ -74,7 +75,11 @@ class JudgedChannel : public ChannelBlocks {
   virtual std::optional<SnapshotBlock> snapshot_block() const;
   base::Handle OnGrowth(std::function<void()> grown) override { return observers_.Add(std::move(grown)); }
 
-  // JudgedState says what these read. Streams of events read from the state itself if has_state() is true.
+  // Returns whether streams of events may read several blocks at once from the state, instead of calling ReadBlock.
+  // That is false for a derived class, which may have its own ReadBlock, unless it overrides this function too.
+  virtual bool reads_blocks_from_state() const { return has_state() && typeid(*this) == typeid(JudgedChannel); }
+
+  // JudgedState says what these read.
   base::Handle ReadBlock(std::uint64_t number, BlockDone done) override;
   base::Handle ReadBlockByHash(std::string header_hash, BlockDone done) const;
   base::Handle ReadBlockByTransactionId(std::string id, BlockDone done) const;

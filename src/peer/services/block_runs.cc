@@ -40,7 +40,8 @@ base::Handle VisitRunOfOneBlock(base::Workers& workers, ChannelBlocks& channel, 
 
 base::Handle VisitRun(base::Workers& workers, ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
                       UseRun use, base::Task done) {
-  if (const auto* const judged = dynamic_cast<const JudgedChannel*>(&channel); judged && judged->has_state()) {
+  const auto* const judged = dynamic_cast<const JudgedChannel*>(&channel);
+  if (judged != nullptr && judged->reads_blocks_from_state()) {
     return judged->ReadState(
         [first, last, use = std::move(use)](const follower::JudgedState& state) mutable {
           use(ReadJudgedRun(state, first, last));

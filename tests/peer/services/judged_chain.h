@@ -84,7 +84,9 @@ class JudgedChain final : public JudgedChannel {
   std::uint64_t new_collections_height = 0;
   std::uint64_t disputed_block = UINT64_MAX;
   bool is_unreadable = false;  // Every read of a block fails.
+  bool allows_runs = true;     // Otherwise the choice is left to the base class.
 
+  bool reads_blocks_from_state() const override { return allows_runs || JudgedChannel::reads_blocks_from_state(); }
   std::uint64_t collections_height(const std::string&) const override { return new_collections_height; }
   std::uint64_t first_disputed() const override { return disputed_block; }
   base::Handle OnGrowth(std::function<void()> grown) override {

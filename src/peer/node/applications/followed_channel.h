@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <typeinfo>
 #include <utility>
 
 #include "follower/follower.h"
@@ -41,6 +42,7 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
   FollowedChannel& operator=(const FollowedChannel&) = delete;
 
   using JudgedChannel::ReadState;
+  bool reads_blocks_from_state() const override { return typeid(*this) == typeid(FollowedChannel); }
   // Returns the newest stored configuration, so that a client that it revokes is refused while validation is behind.
   msp::ChannelConfigPtr config() const override {
     msp::ChannelConfigPtr validated = JudgedChannel::config();
