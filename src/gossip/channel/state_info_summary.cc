@@ -1,6 +1,7 @@
 #include "channel/state_info_summary.h"
 
 #include <algorithm>
+#include <array>
 
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
@@ -51,7 +52,10 @@ base::Bytes StateInfoSummary::AppendTo(base::ByteView request) const {
   summary.Integer(kSummarySaltField, salt_).Integer(kSummaryNewestField, newest);
   for (const Entry& entry : entries_) {
     const std::uint64_t age_and_author = (newest - entry.second) << kAuthorBits | entry.author;
-    summary.Integer(kSummaryEntryField, age_and_author << kFingerprintBits | entry.fingerprint);
+    const std::uint64_t value = age_and_author << kFingerprintBits | entry.fingerprint;
+    // Integer leaves a zero out, but an element of a list must be written.
+    constexpr std::array<char, 2> kZeroEntry = {kSummaryEntryField << 3, 0};
+    value == 0 ? summary.Raw({kZeroEntry.data(), kZeroEntry.size()}) : summary.Integer(kSummaryEntryField, value);
   }
   return base::Bytes(wire::FieldWriter().Raw(request).Element(kSummaryField, summary.written()).Take());
 }

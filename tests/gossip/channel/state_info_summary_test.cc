@@ -61,6 +61,11 @@ TEST(StateInfoSummaryTest, HasTheDocumentedEncoding) {
   EXPECT_EQ(base::ToHex(StateInfoSummary(99, records).AppendTo({}).view()), "baf50810086310eb0718bcb6c30b18d1c4baa103");
 }
 
+TEST(StateInfoSummaryTest, KeepsAnEntryWhoseBitsAreAllZero) {
+  const std::string request("\xba\xf5\x08\x02\x18\x00", 6);
+  EXPECT_EQ(StateInfoSummary::ReadFrom(request, 1).value().AppendTo({}).view(), request);
+}
+
 TEST(StateInfoSummaryTest, RefusesACutOrOversizedSummary) {
   const ChannelMember one = SummarisedRecord(1, {7, 1});
   const ChannelMember other = SummarisedRecord(2, {7, 1});
