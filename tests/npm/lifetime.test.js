@@ -33,15 +33,17 @@ async function assertNothingIsLeft(chaincode, pattern, end) {
     detached: true,
   });
   await says(runner.stdout, pattern);
+  // Only root can read the environment of the network, so its children are found as grandchildren.
+  const childrenOf = (parents) => parents.flatMap((pid) => processesWith(`PPid:\t${pid}\n`, 'status'));
   const started = processesWith(mark, 'environ');
-  const children = started.flatMap((pid) => processesWith(`PPid:\t${pid}\n`, 'status'));
+  const children = childrenOf([...new Set([...started, ...childrenOf(started)])]);
   assert.ok(children.length >= 4, 'the shell, its watcher, the network, and a chaincode or its build');
   const [shell] = processesWith(`PPid:\t${runner.pid}\n`, 'status');
   end(runner);
   const [status] = await once(runner, 'exit');
   await fs.promises.readFile(`${tools}/removed`);
   assert.deepEqual(networkFolders(), []);
-  assert.deepEqual(processesWith('', 'environ').filter((pid) => children.includes(pid) && pid !== shell), []);
+  assert.deepEqual(processesWith('', 'cmdline').filter((pid) => children.includes(pid) && pid !== shell), []);
   return status;
 }
 

@@ -20,6 +20,9 @@ add_test(NAME allocator COMMAND grapevine version)
 set_tests_properties(allocator PROPERTIES LABELS unit ENVIRONMENT MALLOC_CONF=stats_print:true
   PASS_REGULAR_EXPRESSION "opt.background_thread: true \\(background_thread: true\\)")
 
+add_test(NAME core_dumps COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/core_dumps_test.sh $<TARGET_FILE:grapevine>)
+set_tests_properties(core_dumps PROPERTIES LABELS loopback SKIP_RETURN_CODE 77)
+
 if(GRAPEVINE_IS_HARDENED)
   add_test(NAME hardening COMMAND ${PROJECT_SOURCE_DIR}/packaging/check_hardening.sh $<TARGET_FILE:grapevine>)
   set_tests_properties(hardening PROPERTIES LABELS static)

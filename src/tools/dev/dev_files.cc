@@ -205,6 +205,9 @@ Result<void> CheckInside(const DevLayout& layout, const std::string& path) {
 
 Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan) {
   DevFiles files = {{layout.own() + "/.gitignore", "*\n"}};
+  // The builder cannot find the program in /proc, because this process forbids core dumps.
+  std::error_code unknown;
+  files[layout.builder() + "/program-path"] = std::filesystem::read_symlink("/proc/self/exe", unknown);
   for (const DevNode& peer : plan.peers) files[layout.Node(peer.name) + "/core.yaml"] = DevCoreYaml(layout, plan, peer);
   if (auto put = PutFiles(layout, files); !put) return put;
   for (const char* program : {"detect", "build", "run", "compile"}) {

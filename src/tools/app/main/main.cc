@@ -8,7 +8,6 @@
 #endif
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
@@ -20,7 +19,6 @@
 #include "app/command_line.h"
 #include "config/value.h"
 #include "crypto/openssl_check.h"
-#include "dev/service_bridge.h"
 #include "os/crash_guard.h"
 #include "os/first_process.h"
 #include "os/simulation_memory.h"
@@ -41,12 +39,6 @@ constexpr bool kIsOptimised = false;
 
 namespace {
 
-// These commands have only keys that follow from a seed, and developers attach debuggers to them.
-bool HasNoSecrets(std::string_view command) {
-  constexpr std::array kCommands = {"dev", grapevine::app::kBridgeCommand, "demo", "simulate", "testnet"};
-  return std::ranges::find(kCommands, command) != kCommands.end();
-}
-
 // Every command follows the variable of grapevine.coreDumps, and `node start` also the key in its file.
 bool AsksForCoreDumps() {
   const char* const text = std::getenv("CORE_GRAPEVINE_COREDUMPS");
@@ -56,7 +48,8 @@ bool AsksForCoreDumps() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc < 2 || !HasNoSecrets(argv[1])) grapevine::runtime::AllowCoreDumps(AsksForCoreDumps());
+  // No command is exempt: `dev` can have the state of a real channel, and `simulate` a core.yaml with a PIN.
+  grapevine::runtime::AllowCoreDumps(AsksForCoreDumps());
   grapevine::runtime::SuperviseIfFirstProcess(argv);
   grapevine::runtime::ReportCrashes("grapevine " GRAPEVINE_VERSION " (" GRAPEVINE_COMMIT ")");
   // A thread that waits for a token is left behind at the end, and may still use OpenSSL while the process exits.
