@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "endorsement/admission.h"
 #include "msp/msp_config.pb.h"
 #include "peer/collection.pb.h"
 #include "services/discovery_world.h"
@@ -381,6 +382,35 @@ TEST(Discovery, OnlyQueriesThatNeedTheWorldStateWaitForIt) {
   };
   EXPECT_EQ(waiting(world.chain.new_collections_height), "private ");
   EXPECT_EQ(waiting(world.chain.stored_height), "filtered public private ");
+}
+
+TEST(Discovery, DecodedRequestsWaitForMemoryAndGiveItBack) {
+  constexpr std::int64_t kMemory = 8 << 20;
+  constexpr int kCalls = 8;
+  DiscoveryWorld world;
+  endorsement::Admission admission(world.peer.executor(), world.peer.metrics(), {.memory_bytes = kMemory});
+  world.discoverer.reset();
+  Discovery discoverer(world.peer.environment(), world.peer.server(), world.own_msp, {.admission = &admission});
+  discoverer.AddChannel("mychannel", world.chain, world.members);
+  const base::Gauge& held = world.peer.metrics().GetGauge("grapevine_admission_memory_bytes", "");
+  const base::Gauge& waiting =
+      world.peer.metrics().GetGauge("grapevine_admission_waiting_calls", "", {{"resource", "memory"}});
+  discovery::Request request;
+  request.mutable_authentication()->set_client_identity(world.user.SerializedIdentity().ToString());
+  *request.add_queries() = ForEndorsers(std::vector(4000, CallOf("absent")));
+  world.chain.stored_height = world.chain.height() + 1;  // The queries wait for the next block.
+  int answered = 0;
+  std::vector<base::Handle> calls(kCalls);
+  for (base::Handle& call : calls) {
+    call = world.connection->Unary(DiscoveryWorld::kMethod, DiscoveryWorld::Signed(request, world.user), {},
+                                   [&](const base::UnaryResult& result) { answered += result.status.ok() ? 1 : 0; });
+  }
+  ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return waiting.value() >= kCalls / 2; }, 500ms));
+  EXPECT_GT(held.value(), kMemory / 8);
+  EXPECT_LE(held.value(), kMemory);
+  world.AddBlock();
+  EXPECT_TRUE(world.world.scheduler().RunUntil([&] { return answered == kCalls; }, 5s));
+  EXPECT_EQ(held.value(), 0);
 }
 
 TEST(Discovery, AQueryThatCannotBeAnsweredGetsAnError) {

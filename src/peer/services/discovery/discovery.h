@@ -15,6 +15,10 @@
 #include "services/judged_state.h"
 #include "services/members.h"
 
+namespace grapevine::endorsement {
+class Admission;
+}
+
 namespace grapevine::services {
 
 struct DiscoveryConfig {
@@ -28,6 +32,8 @@ struct DiscoveryConfig {
   LayoutLimits layouts{};
   bool logs_missing_endorsers = false;  // as a warning, for a development network
   bool refuses_expired = true;          // whether a client's certificate must still be valid
+  // Decoded requests and their answers count towards its memory, as evaluations do. It is borrowed, and may be null.
+  endorsement::Admission* admission = nullptr;
 };
 
 struct DiscoverySources {

@@ -6,8 +6,10 @@
 #include <functional>
 #include <utility>
 
+#include "delivery/client_name.h"
 #include "endorsement/access.h"
 #include "endorsement/proposal_log.h"
+#include "services/client_path.h"
 #include "services/discovery/discovery_access.h"
 #include "services/discovery/network_description.h"
 #include "validation/known_identities.h"
@@ -96,7 +98,8 @@ void DiscoveryCall::Start() {
   const auto signed_request = wire::ReadFlat(serialized);
   const base::ByteView payload = signed_request ? signed_request->bytes[1] : base::ByteView();
   discovery::Request request;
-  if (wire::CountFields(request, payload, kMaxRequestFields) > kMaxRequestFields) {
+  fields_ = wire::CountFields(request, payload, kMaxRequestFields);
+  if (fields_ > kMaxRequestFields) {
     return Refuse(StatusCode::kResourceExhausted,
                   fmt::format("the request has more than the limit of {} fields", kMaxRequestFields));
   }
@@ -117,9 +120,21 @@ void DiscoveryCall::Start() {
   AnswerNext();
 }
 
-const discovery::Query& DiscoveryCall::DecodedQuery() {
-  if (request_.queries().empty()) (void)wire::DecodeInto(signature_.data, request_);  // Start has checked it.
-  return request_.queries(static_cast<int>(answered_));
+// Passes the present query to `answer`. The first time, it waits for memory, and decodes the request.
+void DiscoveryCall::Decode(std::function<void(const discovery::Query&)> answer) {
+  using endorsement::AdmittedCall;
+  // A field takes up to 256 bytes, with its copy for a job and the terms that are read for it.
+  constexpr std::size_t kFieldWeight = 256 / AdmittedCall::kProposalCopies;
+  auto decode = [this, answer = std::move(answer)] {
+    if (request_.queries().empty()) (void)wire::DecodeInto(signature_.data, request_);  // Start has checked it.
+    answer(request_.queries(static_cast<int>(answered_)));
+  };
+  if (memory_ || context_.config.admission == nullptr) return decode();
+  const base::PeerInfo& peer = call_->peer();
+  memory_.emplace(*context_.config.admission,
+                  PathOf(delivery::ClientOf(peer, context_.config.mutual_tls), signature_.identity, peer),
+                  AdmittedCall::Kind::kEvaluation, signature_.data.size() + fields_ * kFieldWeight);
+  memory_->TakeMemory() ? decode() : memory_->AwaitMemory(std::move(decode));
 }
 
 std::optional<base::WallTime> DiscoveryCall::TimeForExpiry() const {
@@ -152,7 +167,8 @@ void DiscoveryCall::AnswerNext() {
         },
         [this, &channel](const Result<void>& allowed) {
           pending_.Reset();
-          allowed ? AnswerWhenCurrent(DecodedQuery(), channel) : Deny(allowed.error().message);
+          if (!allowed) return Deny(allowed.error().message);
+          Decode([this, &channel](const discovery::Query& query) { AnswerWhenCurrent(query, channel); });
         });
   };
   pending_ = context_.proofs.Run(signature_.identity, msp::ProofTurns::ClientAt(call_->peer()), check);
@@ -169,11 +185,13 @@ void DiscoveryCall::AnswerAboutPeer() {
       },
       [this](const Result<void>& allowed) {
         if (!allowed) return Deny(allowed.error().message);
-        if (!DecodedQuery().has_local_peers()) return AddError("a query of this kind needs a channel");
-        const Members* members = context_.sources.everybody;
-        if (members == nullptr && !context_.channels.empty()) members = &context_.channels.begin()->second.members;
-        if (members == nullptr) return AddError("the peer serves no channel");
-        Add(DescribePeers(Listed(members->Known())));
+        Decode([this](const discovery::Query& query) {
+          if (!query.has_local_peers()) return AddError("a query of this kind needs a channel");
+          const Members* members = context_.sources.everybody;
+          if (members == nullptr && !context_.channels.empty()) members = &context_.channels.begin()->second.members;
+          if (members == nullptr) return AddError("the peer serves no channel");
+          Add(DescribePeers(Listed(members->Known())));
+        });
       });
 }
 
@@ -325,6 +343,7 @@ void DiscoveryCall::AddSerialized(base::ByteView result) {
     denied_.clear();
     return AnswerNext();
   }
+  if (memory_) memory_->AddMemory(result.size());
   response_.Element(1, result);
   ++answered_;
   AnswerNext();
@@ -335,6 +354,7 @@ void DiscoveryCall::Refuse(StatusCode code, std::string message) {
 }
 
 void DiscoveryCall::End(base::UnaryResult result) {
+  if (memory_) memory_->Answered(result.response.size());
   call_->Respond(std::move(result));
   const auto over = std::move(over_);
   over();

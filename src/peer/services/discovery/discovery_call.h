@@ -12,6 +12,7 @@
 #include "base/environment.h"
 #include "base/transport.h"
 #include "discovery/protocol.pb.h"
+#include "endorsement/admission.h"
 #include "msp/policy.h"
 #include "msp/proof_turns.h"
 #include "services/discovery/discovery.h"
@@ -55,7 +56,7 @@ class DiscoveryCall {
                                                       const msp::ChannelConfig& config, std::vector<Candidate>&)>;
 
   std::optional<base::WallTime> TimeForExpiry() const;
-  const discovery::Query& DecodedQuery();
+  void Decode(std::function<void(const discovery::Query&)> answer);
   void AnswerNext();
   void AnswerAboutPeer();
   void AnswerWhenCurrent(const discovery::Query& query, DiscoveryChannel& channel);
@@ -78,6 +79,8 @@ class DiscoveryCall {
   std::vector<std::string> channels_;  // one for each query
   std::set<std::string> denied_;       // the channels whose policy has refused the client
   discovery::Request request_;         // It is empty until the client has passed a check.
+  std::size_t fields_ = 0;             // of the request
+  std::optional<endorsement::AdmittedCall> memory_;
   msp::SignedData signature_;
   std::size_t answered_ = 0;    // so many queries
   wire::FieldWriter response_;  // a discovery.Response
