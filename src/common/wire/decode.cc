@@ -21,6 +21,8 @@ namespace {
 constexpr char kMalformed[] = "proto: cannot parse invalid wire-format data";
 constexpr char kNotUtf8[] = "string field contains invalid UTF-8";
 constexpr int kMaxDepth = 1000;
+// Replacing an unusual encoding takes two more copies, and nested messages may each need it.
+constexpr std::size_t kMaxUnusualBytes = 8UL << 20;
 
 // The first thing that is wrong; null if there is nothing.
 const char* FindFault(const Descriptor& type, base::ByteView bytes, int depth) {
@@ -123,9 +125,12 @@ base::Result<FlatMessage> ReadInPlace(const google::protobuf::Message& type, bas
   if (const char* const fault = FindFault(*type.GetDescriptor(), bytes, 0)) {
     return base::Fail(base::ErrorCode::kInvalid, "{}", fault);
   }
-  if (CountFields(type, bytes, max_unusual_fields) <= max_unusual_fields) return ReadInPlace(type, bytes);
-  return base::Fail(base::ErrorCode::kExhausted, "a message in an unusual encoding may have at most {} fields",
-                    max_unusual_fields);
+  if (bytes.size() <= kMaxUnusualBytes && CountFields(type, bytes, max_unusual_fields) <= max_unusual_fields) {
+    return ReadInPlace(type, bytes);
+  }
+  return base::Fail(base::ErrorCode::kExhausted,
+                    "a message in an unusual encoding may have at most {} fields and {} bytes", max_unusual_fields,
+                    kMaxUnusualBytes);
 }
 
 }  // namespace grapevine::wire

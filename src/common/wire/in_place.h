@@ -20,7 +20,7 @@ base::Result<FlatMessage> ReadInPlace(base::Bytes& bytes) {
 }
 
 // Does the same for a sender that is not authenticated. Replacing an unusual encoding takes memory for each field, so
-// that fails with kExhausted if there are more than `max_unusual_fields`. It also refuses whatever Go refuses.
+// that fails with kExhausted beyond `max_unusual_fields` or 8 MiB. It also refuses whatever Go refuses.
 base::Result<FlatMessage> ReadInPlace(const google::protobuf::Message& type, base::Bytes& bytes,
                                       std::size_t max_unusual_fields);
 

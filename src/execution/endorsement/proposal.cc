@@ -334,10 +334,20 @@ std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposa
   return Authenticate(signed_proposal, parts, terms);
 }
 
+Result<void> CheckBytesBesideData(ByteView request, ByteView data) {
+  if (request.size() - data.size() <= kMaxBytesBesideData) return {};
+  return base::Fail(base::ErrorCode::kExhausted,
+                    "the request has more than the limit of {} bytes of headers, names and signatures",
+                    kMaxBytesBesideData);
+}
+
 Result<std::size_t> WeighProposal(ByteView signed_proposal) {
   // A decoded field takes up to 64 bytes, and AdmittedCall reckons with several copies of each byte.
   constexpr std::size_t kFieldWeight = 64 / AdmittedCall::kProposalCopies;
   if (signed_proposal.size() <= AdmittedCall::kSmallRequest) return signed_proposal.size();
+  if (auto fits = CheckBytesBesideData(signed_proposal, ContentAt(signed_proposal, {1, 2})); !fits) {
+    return std::unexpected(fits.error());
+  }
   std::size_t fields = 0;
   const auto count = [&](const google::protobuf::Message& type, std::initializer_list<std::uint32_t> path) {
     if (fields > kMaxProposalFields) return;

@@ -24,9 +24,14 @@ struct ProposalForm {
 };
 
 inline constexpr std::size_t kMaxProposalFields = 1'000'000;
+inline constexpr std::size_t kMaxBytesBesideData = 1UL << 20;
+
+// Only the data of a proposal or an envelope may be large, because the rest is copied before its sender is known.
+// Fails with kExhausted if a request has more than kMaxBytesBesideData other bytes.
+base::Result<void> CheckBytesBesideData(base::ByteView request, base::ByteView data);
 
 // Returns the size with which a proposal counts towards the memory budget: its bytes, and what decoding its fields
-// adds. It allocates nothing, and does not check the form. kExhausted if there are more than kMaxProposalFields.
+// adds. It allocates nothing, and does not check the form. kExhausted if it is beyond one of the two limits.
 base::Result<std::size_t> WeighProposal(base::ByteView signed_proposal);
 
 // Makes the checks of CheckForm.

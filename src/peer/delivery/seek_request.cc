@@ -9,6 +9,7 @@
 #include "orderer/ab.pb.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
+#include "wire/in_place.h"
 
 namespace grapevine::delivery {
 
@@ -16,6 +17,13 @@ namespace {
 
 constexpr std::int64_t kNanosecondsPerSecond = 1'000'000'000;
 constexpr std::uint64_t kNoEnd = std::numeric_limits<std::uint64_t>::max();
+
+// The sender is not authenticated yet, and a decoded field takes many times its bytes. A request has about 15 fields.
+bool DecodeSeekPart(base::ByteView bytes, google::protobuf::Message& part) {
+  constexpr std::size_t kMaxFields = 1000;
+  return wire::CountFields(part, bytes, kMaxFields) <= kMaxFields &&
+         part.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+}
 
 std::unexpected<SeekRefusal> BadRequest(const char* reason) {
   return std::unexpected(SeekRefusal{DeliverStatus::kBadRequest, reason});
@@ -58,18 +66,14 @@ const char* ToString(DeliverStatus status) {
 
 SeekResult<SeekEnvelope> ParseSeekEnvelope(base::ByteView envelope) {
   common::Envelope outer;
-  if (!outer.ParseFromArray(envelope.data(), static_cast<int>(envelope.size()))) {
-    return BadRequest("malformed_envelope");
-  }
+  if (!DecodeSeekPart(envelope, outer)) return BadRequest("malformed_envelope");
   common::Payload payload;
-  if (!payload.ParseFromString(outer.payload())) return BadRequest("malformed_payload");
+  if (!DecodeSeekPart(outer.payload(), payload)) return BadRequest("malformed_payload");
   if (!payload.has_header()) return BadRequest("no_header");
   common::ChannelHeader channel;
-  if (!channel.ParseFromString(payload.header().channel_header())) return BadRequest("malformed_channel_header");
+  if (!DecodeSeekPart(payload.header().channel_header(), channel)) return BadRequest("malformed_channel_header");
   common::SignatureHeader signature;
-  if (!signature.ParseFromString(payload.header().signature_header())) {
-    return BadRequest("malformed_signature_header");
-  }
+  if (!DecodeSeekPart(payload.header().signature_header(), signature)) return BadRequest("malformed_signature_header");
   if (!channel.has_timestamp()) return BadRequest("no_timestamp");
   return SeekEnvelope{.seconds = channel.timestamp().seconds(),
                       .nanoseconds = channel.timestamp().nanos(),
@@ -97,9 +101,7 @@ SeekResult<void> CheckTimestamp(const SeekEnvelope& envelope, base::WallTime now
 
 SeekResult<SeekInfo> ParseSeekInfo(base::ByteView serialized) {
   orderer::SeekInfo seek;
-  if (!seek.ParseFromArray(serialized.data(), static_cast<int>(serialized.size()))) {
-    return BadRequest("malformed_seek_info");
-  }
+  if (!DecodeSeekPart(serialized, seek)) return BadRequest("malformed_seek_info");
   return SeekInfo{.start = seek.has_start() ? ReadPosition(seek.start()) : SeekPosition(),
                   .stop = seek.has_stop() ? ReadPosition(seek.stop()) : SeekPosition(),
                   .wait = seek.behavior() != orderer::SeekInfo::FAIL_IF_NOT_READY,

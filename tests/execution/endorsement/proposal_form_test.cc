@@ -77,10 +77,13 @@ TEST(DecodedProposalTest, ATagThatOnlyGoRefusesHidesNoFields) {
   EXPECT_GT(WeighProposal(divided).value(), 4 * divided.size());
 }
 
-TEST(DecodedProposalTest, AnUnusualEncodingIsDecodedOnlyIfItHasFewFields) {
+TEST(DecodedProposalTest, AnUnusualEncodingIsDecodedOnlyIfItIsSmall) {
   const std::string is_init = wire::FieldWriter().Integer(3, 1).Take();  // Libraries write it after the arguments.
   using ::testing::HasSubstr;
   EXPECT_THAT(ReadForm(ProposalWithArguments(is_init, 10'000)).error().message, HasSubstr("at most 10000 fields"));
+  const std::string large = wire::FieldWriter().Element(1, std::string(8UL << 20, 'x')).Take();
+  EXPECT_THAT(ReadForm(ProposalWithArguments(is_init + large, 0)).error().message, HasSubstr("and 8388608 bytes"));
+  EXPECT_THAT(ReadForm(ProposalWithArguments(large, 0)).error().message, HasSubstr("invalid header type"));
   EXPECT_THAT(ReadForm(ProposalWithArguments(is_init, 9000)).error().message, HasSubstr("invalid header type"));
   EXPECT_THAT(ReadForm(ProposalWithArguments("", 10'000)).error().message, HasSubstr("invalid header type"));
 }

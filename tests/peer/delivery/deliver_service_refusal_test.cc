@@ -40,6 +40,18 @@ TEST(DeliverServiceRefusal, MalformedMessages) {
   ExpectRefused(world, world.Sign(payload.SerializeAsString(), world.member), "BAD_REQUEST", "malformed_seek_info");
 }
 
+TEST(DeliverServiceRefusal, APartWithVeryManyFieldsIsNotDecoded) {
+  ServiceWorld world;
+  std::string unknown_fields;
+  for (int i = 0; i < 1000; ++i) unknown_fields += "\x78\x01";
+  common::Payload payload = world.PayloadOf(Everything(), world.member);
+  payload.mutable_data()->append(unknown_fields);
+  ExpectRefused(world, world.Sign(payload.SerializeAsString(), world.member), "BAD_REQUEST", "malformed_seek_info");
+  payload.mutable_header()->mutable_channel_header()->append(unknown_fields);
+  ExpectRefused(world, world.Sign(payload.SerializeAsString(), world.member), "BAD_REQUEST",
+                "malformed_channel_header");
+}
+
 TEST(DeliverServiceRefusal, PositionsThatAreMissing) {
   ServiceWorld world;
   Ask ask = Everything();

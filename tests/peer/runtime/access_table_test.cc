@@ -206,6 +206,28 @@ TEST_F(AccessTableTest, ARequestBeyondALimitIsToldTheLimit) {
   ExpectExhausted("/discovery.Discovery/Discover", Signed(interest, client_), "10000 fields");
 }
 
+TEST_F(AccessTableTest, OnlyTheDataOfARequestMayBeLarge) {
+  const std::string large(endorsement::kMaxBytesBesideData + 1, 'x');
+  const std::string limit = std::to_string(endorsement::kMaxBytesBesideData) + " bytes of headers";
+  // This is a proposal, and an envelope too, with a long name of a channel.
+  const std::string long_header = Signed(Field(1, Field(1, Field(4, large))), client_);
+  ExpectExhausted("/protos.Endorser/ProcessProposal", long_header, limit);
+  ExpectExhausted("/orderer.AtomicBroadcast/Broadcast", long_header, limit);
+  ExpectExhausted("/gateway.Gateway/Evaluate", Field(3, long_header), limit);
+  ExpectExhausted("/gateway.Gateway/Endorse", Field(3, Proposal(client_, "")) + Field(4, large), limit);
+  ExpectExhausted("/gateway.Gateway/Submit", Field(2, large) + Field(3, Signed("payload", client_)), limit);
+  const std::string long_data = Proposal(client_, Field(1, "GetChainInfo") + Field(1, "mychannel") + Field(1, large));
+  ExpectExhausted("/gateway.Gateway/Endorse", Field(3, long_data) + Field(3, Field(2, "signature")), limit);
+  for (const auto& [path, request] : {std::pair("/protos.Endorser/ProcessProposal", long_data),
+                                      {"/gateway.Gateway/Evaluate", Field(3, long_data)},
+                                      {"/gateway.Gateway/Submit", Field(2, "other") + Field(3, long_data)},
+                                      {"/orderer.AtomicBroadcast/Broadcast", Signed(Field(2, large), client_)}}) {
+    const auto call = Send(path, request);
+    ASSERT_TRUE(world_.Await([&] { return call->code.has_value(); })) << path;
+    EXPECT_NE(call->code, base::StatusCode::kResourceExhausted) << path;
+  }
+}
+
 TEST(AccessTableDeathTest, AMethodWithoutARowCannotBeServed) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto serve = [](const char* method) {

@@ -37,6 +37,17 @@ base::Result<std::optional<base::Bytes>> ReadContent(const base::Bytes& request)
   return others.empty() ? request.Slice(*first) : base::Bytes(std::string(*first) + others);
 }
 
+// Content in several parts would have to be copied, so it does not count as data.
+base::Result<void> CheckBytesBesideContent(base::ByteView request) {
+  if (request.size() <= endorsement::kMaxBytesBesideData) return {};
+  base::ByteView content;
+  std::size_t parts = 0;
+  for (wire::FieldReader reader(request); reader.Next();) {
+    if (reader.field().IsBytes(kRequestContent)) content = ++parts == 1 ? reader.field().bytes : base::ByteView();
+  }
+  return endorsement::CheckBytesBesideData(request, content);
+}
+
 bool HasTransientData(base::ByteView signed_proposal) {
   const base::ByteView proposal = wire::ReadChecked(signed_proposal).bytes[1];
   wire::FieldReader payload(wire::ReadChecked(proposal).bytes[2]);
@@ -81,6 +92,7 @@ base::Result<std::size_t> WeighProposalRequest(const base::Bytes& request) {
                 kMaxRequestFields);
   }
   if (request.size() <= endorsement::AdmittedCall::kSmallRequest) return request.size();
+  if (auto fits = CheckBytesBesideContent(request); !fits) return std::unexpected(fits.error());
   const auto content = ReadContent(request);
   if (!content || !*content) return request.size();  // ReadProposalRequest says what is wrong.
   const auto weight = endorsement::WeighProposal(**content);
@@ -88,6 +100,7 @@ base::Result<std::size_t> WeighProposalRequest(const base::Bytes& request) {
 }
 
 base::Result<SubmitRequest> ReadSubmitRequest(const base::Bytes& request) {
+  if (auto fits = CheckBytesBesideContent(request); !fits) return std::unexpected(fits.error());
   const auto fields = wire::ReadFlat(request, {kRequestId, kRequestChannel});
   const auto content = ReadContent(request);
   if (!fields || !content) return Fail(ErrorCode::kInvalid, "the submit request is malformed");

@@ -63,8 +63,8 @@ void RelayedCall::Start() {
 }
 
 bool RelayedCall::Read() {
-  const auto refuse = [this](std::string reason) {
-    call_.Fail(StatusCode::kInvalidArgument, std::move(reason));
+  const auto refuse = [this](std::string reason, StatusCode code = StatusCode::kInvalidArgument) {
+    call_.Fail(code, std::move(reason));
     return false;
   };
   const base::Bytes& message = call_.request();
@@ -76,6 +76,9 @@ bool RelayedCall::Read() {
     return true;
   }
   auto request = ReadSubmitRequest(message);
+  if (!request && request.error().code == base::ErrorCode::kExhausted) {
+    return refuse(request.error().message, StatusCode::kResourceExhausted);
+  }
   if (!request) return refuse(request.error().message);
   request_.channel = std::move(request->channel);
   envelope_ = std::move(request->envelope);

@@ -7,13 +7,14 @@
 
 #include "common/common.pb.h"
 #include "delivery/client_name.h"
+#include "endorsement/proposal_form.h"
 #include "msp/consenters.h"
 #include "orderer/ab.pb.h"
 #include "services/access.h"
 #include "services/nested_fields.h"
 #include "services/relay/submission.h"
 #include "wire/field_reader.h"
-#include "wire/flat_message.h"
+#include "wire/in_place.h"
 
 namespace grapevine::services {
 
@@ -33,6 +34,9 @@ struct OrderedEnvelope {
 Result<OrderedEnvelope> ParseOrdered(const base::Bytes& message) {
   const auto envelope = wire::ReadFlat(message);
   const base::ByteView payload = envelope ? envelope->bytes[1] : base::ByteView();
+  if (auto fits = endorsement::CheckBytesBesideData(message, wire::ReadChecked(payload).bytes[2]); !fits) {
+    return std::unexpected(fits.error());
+  }
   // The fields lead through Payload and Header to ChannelHeader and SignatureHeader.
   auto channel = Follow(payload, {{1, true}, {1}, {4}});
   auto creator = Follow(payload, {{1, true}, {2}, {1}});
@@ -61,6 +65,9 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
 
   void OnMessage(base::Bytes message) override {
     auto parsed = ParseOrdered(message);
+    if (!parsed && parsed.error().code == base::ErrorCode::kExhausted) {
+      return Finish({.code = base::StatusCode::kResourceExhausted, .message = parsed.error().message, .details = {}});
+    }
     if (!parsed) return Answer(common::BAD_REQUEST, parsed.error().message);
     const auto channel = service_.channels_.find(parsed->channel);
     if (channel == service_.channels_.end()) {
@@ -134,8 +141,8 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
     stream_->Read(1);
   }
 
-  void Finish() {
-    if (!std::exchange(finished_, true)) stream_->Finish({});
+  void Finish(base::Status status = {}) {
+    if (!std::exchange(finished_, true)) stream_->Finish(std::move(status));
   }
 
   OrdererBroadcast& service_;
