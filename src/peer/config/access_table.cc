@@ -14,8 +14,10 @@ constexpr std::size_t kSignedQuestionBytes = 128UL << 10;
 constexpr std::size_t kQueryBytes = 1UL << 20;
 // This bounds the arguments and the transient data of a call from the web UI.
 constexpr std::size_t kPageCallBytes = 4UL << 20;
+// Fabric's orderers take a genesis block of 1 MiB.
+constexpr std::size_t kGenesisBlockBytes = 16UL << 20;
 
-constexpr auto MakeAccessRules() {
+constexpr auto RulesOfPeers() {
   using enum Audience;
   using enum Listener;
   return std::to_array<AccessRule>({
@@ -57,16 +59,41 @@ constexpr auto MakeAccessRules() {
       {kOperations, "/network.json", kOperators, kOperationsBodyBytes, "no text of the log under a foreign host name"},
       {kOperations, "/transactions.json", kOperators, kOperationsBodyBytes,
        "empty, except in `dev` under a loopback name"},
-      {kDevSocket, "/grapevine.Dev/*", kOwnUser, kMessageLimit},
-      {kDevPage, "/network", kAnyone, kOperationsBodyBytes, "the page has no data"},
-      {kDevPage, "/ledger/*", kOwnPage, kPageCallBytes},
-      {kOrderer, "/orderer.AtomicBroadcast/Deliver", kChannelPolicy, kQueryBytes, "`/Channel/Readers`"},
-      {kOrderer, "/orderer.AtomicBroadcast/Broadcast", kChannelPolicy, kMessageLimit, "`/Channel/Writers`"},
-      {kOrderer, "/grpc.health.v1.Health/Check", kAnyone, kEmptyRequestBytes},
   });
 }
 
-constexpr auto kAccessRules = MakeAccessRules();
+constexpr auto RulesOfTools() {
+  using enum Audience;
+  using enum Listener;
+  return std::to_array<AccessRule>({
+      {kDevSocket, "/grapevine.Dev/*", kOwnUser, kMessageLimit},
+      {kDevPage, "/", kAnyone, kOperationsBodyBytes, "the page has no data"},
+      {kDevPage, "/network", kAnyone, kOperationsBodyBytes, "the page has no data"},
+      {kDevPage, "/ledger/*", kOwnPage, kPageCallBytes},
+      {kDevAuthority, "/cainfo", kAnyone, kQueryBytes},
+      {kDevAuthority, "/enroll", kRegistered, kQueryBytes},
+      {kDevAuthority, "/reenroll", kRegistered, kQueryBytes},
+      {kDevAuthority, "/register", kRegistered, kQueryBytes},
+      {kDevAuthority, "/revoke", kRegistered, kQueryBytes},
+      {kDevAuthority, "/gencrl", kRegistered, kQueryBytes},
+      {kDevAuthority, "/certificates", kRegistered, kQueryBytes},
+      {kDevAuthority, "/identities", kRegistered, kQueryBytes},
+      {kDevAuthority, "/affiliations", kRegistered, kQueryBytes},
+      {kExplorer, "/", kAnyone, kOperationsBodyBytes, "the page has no data"},
+      {kExplorer, "/ledger/*", kOwnPage, kOperationsBodyBytes},
+      {kOrderer, "/orderer.AtomicBroadcast/Deliver", kChannelPolicy, kQueryBytes, "`/Channel/Readers`"},
+      {kOrderer, "/orderer.AtomicBroadcast/Broadcast", kChannelPolicy, kMessageLimit, "`/Channel/Writers`"},
+      {kOrderer, "/grpc.health.v1.Health/Check", kAnyone, kEmptyRequestBytes},
+      {kOrdererAdmin, "/participation/v1/*", kOrdererAdmins, kGenesisBlockBytes,
+       "web pages get no blocks and change nothing"},
+  });
+}
+
+constexpr auto kAccessRules = [] {
+  std::array<AccessRule, RulesOfPeers().size() + RulesOfTools().size()> all{};
+  std::ranges::copy(RulesOfTools(), std::ranges::copy(RulesOfPeers(), all.begin()).out);
+  return all;
+}();
 
 }  // namespace
 
@@ -78,6 +105,14 @@ const AccessRule* FindAccessRule(Listener listener, std::string_view path) {
     return rule.path.ends_with('*') ? path.starts_with(rule.path.substr(0, rule.path.size() - 1)) : path == rule.path;
   });
   return found == kAccessRules.end() ? nullptr : found;
+}
+
+std::size_t LargestRequestOf(Listener listener) {
+  std::size_t largest = 0;
+  for (const AccessRule& rule : kAccessRules) {
+    if (rule.listener == listener) largest = std::max(largest, rule.max_request_bytes);
+  }
+  return largest;
 }
 
 std::function<std::optional<std::size_t>(std::string_view method)> RequestLimitsOf(Listener listener) {

@@ -12,7 +12,18 @@
 
 namespace grapevine::config {
 
-enum class Listener : std::uint8_t { kPeer, kChaincodes, kAdminSocket, kOperations, kDevSocket, kDevPage, kOrderer };
+enum class Listener : std::uint8_t {
+  kPeer,
+  kChaincodes,
+  kAdminSocket,
+  kOperations,
+  kDevSocket,
+  kDevPage,
+  kOrderer,
+  kOrdererAdmin,
+  kExplorer,
+  kDevAuthority
+};
 
 enum class Audience : std::uint8_t {
   kAnyone,
@@ -26,7 +37,9 @@ enum class Audience : std::uint8_t {
   kOwnUser,            // The user of the process and root can open a Unix socket.
   kMonitoring,         // With TLS, it needs a client certificate.
   kOperators,          // As kMonitoring; without TLS, it must be on the peer's machine.
-  kOwnPage,            // PageAccess of a development network accepts it.
+  kOwnPage,            // PageAccess accepts it.
+  kOrdererAdmins,      // With client CAs, it needs a certificate of one; without, the port must be on loopback.
+  kRegistered,         // The CA knows its secret, or has issued its certificate.
 };
 
 // Only peer.maxRecvMsgSize and the memory budget limit the request.
@@ -43,6 +56,8 @@ struct AccessRule {
 std::span<const AccessRule> AccessRules();
 // Returns null if the listener must not serve the path.
 const AccessRule* FindAccessRule(Listener listener, std::string_view path);
+// Returns the size of the largest request that any of the listener's paths takes.
+std::size_t LargestRequestOf(Listener listener);
 // Returns the function for rpc::ServerOptions::request_limit.
 std::function<std::optional<std::size_t>(std::string_view method)> RequestLimitsOf(Listener listener);
 

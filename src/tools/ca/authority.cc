@@ -6,6 +6,7 @@
 #include "base/ascii.h"
 #include "ca/call.h"
 #include "ca/rights.h"
+#include "config/access_table.h"
 
 namespace grapevine::ca {
 namespace {
@@ -39,6 +40,13 @@ constexpr std::array<Route, 19> kRoutes = {{
     {"PUT", "affiliations/", AuthenticateByToken, RenameAffiliation},
     {"DELETE", "affiliations/", AuthenticateByToken, RemoveAffiliation},
 }};
+
+// A route is served only if its row in the table of access rules agrees on whether callers are authenticated.
+bool HasAccessRule(const Route& route) {
+  const std::string path = fmt::format("/{}", route.path.substr(0, route.path.find('/')));
+  const config::AccessRule* const rule = config::FindAccessRule(config::Listener::kDevAuthority, path);
+  return rule != nullptr && (rule->audience == config::Audience::kAnyone) == (route.authenticate == nullptr);
+}
 
 Outcome Serve(const Route& route, Call& call) {
   const bool is_open = route.authenticate == nullptr;
@@ -106,8 +114,9 @@ Answer Authority::Handle(const Request& request, base::WallTime now) {
             .notice = fmt::format("refused {} {}: there is no such route{}", request.method, request.target,
                                   path == "idemix/" ? ", since it issues no Idemix credentials" : "")};
   }
-  const auto* const route =
-      std::ranges::find_if(kRoutes, [&](const Route& one) { return one.path == path && one.method == request.method; });
+  const auto* const route = std::ranges::find_if(kRoutes, [&](const Route& one) {
+    return one.path == path && one.method == request.method && HasAccessRule(one);
+  });
   if (route == kRoutes.end()) {
     return AnswerRefusal(request, {405, 1, fmt::format("Method {} is not allowed", request.method)});
   }

@@ -2,11 +2,12 @@
 
 #include <utility>
 
+#include "config/access_table.h"
+
 namespace grapevine::app {
 namespace {
 
-constexpr unsigned kMaxAuthorityConnections = 256;  // Further ones wait.
-constexpr std::size_t kMaxAuthorityBodyBytes = 1UL << 20;
+constexpr unsigned kMaxAuthorityConnections = 256;           // Further ones wait.
 constexpr std::size_t kMaxAuthorityHeadBytes = 256UL << 10;  // A token has the certificate with all its attributes.
 constexpr base::Duration kAuthorityRequestTimeout = std::chrono::seconds(60);
 
@@ -36,9 +37,10 @@ base::Result<void> AuthorityServer::Start(Listener& listener) {
   listener.watch.reset();
   auto identity = owner_.tls_identity();
   if (!identity) return std::unexpected(identity.error());
-  const auto refused = [this](const std::string& reason) {
+  const std::size_t largest = config::LargestRequestOf(config::Listener::kDevAuthority);
+  const auto refused = [this, largest](const std::string& reason) {
     if (reason != "body_too_large") return;
-    owner_.report(fmt::format("refused a request of more than {} bytes", kMaxAuthorityBodyBytes));
+    owner_.report(fmt::format("refused a request of more than {} bytes", largest));
   };
   auto server =
       runtime::HttpServer::Adopt(loop_, std::move(socket),
@@ -47,7 +49,7 @@ base::Result<void> AuthorityServer::Start(Listener& listener) {
                                   .max_connections = kMaxAuthorityConnections,
                                   .max_connections_per_host = kMaxAuthorityConnections,
                                   .connection_time = kAuthorityRequestTimeout,
-                                  .max_body_bytes = kMaxAuthorityBodyBytes,
+                                  .max_body_bytes = largest,
                                   .connection_bytes = kMaxAuthorityHeadBytes,
                                   .refused = refused},
                                  [this](const base::HttpRequest& request, runtime::HttpServer::Respond respond) {

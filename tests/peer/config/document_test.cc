@@ -77,16 +77,25 @@ TEST(ConfigDocumentTest, ShowsTheTablesOfTheLevels) {
   EXPECT_EQ(documented, expected);
 }
 
-std::string TableRow(const AccessRule& rule) {
+// Returns the cells that follow the path.
+std::string AccessCells(const AccessRule& rule) {
   constexpr std::array kListeners = {"peer",           "chaincodes",   "admin socket", "operations",
-                                     "`dev`'s socket", "`dev`'s page", "orderer"};
-  constexpr std::array kAudiences = {"anyone",           "known identities",
-                                     "own organisation", "own administrators",
-                                     "policy",           "the launched chaincode",
-                                     "own user",         "monitoring",
-                                     "operators",        "own page"};
+                                     "`dev`'s socket", "`dev`'s page", "orderer",      "the orderer's admin port",
+                                     "`explore`",      "`dev`'s CAs"};
+  constexpr std::array kAudiences = {"anyone",
+                                     "known identities",
+                                     "own organisation",
+                                     "own administrators",
+                                     "policy",
+                                     "the launched chaincode",
+                                     "own user",
+                                     "monitoring",
+                                     "operators",
+                                     "own page",
+                                     "a client certificate, or the own machine",
+                                     "registered identities"};
   const bool is_limited = rule.max_request_bytes != kMessageLimit;
-  return fmt::format("| `{}` | {} | {}{}{} | {} |\n", rule.path, kListeners.at(static_cast<std::size_t>(rule.listener)),
+  return fmt::format(" | {} | {}{}{} | {} |\n", kListeners.at(static_cast<std::size_t>(rule.listener)),
                      kAudiences.at(static_cast<std::size_t>(rule.audience)), rule.check.empty() ? "" : ": ", rule.check,
                      is_limited ? fmt::format("{} KiB", rule.max_request_bytes >> 10) : "message");
 }
@@ -98,7 +107,13 @@ TEST(ConfigDocumentTest, ShowsTheTableOfAccessRules) {
     if (line.starts_with("| `/")) documented += line + "\n";
   }
   std::string expected;
-  for (const AccessRule& rule : AccessRules()) expected += TableRow(rule);
+  // Neighbours that differ only in their paths share a row.
+  for (const AccessRule& rule : AccessRules()) {
+    const std::string cells = AccessCells(rule);
+    const bool is_like_last = expected.ends_with(cells);
+    if (is_like_last) expected.resize(expected.size() - cells.size());
+    expected += fmt::format("{} `{}`{}", is_like_last ? "," : "|", rule.path, cells);
+  }
   EXPECT_TRUE(documented == expected) << "the table must be:\n" << expected;
 }
 

@@ -106,6 +106,20 @@ TEST_F(RealOrderer, TheAdminPortServesOnlyClientsOfItsAuthorities) {
   }
 }
 
+TEST_F(RealOrderer, WithoutTlsTheAdminPortGivesNoBlockUnderAForeignName) {
+  OrdererOptions options = Usual();
+  options.admin_client_authorities.clear();
+  const auto orderer = OpenOrderer(options).value();
+  ASSERT_TRUE(JoinGenesis(*orderer));
+  const auto get = [&](const std::string& host, const std::string& path) {
+    return test::RunCurl(loop, "-o /dev/null -H 'Host: " + host + "' http://" + orderer->admin_endpoint() + path);
+  };
+  EXPECT_EQ(get("localhost:7053", "/participation/v1/channels/mychannel/blocks/0"), " 200");
+  EXPECT_EQ(get("evil.example", "/participation/v1/channels/mychannel/blocks/0"), " 403");
+  EXPECT_EQ(get("orderer.example.com", "/participation/v1/channels/mychannel"), " 200");
+  EXPECT_EQ(get("localhost", "/other"), " 404");
+}
+
 TEST_F(RealOrderer, SaysWhatKeepsItFromStarting) {
   const auto first = OpenOrderer(Usual()).value();
   EXPECT_THAT(RefusalOf(Usual()), ::testing::HasSubstr("data folder"));

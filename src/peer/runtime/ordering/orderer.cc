@@ -5,6 +5,7 @@
 
 #include "config/access_table.h"
 #include "config/levels.h"
+#include "http/host_name.h"
 #include "msp/signer.h"
 #include "rpc/socket.h"
 #include "runtime/configuration_file.h"
@@ -17,8 +18,20 @@ using base::Result;
 
 namespace {
 
-constexpr std::size_t kMaxAdminRequestBytes = 16UL << 20;  // Fabric's orderers take 1 MiB
 constexpr base::Duration kAdminConnectionTime = std::chrono::seconds(60);
+
+// A web site whose name leads to this machine could otherwise read the ledger, unless the port has TLS.
+bool AsksForBlockUnderForeignName(const base::HttpRequest& request) {
+  const auto host = request.headers.find("host");
+  return request.path.contains("/blocks/") && host != request.headers.end() && !IsLoopbackName(host->second) &&
+         host->second != request.server;
+}
+
+base::HttpResponse RefuseForeignName() {
+  return {.status = 403,
+          .headers = {{"Content-Type", "application/json"}},
+          .body = R"({"error":"without TLS, blocks are served only under the names 127.0.0.1 and localhost"})"};
+}
 
 std::uint64_t SeedForNonces() {
   std::random_device device;
@@ -99,17 +112,25 @@ Result<void> Orderer::ListenForAdmins() {
   // Up to release 0.4, requests from web pages were served like any other.
   const bool ignores_origin = config::Keeps(ReadVariable(ReadProcessEnvironment(), config::kLevelVariable),
                                             config::FormerRule::kOrdererIgnoresOrigin);
+  static constexpr config::Listener kListener = config::Listener::kOrdererAdmin;
+  const auto serve = [this, is_secure, ignores_origin](base::HttpRequest request, HttpServer::Respond respond) {
+    if (!is_secure && AsksForBlockUnderForeignName(request)) {
+      respond(RefuseForeignName());
+      return base::Handle();
+    }
+    // A path without a row gets the answer for an unknown one.
+    if (config::FindAccessRule(kListener, request.path) == nullptr) request.path.clear();
+    if (ignores_origin) request.headers.erase("origin");
+    return participation_->Serve(request, std::move(respond));
+  };
   auto admin = HttpServer::Listen(host_.loop,
                                   {.listen_address = address,
                                    .identity = is_secure ? tls_ : nullptr,
                                    .client_authorities = options_.admin_client_authorities,
                                    .require_client_certificate = is_secure,
                                    .connection_time = kAdminConnectionTime,
-                                   .max_body_bytes = kMaxAdminRequestBytes},
-                                  [this, ignores_origin](base::HttpRequest request, HttpServer::Respond respond) {
-                                    if (ignores_origin) request.headers.erase("origin");
-                                    return participation_->Serve(request, std::move(respond));
-                                  });
+                                   .max_body_bytes = config::LargestRequestOf(kListener)},
+                                  serve);
   if (!admin) return base::Wrap(admin.error(), "the orderer's admin port");
   admin_ = std::move(*admin);
   return {};

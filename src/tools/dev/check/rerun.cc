@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "config/access_table.h"
 #include "dev/dev_files.h"
 #include "dev/dev_nodes.h"
 #include "os/remove_folder.h"
@@ -43,7 +44,9 @@ Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
   std::filesystem::create_directories(task_.empty_folder + "/tmp", error);
   if (error)
     return Fail(ErrorCode::kIo, "cannot make a temporary folder in '{}': {}", world.layout.own(), error.message());
-  auto server = rpc::GrpcServer::Listen(world.waiter.loop(), {});
+  rpc::ServerOptions options;
+  options.request_limit = config::RequestLimitsOf(config::Listener::kChaincodes);
+  auto server = rpc::GrpcServer::Listen(world.waiter.loop(), std::move(options));
   if (!server) return std::unexpected(server.error());
   server_ = std::move(*server);
   serving_ = server_->ServeStream("/protos.ChaincodeSupport/Register",
@@ -73,11 +76,13 @@ void Rerun::Accept(std::unique_ptr<base::Stream> stream) {
   const auto over = [this](const std::string& reason) {
     if (!is_finished_) timer_ = environment_.executor.After(kExitTimeout, [this, reason] { Exited(reason); });
   };
+  const auto registers = [accepted = stream.get()](const std::string&) {
+    accepted->SetReceiveLimit(base::Stream::kTransportLimit);
+    return Result<void>();
+  };
   stream_ = std::make_unique<chaincode::ChaincodeStream>(
       environment_, std::move(stream), chaincode::StreamConfig(),
-      chaincode::ChaincodeStream::Observer{.registers = [](const std::string&) { return Result<void>(); },
-                                           .ready = [this] { BeginStep(); },
-                                           .over = over});
+      chaincode::ChaincodeStream::Observer{.registers = registers, .ready = [this] { BeginStep(); }, .over = over});
 }
 
 void Rerun::BeginStep() {
