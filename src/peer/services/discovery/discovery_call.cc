@@ -8,6 +8,7 @@
 
 #include "delivery/client_name.h"
 #include "endorsement/access.h"
+#include "endorsement/admission.h"
 #include "endorsement/proposal_log.h"
 #include "services/client_path.h"
 #include "services/discovery/discovery_access.h"
@@ -131,9 +132,10 @@ void DiscoveryCall::Decode(std::function<void(const discovery::Query&)> answer) 
   };
   if (memory_ || context_.config.admission == nullptr) return decode();
   const base::PeerInfo& peer = call_->peer();
-  memory_.emplace(*context_.config.admission,
-                  PathOf(delivery::ClientOf(peer, context_.config.mutual_tls), signature_.identity, peer),
-                  AdmittedCall::Kind::kEvaluation, signature_.data.size() + fields_ * kFieldWeight);
+  memory_ = std::make_shared<AdmittedCall>(
+      *context_.config.admission,
+      PathOf(delivery::ClientOf(peer, context_.config.mutual_tls), signature_.identity, peer),
+      AdmittedCall::Kind::kEvaluation, signature_.data.size() + fields_ * kFieldWeight);
   memory_->TakeMemory() ? decode() : memory_->AwaitMemory(std::move(decode));
 }
 

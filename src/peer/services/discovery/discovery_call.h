@@ -12,13 +12,16 @@
 #include "base/environment.h"
 #include "base/transport.h"
 #include "discovery/protocol.pb.h"
-#include "endorsement/admission.h"
 #include "msp/policy.h"
 #include "msp/proof_turns.h"
 #include "services/discovery/discovery.h"
 #include "services/discovery/endorser_search.h"
 #include "services/discovery/member_identities.h"
 #include "wire/field_writer.h"
+
+namespace grapevine::endorsement {
+class AdmittedCall;
+}
 
 namespace grapevine::services {
 
@@ -80,7 +83,7 @@ class DiscoveryCall {
   std::set<std::string> denied_;       // the channels whose policy has refused the client
   discovery::Request request_;         // It is empty until the client has passed a check.
   std::size_t fields_ = 0;             // of the request
-  std::optional<endorsement::AdmittedCall> memory_;
+  std::shared_ptr<endorsement::AdmittedCall> memory_;
   msp::SignedData signature_;
   std::size_t answered_ = 0;    // so many queries
   wire::FieldWriter response_;  // a discovery.Response
