@@ -12,6 +12,7 @@
 #include "endorsement/chaincode_call.h"
 #include "endorsement/execution.h"
 #include "endorsement/private_wait.h"
+#include "endorsement/refused_query.h"
 
 namespace grapevine::endorsement {
 
@@ -97,10 +98,31 @@ class RequestAnswer {
   void BeginAfter(const NeededSets& sets) {
     ReadWhenStored(context_, *scope_, sets, pending_, [this](const Result<void>& stored) {
       if (stored) return Begin();
-      scope_->SetUnavailable(stored.error().message);
+      if (!RefuseQuery(stored.error()) && scope_->root().unavailable.empty())
+        scope_->SetUnavailable(stored.error().message);
       auto respond = std::move(respond_);  // may destroy this object
       respond(std::unexpected(stored.error()));
     });
+  }
+
+  // Makes the proposal fail, whatever its chaincode does with the error. Returns false unless the request is a query of
+  // private data that this peer cannot answer for now.
+  bool RefuseQuery(const base::Error& error) {
+    if (error.code != ErrorCode::kUnavailable || requests_->collections().has_refused()) return false;
+    // Only the error tells whether a continued query is a private one.
+    const base::ByteView collection = QueriedCollection(request_);
+    const bool names_collection = error.message.contains("collection '");
+    const bool is_continued =
+        request_.type == Message::QUERY_STATE_NEXT && (names_collection || error.message.contains("private data"));
+    if (collection.empty() && !is_continued) return false;
+    const std::string name = names_collection || is_continued ? "" : fmt::format("collection '{}': ", collection);
+    scope_->SetUnavailable(
+        fmt::format("{}{}{} (see `grapevine privatedata status`)", kRefusedQuery, name, error.message));
+    context_.environment.metrics
+        .GetCounter("grapevine_private_refused_queries", "Ranges and queries of private data that the peer has refused",
+                    {{"channel", scope_->config->channel_id()}, {"chaincode", requests_->chaincode()}})
+        .Add();
+    return true;
   }
 
   void Begin() {
@@ -132,6 +154,7 @@ class RequestAnswer {
       if (misses == 2) missed->first = {};
       if (misses <= 2) return BeginAfter(*missed);
     }
+    if (!answer) RefuseQuery(answer.error());
     request_ = {};
     context_.values.Update(std::exchange(requests_->forms(), {}));
     ReportCutQueries(context_, *scope_, *requests_);

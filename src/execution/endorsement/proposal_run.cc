@@ -14,6 +14,7 @@
 #include "endorsement/private_wait.h"
 #include "endorsement/proposal_form.h"
 #include "endorsement/proposal_log.h"
+#include "endorsement/refused_query.h"
 #include "endorsement/unchanged_definition.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
@@ -412,6 +413,10 @@ void ProposalRun::Ended(Result<Message> message) {
     call->EndTurn();
     call->Charge(StepCost::Of(0, bytes));
     call->AddMemory(bytes * AdmittedCall::kResultCopies);
+  }
+  if (IsRefusedQuery(scope_->unavailable)) {
+    LogFailure(context_.environment.log, signed_proposal_, scope_->unavailable);
+    return Respond(ErrorResponse(scope_->unavailable));
   }
   if (!scope_->unavailable.empty()) return Refuse(StatusCode::kUnavailable, scope_->unavailable);
   if (scope_->missed_change) {

@@ -8,6 +8,13 @@
 
 namespace grapevine::privatedata {
 
+// Says what a range or query does if a live key of its collection lacks its value, and that loss is not accepted.
+enum class IncompleteQueries : std::uint8_t {
+  kAnswer,
+  kRefuseInOutage,  // It fails while listeners still wait for the key's block.
+  kRefuse,
+};
+
 // Keys of peer.gossip.pvtData, unless another key is named.
 struct StoreConfig {
   // transientstoreMaxBlockRetention: sets are kept while the ledger grows by so many blocks.
@@ -31,6 +38,8 @@ struct StoreConfig {
   bool refuses_outdated_rows = false;
   // grapevine.privateData.eraseExpiredWithin: expired values leave the disk within about this time.
   base::Duration erase_expired_within = std::chrono::minutes(1);
+  // grapevine.privateData.incompleteQueries
+  IncompleteQueries incomplete_queries = IncompleteQueries::kAnswer;
 };
 
 // Bounds without a key. What one sender may take of `max_bytes` and `max_waiting_bytes` is what is free then: nobody

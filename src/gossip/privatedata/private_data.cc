@@ -1,5 +1,6 @@
 #include "privatedata/private_data.h"
 
+#include "privatedata/store/query_guard.h"
 #include "privatedata/waiting/missing_table.h"
 
 namespace grapevine::privatedata {
@@ -18,7 +19,9 @@ void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string
                      channel, config_, limits);
 }
 
-void PrivateData::ReportOutdatedRows(const std::string& channel) {
+void PrivateData::SetQueryRules(const std::string& channel, const std::string& organization) {
+  readers_->guard().rule = config_.incomplete_queries;
+  readers_->guard().organization = organization;
   base::Counter& queries = environment_.metrics.GetCounter(
       "grapevine_private_outdated_queries",
       "Ranges and queries that used a previous value because the newest is missing", {{"channel", channel}});

@@ -96,7 +96,7 @@ class PrivateData {
                      {.gossip = parts.gossip, .crypto = parts.crypto, .ledger = parts.ledger, .writer = writer_},
                      channel, config) {
     if (parts.chain) StartFetching(parts, channel, limits);
-    ReportOutdatedRows(channel);
+    SetQueryRules(channel, parts.gossip.organization());
     writer_.OnChange([this] { changes_.Tell(); });
   }
 
@@ -147,6 +147,12 @@ class PrivateData {
   // block to block. The observer of OnChange runs when that ends.
   bool IsPending(std::uint64_t block) const;
 
+  // Lets queries answer without the collection's missing values of blocks below `end`, which are still asked for.
+  // `done` runs once, in a later event, unless this object is destroyed first. It gets the errors of the store.
+  void AcceptLoss(const CollectionName& collection, std::uint64_t end, SetWriter::Done done) {
+    writer_.AcceptLoss(collection, end, std::move(done));
+  }
+
   // The next four functions serve released programs. IsAwaited replaces them.
   //
   // Calls `done` once, in a later event, when no set of the transaction is awaited. Returns nullopt if none is now.
@@ -184,7 +190,7 @@ class PrivateData {
   class ReadWait;
 
   void StartFetching(const PrivateDataParts& parts, const std::string& channel, const PrivateDataLimits& limits);
-  void ReportOutdatedRows(const std::string& channel);
+  void SetQueryRules(const std::string& channel, const std::string& organization);
   bool IsLate(const CollectionName& collection, const state::Version& first, const state::Version& last) const;
 
   const ledger::Ledger& ledger_;

@@ -364,6 +364,11 @@ constexpr ConfigKey kKeys[] = {
      "listeners do not wait for an unreachable member that may have the data of an invalid transaction"},
     {"grapevine.privateData.refuseOutdatedRows", kRaw, "private data", &At<&C::private_data, &P::refuses_outdated_rows>,
      "a range or query fails at a key whose newest value is missing, instead of giving the previous value"},
+    OneOf({"grapevine.privateData.incompleteQueries", kWhenAbsent, "private data",
+           &At<&C::private_data, &P::incomplete_queries>,
+           "what a range or query does while its collection lacks a value: answer, fail while listeners wait for it, "
+           "or fail until its loss is accepted"},
+          {{"answer", "refuseInOutage", "refuse"}, "names no rule for queries", true}),
     {"grapevine.privateData.eraseExpiredWithin", kUnlessPositive, "private data",
      &At<&C::private_data, &P::erase_expired_within>,
      "expired values leave the disk within about this time, or a minute if that is longer"},

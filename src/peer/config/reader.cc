@@ -441,8 +441,10 @@ class Reader {
   }
 
   void NegativeIsDefault(const ConfigKey& key, const std::string& text) {
+    // An earlier level's default need not be Fabric's.
+    const char* const origin = FindLevelDefault(level_, key.name).empty() ? ", as in Fabric" : " at this level";
     Add(Severity::kWarning, key.name, text,
-        fmt::format("is negative, so the default {} is used, as in Fabric", DefaultOf(key)), "correct it");
+        fmt::format("is negative, so the default {} is used{}", DefaultOf(key), origin), "correct it");
   }
 
   void Refuse(const ConfigKey& key, const std::string& text, std::string rule, std::string remedy) {

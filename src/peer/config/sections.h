@@ -42,6 +42,7 @@ struct PrivateDataConfig {
   bool logs_purged_keys = true;                // ledger.pvtdataStore.purgedKeyAuditLogging
   bool refuses_outdated_rows = false;          // grapevine.privateData.refuseOutdatedRows
   base::Duration erase_expired_within = 1min;  // grapevine.privateData.eraseExpiredWithin
+  std::string incomplete_queries = "answer";   // grapevine.privateData.incompleteQueries
 
   friend bool operator==(const PrivateDataConfig&, const PrivateDataConfig&) = default;
 };

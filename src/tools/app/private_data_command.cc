@@ -1,10 +1,11 @@
-// `grapevine privatedata status`.
+// `grapevine privatedata status | accept-loss`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "app/subcommands.h"
@@ -21,6 +22,9 @@ namespace {
 
 struct PrivateDataOptions {
   NodeTarget target;
+  std::string chaincode;
+  std::string collection;
+  std::optional<std::uint64_t> through;
 };
 
 std::string NumberIn(const json& entry, const char* name) {
@@ -41,6 +45,34 @@ void PrintMissing(const json& collection, std::ostream& out) {
   fmt::print(out, "  asked without success: {}\n", asked.empty() ? "no peer yet" : Printable(asked));
 }
 
+void PrintLoss(const std::string& chaincode, const std::string& collection, const json& loss, std::ostream& out) {
+  fmt::print(out, "{}: ", Printable(chaincode + "/" + collection));
+  if (!loss.contains("lastBlock")) {
+    const bool is_member = loss.value("state", "") != "notMember";
+    return fmt::print(out, "{}\n", is_member ? "no key lacks its value" : "this organisation is no member");
+  }
+  fmt::print(out, "{} keys of blocks {} to {} lack their values{}; queries {}\n", NumberIn(loss, "lackingKeys"),
+             NumberIn(loss, "firstBlock"), NumberIn(loss, "lastBlock"),
+             loss.contains("acceptedThrough") ? ", accepted through block " + NumberIn(loss, "acceptedThrough") : "",
+             loss.value("refusesQueries", false) ? "are refused" : "answer without them");
+}
+
+// An older peer reports none of these.
+void PrintProgress(const json& channel, std::ostream& out) {
+  const bool is_comparing = channel.value("comparing", false);
+  if (is_comparing || channel.contains("olderBlocks")) {
+    const json older = channel.value("olderBlocks", json::object());
+    fmt::print(
+        out, "the store is {}{}\n", is_comparing ? "being compared with all blocks" : "looking at older blocks",
+        older.empty() ? "" : fmt::format(": at block {} of {}", NumberIn(older, "next"), NumberIn(older, "end")));
+  } else if (channel.contains("comparing")) {
+    fmt::print(out, "the store has been compared with all blocks\n");
+  }
+  if (channel.contains("listenerWait")) {
+    fmt::print(out, "listeners for private data wait for block {}\n", NumberIn(channel, "listenerWait"));
+  }
+}
+
 void PrintPrivateData(const json& channel, std::ostream& out) {
   const std::string name = Printable(channel.value("channel", ""));
   const std::string pushed =
@@ -54,17 +86,22 @@ void PrintPrivateData(const json& channel, std::ostream& out) {
     fmt::print(out, "private data of blocks below {} was lost: since {} what is missing is asked of other members\n",
                NumberIn(lost, "height"), Printable(lost.value("since", "")));
   }
+  PrintProgress(channel, out);
   const json& collections = channel["collections"];
   if (collections.empty()) return fmt::print(out, "no collection has any for this organisation\n");
-  TextTable table = {{"CHAINCODE", "COLLECTION", "SETS", "BYTES", "MISSING", "EXPIRED", "PURGED KEYS"}};
+  TextTable table = {{"CHAINCODE", "COLLECTION", "SETS", "BYTES", "MISSING", "EXPIRED", "PURGED KEYS", "STATE"}};
   for (const json& collection : collections) {
     table.push_back({collection.value("chaincode", ""), collection.value("collection", ""),
                      NumberIn(collection, "sets"), NumberIn(collection, "bytes"), NumberIn(collection, "missing"),
-                     NumberIn(collection, "expired"), NumberIn(collection, "purged")});
+                     NumberIn(collection, "expired"), NumberIn(collection, "purged"),
+                     collection.value("completeness", json::object()).value("state", "unchecked")});
   }
   PrintRows(table, out);
   for (const json& collection : collections) {
     if (collection.contains("missingSets")) PrintMissing(collection, out);
+    const json loss = collection.value("completeness", json::object());
+    if (loss.contains("lastBlock"))
+      PrintLoss(collection.value("chaincode", ""), collection.value("collection", ""), loss, out);
   }
 }
 
@@ -121,6 +158,51 @@ Result<bool> ShowStatus(const PrivateDataOptions& options, std::ostream& out) {
   return has_any;
 }
 
+// The operator names the block, so that no loss is accepted that came after the one that was shown.
+Result<void> AcceptLoss(const PrivateDataOptions& options, std::ostream& out) {
+  const auto client = ConnectTo(options.target);
+  if (!client) return std::unexpected(client.error());
+  json request = {
+      {"channel", options.target.channel}, {"chaincode", options.chaincode}, {"collection", options.collection}};
+  auto loss = CallNode(**client, kAdminPrivateLoss, CompactJson(request));
+  if (loss && options.through) {
+    request["through"] = std::to_string(*options.through);
+    loss = CallNode(**client, kAdminAcceptLoss, CompactJson(request));
+    if (loss) loss = CallNode(**client, kAdminPrivateLoss, CompactJson(request));
+  }
+  if (!loss) return std::unexpected(loss.error());
+  if (options.target.json) {
+    fmt::print(out, "{}\n", PrintableJson(*loss));
+    return {};
+  }
+  PrintLoss(options.chaincode, options.collection, *loss, out);
+  if (loss->value("state", "") == "incomplete") {
+    fmt::print(out, "to accept this loss, repeat the command with --through {}\n", NumberIn(*loss, "lastBlock"));
+  }
+  return {};
+}
+
+void AddAcceptLossCommand(CLI::App& data, CommandContext& context) {
+  CLI::App* accept =
+      data.add_subcommand("accept-loss", "Show what a collection lacks, and let queries answer without it");
+  const auto options = std::make_shared<PrivateDataOptions>();
+  AddTargetOptions(*accept, options->target);
+  accept->add_option(kChannelOption, options->target.channel, "The channel")->type_name("CHANNEL")->required();
+  accept->add_option("chaincode", options->chaincode, "The chaincode's name")->required();
+  accept->add_option("collection", options->collection, "The collection's name")->required();
+  accept->add_option("--through", options->through, "Accept the loss of values up to this block")->type_name("BLOCK");
+  accept->callback([&context, options] {
+    if (const auto done = AcceptLoss(*options, context.out); !done) context.Fail(done.error());
+  });
+  accept->footer(
+      "Without --through, the command only shows the loss. An acceptance holds for this peer, and cannot be "
+      "withdrawn.\n"
+      "It deletes nothing, and the peer goes on asking for the values.\n"
+      "Examples:\n"
+      "  grapevine privatedata accept-loss -c mychannel marbles prices\n"
+      "  grapevine privatedata accept-loss -c mychannel marbles prices --through 1200");
+}
+
 }  // namespace
 
 void AddPrivateDataCommand(CLI::App& app, CommandContext& context) {
@@ -141,6 +223,7 @@ void AddPrivateDataCommand(CLI::App& app, CommandContext& context) {
       "Examples:\n"
       "  grapevine privatedata status\n"
       "  grapevine privatedata status -c mychannel --json");
+  AddAcceptLossCommand(*data, context);
 }
 
 }  // namespace grapevine::app

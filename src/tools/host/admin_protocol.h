@@ -80,9 +80,20 @@ inline constexpr const char* kAdminQuery = "/grapevine.Admin/Query";
 // {"channel", "height": private data of blocks below it was looked for, "pushed": {"sets", "bytes"}: not committed yet,
 //  "collections": [{"chaincode", "collection", "sets", "bytes", "missing", "expired": sets, "purged": keys,
 //                   "missingSince", "missingSets": [{"block", "transaction", "id", "since"}], newest block first, the
-//                   first ones, "asked": [endpoints or PKI-IDs of who was asked in vain]}],
+//                   first ones, "asked": [endpoints or PKI-IDs of who was asked in vain],
+//                   "completeness": as PrivateLoss; absent while the world state is not open}],
+//  "incompleteQueries": the setting, "listenerWait": the block for which listeners wait; absent if they do not,
+//  "comparing": whether the store is being compared with all blocks, "olderBlocks": {"next", "end"}: those that the
+//  store still has to look at; absent if there are none,
 //  "lost": {"height": private data of blocks below it was here and is looked for, "since"}; absent if nothing was lost}
 inline constexpr const char* kAdminPrivateData = "/grapevine.Admin/PrivateData";
+// {"channel", "chaincode", "collection"} ->
+// {"state": complete, incomplete, accepted, unchecked or notMember, "lackingKeys": live keys without their values,
+//  "firstBlock", "lastBlock": of these keys; absent if there are none, "acceptedThrough": a block; absent if no loss is
+//  accepted, "refusesQueries"}
+inline constexpr const char* kAdminPrivateLoss = "/grapevine.Admin/PrivateLoss";
+// {"channel", "chaincode", "collection", "through": the number of a shown block, as a text} -> {}
+inline constexpr const char* kAdminAcceptLoss = "/grapevine.Admin/AcceptLoss";
 // {"channel", "folder": to make, an absolute path; empty: one in the data folder} ->
 // {"channel", "folder", "lastBlock", "snapshotHash", "commitHash": both in hexadecimal, the latter empty if there is
 // none}

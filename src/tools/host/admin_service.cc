@@ -91,6 +91,13 @@ json DescribeSnapshot(const runtime::MadeSnapshot& made) {
           {"commitHash", base::ToHex(made.info.commit_hash)}};
 }
 
+Result<node::ChannelPeer*> FindPrivateChannel(runtime::Peer& peer, const std::string& channel) {
+  if (peer.FindLedger(channel) == nullptr) return std::unexpected(NotInChannel(peer, channel));
+  node::ChannelPeer* joined = peer.node() != nullptr ? peer.node()->FindChannel(channel) : nullptr;
+  if (joined != nullptr && joined->keeps_private_data() && joined->follower() != nullptr) return joined;
+  return base::Fail(ErrorCode::kUnavailable, "this peer keeps no committed private data of the channel");
+}
+
 }  // namespace
 
 Result<std::unique_ptr<AdminService>> AdminService::Listen(base::IoLoop& loop, runtime::Peer& peer,
@@ -124,6 +131,8 @@ AdminService::AdminService(base::IoLoop& loop, runtime::Peer& peer, std::string 
   Serve(kAdminKeys, &AdminService::Keys);
   Serve(kAdminQuery, &AdminService::Query);
   Serve(kAdminPrivateData, &AdminService::PrivateData);
+  Serve(kAdminPrivateLoss, &AdminService::PrivateLoss);
+  Serve(kAdminAcceptLoss, &AdminService::AcceptLoss);
   Serve(kAdminSnapshot, &AdminService::Snapshot);
   Serve(kAdminRelay, &AdminService::Relay);
 }
@@ -327,6 +336,31 @@ void AdminService::PrivateData(const CallPtr& call) {
   if (joined != nullptr) facts = FindPrivateDataFacts(*joined, peer_.node()->gossip(), channel);
   AnswerFromState(call, channel,
                   [facts = std::move(facts)](const follower::JudgedBlocks&) { return DescribePrivateData(facts); });
+}
+
+void AdminService::PrivateLoss(const CallPtr& call) {
+  const std::string channel = TextOf(*call, "channel");
+  const auto joined = FindPrivateChannel(peer_, channel);
+  if (!joined) return Refuse(*call, joined.error());
+  AnswerFromState(call, channel,
+                  [facts = FindPrivateDataFacts(**joined, peer_.node()->gossip(), channel),
+                   name = privatedata::CollectionName(TextOf(*call, "chaincode"), TextOf(*call, "collection"))](
+                      const follower::JudgedBlocks&) { return DescribePrivateLoss(facts, name); });
+}
+
+void AdminService::AcceptLoss(const CallPtr& call) {
+  const std::string channel = TextOf(*call, "channel");
+  const auto joined = FindPrivateChannel(peer_, channel);
+  if (!joined) return Refuse(*call, joined.error());
+  const auto block = base::ParseNumber<std::uint64_t>(TextOf(*call, "through"));
+  const std::uint64_t height = (*joined)->follower()->shown().height;
+  if (!block || *block >= height) {
+    return Refuse(*call,
+                  {ErrorCode::kInvalid, fmt::format("only losses below the shown height {} can be accepted", height)});
+  }
+  (*joined)->private_data()->AcceptLoss(
+      {TextOf(*call, "chaincode"), TextOf(*call, "collection")}, *block + 1,
+      [call](const Result<void>& done) { done ? Answer(*call, json::object()) : Refuse(*call, done.error()); });
 }
 
 void AdminService::Snapshot(const CallPtr& call) {

@@ -59,6 +59,8 @@ class AdminService {
   void Keys(const CallPtr& call);
   void Query(const CallPtr& call);
   void PrivateData(const CallPtr& call);
+  void PrivateLoss(const CallPtr& call);
+  void AcceptLoss(const CallPtr& call);
   void Snapshot(const CallPtr& call);
   void Relay(const CallPtr& call);
   // Reads a block of a channel that the peer is in, for `use`; at most kMaxReads at a time.

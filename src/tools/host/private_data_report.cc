@@ -1,11 +1,16 @@
 #include "host/private_data_report.h"
 
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/utc_time.h"
 #include "host/admin_report.h"
+#include "privatedata/reading/completeness.h"
+#include "privatedata/sets/collection_policy.h"
+#include "privatedata/store/query_guard.h"
+#include "validation/chaincode_definitions.h"
 
 namespace grapevine::app {
 
@@ -21,9 +26,48 @@ struct MissingSets {
   base::WallTime since = base::WallTime::max();  // the time of the set that is missing longest
 };
 
+std::unexpected<base::Error> PrivateStoreIsOpening() {
+  return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened: ask again soon");
+}
+
+base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& store, const follower::JudgedState& state,
+                                        const privatedata::CollectionName& name, bool checks_unseen) {
+  const auto loss = privatedata::CountLoss(store, state, name, checks_unseen);
+  if (!loss) return std::unexpected(loss.error());
+  const bool is_incomplete = loss->keys > 0 && loss->last_block >= loss->accepted_end;
+  const char* const known = loss->keys > 0 ? "accepted" : loss->is_member ? "complete" : "notMember";
+  json description = {{"state", is_incomplete      ? "incomplete"
+                                : loss->is_counted ? known
+                                                   : "unchecked"},
+                      {"lackingKeys", loss->keys},
+                      {"refusesQueries", is_incomplete && loss->last_block >= store.guard()->FirstRefusedBlock() &&
+                                             name.first != validation::kLifecycleNamespace}};
+  if (loss->keys > 0) description.update({{"firstBlock", loss->first_block}, {"lastBlock", loss->last_block}});
+  if (loss->accepted_end > 0) description["acceptedThrough"] = loss->accepted_end - 1;
+  return description;
+}
+
+// The rest of the status helps most when something is wrong, so a collection that cannot be checked fails nothing.
+void AddCompleteness(const PrivateDataFacts& facts, json& description) {
+  const privatedata::QueryGuard* const guard = facts.store->guard();
+  if (guard == nullptr || !facts.shown) return;
+  constexpr std::array kRuleNames = {"answer", "refuseInOutage", "refuse"};
+  description["incompleteQueries"] = kRuleNames.at(static_cast<std::size_t>(guard->rule));
+  if (const std::uint64_t block = guard->first_wait; block != privatedata::kNoOutage)
+    description["listenerWait"] = block;
+  const auto state = facts.shown->AtOneMoment();
+  if (!state) return;
+  const bool checks_unseen = !description.contains("olderBlocks");  // Otherwise all collections would be read whole.
+  for (json& collection : description["collections"]) {
+    auto found = DescribeCompleteness(
+        *facts.store, *state, {collection.value("chaincode", ""), collection.value("collection", "")}, checks_unseen);
+    if (found) collection["completeness"] = std::move(*found);
+  }
+}
+
 }  // namespace
 
-PrivateDataFacts FindPrivateDataFacts(const node::ChannelPeer& peer, const channel::GossipService& gossip,
+PrivateDataFacts FindPrivateDataFacts(node::ChannelPeer& peer, const channel::GossipService& gossip,
                                       const std::string& channel) {
   const privatedata::PrivateData& data = *peer.private_data();
   PrivateDataFacts facts{.channel = channel,
@@ -33,6 +77,10 @@ PrivateDataFacts FindPrivateDataFacts(const node::ChannelPeer& peer, const chann
                          .asked = {},
                          .loss = data.health().loss(),
                          .store = data.reader()};
+  if (follower::Follower* const validator = peer.follower()) {
+    facts.store = data.reader().PinnedAt(validator->shown().height);
+    facts.shown = std::make_shared<const follower::JudgedBlocks>(validator->shown_blocks());
+  }
   if (data.asked() == nullptr) return facts;
   std::map<wire::PkiId, std::string> names;
   for (const auto& member : gossip.PeersOfChannel(channel)) {
@@ -48,9 +96,9 @@ PrivateDataFacts FindPrivateDataFacts(const node::ChannelPeer& peer, const chann
 }
 
 base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
-  if (!facts.store->IsOpen()) {
-    return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened: ask again soon");
-  }
+  if (!facts.store->IsOpen()) return PrivateStoreIsOpening();
+  const auto progress = facts.store->ReadProgress();
+  if (!progress) return std::unexpected(progress.error());
   std::map<privatedata::CollectionName, MissingSets> missing;
   for (std::optional<privatedata::SetPlace> last;;) {
     const auto records = facts.store->ListMissing(last, kMissingSetsOfPage);
@@ -86,7 +134,26 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
                       {"collections", std::move(collections)}};
   if (facts.loss)
     description["lost"] = {{"height", facts.loss->end}, {"since", base::FormatRfc3339(facts.loss->since)}};
+  description["comparing"] = progress->is_comparing;
+  // A channel without private data stores its progress only now and then.
+  if (progress->older < progress->older_end && (progress->is_comparing || !facts.collections.empty())) {
+    description["olderBlocks"] = {{"next", progress->older}, {"end", progress->older_end}};
+  }
+  AddCompleteness(facts, description);
   return description;
+}
+
+base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const privatedata::CollectionName& collection) {
+  if (!facts.store->IsOpen()) return PrivateStoreIsOpening();
+  const auto state = facts.shown->AtOneMoment();
+  const auto package =
+      state ? state->CollectionsFor(collection.first, state->height()) : std::unexpected(state.error());
+  if (!package) return std::unexpected(package.error());
+  if (!privatedata::FindCollection(*package, collection.second)) {
+    return base::Fail(base::ErrorCode::kNotFound, "chaincode '{}' has no collection '{}' in channel {}",
+                      collection.first, collection.second, facts.channel);
+  }
+  return DescribeCompleteness(*facts.store, *state, collection, /*checks_unseen=*/true);
 }
 
 }  // namespace grapevine::app

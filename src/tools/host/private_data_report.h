@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <set>
@@ -22,13 +23,17 @@ struct PrivateDataFacts {
   std::map<privatedata::CollectionName, std::set<std::string>> asked;  // endpoints or PKI-IDs
   std::optional<privatedata::StoreLoss> loss;
   std::optional<privatedata::CommittedReader> store;
+  std::shared_ptr<const follower::JudgedBlocks> shown{};  // Applications read this state.
 };
 
 // The node keeps private data of the channel.
-PrivateDataFacts FindPrivateDataFacts(const node::ChannelPeer& peer, const channel::GossipService& gossip,
+PrivateDataFacts FindPrivateDataFacts(node::ChannelPeer& peer, const channel::GossipService& gossip,
                                       const std::string& channel);
 
 // Returns the JSON that admin_protocol.h describes. Blocks on the disk.
 base::Result<nlohmann::json> DescribePrivateData(const PrivateDataFacts& facts);
+// Does the same for one collection, whose keys it checks even in blocks that the store has yet to look at.
+base::Result<nlohmann::json> DescribePrivateLoss(const PrivateDataFacts& facts,
+                                                 const privatedata::CollectionName& collection);
 
 }  // namespace grapevine::app

@@ -144,6 +144,8 @@ TEST_P(TakenOverSetsTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
   EXPECT_EQ(data.health().missing(), 2U);
   EXPECT_FALSE(data.IsAwaited(2, 3));
   EXPECT_TRUE(data.IsAwaited(3, 4));
+  EXPECT_EQ(data.reader().ReadAcceptedEnd({testing::kChaincode, testing::kCollection}), 3U)
+      << "queries answer without the older set";
 }
 
 // Fabric's reconciler postpones a set only if the answer has no element for it.

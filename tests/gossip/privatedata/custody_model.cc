@@ -261,6 +261,21 @@ std::string Model::CheckAlways(std::size_t peer, const Observation& seen) const 
     if (std::ranges::count(ValuesOf(key, ledger), value, &Entry::value) > 0) continue;
     return Broken("6, a range has a value that is gone or was never valid", peer, {key});
   }
+  return CheckStrict(peer, seen.strict);
+}
+
+std::string Model::CheckStrict(std::size_t peer, const StrictRanges& ranges) const {
+  const Extent& ledger = peers[peer].folder.ledger;
+  const Block& last = chains_[ledger.network][ledger.height - 1];
+  for (const auto& [collection, range] : ranges) {
+    const Entry* lacking = nullptr;
+    for (const auto& [name, key] : last.state) {
+      const bool is_needed = (last.members >> peer & 1) != 0 && key.version->block >= range.accepted_end;
+      if (is_needed && CollectionOf(name) == collection && !HasValue(range.rows, *key.value)) lacking = key.value;
+    }
+    if (range.is_refused && lacking == nullptr) return Broken("7, a complete collection is refused", peer, collection);
+    if (!range.is_refused && lacking != nullptr) return Broken("7, a range hides a gap", peer, NameOf(*lacking));
+  }
   return {};
 }
 

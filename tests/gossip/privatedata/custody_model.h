@@ -1,4 +1,4 @@
-// The specification of stored private data. From the chain, and from what each peer was given, it derives six
+// The specification of stored private data. From the chain, and from what each peer was given, it derives seven
 // promises:
 //
 // 1. A value that the peer gives out is proved by this ledger's chain.
@@ -7,6 +7,7 @@
 // 4. What the peer has deleted leaves the disk.
 // 5. What the peer reports as missing is what is missing.
 // 6. A range has the last value that the peer holds of each key, unless that was deleted, purged or has expired.
+// 7. A member that refuses incomplete queries answers a range exactly if it has the value of every live key.
 //
 // It uses no code of the peer.
 #pragma once
@@ -103,12 +104,21 @@ struct PeerModel {
   bool may_be_behind = false;  // The peer has not run since a power cut, so its store may lack the last blocks.
 };
 
+// What a range over one collection gives at a peer that refuses incomplete queries.
+struct StrictRange {
+  bool is_refused = false;
+  std::map<char, std::string> rows{};  // After a refusal, these are the rows that it would have given just before.
+  std::uint64_t accepted_end = 0;      // A take-over accepts the losses of the blocks below it.
+};
+using StrictRanges = std::map<std::string, StrictRange>;
+
 // What a real peer answers, and what its disk has.
 struct Observation {
   std::map<Place, std::string> to_peers;
   std::map<Place, std::string> to_listeners;
   std::map<char, std::string> reads;
   std::map<char, std::string> rows;  // These come from range queries.
+  StrictRanges strict;
   std::set<Place> missing;
   std::uint64_t missing_count = 0;
   std::string error;   // This is the error of a read that has failed.
@@ -133,6 +143,7 @@ class Model {
 
   // Checks what must hold at every moment.
   std::string CheckAlways(std::size_t peer, const Observation& seen) const;
+  std::string CheckStrict(std::size_t peer, const StrictRanges& ranges) const;
   // Checks what must hold once the peers have had enough time. If it does, they must keep what they have fetched.
   std::string CheckSettled(const Observations& seen);
 

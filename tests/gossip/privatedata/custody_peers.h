@@ -8,6 +8,7 @@
 #include "privatedata/private_data.h"
 #include "privatedata/reading/committed_values.h"
 #include "privatedata/reading/visible_sets.h"
+#include "privatedata/store/query_guard.h"
 #include "support/private_sets.h"
 #include "testnet/chaincode_definition.h"
 #include "validation/policy_resolver.h"
@@ -116,6 +117,34 @@ inline void ObserveWire(channel::GossipService& asker, const comm::RemotePeer& p
   if (!wait([&] { return is_answered; })) seen.error = "a request for private data gets no answer";
 }
 
+// Leaves out the collections whose ranges fail for another cause, such as a recovery.
+inline StrictRanges ObserveStrictRanges(const privatedata::PrivateData& data, const follower::JudgedBlocks& blocks) {
+  if (data.gathered_to() < blocks.height()) return {};  // The endorser lets no query begin yet.
+  const privatedata::HeldState state(blocks, data.reader());
+  const auto list = [&](const char* collection, privatedata::IncompleteQueries rule,
+                        std::map<char, std::string>& rows) {
+    const auto before = std::exchange(data.reader().guard()->rule, rule);
+    auto scanned =
+        state.ScanPrivate(testing::kChaincode, collection, "a", "", [&](base::ByteView key, base::ByteView value) {
+          rows[key[0]] += value;
+          return true;
+        });
+    data.reader().guard()->rule = before;
+    return scanned;
+  };
+  StrictRanges ranges;
+  for (const char* collection : {"brief", "plain"}) {
+    std::map<char, std::string> lax;
+    StrictRange range{.accepted_end = data.reader().ReadAcceptedEnd({testing::kChaincode, collection}).value_or(0)};
+    if (!list(collection, privatedata::IncompleteQueries::kAnswer, lax)) continue;
+    const auto listed = list(collection, privatedata::IncompleteQueries::kRefuse, range.rows);
+    range.is_refused = !listed;
+    if (range.is_refused) range.rows = std::move(lax);
+    if (listed || listed.error().message.contains("could lack rows")) ranges[collection] = std::move(range);
+  }
+  return ranges;
+}
+
 // Reads as chaincodes, event listeners and operators do.
 inline void ObserveReads(const privatedata::PrivateData& data, const follower::JudgedBlocks& blocks,
                          Observation& seen) {
@@ -139,6 +168,7 @@ inline void ObserveReads(const privatedata::PrivateData& data, const follower::J
       return true;
     }));
   }
+  seen.strict = ObserveStrictRanges(data, blocks);
   for (std::uint64_t block = state.first_block(); block < state.height(); ++block) {
     const auto visible = ReadVisibleSets(data.reader(), state, block, [](const std::string&) { return true; });
     if (!succeeds(visible)) continue;

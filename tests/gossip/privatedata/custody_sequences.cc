@@ -77,6 +77,9 @@ class Player {
     if (!Transact(step) && !Operate(step) && !Repair(step)) broken_ = "unknown verb: " + step.verb;
     Deliver();
     FinishKill();
+    for (std::size_t peer = 0; peer < kPeers && broken_.empty(); ++peer) {
+      if (model_.peers[peer].is_running) broken_ = model_.CheckStrict(peer, driver_->ObserveStrict(peer));
+    }
   }
 
   void FinishKill() {

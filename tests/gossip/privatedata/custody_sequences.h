@@ -45,6 +45,8 @@ class Driver {
   virtual void Snapshot(std::size_t peer) = 0;
   virtual void Backup(std::size_t peer) = 0;
   virtual Observation Observe(std::size_t peer, const std::vector<Place>& places) = 0;
+  // This runs after each step, so that the peer has verdicts to remember. A driver may leave it to Observe.
+  virtual StrictRanges ObserveStrict(std::size_t /*peer*/) { return {}; }
   virtual void Stop(std::size_t peer) = 0;
   // The peer dies at that write, but at the latest in FinishKill. If it was running, it starts again by itself.
   virtual void PlanKill(std::size_t peer, std::uint64_t write, bool loses_power) = 0;

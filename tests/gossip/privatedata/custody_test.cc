@@ -153,6 +153,9 @@ class SimulatedPeers final : public Driver {
     for (const auto& [key, value] : peer.remains) seen.disk += value;
     return seen;
   }
+  StrictRanges ObserveStrict(std::size_t number) override {
+    return ObserveStrictRanges(*peers_[number].data, peers_[number].blocks());
+  }
   void Stop(std::size_t peer) override {
     peers_[peer].data.reset();
     world_.scheduler().RunFor(kTimeForJobs);
@@ -400,6 +403,18 @@ TEST(CustodyTest, RangesHavePreviousValues) {
            "write 0 +a+b+c+x; invalid 0 +a+d; lose 0 +a-b!c+d+x; lose 0 +a+b+c; check; blocks 0 2",
            "write 0 +a+b; write 0 ~a-b; snapshot 0; join-snapshot 0; lose 0 +a+b",
            "write 0 +a; members 0; write 0 -a; write 0 +a",
+       }) {
+    EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
+  }
+}
+
+TEST(CustodyTest, StrictRangesHideNoGap) {
+  for (const char* sequence : {
+           "write 0 +a; lose 0 +b; invalid 0 +b; write 0 +b; lose 0 +c; write 0 -c; lose 0 +d; lose 0 !d",
+           // A new member has earlier verdicts, and the only holder is cut off.
+           "members 0; write 0 +a; cut 0; members 1 1; heal 0",
+           // A policy lets a key outlive its missing set.
+           "lose 0 +x; blocks 0 1; write 0 ~x; blocks 0 2; blocks 0 2",
        }) {
     EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
   }

@@ -27,6 +27,7 @@ class FetchWaitsTest : public ::testing::Test {
     const MissingTable::Actions actions = table_->Take();
     EXPECT_EQ(MissingTableCheck::Of(*table_), "");
     outage_ = actions.outage;
+    first_wait_ = actions.first_wait;
     if (actions.listener_wait) listener_wait_ = actions.listener_wait;
     overdue_ += actions.overdue.size();
     for (const MissingSet& set : actions.ask) asked_ += std::to_string(set.place.block);
@@ -119,6 +120,7 @@ class FetchWaitsTest : public ::testing::Test {
   simulation::Host& host_ = world_.AddHost("peer");
   std::optional<MissingTable> table_;
   std::uint64_t outage_ = kNoOutage;
+  std::uint64_t first_wait_ = kNoOutage;
   std::optional<std::uint64_t> listener_wait_;
   base::Handle timer_;
   std::string asked_;  // This has the block of each set that was asked for.
@@ -266,6 +268,26 @@ TEST_F(FetchWaitsTest, ARestartContinuesBothKindsOfWait) {
   EXPECT_EQ(WaitsAfter(19s), "-LLA");
   Found(At(4));
   EXPECT_EQ(WaitsAfter(2s), "--L-");
+}
+
+TEST_F(FetchWaitsTest, AfterARestartListenersStillWaitForAnUnreachableMember) {
+  StoreOutcome outcome;
+  for (std::uint64_t block = 1; block <= 2; ++block) {
+    outcome.listed_missing.emplace_back(At(block), MissingRecord()).second.is_awaited = true;
+  }
+  Update(outcome);
+  table_->Read({Set(At(1)), Set(At(2))}, Now());
+  Act();
+  EXPECT_EQ(WaitsAfter(21s), "-L--");
+}
+
+TEST_F(FetchWaitsTest, TheFirstWaitBeginsAndEndsWithThatOfTheListeners) {
+  Miss({Set(At(1)), Set(At(2))});
+  EXPECT_EQ(first_wait_, 1U);
+  EXPECT_EQ(WaitsAfter(21s), "-L--");
+  EXPECT_EQ(first_wait_, 2U);
+  EXPECT_EQ(WaitsAfter(20s), "----");
+  EXPECT_EQ(first_wait_, kNoOutage);
 }
 
 TEST_F(FetchWaitsTest, AnOutageBeginsWithALongWaitAndOutlastsIt) {

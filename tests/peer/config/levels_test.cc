@@ -86,6 +86,17 @@ TEST(ConfigLevelsTest, Level07ChecksTimestampsAndEndsCbcAndTheRelay) {
   EXPECT_FALSE(AdviceOnLevel({{kRelayKey, "false"}}).contains("their orderer"));
 }
 
+TEST(ConfigLevelsTest, Level07RefusesIncompleteQueriesInAnOutage) {
+  const std::string key = "grapevine.privateData.incompleteQueries";
+  const auto rule = [](const ConfigValues& values) {
+    return ReadConfiguration(values).configuration.private_data.incomplete_queries;
+  };
+  EXPECT_EQ(rule({{kLevelKey, "0.6"}}), "answer");
+  EXPECT_EQ(rule({{kLevelKey, "0.7"}}), "refuseInOutage");
+  EXPECT_EQ(rule({{kLevelKey, "0.7"}, {key, "refuse"}}), "refuse");
+  EXPECT_EQ(ReadConfiguration({{kLevelKey, "0.7"}, {key, "refuze"}}).findings.at(0).severity, Severity::kError);
+}
+
 TEST(ConfigLevelsTest, AnUnknownLevelIsAnErrorThatNamesTheAcceptedOnes) {
   for (const char* level : {"0.8", "0.1", "0.60", "0.6.0", "6e-01", "latest"}) {
     const ConfigFinding finding = ReadConfiguration({{kLevelKey, level}}).findings.at(0);

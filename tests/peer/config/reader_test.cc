@@ -141,6 +141,7 @@ const std::vector<Row> kRows = {
 
 // Keys of other kinds, each with tests of its own below.
 const std::set<std::string> kOthers = {
+    "grapevine.privateData.incompleteQueries",
     "peer.id",
     "peer.mspConfigPath",
     "peer.localMspId",
@@ -337,7 +338,8 @@ TEST(ConfigReaderTest, NegativePullMarginIsTheDefault) {
   EXPECT_EQ(ReadConfiguration(later).configuration.private_data.btl_pull_margin_blocks, 10U);
   ASSERT_EQ(read.findings.size(), 1u);
   EXPECT_EQ(ToString(read.findings[0]),
-            "peer.gossip.pvtData.btlPullMargin = -1: is negative, so the default 0 is used, as in Fabric; correct it");
+            "peer.gossip.pvtData.btlPullMargin = -1: is negative, so the default 0 is used at this level; correct it");
+  EXPECT_THAT(ToString(ReadConfiguration(later).findings.at(0)), ::testing::HasSubstr("10 is used, as in Fabric"));
 }
 
 TEST(ConfigReaderTest, BadValuesOfFormerlyIgnoredKeysGiveTheDefaultAndAWarning) {

@@ -176,7 +176,9 @@ TEST(LatePrivateData, NothingIsOmittedWhileThePeersOwnStoreLags) {
   node.ReleaseValidation();
   const auto listener = node.Listen(node.height() - 1);
   const auto status = node.CommitStatus(node.ids[0], node.user);
-  EXPECT_EQ(node.Range(), "UNAVAILABLE");
+  const std::string refusal = node.Range();
+  EXPECT_TRUE(refusal.starts_with("a query of private data is refused: collection '")) << refusal;
+  EXPECT_TRUE(refusal.contains("grapevine privatedata status")) << refusal;
   node.RunFor(20s);
   EXPECT_TRUE(node.HasAnswer(status));
   EXPECT_FALSE(node.HasAnswer(listener));

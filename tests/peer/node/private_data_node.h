@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "endorsement/refused_query.h"
 #include "node/serving_node.h"
 #include "validation/policy_resolver.h"
 
@@ -72,13 +73,18 @@ struct PrivateDataNode : ServingNode {
     RunFor(100ms);
     return call;
   }
-  // Returns what the chaincode has answered, the status of a refused call, or "waits".
+  // Returns what the chaincode has answered, the status of a refused call, "refused" for a refused query, or "waits".
   static std::string ResultOf(const Call& call) {
     const Reply reply = call();
     if (!reply.status) return "waits";
     if (reply.messages.empty()) return base::ToString(reply.status->code);
     protos::ProposalResponse response;
     EXPECT_TRUE(response.ParseFromString(reply.messages[0]));
+    if (endorsement::IsRefusedQuery(response.response().message())) {
+      // Fabric's gateway takes a failure without a payload to another organisation.
+      EXPECT_FALSE(response.payload().empty());
+      return "refused";
+    }
     return response.response().payload() + response.response().message();
   }
   std::string Ask(std::vector<std::string> steps) { return ResultOf(Begin(std::move(steps))); }

@@ -83,7 +83,7 @@ TEST(PrivateOutage, AfterARestartAListInAGapFails) {
   const auto pushes = node.Rewrite(6);
   node.Rejoin();
   node.RunFor(2s);
-  EXPECT_EQ(node.Ask({"range"}), "error");
+  EXPECT_EQ(node.Ask({"range"}), "refused");
   for (const auto& push : pushes) node.Push(push);
   EXPECT_EQ(node.Ask({"range"}), "2 rows");
 }
@@ -108,10 +108,34 @@ TEST(PrivateOutage, OutdatedRowsAreCountedOrRefused) {
     EXPECT_EQ(node.Ask({"range"}), "2 rows") << "the range ends before zz";
     const auto pushes = node.Rewrite(2);
     node.RunFor(61s);
-    EXPECT_EQ(node.Ask({"range"}), refuses ? "error" : "2 rows");
+    EXPECT_EQ(node.Ask({"range"}), refuses ? "refused" : "2 rows");
     node.Push(pushes.back());
     EXPECT_EQ(node.Ask({"range"}), "2 rows");
     EXPECT_EQ(node.Metric("grapevine_private_outdated_queries"), refuses ? 0U : 1U);
+  }
+}
+
+TEST(PrivateOutage, AnIncompleteCollectionIsRefusedForAsLongAsItsRuleSays) {
+  using enum privatedata::IncompleteQueries;
+  for (const auto rule : {kAnswer, kRefuseInOutage, kRefuse}) {
+    OutageNode node(testing::kCollection, {.incomplete_queries = rule});
+    node.Write({{"a", "0"}});
+    node.Order({{"b", "1"}});
+    node.Order({{"c", "1"}});
+    EXPECT_EQ(node.Ask({"range"}), "1 rows") << "the state before the missing data is complete";
+    node.RunFor(61s);
+    EXPECT_EQ(node.Ask({"range"}), rule == kAnswer ? "1 rows" : "refused");
+    EXPECT_EQ(node.Ask({"read:a", "in:brief", "range"}), "0, 0 rows");
+    node.Rejoin();
+    node.RunFor(2s);
+    EXPECT_EQ(node.Ask({"range"}), rule == kAnswer ? "1 rows" : "refused");
+    node.RunFor(61s);
+    EXPECT_EQ(node.Ask({"range"}), rule == kRefuse ? "refused" : "1 rows");
+    bool is_accepted = false;
+    node.channel().private_data()->AcceptLoss({testing::kChaincode, testing::kCollection}, node.height(),
+                                              [&](const base::Result<void>& done) { is_accepted = done.has_value(); });
+    ASSERT_TRUE(node.RunUntil([&] { return is_accepted; }));
+    EXPECT_EQ(node.Ask({"range"}), "1 rows");
   }
 }
 
@@ -122,7 +146,7 @@ TEST(PrivateOutage, AListFailsWhileFabricWouldStillHaveAnExpiredRow) {
   node.RunFor(100s);
   ASSERT_FALSE(node.channel().is_held_for_private_data());
   EXPECT_FALSE(node.IsStored("expires"));
-  EXPECT_EQ(node.Ask({"range"}), "error");
+  EXPECT_EQ(node.Ask({"range"}), "refused");
   node.RunFor(300s);
   EXPECT_EQ(node.Ask({"range"}), "0 rows");
 }

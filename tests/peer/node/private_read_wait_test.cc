@@ -201,7 +201,7 @@ TEST(WholeStates, AfterARestartNoListLacksAValueThatAWaitingBlockPurges) {
   node.Rejoin();
   node.RunFor(2s);
   EXPECT_EQ(node.Ask({"read:a", "in:brief", "range"}), "1, 0 rows");
-  EXPECT_EQ(node.Ask({"range"}), "error");
+  EXPECT_EQ(node.Ask({"range"}), "refused");
   node.Push(late);
   EXPECT_EQ(node.Ask({"read:a", "range"}), "2, 1 rows");
 }

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "endorsement/refused_query.h"
 #include "services/endorse_world.h"
 
 namespace grapevine::services {
@@ -223,6 +224,55 @@ TEST(GatewayAlone, ASiblingsRefusalKeepsAnEvaluationInTheOrganisationIfItConcern
   EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest())->code(), StatusCode::kUnavailable);
   sibling.answers.failure.message = "the peer stops";
   EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of peer0.org2");
+}
+
+void RefuseQueries(GivenAnswers& answers) {
+  answers.status = 500;
+  answers.message = std::string(endorsement::kRefusedQuery) + "collection 'prices'";
+}
+
+TEST(GatewayAlone, ARefusedQueryGoesToASiblingAndOtherwiseGetsUnavailable) {
+  for (const bool is_executed_here : {true, false}) {
+    EndorseWorld world;
+    DefineChaincode(world.chain, "basic", 1, SignedByMembersOf({"Org1MSP"}));
+    if (!is_executed_here) world.members.members[0].chaincodes = {LifecycleOfNode()};
+    RefuseQueries(world.own.answers);
+    const OtherEndorser& stranger = world.AddEndorser(1, 0);
+    OtherEndorser& sibling = world.AddEndorser(0, 1);
+    world.members.members.back().chaincodes.push_back(LifecycleOfNode());
+    EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of peer1.org1");
+    EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
+    RefuseQueries(sibling.answers);
+    for (const char* method : {"Evaluate", "Endorse"}) {
+      const auto call = world.Ask(method, world.ProposalRequest());
+      EXPECT_EQ(call->code(), StatusCode::kUnavailable) << method;
+      EXPECT_EQ(call->end()->message, sibling.answers.message) << method;
+    }
+    EXPECT_THAT(stranger.answers.asked, IsEmpty());
+  }
+}
+
+TEST(GatewayAlone, AnotherOrganisationsRefusedQueryDoesNotGoToAThirdOne) {
+  EndorseWorld world;
+  world.members.members[0].chaincodes = {LifecycleOfNode()};
+  const OtherEndorser& stranger = world.AddEndorser(1, 0);
+  world.members.members.back().organization = "Org3MSP";
+  RefuseQueries(world.AddEndorser(1, 1).answers);
+  ++world.members.members.back().height;
+  for (const char* method : {"Evaluate", "Endorse"}) {
+    const auto call = world.Ask(method, world.ProposalRequest());
+    EXPECT_EQ(call->code(), StatusCode::kUnavailable) << method;
+    EXPECT_THAT(call->end()->details, ::testing::Not(HasSubstr(stranger.host.name()))) << method;
+  }
+}
+
+TEST(GatewayAlone, ARefusedQueryIsNotPassedToTheGatewayOfAFabricSibling) {
+  EndorseWorld world;
+  RefuseQueries(world.own.answers);
+  FabricPeer& fabric = world.AddFabricPeer("fabric", world.chain.height());
+  OtherEndorser endorser(fabric.host);
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of fabric");
+  EXPECT_THAT(fabric.asked, IsEmpty());
 }
 
 TEST(GatewayAlone, NamedOrganisationsAnswerForSystemChaincodes) {

@@ -146,6 +146,25 @@ TEST_F(TransactionCommandTest, ShowsWhatPrivateDataIsMissing) {
                     HasSubstr("\ns/c: 11 missing, the first since 2"), HasSubstr("\n  asked without success: ")));
   EXPECT_EQ(Run({"privatedata", "status", "-c", "other"}).err,
             "Error: the peer is not in channel 'other'; it is in mychannel\n");
+  EXPECT_THAT(table.out, HasSubstr("\nthe store has been compared with all blocks\n"));
+}
+
+TEST_F(TransactionCommandTest, ShowsALossAndAcceptsIt) {
+  Follow("state");
+  const privatedata::PrivateData* data = peer_->node()->FindChannel("mychannel")->private_data();
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return data->gathered_to() == height_; }));
+  const json loss = RunJson({"privatedata", "accept-loss", "-c", "mychannel", "s", "c"});
+  ASSERT_EQ(loss["state"], "incomplete");
+  const std::string last = loss["lastBlock"].dump();
+  EXPECT_THAT(Run({"privatedata", "accept-loss", "-c", "mychannel", "s", "c"}).out, HasSubstr("--through " + last));
+  EXPECT_THAT(Run({"privatedata", "accept-loss", "-c", "mychannel", "s", "c", "--through", "46"}).err,
+              HasSubstr("below the shown height"));
+  EXPECT_THAT(Run({"privatedata", "accept-loss", "-c", "mychannel", "s", "none", "--through", "1"}).err,
+              HasSubstr("has no collection 'none'"));
+  const json accepted = RunJson({"privatedata", "accept-loss", "-c", "mychannel", "s", "c", "--through", last});
+  EXPECT_EQ(accepted["state"], "accepted");
+  EXPECT_EQ(accepted["lackingKeys"], loss["lackingKeys"]);
+  EXPECT_THAT(Run({"privatedata", "status"}).out, HasSubstr("lack their values, accepted through block " + last));
 }
 
 }  // namespace

@@ -146,6 +146,7 @@ Result<bool> Gatherer::NoticeLoss(CommittedChain& chain, std::uint64_t noted, ba
     if (progress.lost_to == 0) progress.lost_since = std::chrono::floor<std::chrono::seconds>(now);
     // The progress may have been lost with the values, and the note lags.
     progress.lost_to = std::max({progress.next, noted, height});
+    if (auto forgotten = store_.ForgetAcceptedLosses(); !forgotten) return std::unexpected(forgotten.error());
   }
   const auto done = is_damaged ? Mend(chain, std::move(progress), *damage) : store_.WriteProgress(progress);
   return done ? Result<bool>(true) : std::unexpected(done.error());

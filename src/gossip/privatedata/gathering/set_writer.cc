@@ -16,6 +16,12 @@ constexpr std::uint64_t kMaxBlocksPerJob = 100;
 // The pause after a job that the disk refused.
 constexpr base::Duration kRetryPause = std::chrono::seconds(1);
 
+base::Result<void> AcceptanceOf(const StoreOutcome& outcome) {
+  if (outcome.has_accepted) return {};
+  if (!outcome.health) return outcome.health;
+  return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is not ready: try again");
+}
+
 }  // namespace
 
 SetWriter::SetWriter(base::Environment environment, SetWriterParts parts, const std::string& channel,
@@ -91,6 +97,12 @@ void SetWriter::EndWaits(const std::vector<SetPlace>& places) {
   WorkIfNeeded();
 }
 
+void SetWriter::AcceptLoss(const CollectionName& collection, std::uint64_t end, Done done) {
+  accepted_[collection] = std::max(accepted_[collection], end);
+  acceptances_.push_back(std::move(done));
+  WorkIfNeeded();
+}
+
 void SetWriter::SetHeight(std::uint64_t height) {
   height_ = height;
   more_to_gather_ = static_cast<bool>(parts_.chain);
@@ -121,7 +133,8 @@ bool SetWriter::PurgeIsDue() const {
 
 void SetWriter::WorkIfNeeded() {
   if (job_ || pauses_) return;
-  if (!pushes_.empty() || !comparisons_.empty() || more_to_gather_ || PurgeIsDue() || HasNewBlocks()) Work();
+  const bool has_callers = !pushes_.empty() || !comparisons_.empty() || !acceptances_.empty();
+  if (has_callers || more_to_gather_ || PurgeIsDue() || HasNewBlocks()) Work();
 }
 
 void SetWriter::Work() {
@@ -138,6 +151,8 @@ void SetWriter::Work() {
     job.received.emplace_back(comparison.sets.size(), std::move(comparison.done));
     std::ranges::move(comparison.sets, std::back_inserter(work->received));
   }
+  work->accepted.swap(accepted_);
+  job.accepted.swap(acceptances_);
   if (parts_.chain) work->chain = parts_.chain();
   if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
   if (work->chain != nullptr) work->overdue.swap(overdue_);
@@ -228,6 +243,7 @@ void SetWriter::Worked(StoreOutcome outcome) {
   WorkIfNeeded();  // first: what waits has waited long enough
   const auto alive = lifetime_.Watch();
   for (std::size_t i = 0; i < job.pushed.size() && !alive.expired(); ++i) job.pushed[i](outcome.pushed[i]);
+  for (std::size_t i = 0; i < job.accepted.size() && !alive.expired(); ++i) job.accepted[i](AcceptanceOf(outcome));
   auto next = outcome.received.begin();
   for (auto& [count, done] : job.received) {
     if (alive.expired()) return;

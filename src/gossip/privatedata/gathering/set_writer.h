@@ -61,6 +61,8 @@ class SetWriter {
   void EndWaits(const std::vector<SetPlace>& places);
   // Passes to the next job the first block for which only listeners still wait, or kNoOutage.
   void SetListenerWait(std::uint64_t block) { listener_wait_ = block; }
+  // See CommittedStore::AcceptLoss. `done` runs once, in a later event, with success when that is durable.
+  void AcceptLoss(const CollectionName& collection, std::uint64_t end, Done done);
   // The ledger has grown, or more of its blocks are judged.
   void SetHeight(std::uint64_t height);
   // Builds these indexes of rich queries, and removes all others.
@@ -102,6 +104,7 @@ class SetWriter {
     base::SteadyTime since;
     std::vector<Done> pushed;                                  // one for each set
     std::vector<std::pair<std::size_t, Compared>> received{};  // how many of the sets each one asked about
+    std::vector<Done> accepted{};
     base::Handle handle{};
   };
 
@@ -135,6 +138,8 @@ class SetWriter {
   std::vector<Comparison> comparisons_;
   std::vector<SetPlace> overdue_;
   std::optional<std::uint64_t> listener_wait_;
+  std::map<CollectionName, std::uint64_t> accepted_;
+  std::vector<Done> acceptances_;
   std::optional<Job> job_;
   std::size_t waiting_bytes_ = 0;                // with those that are being written
   std::map<wire::PkiId, std::size_t> bytes_of_;  // their size by sender; no entry is 0

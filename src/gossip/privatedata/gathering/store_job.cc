@@ -112,6 +112,12 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   if (work.garbage_is_gone) store.GarbageIsGone();
   if (work.listener_wait) store.NoteListenerWait(*work.listener_wait);
   if (auto ended = store.EndWaits(work.overdue); !ended) return ended;
+  for (const auto& [collection, end] : work.accepted) {
+    Result<void> accepted = store.AcceptLoss(collection, end);
+    if (accepted) accepted = store.Sync();
+    if (!accepted) return accepted;
+  }
+  outcome.has_accepted = true;
   Gathered late;  // what the blocks of late pushes say
   for (const PushedSet& set : work.pushed) {
     auto looked = gatherer_.LookAgain(*work.chain, set.name.tx_id, work.now);

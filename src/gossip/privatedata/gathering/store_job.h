@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +40,7 @@ struct StoreWork {
   std::vector<SetPlace> overdue{};                                  // These sets are no longer awaited.
   std::uint64_t outage = kNoOutage;                                 // See ReaderHeights::outage.
   std::optional<std::uint64_t> listener_wait{};                     // See CommittedStore::NoteListenerWait.
+  std::map<CollectionName, std::uint64_t> accepted{};               // See CommittedStore::AcceptLoss.
 };
 
 // Private data that was here and is being looked for.
@@ -76,6 +78,7 @@ struct StoreOutcome {
   std::optional<std::uint64_t> listener_wait{};  // It comes with `listed_missing`.
   Removal removal = Removal::kNone;              // This is the most urgent cause of the garbage.
   std::vector<SetPlace> arrived{};               // A copy of each of these `found` sets was stored.
+  bool has_accepted = false;                     // The accepted losses are durable.
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "crypto/hash.h"
+#include "privatedata/reading/completeness.h"
 #include "privatedata/reading/value_cursor.h"
 #include "privatedata/store/removed_sets.h"
 
@@ -252,6 +253,8 @@ Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView
                                                                         const query::IndexRange& range) const {
   if (!sets_) return nullptr;
   if (!sets_->IsOpen()) return StoreIsOpening();
+  if (auto allowed = CheckQueryMayAnswer(*sets_, *this, CollectionName(chaincode, collection)); !allowed)
+    return std::unexpected(allowed.error());
   auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
   cursor->UsePreviousValues(*this);
   const auto is_usable = cursor->Open();

@@ -38,6 +38,7 @@ inline constexpr char kSnapshotKeyKind = 'f';    // collection, hash of a key ->
 inline constexpr char kListenerKind = 'l';       // -> the first block for which only listeners still wait
 inline constexpr char kEarlierSetKind = 'a';     // place, id of an earlier ledger -> private read-write set
 inline constexpr char kEarlierLedgerKind = 'b';  // id -> EarlierLedger
+inline constexpr char kGapKind = 'y';            // a letter, collection -> see committed_gaps.cc
 
 // This field of a record of kMissingKind has MissingRecord::is_awaited.
 inline constexpr std::uint32_t kAwaitedField = 7;

@@ -65,6 +65,7 @@ Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashe
       has_readers ? find_renewed(place, *held ? ByteView(**held) : ByteView()) : SetFacts();
   if (!renewed) return std::unexpected(renewed.error());
   if (*missing) {
+    if (auto noted = NoteUnrecorded(place, (*missing)->facts.expires_with + 1); !noted) return noted;
     EndMissing(place);
     changes_.overtaken.push_back({.place = place, .whole_at = (*missing)->facts.expires_with + 1});
   }
@@ -190,6 +191,7 @@ Result<void> CommittedStore::Trim(const SetPlace& place, const KeyTest& goes, st
   if (*missing && readers_below > place.block + 1) {
     changes_.overtaken.push_back({.place = place, .whole_at = readers_below, .has_rest = !*is_whole});
     if ((*missing)->is_awaited) NoteRemoval(place, readers_below);
+    if (auto noted = *is_whole ? NoteUnrecorded(place, readers_below) : Result<void>(); !noted) return noted;
   }
   // A set without keys is held only if it is whole.
   const bool is_held = *missing ? *is_whole || !rest.empty() : held->has_value();

@@ -263,9 +263,15 @@ Result<void> CommittedReader::CheckNothingLost(const CollectionName& collection)
   const auto loss = FindLoss(0);
   if (!loss) return std::unexpected(loss.error());
   if (!*loss) return {};
+  const auto use = ReadUse(collection);
+  if (!use) return std::unexpected(use.error());
+  return (*loss)->is_searching() || use->missing > 0 ? BeingRecovered() : Result<void>();
+}
+
+Result<CollectionUse> CommittedReader::ReadUse(const CollectionName& collection) const {
   const auto use = index_->Get(Key(kUseKind, CollectionKey(collection)));
   if (!use) return std::unexpected(use.error());
-  return (*loss)->is_searching() || DecodeUse(use->value_or("")).missing > 0 ? BeingRecovered() : Result<void>();
+  return DecodeUse(use->value_or(""));
 }
 
 // ---- Writing

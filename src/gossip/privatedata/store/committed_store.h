@@ -196,6 +196,14 @@ class CommittedReader {
   // Returns the progress that has reached the disk.
   base::Result<GatherProgress> ReadProgress() const;
 
+  base::Result<CollectionUse> ReadUse(const CollectionName& collection) const;
+  // Returns the block below which the loss of the collection's values is accepted.
+  base::Result<std::uint64_t> ReadAcceptedEnd(const CollectionName& collection) const;
+  // Returns the block below which the world state of this height may lack values that no missing set names, or 0.
+  base::Result<std::uint64_t> ReadUnrecordedEnd(const CollectionName& collection, std::uint64_t height) const;
+  // Returns the rule for queries over incomplete collections. It is null for a reader without ReaderHeights.
+  QueryGuard* guard() const { return heights_ == nullptr ? nullptr : &heights_->guard(); }
+
   // Damage may bring purged values back, until the blocks are processed again. Fails with kUnavailable if that may
   // concern sets from `block` on. Call it before reading sets that leave this peer.
   base::Result<void> CheckPurgesHold(std::uint64_t block) const;
@@ -219,6 +227,7 @@ class CommittedReader {
 
  private:
   friend class CommittedValues;
+  friend class LackingKeys;
   friend class PreviousValues;
   friend class ValueCursor;
 
@@ -285,6 +294,13 @@ class CommittedStore : public CommittedReader {
   // These keep, across a restart, the first block for which only listeners still wait, or kNoOutage.
   void NoteListenerWait(std::uint64_t block);
   base::Result<std::uint64_t> ReadListenerWait() const;
+  // Lets queries answer without the collection's missing values of blocks below `end`. The sets stay missing, and are
+  // still asked for. A lower `end` than the stored one changes nothing.
+  base::Result<void> AcceptLoss(const CollectionName& collection, std::uint64_t end);
+  // Withdraws every acceptance. Call it when the store has lost data, since nobody has accepted that.
+  base::Result<void> ForgetAcceptedLosses();
+  // Notes that world states below `height` may have keys of this set, although it is neither held nor missing.
+  base::Result<void> NoteUnrecorded(const SetPlace& place, std::uint64_t height);
   base::Result<void> Write() { return Write(false); }
   // A crash loses nothing any more that was written until now, the progress included.
   base::Result<void> Sync();

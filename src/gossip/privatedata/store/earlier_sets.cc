@@ -22,9 +22,9 @@ constexpr std::size_t kSetAsideBytes = std::size_t{4} << 20;
 constexpr std::size_t kSetAsideChanges = 10'000;
 
 // The records of these kinds are true only for one ledger.
-constexpr std::array kLedgerKinds{kProofKind,   kSnapshotKeyKind, kKeyKind,    kListenerKind,  kMissingKind,
-                                  kCatalogKind, kEntryKind,       kPurgedKind, kUncheckedKind, kHeldKind,
-                                  kUseKind,     kPrunedKind,      kSampleKind, kExpiryKind,    kRemovedKind};
+constexpr std::array kLedgerKinds{
+    kProofKind,     kSnapshotKeyKind, kKeyKind, kListenerKind, kMissingKind, kCatalogKind, kEntryKind, kPurgedKind,
+    kUncheckedKind, kHeldKind,        kUseKind, kPrunedKind,   kSampleKind,  kExpiryKind,  kGapKind,   kRemovedKind};
 static_assert(std::ranges::is_sorted(kLedgerKinds));
 
 }  // namespace

@@ -14,6 +14,7 @@
 namespace grapevine::privatedata {
 
 class RemovedSets;
+struct QueryGuard;
 
 inline constexpr std::uint64_t kNoOutage = UINT64_MAX;
 
@@ -31,6 +32,9 @@ class ReaderHeights {
 
   // Returns the values that the store has removed, and that these readers may need. Any thread may call it.
   const std::shared_ptr<RemovedSets>& removed() const { return removed_; }
+
+  // Returns the rule by which these readers' queries are refused. Any thread may call it.
+  QueryGuard& guard() const { return *guard_; }
 
   // Set this before there are readers. Any thread may then get it.
   void SetOutdatedRows(OutdatedRows rows) { outdated_rows_ = std::move(rows); }
@@ -63,6 +67,7 @@ class ReaderHeights {
   }
 
   std::shared_ptr<RemovedSets> removed_;
+  std::shared_ptr<QueryGuard> guard_;
   OutdatedRows outdated_rows_;
   std::uint64_t outage_ = kNoOutage;
   std::map<std::uint64_t, std::weak_ptr<const std::uint64_t>> pins_;

@@ -4,10 +4,11 @@
 #include <iterator>
 
 #include "crypto/hash.h"
+#include "privatedata/store/query_guard.h"
 
 namespace grapevine::privatedata {
 
-ReaderHeights::ReaderHeights() : removed_(std::make_shared<RemovedSets>()) {}
+ReaderHeights::ReaderHeights() : removed_(std::make_shared<RemovedSets>()), guard_(std::make_shared<QueryGuard>()) {}
 
 void RemovedSets::SetOldestReader(std::uint64_t height, std::uint64_t outage) {
   queue_.Change([&](Queue& queue) {

@@ -216,6 +216,8 @@ void MissingTable::Offer(MissingSet set, bool is_round, bool is_first) {
   }
   set.is_valid = entry->set.is_valid;  // The store does not record it.
   entry->set = std::move(set);
+  // A wait that began with a restart has not known the members, for which listeners wait too.
+  if (entry->wait <= Wait::kListeners) fetches_.at(entry->set.place.block).holders.Add(entry->set);
   // Only an owed round cuts a rest short, and the refusals of that attempt prolong the rest of the other sets.
   const bool rests = entry->request == Request::kResting;
   if (!rests || is_first) MakeDue(*entry, is_first || entry->request == Request::kUnread);
@@ -395,7 +397,8 @@ void MissingTable::FindOldestWait() {
   overtaken_blocks_.erase(overtaken_blocks_.begin(), overtaken_blocks_.lower_bound(first_gap));
   const auto fetch = fetches_.find(oldest);
   const base::Duration age = fetch == fetches_.end() ? patience_ : now_ - fetch->second.since;
-  FindOutage(std::min(oldest, first_gap), oldest == kNoOutage ? base::Duration::zero() : age);
+  actions_.first_wait = std::min(oldest, first_gap);
+  FindOutage(actions_.first_wait, oldest == kNoOutage ? base::Duration::zero() : age);
 }
 
 void MissingTable::FindOutage(std::uint64_t oldest, base::Duration age) {

@@ -91,6 +91,7 @@ class MissingTable {
     base::SteadyTime deadline = kNever;            // Call Advance then.
     std::optional<std::uint64_t> listener_wait{};  // Late listeners now wait at another block, or at kNoOutage.
     std::uint64_t outage = kNoOutage;              // The present outage has begun at this block.
+    std::uint64_t first_wait = kNoOutage;          // Listeners now wait for this block, and Fabric's peer would too.
   };
 
   MissingTable(base::Duration patience, const StoreConfig& config, const PrivateDataLimits& limits)

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "privatedata/store/query_guard.h"
 #include "privatedata/waiting/missing_table.h"
 #include "privatedata/waiting/rounds.h"
 
@@ -81,6 +82,7 @@ void SetCollector::Act() {
     listener_gauge_.Set(*block == kNoOutage ? 0 : static_cast<std::int64_t>(*block));
   }
   parts_.readers->SetOutage(actions.outage);
+  parts_.readers->guard().first_wait = actions.first_wait;
   if (actions.owes_round) rounds_->Owe();
   if (!actions.ask.empty()) requester_.Ask(std::move(actions.ask));
   if (actions.deadline == MissingTable::kNever) timer_.Reset();

@@ -26,6 +26,11 @@ ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration) {
   config.private_data.skips_invalid_transactions = configuration.private_data.skip_pulling_invalid_transactions;
   config.private_data.refuses_outdated_rows = configuration.private_data.refuses_outdated_rows;
   config.private_data.erase_expired_within = configuration.private_data.erase_expired_within;
+  using enum privatedata::IncompleteQueries;
+  const std::string& rule = configuration.private_data.incomplete_queries;
+  config.private_data.incomplete_queries = rule == "refuse"           ? kRefuse
+                                           : rule == "refuseInOutage" ? kRefuseInOutage
+                                                                      : kAnswer;
   if (configuration.validation.state_database == "CouchDB") config.follower.database = state::StateDatabase::kCouchDb;
   config.agreement.database = config.follower.database;
   // Fabric's producers wait while more than twice the buffer is held; here they wait for numbers beyond the window.

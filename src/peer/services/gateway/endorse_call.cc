@@ -14,6 +14,7 @@
 #include "services/gateway/payload_difference.h"
 #include "services/gateway/peer_choice.h"
 #include "services/gateway/prepared_transaction.h"
+#include "services/gateway/query_refusal.h"
 #include "services/gateway/relayed_call.h"
 
 namespace grapevine::services {
@@ -262,6 +263,10 @@ void EndorseCall::Continue() {
   if (has_mismatch_) GiveUpSilentEndorsers();
   if (plan_->team().empty()) RetryConnectingEndorsers();
   if (plan_->team().empty()) {
+    if (const PeerFailure* const refused = was_rejected_here_ ? nullptr : FindRefusedQuery(failures_)) {
+      return call_.Finish(
+          {.status = WithDetails(StatusCode::kUnavailable, refused->status.message, failures_), .response = {}});
+    }
     if (refusal_) return Fail(refusal_->code, refusal_->message);
     return Fail(StatusCode::kAborted, is_first() ? "failed to endorse transaction, see attached details for more info"
                                                  : "failed to collect enough transaction endorsements, see attached "
@@ -340,6 +345,11 @@ void EndorseCall::Record(std::size_t endorser, bool is_same) {
     if (is_new || !answer.is_connecting) failures_.push_back(FailureOf(peer, std::move(failure)));
     if (answer.is_connecting) connecting_.insert(AddressOf(peer));
     plan_->Failed(endorser);
+    // No other result would contradict the empty one of a peer outside the collection.
+    if (!is_first() || !endorsement::IsRefusedQuery(answer.status.message)) return;
+    for (std::size_t i = 0; i < endorsers_.size(); ++i) {
+      if (endorsers_[i].member->organization != peer.organization) plan_->Failed(i);
+    }
   }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error_cause.h"
+#include "endorsement/refused_query.h"
 #include "wire/field_writer.h"
 #include "wire/in_place.h"
 
@@ -51,6 +52,7 @@ EndorserAnswer Understand(const base::Result<base::UnaryResult>& answer, bool is
   const auto status = static_cast<std::int32_t>(response.integers[1]);
   if (status >= kFirstSuccess && status < kFirstFailure) return understood;
   const std::string text(response.bytes[2]);
+  if (text.starts_with(endorsement::kRefusedQuery)) return Failure(StatusCode::kUnavailable, text);
   // A response without payload did not come from a chaincode.
   if (status == kInternalFailure && understood.payload.empty()) return Failure(StatusCode::kAborted, text);
   return Failure(StatusCode::kUnknown, fmt::format("chaincode response {}, {}", status, text), true);

@@ -11,9 +11,11 @@
 #include <utility>
 
 #include "common/common.pb.h"
+#include "endorsement/refused_query.h"
 #include "endorsement/system_chaincode.h"
 #include "msp/consenters.h"
 #include "services/gateway/peer_choice.h"
+#include "services/gateway/query_refusal.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::services {
@@ -242,7 +244,9 @@ void RelayedCall::AskNext() {
   if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
   if (may_answer_ && method_.is_query && IsBestHere()) return AskHere();
   if (method_.has_proposal) call_.KeepMemory(0);
-  if (peers_.back().takes_calls && IsOwn(peers_.back())) return AskGateway();
+  // A sibling's gateway could go on to another organisation, or back to the peer that has refused.
+  const bool needs_endorser = method_.is_query && FindRefusedQuery(failures_) != nullptr;
+  if (peers_.back().takes_calls && IsOwn(peers_.back()) && !needs_endorser) return AskGateway();
   const Member& endorser = *peers_.back().member;
   peers_.pop_back();
   AskEndorser(endorser);
@@ -265,6 +269,11 @@ void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
     answer->status.code = StatusCode::kUnavailable;
   }
   if (answer && answer->status.ok() && !method_.has_proposal) channel_->submitter = AddressOf(*peers_.back().member);
+  if (answer && method_.is_query && endorsement::IsRefusedQuery(answer->status.message)) {
+    // That gateway has chosen another peer, so its own endorser is still worth asking.
+    only_organization_ = peers_.back().member->organization;
+    return TryNext(*peers_.back().member, Unreachable({base::ErrorCode::kUnavailable, answer->status.message}));
+  }
   if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));
   if (answer && answer->status.code == StatusCode::kUnavailable && !refusal_) refusal_ = answer->status;
   const Member& peer = *peers_.back().member;
@@ -278,6 +287,10 @@ void RelayedCall::TryNext(const Member& failed, base::Status failure) {
 }
 
 void RelayedCall::GiveUp() {
+  if (const PeerFailure* const refused = FindRefusedQuery(failures_)) {
+    return call_.Finish(
+        {.status = WithDetails(StatusCode::kUnavailable, refused->status.message, failures_), .response = {}});
+  }
   if (refusal_) return call_.Finish({.status = std::move(*refusal_), .response = {}});
   const bool nobody = failures_.empty() || is_guess_;
   StatusCode code = nobody ? method_.no_peers : method_.all_failed;

@@ -1,0 +1,300 @@
+#include "privatedata/reading/completeness.h"
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "crypto/hash.h"
+#include "privatedata/sets/collection_policy.h"
+#include "privatedata/store/query_guard.h"
+#include "privatedata/store/removed_sets.h"
+#include "validation/chaincode_definitions.h"
+
+namespace grapevine::privatedata {
+
+using base::ByteView;
+using base::Result;
+using follower::HashedKey;
+
+namespace {
+
+// A policy, or a repeated value, leaves a key's value in an older set. So many of them are searched.
+constexpr std::size_t kMaxSearchedSets = 100;
+// Most walks end at one of the first records, so their pages begin small.
+constexpr std::size_t kFirstMissingPage = 4;
+constexpr std::size_t kMaxMissingPage = 1024;
+constexpr std::size_t kUnseenKeysAtOnce = 50'000;
+// Calls that began before the last few blocks find the verdict of their own height.
+constexpr std::size_t kMaxRememberedHeights = 8;
+
+void AddUnseen(CollectionGaps& gaps, std::uint64_t first, std::uint64_t end) {
+  if (first >= end) return;
+  gaps.unseen_first = std::min(gaps.unseen_first, first);
+  gaps.unseen_end = std::max(gaps.unseen_end, end);
+}
+
+Result<std::optional<CollectionTerms>> FindPresentTerms(const follower::JudgedState& state,
+                                                        const CollectionName& collection) {
+  const auto package = state.CollectionsFor(collection.first, state.height());
+  if (!package) return std::unexpected(package.error());
+  return FindCollection(*package, collection.second);
+}
+
+// A policy renews a key's lifetime, so such a key can outlive the record of its missing set by any number of blocks.
+Result<std::uint64_t> FindUnrecordedEnd(const CommittedReader& sets, const follower::JudgedState& state,
+                                        const CollectionName& collection) {
+  auto ever = sets.ReadUnrecordedEnd(collection, 0);
+  if (!ever || *ever == 0) return ever;
+  const auto has_policies = state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
+  if (!has_policies) return std::unexpected(has_policies.error());
+  const auto terms = *has_policies ? FindPresentTerms(state, collection) : std::nullopt;
+  if (!terms) return std::unexpected(terms.error());
+  return *terms && (*terms)->block_to_live > 0 ? ever : sets.ReadUnrecordedEnd(collection, state.height());
+}
+
+void AddValueHashes(ByteView key, ByteView value, std::set<std::string>& hashes) {
+  hashes.insert(crypto::Sha256(key).ToString().append(crypto::Sha256(value).view()));
+}
+
+}  // namespace
+
+// The store has no snapshots. In the order of these reads, a set that moves on to its next record is not overlooked.
+Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::JudgedState& state,
+                                const CollectionName& collection) {
+  const std::uint64_t height = state.height();
+  const auto progress = sets.ReadProgress();
+  const auto use = progress ? sets.ReadUse(collection) : std::unexpected(progress.error());
+  const auto unrecorded_end = use ? FindUnrecordedEnd(sets, state, collection) : std::unexpected(use.error());
+  if (!unrecorded_end) return std::unexpected(unrecorded_end.error());
+  CollectionGaps gaps{.missing_sets = use->missing};
+  AddUnseen(gaps, progress->older, std::min(progress->older_end, height));
+  AddUnseen(gaps, progress->next, height);
+  AddUnseen(gaps, 0, std::min(*unrecorded_end, height));
+  return gaps;
+}
+
+// Finds the live keys that were last written in `first_block` or later, and lack their values. It borrows its
+// arguments.
+class LackingKeys {
+ public:
+  // It returns whether the search goes on, and may get a key more than once.
+  using Visit = std::function<bool(const HashedKey&)>;
+
+  LackingKeys(const CommittedReader& sets, const follower::JudgedState& state, const CollectionName& collection,
+              std::uint64_t first_block, Visit visit)
+      : sets_(sets),
+        state_(state),
+        collection_(collection),
+        first_block_(first_block),
+        visit_(std::move(visit)),
+        removed_(sets.removed(), collection, state.height()) {}
+
+  // The missing sets name all keys that can lack a value, except for those of unseen blocks. Returns whether there are
+  // such blocks.
+  Result<bool> Find(bool checks_unseen) {
+    auto gaps = FindGaps(sets_, state_, collection_);
+    if (!gaps) return std::unexpected(gaps.error());
+    if (gaps->missing_sets > 0) {
+      if (auto checked = CheckMissingSets(); !checked) return std::unexpected(checked.error());
+      // A record may have been removed during the walk.
+      const auto end = FindUnrecordedEnd(sets_, state_, collection_);
+      if (!end) return std::unexpected(end.error());
+      AddUnseen(*gaps, 0, *end);
+    }
+    if (!gaps->has_unseen() || gaps->unseen_end <= first_block_) return false;
+    const auto checked = checks_unseen ? CheckUnseenKeys(std::max(first_block_, gaps->unseen_first)) : Result<void>();
+    return checked ? Result<bool>(true) : std::unexpected(checked.error());
+  }
+
+  Result<void> CheckKey(ByteView key_hash) {
+    const auto key = state_.KeyOf(collection_.first, collection_.second, key_hash);
+    if (!key) return std::unexpected(key.error());
+    return *key && (*key)->block >= first_block_ ? CheckValue(**key) : Result<void>();
+  }
+
+  // Ends the search unless the organisation is a member. An empty answer is Fabric's ordinary one for the others.
+  Result<void> CheckMembership() {
+    if (is_member_) return {};
+    const auto terms = FindPresentTerms(state_, collection_);
+    if (!terms) return std::unexpected(terms.error());
+    is_member_ = *terms && (*terms)->IsMember(sets_.guard()->organization);
+    is_over_ = !*is_member_;
+    return {};
+  }
+
+  bool is_over() const { return is_over_; }
+
+ private:
+  Result<void> CheckMissingSets() {
+    SetPlace after{state_.height(), UINT64_MAX, {}, {}};
+    for (std::size_t size = kFirstMissingPage;; size = std::min(2 * size, kMaxMissingPage)) {
+      const auto page = sets_.ListMissing(after, size);
+      if (!page) return std::unexpected(page.error());
+      for (const auto& [place, record] : *page) {
+        if (place.block < first_block_) return {};
+        if (place.chaincode != collection_.first || place.collection != collection_.second) continue;
+        for (const ByteView hash : SplitHashes(record.facts.key_hashes)) {
+          if (auto checked = CheckKey(hash); !checked || is_over_) return checked;
+        }
+      }
+      if (page->size() < size) return {};
+      after = page->back().first;
+    }
+  }
+
+  // Later keys count too, because a policy gives a key of an unseen block a later version.
+  Result<void> CheckUnseenKeys(std::uint64_t first) {
+    if (auto checked = CheckMembership(); !checked) return checked;
+    for (std::string after; !is_over_;) {
+      auto keys = state_.KeysOf(collection_.first, collection_.second, after, kUnseenKeysAtOnce);
+      if (!keys) return std::unexpected(keys.error());
+      if (keys->empty()) break;
+      after = keys->back().key_hash;
+      std::ranges::sort(*keys, {}, [](const HashedKey& key) { return std::pair(key.block, key.transaction); });
+      for (const HashedKey& key : *keys) {
+        if (auto checked = key.block >= first ? CheckValue(key) : Result<void>(); !checked || is_over_) return checked;
+      }
+    }
+    return {};
+  }
+
+  Result<void> CheckValue(const HashedKey& key) {
+    const auto has_value = HasValue(key);
+    if (!has_value) return std::unexpected(has_value.error());
+    if (*has_value) return {};
+    if (auto checked = CheckMembership(); !checked) return checked;
+    is_over_ = is_over_ || !visit_(key);
+    return {};
+  }
+
+  // The store is asked before the removed values, so that a value is found although it is just being removed.
+  Result<bool> HasValue(const HashedKey& key) {
+    const std::string hashes = key.key_hash + key.value_hash;
+    Result<bool> is_held = IsInSet({key.block, key.transaction}, hashes);
+    if (!is_held || *is_held) return is_held;
+    const std::string prefix = sets_.Key(kKeyKind, CollectionKey(collection_) + key.key_hash);
+    std::vector<state::Version> older;
+    const auto listed = sets_.index_->ScanBackward(prefix, prefix + VersionKey(key.block, key.transaction),
+                                                   [&](ByteView record, ByteView) {
+                                                     record.remove_prefix(prefix.size());
+                                                     if (const auto version = TakeVersion(record))
+                                                       older.push_back({version->first, version->second});
+                                                     return older.size() < kMaxSearchedSets;
+                                                   });
+    if (!listed) return std::unexpected(listed.error());
+    for (const state::Version& version : older) {
+      if (is_held = IsInSet(version, hashes); !is_held || *is_held) return is_held;
+    }
+    if (auto updated = removed_.Update(); !updated) return std::unexpected(updated.error());
+    for (; removed_seen_ < removed_.values().size(); ++removed_seen_) {
+      AddValueHashes(removed_.values()[removed_seen_].key, removed_.values()[removed_seen_].value, removed_hashes_);
+    }
+    return removed_hashes_.contains(hashes);
+  }
+
+  Result<bool> IsInSet(const state::Version& version, const std::string& hashes) {
+    if (set_version_ != version) {
+      const auto set = sets_.Read({version.block, version.transaction, collection_.first, collection_.second});
+      if (!set) return std::unexpected(set.error());
+      if (!*set) return false;
+      set_version_ = version;
+      set_hashes_.clear();
+      for (const WrittenValue& write : WrittenValuesOf(**set)) AddValueHashes(write.key, write.value, set_hashes_);
+    }
+    return set_hashes_.contains(hashes);
+  }
+
+  const CommittedReader& sets_;
+  const follower::JudgedState& state_;
+  const CollectionName& collection_;
+  const std::uint64_t first_block_;
+  const Visit visit_;
+  std::optional<bool> is_member_;
+  bool is_over_ = false;
+  RemovedValues removed_;
+  std::size_t removed_seen_ = 0;
+  // Each element is the hash of a key, followed by that of its value.
+  std::set<std::string> removed_hashes_;
+  std::optional<state::Version> set_version_;  // Keys of one set follow each other, so the last one is kept.
+  std::set<std::string> set_hashes_;
+};
+
+Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
+                                 const CollectionName& collection, bool checks_unseen) {
+  const auto accepted_end = sets.ReadAcceptedEnd(collection);
+  if (!accepted_end) return std::unexpected(accepted_end.error());
+  CollectionLoss loss{.accepted_end = *accepted_end};
+  std::set<std::string> hashes;
+  LackingKeys keys(sets, state, collection, 0, [&](const HashedKey& key) {
+    loss.first_block = hashes.empty() ? key.block : std::min(loss.first_block, key.block);
+    loss.last_block = std::max(loss.last_block, key.block);
+    hashes.insert(key.key_hash);
+    return true;
+  });
+  if (auto checked = keys.CheckMembership(); !checked) return std::unexpected(checked.error());
+  loss.is_member = !keys.is_over();
+  const auto has_unseen = loss.is_member ? keys.Find(checks_unseen) : false;
+  if (!has_unseen) return std::unexpected(has_unseen.error());
+  loss.keys = hashes.size();
+  loss.is_counted = checks_unseen || !*has_unseen;
+  return loss;
+}
+
+// A key that is older than a complete state had its value there, and keeps it while it lives. So only the blocks since
+// the last verdict are checked.
+Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::JudgedState& state,
+                                 const CollectionName& collection) {
+  QueryGuard* const guard = sets.guard();
+  const std::uint64_t height = state.height();
+  const std::uint64_t first_refused = guard == nullptr ? kNoOutage : guard->FirstRefusedBlock();
+  // Chaincodes could not be launched if one missing approval made the list of approvals fail.
+  if (first_refused >= height || collection.first == validation::kLifecycleNamespace) return {};
+  auto progress = sets.ReadProgress();
+  if (!progress) return std::unexpected(progress.error());
+  const QueryVerdict::Epoch epoch(std::move(progress->damage), progress->older_end, progress->is_comparing);
+  const auto with_verdict = [&](const auto& use) {
+    guard->verdicts.Change([&](auto& verdicts) {
+      QueryVerdict& verdict = verdicts[collection];
+      if (verdict.epoch != epoch || verdict.first_block > first_refused) verdict = {.epoch = epoch};
+      use(verdict);
+    });
+  };
+  std::uint64_t first = first_refused;
+  std::string suspect;
+  with_verdict([&](const QueryVerdict& verdict) {
+    const auto later = verdict.heights.upper_bound(height);
+    if (later != verdict.heights.begin()) first = std::max(first, *std::prev(later));
+    suspect = verdict.lacking_key;
+  });
+  if (first >= height) return {};
+
+  const auto accepted_end = sets.ReadAcceptedEnd(collection);
+  if (!accepted_end) return std::unexpected(accepted_end.error());
+  std::optional<HashedKey> lacking;
+  LackingKeys keys(sets, state, collection, std::max(first, *accepted_end), [&](const HashedKey& key) {
+    lacking = key;
+    return false;
+  });
+  if (auto checked = suspect.empty() ? Result<void>() : keys.CheckKey(suspect); !checked) return checked;
+  if (auto found = keys.is_over() ? false : keys.Find(/*checks_unseen=*/true); !found)
+    return std::unexpected(found.error());
+  with_verdict([&](QueryVerdict& verdict) {
+    verdict.lacking_key = lacking ? lacking->key_hash : "";
+    if (keys.is_over()) return;
+    verdict.first_block = first_refused;
+    verdict.heights.insert(height);
+    if (verdict.heights.size() > kMaxRememberedHeights) verdict.heights.erase(verdict.heights.begin());
+  });
+  if (!lacking) return {};
+  return base::Fail(
+      base::ErrorCode::kUnavailable,
+      "this peer lacks a value of collection '{}' from block {}, so the answer could lack rows; try again, "
+      "or ask another peer",
+      collection.second, lacking->block);
+}
+
+}  // namespace grapevine::privatedata

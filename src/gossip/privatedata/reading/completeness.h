@@ -1,0 +1,52 @@
+// Tells whether a collection is complete in a world state: whether this peer has the value of each of its live keys
+// (docs/develop/applications.md#incomplete-collections).
+//
+// Use these functions in workers' jobs. They block on the disk, and return the errors of the store and the state.
+#pragma once
+
+#include <cstdint>
+
+#include "follower/judged_state.h"
+#include "privatedata/store/committed_store.h"
+
+namespace grapevine::privatedata {
+
+// What the store's records say about one collection, whether a loss is accepted or not.
+struct CollectionGaps {
+  // Returns whether the store has every set that its organisation is entitled to.
+  bool is_empty() const { return missing_sets == 0 && !has_unseen(); }
+  bool has_unseen() const { return unseen_first < unseen_end; }
+
+  // This also counts the sets of later blocks and invalid transactions, and those that only delete.
+  std::uint64_t missing_sets = 0;
+  // Sets of these blocks may be absent without a record. The store has yet to look at them, or has removed their
+  // records although the world state may still have their keys.
+  std::uint64_t unseen_first = UINT64_MAX;
+  std::uint64_t unseen_end = 0;
+};
+
+// Usually takes three reads, and does not look at the keys.
+base::Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::JudgedState& state,
+                                      const CollectionName& collection);
+
+// The live keys of a collection that lack their values.
+struct CollectionLoss {
+  bool is_member = true;  // A collection of other organisations lacks nothing.
+  std::uint64_t keys = 0;
+  std::uint64_t first_block = 0;  // These are the blocks in which the keys were last written.
+  std::uint64_t last_block = 0;
+  std::uint64_t accepted_end = 0;  // Losses below this block are accepted.
+  bool is_counted = true;          // It is false if the keys of unseen blocks were left out.
+};
+
+// Reads all records of missing sets if the collection has one. With `checks_unseen` it may also read the whole
+// collection. `state` must be frozen, and `sets` must have a guard.
+base::Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
+                                       const CollectionName& collection, bool checks_unseen);
+
+// Fails with kUnavailable if the collection is incomplete, and StoreConfig::incomplete_queries refuses queries for
+// that. It remembers its verdicts, so that it usually takes one read at most. `state` must be frozen.
+base::Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::JudgedState& state,
+                                       const CollectionName& collection);
+
+}  // namespace grapevine::privatedata

@@ -1,0 +1,44 @@
+// What the queries of one channel share to decide whether an incomplete collection answers (reading/completeness.h).
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+
+#include "base/worker_shared.h"
+#include "privatedata/config.h"
+#include "privatedata/sets/set_keys.h"
+#include "privatedata/store/reader_heights.h"
+
+namespace grapevine::privatedata {
+
+// What earlier queries have found out about one collection.
+struct QueryVerdict {
+  // The damage mark, the end of the last revisit and the comparison. When these change, old sets can become missing.
+  using Epoch = std::tuple<std::string, std::uint64_t, bool>;
+
+  Epoch epoch{};
+  std::uint64_t first_block = 0;      // Keys of earlier blocks were not checked.
+  std::set<std::uint64_t> heights{};  // No key lacked its value in these world states.
+  std::string lacking_key{};          // The last refusal was for the key with this hash.
+};
+
+struct QueryGuard {
+  // Returns the first block whose missing values make a query fail unless they are accepted, or kNoOutage.
+  std::uint64_t FirstRefusedBlock() const {
+    if (rule == IncompleteQueries::kAnswer) return kNoOutage;
+    return rule == IncompleteQueries::kRefuse ? 0 : first_wait.load();
+  }
+
+  // These two are set before there are readers.
+  IncompleteQueries rule = IncompleteQueries::kAnswer;
+  std::string organization;
+  // Listeners wait for this block. A query must see the present value, because it may have waited since its call began.
+  std::atomic<std::uint64_t> first_wait = kNoOutage;
+  base::WorkerShared<std::map<CollectionName, QueryVerdict>> verdicts;
+};
+
+}  // namespace grapevine::privatedata

@@ -1,0 +1,184 @@
+// Checks when a collection counts as complete, and what the verdicts of earlier queries save.
+#include "privatedata/reading/completeness.h"
+
+#include "base/damage_mark.h"
+#include "privatedata/store/query_guard.h"
+#include "privatedata/store_world.h"
+
+namespace grapevine::privatedata {
+namespace {
+
+class CompletenessTest : public OpenStoreWorld {
+ protected:
+  CompletenessTest() { NewProcess(); }
+
+  void NewProcess() {
+    reader_ = CommittedReader(index_, "mychannel", std::make_shared<ReaderHeights>());
+    reader_.guard()->rule = IncompleteQueries::kRefuse;
+    reader_.guard()->organization = testing::kOrg1;
+  }
+  // Returns "answers", or the block that the refusal names.
+  std::string Verdict(const follower::JudgedState& state) {
+    const std::string error = ErrorOf(CheckQueryMayAnswer(reader_, state, name_));
+    const std::size_t block = error.find("block ");
+    return error.empty()                ? "answers"
+           : block == std::string::npos ? error
+                                        : error.substr(block, error.find(',') - block);
+  }
+  std::string Verdict() { return Verdict(FaultyChain(chain_, index_)); }
+  // Returns how often a check reads the store or the state.
+  std::int64_t CountReads(const std::string& expected) {
+    index_.left = INT64_MAX;
+    EXPECT_EQ(Verdict(), expected);
+    return INT64_MAX - std::exchange(index_.left, -1);
+  }
+  CollectionGaps Gaps() { return FindGaps(reader_, *chain_.View(chain_.height()), name_).value(); }
+  CollectionLoss Loss(bool checks_unseen = true) {
+    return CountLoss(reader_, *chain_.View(chain_.height()), name_, checks_unseen).value();
+  }
+  void Accept(std::uint64_t end) {
+    work_.accepted[name_] = end;
+    EXPECT_TRUE(Job().has_accepted);
+    work_.accepted.clear();
+  }
+};
+
+TEST_F(CompletenessTest, OnlyALiveKeyWithoutItsValueRefuses) {
+  PushAndCommit("held", {{"a", "1"}});
+  Settle();
+  EXPECT_TRUE(Gaps().is_empty());
+  EXPECT_EQ(Verdict(), "answers");
+  Commit("same value", {{"a", "1"}});
+  Commit("replaced", {{"b", "1"}});
+  PushAndCommit("replaces", {{"b", "2"}});
+  Settle();
+  EXPECT_EQ(Gaps().missing_sets, 2U);
+  EXPECT_EQ(Verdict(), "answers");
+  Commit("new key", {{"c", "1"}});
+  Settle();
+  EXPECT_EQ(Verdict(), "block 5");
+  Receive(5, {{"c", "1"}});
+  Settle();
+  EXPECT_EQ(Verdict(), "answers");
+}
+
+TEST_F(CompletenessTest, InAnOutageOnlyTheBlocksOfWaitingListenersRefuse) {
+  Commit("given up", {{"a", "1"}});
+  Commit("awaited", {{"b", "1"}});
+  Settle();
+  reader_.guard()->rule = IncompleteQueries::kRefuseInOutage;
+  EXPECT_EQ(CountReads("answers"), 0);
+  reader_.guard()->first_wait = 2;
+  EXPECT_EQ(Verdict(), "block 2");
+  Receive(2, {{"b", "1"}});
+  Settle();
+  EXPECT_EQ(Verdict(), "answers");
+  reader_.guard()->first_wait = 1;
+  EXPECT_EQ(Verdict(), "block 1");
+  reader_.guard()->rule = IncompleteQueries::kAnswer;
+  EXPECT_EQ(CountReads("answers"), 0);
+}
+
+TEST_F(CompletenessTest, AnAcceptedLossAnswersButStaysAGap) {
+  Commit("first", {{"a", "1"}, {"b", "1"}});
+  Commit("second", {{"a", "2"}, {"c", "2"}});
+  Settle();
+  Accept(2);
+  EXPECT_EQ(Verdict(), "block 2");
+  Accept(3);
+  Accept(1);
+  NewProcess();
+  EXPECT_EQ(Verdict(), "answers");
+  EXPECT_EQ(Gaps().missing_sets, 2U);
+  const CollectionLoss loss = Loss();
+  EXPECT_EQ(std::tuple(loss.keys, loss.first_block, loss.last_block, loss.accepted_end), std::tuple(3U, 1U, 2U, 3U));
+  Commit("later", {{"d", "1"}});
+  Settle();
+  EXPECT_EQ(Verdict(), "block 3");
+}
+
+TEST_F(CompletenessTest, DamageEndsVerdictsAndAcceptances) {
+  PushAndCommit("held", {{"a", "1"}});
+  Settle();
+  Accept(2);
+  EXPECT_EQ(Verdict(), "answers");
+  index_.records.erase(Prefix(kHeldKind) + PlaceKey(At(1)));
+  index_.records[std::string(base::kDamageMark)] = "once";
+  Settle();
+  EXPECT_EQ(Verdict(), "block 1");
+}
+
+TEST_F(CompletenessTest, ANewMemberChecksTheKeysOfBlocksThatItHasNotSeen) {
+  Define(0, "Org2MSP");
+  Commit("before", {{"a", "1"}});
+  Settle();
+  EXPECT_EQ(Verdict(), "answers");
+  EXPECT_FALSE(Loss().is_member);
+  AddEmptyBlocks(1);
+  Define(0);
+  Edit([](CommittedStore& store) { store.SetProgress({.next = 3, .older = 0, .older_end = 3}); });
+  EXPECT_TRUE(Gaps().has_unseen());
+  EXPECT_EQ(Verdict(), "block 1");
+  EXPECT_EQ(Loss().keys, 1U);
+  EXPECT_FALSE(Loss(/*checks_unseen=*/false).is_counted);
+}
+
+TEST_F(CompletenessTest, ACompleteCollectionAnswersWhileOlderBlocksAreRevisited) {
+  PushAndCommit("held", {{"a", "1"}});
+  Settle();
+  Edit([](CommittedStore& store) { store.SetProgress({.next = 2, .older = 0, .older_end = 2}); });
+  EXPECT_EQ(Verdict(), "answers");
+  EXPECT_EQ(CountReads("answers"), 1);
+}
+
+TEST_F(CompletenessTest, AnOlderStateIsRefusedAfterLaterBlocksHaveRemovedItsMissingSet) {
+  Define(2);
+  for (const bool is_purged : {false, true}) {
+    Commit(is_purged ? "purged" : "expired", {{is_purged ? "b" : "a", "1"}});
+    const std::uint64_t block = chain_.height() - 1;
+    const auto shown = chain_.View(chain_.height());
+    Settle();
+    if (is_purged) chain_.AddUnsigned({testing::PrivateTransaction("purge", {{kCollection, {Purge("b")}}})});
+    if (!is_purged) AddEmptyBlocks(4);
+    Settle();
+    ASSERT_EQ(Held(At(block)).contains("missing"), false);
+    NewProcess();
+    EXPECT_EQ(Verdict(*shown), "block " + std::to_string(block));
+    Accept(block + 1);
+  }
+}
+
+TEST_F(CompletenessTest, RememberedVerdictsMakeTheCostIndependentOfTheMissingSets) {
+  for (int i = 0; i < 300; ++i) Commit("lost" + std::to_string(i), {{"a", std::to_string(i)}});
+  PushAndCommit("held", {{"a", "last"}});
+  Settle();
+  EXPECT_GT(CountReads("answers"), 300);
+  EXPECT_EQ(CountReads("answers"), 1);
+  PushAndCommit("next", {{"b", "1"}});
+  Settle();
+  EXPECT_LT(CountReads("answers"), 10);
+  Commit("lacking", {{"c", "1"}});
+  for (int i = 0; i < 100; ++i) Commit("obsolete" + std::to_string(i), {{"a", "last"}});
+  PushAndCommit("held again", {{"a", "very last"}});
+  Settle();
+  EXPECT_GT(CountReads("block 303"), 100);
+  EXPECT_LT(CountReads("block 303"), 10);
+}
+
+TEST_F(CompletenessTest, NoFaultMakesAnIncompleteCollectionAnswer) {
+  Commit("lost", {{"a", "1"}});
+  PushAndCommit("held", {{"b", "1"}});
+  Settle();
+  for (const bool is_unseen : {false, true}) {
+    if (is_unseen) Edit([](CommittedStore& store) { store.EndMissing(At(1)); });
+    if (is_unseen) Edit([](CommittedStore& store) { store.SetProgress({.next = 3, .older = 0, .older_end = 3}); });
+    ExpectEachFaultReported([&] {
+      NewProcess();
+      const std::string verdict = Verdict();
+      return verdict == "block 1" ? "" : verdict;
+    });
+  }
+}
+
+}  // namespace
+}  // namespace grapevine::privatedata
