@@ -122,6 +122,7 @@ TEST(PrivateOutage, AnIncompleteCollectionIsRefusedForAsLongAsItsRuleSays) {
     node.Write({{"a", "0"}});
     node.Order({{"b", "1"}});
     node.Order({{"c", "1"}});
+    node.RunFor(2s);
     EXPECT_EQ(node.Ask({"range"}), "1 rows") << "the state before the missing data is complete";
     node.RunFor(61s);
     EXPECT_EQ(node.Ask({"range"}), rule == kAnswer ? "1 rows" : "refused");
