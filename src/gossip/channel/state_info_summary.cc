@@ -72,7 +72,10 @@ std::optional<StateInfoSummary> StateInfoSummary::ReadFrom(base::ByteView reques
   while (reader.Next()) {
     const wire::Field& field = reader.field();
     if (field.IsVarint(kSummarySaltField)) summary.salt_ = field.integer;
-    if (field.IsVarint(kSummaryNewestField)) newest = field.integer;
+    if (field.IsVarint(kSummaryNewestField)) {
+      if (!summary.entries_.empty()) return std::nullopt;  // All ages must count from the same second.
+      newest = field.integer;
+    }
     if (!field.IsVarint(kSummaryEntryField)) continue;
     const std::uint64_t age = field.integer >> (kFingerprintBits + kAuthorBits);
     if (age > newest || summary.entries_.size() == max_entries) return std::nullopt;

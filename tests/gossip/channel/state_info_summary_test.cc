@@ -66,6 +66,11 @@ TEST(StateInfoSummaryTest, KeepsAnEntryWhoseBitsAreAllZero) {
   EXPECT_EQ(StateInfoSummary::ReadFrom(request, 1).value().AppendTo({}).view(), request);
 }
 
+TEST(StateInfoSummaryTest, RefusesANewestSecondBehindAnEntry) {
+  EXPECT_TRUE(StateInfoSummary::ReadFrom("\xba\xf5\x08\x04\x10\x07\x18\x41", 1));
+  EXPECT_FALSE(StateInfoSummary::ReadFrom("\xba\xf5\x08\x04\x18\x41\x10\x07", 1));
+}
+
 TEST(StateInfoSummaryTest, RefusesACutOrOversizedSummary) {
   const ChannelMember one = SummarisedRecord(1, {7, 1});
   const ChannelMember other = SummarisedRecord(2, {7, 1});
