@@ -102,6 +102,22 @@ rpc::RequestLimit MethodLimitsOf(const PeerHooks& hooks) {
       [listed = std::move(listed)](std::string_view method) { return listed(method).value_or(config::kMessageLimit); };
 }
 
+// Tells the callers of a relay that is off how to switch it on, and warns once. The handle also owns `serving`.
+base::Handle RefuseRelayCalls(base::Server& server, const base::Logger& log, base::Handle serving) {
+  const auto refuse = [log, has_warned = std::make_shared<bool>(false)](std::unique_ptr<base::Stream> stream) {
+    constexpr char kReason[] = "this peer is no orderer, and its relay is off; grapevine.relay.enabled switches it on";
+    if (!std::exchange(*has_warned, true)) log.Warn("a caller has asked for an orderer's service, but {}", kReason);
+    stream->Finish({base::StatusCode::kUnimplemented, kReason});
+  };
+  return base::Handle([blocks = server.ServeStream("/orderer.AtomicBroadcast/Deliver", refuse),
+                       envelopes = server.ServeStream("/orderer.AtomicBroadcast/Broadcast", refuse),
+                       serving = std::move(serving)]() mutable {
+    blocks.Reset();
+    envelopes.Reset();
+    serving.Reset();
+  });
+}
+
 // An address with port 0 stands for the port that the peer listens on.
 base::Endpoint WithPort(const base::Endpoint& endpoint, const base::Endpoint& listening) {
   if (!endpoint.ends_with(":0")) return endpoint;
@@ -310,6 +326,10 @@ Result<void> Peer::Listen() {
                                 .processors = ProcessorsToUse(configuration_),
                                 .add_condition = [this](node::HostCondition& condition) { AddFaults(condition); },
                                 .wrap_server = Borrow(hooks_.application_server)});
+  // An embedding program with these hooks may serve the orderer's methods itself.
+  if (!configuration_.relay_enabled && !hooks_.network && !hooks_.application_server) {
+    serving_ = RefuseRelayCalls(*server_, log_, std::move(serving_));
+  }
   listening_ = server_->address();
   external_endpoint_ = WithPort(configuration_.gossip.external_endpoint, listening_);
   endpoint_ =

@@ -210,6 +210,8 @@ TEST_F(ApplicationsTest, FindNoServiceThatIsSwitchedOff) {
     EXPECT_EQ(is_served("/gateway.Gateway/Evaluate"), off != "gateway" && off != "discovery");
     EXPECT_EQ(is_served("/discovery.Discovery/Discover"), off != "discovery");
     EXPECT_EQ(is_served("/orderer.AtomicBroadcast/Broadcast"), off != "relay");
+    EXPECT_EQ(Call("/orderer.AtomicBroadcast/Deliver", "\xff").status.message.contains("grapevine.relay.enabled"),
+              off == "relay");
   }
 }
 

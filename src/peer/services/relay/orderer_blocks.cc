@@ -87,8 +87,8 @@ class OrdererBlocks::Source final : public delivery::RunSource {
     if (!warned_of_.insert(msp_id).second) return;
     service_.environment_.log.Warn(
         "channel {}: the relay gives blocks to a member of {} that event/Block refuses, because that MSP has no "
-        "NodeOUs "
-        "to tell peers from clients: enable them, or set grapevine.relay.enabled to false; level 0.7 refuses it",
+        "NodeOUs to tell peers from clients: enable them, or set grapevine.relay.enabled to false; level 0.7 "
+        "refuses it",
         channel_.config()->channel_id(), msp_id);
   }
 
