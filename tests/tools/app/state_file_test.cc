@@ -42,7 +42,7 @@ TEST(StateFileTest, TheOutputOfEachCommandGivesItsRowsAndWarnsOfWhatItLacks) {
   const std::string query = R"({"documentsRead": 2, "keepsIndexes": true, "scan": true, "entries": )" + rows;
   const std::string get = R"({"chaincode": "cc", "channel": "c", "key": "a", "height": 9, )";
   const std::vector<std::tuple<std::string, StateFileEntries, std::string>> cases = {
-      {query + "}", both, ""},
+      {query + "}", both, "only some fields"},
       {query + R"(, "bookmark": "x"})", both, "rows may be missing"},
       {R"({"keys": )" + rows + "}", both, ""},
       {R"({"next": "c", "keys": )" + rows + "}", both, "was cut"},

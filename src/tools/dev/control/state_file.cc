@@ -189,7 +189,8 @@ Result<std::string> ConvertToList(StateFileSplitter& file) {
   std::string warning;
   if (HasStateShape(file.top, {"entries", "documentsRead"},
                     {"scan", "keepsIndexes", "index", "suggestedIndex", "sortLacksIndex", "bookmark"})) {
-    if (has("bookmark")) warning = "this query stopped at `bookmark`, so rows may be missing: raise its --limit";
+    warning = "a query's rows replace whole values, although they may have only some fields, and rounded numbers";
+    if (has("bookmark")) warning += "; it stopped at `bookmark`, so rows may be missing: raise its --limit";
     const StateFileMember& rows = *FindStateMember(file.top, "entries");
     StateFileSplitter list;
     if (rows.is_string || !nlohmann::json::sax_parse("{\"keys\":" + rows.text + "}", &list) || !list.has_list)
