@@ -151,6 +151,7 @@ class Swarm {
         !all_pull_ && random_.Chance(3, 4) ? "leader" : OneOf({"orderers", peers > 1 ? "relays" : "orderers"});
     Words rescue;
     const std::string mix = is_consortium_ ? "" : DrawMix(mixes_, peers, supply, rescue);
+    has_electing_models_ = has_electing_models_ || (supply == "leader" && !mix.empty());
     Words settings = DrawSettings(models_fabric, !mix.empty());
     settings.insert(settings.end(), rescue.begin(), rescue.end());
     const std::string sample = mix.empty() ? DrawSampleSettings(peers, settings) : "";
@@ -333,7 +334,7 @@ class Swarm {
     return {};
   }
   std::string DrawMeasure(Action action) {
-    if (action == Action::kClock) return OneOf({"-1h", "-5s", "3s", "10m"});
+    if (action == Action::kClock) return OneOf({has_electing_models_ ? "-5s" : "-1h", "-5s", "3s", "10m"});
     if (action == Action::kLag) return OneOf({"100ms", "1s", "5s"});
     if (action == Action::kSlowDisk) return OneOf({"5ms", "50ms", "1s"});
     if (action == Action::kSlowProcessor) return OneOf({"1ms", "3ms", "10ms"});
@@ -403,6 +404,7 @@ class Swarm {
   const bool is_consortium_;
   const bool has_applications_;
   bool all_pull_ = false;
+  bool has_electing_models_ = false;  // Fabric's peers ignore a leader that has restarted with an earlier clock.
   bool has_private_data_ = has_applications_;
   Words organizations_;
   Words gone_;  // further organisations, whose machines fall silent at the beginning
