@@ -81,10 +81,10 @@ test('terminal and page tell why a transaction is invalid', async (t) => {
     '--disable-component-update', '--disable-sync', `--user-data-dir=${newFolder()}`, ...(process.getuid() === 0 ? ['--no-sandbox'] : []),
     '--virtual-time-budget=2000', '--dump-dom', `${page}#transactions`], { encoding: 'utf8' });
   assert.equal(browser.status, 0, `Chromium has failed: ${browser.error ?? browser.stderr}`);
-  const details = /<section id="detail".*?<\/dl>/.exec(browser.stdout)[0].replaceAll('<wbr>', '').replace(/<[^>]*>/g, ' ').replace(/ +/g, ' ');
+  const details = /<section id="detail".*?<\/dl>/s.exec(browser.stdout)[0].replaceAll('<wbr>', '').replace(/<[^>]*>/g, ' ').replace(/\s+/g, ' ');
   assert.match(details, /it has read 'a' \(block 4, transaction 0\), but block 5, transaction 0 changed that key/);
   assert.match(details, /Endorsed by peer0.org1.example.com \(Org1MSP\) peer0.org2.example.com \(Org2MSP\)/);
-  assert.match(details, /Not written a {"id":"a","owner":"&lt;b&gt;Eve&lt;\/b&gt;"}/);
+  assert.match(details, /Not written a .*owner.*Tom.* Whole value { "id": "a", "owner": "&lt;b&gt;Eve&lt;\/b&gt;" }/);
 });
 
 test('states come back with their private data, in any order, and a client stays connected', async (t) => {
