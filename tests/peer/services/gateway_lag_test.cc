@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "endorsement/refused_query.h"
 #include "services/endorse_world.h"
 
 namespace grapevine::services {
@@ -89,6 +90,44 @@ TEST(GatewayLag, OnlyACurrentSiblingEndorsesWhatTheChaincodeHasRejectedHere) {
   EXPECT_EQ(call->code(), StatusCode::kAborted) << "it is not waited for again";
   world.CatchUp();
   EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("peer1.org1"));
+}
+
+TEST(GatewayLag, OnlyACurrentSiblingAnswersAQueryThatWasRefusedHere) {
+  for (const char* method : {"Evaluate", "Endorse"}) {
+    SCOPED_TRACE(method);
+    LaggingEndorserWorld world(/*is_sibling=*/true);
+    world.own.answers.status = 500;
+    world.own.answers.message = std::string(endorsement::kRefusedQuery) + "collection 'prices'";
+    const std::string request = world.EndorseRequest({"Org1MSP"});
+    const auto refused = world.CallFor(3s, method, request);
+    ASSERT_EQ(refused->code(), StatusCode::kUnavailable);
+    EXPECT_EQ(refused->end()->message, world.own.answers.message);
+    EXPECT_THAT(world.other.answers.asked, IsEmpty());
+
+    world.question.reset();
+    const auto soon = world.Call(method, request);
+    world.CatchUp();
+    world.world.scheduler().RunFor(200ms);
+    EXPECT_EQ(soon->code(), StatusCode::kOk) << "it has caught up, but has not announced that";
+
+    world.question.reset();
+    world.AddTransactions({{.id = "seen in an event"}});
+    const auto patient = world.Call(method, request);
+    world.world.scheduler().RunFor(1s);
+    EXPECT_THAT(world.other.answers.asked, SizeIs(1));
+    world.CatchUp();
+    EXPECT_EQ(patient->code(), StatusCode::kOk) << "it was only a second behind";
+  }
+}
+
+TEST(GatewayLag, AfterARefusedQueryTwoOlderResultsDoNotConfirmEachOther) {
+  LaggingEndorserWorld world(/*is_sibling=*/true);
+  world.AddEndorser(1, 0);
+  --world.members.members.back().height;
+  world.own.answers.status = 500;
+  world.own.answers.message = std::string(endorsement::kRefusedQuery) + "collection 'prices'";
+  EXPECT_EQ(world.CallFor(8s, "Endorse", world.EndorseRequest({"Org1MSP", "Org2MSP"}))->code(),
+            StatusCode::kUnavailable);
 }
 
 TEST(GatewayLag, ALaggingPeerCostsOneWaitUntilItHasCaughtUp) {

@@ -293,8 +293,12 @@ void EndorseCall::Continue() {
 
 void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
   using Lag = PeerQuestion::Lag;
-  // A peer with an older state must not endorse what the chaincode has rejected in a newer one.
-  const Lag alone = was_rejected_here_ && first_.payload.empty() ? Lag::kRefuse : Lag::kWait;
+  // A peer with an older state must not endorse what the chaincode has rejected in a newer one, or answer a query that
+  // was refused there. The result of a named organisation may be as old, so a match with it proves nothing.
+  const bool follows_refusal =
+      FindRefusedQuery(failures_) != nullptr && (first_.payload.empty() || !request_.organizations.empty());
+  if (follows_refusal) may_lag = false;
+  const Lag alone = follows_refusal || (was_rejected_here_ && first_.payload.empty()) ? Lag::kRefuse : Lag::kWait;
   auto pending = std::make_unique<EndorserQuestion>(
       context_, channel_, *endorsers_[endorser].member, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
       [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(),

@@ -12,6 +12,8 @@ namespace {
 
 // The search for the newest valid transaction reads at most this many blocks.
 constexpr std::uint64_t kMaxSearchedBlocks = 8;
+// An overdue peer gets so long to say that it has caught up, if the call would otherwise fail.
+constexpr base::Duration kOverduePeerWait = std::chrono::milliseconds(50);
 
 }  // namespace
 
@@ -67,16 +69,18 @@ void PeerQuestion::AskForStatus(base::Bytes signed_request) {
   // While this peer is behind itself, a call that did not wait would fail.
   const bool waits = channel_.is_behind() || !channel_.progress.IsOverdue(address_.endpoint, known_height_);
   const bool is_probe = !channel_.probes.contains(address_.endpoint);
+  const bool waits_briefly = !waits && is_probe && lag_ == Lag::kRefuse;
   auto go_on = lifetime_.Guard([this, height](const PeerConnections::Answer& answer) {
+    if (done_ == nullptr) return;  // The brief wait is over.
     if (!answer) return End(answer);
     answer->status.code == base::StatusCode::kDeadlineExceeded ? GoOnWithout(height) : Ask();
   });
-  auto note = [&channel = channel_, peer = address_.endpoint, height, waits, is_probe,
+  auto note = [&channel = channel_, peer = address_.endpoint, height, is_awaited = waits || waits_briefly, is_probe,
                go_on = std::move(go_on)](const PeerConnections::Answer& answer) mutable {
     if (answer && answer->status.ok()) channel.progress.Confirmed(peer, height);
     if (answer && answer->status.code == base::StatusCode::kDeadlineExceeded) channel.progress.Missed(peer, height);
     if (is_probe) channel.probes.erase(peer);
-    if (waits) go_on(answer);
+    if (is_awaited) go_on(answer);
   };
   if (waits || is_probe) {
     const base::SteadyTime limit = context_.environment.executor.Now() + context_.config.state_wait;
@@ -85,7 +89,11 @@ void PeerQuestion::AskForStatus(base::Bytes signed_request) {
         address_, {.method = kCommitStatusPath, .message = std::move(signed_request), .deadline = limit},
         std::move(note));
   }
-  if (!waits) GoOnWithout(height);
+  if (waits_briefly) {
+    pending_ = context_.environment.executor.After(kOverduePeerWait, [this, height] { GoOnWithout(height); });
+  } else if (!waits) {
+    GoOnWithout(height);
+  }
 }
 
 // If a sibling has given the commit status, the peer may be cut off from the orderers as this one is.
@@ -101,6 +109,7 @@ void PeerQuestion::Ask() {
 }
 
 void PeerQuestion::End(PeerConnections::Answer answer) {
+  pending_.Reset();
   auto done = std::exchange(done_, nullptr);
   done(std::move(answer));
 }
