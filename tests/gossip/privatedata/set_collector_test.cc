@@ -436,6 +436,7 @@ TEST(SetCollectorTest, TheBlockOfLateListenersIsShownAndStored) {
     EXPECT_TRUE(world.data->reader().PinnedAt(3).IsInOutage(2));
     stops ? world.data.reset() : world.Run(5s);
     EXPECT_EQ(gauge.value(), 0);
+    EXPECT_EQ(CommittedStore(*world.private_data, kChannel).ReadListenerWait().value(), stops ? 2U : kNoOutage);
   }
 }
 

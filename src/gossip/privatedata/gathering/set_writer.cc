@@ -93,7 +93,7 @@ void SetWriter::Complete(std::vector<ReceivedSet> sets, Compared done) {
 
 void SetWriter::EndWaits(const std::vector<SetPlace>& places) {
   overdue_.insert(overdue_.end(), places.begin(), places.end());
-  more_to_gather_ = more_to_gather_ || !overdue_.empty();
+  more_to_gather_ = more_to_gather_ || !overdue_.empty() || listener_wait_.has_value();
   WorkIfNeeded();
 }
 

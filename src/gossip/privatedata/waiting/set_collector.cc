@@ -94,8 +94,9 @@ void SetCollector::Act() {
       Act();
     });
   }
+  // This also stores the listeners' wait, for which a quiet channel has no other job.
+  if (actions.has_changed || actions.listener_wait) parts_.writer.EndWaits(actions.overdue);
   if (!actions.has_changed) return;
-  parts_.writer.EndWaits(actions.overdue);
   const auto changed = parts_.changed;
   changed();
 }
