@@ -10,7 +10,6 @@
 #include "privatedata/reading/completeness.h"
 #include "privatedata/sets/collection_policy.h"
 #include "privatedata/store/query_guard.h"
-#include "validation/chaincode_definitions.h"
 
 namespace grapevine::app {
 
@@ -34,14 +33,13 @@ base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& stor
                                         const privatedata::CollectionName& name, bool checks_unseen) {
   const auto loss = privatedata::CountLoss(store, state, name, checks_unseen);
   if (!loss) return std::unexpected(loss.error());
-  const bool is_incomplete = loss->keys > 0 && loss->last_block >= loss->accepted_end;
+  const bool is_incomplete = loss->keys > 0 && !loss->is_accepted;
   const char* const known = loss->keys > 0 ? "accepted" : loss->is_member ? "complete" : "notMember";
   json description = {{"state", is_incomplete      ? "incomplete"
                                 : loss->is_counted ? known
                                                    : "unchecked"},
                       {"lackingKeys", loss->keys},
-                      {"refusesQueries", is_incomplete && loss->last_block >= store.guard()->FirstRefusedBlock() &&
-                                             name.first != validation::kLifecycleNamespace}};
+                      {"refusesQueries", loss->refuses_queries}};
   if (loss->keys > 0) description.update({{"firstBlock", loss->first_block}, {"lastBlock", loss->last_block}});
   if (loss->accepted_end > 0) description["acceptedThrough"] = loss->accepted_end - 1;
   return description;

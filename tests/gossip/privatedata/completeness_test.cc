@@ -148,6 +148,48 @@ TEST_F(CompletenessTest, AnOlderStateIsRefusedAfterLaterBlocksHaveRemovedItsMiss
   }
 }
 
+TEST_F(CompletenessTest, ARenewedKeyRefusesAlthoughAnEarlierReleaseLeftNoRecordOfItsSet) {
+  Define(2);
+  Commit("lost", {{"a", "1"}});
+  Settle();
+  AddEmptyBlocks(4);
+  Settle();
+  SetKey("a", "1", 5);  // A policy has renewed the key.
+  std::erase_if(index_.records, [](const auto& record) { return record.first.starts_with(Prefix(kGapKind)); });
+  ASSERT_EQ(Gaps().missing_sets, 0U);
+  reader_.guard()->rule = IncompleteQueries::kRefuseInOutage;
+  reader_.guard()->first_wait = 2;
+  EXPECT_EQ(Verdict(), "answers");
+  NewProcess();
+  EXPECT_EQ(Verdict(), "block 5");
+  EXPECT_EQ(Loss().keys, 1U);
+
+  PushAndCommit("written again", {{"a", "2"}});
+  Settle();
+  const std::int64_t first_reads = CountReads("answers");
+  AddEmptyBlocks(8);
+  Settle();
+  EXPECT_LT(CountReads("answers"), first_reads);
+  EXPECT_LE(CountReads("answers"), 1);
+}
+
+TEST_F(CompletenessTest, ALaterPolicyDoesNotEndTheAcceptanceOfAKey) {
+  Define(10);
+  Commit("lost", {{"a", "1"}});
+  AddEmptyBlocks(2);
+  Settle();
+  SetKey("a", "1", 3);  // A policy has given the key a later version.
+  EXPECT_EQ(Verdict(), "block 3");
+  EXPECT_TRUE(Loss().refuses_queries && !Loss().is_accepted);
+  Accept(2);
+  for (const bool restarts : {false, true}) {
+    if (restarts) NewProcess();
+    EXPECT_EQ(Verdict(), "answers");
+    const CollectionLoss loss = Loss();
+    EXPECT_EQ(std::tuple(loss.last_block, loss.is_accepted, loss.refuses_queries), std::tuple(3U, true, false));
+  }
+}
+
 TEST_F(CompletenessTest, RememberedVerdictsMakeTheCostIndependentOfTheMissingSets) {
   for (int i = 0; i < 300; ++i) Commit("lost" + std::to_string(i), {{"a", std::to_string(i)}});
   PushAndCommit("held", {{"a", "last"}});

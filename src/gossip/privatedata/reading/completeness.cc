@@ -56,6 +56,23 @@ Result<std::uint64_t> FindUnrecordedEnd(const CommittedReader& sets, const follo
   return *terms && (*terms)->block_to_live > 0 ? ever : sets.ReadUnrecordedEnd(collection, state.height());
 }
 
+// Releases up to 0.6 did not note that the record of a missing set has expired. Returns the end of the blocks whose
+// sets may have gone in that way although their keys live. A note of a later set covers these blocks too.
+Result<std::uint64_t> FindUnnotedEnd(const CommittedReader& sets, const follower::JudgedState& state,
+                                     const CollectionName& collection) {
+  const auto has_policies = state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
+  if (!has_policies) return std::unexpected(has_policies.error());
+  const auto terms = *has_policies ? FindPresentTerms(state, collection) : std::nullopt;
+  if (!terms) return std::unexpected(terms.error());
+  if (!*terms || (*terms)->block_to_live == 0) return 0;
+  const auto progress = sets.ReadProgress();
+  if (!progress) return std::unexpected(progress.error());
+  const std::uint64_t last_block = std::max({state.height(), progress->next, std::uint64_t{1}}) - 1;
+  const auto noted = sets.ReadUnrecordedEnd(collection, 0);
+  if (!noted) return std::unexpected(noted.error());
+  return *noted > 0 ? 0 : last_block - std::min(last_block, (*terms)->block_to_live);
+}
+
 void AddValueHashes(ByteView key, ByteView value, std::set<std::string>& hashes) {
   hashes.insert(crypto::Sha256(key).ToString().append(crypto::Sha256(value).view()));
 }
@@ -94,10 +111,13 @@ class LackingKeys {
         removed_(sets.removed(), collection, state.height()) {}
 
   // The missing sets name all keys that can lack a value, except for those of unseen blocks. Returns whether there are
-  // such blocks.
-  Result<bool> Find(bool checks_unseen) {
+  // such blocks. With `covers_past`, these include the blocks of FindUnnotedEnd.
+  Result<bool> Find(bool checks_unseen, bool covers_past) {
     auto gaps = FindGaps(sets_, state_, collection_);
     if (!gaps) return std::unexpected(gaps.error());
+    const auto unnoted_end = covers_past ? FindUnnotedEnd(sets_, state_, collection_) : 0;
+    if (!unnoted_end) return std::unexpected(unnoted_end.error());
+    AddUnseen(*gaps, 0, *unnoted_end);
     if (gaps->missing_sets > 0) {
       if (auto checked = CheckMissingSets(); !checked) return std::unexpected(checked.error());
       // A record may have been removed during the walk.
@@ -223,6 +243,67 @@ class LackingKeys {
   std::set<std::string> set_hashes_;
 };
 
+namespace {
+
+// Returns a key whose lack makes queries fail.
+// A key that is older than a complete state had its value there, and keeps it while it lives. So only the blocks since
+// the last verdict are checked.
+Result<std::optional<HashedKey>> FindRefusingKey(const CommittedReader& sets, const follower::JudgedState& state,
+                                                 const CollectionName& collection) {
+  QueryGuard* const guard = sets.guard();
+  const std::uint64_t height = state.height();
+  const std::uint64_t first_refused = guard == nullptr ? kNoOutage : guard->FirstRefusedBlock();
+  // Chaincodes could not be launched if one missing approval made the list of approvals fail.
+  if (first_refused >= height || collection.first == validation::kLifecycleNamespace) return std::nullopt;
+  auto progress = sets.ReadProgress();
+  if (!progress) return std::unexpected(progress.error());
+  const QueryVerdict::Epoch epoch(std::move(progress->damage), progress->older_end, progress->is_comparing);
+  const auto with_verdict = [&](const auto& use) {
+    guard->verdicts.Change([&](auto& verdicts) {
+      QueryVerdict& verdict = verdicts[collection];
+      if (verdict.epoch != epoch || verdict.first_block > first_refused) verdict = {.epoch = epoch};
+      use(verdict);
+    });
+  };
+  std::uint64_t first = first_refused;
+  std::string suspect;
+  std::uint64_t suspect_from = 0;
+  with_verdict([&](const QueryVerdict& verdict) {
+    const auto later = verdict.heights.upper_bound(height);
+    if (later != verdict.heights.begin()) first = std::max(first, *std::prev(later));
+    suspect = verdict.lacking_key;
+    suspect_from = verdict.lacking_from;
+  });
+  if (first >= height) return std::nullopt;
+
+  const auto accepted_end = sets.ReadAcceptedEnd(collection);
+  if (!accepted_end) return std::unexpected(accepted_end.error());
+  const bool covers_past = first == 0;  // There is no verdict, and the rule is not confined to an outage.
+  first = std::max(first, *accepted_end);
+  // The suspect's set may be older than its version, and may have been accepted or given up since.
+  if (suspect_from != first) suspect.clear();
+  std::optional<HashedKey> lacking;
+  LackingKeys keys(sets, state, collection, first, [&](const HashedKey& key) {
+    lacking = key;
+    return false;
+  });
+  if (auto checked = suspect.empty() ? Result<void>() : keys.CheckKey(suspect); !checked)
+    return std::unexpected(checked.error());
+  if (auto found = keys.is_over() ? false : keys.Find(/*checks_unseen=*/true, covers_past); !found)
+    return std::unexpected(found.error());
+  with_verdict([&](QueryVerdict& verdict) {
+    verdict.lacking_key = lacking ? lacking->key_hash : "";
+    verdict.lacking_from = first;
+    if (keys.is_over()) return;
+    verdict.first_block = first_refused;
+    verdict.heights.insert(height);
+    if (verdict.heights.size() > kMaxRememberedHeights) verdict.heights.erase(verdict.heights.begin());
+  });
+  return lacking;
+}
+
+}  // namespace
+
 Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
                                  const CollectionName& collection, bool checks_unseen) {
   const auto accepted_end = sets.ReadAcceptedEnd(collection);
@@ -237,64 +318,30 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::Ju
   });
   if (auto checked = keys.CheckMembership(); !checked) return std::unexpected(checked.error());
   loss.is_member = !keys.is_over();
-  const auto has_unseen = loss.is_member ? keys.Find(checks_unseen) : false;
+  const auto has_unseen = loss.is_member ? keys.Find(checks_unseen, /*covers_past=*/true) : false;
   if (!has_unseen) return std::unexpected(has_unseen.error());
   loss.keys = hashes.size();
   loss.is_counted = checks_unseen || !*has_unseen;
+  if (loss.keys == 0) return loss;
+  LackingKeys unaccepted(sets, state, collection, *accepted_end, [](const HashedKey&) { return false; });
+  if (auto found = unaccepted.Find(checks_unseen, /*covers_past=*/true); !found) return std::unexpected(found.error());
+  loss.is_accepted = !unaccepted.is_over();
+  const auto refusing = loss.is_accepted ? std::nullopt : FindRefusingKey(sets, state, collection);
+  if (!refusing) return std::unexpected(refusing.error());
+  loss.refuses_queries = refusing->has_value();
   return loss;
 }
 
-// A key that is older than a complete state had its value there, and keeps it while it lives. So only the blocks since
-// the last verdict are checked.
 Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::JudgedState& state,
                                  const CollectionName& collection) {
-  QueryGuard* const guard = sets.guard();
-  const std::uint64_t height = state.height();
-  const std::uint64_t first_refused = guard == nullptr ? kNoOutage : guard->FirstRefusedBlock();
-  // Chaincodes could not be launched if one missing approval made the list of approvals fail.
-  if (first_refused >= height || collection.first == validation::kLifecycleNamespace) return {};
-  auto progress = sets.ReadProgress();
-  if (!progress) return std::unexpected(progress.error());
-  const QueryVerdict::Epoch epoch(std::move(progress->damage), progress->older_end, progress->is_comparing);
-  const auto with_verdict = [&](const auto& use) {
-    guard->verdicts.Change([&](auto& verdicts) {
-      QueryVerdict& verdict = verdicts[collection];
-      if (verdict.epoch != epoch || verdict.first_block > first_refused) verdict = {.epoch = epoch};
-      use(verdict);
-    });
-  };
-  std::uint64_t first = first_refused;
-  std::string suspect;
-  with_verdict([&](const QueryVerdict& verdict) {
-    const auto later = verdict.heights.upper_bound(height);
-    if (later != verdict.heights.begin()) first = std::max(first, *std::prev(later));
-    suspect = verdict.lacking_key;
-  });
-  if (first >= height) return {};
-
-  const auto accepted_end = sets.ReadAcceptedEnd(collection);
-  if (!accepted_end) return std::unexpected(accepted_end.error());
-  std::optional<HashedKey> lacking;
-  LackingKeys keys(sets, state, collection, std::max(first, *accepted_end), [&](const HashedKey& key) {
-    lacking = key;
-    return false;
-  });
-  if (auto checked = suspect.empty() ? Result<void>() : keys.CheckKey(suspect); !checked) return checked;
-  if (auto found = keys.is_over() ? false : keys.Find(/*checks_unseen=*/true); !found)
-    return std::unexpected(found.error());
-  with_verdict([&](QueryVerdict& verdict) {
-    verdict.lacking_key = lacking ? lacking->key_hash : "";
-    if (keys.is_over()) return;
-    verdict.first_block = first_refused;
-    verdict.heights.insert(height);
-    if (verdict.heights.size() > kMaxRememberedHeights) verdict.heights.erase(verdict.heights.begin());
-  });
-  if (!lacking) return {};
+  const auto lacking = FindRefusingKey(sets, state, collection);
+  if (!lacking) return std::unexpected(lacking.error());
+  if (!*lacking) return {};
   return base::Fail(
       base::ErrorCode::kUnavailable,
       "this peer lacks a value of collection '{}' from block {}, so the answer could lack rows; try again, "
       "or ask another peer",
-      collection.second, lacking->block);
+      collection.second, (*lacking)->block);
 }
 
 }  // namespace grapevine::privatedata

@@ -37,6 +37,9 @@ struct CollectionLoss {
   std::uint64_t last_block = 0;
   std::uint64_t accepted_end = 0;  // Losses below this block are accepted.
   bool is_counted = true;          // It is false if the keys of unseen blocks were left out.
+  // A policy gives a key a later block than that of its missing set, so these do not follow from the numbers above.
+  bool is_accepted = false;      // Keys lack their values, and the acceptance covers all of them.
+  bool refuses_queries = false;  // CheckQueryMayAnswer fails for the loss.
 };
 
 // Reads all records of missing sets if the collection has one. With `checks_unseen` it may also read the whole

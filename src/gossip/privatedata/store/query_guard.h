@@ -24,6 +24,7 @@ struct QueryVerdict {
   std::uint64_t first_block = 0;      // Keys of earlier blocks were not checked.
   std::set<std::uint64_t> heights{};  // No key lacked its value in these world states.
   std::string lacking_key{};          // The last refusal was for the key with this hash.
+  std::uint64_t lacking_from = 0;     // The search that found it began at this block.
 };
 
 struct QueryGuard {
