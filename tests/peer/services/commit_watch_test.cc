@@ -10,7 +10,6 @@
 #include "follower/follower_world.h"
 #include "node/applications/followed_channel.h"
 #include "services/gateway_world.h"
-#include "support/unreadable_files.h"
 
 namespace grapevine::services {
 namespace {
@@ -128,32 +127,15 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
   EXPECT_TRUE(has_failed) << "the index has named a block without that transaction";
 }
 
-// Counts the jobs that read a block file.
 class ReadCountingChannel final : public node::FollowedChannel {
  public:
-  explicit ReadCountingChannel(follower::testing::FollowerWorld& world)
-      : FollowedChannel(*world.follower), world_(world) {}
-
-  mutable std::size_t reads = 0;
-
- private:
-  base::Handle RunJob(StateTask job, base::Task done) const override {
-    auto counted = [this, job = std::move(job)](const follower::JudgedState& state) mutable {
-      test::UnreadableFiles files(world_.disk);
-      bool has_read = false;
-      files.fails = [&](const std::string&) {
-        has_read = true;
-        return false;
-      };
-      const auto frozen = state.Freeze().value();
-      job(follower::JudgedBlocks({files, *world_.index, {"chains/mychannel", "mychannel", {}, {}}},
-                                 {frozen, frozen->frozen_state()}, state.height()));
-      reads += has_read ? 1 : 0;
-    };
-    return FollowedChannel::RunJob(std::move(counted), std::move(done));
+  using FollowedChannel::FollowedChannel;
+  base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) override {
+    ++reads;
+    return FollowedChannel::ReadBlock(number, std::move(done));
   }
 
-  follower::testing::FollowerWorld& world_;
+  std::size_t reads = 0;
 };
 
 class HeldBlockTest : public ::testing::Test {
@@ -162,7 +144,7 @@ class HeldBlockTest : public ::testing::Test {
     ASSERT_TRUE(world_.Start());
     world_.Commit(1);
     world_.Run();
-    channel_.emplace(world_);
+    channel_.emplace(*world_.follower);
     outcomes_.emplace(world_.environment(), *channel_);
     watch_.emplace(*channel_, *outcomes_);
     waiting_ = watch_->Wait("never", [](const base::Result<Commit>&) { ADD_FAILURE(); });
