@@ -91,8 +91,21 @@ for command in "${commands[@]}"; do wait "$command" || fail "$(cat Org?.log)"; d
 [ "$(sequence store)" = 3 ] || fail "$(cat Org?.log)"
 [ "$(grapevine chaincode query store getpvt prices a --org Org2)" = secret ] || fail "the collection is gone"
 
+echo "A repeat names a peer that lacks the package"
+expect 2 'Approved sequence 1' lone=one.tgz --version 2.0 --init-required --policy "AND('Org1MSP.peer', 'Org3MSP.peer')"
+pack four grapevine-dev location
+expect 2 'replaces the pending approval.*Approved sequence 1' lone=four.tgz --address "$CORE_PEER_ADDRESS" --yes
+expect 2 'steps +none.*note +the peer [^ ]* of Org1MSP lacks the package' lone=four.tgz --address "$CORE_PEER_ADDRESS"
+
+echo "The printed command has the pending options, and the commit waits for those who must endorse"
+printed=$(grep -e '--org Org2MSP' <<< "$said")
+eval "expect 2 'The commit is held back.*Not approved yet by Org3MSP' ${printed#*deploy}"
+expect 0 'version 2.0, sequence 1, Init required.*Committed sequence 1' lone=four.tgz --org Org3 \
+  --version 2.0 --init-required --policy "AND('Org1MSP.peer', 'Org3MSP.peer')"
+
 echo "A service has the package that peers derive from its address"
 expect 0 'start it at service.invalid:9999 with CHAINCODE_ID=remote:[0-9a-f]{64}.*Init required' remote=service.invalid:9999 --init-required --dry-run
+expect 2 'must be running at service.invalid:9999.*deploy remote=YOUR_HOST:PORT ' remote=service.invalid:9999
 
 echo "Equal sources give an equal package, wherever they are and whatever is ignored"
 package_of() { expect 0 'package +(jar:[0-9a-f]+)' "jar=$1" --dry-run && package=${BASH_REMATCH[1]}; }
@@ -102,7 +115,7 @@ printf '%s\n' '*.jar' /notes > here/.gitignore
 echo local > here/sub/.gitignore
 cp -r here 'there too'
 mkdir 'there too'/{grapevine-dev,organizations}
-touch 'there too'/{notes,sub/local,build.log,organizations/priv_sk}
+touch 'there too'/{notes,sub/local,build.log,nohup.out,.git,organizations/priv_sk}
 ln -s ../here 'there too/link'
 expect 1 "link' is neither a file nor a link" 'jar=there too'
 echo link > 'there too/.grapevineignore'
@@ -110,9 +123,28 @@ cp 'there too/.grapevineignore' here
 package_of here && first=$package
 package_of 'there too'
 [[ $package = "$first" && $said = *'leaves out what is ignored: link, notes, sub/local'* ]] || fail "$said"
+grapevine chaincode deploy 'jar=there too' --dry-run > 'there too/output'
+grep -q "$first" 'there too/output' || fail "the command's output is in the package"
 echo changed > here/lib/chaincode.jar
 package_of here
 [ "$package" != "$first" ] || fail "the ignored jar is not in the package"
 mkdir -p here/META-INF/statedb/couchdb/indexes
 echo '{' > here/META-INF/statedb/couchdb/indexes/a.json
 expect 1 'peers could not use.*not a valid JSON' jar=here
+
+echo "Secrets stay out of the package, and build output stays in"
+mkdir -p repository/{.git,cc/lib/{wallet,cjs,all}} && cd repository/cc
+printf '%s\n' passwords '*.pem' wallet/ lib/ '*.jar' '*.js' '*.js.map' cjs/ > ../.gitignore
+echo '*' > lib/all/.gitignore
+touch passwords .env .env.local lib/{chaincode.jar,a.js,a.js.map,tls.pem,wallet/admin.id,cjs/b.js,all/data.json}
+echo '//registry.invalid/:_authToken=secret' > .npmrc
+expect 0 'ignored: lib/tls.pem, lib/wallet/admin.id, passwords.The package [^:]*secrets: .env, .env.local, .npmrc;' jar=. --dry-run
+echo '!.env' > .grapevineignore
+# shellcheck disable=SC2016
+echo '//registry.invalid/:_authToken=${TOKEN}' > .npmrc
+echo "const marker = '-----BEGIN PRIVATE KEY-----';" > lib/a.js
+expect 0 'secrets: .env.local;.*"changes": \[\]' jar=. --dry-run --json
+mkdir vendor
+printf '{"privateKey": "-----BEGIN PRIVATE KEY-----\\r\\n%064d"}' 0 | tee admin.id > vendor/test.id
+expect 1 'needs confirmation.*a private key in admin.id;' jar=.
+expect 0 '"changes": \[[^]]*a private key in admin.id;' jar=. --dry-run --json

@@ -31,6 +31,8 @@ class DeploymentPlanTest : public ::testing::Test {
       SetSignatures((*application().mutable_groups())[id], "Endorsement", "OR('" + id + ".peer')");
     }
     SetLifecycleRule(common::ImplicitMetaPolicy::MAJORITY);
+    const common::ConfigPolicy majority = application().policies().at("LifecycleEndorsement");
+    (*application().mutable_policies())["Endorsement"] = majority;
   }
 
   common::ConfigGroup& application() { return (*channel_.mutable_groups())["Application"]; }
@@ -67,10 +69,10 @@ class DeploymentPlanTest : public ::testing::Test {
   base::Result<DeploymentPlan> Plan(const std::string& id, const DeploymentWish& wish) const {
     LifecycleFacts facts{.msp_id = id, .channel = channel_};
     if (committed_) facts.committed = {*committed_, ReadinessOf(*committed_).approvals};
-    const ChaincodeTerms next = NextTerms(wish, facts.committed);
-    facts.own_committed = ApprovalOf(id, next.sequence() - 1);
-    facts.own_next = ApprovalOf(id, next.sequence());
-    facts.next = ReadinessOf(next);
+    const std::int64_t sequence = committed_ ? committed_->sequence() : 0;
+    facts.own_committed = ApprovalOf(id, sequence);
+    facts.own_next = ApprovalOf(id, sequence + 1);
+    facts.next = ReadinessOf(NextTerms(wish, facts));
     return PlanDeployment(wish, facts);
   }
 
@@ -191,13 +193,15 @@ TEST_F(DeploymentPlanTest, ChangesOfPolicyAndCollectionsNeedConfirmationOnce) {
   const DeploymentWish wish = WithCollections(WithPolicy(Code("old"), "OR('B.peer')"), R"x([
       {"name": "p", "policy": "OR('B.member')"}, {"name": "q", "policy": "OR('A.member')", "memberOnlyRead": true},
       {"name": "r", "policy": "OR('C.member')"}])x");
-  EXPECT_THAT(Plan("A", wish)->changes,
-              ElementsAre(HasSubstr("members of the collection p change"), HasSubstr("settings of the collection q"),
-                          HasSubstr("collection r is added"), HasSubstr("from /Channel/Application/Endorsement to")));
+  EXPECT_THAT(
+      Plan("A", wish)->changes,
+      ElementsAre(HasSubstr("members of the collection p change"), HasSubstr("memberOnlyRead of the collection q"),
+                  HasSubstr("collection r is added"), HasSubstr("from /Channel/Application/Endorsement to")));
   EXPECT_EQ(Deploy("A", wish), "approve 2");
   EXPECT_THAT(Plan("A", wish)->changes, IsEmpty());
   EXPECT_EQ(Plan("B", wish)->changes.size(), 4U);
-  EXPECT_THAT(Plan("A", Code("new"))->changes, ::testing::Contains(HasSubstr("pending approval of A, the policy")));
+  EXPECT_THAT(Plan("A", At(2, Code("new")))->changes,
+              ::testing::Contains(HasSubstr("pending approval of A, the policy")));
 }
 
 TEST_F(DeploymentPlanTest, AnotherOrganizationsDifferentApprovalStopsItUnlessThatIsIgnored) {
@@ -238,6 +242,77 @@ TEST_F(DeploymentPlanTest, TheCommittedSequenceTakesAnotherPackageIfItIsNamedOrH
   EXPECT_EQ(Deploy("B", Code("old")), "approve 1");
   EXPECT_THAT(Deploy("A", At(3, Code("old"))), HasSubstr("the next one is 2; is the peer behind?"));
   EXPECT_THAT(Deploy("A", At(0, Code("old"))), HasSubstr("the next one is 2"));
+}
+
+TEST_F(DeploymentPlanTest, CodeThatIsTakenBackLeavesThePendingApproval) {
+  DeployAtAll(Code("old"));
+  EXPECT_EQ(Deploy("A", Code("bad")), "approve 2");
+  EXPECT_EQ(Deploy("A", At(1, Code("old"))), "");
+  EXPECT_THAT(Plan("A", At(1, Code("old")))->notes,
+              ElementsAre(HasSubstr("another organisation commits it: it has the package bad")));
+  EXPECT_THAT(Plan("A", Code("old"))->notes,
+              ElementsAre("this replaces the pending approval of sequence 2 by A, which has the package bad"));
+  EXPECT_EQ(Deploy("A", Code("old")), "approve 2");
+  EXPECT_EQ(Deploy("A", Code("old")), "");
+  EXPECT_EQ(Deploy("B", Code("new")), "approve 2, commit 2");
+  EXPECT_EQ(ApprovalOf("A", 2)->package_id, "old");
+}
+
+TEST_F(DeploymentPlanTest, TheCommitWaitsUntilTheApproversCanEndorse) {
+  const DeploymentWish first = WithPolicy(Code("old"), "AND('A.peer', 'B.peer', 'C.peer')");
+  for (const auto& [sequence, wish] : {std::pair(1, first), std::pair(2, Code("new"))}) {
+    EXPECT_EQ(Deploy("A", wish), fmt::format("approve {}", sequence));
+    EXPECT_EQ(Plan("A", wish)->hold_reason, "");
+    EXPECT_EQ(Deploy("B", wish), fmt::format("approve {}", sequence));
+    EXPECT_THAT(Plan("B", wish)->hold_reason, HasSubstr("A, B alone, no transaction could satisfy the policy AND("));
+    EXPECT_EQ(Deploy("C", wish), fmt::format("approve {0}, commit {0}", sequence));
+  }
+}
+
+TEST_F(DeploymentPlanTest, OmittedOptionsKeepThePendingValuesUnlessTheSequenceIsNamed) {
+  DeployAtAll(Code("old"));
+  DeploymentWish wish = WithPolicy(Code("new"), "OR('A.peer')");
+  wish.version = "2.0";
+  EXPECT_EQ(Deploy("A", wish), "approve 2");
+  EXPECT_EQ(Deploy("A", Code("new")), "");
+  EXPECT_THAT(Plan("A", Code("new"))->notes, ElementsAre(HasSubstr("as in the pending approval of A")));
+  EXPECT_EQ(Deploy("A", Code("newer")), "approve 2");
+  EXPECT_EQ(ApprovalOf("A", 2)->terms.version(), "2.0");
+  EXPECT_EQ(ApprovalOf("A", 2)->terms.validation_parameter(), *wish.policy);
+  EXPECT_THAT(Plan("A", At(2, Code("newer")))->changes,
+              ElementsAre(HasSubstr("the version changes from 2.0 to 1.0"), HasSubstr("the policy changes")));
+}
+
+TEST_F(DeploymentPlanTest, ADefinitionThatIsTakenBackLeavesThePendingApproval) {
+  DeployAtAll(Code("old"));
+  DeploymentWish wish = Code("old");
+  for (const char* version : {"2.0", "1.0"}) {
+    wish.version = version;
+    EXPECT_EQ(Deploy("A", wish), "approve 2");
+    EXPECT_EQ(ApprovalOf("A", 2)->terms.version(), version);
+  }
+}
+
+TEST_F(DeploymentPlanTest, ChangedSettingsOfACollectionAreNamedWithTheirValuesAndTheirFile) {
+  DeployAtAll(WithCollections(Code("old"), R"x([{"name": "p", "policy": "OR('A.member')", "blockToLive": 5,
+      "requiredPeerCount": 2, "maxPeerCount": 3, "memberOnlyRead": true, "memberOnlyWrite": true,
+      "endorsementPolicy": {"signaturePolicy": "OR('A.peer')"}}])x"));
+  DeploymentWish wish = WithCollections(Code("old"), R"x([{"name": "p", "policy": "OR('B.member')"}])x");
+  wish.collections_file = "lax.json";
+  EXPECT_THAT(Plan("A", wish)->changes,
+              ElementsAre(HasSubstr("the members of the collection p change"),
+                          "blockToLive of the collection p changes from 5 to 0 (by lax.json)",
+                          "endorsementPolicy of the collection p changes from OR('A.peer') to none (by lax.json)",
+                          "maxPeerCount of the collection p changes from 3 to 1 (by lax.json)",
+                          "memberOnlyRead of the collection p changes from true to false (by lax.json)",
+                          "memberOnlyWrite of the collection p changes from true to false (by lax.json)",
+                          "requiredPeerCount of the collection p changes from 2 to 0 (by lax.json)"));
+}
+
+TEST_F(DeploymentPlanTest, AnUnknownOrganizationInThePolicyIsNoted) {
+  EXPECT_THAT(Plan("A", WithPolicy(Code("code"), "OR('A.peer', 'B.peer')"))->notes, IsEmpty());
+  EXPECT_THAT(Plan("A", WithPolicy(Code("code"), "OR('A.peer', 'b.peer')"))->notes,
+              ElementsAre("the policy names b, which is not among the channel's organisations: A, B, C"));
 }
 
 TEST_F(DeploymentPlanTest, TheChannelsPolicyDecidesWhenApprovalsAreEnough) {

@@ -93,6 +93,7 @@ Result<DeployRequest> ReadDeployRequest(const DeployOptions& options) {
     const auto collections = ReadCollectionsFile(file);
     if (!collections) return std::unexpected(collections.error());
     request.wish.collections = *collections;
+    request.wish.collections_file = file;
   }
   return request;
 }
@@ -155,13 +156,27 @@ std::string QuotedForShell(const std::string& word) {
 
 // Returns the command with which another organisation approves the same definition.
 std::string CommandOfOthers(const DeployRequest& request, const DeploymentPlan& plan, const std::string& channel) {
-  std::vector<std::string> words = {request.wish.name + "=" + request.typed_source, "-c", channel, "--sequence",
-                                    std::to_string(plan.terms.sequence())};
-  if (request.wish.version) words.insert(words.end(), {"--version", *request.wish.version});
-  if (!request.policy_text.empty()) words.insert(words.end(), {"--policy", request.policy_text});
-  if (!request.collections_file.empty()) words.insert(words.end(), {"--collections", request.collections_file});
-  if (request.wish.is_init_required)
-    words.emplace_back(*request.wish.is_init_required ? "--init-required" : "--init-required=false");
+  const DeploymentWish& wish = request.wish;
+  const ChaincodeTerms& terms = plan.terms;
+  // Each organisation runs a service of its own.
+  const std::string source = IsServiceAddress(request.source) ? "YOUR_HOST:PORT" : request.typed_source;
+  std::vector<std::string> words = {wish.name + "=" + source, "-c", channel, "--sequence",
+                                    std::to_string(terms.sequence())};
+  // An option that is omitted here may have its value from the pending approval, which others cannot see.
+  if (wish.version || terms.version() != plan.defaults.version())
+    words.insert(words.end(), {"--version", terms.version()});
+  if (!request.policy_text.empty()) {
+    words.insert(words.end(), {"--policy", request.policy_text});
+  } else if (terms.validation_parameter() != plan.defaults.validation_parameter()) {
+    words.insert(words.end(), {"--policy", ApplicationPolicyText(terms.validation_parameter())});
+  }
+  if (!request.collections_file.empty()) {
+    words.insert(words.end(), {"--collections", request.collections_file});
+  } else if (!wish.collections && terms.collections() != plan.defaults.collections()) {
+    words.insert(words.end(), {"--collections", "THE_APPROVED_FILE"});
+  }
+  if (wish.is_init_required || terms.init_required() != plan.defaults.init_required())
+    words.emplace_back(terms.init_required() ? "--init-required" : "--init-required=false");
   if (!plan.differing.empty()) words.emplace_back("--ignore-other-approvals");
   std::string command = "grapevine chaincode deploy";
   for (const std::string& word : words) command += " " + QuotedForShell(word);
@@ -236,6 +251,7 @@ struct DeploySession {
   }
 
   void PrintMissing(const DeploymentPlan& plan) const {
+    if (!plan.hold_reason.empty()) say(plan.hold_reason);
     if (plan.missing.empty()) return;
     say(fmt::format("Not approved yet by {}. An administrator of each runs:", fmt::join(plan.missing, ", ")));
     std::string last;
@@ -247,6 +263,11 @@ struct DeploySession {
   }
 
   void PrintJson(const DeploymentPlan& plan, const DeploymentPlan& first, const std::string& package_id) const {
+    std::vector<std::string> notes = first.notes;
+    for (const std::string& note : plan.notes) {
+      if (std::ranges::count(notes, note) == 0) notes.push_back(note);
+    }
+    if (!plan.hold_reason.empty()) notes.push_back(plan.hold_reason);
     json report = {{"name", plan.terms.name()},
                    {"channel", deployment.channel()},
                    {"mspId", msp_id()},
@@ -256,7 +277,7 @@ struct DeploySession {
                    {"committed", plan.is_committed},
                    {"steps", json::array()},
                    {"changes", first.changes},
-                   {"notes", plan.notes},
+                   {"notes", notes},
                    {"missing", plan.missing},
                    {"differing", plan.differing},
                    {"commands", ListCommands(plan)}};
@@ -271,8 +292,14 @@ struct DeploySession {
   Result<void> Deploy(const DeployedPackage& package) const {
     DeploymentWish wish = request.wish;
     wish.package_id = package.id;
-    const auto first = deployment.Plan(wish);
+    auto first = deployment.Plan(wish);
     if (!first) return std::unexpected(first.error());
+    const bool spreads_package = first->approves || !first->installs_at.empty();
+    if (!package.private_keys.empty()) {
+      (spreads_package ? first->changes : first->notes)
+          .push_back(fmt::format("the package has a private key in {}; list what is not needed in .grapevineignore",
+                                 package.private_keys));
+    }
     PrintPlan(*first, package);
     Result<DeploymentPlan> left = first;
     if (!options.is_dry_run) {
@@ -288,6 +315,8 @@ struct DeploySession {
     say(options.is_dry_run ? "Nothing was done, because this is a dry run."
                            : fmt::format("Sequence {} of {} is {}.", left->terms.sequence(), wish.name,
                                          left->is_committed ? "deployed" : "approved, and needs further approvals"));
+    if (package.is_service && !options.is_dry_run)
+      say(fmt::format("The service must be running at {}, with CHAINCODE_ID={}", request.source, package.id));
     PrintMissing(*left);
     if (options.json) PrintJson(*left, *first, package.id);
     if (!left->is_committed && !options.is_dry_run) context.status = kStatusApprovalsMissing;

@@ -1,8 +1,10 @@
 #include "app/deploy/deployed_package.h"
 
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdint>
 #include <filesystem>
 #include <nlohmann/json.hpp>
@@ -32,7 +34,10 @@ using base::Result;
 
 namespace {
 
-constexpr std::size_t kMaxNamedOmissions = 10;
+constexpr std::size_t kMaxNamedFiles = 10;
+// A key in PEM has a line of Base64 this long, this close to its marker. Code that only names the marker has none.
+constexpr std::size_t kMinKeyLine = 40;
+constexpr std::size_t kMaxKeyHeaderBytes = 200;
 
 // How one chaincode's folder goes into a package.
 struct PackingRecipe {
@@ -41,6 +46,8 @@ struct PackingRecipe {
   SourceLayout layout;
   // Projects keep these out of git, although the chaincode needs them. They are names at the top of the layout.
   std::set<std::string> needed;
+  std::set<std::string> whole{};  // likewise, but git's patterns remove nothing below them either
+  std::string main{};             // the file that Node.js starts
 };
 
 std::string SourceTextOf(const std::string& path) {
@@ -110,6 +117,7 @@ PackingRecipe ChooseNodeRecipe(const std::string& folder) {
   if (manifest.contains("main") && manifest["main"].is_string()) {
     const auto main = std::filesystem::path(manifest["main"].get<std::string>()).lexically_normal();
     if (!main.empty()) recipe.needed.insert(*main.begin());
+    recipe.main = main;
   }
   return recipe;
 }
@@ -126,7 +134,7 @@ Result<PackingRecipe> ChooseGoRecipe(const std::string& folder) {
   std::vector<std::string> places;
   std::istringstream lines(*listed);
   for (std::string place, path, module; std::getline(std::getline(std::getline(lines, place), path), module);) {
-    programs.push_back({"golang", path, GoModuleLayout(module, folder), {"vendor", "go.sum"}});
+    programs.push_back({"golang", path, GoModuleLayout(module, folder), {}, {"vendor", "go.sum"}});
     if (place == folder) return programs.back();
     places.push_back(place);
   }
@@ -139,50 +147,162 @@ Result<PackingRecipe> ChooseGoRecipe(const std::string& folder) {
 Result<PackingRecipe> ChoosePackingRecipe(const std::string& language, const std::string& folder) {
   if (language == "go") return ChooseGoRecipe(folder);
   if (language == "node") return ChooseNodeRecipe(folder);
-  return PackingRecipe{"java", "", JavaLayout(folder), {"lib", "libs", "gradle", "gradlew"}};
+  return PackingRecipe{"java", "", JavaLayout(folder), {"lib", "libs"}, {"gradle", "gradlew"}};
 }
 
-Result<PackedFiles> CollectUnignoredFiles(PackingRecipe recipe, const SayLine& say) {
-  const std::string root = recipe.layout.folder;
-  IgnoreRules usual;
-  usual.Add("", kUsuallyIgnored);
-  usual.Add(root, "!/.mvn/\n");
-  // A development network in the folder has private keys.
-  if (std::error_code ignored; std::filesystem::exists(root + "/grapevine-dev", ignored))
-    usual.Add(root, "/organizations/\n/channel-artifacts/\n");
-  IgnoreRules rules = usual;
-  rules.Add(root, ReadIgnoreFiles(root));
-  std::set<std::string> omitted;
-  recipe.layout.is_ignored = [&](const std::filesystem::path& path, bool is_folder) {
-    const std::filesystem::path relative = path.lexically_relative(root);
-    const bool is_built_jar = recipe.type == "java" && relative == path.filename() && path.extension() == ".jar";
-    const bool is_needed = is_built_jar || recipe.needed.contains(*relative.begin());
-    const bool is_ignored = (is_needed ? usual : rules).Excludes(path, is_folder);
-    if (is_ignored && !usual.Excludes(path, is_folder)) omitted.insert(relative);
-    if (!is_ignored && is_folder) rules.Add(path, ReadIgnoreFiles(path));
-    return is_ignored;
+bool IsBuildOutputName(std::string_view name) {
+  return std::ranges::any_of(
+      std::initializer_list<std::string_view>{".js", ".cjs", ".mjs", ".map", ".d.ts", ".wasm", ".node", ".jar"},
+      [&](std::string_view ending) { return name.ends_with(ending); });
+}
+
+// Removes the patterns with which projects ignore what they build, such as dist/*, *.js and *.js.map.
+std::string WithoutOutputPatterns(const std::string& patterns) {
+  std::string rest;
+  std::istringstream lines(patterns);
+  for (std::string line; std::getline(lines, line);) {
+    std::string_view name = base::Trim(line);
+    if (name.ends_with('/')) name.remove_suffix(1);
+    name.remove_prefix(name.rfind('/') + 1);
+    if (name.ends_with('*') && name.starts_with('*') && name.find_first_not_of("*.") == std::string_view::npos)
+      continue;
+    if (name.ends_with('*')) name.remove_suffix(1);
+    if (!name.starts_with('*') || !IsBuildOutputName(name)) rest += line + "\n";
+  }
+  return rest;
+}
+
+bool IsSecretsFile(const std::filesystem::path& path) {
+  const std::string name = path.filename();
+  if (name != ".npmrc") return name == ".env" || name.starts_with(".env.");
+  std::istringstream lines(SourceTextOf(path));
+  for (std::string line; std::getline(lines, line);) {
+    // A value such as ${NPM_TOKEN} only names a variable.
+    if ((line.contains("_auth") || line.contains("_password")) && !line.contains("${")) return true;
+  }
+  return false;
+}
+
+bool HasPemPrivateKey(std::string_view content) {
+  constexpr std::string_view kMarker = "PRIVATE KEY-----";
+  for (std::size_t at = 0; (at = content.find(kMarker, at)) != std::string_view::npos; at += kMarker.size()) {
+    std::size_t run = 0;
+    for (const char c : content.substr(at, kMaxKeyHeaderBytes + kMinKeyLine)) {
+      run = std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '+' || c == '/' || c == '\\' ? run + 1 : 0;
+      if (run == kMinKeyLine) return true;
+    }
+  }
+  return false;
+}
+
+std::string NameSomeFiles(const std::set<std::string>& files) {
+  std::vector<std::string> named(files.begin(), files.end());
+  if (named.size() > kMaxNamedFiles) {
+    named.resize(kMaxNamedFiles);
+    named.push_back(fmt::format("and {} more", files.size() - kMaxNamedFiles));
+  }
+  return fmt::format("{}", fmt::join(named, ", "));
+}
+
+// Decides what a package leaves out. It must be asked about a folder before that folder's content.
+class PackingFilter {
+ public:
+  explicit PackingFilter(const PackingRecipe& recipe) : recipe_(recipe) {
+    const std::string root = recipe.layout.folder;
+    usual_.Add("", kUsuallyIgnored);
+    usual_.Add(root, "!/.mvn/\nnohup.out\n.git\n");
+    // A development network in the folder has private keys.
+    if (std::error_code ignored; std::filesystem::exists(root + "/grapevine-dev", ignored))
+      usual_.Add(root, "/organizations/\n/channel-artifacts/\n");
+    git_ = usual_;
+    not_brought_back_.Add("", "*");
+    for (const std::string& folder : ListIgnoringFoldersAbove(root)) ReadRules(folder);
+    ReadRules(root);
+  }
+
+  bool LeavesOut(const std::filesystem::path& path, bool is_folder) {
+    if (struct stat status{}; stat(path.c_str(), &status) == 0 && IsOwnOutput(status)) return true;
+    const std::filesystem::path relative = path.lexically_relative(recipe_.layout.folder);
+    if (not_brought_back_.Excludes(path, is_folder)) {
+      if (own_.Excludes(path, is_folder) || IsIgnoredByGit(path, relative, is_folder)) {
+        if (!usual_.Excludes(path, is_folder)) ignored_.insert(relative);
+        return true;
+      }
+      if (!is_folder && IsSecretsFile(path)) {
+        secrets_.insert(relative);
+        return true;
+      }
+    }
+    if (is_folder) ReadRules(path);
+    return false;
+  }
+
+  void NameOmissions(const SayLine& say) const {
+    if (!ignored_.empty()) say("The package leaves out what is ignored: " + NameSomeFiles(ignored_));
+    if (secrets_.empty()) return;
+    say(fmt::format("The package leaves out what may have secrets: {}; `!NAME` in .grapevineignore brings a file back",
+                    NameSomeFiles(secrets_)));
+  }
+
+ private:
+  void ReadRules(const std::string& folder) {
+    const std::string git = ReadPlainFile(folder + "/.gitignore", "patterns").value_or("");
+    git_.Add(folder, git);
+    git_in_output_.Add(folder, WithoutOutputPatterns(git));
+    const std::string own = ReadPlainFile(folder + "/.grapevineignore", "patterns").value_or("");
+    own_.Add(folder, own);
+    not_brought_back_.Add(folder, own);
+  }
+
+  bool IsIgnoredByGit(const std::filesystem::path& path, const std::filesystem::path& relative, bool is_folder) const {
+    const std::string top = *relative.begin();
+    const bool is_jar = recipe_.type == "java" && path.extension() == ".jar";
+    const bool is_whole = recipe_.whole.contains(top) || (is_jar && relative == top);
+    if (!is_whole && !recipe_.needed.contains(top)) return git_.Excludes(path, is_folder);
+    if (usual_.Excludes(path, is_folder)) return true;
+    if (is_whole || is_folder || is_jar || relative == top || relative == recipe_.main) return false;
+    if (git_in_output_.Excludes(path, false)) return true;
+    // An ignored folder below a needed one, such as dist/cjs or lib/wallet, keeps only its code.
+    if (IsBuildOutputName(path.native())) return false;
+    for (std::filesystem::path folder = relative.parent_path(); folder != top; folder = folder.parent_path()) {
+      if (!recipe_.needed.contains(folder.filename()) && git_in_output_.Excludes(recipe_.layout.folder / folder, true))
+        return true;
+    }
+    return false;
+  }
+
+  const PackingRecipe& recipe_;
+  IgnoreRules usual_;
+  IgnoreRules git_;               // the usual rules, and those of .gitignore
+  IgnoreRules git_in_output_;     // those of .gitignore that hold below a needed folder
+  IgnoreRules own_;               // those of .grapevineignore
+  IgnoreRules not_brought_back_;  // It excludes whatever no !PATTERN in .grapevineignore names.
+  std::set<std::string> ignored_;
+  std::set<std::string> secrets_;
+};
+
+// `private_keys` gets the names of the packed files that have one.
+Result<PackedFiles> CollectUnignoredFiles(const PackingRecipe& recipe, const SayLine& say, std::string& private_keys) {
+  PackingFilter filter(recipe);
+  SourceLayout layout = recipe.layout;
+  layout.is_ignored = [&](const std::filesystem::path& path, bool is_folder) {
+    return filter.LeavesOut(path, is_folder);
   };
   PackedFiles files;
-  if (auto added = AddSourceFiles(recipe.layout, files); !added) return std::unexpected(added.error());
-  if (!omitted.empty()) {
-    std::vector<std::string> named(omitted.begin(), omitted.end());
-    if (named.size() > kMaxNamedOmissions) {
-      named.resize(kMaxNamedOmissions);
-      named.push_back(fmt::format("and {} more", omitted.size() - kMaxNamedOmissions));
-    }
-    say(fmt::format("The package leaves out what is ignored: {}", fmt::join(named, ", ")));
-  }
+  if (auto added = AddSourceFiles(layout, files); !added) return std::unexpected(added.error());
+  filter.NameOmissions(say);
+  std::set<std::string> keys;
   for (const auto& [name, content] : files) {
-    if (!content.starts_with("-----BEGIN ") || !IsPrivateKey(content)) continue;
-    say(fmt::format("Warning: the package has the private key {}; list it in .grapevineignore if it is not needed",
-                    name.substr(recipe.layout.prefix.size())));
+    if (name.contains("/vendor/") || name.contains("/node_modules/") || !HasPemPrivateKey(content)) continue;
+    keys.insert(name.starts_with(layout.prefix) ? name.substr(layout.prefix.size()) : name);
   }
+  private_keys = NameSomeFiles(keys);
   if (recipe.type == "golang") AddFolderEntries(files);
   return files;
 }
 
 Result<std::string> PackSourceFolder(const std::string& name, const std::string& folder, Waiter& waiter,
-                                     const SayLine& say) {
+                                     const SayLine& say, std::string& private_keys) {
   const auto language = FindSourceLanguage(folder);
   if (!language) return language;
   const auto output = TemporaryFolder::Make("deploy");
@@ -195,7 +315,7 @@ Result<std::string> PackSourceFolder(const std::string& name, const std::string&
   for (const std::string& problem : check::ReadBuildProblems(chaincode, "stale-output")) say("Warning: " + problem);
   const auto recipe = ChoosePackingRecipe(*language, folder);
   if (!recipe) return std::unexpected(recipe.error());
-  auto files = CollectUnignoredFiles(*recipe, say);
+  auto files = CollectUnignoredFiles(*recipe, say, private_keys);
   if (!files) return std::unexpected(files.error());
   auto code = PackArchive(*files, kCodeOwner);
   if (!code) return code;
@@ -217,15 +337,18 @@ Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::
                                             const SayLine& say) {
   std::error_code ignored;
   const bool is_service = IsServiceAddress(source);
-  auto bytes = is_service                                       ? runtime::MakeServicePackage(name, source)
-               : std::filesystem::is_directory(source, ignored) ? PackSourceFolder(name, FullPath(source), waiter, say)
-                                                                : ReadPlainFile(source, "the package");
+  std::string private_keys;
+  auto bytes = is_service ? runtime::MakeServicePackage(name, source)
+               : std::filesystem::is_directory(source, ignored)
+                   ? PackSourceFolder(name, FullPath(source), waiter, say, private_keys)
+                   : ReadPlainFile(source, "the package");
   if (!bytes) return std::unexpected(bytes.error());
   const auto parsed = chaincode::ParsePackage(*bytes);
   if (!parsed) {
     return base::Wrap(parsed.error(), "'{}' is neither a chaincode's folder nor a package", source);
   }
-  return DeployedPackage{.id = parsed->id, .bytes = std::move(*bytes), .is_service = is_service};
+  return DeployedPackage{
+      .id = parsed->id, .bytes = std::move(*bytes), .is_service = is_service, .private_keys = std::move(private_keys)};
 }
 
 }  // namespace grapevine::app

@@ -14,7 +14,8 @@ using SayLine = std::function<void(const std::string& line)>;
 struct DeployedPackage {
   std::string id;
   std::string bytes;
-  bool is_service = false;  // It names the address of a service, which the user has to start.
+  bool is_service = false;     // It names the address of a service, which the user has to start.
+  std::string private_keys{};  // names the packed files of a folder that have one, for the user
 };
 
 // Tells whether `source` has the form HOST:PORT, and is no file or folder.
@@ -22,7 +23,7 @@ bool IsServiceAddress(const std::string& source);
 
 // `source` is a folder of a chaincode in Go, Java, JavaScript or TypeScript, a package, or the address of a service.
 // A project for Node.js is built first, in its folder and as `grapevine dev` does, because peers compile nothing of it.
-// A folder is packed without what its ignore files exclude, so equal sources give equal bytes wherever they are.
+// A folder is packed without secrets and what ignore files exclude, so equal sources give equal bytes.
 // Blocks on the disk and on the build. kInvalid names what would keep peers from building or starting the chaincode.
 base::Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::string& source, Waiter& waiter,
                                                   const SayLine& say);

@@ -98,14 +98,14 @@ Result<void> Deployment::ReadFacts(const DeploymentWish& wish) {
   auto committed = lifecycle.FindCommitted(wish.name);
   if (!committed) return std::unexpected(committed.error());
   facts_.committed = std::move(*committed);
-  const ChaincodeTerms next = NextTerms(wish, facts_.committed);
-  auto own_committed = facts_.committed ? lifecycle.FindApproved(wish.name, next.sequence() - 1) : std::nullopt;
+  const std::int64_t sequence = facts_.committed ? facts_.committed->terms.sequence() : 0;
+  auto own_committed = facts_.committed ? lifecycle.FindApproved(wish.name, sequence) : std::nullopt;
   if (!own_committed) return std::unexpected(own_committed.error());
   facts_.own_committed = std::move(*own_committed);
-  auto own_next = lifecycle.FindApproved(wish.name, next.sequence());
+  auto own_next = lifecycle.FindApproved(wish.name, sequence + 1);
   if (!own_next) return std::unexpected(own_next.error());
   facts_.own_next = std::move(*own_next);
-  auto readiness = lifecycle.CheckReadiness(next);
+  auto readiness = lifecycle.CheckReadiness(NextTerms(wish, facts_));
   if (!readiness) return std::unexpected(readiness.error());
   facts_.next = std::move(*readiness);
   return {};
@@ -171,10 +171,11 @@ Result<DeploymentPlan> Deployment::Plan(const DeploymentWish& wish) {
     peer.has_package = std::ranges::count(*installed, wish.package_id) > 0;
   }
   auto plan = Replan(wish);
-  if (!plan || !plan->approves) return plan;
-  if (auto good = plan->is_committed ? Result<void>() : CheckTerms(plan->terms); !good)
+  if (!plan) return plan;
+  if (auto good = plan->is_committed || !plan->approves ? Result<void>() : CheckTerms(plan->terms); !good)
     return std::unexpected(good.error());
-  for (std::string& line : FindPeersLeftOut(wish.package_id)) plan->changes.push_back(std::move(line));
+  for (std::string& line : FindPeersLeftOut(wish.package_id))
+    (plan->approves ? plan->changes : plan->notes).push_back(std::move(line));
   return plan;
 }
 

@@ -39,7 +39,7 @@ class Deployment {
                                                            SayLine say);
 
   // Returns the missing steps, and changes nothing. It refuses a definition that the channel would refuse. The plan's
-  // `changes` also name the organisation's other peers that lack the package.
+  // `changes` also name the organisation's other peers that lack the package; its `notes` do if it approves nothing.
   base::Result<DeploymentPlan> Plan(const DeploymentWish& wish);
   // Takes the steps that are missing for `wish`, which must name its sequence, and returns the plan that is left.
   // That one is committed, unless approvals are missing and `waits` is false.

@@ -13,7 +13,8 @@
 
 namespace grapevine::app {
 
-// What the administrator asks for. A field without a value keeps the committed one, or else takes Fabric's default.
+// What the administrator asks for. A field without a value keeps that of the organisation's pending approval, unless
+// `sequence` is named; else the committed one; else it takes Fabric's default.
 struct DeploymentWish {
   std::string name{};
   std::string package_id{};
@@ -23,6 +24,7 @@ struct DeploymentWish {
   std::optional<bool> is_init_required{};
   std::optional<std::int64_t> sequence{};  // nothing: the plan chooses it
   bool ignores_other_approvals = false;
+  std::string collections_file{};  // where `collections` come from, for messages
 };
 
 // What the organisation's peers tell about the chaincode.
@@ -39,11 +41,13 @@ struct LifecycleFacts {
 struct DeploymentPlan {
   ChaincodeTerms terms{};
   bool is_committed = false;  // The channel has these terms already.
+  ChaincodeTerms defaults{};  // what omitted options mean in the command of another organisation
 
   // The missing steps are taken in this order.
   std::vector<std::string> installs_at{};
   bool approves = false;
   bool commits = false;
+  std::string hold_reason{};  // why it does not commit although the channel would accept that
 
   // These hold MSP ids, as they will be after the own approval.
   std::set<std::string> approvers{};
@@ -54,8 +58,8 @@ struct DeploymentPlan {
   std::vector<std::string> notes{};
 };
 
-// Returns the wished definition with the sequence after the committed one.
-ChaincodeTerms NextTerms(const DeploymentWish& wish, const std::optional<LifecycleClient::Committed>& committed);
+// Returns the wished definition with the sequence after the committed one. It reads `committed` and `own_next`.
+ChaincodeTerms NextTerms(const DeploymentWish& wish, const LifecycleFacts& facts);
 
 // Fails with kInvalid, and names the remedy, if the wish cannot or should not be carried out.
 base::Result<DeploymentPlan> PlanDeployment(const DeploymentWish& wish, const LifecycleFacts& facts);

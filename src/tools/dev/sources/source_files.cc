@@ -18,34 +18,35 @@ namespace {
 
 constexpr std::time_t kCoarsestFileClock = 2;  // seconds
 
-// Returns the rules of the repository's folders above `root`, unless they exclude the root itself.
 std::shared_ptr<const IgnoreRules> RulesAbove(const std::string& root) {
-  IgnoreRules usual;
-  usual.Add("", kUsuallyIgnored);
-  std::size_t end = root.size();
-  while (end > 0 && access((root.substr(0, end) + "/.git").c_str(), F_OK) != 0) end = root.rfind('/', end - 1);
-  IgnoreRules all = usual;
-  IgnoreRules own;
-  while (end > 0 && end < root.size()) {
-    const std::string folder = root.substr(0, end);
-    const std::string text = ReadIgnoreFiles(folder);
-    all.Add(folder, text);
-    own.Add(folder, text);
-    end = root.find('/', end + 1);
-    if (own.Excludes(root.substr(0, end), true)) return std::make_shared<IgnoreRules>(std::move(usual));
-  }
-  return std::make_shared<IgnoreRules>(std::move(all));
+  auto rules = std::make_shared<IgnoreRules>();
+  rules->Add("", kUsuallyIgnored);
+  for (const std::string& folder : ListIgnoringFoldersAbove(root)) rules->Add(folder, ReadIgnoreFiles(folder));
+  return rules;
 }
 
-// The network's own output may be redirected to a file among the sources.
+}  // namespace
+
+std::vector<std::string> ListIgnoringFoldersAbove(const std::string& root) {
+  std::size_t end = root.size();
+  while (end > 0 && access((root.substr(0, end) + "/.git").c_str(), F_OK) != 0) end = root.rfind('/', end - 1);
+  std::vector<std::string> folders;
+  IgnoreRules rules;
+  while (end > 0 && end < root.size()) {
+    const std::string& folder = folders.emplace_back(root.substr(0, end));
+    rules.Add(folder, ReadIgnoreFiles(folder));
+    end = root.find('/', end + 1);
+    if (rules.Excludes(root.substr(0, end), true)) return {};
+  }
+  return folders;
+}
+
 bool IsOwnOutput(const struct stat& file) {
   return std::ranges::any_of(std::initializer_list<int>{STDOUT_FILENO, STDERR_FILENO}, [&](int descriptor) {
     struct stat output{};
     return fstat(descriptor, &output) == 0 && output.st_ino == file.st_ino && output.st_dev == file.st_dev;
   });
 }
-
-}  // namespace
 
 std::string ReadIgnoreFiles(const std::string& folder) {
   return ReadPlainFile(folder + "/.gitignore", "patterns").value_or("") + "\n" +

@@ -1,6 +1,8 @@
 // The files that a chaincode is made of, and which of them have changed.
 #pragma once
 
+#include <sys/stat.h>
+
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -21,6 +23,11 @@ inline constexpr std::size_t kMaxComparedBytes = std::size_t{8} << 20;
 
 // Returns the texts of a folder's .gitignore and .grapevineignore, with a line feed between them. Blocks on the disk.
 std::string ReadIgnoreFiles(const std::string& folder);
+// Returns the repository's folders above `root`, the outermost first; none if their ignore files exclude the root
+// itself. Blocks on the disk.
+std::vector<std::string> ListIgnoringFoldersAbove(const std::string& root);
+// Tells whether this process's output is redirected to the file.
+bool IsOwnOutput(const struct stat& file);
 
 // What the builder, and a chaincode in Node.js, tell about a chaincode's files. Paths are absolute.
 struct SourceList {
