@@ -102,7 +102,9 @@ for file in "${files[@]}"; do
 done | "${compile[@]}" -x c++
 # No test builds the benchmarks. clang-tidy compiles those that have new code.
 if [ -n "$base" ]; then
-  for file in bench/*/*.cc; do has_new_code "$file" || printf '%s\n' "$file"; done | "${compile[@]}" -Itests -x c++
+  groups=(src/*/)
+  for file in bench/*/*.cc; do has_new_code "$file" || printf '%s\n' "$file"; done |
+    "${compile[@]}" -Itests "${groups[@]/#src/-Itests}" -x c++
 fi
 
 # The sources of a joined unit are checked in a unit beside it that has only those to check.

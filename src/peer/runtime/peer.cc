@@ -107,7 +107,7 @@ base::Handle RefuseRelayCalls(base::Server& server, const base::Logger& log, bas
   const auto refuse = [log, has_warned = std::make_shared<bool>(false)](std::unique_ptr<base::Stream> stream) {
     constexpr char kReason[] = "this peer is no orderer, and its relay is off; grapevine.relay.enabled switches it on";
     if (!std::exchange(*has_warned, true)) log.Warn("a caller has asked for an orderer's service, but {}", kReason);
-    stream->Finish({base::StatusCode::kUnimplemented, kReason});
+    stream->Finish({.code = base::StatusCode::kUnimplemented, .message = kReason, .details = {}});
   };
   return base::Handle([blocks = server.ServeStream("/orderer.AtomicBroadcast/Deliver", refuse),
                        envelopes = server.ServeStream("/orderer.AtomicBroadcast/Broadcast", refuse),
