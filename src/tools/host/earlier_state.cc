@@ -89,7 +89,7 @@ Result<std::string> EarlierState::FindMetadata(const Key& key) const {
   const auto block_to_live = collection.empty() ? std::uint64_t{0} : definitions.BlockToLive(chaincode, collection);
   if (!block_to_live) return std::unexpected(block_to_live.error());
   const auto present = blocks_.Get(key.first, key.second);
-  const std::string metadata = present && *present ? (*present)->metadata : "";
+  std::string metadata = present && *present ? (*present)->metadata : "";
   // The peers of earlier releases leave metadata out of their answers.
   if (present && (remote_ == nullptr || !metadata.empty())) {
     if (*present && (*present)->version.block < block_) return metadata;
