@@ -36,7 +36,8 @@ prepare_random_turns() {
   disturb
   stop_one $RANDOM_PEER
   mkdir -p "$WORK/small"
-  mount -t tmpfs -o size=200m tmpfs "$WORK/small" || { echo "no right to mount, so the disk is never full"; return 0; }
+  # Earlier cases of the run may have left a long chain.
+  mount -t tmpfs -o "size=$(($(du -sm "$DATA/$RANDOM_PEER" | cut -f 1) + 200))m" tmpfs "$WORK/small" || { echo "no right to mount, so the disk is never full"; return 0; }
   cp -a "$DATA/$RANDOM_PEER/." "$WORK/small" && rm -r "${DATA:?}/$RANDOM_PEER" && ln -s "$WORK/small" "$DATA/$RANDOM_PEER"
 }
 
