@@ -268,6 +268,10 @@ std::string Model::CheckStrict(std::size_t peer, const StrictRanges& ranges) con
   const Extent& ledger = peers[peer].folder.ledger;
   const Block& last = chains_[ledger.network][ledger.height - 1];
   for (const auto& [collection, range] : ranges) {
+    for (const auto& [key, value] : range.rows) {
+      if (std::ranges::count(ValuesOf(key, ledger), value, &Entry::value) > 0) continue;
+      return Broken("6, a range has a value that is gone or was never valid", peer, {key});
+    }
     const Entry* lacking = nullptr;
     for (const auto& [name, key] : last.state) {
       const bool is_needed = (last.members >> peer & 1) != 0 && key.version->block >= range.accepted_end;

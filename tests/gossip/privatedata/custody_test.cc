@@ -408,6 +408,20 @@ TEST(CustodyTest, RangesHavePreviousValues) {
   }
 }
 
+// A range that does not compare its rows with the world state must not bring back what a lacking set has removed.
+TEST(CustodyTest, RangesHaveNoRowThatALackingSetRemoves) {
+  for (const char* sequence : {
+           "write 0 +a+b; check; lose 0 -a",
+           // The key is deleted while peer 1 is no member, which it then stays, or becomes again.
+           "write 0 +a+b; check; members 0; write 0 -a",
+           "write 0 +a+b; check; members 0; lose 0 -a; members 1 1",
+           // The value of an invalid transaction outlives the missing set of its key.
+           "lose 0 +x; invalid 0 +x; blocks 0 3",
+       }) {
+    EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
+  }
+}
+
 TEST(CustodyTest, StrictRangesHideNoGap) {
   for (const char* sequence : {
            "write 0 +a; lose 0 +b; invalid 0 +b; write 0 +b; lose 0 +c; write 0 -c; lose 0 +d; lose 0 !d",

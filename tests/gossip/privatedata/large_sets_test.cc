@@ -15,18 +15,19 @@ namespace {
 using testing::kChaincode;
 using testing::kCollection;
 
-class LargeSetsTest : public ::testing::Test {
+// The parameter is about the size of a value.
+class LargeSetsTest : public ::testing::TestWithParam<std::size_t> {
  protected:
   static constexpr std::uint64_t kBlockToLive = 5;
 
-  // Block 1 has a set of 10 kB.
+  // Block 1 has a set of at least 10 kB.
   LargeSetsTest() {
     chain_.Define(kChaincode, 0, testing::ConfigsFor({testing::kOrg1}, kCollection, kBlockToLive));
     std::vector<testing::PrivateWrite> writes;
     for (int i = 10; i < 50; ++i) writes.push_back({fmt::format("key{}", i), ValueOf(i)});
     Commit(writes);
   }
-  static std::string ValueOf(int i) { return fmt::format(R"({{"size":{},"text":"{:230}"}})", i, i); }
+  static std::string ValueOf(int i) { return fmt::format(R"({{"size":{},"text":"{:{}}"}})", i, i, GetParam()); }
 
   void Commit(const std::vector<testing::PrivateWrite>& writes) {
     const std::uint64_t block = chain_.height();
@@ -78,20 +79,25 @@ class LargeSetsTest : public ::testing::Test {
   CommittedStore& store_ = gatherer_.store();
 };
 
-TEST_F(LargeSetsTest, OneValueIsReadAndReplacedWithoutItsSet) {
-  EXPECT_LT(ReadFirstValue(), 2000U);
+INSTANTIATE_TEST_SUITE_P(CarriedOrCopied, LargeSetsTest, ::testing::Values(230, kMaxCarriedBytes));
+
+using CopiedValuesTest = LargeSetsTest;
+INSTANTIATE_TEST_SUITE_P(Copied, CopiedValuesTest, ::testing::Values(kMaxCarriedBytes));
+
+TEST_P(LargeSetsTest, OneValueIsReadAndReplacedWithoutItsSet) {
+  EXPECT_LT(ReadFirstValue(), 1300 + (3 * GetParam()));
   index_.bytes_read = 0;
   Commit({{"key20", "new"}});
   EXPECT_LT(index_.bytes_read, 2000U);
   EXPECT_EQ(CountCopies(20), 1) << "only the set keeps a replaced value";
 }
 
-TEST_F(LargeSetsTest, PurgesAndExpiryRemoveEveryCopyAndTellTheirCause) {
+TEST_P(LargeSetsTest, PurgesAndExpiryRemoveEveryCopyAndTellTheirCause) {
   EXPECT_EQ(store_.TakeRemoval(), Removal::kNone);
   Commit({{.key = "key20", .is_delete = true, .is_purge = true}});
   EXPECT_EQ(CountCopies(20), 0);
   EXPECT_EQ(store_.TakeRemoval(), Removal::kPurge);
-  EXPECT_LT(ReadFirstValue(), 2000U);
+  EXPECT_LT(ReadFirstValue(), 1300 + (3 * GetParam()));
   while (chain_.height() <= kBlockToLive + 2) Commit({{"other", "1"}});
   EXPECT_EQ(CountCopies(10), 0);
   EXPECT_EQ(store_.TakeRemoval(), Removal::kExpiry);
@@ -99,25 +105,25 @@ TEST_F(LargeSetsTest, PurgesAndExpiryRemoveEveryCopyAndTellTheirCause) {
   EXPECT_EQ(store_.TakeRemoval(), Removal::kPurge) << "the expired value may still be on the disk";
 }
 
-TEST_F(LargeSetsTest, APurgeReachesAnIndexThatIsBeingRemoved) {
+TEST_P(LargeSetsTest, APurgeReachesAnIndexThatIsBeingRemoved) {
   ASSERT_TRUE(store_.Mend([](const SetPlace&) { return 0; }, store_.progress().value()));
   ASSERT_TRUE(store_.Purge({kChaincode, kCollection}, crypto::Sha256("key20").view(), 2, 0));
   EXPECT_EQ(CountCopies(20), 0);
 }
 
-TEST_F(LargeSetsTest, APurgeInAForeignCollectionErasesNothing) {
+TEST_P(LargeSetsTest, APurgeInAForeignCollectionErasesNothing) {
   ASSERT_TRUE(store_.Purge({kChaincode, "foreign"}, crypto::Sha256("key20").view(), 2, 0));
   EXPECT_EQ(store_.TakeRemoval(), Removal::kNone);
 }
 
-TEST_F(LargeSetsTest, AWrongCopyIsNeverReturned) {
+TEST_P(LargeSetsTest, AWrongCopyIsNeverReturned) {
   for (auto& [key, value] : index_.records) {
     if (key[sizeof("mychannel")] == kEntryKind) value.back() = '?';
   }
   EXPECT_GT(ReadFirstValue(), 10'000U);
 }
 
-TEST_F(LargeSetsTest, ARangeHasEachCurrentValueWithoutReadingTheSet) {
+TEST_P(LargeSetsTest, ARangeHasEachCurrentValueWithoutReadingTheSet) {
   Commit({{"key20", ValueOf(20)}, {"key41", ValueOf(41)}});
   index_.bytes_read = 0;
   ValueCursor cursor(store_, *state_, {kChaincode, kCollection}, {.columns = {}, .first = "", .end = ""});
@@ -125,21 +131,21 @@ TEST_F(LargeSetsTest, ARangeHasEachCurrentValueWithoutReadingTheSet) {
   query::Effort effort;
   for (int i = 10; i < 50; ++i) EXPECT_EQ(cursor.Next(effort).value().value().value, ValueOf(i));
   EXPECT_FALSE(cursor.Next(effort).value());
-  EXPECT_LT(index_.bytes_read, 6000U);
+  EXPECT_LT(index_.bytes_read, 3700 + (10 * GetParam()));
 }
 
-TEST_F(LargeSetsTest, TheCopiesOfASetLieTogetherWhateverTheirKeys) {
+TEST_P(CopiedValuesTest, TheCopiesOfASetLieTogetherWhateverTheirKeys) {
   std::vector<testing::PrivateWrite> writes;
-  for (int i = 10; i < 50; ++i) writes.push_back({fmt::format("key{}+", i), std::string(250, '+')});
+  for (int i = 10; i < 50; ++i) writes.push_back({fmt::format("key{}+", i), std::string(kMaxCarriedBytes + 1, '+')});
   Commit(writes);
   std::string sets;
   for (const auto& [key, value] : index_.records) {
-    if (key[sizeof("mychannel")] == kEntryKind && value.size() >= 250) sets += value.back();
+    if (key[sizeof("mychannel")] == kEntryKind && value.size() > kMaxCarriedBytes) sets += value.back();
   }
   EXPECT_EQ(sets, std::string(40, '}') + std::string(40, '+'));
 }
 
-TEST_F(LargeSetsTest, CopiesSurviveARestartUnlessAnEarlierReleaseHasBegunToRemoveThem) {
+TEST_P(CopiedValuesTest, CopiesSurviveARestartUnlessAnEarlierReleaseHasBegunToRemoveThem) {
   gatherer_.Reload();
   Work();
   EXPECT_EQ(CountCopies(10), 2);

@@ -158,6 +158,7 @@ void SetWriter::Work() {
   if (work->chain != nullptr) work->overdue.swap(overdue_);
   if (work->chain != nullptr) work->listener_wait.swap(listener_wait_);
   work->removed = parts_.readers->removed();
+  work->exact = parts_.readers->exact();
   work->outage = parts_.readers->outage();
   work->indexes = indexes_;
   more_to_gather_ = false;

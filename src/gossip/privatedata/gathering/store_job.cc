@@ -98,6 +98,7 @@ Result<void> PrivateStore::NoticeDamage() {
 
 Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outcome) {
   CommittedStore& store = gatherer_.store();
+  store.SetExactIndex(work.exact);
   if (!gatherer_.is_confirmed() && (work.chain->height() == 0 || !work.chain->is_open())) return {};
   const auto is_confirmed = gatherer_.Confirm(*work.chain);
   if (!is_confirmed) return std::unexpected(is_confirmed.error());
@@ -139,6 +140,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   auto indexing = store.UpdateIndexes(*work.chain, work.indexes.get(), work.oldest_reader);
   if (!indexing) return std::unexpected(indexing.error());
   outcome.indexing = std::move(*indexing);
+  store.PublishExactIndex(work.chain->height());
   if (was_comparing && !store.progress()->is_comparing) {
     outcome.indexing.news.emplace_back("the private data has been compared with all blocks");
   }

@@ -41,6 +41,7 @@ struct StoreWork {
   std::uint64_t outage = kNoOutage;                                 // See ReaderHeights::outage.
   std::optional<std::uint64_t> listener_wait{};                     // See CommittedStore::NoteListenerWait.
   std::map<CollectionName, std::uint64_t> accepted{};               // See CommittedStore::AcceptLoss.
+  std::shared_ptr<ExactIndex> exact{};                              // It is null if there are no queries.
 };
 
 // Private data that was here and is being looked for.

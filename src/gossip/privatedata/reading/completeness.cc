@@ -94,6 +94,21 @@ Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::Jud
   return gaps;
 }
 
+// A former member has no records of later sets. A renewed value is kept or removed by a later state than the reader's.
+Result<bool> HasEveryChange(const CommittedReader& sets, const follower::JudgedState& state,
+                            const CollectionName& collection) {
+  const auto gaps = FindGaps(sets, state, collection);
+  if (!gaps) return std::unexpected(gaps.error());
+  if (!gaps->is_empty()) return false;
+  const auto terms = FindPresentTerms(state, collection);
+  if (!terms) return std::unexpected(terms.error());
+  if (!*terms || !(*terms)->IsMember(sets.guard()->organization)) return false;
+  if ((*terms)->block_to_live == 0) return true;
+  const auto has_policies = state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
+  if (!has_policies) return std::unexpected(has_policies.error());
+  return !*has_policies;
+}
+
 // Finds the live keys that were last written in `first_block` or later, and lack their values. It borrows its
 // arguments.
 class LackingKeys {

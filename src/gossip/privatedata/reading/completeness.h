@@ -29,6 +29,11 @@ struct CollectionGaps {
 base::Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::JudgedState& state,
                                       const CollectionName& collection);
 
+// Returns whether the store has every set that has changed the collection up to this state, and removes values when
+// the state does. An accepted loss counts as a gap. `sets` must have a guard.
+base::Result<bool> HasEveryChange(const CommittedReader& sets, const follower::JudgedState& state,
+                                  const CollectionName& collection);
+
 // The live keys of a collection that lack their values.
 struct CollectionLoss {
   bool is_member = true;  // A collection of other organisations lacks nothing.

@@ -5,6 +5,7 @@
 
 #include "crypto/hash.h"
 #include "ledger/varint.h"
+#include "privatedata/reading/completeness.h"
 #include "query/sort_key.h"
 #include "validation/chaincode_definitions.h"
 
@@ -18,6 +19,8 @@ namespace {
 // Looking up a record takes about so many steps, and a set one more for so many of its bytes.
 constexpr std::uint64_t kStepsOfPrivateRecord = 300;
 constexpr std::uint64_t kSetBytesPerStep = 8;
+// A row that needs no look-up takes about so many steps, apart from its bytes.
+constexpr std::uint64_t kStepsOfCurrentRow = 30;
 // Once so many consecutive rows of a range have come from one set, about so many bytes of its copies are read at once.
 constexpr std::size_t kCopiesBeforeReadingAhead = 4;
 constexpr std::size_t kBytesOfCopiesAhead = std::size_t{32} << 10;
@@ -42,6 +45,10 @@ ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedStat
       end_(index_.is_by_key() && range.end.empty() ? prefix_ + '\xff' : ValueEntryStart(prefix_, range.end)),
       removed_(sets.removed(), index_.collection, state.height(), sets.outage_) {
   if (fields_) collator_.emplace();
+  // Queries of the lifecycle go on while damage may have brought entries back.
+  const bool may_trust =
+      sets.heights_ != nullptr && !fields_ && index_.collection.first != validation::kLifecycleNamespace;
+  if (may_trust) exact_ = sets.heights_->exact()->ViewAt(state.height());
 }
 
 Result<bool> ValueCursor::Open() {
@@ -68,17 +75,25 @@ Result<bool> ValueCursor::IsIndexUsable() const {
 // The store has no snapshots, so this returns whether the index was still usable after the entries were read.
 Result<bool> ValueCursor::ReadEntries() {
   std::size_t left = std::exchange(entries_at_once_, kMaxEntriesAtOnce);
+  const std::uint64_t height = state_.height();
   bool is_damaged = false;
   const auto take = [&](ByteView entry, ByteView value) {
     if (entry >= end_) return false;
-    const auto text = TextOfValueEntry(entry.substr(prefix_.size()));
-    ledger::ByteReader content(value);
-    const auto length = content.Varint();
-    is_damaged = !text || !length || *length > text->size();
+    entry.remove_prefix(prefix_.size());
+    auto text = TakeTextOfValueEntry(entry);
+    const auto version = TakeVersion(entry);
+    const auto content = DecodeEntryContent(value);
+    is_damaged = !text || !version || !content || content->sort_key_bytes > text->size();
     if (is_damaged) return false;
-    Candidate candidate{.sort_key = text->substr(0, *length), .key = text->substr(*length)};
+    Candidate candidate{.sort_key = text->substr(0, content->sort_key_bytes), .key = std::move(*text)};
+    candidate.key.erase(0, content->sort_key_bytes);
     if (candidates_.empty() || candidates_.back() != candidate) candidates_.push_back(std::move(candidate));
-    if (!content.rest().empty()) candidates_.back().has_copy = true;
+    Candidate& row = candidates_.back();
+    if (content->mark != ValueMark::kNone) row.has_copy = true;
+    if (version->first < height) {
+      row.is_trusted = ++row.entries == 1 && content->mark == ValueMark::kTrusted;
+      if (content->carries_value()) row.value = content->value;
+    }
     return --left > 0;
   };
   const ByteView common(first_.begin(), std::ranges::mismatch(first_, end_).in1);
@@ -132,6 +147,12 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
     Candidate candidate = std::move(candidates_.front());
     candidates_.pop_front();
     if (outdated_rows_.contains(candidate.key)) continue;
+    const auto is_current = IsCurrent(candidate);
+    if (!is_current) return std::unexpected(is_current.error());
+    if (*is_current) {
+      part.Spend(kStepsOfCurrentRow + (candidate.value.size() / kSetBytesPerStep));
+      return Row{.key = std::move(candidate.key), .value = std::move(candidate.value), .is_cut = false};
+    }
     auto value = ValueOf(candidate, part);
     if (!value) return std::unexpected(value.error());
     if (!*value) continue;
@@ -175,6 +196,20 @@ Result<std::vector<std::vector<std::string>>> ValueCursor::ListIndexes() const {
   return columns;
 }
 
+// Returns whether the candidate's value is known to be that of the world state, without a look at the key there.
+Result<bool> ValueCursor::IsCurrent(const Candidate& candidate) {
+  if (exact_ == nullptr || !candidate.is_trusted) return false;
+  if (!has_every_change_) {
+    const auto has_every_change = HasEveryChange(sets_, state_, index_.collection);
+    if (!has_every_change.value_or(false)) {
+      exact_ = nullptr;
+      return has_every_change;
+    }
+    has_every_change_ = true;
+  }
+  return exact_->Covers(candidate.key);
+}
+
 Result<std::optional<std::string>> ValueCursor::ValueOf(const Candidate& candidate, query::Effort& part) {
   const std::string& key = candidate.key;
   part.Spend(kStepsOfPrivateRecord);
@@ -183,6 +218,7 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(const Candidate& candida
   const auto known = state_.Get(hashed_namespace_, key_hash.view());
   if (!known) return std::unexpected(known.error());
   if (!*known) return std::nullopt;
+  if (!candidate.value.empty() && crypto::Sha256(candidate.value).view() == (*known)->value) return candidate.value;
   auto value = FindInSet((*known)->version, candidate, (*known)->value, part);
   if (!value || *value) return value;
   // The last transaction wrote only metadata, or its set is missing.

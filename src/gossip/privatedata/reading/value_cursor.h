@@ -15,6 +15,7 @@
 #include "follower/private_cursor.h"
 #include "privatedata/reading/previous_values.h"
 #include "privatedata/store/committed_store.h"
+#include "privatedata/store/exact_index.h"
 #include "privatedata/store/removed_sets.h"
 #include "privatedata/store/value_entries.h"
 #include "query/find.h"
@@ -25,8 +26,8 @@ namespace grapevine::privatedata {
 // call it after reading, too.
 base::Result<void> CheckQueryIsWhole(const CommittedReader& sets, const CollectionName& collection);
 
-// An entry only names a candidate: the world state decides whether its key exists, and with which value. So the rows
-// are those of CommittedValues::Scan. One thread at a time; calls block on the disk.
+// An entry only names a candidate: unless the index is exact, the world state decides whether its key exists, and with
+// which value. So the rows are those of CommittedValues::Scan. One thread at a time; calls block on the disk.
 class ValueCursor final : public follower::PrivateCursor {
  public:
   // `sets` and `state` must outlive it. A range without columns is one of keys, and may have an empty end.
@@ -52,7 +53,10 @@ class ValueCursor final : public follower::PrivateCursor {
   struct Candidate {
     std::string sort_key;
     std::string key;
-    bool has_copy = false;  // One of the key's values may have a copy.
+    bool has_copy = false;    // One of the key's values may have a copy.
+    std::string value{};      // An entry below the state's height carries this value, unless it is empty.
+    std::size_t entries = 0;  // The key has so many entries below that height.
+    bool is_trusted = false;  // There is one of them, and it has the mark kTrusted.
 
     friend bool operator==(const Candidate& a, const Candidate& b) {
       return a.sort_key == b.sort_key && a.key == b.key;
@@ -62,6 +66,7 @@ class ValueCursor final : public follower::PrivateCursor {
   base::Result<bool> ReadEntries();
   base::Result<void> AddRemoved(const std::string& first, const std::string& end);
   base::Result<bool> IsIndexUsable() const;
+  base::Result<bool> IsCurrent(const Candidate& candidate);
   base::Result<std::optional<std::string>> ValueOf(const Candidate& candidate, query::Effort& part);
   base::Result<std::optional<std::string>> FindInSet(const state::Version& version, const Candidate& candidate,
                                                      base::ByteView value_hash, query::Effort& part);
@@ -79,6 +84,8 @@ class ValueCursor final : public follower::PrivateCursor {
   std::string end_;
   std::size_t entries_at_once_ = kFirstEntries;
   std::deque<Candidate> candidates_;
+  std::shared_ptr<const ExactIndex::View> exact_;  // It is null if every row is compared with the world state.
+  bool has_every_change_ = false;                  // HasEveryChange is asked once, at the first trusted entry.
   RemovedValues removed_;
   std::size_t removed_seen_ = 0;
   std::map<std::string, Candidate> removed_entries_;  // These stand in for the entries that the store has deleted.

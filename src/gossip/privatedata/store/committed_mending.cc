@@ -30,6 +30,7 @@ Result<std::string> CommittedStore::DamageMark() const {
 
 // A crash on the way leaves the earlier progress, so that all of this is done again.
 Result<void> CommittedStore::Mend(const FindEnd& find_end, const GatherProgress& progress) {
+  WithdrawExactIndex();
   expired_to_ = 0;
   indexes_.Rebuild();
   indexes_.PutCatalog(batch_);

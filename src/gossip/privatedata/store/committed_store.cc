@@ -6,6 +6,7 @@
 #include "base/damage_mark.h"
 #include "ledger/varint.h"
 #include "privatedata/sets/set_proof.h"
+#include "privatedata/store/exact_index.h"
 #include "privatedata/store/index_walk.h"
 #include "privatedata/store/value_entries.h"
 #include "state/state_keys.h"
@@ -278,6 +279,7 @@ Result<CollectionUse> CommittedReader::ReadUse(const CollectionName& collection)
 
 Result<void> CommittedStore::Load() {
   if (loaded_) return {};
+  WithdrawExactIndex();
   expired_to_ = 0;
   progress_.reset();
   uses_.clear();
@@ -334,6 +336,20 @@ Result<IndexWork> CommittedStore::UpdateIndexes(const follower::JudgedState& cha
   return work;
 }
 
+void CommittedStore::PublishExactIndex(std::uint64_t height) {
+  if (exact_ == nullptr || !progress_) return;
+  if (progress_->is_comparing || progress_->lost_to > 0 || progress_->older < progress_->older_end) {
+    exact_->Withdraw();
+  } else if (auto outdated = indexes_.ListOutdatedKeys()) {
+    exact_->Publish(std::max(height, progress_->next),
+                    std::min({progress_->next, expired_to_ + 1, indexes_.FirstUncheckedBlock()}), std::move(*outdated));
+  }
+}
+
+void CommittedStore::WithdrawExactIndex() {
+  if (exact_ != nullptr) exact_->Withdraw();
+}
+
 IndexGarbage CommittedStore::TakeIndexGarbage() {
   std::uint64_t bytes = 0;
   for (const auto& [name, use] : uses_) bytes += use.bytes;
@@ -377,12 +393,16 @@ void CommittedStore::Replace(const SetPlace& place, std::optional<ByteView> befo
   base::IndexBatch change;
   if (!after) indexes_.Remove(place, *before, {}, change);
   if (!lost.empty()) indexes_.Remove(place, lost, [](ByteView) { return true; }, change);
-  if (after && (!before || !SubtractSet(*after, *before).empty())) indexes_.Add(place, *after, change);
+  if (after && (!before || !SubtractSet(*after, *before).empty())) {
+    if (progress_ && place.block < progress_->next) WithdrawExactIndex();
+    indexes_.Add(place, *after, change);
+  }
   after ? change.Put(key, std::string(*after)) : change.Delete(key);
   Erase(std::move(change), place.block, after && lost.empty() ? Removal::kNone : cause);
 }
 
 void CommittedStore::EndMissing(const SetPlace& place, bool has_arrived) {
+  WithdrawExactIndex();  // A query may have read entries while the set was missing.
   if (CollectionUse& use = UseOf(place); use.missing > 0) --use.missing;
   batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));
   changes_.found.push_back(place);

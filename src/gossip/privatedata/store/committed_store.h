@@ -352,6 +352,11 @@ class CommittedStore : public CommittedReader {
   base::Result<IndexWork> UpdateIndexes(const follower::JudgedState& chain,
                                         const std::vector<IndexedCollection>* wanted, std::uint64_t oldest_reader);
 
+  // Sets where queries learn for which world states the index by key is exact. By default they check every row.
+  void SetExactIndex(std::shared_ptr<ExactIndex> exact) { exact_ = std::move(exact); }
+  // Tells them what holds now. Call it after UpdateIndexes, with the height of its chain.
+  void PublishExactIndex(std::uint64_t height);
+
   // What the index says of its damage; empty: nothing.
   base::Result<std::string> DamageMark() const;
   // Mends the store after damage, when records may be gone, and removed ones may be back. Puts in order what is left,
@@ -400,6 +405,7 @@ class CommittedStore : public CommittedReader {
   CollectionUse& UseOf(const SetPlace& place);
   bool MustWriteProgress() const;
   void PutProgress();
+  void WithdrawExactIndex();
   void NoteRemoval(const SetPlace& place, std::uint64_t height);
   base::Result<void> Write(bool sync);
   base::Result<void> RemoveAll(bool keeps_pushed);
@@ -421,6 +427,7 @@ class CommittedStore : public CommittedReader {
   std::optional<BlockRange> garbage_;  // the range that the index records
   StoreChanges changes_;
   std::shared_ptr<RemovedSets> removed_;
+  std::shared_ptr<ExactIndex> exact_;
   ValueIndexes indexes_{*index_, prefix_};
 };
 

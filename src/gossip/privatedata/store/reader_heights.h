@@ -13,6 +13,7 @@
 
 namespace grapevine::privatedata {
 
+class ExactIndex;
 class RemovedSets;
 struct QueryGuard;
 
@@ -32,6 +33,9 @@ class ReaderHeights {
 
   // Returns the values that the store has removed, and that these readers may need. Any thread may call it.
   const std::shared_ptr<RemovedSets>& removed() const { return removed_; }
+
+  // Returns what the store has published about its index by key. Any thread may call it.
+  const std::shared_ptr<ExactIndex>& exact() const { return exact_; }
 
   // Returns the rule by which these readers' queries are refused. Any thread may call it.
   QueryGuard& guard() const { return *guard_; }
@@ -67,6 +71,7 @@ class ReaderHeights {
   }
 
   std::shared_ptr<RemovedSets> removed_;
+  std::shared_ptr<ExactIndex> exact_;
   std::shared_ptr<QueryGuard> guard_;
   OutdatedRows outdated_rows_;
   std::uint64_t outage_ = kNoOutage;

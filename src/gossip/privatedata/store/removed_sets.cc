@@ -4,11 +4,15 @@
 #include <iterator>
 
 #include "crypto/hash.h"
+#include "privatedata/store/exact_index.h"
 #include "privatedata/store/query_guard.h"
 
 namespace grapevine::privatedata {
 
-ReaderHeights::ReaderHeights() : removed_(std::make_shared<RemovedSets>()), guard_(std::make_shared<QueryGuard>()) {}
+ReaderHeights::ReaderHeights()
+    : removed_(std::make_shared<RemovedSets>()),
+      exact_(std::make_shared<ExactIndex>()),
+      guard_(std::make_shared<QueryGuard>()) {}
 
 void RemovedSets::SetOldestReader(std::uint64_t height, std::uint64_t outage) {
   queue_.Change([&](Queue& queue) {

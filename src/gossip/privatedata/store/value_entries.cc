@@ -90,7 +90,7 @@ std::string ValueEntryPrefix(const std::string& channel, const IndexedCollection
 // The world state's encoding of a namespace keeps the order, and shows where the text ends.
 std::string ValueEntryStart(const std::string& prefix, ByteView text) { return prefix + state::DataPrefix(text); }
 
-std::optional<std::string> TextOfValueEntry(ByteView rest) {
+std::optional<std::string> TakeTextOfValueEntry(ByteView& rest) {
   return rest.starts_with(state::kDataKind) ? state::TakeNamespace(rest) : std::nullopt;
 }
 
@@ -114,9 +114,32 @@ std::string CopiesPrefix(const std::string& channel, const SetPlace& place) {
   return ValueEntryPrefix(channel, CopiesIndex()) + PlaceKey(place);
 }
 
+std::string EncodeEntryContent(const EntryContent& content) {
+  std::string bytes;
+  ledger::AppendVarint(bytes, content.sort_key_bytes);
+  if (content.mark != ValueMark::kNone) bytes += static_cast<char>(content.mark);
+  if (content.carries_value()) bytes += content.value;
+  return bytes;
+}
+
+std::optional<EntryContent> DecodeEntryContent(ByteView bytes) {
+  ledger::ByteReader reader(bytes);
+  const auto length = reader.Varint();
+  if (!length) return std::nullopt;
+  const ByteView rest = reader.rest();
+  if (rest.empty()) return EntryContent{.sort_key_bytes = *length};
+  return EntryContent{.sort_key_bytes = *length, .mark = static_cast<ValueMark>(rest.front()), .value = rest.substr(1)};
+}
+
+std::string KeyEntryOf(const std::string& channel, const SetPlace& place, ByteView key) {
+  return ValueEntryStart(ValueEntryPrefix(channel, {.collection = CollectionOf(place)}), key) +
+         VersionKey(place.block, place.transaction);
+}
+
 std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlace& place,
                                        std::span<const WrittenValue> writes,
-                                       std::span<const std::vector<std::string>> indexes, std::size_t set_bytes) {
+                                       std::span<const std::vector<std::string>> indexes, std::size_t set_bytes,
+                                       ValueMark carried) {
   std::vector<ValueEntry> entries;
   const std::string version = VersionKey(place.block, place.transaction);
   std::optional<query::Collator> collator;
@@ -132,10 +155,10 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
     for (const auto& [prefix, fields] : layouts) {
       auto sort_key = fields ? query::SortKeyOf(*document, *fields, *collator) : std::string();
       if (!sort_key) continue;
-      std::string content;
-      ledger::AppendVarint(content, sort_key->size());
-      if (IsWorthCopying(value, set_bytes)) content += 'c';
-      entries.push_back({ValueEntryStart(prefix, sort_key->append(key)) + version, std::move(content)});
+      EntryContent content{.sort_key_bytes = sort_key->size(), .value = value};
+      if (!fields && value.size() <= kMaxCarriedBytes) content.mark = carried;
+      if (!content.carries_value() && IsWorthCopying(value, set_bytes)) content.mark = ValueMark::kCopied;
+      entries.push_back({ValueEntryStart(prefix, sort_key->append(key)) + version, EncodeEntryContent(content)});
     }
   }
   return entries;
@@ -143,7 +166,13 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
 
 base::Result<std::optional<std::string>> ReadCopiedValue(const base::KeyValueIndex& store, const std::string& channel,
                                                          const SetPlace& place, ByteView key) {
-  return store.Get(CopiesPrefix(channel, place).append(key));
+  auto found = store.Get(CopiesPrefix(channel, place).append(key));
+  if (!found || *found) return found;
+  found = store.Get(KeyEntryOf(channel, place, key));
+  if (!found || !*found) return found;
+  const auto content = DecodeEntryContent(**found);
+  if (!content || !content->carries_value()) return std::nullopt;
+  return std::string(content->value);
 }
 
 }  // namespace grapevine::privatedata

@@ -124,7 +124,9 @@ std::optional<ValueCatalog::Phase> ValueIndexes::PhaseOfCopies() const {
 
 void ValueIndexes::AddCopies(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) {
   std::vector<WrittenValue> writes = WrittenValuesOf(rwset);
-  std::erase_if(writes, [&](const WrittenValue& write) { return !IsWorthCopying(write.value, rwset.size()); });
+  std::erase_if(writes, [&](const WrittenValue& write) {
+    return write.value.size() <= kMaxCarriedBytes || !IsWorthCopying(write.value, rwset.size());
+  });
   if (writes.empty() || PhaseOfCopies() == Phase::kRemoving) return;
   if (!PhaseOfCopies()) {
     catalog_.indexes.push_back({.name = CopiesIndex(), .phase = Phase::kComplete});
@@ -144,12 +146,14 @@ void ValueIndexes::RemoveCopy(const SetPlace& place, ByteView key, IndexGarbage&
 }
 
 void ValueIndexes::Add(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) {
-  AddEntries(place, rwset, batch);
+  AddEntries(place, rwset, /*carries_values=*/true, batch);
   AddCopies(place, rwset, batch);
 }
 
-void ValueIndexes::AddEntries(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) {
-  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, WrittenValuesOf(rwset), ColumnsOf(place), rwset.size())) {
+void ValueIndexes::AddEntries(const SetPlace& place, ByteView rwset, bool carries_values, base::IndexBatch& batch) {
+  const ValueMark carried = carries_values ? ValueMark::kTrusted : ValueMark::kNone;
+  for (ValueEntry& entry :
+       ValueEntriesOf(prefix_, place, WrittenValuesOf(rwset), ColumnsOf(place), rwset.size(), carried)) {
     batch.Put(std::move(entry.key), std::move(entry.value));
   }
   NoteUnchecked(place, batch);
@@ -256,7 +260,8 @@ Result<void> ValueIndexes::BuildPart(const ValueCatalog::Index& leader, base::In
   if (!scanned) return scanned;
   for (const auto& [place, rwset] : sets) {
     if (leader.name.is_by_key()) {
-      AddEntries(place, rwset, batch);  // Copying the values of a whole store could fill the disk.
+      // Copying the values of a whole store could fill the disk.
+      AddEntries(place, rwset, /*carries_values=*/false, batch);
     } else if (auto done = IndexSet(columns.at({place.chaincode, place.collection}), place, rwset, batch); !done) {
       return done;
     }
@@ -285,8 +290,7 @@ Result<void> ValueIndexes::IndexSet(const std::vector<std::vector<std::string>>&
 }
 
 Result<bool> ValueIndexes::HasEntry(const SetPlace& place, ByteView key) const {
-  const std::string prefix = ValueEntryPrefix(prefix_, {.collection = {place.chaincode, place.collection}});
-  const auto entry = store_->Get(ValueEntryStart(prefix, key) + VersionKey(place.block, place.transaction));
+  const auto entry = store_->Get(KeyEntryOf(prefix_, place, key));
   if (!entry) return std::unexpected(entry.error());
   return entry->has_value();
 }

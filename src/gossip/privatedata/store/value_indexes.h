@@ -88,6 +88,11 @@ class ValueIndexes {
   base::Result<void> Prune(const follower::JudgedState& chain, std::uint64_t oldest_reader, base::IndexBatch& batch,
                            IndexWork& work);
 
+  // Returns the first block that has a set which Prune has not compared with the world state, or UINT64_MAX.
+  std::uint64_t FirstUncheckedBlock() const;
+  // Returns ExactIndex::Fingerprint of the keys whose outdated entries wait for older readers, unless they are many.
+  std::optional<std::vector<std::size_t>> ListOutdatedKeys() const;
+
   // Returns the ranges to compact since the last call. Pruned entries are among them once there are enough of them for
   // a store of `stored_bytes`.
   IndexGarbage TakeGarbage(std::uint64_t stored_bytes);
@@ -99,7 +104,7 @@ class ValueIndexes {
   struct Outdated {
     std::uint64_t height = 0;
     std::map<SetPlace, std::set<std::string, std::less<>>> keys{};
-    std::vector<std::string> checked{};  // These records of kUncheckedKind go with the entries.
+    std::set<std::string> checked{};  // These records of kUncheckedKind go with the entries.
     std::size_t records = 0;
     std::set<std::string, std::less<>> key_hashes{};  // These are the hashes of `keys`.
     std::set<std::string> restored{};                 // The values with these PrunedValueKeys are needed again.
@@ -109,7 +114,7 @@ class ValueIndexes {
   std::vector<std::vector<std::string>> ColumnsOf(const SetPlace& place) const;
   // Returns nothing if no value was ever copied.
   std::optional<Phase> PhaseOfCopies() const;
-  void AddEntries(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch);
+  void AddEntries(const SetPlace& place, base::ByteView rwset, bool carries_values, base::IndexBatch& batch);
   void AddCopies(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch);
   void RemoveCopy(const SetPlace& place, base::ByteView key, IndexGarbage& garbage, base::IndexBatch& batch) const;
   void NoteUnchecked(const SetPlace& place, base::IndexBatch& batch);
@@ -118,9 +123,11 @@ class ValueIndexes {
                               base::ByteView rwset, base::IndexBatch& batch);
   base::Result<bool> RemovePart(const IndexedCollection& name, base::IndexBatch& batch, IndexWork& work);
   base::Result<bool> HasEntry(const SetPlace& place, base::ByteView key) const;
-  base::Result<bool> FindOutdated(const follower::JudgedState& state);
+  base::Result<void> Doubt(const SetPlace& place, base::ByteView key, base::IndexBatch& batch) const;
+  base::Result<bool> FindOutdated(const follower::JudgedState& state, base::IndexBatch& batch);
   base::Result<void> CheckSet(const follower::JudgedState& state, const SetPlace& place,
-                              const std::vector<base::ByteView>& keys, std::set<std::string>& seen, Outdated& outdated);
+                              const std::vector<base::ByteView>& keys, std::set<std::string>& seen, Outdated& outdated,
+                              base::IndexBatch& batch);
   base::Result<void> DeleteOutdated(const Outdated& outdated, base::IndexBatch& batch);
 
   base::KeyValueIndex* store_;

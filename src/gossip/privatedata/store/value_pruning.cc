@@ -1,8 +1,10 @@
-// Deletes the index entries of private values that were overwritten or deleted, or whose transaction was invalid. It
-// only saves queries time: they check each entry against the world state.
+// Deletes the index entries of private values that were overwritten or deleted, or whose transaction was invalid. An
+// entry that stays keeps the mark kTrusted only if the world state has its version and its value's hash.
 #include <algorithm>
+#include <iterator>
 
 #include "crypto/hash.h"
+#include "privatedata/store/exact_index.h"
 #include "privatedata/store/value_entries.h"
 #include "privatedata/store/value_indexes.h"
 #include "query/effort.h"
@@ -17,6 +19,8 @@ namespace {
 constexpr std::size_t kRecordsOfPruningPart = kBytesOfValuePart / kBytesOfValueRecord;
 // No further sets are checked while so many records wait in memory for a slow reader.
 constexpr std::size_t kMaxOutdatedRecords = 20'000;
+// Each job lists the keys that wait, so it leaves the comparison to the queries if there are more records than this.
+constexpr std::size_t kMaxListedOutdatedRecords = 4096;
 // Searches pass over deleted entries until a compaction, which costs more in a larger store. It is asked for after so
 // many entries, and after one entry for so many stored bytes.
 constexpr std::uint64_t kMinPrunedPerCompaction = 10'000;
@@ -25,6 +29,7 @@ constexpr std::uint64_t kStoredBytesPerPruned = 4096;
 struct IndexedKey {
   ByteView key;
   std::vector<state::Version> versions{};
+  std::vector<std::pair<state::Version, crypto::Digest>> trusted{};  // These entries carry values with these hashes.
 };
 using IndexedKeys = std::map<std::string, IndexedKey>;  // The entries of each key begin with its text here.
 
@@ -34,7 +39,7 @@ Result<void> FindIndexedVersions(const base::KeyValueIndex& store, std::uint64_t
     const std::string& start = at->first;
     const ByteView common(start.begin(), std::ranges::mismatch(start, keys.rbegin()->first).in1);
     bool goes_on = true;
-    auto scanned = store.ScanFrom(common, start, [&](ByteView entry, ByteView) {
+    auto scanned = store.ScanFrom(common, start, [&](ByteView entry, ByteView value) {
       while (at != keys.end() && entry.substr(0, at->first.size()) > at->first) ++at;
       goes_on = at != keys.end() && entry.starts_with(at->first);
       if (!goes_on) return false;
@@ -43,6 +48,9 @@ Result<void> FindIndexedVersions(const base::KeyValueIndex& store, std::uint64_t
       // Each version of a key has an unchecked set, so those beyond the bound are found later.
       if (version && version->first < height && at->second.versions.size() < kMaxOutdatedRecords) {
         at->second.versions.push_back({version->first, version->second});
+        if (const auto content = DecodeEntryContent(value); content && content->mark == ValueMark::kTrusted) {
+          at->second.trusted.emplace_back(at->second.versions.back(), crypto::Sha256(content->value));
+        }
       } else {
         ++at;
       }
@@ -79,8 +87,44 @@ Result<ValuesByKey> ReadValuesOfSet(const base::KeyValueIndex& store, const std:
 
 void ValueIndexes::NoteUnchecked(const SetPlace& place, base::IndexBatch& batch) {
   std::string key = PlaceKey(place);
-  batch.Put(prefix_ + kUncheckedKind + key, {});
+  std::string record = prefix_ + kUncheckedKind + key;
+  // The check of an earlier part of the set must not delete the new record.
+  if (key <= checked_to_) {
+    for (Outdated& outdated : outdated_) outdated.checked.erase(record);
+  }
+  batch.Put(std::move(record), {});
   if (!unchecked_from_ || key < *unchecked_from_) unchecked_from_ = std::move(key);
+}
+
+std::uint64_t ValueIndexes::FirstUncheckedBlock() const {
+  if (!unchecked_from_) return UINT64_MAX;
+  ByteView place = *unchecked_from_;
+  const auto version = TakeVersion(place);
+  return version ? version->first : 0;
+}
+
+std::optional<std::vector<std::size_t>> ValueIndexes::ListOutdatedKeys() const {
+  std::vector<std::size_t> fingerprints;
+  std::size_t records = 0;
+  for (const Outdated& outdated : outdated_) {
+    records += outdated.records;
+    if (records > kMaxListedOutdatedRecords) return std::nullopt;
+    for (const auto& [place, keys] : outdated.keys) {
+      std::ranges::transform(keys, std::back_inserter(fingerprints), ExactIndex::Fingerprint);
+    }
+  }
+  return fingerprints;
+}
+
+Result<void> ValueIndexes::Doubt(const SetPlace& place, ByteView key, base::IndexBatch& batch) const {
+  std::string entry = KeyEntryOf(prefix_, place, key);
+  const auto stored = store_->Get(entry);
+  if (!stored) return std::unexpected(stored.error());
+  auto content = *stored ? DecodeEntryContent(**stored) : std::nullopt;
+  if (!content || content->mark != ValueMark::kTrusted) return {};
+  content->mark = ValueMark::kDoubted;
+  batch.Put(std::move(entry), EncodeEntryContent(*content));
+  return {};
 }
 
 Result<void> ValueIndexes::Prune(const follower::JudgedState& chain, std::uint64_t oldest_reader,
@@ -91,7 +135,7 @@ Result<void> ValueIndexes::Prune(const follower::JudgedState& chain, std::uint64
   if (unchecked_from_ && waiting < kMaxOutdatedRecords) {
     // The sets stay unchecked while the world state is not open.
     const auto state = chain.Freeze();
-    const auto has_more = state ? FindOutdated(**state) : false;
+    const auto has_more = state ? FindOutdated(**state, batch) : false;
     if (!has_more) return std::unexpected(has_more.error());
     if (*has_more) work.has_more = true;
   }
@@ -106,7 +150,7 @@ Result<void> ValueIndexes::Prune(const follower::JudgedState& chain, std::uint64
 }
 
 // Checks the keys of the next unchecked sets, and returns whether more can be checked at once.
-Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state) {
+Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state, base::IndexBatch& batch) {
   const std::string prefix = prefix_ + kUncheckedKind;
   std::vector<SetPlace> places;
   const auto scanned =
@@ -134,8 +178,9 @@ Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state) {
       part.Spend(kBytesOfValueRecord + write.value.size());
       keys.push_back(write.key);
     }
-    if (auto checked = CheckSet(state, place, keys, seen, outdated); !checked) return std::unexpected(checked.error());
-    outdated.checked.push_back(prefix + PlaceKey(place));
+    if (auto checked = CheckSet(state, place, keys, seen, outdated, batch); !checked)
+      return std::unexpected(checked.error());
+    outdated.checked.insert(prefix + PlaceKey(place));
     ++outdated.records;
   }
   if (outdated.records > 0) outdated_.push_back(std::move(outdated));
@@ -144,8 +189,8 @@ Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state) {
 
 // `seen` has the keys that were compared with this state already.
 Result<void> ValueIndexes::CheckSet(const follower::JudgedState& state, const SetPlace& place,
-                                    const std::vector<ByteView>& keys, std::set<std::string>& seen,
-                                    Outdated& outdated) {
+                                    const std::vector<ByteView>& keys, std::set<std::string>& seen, Outdated& outdated,
+                                    base::IndexBatch& batch) {
   const std::string prefix = ValueEntryPrefix(prefix_, {.collection = {place.chaincode, place.collection}});
   IndexedKeys indexed;
   for (const ByteView key : keys) {
@@ -161,19 +206,26 @@ Result<void> ValueIndexes::CheckSet(const follower::JudgedState& state, const Se
   if (is_in_order) checked_to_ = PlaceKey(place);
   bool is_valid = false;
   for (auto& [start, one] : indexed) {
-    // A new key of a valid transaction needs no look at the state: a set that deletes it is still to be checked.
-    if (is_valid && is_in_order && one.versions.size() == 1 && one.versions.front() == own) continue;
+    // A new key of a valid transaction is not outdated, because a set that deletes it is still to be checked.
+    const bool is_new = is_valid && is_in_order && one.versions.size() == 1 && one.versions.front() == own;
+    if (is_new && one.trusted.empty()) continue;
     seen.insert(start);
     const auto key_hash = crypto::Sha256(one.key);
     const auto known = state.Get(state::HashedNamespace(place.chaincode, place.collection), key_hash.view());
     if (!known) return std::unexpected(known.error());
     if (*known && (*known)->version == own) is_valid = true;
     // Another set may have the value if the last transaction wrote only metadata, or if its set is missing.
+    Result<bool> is_decided = true;
     if (*known && std::erase(one.versions, (*known)->version) == 0) {
-      const auto is_replaced = HasEntry(place_of((*known)->version), one.key);
-      if (!is_replaced) return std::unexpected(is_replaced.error());
-      if (!*is_replaced) continue;
+      is_decided = HasEntry(place_of((*known)->version), one.key);
     }
+    if (!is_decided) return std::unexpected(is_decided.error());
+    for (const auto& [version, value_hash] : one.trusted) {
+      const bool is_wrong = *known && (*known)->version == version && (*known)->value != value_hash.view();
+      if (*is_decided && !is_wrong) continue;
+      if (auto doubted = Doubt(place_of(version), one.key, batch); !doubted) return doubted;
+    }
+    if (!*is_decided) continue;
     for (const state::Version& version : one.versions) outdated.keys[place_of(version)].emplace(one.key);
     if (!one.versions.empty()) outdated.key_hashes.emplace(key_hash.view());
     outdated.records += one.versions.size();
@@ -192,7 +244,10 @@ Result<void> ValueIndexes::DeleteOutdated(const Outdated& outdated, base::IndexB
     for (const auto& [key, value] : *values) {
       const WrittenValue write{key, value};
       const std::string pruned = PrunedValueKey(prefix_, place, write);
-      if (outdated.restored.contains(pruned)) continue;
+      if (outdated.restored.contains(pruned)) {
+        if (auto doubted = Doubt(place, key, batch); !doubted) return doubted;
+        continue;
+      }
       batch.Put(pruned + VersionKey(place.block, place.transaction), {});
       RemoveCopy(place, key, pruned_, batch);
       writes.push_back(write);
@@ -234,7 +289,8 @@ Result<void> ValueIndexes::Restore(const SetPlace& place, const std::vector<cons
     std::vector<WrittenValue> values = WrittenValuesOf(**rwset);
     std::erase_if(values,
                   [&](const WrittenValue& one) { return !set.second.contains(crypto::Sha256(one.key).view()); });
-    for (ValueEntry& entry : ValueEntriesOf(prefix_, set.first, values, ColumnsOf(place), (*rwset)->size())) {
+    for (ValueEntry& entry :
+         ValueEntriesOf(prefix_, set.first, values, ColumnsOf(place), (*rwset)->size(), ValueMark::kDoubted)) {
       batch.Put(std::move(entry.key), std::move(entry.value));
     }
   }
