@@ -1,10 +1,12 @@
 // What an application may see of the private data of a block (docs/protocol/services.md#private-data).
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/executor.h"
 #include "base/result.h"
@@ -17,9 +19,12 @@ namespace grapevine::privatedata {
 // Adds a set to those of its transaction, which come in the order of their places.
 void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet& transaction);
 
+// Maps the index of a transaction to its serialised rwset.TxPvtReadWriteSet.
+using TransactionSets = std::map<std::uint64_t, std::string>;
+
 struct VisibleSets {
-  std::map<std::uint64_t, std::string> transactions;  // by index: serialised rwset.TxPvtReadWriteSet
-  base::WallTime missing_since{};                     // the newest set of the block that is missing; 0: none is
+  TransactionSets transactions;
+  base::WallTime missing_since{};  // the newest set of the block that is missing; 0: none is
 };
 
 // Whether the reader satisfies a member policy, a serialised common.SignaturePolicyEnvelope.
@@ -29,5 +34,10 @@ using IsMemberBy = std::function<bool(const std::string& policy)>;
 // job; blocks on the disk. The block must be below PrivateData::gathered_to, or its sets may be another chain's.
 base::Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChain& chain, std::uint64_t block,
                                           const IsMemberBy& is_member);
+// Reads likewise the first blocks of the range that ends before `end`: at least one, and no further ones once their
+// sets have `max_bytes`.
+base::Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, CommittedChain& chain,
+                                                          std::uint64_t first, std::uint64_t end, std::size_t max_bytes,
+                                                          const IsMemberBy& is_member);
 
 }  // namespace grapevine::privatedata

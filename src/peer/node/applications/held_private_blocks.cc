@@ -1,7 +1,6 @@
 #include "node/applications/held_private_blocks.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -19,34 +18,6 @@ namespace {
 // The event loop checks at most so many blocks of a run for pending data.
 constexpr std::uint64_t kMaxPrivateRunBlocks = 256;
 
-// The blocks of a range that have no private data in the store, as far as one scan has shown.
-struct BlocksWithoutSets {
-  std::uint64_t end = 0;  // Nothing is known from this block on.
-  std::set<std::uint64_t> exceptions{};
-
-  bool Has(std::uint64_t block) const { return block < end && !exceptions.contains(block); }
-};
-
-// An error leaves all blocks to ReadVisibleSets, and so does a loss of sets.
-BlocksWithoutSets FindBlocksWithoutSets(const privatedata::CommittedReader& reader, std::uint64_t first,
-                                        std::uint64_t end) {
-  const auto is_whole = [&] {
-    const auto progress = reader.ReadProgress();
-    return progress && progress->lost_to <= first && reader.CheckNothingLost(first);
-  };
-  if (end - first == 1 || !is_whole()) return {};
-  BlocksWithoutSets found{.end = end};
-  std::size_t bytes = 0;
-  const auto scanned = reader.ForEachHeld(first, end, [&](const privatedata::SetPlace& place, base::ByteView rwset) {
-    found.exceptions.insert(place.block);
-    bytes += rwset.size();
-    if (bytes >= ledger::kRunBytes) found.end = place.block;
-    return bytes < ledger::kRunBytes;
-  });
-  // Another thread may have recovered the store since the first check.
-  return scanned && is_whole() ? found : BlocksWithoutSets();
-}
-
 // Reads the sets that the requester may see, until they fill a run. Runs on a worker.
 Result<std::vector<HeldPrivateBlocks::Sets>> ReadSetsOfRun(const msp::SignedData& request,
                                                            const msp::ChannelConfigPtr& config,
@@ -61,20 +32,7 @@ Result<std::vector<HeldPrivateBlocks::Sets>> ReadSetsOfRun(const msp::SignedData
     known->second = made && (*made)->EvaluateSigners(validation::SignersOfRequest(config->msp_manager(), request));
     return known->second;
   };
-  const BlocksWithoutSets without_sets = FindBlocksWithoutSets(reader, first, end);
-  std::vector<HeldPrivateBlocks::Sets> run;
-  std::size_t bytes = 0;
-  for (std::uint64_t block = first; block < end && bytes < ledger::kRunBytes; ++block) {
-    if (without_sets.Has(block) && !reader.IsInOutage(block)) {
-      run.emplace_back();
-      continue;
-    }
-    auto sets = privatedata::ReadVisibleSets(reader, chain, block, is_member);
-    if (!sets && !run.empty()) break;  // A later run that begins with this block gets the error.
-    if (!sets) return std::unexpected(sets.error());
-    for (const auto& [index, set] : run.emplace_back(std::move(sets->transactions))) bytes += set.size();
-  }
-  return run;
+  return privatedata::ReadVisibleRun(reader, chain, first, end, ledger::kRunBytes, is_member);
 }
 
 }  // namespace
