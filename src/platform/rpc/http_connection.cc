@@ -18,6 +18,8 @@ constexpr base::Duration kFarewell = 1s;         // a client's time to close aft
 // The time for which an answer waits to go out with other data. gRPC's libraries ping with every message that they
 // receive, to measure the connection, and need no answer to each.
 constexpr base::Duration kAnswerDelay = 10ms;
+// A measurement of a few small messages cannot enlarge a window, so its answer waits for the next call.
+constexpr base::Duration kIdleAnswerDelay = 250ms;
 // A client gets this long to confirm the first GOAWAY, as from Go's gRPC server.
 constexpr base::Duration kGoAwayConfirmation = 5s;
 
@@ -154,11 +156,8 @@ void HttpConnection::OnOutput() {
 }
 
 void HttpConnection::OnAnswer() {
-  if (closed_ || std::exchange(answer_waits_, true)) return;
-  answer_ = loop_.After(kAnswerDelay, [this] {
-    answer_waits_ = false;
-    OnOutput();
-  });
+  if (closed_) return;
+  answer_ = loop_.After(session_->is_measured_in_vain() ? kIdleAnswerDelay : kAnswerDelay, [this] { OnOutput(); });
 }
 
 void HttpConnection::OnSettings() {
@@ -205,6 +204,7 @@ bool HttpConnection::WriteBatch(std::size_t& budget) {
     Fail(produced.error());
     return false;
   }
+  answer_.Reset();  // The session has produced the answer too.
   if (out.empty()) return false;
   budget -= std::min(budget, out.size());
   if (const auto written = link_.Write(out); !written) {

@@ -79,8 +79,7 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   bool flush_scheduled_ = false;
   bool leaving_ = false;  // alive_timer_ waits for the client to close
   base::Handle flush_;
-  bool answer_waits_ = false;  // waits for other output, until answer_
-  base::Handle answer_;
+  base::Handle answer_;  // An answer waits for other output until this timer ends.
   base::SteadyTime last_received_{};
   base::SteadyTime pinged_at_{};
   bool ping_pending_ = false;

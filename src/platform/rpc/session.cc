@@ -453,6 +453,7 @@ void Session::OnPing(const std::uint8_t* data) {
   AnswerPing();  // the one before
   std::copy_n(data, kPingBytes, ping_.emplace().begin());
   events_.OnAnswer();
+  data_since_ping_ = 0;
   if (settings_.side == StreamCore::Side::kClient) return;
   const auto now = executor_.Now();
   const bool allowed = !ping_seen_ || sent_since_ping_ || now - last_ping_ >= settings_.min_ping_interval;
@@ -461,6 +462,12 @@ void Session::OnPing(const std::uint8_t* data) {
   sent_since_ping_ = false;
   last_ping_ = now;
   if (!allowed && ++ping_offences_ > settings_.tolerated_pings) EndWith(NGHTTP2_ENHANCE_YOUR_CALM, "too_many_pings");
+}
+
+// gRPC's libraries enlarge a window when two thirds of it arrive during a ping, and their smallest one has 64 KiB.
+bool Session::is_measured_in_vain() const {
+  constexpr std::size_t kMaxIdleBytes = std::size_t{16} << 10;
+  return !going_away_ && data_since_ping_ > 0 && data_since_ping_ <= kMaxIdleBytes;
 }
 
 void Session::AnswerPing() {

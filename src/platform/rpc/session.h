@@ -83,6 +83,9 @@ class Session : public StreamCarrier {
 
   std::shared_ptr<StreamCore> Open(std::string_view method, const base::CallOptions& options);
   void Ping();
+  // During OnAnswer, returns whether the ping follows too little data to enlarge a window. A ping that follows no data,
+  // or a GOAWAY, has another purpose.
+  bool is_measured_in_vain() const;
   // No new streams; those that exist go on.
   void GoAway();
   // Server: asks the client to open no more streams, but accepts those that come until GoAway.
@@ -176,6 +179,7 @@ class Session : public StreamCarrier {
   base::SteadyTime last_ping_{};
   bool ping_seen_ = false;
   bool sent_since_ping_ = false;
+  std::size_t data_since_ping_ = 0;
   std::uint32_t ping_offences_ = 0;
 };
 

@@ -206,6 +206,7 @@ int Session::Callbacks::SendData(nghttp2_session* /*session*/, nghttp2_frame* /*
   StreamCore& stream = Stream(source);
   self.Record(stream, stream.Write(size, *self.output_));
   self.sent_since_ping_ = true;
+  self.data_since_ping_ += size;
   return 0;
 }
 

@@ -28,6 +28,7 @@ class StoppedClock final : public base::Executor {
 class SessionTest : public RpcFixture, public SessionEvents {
  protected:
   void OnOutput() override {}
+  void OnAnswer() override { was_measured_in_vain_ = session_->is_measured_in_vain(); }
   void OnSettings() override {}
   void OnRequest(std::shared_ptr<StreamCore> stream) override {
     busy_ = session_->busy();
@@ -65,6 +66,7 @@ class SessionTest : public RpcFixture, public SessionEvents {
   RpcMetrics metrics_{nullptr};
   std::shared_ptr<StreamCore> stream_;
   bool busy_ = false;
+  bool was_measured_in_vain_ = false;
   std::unique_ptr<Session> session_ =
       std::make_unique<Session>(loop_, Settings(), std::make_shared<base::PeerInfo>(), *this, metrics_);
 };
@@ -87,6 +89,20 @@ TEST_F(SessionTest, AnswersEachPing) {
     if (frame.type == kPing) answers.push_back(frame.payload);
   }
   EXPECT_THAT(answers, ::testing::ElementsAre("12345678", "abcdefgh"));
+}
+
+TEST_F(SessionTest, OnlyAPingAfterALittleDataMayWaitForTheNextCall) {
+  ASSERT_TRUE(session_->Receive(Hello() + OpenStream(1, "/test/Method")).has_value());
+  const auto may_wait_after = [&](std::size_t bytes) {
+    if (bytes > 0) stream_->Send(base::Bytes(std::string(bytes, 'x')));
+    ConnectionWindowUpdates();
+    EXPECT_TRUE(session_->Receive(Encode({kPing, kNoFlags, 0, "12345678"})).has_value());
+    return was_measured_in_vain_;
+  };
+  EXPECT_TRUE(may_wait_after(1000));
+  EXPECT_FALSE(may_wait_after(0)) << "this is a keepalive";
+  EXPECT_FALSE(may_wait_after(40'000)) << "the remote may enlarge its window";
+  EXPECT_TRUE(may_wait_after(1000));
 }
 
 // A client that reads nothing does not keep what finished streams have to say to it.
