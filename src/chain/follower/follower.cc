@@ -117,8 +117,11 @@ void Follower::BlockStored(std::uint64_t number, base::ByteView block) {
 }
 
 void Follower::TakeStoredBlock(std::uint64_t number, const Bytes& block) {
-  if (read_ahead_ != nullptr) read_ahead_->Offer(number, block);
+  if (read_ahead_ == nullptr) return BlockStored(number, block);
+  read_ahead_->Offer(number, block);
+  if (!judging_) read_ahead_->LeaveToValidation();
   BlockStored(number, block);
+  JudgeNext();
 }
 
 std::uint64_t Follower::collections_height(const std::string& chaincode) const {
@@ -151,6 +154,9 @@ void Follower::JudgeNext() {
       [builder = builder_, blocks = std::move(blocks), &executor = environment_.executor,
        steps_from = is_awaited_ ? heights_.owed() : UINT64_MAX, keep = KeepUndo(),
        validated = base::Task(lifetime_.Guard([this] { writes_since_ = environment_.executor.Now(); }))]() mutable {
+        for (NextBlock& block : blocks) {
+          if (block.prepare) block.prepared = block.prepare();
+        }
         keep();
         return builder->Judge(blocks, [&] { executor.Post(std::move(validated)); }, steps_from);
       },

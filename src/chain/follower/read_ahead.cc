@@ -38,6 +38,14 @@ void ReadAhead::Offer(std::uint64_t number, const base::Bytes& block) {
   items_.push_back({.block = parsed, .prepared = nullptr});
 }
 
+void ReadAhead::LeaveToValidation() {
+  if (items_.size() != 1 || configuration_ == nullptr) return;
+  Item& item = items_.front();
+  if (item.begun || item.ready || item.block.view()->transactions.size() > config_.max_job_transactions) return;
+  item.prepare = PreparationOf(first_, item.block);
+  item.begun = item.ready = true;
+}
+
 void ReadAhead::SetConfiguration(msp::ChannelConfigPtr configuration) {
   // New checkers follow a configuration block: idle ones would keep the old configuration and its identities.
   if (configuration_ == nullptr) checkers_ = std::make_shared<validation::SignatureCheckers>();
@@ -54,7 +62,7 @@ std::vector<NextBlock> ReadAhead::Take(std::uint64_t end) {
     if (!blocks.empty() && bytes > config_.max_group_bytes) break;
     bytes_ -= item.block.size();
     const bool is_config = item.block.is_config();
-    blocks.push_back({first_++, item.block.bytes(), std::move(item.prepared)});
+    blocks.push_back({first_++, item.block.bytes(), std::move(item.prepared), std::move(item.prepare)});
     items_.pop_front();
     if (!is_config) continue;
     configuration_ = nullptr;
@@ -128,20 +136,22 @@ base::WorkKind ReadAhead::kind() const {
   return end_ - first_ > config_.near_blocks ? base::WorkKind::kCatchUp : base::WorkKind::kJudge;
 }
 
-// Parses a block and checks its first part, which is all of most blocks.
+// The first part is all of most blocks.
+PrepareBlock ReadAhead::PreparationOf(std::uint64_t number, const msp::Block& block) const {
+  return [block, configuration = configuration_, checkers = checkers_, part = config_.max_job_transactions,
+          is_trusted = number < trusted_height_] {
+    auto prepared = is_trusted ? PreparedBlock::ParseValidated(block) : PreparedBlock::Parse(block, configuration);
+    if (!prepared) return std::shared_ptr<PreparedBlock>();  // the judge reports the reason
+    if (!is_trusted) checkers->Check(*prepared, 0, std::min(part, prepared->signers.size()));
+    return std::make_shared<PreparedBlock>(std::move(*prepared));
+  };
+}
+
 void ReadAhead::Parse(std::uint64_t number, Item& item) {
   item.begun = true;
   const std::uint64_t job = next_job_++;
   jobs_[job] = environment_.workers.Run(
-      kind(),
-      [block = item.block, configuration = configuration_, checkers = checkers_, part = config_.max_job_transactions,
-       is_trusted = number < trusted_height_] {
-        auto prepared = is_trusted ? PreparedBlock::ParseValidated(block) : PreparedBlock::Parse(block, configuration);
-        if (!prepared) return std::shared_ptr<PreparedBlock>();  // the judge reports the reason
-        if (!is_trusted) checkers->Check(*prepared, 0, std::min(part, prepared->signers.size()));
-        return std::make_shared<PreparedBlock>(std::move(*prepared));
-      },
-      [this, job, number](std::shared_ptr<PreparedBlock> prepared) {
+      kind(), PreparationOf(number, item.block), [this, job, number](std::shared_ptr<PreparedBlock> prepared) {
         Item& parsed = At(number);
         parsed.prepared = std::move(prepared);
         const std::size_t transactions = parsed.prepared == nullptr ? 0 : parsed.prepared->signers.size();

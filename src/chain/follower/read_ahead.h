@@ -18,12 +18,16 @@
 
 namespace grapevine::follower {
 
+// Parses a block and checks its first signatures, on a worker. The result is null if the block does not parse.
+using PrepareBlock = std::function<std::shared_ptr<validation::PreparedBlock>()>;
+
 // A block whose turn has come.
 struct NextBlock {
   std::uint64_t number = 0;
   base::Bytes bytes;
   // Null: nothing was done ahead, as with a configuration block, which has one signature.
   std::shared_ptr<const validation::PreparedBlock> prepared;
+  PrepareBlock prepare{};  // If this is set, the job that validates the block gets `prepared` from it.
 };
 
 // Several blocks at a time, and several parts of a large one, on the workers. What is behind a configuration block
@@ -46,6 +50,9 @@ class ReadAhead {
   // Spares reading a block that the ledger has just stored, if it is the next one and there is room. SetEnd must
   // follow.
   void Offer(std::uint64_t number, const base::Bytes& block);
+  // Saves a job if the only block was just offered and has one part: Take gives it at once, with NextBlock::prepare.
+  // Call it between Offer and SetEnd, if no block is being validated.
+  void LeaveToValidation();
   // The next blocks below `end` that are ready, as many as are judged together. Behind a configuration block nothing is
   // given before SetConfiguration.
   std::vector<NextBlock> Take(std::uint64_t end = UINT64_MAX);
@@ -60,6 +67,7 @@ class ReadAhead {
     std::size_t next_part = 0;                            // the first transaction that no job has
     std::size_t checked = 0;                              // transactions
     bool ready = false;
+    PrepareBlock prepare{};  // It is set by LeaveToValidation.
   };
 
   static base::Result<std::vector<Item>> Read(const ledger::BlockReader& blocks, std::uint64_t first, std::uint64_t end,
@@ -69,6 +77,7 @@ class ReadAhead {
   void ReadMore();
   void WasRead(base::Result<std::vector<Item>> items);
   base::WorkKind kind() const;
+  PrepareBlock PreparationOf(std::uint64_t number, const msp::Block& block) const;
   void Parse(std::uint64_t number, Item& item);
   void CheckPart(std::uint64_t number, Item& item);
   void Checked(std::uint64_t job, std::uint64_t number, std::size_t transactions);

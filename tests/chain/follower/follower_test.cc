@@ -61,6 +61,28 @@ TEST(FollowerTest, DoesNotReadABlockThatIsHandedOver) {
   EXPECT_EQ(world.Compare(), "");
 }
 
+TEST(FollowerTest, ValidatesALoneBlockInOneJob) {
+  for (const std::size_t part : {1000, 1}) {
+    FollowerWorld world("state");
+    world.config.max_job_transactions = part;
+    world.Start();
+    const auto& blocks = world.golden->blocks();
+    const auto has_several = [](const base::Bytes& block) {
+      return ledger::ParseBlock(block)->transactions.size() > 1;
+    };
+    const auto number = static_cast<std::uint64_t>(std::ranges::find_if(blocks, has_several) - blocks.begin());
+    world.Commit(number);
+    ASSERT_TRUE(world.Reaches(number));
+    const std::uint64_t before = world.process->workers.submitted();
+    world.commits.push_back(
+        world.ledger->Store(blocks[number], [&] { world.follower->TakeStoredBlock(number, blocks[number]); }));
+    ASSERT_TRUE(world.Reaches(number + 1));
+    EXPECT_EQ(world.process->workers.submitted() - before == 2, part > 1)
+        << "one job stores it; the parts of a large block are checked side by side";
+    EXPECT_EQ(world.Compare(), "");
+  }
+}
+
 // The default of FindValidated reads the answer from the whole block.
 TEST_P(FollowerChainTest, FindsTheCodeOfEachTransactionWithoutItsBlock) {
   FollowerWorld world(GetParam());
