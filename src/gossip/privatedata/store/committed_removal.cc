@@ -172,8 +172,8 @@ Result<void> CommittedStore::Trim(const SetPlace& place, const KeyTest& goes, st
   const auto missing = held ? FindMissing(place) : std::unexpected(held.error());
   if (!missing) return std::unexpected(missing.error());
   const std::string rest = *held ? WithoutKeys(**held, goes) : "";
-  if (*held && rest != **held && readers_below > 0) {
-    const std::string purged = SubtractSet(**held, rest);
+  const std::string purged = *held && rest != **held ? SubtractSet(**held, rest) : "";
+  if (!purged.empty() && readers_below > 0) {
     KeepForReaders(place, purged, readers_below);
     for (const WrittenValue& write : WrittenValuesOf(purged))
       changes_.purged.push_back({place, std::string(write.key)});
@@ -195,7 +195,11 @@ Result<void> CommittedStore::Trim(const SetPlace& place, const KeyTest& goes, st
   }
   // A set without keys is held only if it is whole.
   const bool is_held = *missing ? *is_whole || !rest.empty() : held->has_value();
-  Replace(place, *held, is_held ? std::optional<ByteView>(rest) : std::nullopt);
+  if (is_held && !purged.empty()) {
+    Change(place, *held, rest, {.lost = purged}, Removal::kOther);
+  } else {
+    Replace(place, *held, is_held ? std::optional<ByteView>(rest) : std::nullopt);
+  }
   return {};
 }
 

@@ -384,16 +384,23 @@ CollectionUse& CommittedStore::UseOf(const SetPlace& place) {
 void CommittedStore::Replace(const SetPlace& place, std::optional<ByteView> before, std::optional<ByteView> after,
                              Removal cause) {
   if (before == after) return;
+  const std::string lost = before && after ? SubtractSet(*before, *after) : "";
+  Change(place, before, after, {.lost = lost, .has_new = after && (!before || !SubtractSet(*after, *before).empty())},
+         cause);
+}
+
+void CommittedStore::Change(const SetPlace& place, std::optional<ByteView> before, std::optional<ByteView> after,
+                            const Difference& difference, Removal cause) {
+  const auto [lost, has_new] = difference;
   CollectionUse& use = UseOf(place);
   // A release up to 0.5 may have left counters that are too low.
   use.held = use.held - (before && use.held > 0 ? 1 : 0) + (after ? 1 : 0);
   use.bytes = use.bytes - std::min<std::uint64_t>(use.bytes, before.value_or("").size()) + after.value_or("").size();
   const std::string key = Key(kHeldKind, PlaceKey(place));
-  const std::string lost = before && after ? SubtractSet(*before, *after) : "";
   base::IndexBatch change;
   if (!after) indexes_.Remove(place, *before, {}, change);
   if (!lost.empty()) indexes_.Remove(place, lost, [](ByteView) { return true; }, change);
-  if (after && (!before || !SubtractSet(*after, *before).empty())) {
+  if (has_new) {
     if (progress_ && place.block < progress_->next) WithdrawExactIndex();
     indexes_.Add(place, *after, change);
   }

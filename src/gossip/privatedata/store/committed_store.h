@@ -402,6 +402,14 @@ class CommittedStore : public CommittedReader {
   base::Result<void> RemovePossiblyPurged(follower::JudgedState& chain);
 
  private:
+  struct Difference {
+    base::ByteView lost;   // These entries were taken out of a set that stays.
+    bool has_new = false;  // The set has entries that it did not have.
+  };
+
+  // Works like Replace, for a caller that knows how the sets differ.
+  void Change(const SetPlace& place, std::optional<base::ByteView> before, std::optional<base::ByteView> after,
+              const Difference& difference, Removal cause);
   CollectionUse& UseOf(const SetPlace& place);
   bool MustWriteProgress() const;
   void PutProgress();
