@@ -36,10 +36,15 @@ case_collections() {
   report collections "all are back" same_chains 90 $one $two $PEERS
 }
 
+# Fabric's endorser goes on choosing a killed peer until its dial times out, so any number of the endorsements that need an
+# acknowledgement can fail meanwhile, whichever program was killed. No other one may fail, and none once all are back.
 written_privately() { # written_privately NODE...
-  local collection share=$((${PRIVATE:-1000} / 4)) pids=() victims=("$@" peer1.org1) victim i=0 kills=0 again=0
+  local collection share=$((${PRIVATE:-1000} / 4)) pids=() victims=("$@" peer1.org1) victim i=0 kills=0 count failed
+  local later=$((share / 5))
   for collection in colpush colpull colorg1 _implicit_org_Org1MSP; do
-    "$INTEROP/network/invoke.sh" $share -rate 12 -coll $collection -prefix "all-$collection" -peers "127.0.0.1:$(port_of peer0.org1)" \
+    count=$share
+    [ $collection != colpush ] || count=$((share - later))
+    "$INTEROP/network/invoke.sh" $count -rate 12 -coll $collection -prefix "all-$collection" -peers "127.0.0.1:$(port_of peer0.org1)" \
       > "$WORK/written.$collection" 2>&1 &
     pids+=($!)
   done
@@ -53,13 +58,13 @@ written_privately() { # written_privately NODE...
   done
   # A peer that has just started does not acknowledge private data yet, and the endorsements below must not fail.
   for victim in "${victims[@]}"; do until_true 60 lists_endorser "$victim" > /dev/null || return 1; done
-  for collection in colpush colpull colorg1 _implicit_org_Org1MSP; do  # an endorsement fails with the only keeper that it has chosen
-    i=$(sed -n 's/.*ordered [0-9]*, failed \([0-9]*\),.*/\1/p' "$WORK/written.$collection")
-    again=$((again + i))
-    [ "$i" = 0 ] || "$INTEROP/network/invoke.sh" "$i" -coll $collection -prefix "again-$collection" -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
+  for collection in colpull colorg1 _implicit_org_Org1MSP; do
+    grep -q "ordered $share, failed 0," "$WORK/written.$collection" || { cat "$WORK/written.$collection"; return 1; }
   done
-  echo "$((share * 4)) valid, $again of them endorsed again, $kills kills"
-  [ $again -le $kills ]
+  ! grep '^tx ' "$WORK/written.colpush" | grep -v 'Failed disseminating' || return 1
+  failed=$(sed -n 's/.*ordered [0-9]*, failed \([0-9]*\),.*/\1/p' "$WORK/written.colpush")
+  "$INTEROP/network/invoke.sh" $((later + failed)) -coll colpush -prefix again-colpush -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
+  echo "$((share * 4)) valid, $failed of them endorsed again, $kills kills"
 }
 agrees() { # agrees NODE: another peer has had the same commit hash
   local agreement
