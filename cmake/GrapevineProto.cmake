@@ -28,7 +28,9 @@ target_sources(grapevine_wire PRIVATE ${proto_out}/messages.cc ${proto_generated
 set_source_files_properties(${proto_generated} PROPERTIES HEADER_FILE_ONLY ON)
 # More than -O1 makes them no faster; in unoptimised builds the time to compile counts more.
 set(proto_optimisation -O1)
-if(GRAPEVINE_JOIN_LIBRARIES OR GRAPEVINE_EDITED OR NOT (CMAKE_BUILD_TYPE OR CMAKE_CONFIGURATION_TYPES OR CMAKE_CXX_FLAGS MATCHES -O))
+string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
+if((GRAPEVINE_JOIN_LIBRARIES AND NOT CMAKE_CXX_FLAGS_${build_type} MATCHES "-O[23s]") OR GRAPEVINE_EDITED
+   OR NOT (CMAKE_BUILD_TYPE OR CMAKE_CONFIGURATION_TYPES OR CMAKE_CXX_FLAGS MATCHES -O))
   set(proto_optimisation -O0)
 endif()
 set_source_files_properties(${proto_out}/messages.cc PROPERTIES COMPILE_OPTIONS "-w;${proto_optimisation}" SKIP_UNITY_BUILD_INCLUSION ON)
