@@ -415,8 +415,6 @@ TEST(CustodyTest, RangesHaveNoRowThatALackingSetRemoves) {
            // The key is deleted while peer 1 is no member, which it then stays, or becomes again.
            "write 0 +a+b; check; members 0; write 0 -a",
            "write 0 +a+b; check; members 0; lose 0 -a; members 1 1",
-           // The value of an invalid transaction outlives the missing set of its key.
-           "lose 0 +x; invalid 0 +x; blocks 0 3",
        }) {
     EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
   }

@@ -151,6 +151,21 @@ TEST_F(ExactIndexTest, ChecksAnInvalidValueThatOutlivesAMissingOne) {
   EXPECT_EQ(UncheckedRows(), "b1 ");
 }
 
+// Release 0.6 leaves both entries of an overwritten key if it has got a policy since, and does not change their marks.
+TEST_F(ExactIndexTest, ChecksAKeyWithSeveralEntriesWhereverAReadingEnds) {
+  Writes writes;
+  for (int i = 100; i < 300; ++i) writes.push_back({std::to_string(i), "old"});
+  Store(writes);
+  AddEmptyBlocks(1);
+  Settle();
+  for (const auto& write : writes) {
+    const std::string entry = KeyEntryOf(std::string("mychannel") + '\0', At(2), write.key);
+    index_.records[entry] = EncodeEntryContent({});
+    EXPECT_THAT(UncheckedRows(), ::testing::Not(::testing::HasSubstr(write.key + "old")));
+    index_.records.erase(entry);
+  }
+}
+
 TEST_F(ExactIndexTest, ChecksAllRowsIfPoliciesCanRenewValues) {
   Define(5);
   Store({{"a", "1"}});

@@ -101,6 +101,7 @@ Result<bool> ValueCursor::ReadEntries() {
       is_descending_ ? sets_.index_->ScanBackward(first_, end_, take) : sets_.index_->ScanFrom(common, first_, take);
   if (!read) return std::unexpected(read.error());
   if (is_damaged) return false;
+  if (left == 0) candidates_.back().is_trusted = false;  // The key may have further entries.
   KeyRange passed(first_, end_);
   if (left > 0) {
     first_ = end_;
