@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh [OPTION...] GRAPEVINE [ROW...]: searches for the workload in which Grapevine does worst beside Fabric's peer.
-# bench/README.md explains it, and --help lists the options.
+# README.md explains it, and --help lists the options.
 set -euo pipefail
 CHECKOUT=$(cd "$(dirname "$0")/../.." && pwd)
 export CHECKOUT
