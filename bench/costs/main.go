@@ -1,4 +1,4 @@
-// Costs searches for the workload in which Grapevine does worst beside Fabric's peer. bench/README.md has the method.
+// Costs searches for the workload in which Grapevine does worst beside Fabric's peer. README.md has the method.
 package main
 
 import (

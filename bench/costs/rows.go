@@ -33,7 +33,7 @@ const (
 	keysOfARow, listedKeysOfARow = 4000, 50000
 )
 
-// A row is an operation in a shape. bench/README.md explains the properties.
+// A row is an operation in a shape. README.md explains the properties.
 type row struct {
 	name, operation, data                                                  string
 	keys, calls, block, users, bytes, ledger, imported, seconds, listeners int
@@ -55,7 +55,7 @@ func parseRow(name string) row {
 		if number, err := strconv.Atoi(text); err == nil && number > 0 && numbers[property] != nil {
 			*numbers[property] = number
 		} else {
-			require(switches[word] != nil, "%q is no property of a row; bench/README.md lists them", word)
+			require(switches[word] != nil, "%q is no property of a row; bench/costs/README.md lists them", word)
 			*switches[word] = true
 		}
 	}
