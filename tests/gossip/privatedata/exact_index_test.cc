@@ -51,6 +51,23 @@ class ExactIndexTest : public OpenStoreWorld {
     Settle();
   }
 
+  // The organisation is no member when block 3 overwrites a key. Block 4 admits it again, so all blocks are due.
+  void MissAWriteAndReturn() {
+    Store({{"a", "1"}});
+    AddEmptyBlocks(1);
+    Define(0, "Org2MSP");
+    Commit("unseen", {{"a", "2"}});
+    Settle();
+    AddEmptyBlocks(1);
+    Define(0);
+    Settle();
+    Edit([](CommittedStore& store) {
+      GatherProgress progress = store.progress().value();
+      progress.Revisit(0);
+      store.SetProgress(progress);
+    });
+  }
+
   std::shared_ptr<ReaderHeights> heights_ = std::make_shared<ReaderHeights>();
   CommittedReader shared_reader_{index_, "mychannel", heights_};
 };
@@ -115,22 +132,60 @@ TEST_F(ExactIndexTest, ChecksAllRowsOfAFormerMember) {
 }
 
 TEST_F(ExactIndexTest, ChecksAllRowsUntilTheBlocksBeforeAnAdmissionAreSeen) {
-  Store({{"a", "1"}});
-  AddEmptyBlocks(1);
-  Define(0, "Org2MSP");
-  Commit("unseen", {{"a", "2"}});
-  Settle();
-  AddEmptyBlocks(1);
-  Define(0);
-  Settle();
   limits_.max_gathered_blocks = 1;
-  Edit([](CommittedStore& store) {
-    GatherProgress progress = store.progress().value();
-    progress.Revisit(0);
-    store.SetProgress(progress);
-  });
+  MissAWriteAndReturn();
   while (Job().gathered.more) EXPECT_EQ(UncheckedRows(), "");
-  ASSERT_EQ(Held(At(3)), "none missing");
+  EXPECT_EQ(Held(At(3)), "none missing");
+}
+
+TEST_F(ExactIndexTest, ARebuiltStateDoesNotHideTheSetsBeforeAnAdmission) {
+  limits_.max_gathered_blocks = 1;
+  MissAWriteAndReturn();
+  ASSERT_TRUE(Job().gathered.more);
+  while (Job(4).gathered.more) ASSERT_TRUE(outcome_.health);
+  Settle();
+  EXPECT_EQ(Held(At(3)), "none missing");
+  EXPECT_EQ(UncheckedRows(), "");
+}
+
+TEST_F(ExactIndexTest, ARebuiltStateDoesNotConfirmALateValue) {
+  Commit("late", {{"a", "1"}});
+  Store({{"a", "2"}});
+  SetKey("a", "1", 1);
+  Receive(1, {{"a", "1"}});
+  ASSERT_TRUE(Job(2).health);
+  SetKey("a", "2", 2);
+  Settle();
+  EXPECT_EQ(UncheckedRows(), "a2 ");
+}
+
+TEST_F(ExactIndexTest, ChecksAllRowsOfStatesFromBeforeALateSet) {
+  Commit("late", {{"a", "1"}});
+  AddEmptyBlocks(1);
+  Settle();
+  Receive(1, {{"a", "1"}});
+  Settle();
+  EXPECT_EQ(UncheckedRows(2), "");
+  EXPECT_EQ(UncheckedRows(3), "a1 ");
+}
+
+TEST_F(ExactIndexTest, ChecksAllRowsUntilThePruningHasCaughtUp) {
+  Writes writes;
+  for (std::size_t i = 0; i * kBytesOfValueRecord <= kBytesOfValuePart; ++i) writes.push_back({std::to_string(i), "1"});
+  PushAndCommit("fills a part", writes);
+  PushAndCommit("next", {{"a", "1"}});
+  ASSERT_TRUE(Job().indexing.has_more);
+  EXPECT_EQ(UncheckedRows(), "");
+}
+
+TEST_F(ExactIndexTest, ChecksAValueThatALaterStateHasRenewed) {
+  Define(2);
+  Store({{"a", "1"}});
+  AddEmptyBlocks(3);
+  SetKey("a", "1", 4);
+  Settle();
+  ASSERT_EQ(Held(At(1)), "a1 ");
+  EXPECT_EQ(UncheckedRows(), "");
 }
 
 TEST_F(ExactIndexTest, ChecksAValueThatDoesNotHaveTheHashOfTheState) {

@@ -166,6 +166,10 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
   const bool is_over = store_.IsOver(record.facts);
   const bool is_member = rights->IsMember(job_.organization);
   if (auto noted = is_member ? NoteIfRemovedSince(place, is_over) : Result<void>(); !noted) return noted;
+  if (!is_member && job_.chain.height() < progress.next) {
+    const auto use = store_.uses().find(CollectionOf(place));
+    if (use != store_.uses().end() && use->second.held > 0) needs_later_state_ = true;
+  }
   const bool is_wanted = !is_over && is_member;
   const bool has_copy = pushed->content || imported_.contains(place) || earlier_.contains(place);
   if (!is_wanted && !has_copy && !progress.is_comparing) return {};

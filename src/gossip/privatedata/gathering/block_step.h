@@ -50,6 +50,9 @@ class BlockStep {
   base::Result<void> Look(std::uint64_t number);
   // Returns whether that block has admitted the organisation to a collection.
   bool is_admitted() const { return is_admitted_; }
+  // Returns whether the block has a set of a collection of which the organisation is a former member, according to a
+  // state that is being rebuilt. A later block may have admitted it again.
+  bool needs_later_state() const { return needs_later_state_; }
   // Returns how many keys of the snapshot that block had.
   std::size_t snapshot_keys() const { return snapshot_keys_; }
 
@@ -83,6 +86,7 @@ class BlockStep {
   EarlierSetsByPlace earlier_;
   std::size_t snapshot_keys_ = 0;
   bool is_admitted_ = false;
+  bool needs_later_state_ = false;
   bool has_sampled_ = false;
 };
 

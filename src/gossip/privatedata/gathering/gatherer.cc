@@ -270,7 +270,9 @@ Result<void> Gatherer::LookAtOlderBlocks(GatherJob& job) {
   // A world state that is being rebuilt has fewer blocks than were looked at.
   const std::uint64_t end = std::min(progress.older_end, job.chain.height());
   for (; progress.older < end && job.gathered.blocks < limits_.max_gathered_blocks; ++job.gathered.blocks) {
-    if (auto looked = BlockStep(job).Look(progress.older); !looked) return UnlessBlockIsDamaged(looked.error());
+    BlockStep step(job);
+    if (auto looked = step.Look(progress.older); !looked) return UnlessBlockIsDamaged(looked.error());
+    if (step.needs_later_state()) return {};
     ++progress.older;
     store_.SetProgress(progress);
   }

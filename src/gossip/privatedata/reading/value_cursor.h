@@ -56,7 +56,8 @@ class ValueCursor final : public follower::PrivateCursor {
     bool has_copy = false;    // One of the key's values may have a copy.
     std::string value{};      // An entry below the state's height carries this value, unless it is empty.
     std::size_t entries = 0;  // The key has so many entries below that height.
-    bool is_trusted = false;  // It has one, with the mark kTrusted. Release 0.6 can leave that on several.
+    // The key has only one such entry, with the mark kTrusted. Release 0.6 can leave that mark on an outdated entry.
+    bool is_trusted = false;
 
     friend bool operator==(const Candidate& a, const Candidate& b) {
       return a.sort_key == b.sort_key && a.key == b.key;

@@ -148,7 +148,7 @@ Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reade
     return std::move(sets->transactions);
   };
   std::vector<TransactionSets> run;
-  for (std::size_t bytes = 0; first + run.size() < end && bytes < max_bytes;) {
+  for (std::size_t bytes = 0; first + run.size() < end && (run.empty() || bytes < max_bytes);) {
     auto sets = sets_of(first + run.size());
     if (!sets && !run.empty()) break;  // A later run that begins with this block gets the error.
     if (!sets) return std::unexpected(sets.error());

@@ -72,7 +72,12 @@ Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashe
   std::set<ByteView> kept;
   if (*held && renewed->expires_with > block) {
     for (const ByteView hash : SplitHashes(renewed->key_hashes)) kept.insert(hash);
-    Replace(place, *held, WithoutKeys(**held, [&](ByteView hash) { return !kept.contains(hash); }), Removal::kExpiry);
+    const std::string rest = WithoutKeys(**held, [&](ByteView hash) { return !kept.contains(hash); });
+    Replace(place, *held, rest, Removal::kExpiry);
+    // A later state has renewed these values, so an earlier one may lack them.
+    for (const WrittenValue& write : WrittenValuesOf(rest)) {
+      if (auto doubted = indexes_.Doubt(place, write.key, batch_); !doubted) return doubted;
+    }
     Describe(place, *renewed);
   } else if (*held || *missing) {  // Otherwise the set was lost, and has not been looked for yet.
     Replace(place, *held, std::nullopt, Removal::kExpiry);

@@ -330,7 +330,9 @@ Result<IndexWork> CommittedStore::UpdateIndexes(const follower::JudgedState& cha
   if (done) done = indexes_.Continue(part, work);
   Erase(std::move(part), 0, work.has_removed ? Removal::kOther : Removal::kNone);
   if (done) done = Write();
-  if (done) done = indexes_.Prune(chain, oldest_reader, batch_, work);
+  // A state that is being rebuilt would confirm a late value, although the set that deletes it was checked long ago.
+  const bool is_state_behind = progress_ && chain.height() < progress_->next;
+  if (done && !is_state_behind) done = indexes_.Prune(chain, oldest_reader, batch_, work);
   if (done) done = Write();
   if (!done) return std::unexpected(done.error());
   return work;

@@ -57,7 +57,7 @@ class ExactIndex {
     });
   }
 
-  // Ends the period, also for running queries. Call it before a change of an older block's sets is written.
+  // Ends the period, also for running queries. Call it before an older set gains entries or stops being missing.
   void Withdraw() {
     view_.Change([](auto& view) {
       if (view != nullptr) std::exchange(view, nullptr)->period->is_over = true;

@@ -75,6 +75,8 @@ class ValueIndexes {
   void Add(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch);
   // Deletes the entries of the keys that go, or of all keys if `goes` is empty.
   void Remove(const SetPlace& place, base::ByteView rwset, const KeyTest& goes, base::IndexBatch& batch);
+  // Has queries compare the entry that the set at `place` has for this key with the world state from now on.
+  base::Result<void> Doubt(const SetPlace& place, base::ByteView key, base::IndexBatch& batch) const;
   // Gives pruned values their entries again if the missing set at `place` has these hashed writes of the same values.
   base::Result<void> Restore(const SetPlace& place, const std::vector<const state::KeyWrite*>& writes,
                              base::IndexBatch& batch);
@@ -123,7 +125,6 @@ class ValueIndexes {
                               base::ByteView rwset, base::IndexBatch& batch);
   base::Result<bool> RemovePart(const IndexedCollection& name, base::IndexBatch& batch, IndexWork& work);
   base::Result<bool> HasEntry(const SetPlace& place, base::ByteView key) const;
-  base::Result<void> Doubt(const SetPlace& place, base::ByteView key, base::IndexBatch& batch) const;
   base::Result<bool> FindOutdated(const follower::JudgedState& state, base::IndexBatch& batch);
   base::Result<void> CheckSet(const follower::JudgedState& state, const SetPlace& place,
                               const std::vector<base::ByteView>& keys, std::set<std::string>& seen, Outdated& outdated,
