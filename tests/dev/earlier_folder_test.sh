@@ -134,11 +134,12 @@ bicycle=270;boat=4100;
 END
 done
 
-# The only copy of the note is hidden until the peer that was rolled back has committed its block again.
+# The only copy of the note is hidden until the peer that was rolled back has committed its block again. The backup lacks
+# the last prices, which the peers must have exchanged before the first command.
 cat > "$work/read.sh" <<'END'
 set -e
-grapevine chaincode query assets get bicycle
 grapevine state list assets --collection prices > listed
+grapevine chaincode query assets get bicycle
 grep -v '^L' listed
 awk '/^L/ { ++lots; sum += $NF } END { print lots, "lots, sum", sum }' listed
 grapevine chaincode query assets getpvt notes note --org ShopMSP

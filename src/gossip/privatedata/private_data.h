@@ -130,6 +130,11 @@ class PrivateData {
   const SetPlace* FindAwaited() const;
   // Returns whether the blocks below `height` may lack a set for which a reachable peer has not been asked yet.
   bool HasUnasked(std::uint64_t height) const { return collector_ && collector_->HasUnasked(height); }
+  // Asks the reachable members for all missing sets without the pause before the next round, unless reconciliation is
+  // off. HasUnasked tells when they have answered. A request that is already under way is not repeated.
+  void AskAgain() {
+    if (collector_) collector_->AskAgain();
+  }
 
   // Protects a read of a state that is shown early, as after a restart. Waits while a set that the transactions from
   // `first` to `last`, both included, wrote to the collection is awaited. Returns nullopt if none is. Otherwise `done`

@@ -249,9 +249,13 @@ Result<void> DevNodes::Join(const std::map<std::string, std::string>& blocks, co
   return waited ? outcome : waited;
 }
 
-follower::Follower* DevNodes::FindFollower(std::size_t index, const std::string& channel) const {
+node::ChannelPeer* DevNodes::FindChannel(std::size_t index, const std::string& channel) const {
   node::Node* const running = peer(index).node();
-  node::ChannelPeer* const joined = running == nullptr ? nullptr : running->FindChannel(channel);
+  return running == nullptr ? nullptr : running->FindChannel(channel);
+}
+
+follower::Follower* DevNodes::FindFollower(std::size_t index, const std::string& channel) const {
+  node::ChannelPeer* const joined = FindChannel(index, channel);
   return joined == nullptr ? nullptr : joined->follower();
 }
 
@@ -372,6 +376,35 @@ Result<void> DevNodes::AwaitBlocks(const std::string& channel, bool has_chaincod
   return ready;
 }
 
+// A peer that catches up may commit a block before it knows the holder of its private data, or before the holder has
+// that block. After the first round, all stores have processed their blocks. The second can still take over an earlier
+// request, so a third follows. They cost nothing if no set is missing.
+Result<void> DevNodes::ExchangePrivateData(const std::string& channel) {
+  constexpr int kRounds = 3;
+  const std::vector<std::size_t> present = PeersIn(channel);
+  const std::uint64_t end = height(channel);
+  const auto find_store = [&](std::size_t i) -> privatedata::PrivateData* {
+    return FindFollower(i, channel) == nullptr ? nullptr : FindChannel(i, channel)->private_data();
+  };
+  const auto is_asking = [&](std::size_t i) {
+    const privatedata::PrivateData* const store = find_store(i);
+    return store != nullptr && store->HasUnasked(std::min(end, FindFollower(i, channel)->height()));
+  };
+  const std::string activity = "the peers exchange private data of channel " + channel;
+  const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [&] { world_.Say("Waiting: " + activity); });
+  for (int round = 0; round < kRounds; ++round) {
+    for (const std::size_t i : present) {
+      if (privatedata::PrivateData* const store = find_store(i)) store->AskAgain();
+    }
+    auto waited = world_.waiter.Until([&] { return std::ranges::none_of(present, is_asking); }, kReadyTimeout, "peers");
+    if (waited) continue;
+    if (waited.error().code == ErrorCode::kCancelled) return waited;
+    world_.Say(fmt::format("Warning: {} in the background; see `grapevine privatedata status`", activity));
+    break;
+  }
+  return {};
+}
+
 Result<void> DevNodes::AwaitReady(bool has_chaincodes) {
   for (const DevChannel& channel : world_.plan.channels) {
     if (auto ready = AwaitBlocks(channel.name, has_chaincodes); !ready) return ready;
@@ -388,6 +421,7 @@ Result<void> DevNodes::AwaitReady(bool has_chaincodes) {
     const std::vector<std::size_t> present = PeersIn(channel.name);
     const auto find_unknown = [&](std::size_t i) { return FindUnknownPeer(i, present, channel.name, has_chaincodes); };
     if (auto known = AwaitEach(channel.name, find_unknown, kReadyTimeout); !known) return known;
+    if (auto exchanged = ExchangePrivateData(channel.name); !exchanged) return exchanged;
   }
   shows_warnings_ = true;
   return {};

@@ -326,6 +326,18 @@ TEST(SetCollectorTest, DataIsUnaskedUntilEachReachablePeerHasHadItsChance) {
   }
 }
 
+TEST(SetCollectorTest, AsksAgainWithoutThePauseBetweenRounds) {
+  CollectorWorld world;
+  world.giver(0).play = PlayedGiver::Refuse;
+  world.AddBlock("tx");
+  world.Run(3min);
+  world.giver(0).play = PlayedGiver::GiveAll;
+  ASSERT_FALSE(world.data->HasUnasked(2));
+  world.data->AskAgain();
+  ASSERT_TRUE(world.RunUntil([&] { return !world.data->HasUnasked(2); }, 500ms));
+  EXPECT_EQ(world.Use().held, 1U);
+}
+
 TEST(SetCollectorTest, AQueryDoesNotWaitForASetThatIsNeverRequested) {
   CollectorWorld world({.pull_time = 0s, .reconciles = false});
   world.Run(1s);

@@ -118,6 +118,13 @@ bool SetCollector::HasUnasked(std::uint64_t height) const {
          (rounds_->is_any_owed() || !std::ranges::includes(members_, requester_.FindReachable()));
 }
 
+void SetCollector::AskAgain() {
+  if (!config_.reconciles || parts_.writer.health().missing() == 0) return;
+  rounds_->Owe();
+  rounds_->Start(Now());
+  look_ = environment_.executor.After(base::Duration::zero(), [this] { Look(); });
+}
+
 void SetCollector::Received(std::vector<ReceivedSet> sets,
                             std::move_only_function<void(const std::vector<bool>&)> done) {
   std::vector<SetPlace> places;

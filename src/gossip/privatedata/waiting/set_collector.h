@@ -46,6 +46,8 @@ class SetCollector {
   const AskedPeers& asked() const { return asked_; }
   // Returns whether the blocks below `height` may lack a set for which a reachable peer has not been asked yet.
   bool HasUnasked(std::uint64_t height) const;
+  // Begins a round for all missing sets now, unless reconciliation is off. HasUnasked is true until it has ended.
+  void AskAgain();
   const MissingTable& table() const { return *table_; }
 
  private:
