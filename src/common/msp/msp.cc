@@ -31,6 +31,7 @@ MspPtr Msp::CreateIdemix(std::string id, base::ByteView issuer_key, MspVersion v
 }
 
 bool Msp::is_idemix() const { return state_->idemix_organization != nullptr; }
+bool Msp::has_node_ous() const { return state_->node_ous_enabled; }
 
 Result<void> Msp::CheckIssuerKey() const {
   if (!is_idemix() || state_->idemix_organization->issuer) return {};

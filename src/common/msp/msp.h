@@ -46,6 +46,8 @@ class Msp {
   const std::string& id() const;
   MspVersion version() const;
   bool is_idemix() const;
+  // Returns whether NodeOUs give each valid identity one of the roles client, peer, admin and orderer.
+  bool has_node_ous() const;
   // Returns kInvalid with the reason if this is an Idemix MSP whose key has failed its check.
   base::Result<void> CheckIssuerKey() const;
   // Returns the hash of an Idemix issuer's key that has passed its check, and otherwise nothing.

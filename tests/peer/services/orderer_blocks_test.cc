@@ -126,16 +126,18 @@ TEST(OrdererBlocks, AReaderWithoutARoleIsServedWithAWarningUnlessRolesAreRequire
   testnet::Organization plain = world.network.orderer_organization();  // Its members are Readers, but get no events.
   plain.has_node_ous = false;
   world.chain.Add(Judged(world.blocks.NextConfig({{{"Orderer", "OrdererOrg"}, "MSP", testnet::MspValue(plain, {})}})));
-  const auto ask = [&] {
-    const auto listener = world.Listen(Following(4), plain.nodes[0]);
+  const auto ask = [&](const testnet::Member& member) {
+    const auto listener = world.Listen(Following(4), member);
     world.Run();
     return listener->heard();
   };
-  EXPECT_THAT(ask(), ElementsAre("block 4"));
-  EXPECT_THAT(ask(), ElementsAre("block 4"));
+  EXPECT_THAT(ask(plain.nodes[0]), ElementsAre("block 4"));
+  EXPECT_THAT(ask(plain.admin()), ElementsAre("block 4")) << "the MSP may list a peer among its administrators";
   EXPECT_THAT(log.With("member of OrdererMSP that event/Block refuses"), SizeIs(1));
   deliver.RequireRoles();
-  EXPECT_THAT(ask(), ElementsAre("FORBIDDEN", "end OK"));
+  EXPECT_THAT(ask(plain.nodes[0]), ElementsAre("FORBIDDEN", "end OK"));
+  EXPECT_THAT(log.With("mychannel: a member of OrdererMSP counts as a client, because that MSP has no NodeOUs"),
+              SizeIs(1));
 }
 
 TEST(OrdererBlocks, DuringMaintenanceOnlyOrderersGetThem) {

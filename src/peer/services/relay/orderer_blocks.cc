@@ -41,11 +41,12 @@ RelayVerdict CheckRelayReader(const CheckReader& check, const msp::ChannelConfig
   const std::string policy = PolicyOf(config, "event/Block");
   const auto client = check(config, policy, request);
   if (client) return {reader};
-  // NodeOUs give each valid identity exactly one of the four roles.
-  if (requires_roles || !identity || has_role(::common::MSPRole::CLIENT) || has_role(::common::MSPRole::ADMIN)) {
-    return {base::Wrap(client.error(), "the caller does not have the role peer, and event/Block needs {}", policy)};
-  }
-  return {reader, (*identity)->msp_id()};
+  const msp::Msp* const own = identity ? config.msp_manager().Find((*identity)->msp_id()) : nullptr;
+  const bool may_be_peer = own != nullptr && !own->has_node_ous() && !own->is_idemix();
+  if (may_be_peer && !requires_roles) return {reader, own->id()};
+  return {base::Wrap(client.error(), "channel {}: a member of {} {}, and event/Block needs {}", config.channel_id(),
+                     own == nullptr ? "an unknown MSP" : own->id(),
+                     may_be_peer ? "counts as a client, because that MSP has no NodeOUs" : "is not a peer", policy)};
 }
 
 }  // namespace
