@@ -123,7 +123,7 @@ void ReportCrashes(std::string_view program) {
   struct sigaction action{};
   action.sa_handler = ReportCrashSignal;
   action.sa_flags = SA_ONSTACK;
-  for (const int signal : {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV}) {
+  for (const int signal : kCrashSignals) {
     struct sigaction before{};
     sigaction(signal, nullptr, &before);
     if (before.sa_handler == SIG_DFL) sigaction(signal, &action, nullptr);  // A sanitizer's report says more.

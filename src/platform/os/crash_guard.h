@@ -1,10 +1,14 @@
 // Keeps keys and private data inside a process that crashes (docs/operate/security.md#crashes).
 #pragma once
 
+#include <array>
+#include <csignal>
 #include <memory>
 #include <string_view>
 
 namespace grapevine::runtime {
+
+inline constexpr std::array kCrashSignals = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 
 // Allows or forbids core dumps of this process. Forbidding them also keeps debuggers and /proc/PID/mem from every user
 // but root. Programs that the process executes are not affected. Any thread.

@@ -21,12 +21,11 @@
 #include <string>
 #include <system_error>
 
+#include "os/crash_guard.h"
 #include "os/thread_name.h"
 
 namespace grapevine::runtime {
 namespace {
-
-constexpr std::array kCrashSignals = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
 
 // A signal handler uses these, so they are static.
 std::atomic<int> crash_wait_milliseconds = 2000;

@@ -37,6 +37,16 @@ TEST_F(CrashGuardDeathTest, AnExceptionIsReportedWithABacktraceAndWithoutItsMess
                                HasSubstr("\n  grapevine+0x"), ::testing::Not(HasSubstr("PRICE"))));
 }
 
+// A seccomp filter sends SIGSYS, and a compiler's trap is SIGTRAP on arm64.
+TEST_F(CrashGuardDeathTest, AForbiddenSystemCallAndATrapAreReported) {
+  const auto run = [](int signal) {
+    Guard();
+    raise(signal);
+  };
+  EXPECT_EXIT(run(SIGSYS), ::testing::KilledBySignal(SIGSYS), "has crashed with SIGSYS");
+  EXPECT_EXIT(run(SIGTRAP), ::testing::KilledBySignal(SIGTRAP), "has crashed with SIGTRAP");
+}
+
 TEST_F(CrashGuardDeathTest, TheChoiceOutlastsAChangeOfTheUser) {
   const auto run = [](bool is_allowed) {
     AllowCoreDumps(is_allowed);
