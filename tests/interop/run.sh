@@ -8,8 +8,8 @@
 # Without the programs: says so and ends with status 77.
 #
 #   GRAPEVINE   the program                                         (src/grapevine in build/optimised, build/release or build)
-#   --cases     join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade (all of these, in this order; upgrade is the last)
-#               and orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3; and dev_orderer, alone, where Grapevine orders;
+#   --cases     the cases that share one network. Without this option, each group of DEFAULT_GROUPS below gets its own.
+#               Further cases are orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3; and dev_orderer, alone, where Grapevine orders;
 #               and command_line, alone, which starts the network anew for Fabric's `peer` and for Grapevine's;
 #               and development, which needs the ports of Fabric's test network, and a checkout of fabric-samples in FABRIC_SAMPLES;
 #               and authorities, which needs the same, and fabric-ca-client in FABRIC_BIN or on the PATH;
@@ -41,8 +41,11 @@ set -uo pipefail
 # Fabric's peer refuses to start on a host that has only loopback addresses.
 [ "${OWN_NETWORK:-}" != 1 ] || OWN_NETWORK=entered exec unshare --net sh -c 'ip link set lo up && ip address add 192.0.2.1 dev lo && exec bash "$@"' - "$0" "$@"
 INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-ALL="join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade"
-GRAPEVINE='' CASES=$ALL SOAK='' KEEP=''
+# Each group begins with its value of LEADER. The case config removes an organisation, so no case can follow it.
+DEFAULT_GROUPS=("election join transfer election storage traps config" "static judgement latecomers snapshots"
+  "static privatedata collections" "static applications queries listeners gateway discovery" "static endorsing token"
+  "static replacement" "static turns" "static checkpoints" "static relay" "election upgrade")
+GRAPEVINE='' CASES='' SOAK='' KEEP=''
 while [ $# -gt 0 ]; do
   case $1 in
     --cases) CASES=$2; shift ;;
@@ -62,6 +65,16 @@ for program in "$INTEROP"/../../build/{optimised/,release/,}src/grapevine; do
   [ -n "$GRAPEVINE" ] || [ ! -x "$program" ] || GRAPEVINE=$(realpath "$program")
 done
 [ -x "$GRAPEVINE" ] || { echo "no program '$GRAPEVINE': build it, or name it as the first argument" >&2; exit 2; }
+if [ -z "$CASES" ]; then
+  failed=''
+  for group in "${DEFAULT_GROUPS[@]}"; do
+    LEADER=${group%% *} bash "$0" "$GRAPEVINE" --cases "${group#* }" ${KEEP:+--keep} || failed+="${failed:+; }${group#* }"
+    echo
+  done
+  cat "$INTEROP/elsewhere.md"
+  [ -z "$failed" ] || { echo "groups that failed: $failed"; exit 1; }
+  exit 0
+fi
 [ "$CASES" != dev_orderer ] || export DEV_ORDERER=$GRAPEVINE
 
 WORK=$(mktemp -d)
@@ -99,5 +112,4 @@ for name in $CASES; do
   case_$name
   stop_nodes
 done
-[ "$CASES" != "$ALL" ] || cat "$INTEROP/elsewhere.md"
 [ ! -s "$WORK/failed" ] || echo "failed: $(paste -sd ' ' "$WORK/failed")"
