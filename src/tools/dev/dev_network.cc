@@ -130,6 +130,9 @@ Result<void> DevNetwork::StartNodes() {
   if (done && !setup_.is_continued) done = BeginChannels();
   genesis_blocks_.clear();
   if (done) done = nodes_->AwaitReady(false);
+  for (const DevChannel& channel : setup_.plan.channels) {
+    if (done && setup_.is_continued) done = nodes_->ExchangePrivateData(channel.name);
+  }
   if (done && !setup_.is_continued) done = SkipInheritedFirstCalls(world_, *nodes_);
   if (setup_.is_kept) throwaway_.reset();
   if (!done && setup_.is_continued && done.error().code != ErrorCode::kIo) {

@@ -27,6 +27,8 @@ namespace {
 
 // Nodes of one process find each other at once; without progress for so long something is wrong.
 constexpr base::Duration kReadyTimeout = std::chrono::seconds(60);
+// A peer that lacks more private write sets, as after a join from a snapshot, would delay each start by seconds.
+constexpr std::uint64_t kMaxAwaitedSets = 1000;
 constexpr base::Duration kDebuggingTimeout = std::chrono::hours(24);
 // A test may fake its clock, and a stream that is kept repeats its old request. base::WallTime holds no wider window.
 constexpr base::Duration kDevTimeWindow = std::chrono::years(200);
@@ -384,7 +386,8 @@ Result<void> DevNodes::ExchangePrivateData(const std::string& channel) {
   const std::vector<std::size_t> present = PeersIn(channel);
   const std::uint64_t end = height(channel);
   const auto find_store = [&](std::size_t i) -> privatedata::PrivateData* {
-    return FindFollower(i, channel) == nullptr ? nullptr : FindChannel(i, channel)->private_data();
+    auto* const store = FindFollower(i, channel) == nullptr ? nullptr : FindChannel(i, channel)->private_data();
+    return store != nullptr && store->health().missing() <= kMaxAwaitedSets ? store : nullptr;
   };
   const auto is_asking = [&](std::size_t i) {
     const privatedata::PrivateData* const store = find_store(i);
@@ -421,7 +424,6 @@ Result<void> DevNodes::AwaitReady(bool has_chaincodes) {
     const std::vector<std::size_t> present = PeersIn(channel.name);
     const auto find_unknown = [&](std::size_t i) { return FindUnknownPeer(i, present, channel.name, has_chaincodes); };
     if (auto known = AwaitEach(channel.name, find_unknown, kReadyTimeout); !known) return known;
-    if (auto exchanged = ExchangePrivateData(channel.name); !exchanged) return exchanged;
   }
   shows_warnings_ = true;
   return {};

@@ -50,9 +50,11 @@ class DevNodes {
   // peers do, too, unless `snapshot` names a folder for the only channel.
   base::Result<void> Join(const std::map<std::string, std::string>& blocks, const std::string& snapshot);
   // Waits until, in each channel, each peer has committed all blocks and knows the other peers; with `has_chaincodes`
-  // also that they have the plan's chaincodes. From then on a transaction succeeds at the first attempt, and no peer
-  // lacks private data that another one would give it.
+  // also that they have the plan's chaincodes. From then on a transaction succeeds at the first attempt.
   base::Result<void> AwaitReady(bool has_chaincodes);
+  // Waits until the ready peers have asked each other for the private data that they lack. A peer that lacks very much
+  // goes on in the background. Only an interruption is an error.
+  base::Result<void> ExchangePrivateData(const std::string& channel);
   // The next three are called in this order. Clients stay connected, and chaincodes keep running.
   // Commits the transactions that wait for a block, and lets clients' calls and streams wait. Only an interruption
   // is an error.
@@ -107,7 +109,6 @@ class DevNodes {
   std::string FindUnknownPeer(std::size_t index, const std::vector<std::size_t>& others, const std::string& channel,
                               bool has_chaincodes) const;
   base::Result<void> AwaitEach(const std::string& channel, const FindObstacle& find_obstacle, base::Duration limit);
-  base::Result<void> ExchangePrivateData(const std::string& channel);
   base::Result<void> AwaitBlocks(const std::string& channel, bool has_chaincodes);
 
   const DevWorld world_;
