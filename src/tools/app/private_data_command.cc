@@ -88,6 +88,8 @@ void PrintPrivateData(const json& channel, std::ostream& out) {
   }
   PrintProgress(channel, out);
   const json& collections = channel["collections"];
+  if (channel.value("height", std::uint64_t{0}) == 0)
+    return fmt::print(out, "the store has not counted its sets yet\n");
   if (collections.empty()) return fmt::print(out, "no collection has any for this organisation\n");
   TextTable table = {{"CHAINCODE", "COLLECTION", "SETS", "BYTES", "MISSING", "EXPIRED", "PURGED KEYS", "STATE"}};
   for (const json& collection : collections) {

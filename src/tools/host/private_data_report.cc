@@ -132,7 +132,8 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
                       {"collections", std::move(collections)}};
   if (facts.loss)
     description["lost"] = {{"height", facts.loss->end}, {"since", base::FormatRfc3339(facts.loss->since)}};
-  description["comparing"] = progress->is_comparing;
+  // Only the store's first job finds out whether a comparison is needed.
+  if (facts.height > 0 || progress->is_comparing) description["comparing"] = progress->is_comparing;
   // A channel without private data stores its progress only now and then.
   if (progress->older < progress->older_end && (progress->is_comparing || !facts.collections.empty())) {
     description["olderBlocks"] = {{"next", progress->older}, {"end", progress->older_end}};

@@ -36,5 +36,15 @@ TEST(PrivateDataReportTest, SaysSinceWhenSetsAreMissing) {
             (nlohmann::json{{"block", 9}, {"transaction", 1}, {"id", "tx"}, {"since", "2024-10-04T15:00:00Z"}}));
 }
 
+TEST(PrivateDataReportTest, SaysNothingOfTheComparisonBeforeTheFirstJobOfTheStore) {
+  simulation::SimulatedDisk disk;
+  const auto index = disk.OpenIndex("private_data").value();
+  PrivateDataFacts facts;
+  facts.store = privatedata::CommittedReader(*index, "mychannel");
+  EXPECT_FALSE(DescribePrivateData(facts).value().contains("comparing"));
+  facts.height = 1;
+  EXPECT_EQ(DescribePrivateData(facts).value()["comparing"], false);
+}
+
 }  // namespace
 }  // namespace grapevine::app
