@@ -67,6 +67,7 @@ done
 [ -x "$GRAPEVINE" ] || { echo "no program '$GRAPEVINE': build it, or name it as the first argument" >&2; exit 2; }
 if [ -z "$CASES" ]; then
   failed=''
+  trap 'exit 1' INT TERM
   for group in "${DEFAULT_GROUPS[@]}"; do
     LEADER=${group%% *} bash "$0" "$GRAPEVINE" --cases "${group#* }" ${KEEP:+--keep} || failed+="${failed:+; }${group#* }"
     echo
