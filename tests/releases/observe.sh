@@ -56,6 +56,8 @@ log_lines() {
 
 for name in grapevine peer; do
   run_peer "$name" "$([ "$name" = grapevine ] || echo json)" info
+  # The peer computes a channel's serving state each second, and for this probe. Before that, its metric is absent.
+  get /readyz > /dev/null || true
   # A series keeps the names of its labels, and the bounds of its buckets.
   get /metrics | sed -E '/^# HELP/d; /^#/!s/ [^ ]*$//; s/([{,]le)="([^"]*)"/\1=\2/; s/="[^"]*"//g' | sort -u > "$out/$name.metrics"
   { get /version; echo; get /metrics | grep '^fabric_version'; } |
