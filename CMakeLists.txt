@@ -16,9 +16,6 @@ set(GRAPEVINE_TEST_FOLDERS "" CACHE STRING "The folders of tests/ whose GoogleTe
 set(GRAPEVINE_EDITED "" CACHE STRING "The library that is compiled file by file, with its tests")
 set(GRAPEVINE_COVERAGE "" CACHE STRING "The libraries whose branches llvm-cov counts (clang only)")
 set(GRAPEVINE_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
-if(GRAPEVINE_JOIN_ROOMS)  # Earlier releases had this name for the option.
-  set(GRAPEVINE_JOIN_LIBRARIES ON)
-endif()
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 set(CMAKE_CXX_STANDARD 23)

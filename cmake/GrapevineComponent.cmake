@@ -2,7 +2,6 @@
 # group, so each of these folders is a root for includes.
 set(GRAPEVINE_GROUPS common chain gossip execution platform peer simulator tools)
 list(TRANSFORM GRAPEVINE_GROUPS PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE GRAPEVINE_SOURCE_ROOTS)
-list(APPEND GRAPEVINE_SOURCE_ROOTS ${PROJECT_SOURCE_DIR}/src/compat)
 list(TRANSFORM GRAPEVINE_GROUPS PREPEND ${PROJECT_SOURCE_DIR}/tests/ OUTPUT_VARIABLE GRAPEVINE_TEST_ROOTS)
 list(APPEND GRAPEVINE_TEST_ROOTS ${PROJECT_SOURCE_DIR}/tests)
 
@@ -17,13 +16,12 @@ function(grapevine_locate variable name)
   message(FATAL_ERROR "${name} is in none of these folders: ${ARGN}")
 endfunction()
 
-# grapevine_sources(NAME VARIABLE): the sources of a component: its adapters, its folder and its subfolders.
+# grapevine_sources(NAME VARIABLE): the sources of a component: its folder and its subfolders.
 function(grapevine_sources name variable)
   grapevine_locate(folder ${name} ${GRAPEVINE_SOURCE_ROOTS})
-  file(GLOB_RECURSE adapters CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name}/*.cc)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/app/main/[^/]+$")
-  set(${variable} ${adapters} ${sources} PARENT_SCOPE)
+  set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
 # grapevine_component(NAME DEPENDS ... LIBRARIES ... PRIVATE_LIBRARIES ...)
@@ -32,7 +30,6 @@ endfunction()
 # include what it links, so an include that the architecture forbids does not build.
 # Programs link it as Grapevine::NAME, whether they contain this project or find it installed.
 # The public include root is generated per component: build/include/NAME-library/NAME -> src/GROUP/NAME.
-# The adapters in src/compat/NAME are part of the library, and their headers are included as "NAME/header.h".
 function(grapevine_component name)
   cmake_parse_arguments(ARG "" "" "DEPENDS;LIBRARIES;PRIVATE_LIBRARIES" ${ARGN})
   grapevine_sources(${name} sources)
@@ -54,17 +51,6 @@ function(grapevine_component name)
   add_library(Grapevine::${name} ALIAS grapevine_${name})
   target_compile_features(grapevine_${name} ${kind} cxx_std_23)
   target_include_directories(grapevine_${name} ${kind} $<BUILD_INTERFACE:${include_root}>)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name})
-    set(compat_root ${PROJECT_BINARY_DIR}/include/compat${name}-library)
-    file(MAKE_DIRECTORY ${compat_root})
-    file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name} ${compat_root}/${name} SYMBOLIC)
-    target_include_directories(grapevine_${name} ${kind} $<BUILD_INTERFACE:${compat_root}>)
-  endif()
-  if(NOT PROJECT_IS_TOP_LEVEL)
-    set(short_names ${PROJECT_BINARY_DIR}/include/${name}-short)
-    grapevine_short_names(${name} ${short_names})
-    target_include_directories(grapevine_${name} INTERFACE $<BUILD_INTERFACE:${short_names}>)
-  endif()
   if(name IN_LIST GRAPEVINE_COVERAGE)  # Naming the folder keeps ccache from returning the paths of another checkout.
     target_compile_options(grapevine_${name} PRIVATE -fprofile-instr-generate -fcoverage-mapping
                            -fcoverage-compilation-dir=${PROJECT_BINARY_DIR})

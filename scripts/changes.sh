@@ -8,10 +8,9 @@ available() {
   git rev-list --max-parents=0 HEAD | tail -n 1
 }
 
-last_release() {
-  local releases=(tests/api/releases/[0-9]*)
-  available "${releases[-1]##*-}"
-}
+# This is the commit of the last release. Update it after each release.
+last_release_commit=746ad956
+last_release() { available "$last_release_commit"; }
 
 # A branch is compared with its merge base with main, and main with its state before its last merge. If no file differs
 # from that, earlier merges follow, and then the last release.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# clang-format and clang-tidy for C++, ShellCheck, ESLint, tsc, flake8, mypy, gofmt and go vet. `scripts/api.sh --self-test` lints its own Python.
+# clang-format and clang-tidy for C++, ShellCheck, ESLint, tsc, flake8, mypy, gofmt and go vet.
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
 #   scripts/lint.sh --changed    what differs from the commit in $BASE, else from the merge base with main; on main itself, the last merge and what follows it
@@ -90,7 +90,7 @@ export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:gli
 source_includes=(src/*/ testing)
 include_name() { # include_name HEADER: its path without the top folder, and without the group if it is in one
   local name=${1#*/}
-  if [[ $1 != tests/compat/* && -d src/${name%%/*} ]]; then name=${name#*/}; fi
+  if [[ -d src/${name%%/*} ]]; then name=${name#*/}; fi
   echo "$name"
 }
 compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header

@@ -66,7 +66,6 @@ grapevine_test(validation DEPENDS validation simulation runtime testnet golden_f
 grapevine_test(follower DEPENDS follower simulation runtime testnet golden_folder LABELS unit)
 grapevine_test(privatedata DEPENDS privatedata simulation testnet LABELS unit)
 grapevine_test(services DEPENDS services simulation runtime testnet golden_folder LABELS loopback THREADED loopback_test.cc)
-grapevine_test(compat DEPENDS node simulation runtime testnet golden_folder LABELS unit)
 grapevine_test(chaincode DEPENDS chaincode simulation LIBRARIES PkgConfig::ARCHIVE LABELS unit)
 grapevine_test(endorsement DEPENDS endorsement node simulation runtime golden_folder LABELS unit)
 grapevine_test(statetransfer DEPENDS statetransfer simulation LABELS unit)

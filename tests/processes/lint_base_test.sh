@@ -14,11 +14,10 @@ merge() { # merge FILE [OPTION...]: merges a branch that adds this file
   git checkout -qb "$1" && commit "$1" && git checkout -q main
   git merge -q --no-ff --no-edit "${@:2}" "$1" && git branch -qd "$1"
 }
-record_release() { mkdir -p tests/api/releases && commit "tests/api/releases/$1-$(git rev-parse --short HEAD)"; }
 checks() { # checks FILES [FUNCTION]
   local base found
   base=$("${2:-recent_base}")
-  found=$(git diff --name-only "$base" | sed 's,^tests/.*,record,' | sort | xargs)
+  found=$(git diff --name-only "$base" | sort | xargs)
   [ "$found" = "$1" ] || fail "line ${BASH_LINENO[0]}: '$found' would be checked instead of '$1'"
 }
 
@@ -26,9 +25,9 @@ git init -q -b main "$work/full"
 cd "$work/full"
 commit first
 merge old
-record_release 01
+last_release_commit=$(git rev-parse --short HEAD)
 commit a
-checks 'a record'
+checks a
 merge b
 merge c
 checks c
@@ -36,7 +35,7 @@ commit d
 checks 'c d'
 merge dropped -s ours
 checks 'c d'
-checks 'a b c d record' last_release
+checks 'a b c d' last_release
 
 git checkout -qb topic
 commit e

@@ -7,8 +7,6 @@
 #include <filesystem>
 #include <regex>
 
-#include "style/lexer.h"
-
 namespace grapevine::style {
 namespace {
 
@@ -87,8 +85,7 @@ Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, cons
   const std::string beside = std::filesystem::path(path).remove_filename().string();
   std::set<std::string> roots = {"", "testing/", beside};
   for (auto page = pages.lower_bound("src/"); page != pages.end() && page->first.starts_with("src/"); ++page) {
-    roots.insert(
-        page->first.substr(0, page->first.find('/', 4) + 1));  // This is a group's folder, or that of adapters.
+    roots.insert(page->first.substr(0, page->first.find('/', 4) + 1));  // This is a group's folder.
   }
   Findings findings;
   ForEachLine(markdown, [&](std::string_view line, int number) {
@@ -106,20 +103,6 @@ Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, cons
       }
     }
   });
-  return findings;
-}
-
-Findings CheckAdapterIncludes(std::string_view path, std::string_view source, const Pages& pages) {
-  if (!path.starts_with("src/") || path.starts_with(kAdapters)) return {};
-  Findings findings;
-  for (const Token& token : Lex(source)) {
-    if (token.kind != TokenKind::kInclude) continue;
-    const std::string_view header = token.text.substr(1, token.text.size() - 2);
-    if (header.contains("compat/") || pages.contains(std::string(kAdapters).append(header))) {
-      findings.push_back(
-          fmt::format("{}:{}: {} is an adapter for released programs; use what it wraps", path, token.line, header));
-    }
-  }
   return findings;
 }
 

@@ -23,8 +23,6 @@ Findings CheckPageLinks(std::string_view path, std::string_view markdown, const 
 // path if it begins with a top folder of the source tree or names a C++ file; it may be relative to a group or to the
 // page.
 Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, const Pages& pages);
-// Finds includes of a header of src/compat in the rest of src.
-Findings CheckAdapterIncludes(std::string_view path, std::string_view source, const Pages& pages);
 // Citations in any other file, docs/page.md#anchor, that lead nowhere.
 Findings CheckCitations(std::string_view path, std::string_view source, const Pages& pages);
 

@@ -185,7 +185,7 @@ Findings CheckOutside(std::string_view path, std::string_view source) {
 std::string_view LibraryOf(std::string_view path) {
   if (!path.starts_with("src/")) return {};
   path.remove_prefix(4);
-  path.remove_prefix(path.find('/') + 1);  // This removes the group, or "compat".
+  path.remove_prefix(path.find('/') + 1);  // This removes the group.
   const std::size_t slash = path.find('/');
   return slash == std::string_view::npos ? std::string_view() : path.substr(0, slash);
 }

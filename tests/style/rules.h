@@ -12,8 +12,6 @@ using Findings = std::vector<std::string>;
 
 inline constexpr int kMaxFunctionLines = 70;
 inline constexpr int kMaxFileLines = 800;
-// This folder holds the adapters for programs that were written against a release, in one subfolder per library.
-inline constexpr std::string_view kAdapters = "src/compat/";
 
 // `path` is relative to the source folder, as "src/gossip/comm/handshake.cc"; `source` is the file's text.
 
@@ -32,7 +30,7 @@ Findings CheckLengths(std::string_view path, std::string_view source);
 // A block of comment lines does not begin in the middle of a sentence.
 Findings CheckComments(std::string_view path, std::string_view source);
 
-// The library of a path ("comm" of src/gossip/comm/handshake.cc and of src/compat/comm/old.h), empty outside of src.
+// The library of a path ("comm" of src/gossip/comm/handshake.cc), empty outside of src.
 std::string_view LibraryOf(std::string_view path);
 
 }  // namespace grapevine::style

@@ -141,14 +141,6 @@ TEST(SourceTree, ExamplesDoNotRunExitHandlersBesideWorkers) {
   EXPECT_EQ(Report(check, "examples/"), "");
 }
 
-TEST(SourceTree, OnlyAdaptersIncludeAdapters) {
-  std::string report;
-  for (const SourceFile& file : AllSources()) {
-    for (const std::string& finding : CheckAdapterIncludes(file.path, file.text, AllPages())) report += finding + "\n";
-  }
-  EXPECT_EQ(report, "");
-}
-
 TEST(SourceTree, LinksAndCitationsLeadSomewhere) {
   std::string report;
   for (const auto& [path, anchors] : AllPages()) {
@@ -400,22 +392,6 @@ TEST(Links, PathsInBackticksExist) {
               IsEmpty());
   EXPECT_THAT(CheckQuotedPaths("docs/a.md", "`src/gone --all`\n`node/gone.cc`", pages),
               ElementsAre("docs/a.md:1: there is no src/gone", "docs/a.md:2: there is no node/gone.cc"));
-}
-
-TEST(Adapters, AreIncludedByNothingElseInSrc) {
-  const Pages pages = {{"src/compat/node/old.h", {}}, {"src/peer/node/node.h", {}}};
-  for (const char* bad : {"#include \"node/old.h\"", "#include <node/old.h>", "#include \"compat/node/old.h\""}) {
-    EXPECT_THAT(CheckAdapterIncludes("src/peer/runtime/x.h", bad, pages), SizeIs(1)) << bad;
-    EXPECT_THAT(CheckAdapterIncludes("src/compat/runtime/x.h", bad, pages), IsEmpty()) << bad;
-    EXPECT_THAT(CheckAdapterIncludes("tests/peer/node/x_test.cc", bad, pages), IsEmpty()) << bad;
-  }
-  EXPECT_THAT(CheckAdapterIncludes("src/peer/node/x.cc", "#include \"node/node.h\"  // node/old.h", pages), IsEmpty());
-}
-
-TEST(Adapters, BelongToTheirLibrary) {
-  EXPECT_THAT(CheckOutside("src/compat/node/x.cc", "std::mutex m;"), SizeIs(1));
-  EXPECT_THAT(CheckOutside("src/compat/runtime/x.cc", "std::mutex m;"), IsEmpty());
-  EXPECT_THAT(CheckQuotedPaths("docs/a.md", "`node/old.h`", {{"src/compat/node/old.h", {}}}), IsEmpty());
 }
 
 TEST(Comments, AreFoundIfTheyBeginWithoutASubject) {

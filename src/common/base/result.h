@@ -3,10 +3,8 @@
 
 #include <fmt/format.h>
 
-#include <cstddef>
 #include <expected>
 #include <string>
-#include <tuple>
 #include <utility>
 
 namespace grapevine::base {
@@ -35,28 +33,8 @@ struct Error {
   std::string message;
   ErrorCause cause{};
 
-  // A structured binding names only the code and the message, as in released programs.
-  template <std::size_t Index>
-  auto& get() {
-    return std::get<Index>(std::tie(code, message));
-  }
-  template <std::size_t Index>
-  const auto& get() const {
-    return std::get<Index>(std::tie(code, message));
-  }
-
   friend bool operator==(const Error& a, const Error& b) { return a.code == b.code && a.message == b.message; }
 };
-
-}  // namespace grapevine::base
-
-template <>
-struct std::tuple_size<grapevine::base::Error> : std::integral_constant<std::size_t, 2> {};
-template <std::size_t Index>
-struct std::tuple_element<Index, grapevine::base::Error>
-    : std::tuple_element<Index, std::pair<grapevine::base::ErrorCode, std::string>> {};
-
-namespace grapevine::base {
 
 template <typename T>
 using Result = std::expected<T, Error>;

@@ -133,8 +133,9 @@ leveldb::Status LevelDbIndex::CheckLogs() {
   auto cut = is_derived ? CutLevelDbLogs(folder_) : RequireCurrentFile(folder_);
   if (cut && is_derived) cut = RemoveLogsAfterGap(folder_);
   if (cut) return leveldb::Status::OK();
-  const auto& [code, message] = cut.error();
-  return code == ErrorCode::kCorrupt ? leveldb::Status::Corruption(message) : leveldb::Status::IOError(message);
+  const base::Error& error = cut.error();
+  return error.code == ErrorCode::kCorrupt ? leveldb::Status::Corruption(error.message)
+                                           : leveldb::Status::IOError(error.message);
 }
 
 // One reader at a time tries to open a closed database. The others take its result.

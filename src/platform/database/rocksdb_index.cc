@@ -365,8 +365,9 @@ rocksdb::Status RocksDbIndex::CheckLogs() const {
     return {};
   });
   if (checked) return {};
-  const auto& [code, message] = checked.error();
-  return code == ErrorCode::kCorrupt ? rocksdb::Status::Corruption(message) : rocksdb::Status::IOError(message);
+  const base::Error& error = checked.error();
+  return error.code == ErrorCode::kCorrupt ? rocksdb::Status::Corruption(error.message)
+                                           : rocksdb::Status::IOError(error.message);
 }
 
 Result<void> RocksDbIndex::OpenDatabase(Access access) const {

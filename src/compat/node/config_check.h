@@ -1,5 +1,0 @@
-// config/check.h in this namespace; see configuration.h.
-#pragma once
-
-#include "config/check.h"
-#include "node/configuration.h"

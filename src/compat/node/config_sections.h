@@ -1,5 +1,0 @@
-// config/sections.h in this namespace; see configuration.h.
-#pragma once
-
-#include "config/sections.h"
-#include "node/configuration.h"
