@@ -156,6 +156,42 @@ closed-on-mondays
 END
 done
 
+# The price of the kite is lost at both peers, and only the mill's has accepted that. The saved state lacks nothing.
+cat > "$work/read.sh" <<'END'
+set -e
+show() {
+  grapevine state list assets --collection prices > listed
+  grapevine chaincode query assets get bicycle
+  grep -v '^L' listed
+  awk '/^L/ { ++lots; sum += $NF } END { print lots, "lots, sum", sum }' listed
+  grapevine chaincode query assets getpvt notes note --org ShopMSP
+}
+for org in MillMSP ShopMSP; do
+  grapevine privatedata status --org $org | awk '$2 == "prices" { print $5, "missing,", $7, "purged,", $NF }'
+done
+show
+grapevine backup ../backup > /dev/null
+grapevine dev restore before > /dev/null
+show
+END
+for origin in project backup; do
+  read_project 11 $origin
+  diff -u - answers <<'END'
+1 missing, 2 purged, accepted
+1 missing, 2 purged, incomplete
+{"id":"bicycle","owner":"Ann"}
+bicycle	270
+boat	4100
+299 lots, sum 74743
+closed-on-mondays
+{"id":"bicycle","owner":"Ann"}
+bicycle	270
+boat	4100
+299 lots, sum 74743
+closed-on-mondays
+END
+done
+
 # The peer's history is read from its sealed block files.
 cd "$work/8"
 export FABRIC_CFG_PATH=$PWD
