@@ -22,8 +22,6 @@ services:
       CORE_PEER_GOSSIP_USELEADERELECTION: "false"
       CORE_PEER_GOSSIP_ORGLEADER: "true"
       CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED: "false"
-      # The release that these settings were written for, which has the limits of Fabric's sample file (docs/reference/levels.md).
-      CORE_GRAPEVINE_COMPATIBILITY: "0.7"
       # CORE_GRAPEVINE_CHANNELS: "[{name: mychannel, orderers: ['orderer.example.com:7050'], caCertsFile: tls/orderer-ca.pem}]"
     volumes:
       - ./msp:/etc/grapevine/msp:ro

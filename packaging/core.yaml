@@ -4,9 +4,6 @@
 # The user grapevine must be able to read them. `grapevine node check` says what is missing.
 # All keys of Fabric's core.yaml may be added.
 
-# The release that these settings were written for. Omitted keys have its defaults: see docs/reference/levels.md.
-grapevine.compatibility: "0.7"
-
 peer:
   id: grapevine0.org1.example.com                       # (!)
   localMspId: Org1MSP                                   # (!)
@@ -31,7 +28,7 @@ peer:
   deliveryclient:
     blockGossipEnabled: false                           # Followers and elections need true: see docs/operate/beside-fabric.md#gossip-settings
 
-# The level has these limits, as Fabric's sample file does. All peers of a channel need the same query limit.
+# These defaults are the values of Fabric's sample file. All peers of a channel need the same query limit.
 #ledger.state.totalQueryLimit: 100000
 #peer.gateway.endorsementTimeout: 30s
 #peer.gateway.broadcastTimeout: 30s

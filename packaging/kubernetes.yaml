@@ -20,8 +20,6 @@ data:
   CORE_PEER_GOSSIP_USELEADERELECTION: "false"
   CORE_PEER_GOSSIP_ORGLEADER: "true"
   CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED: "false"
-  # The release that these settings were written for, which has the limits of Fabric's sample file (docs/reference/levels.md).
-  CORE_GRAPEVINE_COMPATIBILITY: "0.7"
 ---
 # Roles of the organisation's members, as the config.yaml of its MSP folders has them.
 apiVersion: v1

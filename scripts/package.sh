@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes the packages in build/packages (docs/start/installation.md).
-#   scripts/package.sh             the Debian packages, the archive for this processor, and the npm packages
+#   scripts/package.sh             the Debian packages, the archive for this processor, and the npm package
 #   scripts/package.sh --arm64     these, and a cross-compiled archive for arm64
 #   scripts/package.sh --deb-only  only the Debian packages, grapevine and libgrapevine-dev
 # The Debian packages are for the release of Debian or Ubuntu that the script runs on. A package from a later commit is an
@@ -11,7 +11,7 @@ option=$*
 [[ $option == @(|--arm64|--deb-only) ]] || fail "usage: scripts/package.sh [--arm64 | --deb-only]"
 if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release && [ "$option" != --deb-only ]; then
   [ -z "$option" ] || fail "archives can be made on Debian 12 only; use a container of debian:12"
-  say "making only the Debian packages: archives and npm packages need Debian 12, such as a container of debian:12"
+  say "making only the Debian packages: archives and the npm package need Debian 12, such as a container of debian:12"
   option=--deb-only
 fi
 if [ "$option" = --arm64 ] && [ "$(uname -m)" != x86_64 ]; then fail "--arm64 cross-compiles on x86-64; here, leave it out"; fi

@@ -58,7 +58,7 @@ step_push() {
   cp -r packaging/chart "$work"
   sed -i "s|^  repository: .*|  repository: $registry/grapevine|" "$work/chart/Chart.yaml"
   helm package "$work/chart" --destination "$work"
-  cp "$work/grapevine-$version.tgz" "build/packages/grapevine-chart-$version.tgz" # An npm package has the shorter name.
+  cp "$work/grapevine-$version.tgz" "build/packages/grapevine-chart-$version.tgz"
   for name in grapevine grapevine-peer; do buildah push "localhost/$name:$version" "docker://$registry/$name:$version"; done
   helm push "$work/grapevine-$version.tgz" "oci://$registry/charts"
 }

@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os/exec"
-	"regexp"
 	"sync"
 	"syscall"
 )
@@ -20,14 +18,6 @@ var commonSettings = []string{
 	"CORE_PEER_GOSSIP_STATE_ENABLED=false", "CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=false",
 	"CORE_CHAINCODE_EXECUTETIMEOUT=" + timeout.String(),
 	"CORE_GRAPEVINE_BLOCKS_SCRUBINTERVAL=0s",
-}
-
-// levelOf returns the setting of a Grapevine's own level, which is the newest that it accepts. Fabric's peer needs none.
-func levelOf(program string) []string {
-	if release := regexp.MustCompile(`^grapevine (\d+\.\d+)`).FindSubmatch(must(exec.Command(program, "version").Output())); release != nil {
-		return []string{"CORE_GRAPEVINE_COMPATIBILITY=" + string(release[1])}
-	}
-	return nil
 }
 
 // machine is held by the one run that computes. Other runs may meanwhile start their peers, or wait for timers.

@@ -34,12 +34,10 @@ files: []
 bootstrap: []
 
 # Keys of core.yaml, which replace the chart's. For example: {ledger: {state: {stateDatabase: CouchDB}}}
-# Begin your own values with {grapevine: {compatibility: "0.7"}} (docs/reference/levels.md). The chart has no default
-# level, because an upgrade would raise it.
 config: {}
 # Further variables of the peers, as in a container's `env`.
 env: []
-# The chart cannot read these variables, so set the level, elections, draining and the TLS of operations in the other values.
+# The chart cannot read these variables, so set elections, draining and the TLS of operations in the other values.
 envFrom: []
 
 # The config.yaml of the organisation's MSP folders.
@@ -53,8 +51,8 @@ mspConfig:
 
 # The image of packaging/Containerfile. The pull policy applies to chaincodes, too.
 image:
-  repository: ""  # empty: the released image, or `grapevine` with a tag but no level, or in a chart from the sources or a package
-  tag: ""         # empty: the chart's version, except as in docs/operate/kubernetes.md#the-image
+  repository: ""  # empty: the released image, or `grapevine` in a chart from the sources or a package
+  tag: ""         # empty: the chart's version
   pullPolicy: IfNotPresent
   pullSecrets: []
 

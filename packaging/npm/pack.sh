@@ -1,9 +1,7 @@
 #!/usr/bin/env bash
-# pack.sh [--output FOLDER] [ARCHIVE...]: packs the command and the library under two names, and prints the second path.
-#   grapevine-fabric-VERSION.tgz   the package
-#   grapevine-VERSION.tgz          the same for projects that require('grapevine'); on npm that name is another project's
-# They contain the program of each grapevine-VERSION-linux-PROCESSOR.tar.gz, and are put beside the first archive.
-# Without an archive they are put into build/npm, and run the grapevine that PATH has.
+# pack.sh [--output FOLDER] [ARCHIVE...]: packs the command and the library as grapevine-fabric-VERSION.tgz, and prints its path.
+# The package contains the program of each grapevine-VERSION-linux-PROCESSOR.tar.gz, and is put beside the first archive.
+# Without an archive it is put into build/npm, and runs the grapevine that PATH has.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -15,7 +13,7 @@ if [ "${1:-}" = --output ]; then
   shift 2
 fi
 if [ $# -gt 0 ]; then output=${output:-$(dirname "$1")}; else output=${output:-$root/build/npm}; fi
-command -v npm >/dev/null || fail "npm is not installed; the npm packages need it"
+command -v npm >/dev/null || fail "npm is not installed; the npm package needs it"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -48,7 +46,5 @@ output=$(cd "$output" && pwd)
 cd "$work/main"
 npm pkg delete devDependencies
 npm pkg set version="$version"
-npm pack --pack-destination "$output" --loglevel=error >&2
-npm pkg set --json name='"grapevine"' private=true
 packed=$(npm pack --pack-destination "$output" --loglevel=error)
 echo "$output/$packed"

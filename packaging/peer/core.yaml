@@ -40,7 +40,7 @@ peer:
       transientstoreMaxBlockRetention: 20000
       implicitCollectionDisseminationPolicy: {requiredPeerCount: 0, maxPeerCount: 1}
   handlers:
-    authFilters: [{name: DefaultAuth}, {name: ExpirationCheck}]  # Fabric 2.5 would not start with TimeWindowCheck; level 0.7 checks without it
+    authFilters: [{name: DefaultAuth}, {name: ExpirationCheck}]  # Fabric 2.5 would not start with TimeWindowCheck; Grapevine checks without it
     decorators: [{name: DefaultDecorator}]
     endorsers: {escc: {name: DefaultEndorsement}}
     validators: {vscc: {name: DefaultValidation}}

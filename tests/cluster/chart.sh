@@ -54,11 +54,11 @@ has 'extraVolumes[0].name=v,extraVolumeMounts[0].mountPath=/v,extraContainers[0]
   'name: v' 'mountPath: /v' 'name: c' 'team: t' 'serviceAccountName: s'
 has 'securityContext.readOnlyRootFilesystem=false,secretKeys.msp/admincerts/a=admin' 'readOnlyRootFilesystem: false' org1-1/msp/admincerts/a
 has config.peer.deliveryclient.blockGossipEnabled=false 'blockGossipEnabled: false'
-objects=$(render image.tag=latest)
-[[ $objects != *blockGossipEnabled* ]] || fail "rendered without a cluster, the chart stops pushing to peers outside of it"
+has image.tag= 'blockGossipEnabled: false' "image: grapevine:$version"
 has config.peer.gossip.useLeaderElection=true,config.peer.gossip.orgLeader=false 'blockGossipEnabled: true'
 election='env[0].name=CORE_PEER_GOSSIP_USELEADERELECTION,env[0]'
 has "$election.value=T" 'blockGossipEnabled: true'
+has "$election.value=F" 'blockGossipEnabled: false'
 has "$election.valueFrom.configMapKeyRef.key=elects" 'blockGossipEnabled: true'
 objects=$(render config.peer.deliveryClient.blockGossipEnabled=true)
 [[ $objects != *'blockGossipEnabled: false'* ]] || fail "the chart repeats a key that the values spell differently"
@@ -70,9 +70,7 @@ lacks() { # lacks VALUES TEXT
   objects=$(render "$1") || fail "$1 gets: $objects"
   [[ $objects != *"$2"* ]] || fail "with $1, the objects have: $2"
 }
-has image.tag= 'image: grapevine:latest'
 lacks 'hostAliases[0].ip=127.0.0.1' hostnames
-lacks "$election.value=F" blockGossipEnabled
 lacks monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.alertScope=all 'job="org1-peers"'
 has 'peerServiceType=NodePort,peers[1].nodePort=30051,gateway.type=LoadBalancer,gateway.loadBalancerSourceRanges[0]=192.0.2.0/24' \
   'nodePort: 30051' 192.0.2.0/24
@@ -100,31 +98,22 @@ done
 objects=$(helm template both "$1/parent")
 [[ $objects == *one-gateway*two-gateway* && $objects != *': both'* ]] || fail "two aliases of the chart share names"
 
-# This copy names a registry, as a released chart does. Values of earlier charts must keep their image.
+# This copy names a registry, as a released chart does. Each value replaces only its own part of the image.
 chart=$1/released
 cp -r "$source/packaging/chart" "$chart"
 sed -i 's|^  repository: .*|  repository: registry.example.com/grapevine|' "$chart/Chart.yaml"
 has image.tag= "image: registry.example.com/grapevine:$version"
-has image.repository=own 'image: own:latest'
-for tag in latest mybuild "$version"; do has "image.tag=$tag" "image: grapevine:$tag"; done
-for value in pullPolicy={Never,Always} 'pullSecrets[0]=a'; do has "image.$value" 'image: grapevine:latest'; done
+has image.repository=own "image: own:$version"
+has image.tag=mybuild 'image: registry.example.com/grapevine:mybuild'
+has 'image.pullPolicy=Always,image.pullSecrets[0]=a' "image: registry.example.com/grapevine:$version"
 
-# Only levels from 0.6 on change what the chart gives.
-level=config.grapevine.compatibility
-has "$level=0.6,image.tag=mybuild" 'image: registry.example.com/grapevine:mybuild' 'blockGossipEnabled: false'
-has "$level=0.6,image.repository=own" "image: own:$version"
-has "$level=0.6,image.pullPolicy=Always,$election.value=T" "image: registry.example.com/grapevine:$version" 'blockGossipEnabled: true'
-has 'env[0].name=CORE_GRAPEVINE_COMPATIBILITY,env[0].value=0.6' 'blockGossipEnabled: false'
-for value in 0.3 0.5 null; do
-  has "$level=$value,image.tag=mybuild" 'image: grapevine:mybuild'
-  lacks "$level=$value" blockGossipEnabled
-done
-for value in 0.1 9.9; do refuses "$level=$value" 'accepts 0.2, 0.3, 0.4, 0.5, 0.6, 0.7'; done
+# The peer only warns of a retired key, so the chart passes it on and changes nothing else.
 core_file() { render "$1" | sed -n '/org1-0.yaml: |/,/org1-1.yaml: |/s/^    //p'; }
-recorded=$source/tests/releases/configurations/chart-0.5.yaml
-core_file image.tag= | diff "$recorded" - || fail "values without a level get other settings than with the chart of 0.5"
-core_file "$level=0.6" | grep -vE 'compatibility: "0.6"|deliveryclient:|blockGossipEnabled: false' | diff "$recorded" - ||
-  fail "the level changes more in the chart's file than block gossip"
+for value in 0.3 0.7 9.9; do
+  has "config.grapevine.compatibility=$value" "compatibility: \"$value\""
+  core_file "config.grapevine.compatibility=$value" | grep -v compatibility | diff <(core_file image.tag=) - ||
+    fail "a retired key changes the other settings"
+done
 
 # A template of the test passes a StatefulSet with two ready pods to the chart's check.
 echo 'allReady: "{{ include "grapevine.allReady" .Values.config }}"' >"$chart/templates/ready.yaml"

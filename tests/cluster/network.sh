@@ -28,9 +28,7 @@ make_peer_image() {
 
 make_images() {
   make_peer_image "$grapevine" "grapevine:$version"
-  make_peer_image "$GRAPEVINE_0_3" grapevine:latest
-  make_peer_image "$GRAPEVINE_0_4" earlier:latest
-  make_peer_image "$GRAPEVINE_0_5" previous:0.5.0
+  make_peer_image "$GRAPEVINE_PREVIOUS" previous:0.7.0
   jlink -J-XX:TieredStopAtLevel=1 --add-modules java.logging,java.management,java.naming,jdk.unsupported --output "$work/root/java"
   add_libraries "$work/root" "$work"/root/java/{bin/java,lib/server/libjvm.so}
   install -d -m 1777 "$work/root/tmp"

@@ -3,16 +3,13 @@
 # upgrades peers under load. It needs root and cgroups v1. It unpacks Kubernetes into build/cluster and installs nothing;
 # the cluster has namespaces of its own, without a route to the outside.
 #   GRAPEVINE_KEEP   a folder that gets the logs
-#   GRAPEVINE_0_3, GRAPEVINE_0_4, GRAPEVINE_0_5   the programs of these releases, which their charts install; the default is GRAPEVINE
+#   GRAPEVINE_PREVIOUS   the program of 0.7, which its chart installs; the default is GRAPEVINE
 program=$(realpath "${1:?the program}")
-GRAPEVINE_0_3=$(realpath -e "${GRAPEVINE_0_3:-$program}") && GRAPEVINE_0_4=$(realpath -e "${GRAPEVINE_0_4:-$program}") || exit
-GRAPEVINE_0_5=$(realpath -e "${GRAPEVINE_0_5:-$program}") || exit
-export GRAPEVINE_0_3 GRAPEVINE_0_4 GRAPEVINE_0_5
+GRAPEVINE_PREVIOUS=$(realpath -e "${GRAPEVINE_PREVIOUS:-$program}") || exit
+export GRAPEVINE_PREVIOUS
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/../../scripts/common.sh"
-for variable in GRAPEVINE_0_3 GRAPEVINE_0_4 GRAPEVINE_0_5; do
-  [ "${!variable}" != "$program" ] || say "$variable names no earlier program, so that release's chart is tried with the current one"
-done
+[ "$GRAPEVINE_PREVIOUS" != "$program" ] || say "GRAPEVINE_PREVIOUS names no earlier program, so the chart of 0.7 is tried with the current one"
 tools=$root/build/cluster
 debian=(containerd runc containernetworking-plugins tini busybox dnsmasq-base libnftables1 conntrack iptables libip4tc2 libip6tc2
   libxtables12 libmnl0 libnfnetlink0 libnetfilter-conntrack3 libnftnl11)
@@ -43,10 +40,8 @@ export LD_LIBRARY_PATH=$libraries XTABLES_LIBDIR=$libraries/xtables CNI_PLUGINS=
 
 work=$(mktemp -d)
 trap '[ -z "${GRAPEVINE_KEEP:-}" ] || cp -r "$work/logs" "$GRAPEVINE_KEEP"; rm -rf "$work"' EXIT
-mkdir "$work"/{logs,app,0.3,0.4,0.5}
-for release in 0.3=d0b4bae1 0.4=8e553a18 0.5=e7377623; do
-  git archive "${release#*=}" packaging/{chart,monitoring} | tar -x -C "$work/${release%=*}" || fail "earlier charts come from git's history"
-done
+mkdir "$work"/{logs,app,0.7}
+git archive 746ad956 packaging/chart | tar -x -C "$work/0.7" || fail "the chart of 0.7 comes from git's history"
 tests/cluster/chart.sh "$work"
 cp examples/assets/package{,-lock}.json tests/cluster/*.js "$work/app"
 (cd "$work/app" && npm ci --prefer-offline --no-audit --no-fund --loglevel=error)

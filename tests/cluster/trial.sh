@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # trial.sh GRAPEVINE WORK: the part of run.sh that runs within isolated.sh. Org1 follows docs/operate/kubernetes.md, Org2
-# begins with the chart of 0.3, and every transaction needs both. The orderer and the clients run on the node.
+# begins with the chart of 0.7, and every transaction needs both. The orderer and the clients run on the node.
 set -euo pipefail
 grapevine=$1 work=$2 source=$PWD
 version=$(sed -n 's/^appVersion: //p' packaging/chart/Chart.yaml)
@@ -12,17 +12,10 @@ fail() { echo "FAIL: $*" >&2; exit 1; }
 trap '[ $? = 0 ] || describe_failure >&2 || true' EXIT
 
 # The user `deployer` may manage the chart's objects, but not read pods.
-try_lookups() {
-  local option objects
+make_deployer() {
   quietly kubectl create role deployer --verb '*' --resource secrets,configmaps,services,serviceaccounts,statefulsets,deployments,poddisruptionbudgets
   quietly kubectl create rolebinding deployer --role deployer --user deployer
   quietly kubectl wait --timeout 5m --for create configmap/kube-root-ca.crt
-  for option in --kube-as-user=deployer --namespace=missing; do
-    objects=$(helm install new packaging/chart --dry-run=server --create-namespace "$option" \
-      --set 'mspId=M,peers[0].secret=a,bootstrap[0]=fabric:7051,image.repository=own')
-    [[ $objects == *'blockGossipEnabled: false'*"image: own:$version"* ]] || fail "with $option, a new release is taken for an earlier one"
-  done
-  echo "pass: the chart recognises a new release, also before its namespace exists"
 }
 
 # The pull policy is changed, so that a missing image is an error.
@@ -32,7 +25,7 @@ try_manifest() {
     quietly kubectl apply -f -
   join grapevine-0
   await_ready grapevine-0
-  has_setting grapevine-0 'ledger.state.totalQueryLimit = 100000 (level 0.7)'
+  has_setting grapevine-0 'ledger.state.totalQueryLimit = 100000 (default)'
   quietly kubectl delete statefulset/grapevine --cascade=foreground
   echo "pass: the peer of kubernetes.yaml becomes ready when it has joined"
 }
@@ -44,38 +37,6 @@ await_program() {
   [ "$(kubectl exec "$1-0" -- grapevine version 2>/dev/null)" = "$("$2" version 2>/dev/null)" ] || fail "$1-0 does not run $2"
 }
 
-# upgrade_release RELEASE PROGRAM OPTION: upgrades first the chart of a release that has PROGRAM as `latest`, then the program.
-# The release declares no channel, so its peer is ready only with its old volume.
-upgrade_release() {
-  local packages notes upgrade=(helm upgrade "$1" packaging/chart --kube-as-user deployer "$3")
-  await_program "$1" "$2"
-  packages=$(grapevine peer lifecycle chaincode queryinstalled | grep -o 'basic:[0-9a-f]*')
-  notes=$("${upgrade[@]}")
-  [[ $notes == *WARNING*:latest* ]] || fail "$1 keeps its program silently: $notes"
-  await_program "$1" "$2"
-  notes=$("${upgrade[@]}" --set "image.repository=grapevine,image.tag=$version")
-  [[ $notes != *WARNING* ]] || fail "$1 gets: $notes"
-  await_program "$1" "$grapevine"
-  [ "$(grapevine peer lifecycle chaincode queryinstalled | grep -o 'basic:[0-9a-f]*')" = "$packages" ] || fail "$1 has other package ids"
-  [[ $(kubectl get configmap "$1" -o jsonpath='{.data}') != *blockGossipEnabled* ]] || fail "the upgrade has ended block gossip"
-}
-
-upgrade_from_0_4() {
-  make_secret earlier org2 peer1 earlier-0
-  cat >earlier.yaml <<END
-mspId: Org2MSP
-peers: [{secret: earlier}]
-image: {repository: earlier, pullPolicy: Never}
-chaincodes: [{name: basic, image: basic}]
-drain: {delaySeconds: 0}
-END
-  quietly helm install earlier "$work/0.4/packaging/chart" --values earlier.yaml
-  join earlier-0
-  act_as_administrator org2
-  CORE_PEER_ADDRESS=earlier-0:7051 upgrade_release earlier "$GRAPEVINE_0_4" --values=earlier.yaml
-  echo "pass: a release of 0.4's chart upgrades with its values, volume and package id, without the right to read pods"
-}
-
 # has_setting POD LINE
 has_setting() {
   local settings
@@ -83,31 +44,22 @@ has_setting() {
   grep -qxF "$2" <<<"$settings" || fail "$1 lacks '$2': $settings"
 }
 
-# The release takes over the volume that adopt_claim has left.
-upgrade_from_0_5() {
-  local files values=(--values earlier.yaml --set-json 'chaincodes=[]' --set storage.existingClaim=ledgers-earlier-0)
-  quietly kubectl wait --timeout 5m --for delete pod/adopted-0
-  quietly helm install previous "$work/0.5/packaging/chart" "${values[@]}" --set image.repository=previous
-  await_program previous "$GRAPEVINE_0_5"
-  files=$(kubectl get configmap previous -o jsonpath='{.data}')
-  values+=(--set image.repository=grapevine)
-  quietly helm upgrade previous packaging/chart "${values[@]}"
-  await_program previous "$grapevine"
-  [ "$(kubectl get configmap previous -o jsonpath='{.data}')" = "$files" ] || fail "the upgrade has changed the settings"
-  has_setting previous-0 'ledger.state.totalQueryLimit = 10000 (default)'
-  values+=(--set config.grapevine.compatibility=0.6)
-  quietly helm upgrade previous packaging/chart "${values[@]}"
-  await_program previous "$grapevine"
-  has_setting previous-0 'ledger.state.totalQueryLimit = 100000 (level 0.6)'
-  diff -B <(helm get manifest previous) <(helm template previous packaging/chart "${values[@]}") || fail "helm template gives other objects"
-  quietly helm uninstall previous
-  echo "pass: a release of 0.5's chart keeps its settings until its values name a level, and then equals what helm template gives"
-}
-
+# Neither release declares a channel, so the second one is ready only with the volume of the first.
 adopt_claim() {
+  make_secret earlier org2 peer1 earlier-0
+  cat >earlier.yaml <<END
+mspId: Org2MSP
+peers: [{secret: earlier}]
+image: {pullPolicy: Never}
+drain: {delaySeconds: 0}
+END
+  quietly helm install earlier packaging/chart --values earlier.yaml
+  join earlier-0
+  await_ready earlier-0
+  diff -B <(helm get manifest earlier) <(helm template earlier packaging/chart --values earlier.yaml) || fail "helm template gives other objects"
   quietly helm uninstall earlier
   quietly kubectl wait --timeout 5m --for delete pod/earlier-0
-  quietly helm install adopted packaging/chart --values earlier.yaml --set image.repository= --set-json 'chaincodes=[]' \
+  quietly helm install adopted packaging/chart --values earlier.yaml \
     --set 'storage.existingClaim=ledgers-earlier-0,peerServiceType=NodePort,peers[0].nodePort=30051,startupProbe.failureThreshold=30'
   await_ready adopted-0
   quietly helm upgrade adopted packaging/chart --reuse-values
@@ -116,18 +68,19 @@ adopt_claim() {
 }
 
 # Org2 declares nothing, so it can endorse later only if its volume has survived.
-upgrade_from_0_3() {
-  local id
+upgrade_from_0_7() {
+  local id notes
   echo '{"address": "org2-basic:9999", "dial_timeout": "30s"}' >connection.json
   echo '{"type": "ccaas", "label": "basic"}' >metadata.json
   tar czf code.tar.gz connection.json
   tar czf org2.tgz metadata.json code.tar.gz
   id=basic:$(sha256sum org2.tgz | cut -c-64)
   make_peer_secret org2-peer0 org2 0
-  quietly helm install org2 "$work/0.3/packaging/chart" --values - <<END
+  quietly helm install org2 "$work/0.7/packaging/chart" --values - <<END
 mspId: Org2MSP
 peers: [{secret: org2-peer0, externalEndpoint: "peer0.org2.example.com:7051"}]
-image: {pullPolicy: Never}
+config: {grapevine: {compatibility: "0.7"}}
+image: {repository: previous, pullPolicy: Never}
 resources: {requests: {cpu: 100m}}
 storage: {size: 10240Mi}
 drain: {delaySeconds: 0}
@@ -140,8 +93,12 @@ END
   quietly grapevine peer lifecycle chaincode install org2.tgz
   quietly grapevine peer lifecycle chaincode approveformyorg -C mychannel -n basic -v 1 --sequence 1 --package-id "$id" \
     -o orderer.example.com:7050 --tls --cafile "$PWD/orderer-ca.pem"
-  upgrade_release org2 "$GRAPEVINE_0_3" --reuse-values
-  echo "pass: a release of 0.3's chart upgrades with its values, volume and package id, without the right to read pods"
+  await_program org2 "$GRAPEVINE_PREVIOUS"
+  notes=$(helm upgrade org2 packaging/chart --kube-as-user deployer --reuse-values --set image.repository=grapevine)
+  [[ $notes != *WARNING* ]] || fail "org2 gets: $notes"
+  await_program org2 "$grapevine"
+  [[ $(grapevine peer lifecycle chaincode queryinstalled) == *"$id"* ]] || fail "org2 lacks its package"
+  echo "pass: a release of 0.7's chart upgrades with its values, volume and package id, without the right to read pods"
 }
 
 # The user and groups are such as OpenShift assigns.
@@ -150,9 +107,8 @@ first_transaction() {
   make_peer_secret peer0 org1 0
   make_peer_secret peer1 org1 1
   page_block 'A first transaction' yaml | sed -e "/TLS CA/{r /dev/fd/4" -e 'd}' >org1.yaml 4< <(sed '/-----/d; s/^/    /' orderer-ca.pem)
-  sed -i '/^config:$/a\  peer: {gossip: {useLeaderElection: true, orgLeader: false}}' org1.yaml
-  grep -q useLeaderElection org1.yaml || fail "the manual's values have no config"
   cat >>org1.yaml <<END
+config: {peer: {gossip: {useLeaderElection: true, orgLeader: false}}}
 image: {pullPolicy: Never}
 resources: {requests: {cpu: 100m}}
 podSecurityContext: {runAsUser: 1000680000, runAsGroup: 0, fsGroup: 1000680000}
@@ -314,12 +270,10 @@ start_containerd
 make_images
 start_kubernetes
 start_orderer
-try_lookups
+make_deployer
 try_manifest
-upgrade_from_0_4
 adopt_claim
-upgrade_from_0_5
-upgrade_from_0_3
+upgrade_from_0_7
 first_transaction
 move_chaincode_into_pods
 start_load

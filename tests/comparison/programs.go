@@ -88,10 +88,10 @@ func programAndFile(p plan.Plan, peer plan.Peer, side string) (program, text str
 		"/opt/hyperledger/ccaas_builder", inCheckout("tests/interop/network/builders/ccaas")).Replace(string(content)), err
 }
 
-// renderChart returns the core.yaml of a release that sets only the required values and the level.
+// renderChart returns the core.yaml of a release that sets only the required values.
 func renderChart() (string, error) {
 	manifests, err := outputOf(exec.Command("helm", "template", "org", inCheckout(string(plan.Chart)),
-		"--set", "mspId=Org1MSP,peers[0].secret=peer0,config.grapevine.compatibility=0.7"))
+		"--set", "mspId=Org1MSP,peers[0].secret=peer0"))
 	for documents := yaml.NewDecoder(strings.NewReader(manifests)); err == nil; {
 		var object struct{ Data map[string]string }
 		err = documents.Decode(&object)

@@ -176,21 +176,6 @@ test('calls wait for saved code, also through another chaincode, and --no-stale-
   assert.equal(await network.stop(), 0);
 });
 
-test('as in release 0.4, the old code can answer during a build', limited, async (t) => {
-  const folder = fs.mkdtempSync(path.join(example, 'test', 'earlier '));
-  const save = (word) => fs.writeFileSync(`${folder}/index.js`,
-    `const shim = require('fabric-shim'); shim.start({ Init() {}, Invoke: async () => shim.success(Buffer.from('${word}')) });`);
-  const scripts = { build: 'if grep -q second index.js; then sleep infinity; fi', start: 'node index.js' };
-  fs.writeFileSync(`${folder}/package.json`, JSON.stringify({ scripts }));
-  save('first');
-  const env = { ...process.env, CORE_GRAPEVINE_COMPATIBILITY: '0.4' };
-  const network = await Network.start(t, ['--orgs', '1', '--chaincode', `cc=${folder}`], { env });
-  save('second');
-  assert.equal((await network.says(/Building chaincode cc \(index.js\); (.*)\n/))[1], 'the old code answers meanwhile');
-  assert.equal(network.run('chaincode', 'query', 'cc', 'Get'), 'first\n');
-  assert.equal(await network.stop(), 0);
-});
-
 test('the options of init put the keys where the application expects them, and run its command', limited, () => {
   const [project, home] = [newFolder(), newFolder()];
   const start = (after) => {

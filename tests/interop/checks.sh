@@ -55,6 +55,7 @@ set_up() { # set_up NAME [VARIABLE=VALUE...]: what this one is started with from
 }
 STANDBY="CORE_PEER_GOSSIP_USELEADERELECTION=false CORE_PEER_GOSSIP_ORGLEADER=false"
 STATIC="CORE_PEER_GOSSIP_USELEADERELECTION=false CORE_PEER_GOSSIP_ORGLEADER=true"
+RELAY=CORE_GRAPEVINE_RELAY_ENABLED=true
 LISTED=true  # discovery lists the nodes from the start; false: as they decide by themselves
 start() { # start NAME: a node of $WORK/nodes, a Fabric peer, or orderer; ledgers stay
   local config=$FABRIC_CFG_PATH/core.yaml

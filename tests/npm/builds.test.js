@@ -3,7 +3,7 @@
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const { test } = require('node:test');
-const { start } = require('grapevine');
+const { start } = require('grapevine-fabric');
 const { folderWith, probe } = require('./support');
 
 // This compiler counts its runs, and like many build scripts begins by removing its output.

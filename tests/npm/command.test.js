@@ -15,14 +15,18 @@ const script = (body) => path.join(folderWith({ grapevine: `#!/bin/sh\n${body}\n
 const preloading = (code) => ({ NODE_OPTIONS: `--require "${path.join(folderWith({ 'first.js': code }), 'first.js')}"` });
 const glibc = (version) => `process.report.getReport = () => ({ header: { glibcVersionRuntime: ${JSON.stringify(version)} } })`;
 
-test('the program is installed with its licences and without scripts, and the earlier name cannot be published', () => {
-  assert.equal(require('grapevine/package.json').private, true);
+test('the program is installed with its licences and without scripts', () => {
   assert.deepEqual(fs.readdirSync(path.join(programPackage, 'licenses')), ['library.txt']);
-  for (const folder of ['grapevine', 'grapevine-fabric']) {
-    const { version, scripts } = require(`${folder}/package.json`);
-    assert.deepEqual([version, scripts], ['1.2.3', undefined]);
-  }
-  assert.ok(fs.existsSync(path.join('node_modules/grapevine', require('grapevine/package.json').types)));
+  const { version, scripts, types } = require('grapevine-fabric/package.json');
+  assert.deepEqual([version, scripts], ['1.2.3', undefined]);
+  assert.ok(fs.existsSync(path.join('node_modules/grapevine-fabric', types)));
+});
+
+test('the type FindingKind has the kinds that the program lists when it gets an unknown one', () => {
+  const { stderr } = run(['dev', '--port', '0', '--folder', folderWith({}), '--chaincode', 'cc=/bin/true', '--accept', 'unknown', '--run', 'true']);
+  const types = fs.readFileSync('node_modules/grapevine-fabric/dist/options.d.ts', 'utf8');
+  const kindsIn = (text, pattern) => text.match(pattern)[1].match(/[a-z-]+/g).sort();
+  assert.deepEqual(kindsIn(types, /type FindingKind =([^;]*)/), kindsIn(stderr, /the kinds are (.*)/));
 });
 
 test('arguments, output and status are those of the program', () => {

@@ -4,7 +4,7 @@ const assert = require('node:assert/strict');
 const { EventEmitter, once } = require('node:events');
 const fs = require('node:fs');
 const { after, before, describe, it } = require('node:test');
-const { compositeKey, message, start } = require('grapevine');
+const { compositeKey, message, start } = require('grapevine-fabric');
 const { folderWith, networkFolders, probe } = require('./support');
 
 const ask = async (contract, ...call) => JSON.parse(Buffer.from(await contract.evaluateTransaction(...call)).toString());

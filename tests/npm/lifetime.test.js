@@ -7,7 +7,7 @@ const { once } = require('node:events');
 const fs = require('node:fs');
 const path = require('node:path');
 const { test } = require('node:test');
-const { start } = require('grapevine');
+const { start } = require('grapevine-fabric');
 const { folderWith, networkFolders, probe, says } = require('./support');
 
 // Returns the ids of the processes whose file in /proc has this text. A zombie's environment and command line are empty.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# npm_test.sh GRAPEVINE SOURCES: packs the npm packages, installs them in a copy of examples/assets, and runs the example's
+# npm_test.sh GRAPEVINE SOURCES: packs the npm package, installs it in a copy of examples/assets, and runs the example's
 # tests and those of this folder there.
 set -euo pipefail
 SOURCES=$(realpath "$2")
@@ -22,8 +22,7 @@ for processor in x86_64 arm64; do tar -C "$work" -czf "$PACKAGES/grapevine-1.2.3
 tar -C "$SOURCES/examples/assets" --exclude node_modules -c . | tar -C "$work/assets" -x
 cp -r "$SOURCES"/tests/npm/{*.js,*.mjs,probe} "$work/assets/test"
 cd "$work/assets"
-# The example uses the package's name, and the tests of this folder use the name of earlier releases.
-npm install --no-save "$PACKAGES"/grapevine-[0-9]*.tgz "$PACKAGES"/grapevine-fabric-*.tgz
+npm install --no-save "$PACKAGES"/grapevine-fabric-*.tgz
 npm test
 for file in command library retries lifetime builds managers starter; do node --test-reporter=spec "test/$file.test.js"; done
 npm_config_ignore_scripts=false npm_config_omit=optional PATH=$work/top/bin:$PATH node --test-reporter=spec test/tutorial.test.js

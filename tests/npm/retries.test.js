@@ -6,7 +6,7 @@ const fs = require('node:fs');
 const { after, before, describe, it } = require('node:test');
 const { Client, Metadata, credentials, status } = require('@grpc/grpc-js');
 const { StatusCode, connect, signers } = require('@hyperledger/fabric-gateway');
-const { start } = require('grapevine');
+const { start } = require('grapevine-fabric');
 const { folderWith, probe } = require('./support');
 
 const page = fs.readFileSync(`${process.env.SOURCES}/docs/develop/retries.md`, 'utf8');

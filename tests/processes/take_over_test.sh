@@ -78,7 +78,6 @@ export CORE_GRAPEVINE_CHAINCODES='[{label: labcc, address: "localhost:9999"}]'
 grep -q '^warning .*approved another package' "$work/log" || fail "the check does not name the package"
 if "$grapevine" node prepare > "$work/log" 2>&1; then fail "a preparation succeeds with the wrong package"; fi
 grep -q '^mychannel: .*approved another package' "$work/log" || fail "the preparation does not name the package"
-CORE_GRAPEVINE_COMPATIBILITY=0.4 "$grapevine" node prepare > "$work/log" 2>&1 || fail "a preparation fails where 0.4's succeeded"
 CORE_GRAPEVINE_CHANNELS='[{name: second, block: second.block}]' "$grapevine" node prepare > "$work/log" 2>&1 ||
   fail "a preparation fails for a package that a declared channel may use"
 unset CORE_GRAPEVINE_CHAINCODES

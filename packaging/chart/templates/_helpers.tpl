@@ -30,58 +30,8 @@ app.kubernetes.io/instance: {{ include "grapevine.name" . }}
 {{- include "grapevine.override" (list $context (last .)) }}
 {{- end }}
 
-{{/*
-Gives "true" unless the chart is rendered without a cluster, as by `helm template`. Every namespace has this ConfigMap.
-With --create-namespace there is no namespace yet, but a cluster still answers with a list, which has no items.
-*/}}
-{{- define "grapevine.seesCluster" -}}
-{{- if lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt" }}true
-{{- else if lookup "v1" "ConfigMap" .Release.Namespace "" }}true
-{{- end }}
-{{- end }}
-
-{{/*
-Gives "true" if the values name level 0.6 or a later one (docs/reference/levels.md). Such values were not written for an
-earlier chart, so the image and the settings do not depend on what runs. As in the peer, a variable overrides the key.
-*/}}
-{{- define "grapevine.hasLevel" -}}
-{{- $earlier := list "0.2" "0.3" "0.4" "0.5" }}
-{{- $later := list "0.6" "0.7" }}
-{{- $level := toJson .Values.config | lower | regexFind `[".]compatibility":[^,}]*` | splitList ":" | last | trimAll `" ` }}
-{{- range .Values.env }}
-  {{- if eq .name "CORE_GRAPEVINE_COMPATIBILITY" }}{{ $level = .value | default "" | trim | trimAll `"'` | default $level }}{{ end }}
-{{- end }}
-{{- if has $level $later }}true
-{{- else if not (or (has $level $earlier) (has $level (list "" "null")) (contains "$(" $level)) }}
-  {{- fail (printf "grapevine.compatibility is %s, but this chart accepts %s. Write the level in quotes, or YAML reads it as a number" $level (concat $earlier $later | join ", ")) }}
-{{- end }}
-{{- end }}
-
-{{/*
-Gives the peers' image. The default tag is the chart's version, but a release that runs `latest` keeps it, because its
-repository may have no other tag. Without a cluster, the chart assumes such a release unless it names a registry and the
-values leave `image` alone. A tag without a repository belongs to `grapevine`, as in earlier charts.
-Values with a level have none of these exceptions.
-*/}}
 {{- define "grapevine.image" -}}
-{{- $repository := .Values.image.repository | default "grapevine" }}
-{{- $image := printf "%s:%s" (.Values.image.repository | default .Chart.Annotations.repository) .Chart.AppVersion }}
-{{- if include "grapevine.hasLevel" . }}
-  {{- $image = printf "%s:%v" (.Values.image.repository | default .Chart.Annotations.repository) (.Values.image.tag | default .Chart.AppVersion) }}
-{{- else if .Values.image.tag }}
-  {{- $image = printf "%s:%v" $repository .Values.image.tag }}
-{{- else }}
-  {{- $name := include "grapevine.name" . }}
-  {{- $latest := print $repository ":latest" }}
-  {{- $running := "" }}
-  {{- $isOwn := or (eq .Chart.Annotations.repository "grapevine") .Values.image.repository .Values.image.pullSecrets (has .Values.image.pullPolicy (list "Always" "Never")) }}
-  {{- if and $isOwn (not (include "grapevine.seesCluster" .)) }}{{ $running = $latest }}{{ end }}
-  {{- /* Some procedures delete the StatefulSet, so the ConfigMap remembers the image. Earlier charts had `latest`. */}}
-  {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}{{ $running = dig "metadata" "annotations" "grapevine/image" $latest . }}{{ end }}
-  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}{{ $running = (first .spec.template.spec.containers).image }}{{ end }}
-  {{- if eq $running $latest }}{{ $image = $latest }}{{ end }}
-{{- end }}
-{{- $image }}
+{{ .Values.image.repository | default .Chart.Annotations.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
 {{- define "grapevine.path" -}}
@@ -132,10 +82,8 @@ chaincodes:
 {{- end }}
 
 {{/*
-Gives the chart's value of blockGossipEnabled (docs/operate/beside-fabric.md#gossip-settings), which is true only with elections. It gives
-nothing if `config` has the key, or if the running release lacks it: that release pushes, and other peers may depend on it.
-`helm template` cannot see what runs, so it assumes such a release: the values need not name its followers.
-With a level, only the values count.
+Gives the chart's value of blockGossipEnabled (docs/operate/beside-fabric.md#gossip-settings), which is true only with
+elections. It gives nothing if `config` has the key, because that may be in another letter case.
 */}}
 {{- define "grapevine.pushes" -}}
 {{- $config := toJson .Values.config | lower }}
@@ -143,15 +91,8 @@ With a level, only the values count.
 {{- range .Values.env }}
   {{- if eq .name "CORE_PEER_GOSSIP_USELEADERELECTION" }}{{ $elects = hasKey . "valueFrom" | or .value | default $elects }}{{ end }}
 {{- end }}
-{{- $running := dict }}
-{{- if not (include "grapevine.hasLevel" .) }}
-  {{- if .Release.IsUpgrade }}{{ $running = lookup "v1" "ConfigMap" .Release.Namespace (include "grapevine.name" .) }}{{ end }}
-  {{- if not (include "grapevine.seesCluster" .) }}{{ $running = dict "data" dict }}{{ end }}
-{{- end }}
 {{- if not (contains "blockgossipenabled" $config) }}
-  {{- if has (toString $elects | trim | lower) (list "true" "t" "1") }}true
-  {{- else if or (not $running) (toJson $running.data | lower | contains "blockgossipenabled") }}false
-  {{- end }}
+  {{- has (toString $elects | trim | lower) (list "true" "t" "1") }}
 {{- end }}
 {{- end }}
 
@@ -208,10 +149,8 @@ peer:
     sendBuffSize: 200
     state: {enabled: true}
     pvtData: {pullRetryThreshold: 60s, pushAckTimeout: 3s, reconciliationEnabled: true}
-  {{- if eq .pushes "true" }}
-  deliveryclient: {blockGossipEnabled: {{ .pushes }}}
-  {{- else if .pushes }}
-  deliveryclient: {blockGossipEnabled: false}
+  {{- with .pushes }}
+  deliveryclient: {blockGossipEnabled: {{ . }}}
   {{- end }}
 operations:
   listenAddress: 0.0.0.0:9443

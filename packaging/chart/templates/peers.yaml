@@ -18,7 +18,6 @@ kind: ConfigMap
 metadata:
   name: {{ $name }}
   labels: {{- include "grapevine.labels" . | nindent 4 }}
-  annotations: {grapevine/image: {{ include "grapevine.image" . | quote }}}
 data: {{- include "grapevine.files" . | nindent 2 }}
 ---
 apiVersion: apps/v1

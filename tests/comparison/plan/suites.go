@@ -75,7 +75,7 @@ func drawSpares(p *Plan, random *rand.Rand, count int) (names []string) {
 func drawPartitions(p *Plan, random *rand.Rand, count int) (names []string) {
 	const minSeconds, maxSeconds = 10, 180
 	p.place([2]string{"G", "G"})
-	p.File = Package // Its level decides whether an incomplete list is refused.
+	p.File = Package
 	p.MaxPeers, p.Lifetime, p.HasOneWriter = 1, lifetimes[p.Seed%uint64(len(lifetimes))], p.Seed%2 == 1
 	for _, seconds := range spread(random, minSeconds, maxSeconds, count) {
 		kind := Partition

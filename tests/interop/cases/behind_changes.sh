@@ -7,7 +7,7 @@ case_behind_changes() {
   local node=peer5.org1 peers="peer0.org1 peer1.org1 peer2.org1" name
   # shellcheck disable=SC2046,SC2086
   {
-    set_up $node $STATIC CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=true  # it pushes blocks to those who have no leader, too
+    set_up $node $STATIC $RELAY CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=true  # it pushes blocks to those who have no leader, too
     start_node $node
     for name in $peers; do behind $name $node; done
     start_again $peers

@@ -9,7 +9,7 @@ case_behind_nodes() {
   peers=$(followers)
   # shellcheck disable=SC2086
   {
-    for name in $nodes; do set_up $name $STATIC; start_node $name; done
+    for name in $nodes; do set_up $name $STATIC $RELAY; start_node $name; done
     for name in $peers; do behind $name $nodes; done
     start_again $peers
     report 22 "$(wc -w <<< "$peers") Fabric peers with every orderer's address overridden by two nodes, policy simple" same_chains 120 $peers $nodes

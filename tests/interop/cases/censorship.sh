@@ -6,7 +6,7 @@ case_censorship() {
   if [ "$BFT" != 1 ]; then row 21 "BFT, one override" "not checked" "BFT=1 starts SmartBFT orderers, with Fabric 3"; return; fi
   local node=peer5.org1 reader=peer2.org1 other=peer3.org1 name
   # shellcheck disable=SC2086
-  set_up $node $STATIC
+  set_up $node $STATIC $RELAY
   start_node $node
   until_true 60 equal_chains $node peer0.org1 > /dev/null
   report 21 "grapevine relay check" until_true 30 gv $node relay check

@@ -8,7 +8,7 @@ case_relay() {
   launch forwarder node -e "$FORWARDER" "$((BASE + 998))" "${ORDERER##*:}"
   wait_port "127.0.0.1:$((BASE + 998))" 10
   # shellcheck disable=SC2086
-  set_up $node $STATIC
+  set_up $node $STATIC $RELAY
   sed "s|^\( *\)addressOverrides: *$|&\n\1  - {from: \"$ORDERER\", to: \"127.0.0.1:$((BASE + 998))\", caCertsFile: $ORD_CA}\n\1  - {from: \"$other\", to: \"127.0.0.1:$((BASE + 998))\", caCertsFile: $ORD_CA}|" \
     "$FABRIC_CFG_PATH/core.yaml" > "$WORK/settings/$node.yaml"
   start_node $node
@@ -42,7 +42,7 @@ case_relay() {
   stop_one forwarder
   rm -rf "${DATA:?}/$node"
   # shellcheck disable=SC2086
-  set_up $node $STATIC CORE_PEER_GOSSIP_STATE_ENABLED=false
+  set_up $node $STATIC $RELAY CORE_PEER_GOSSIP_STATE_ENABLED=false
   start_node $node
   mark
   start $peer

@@ -17,7 +17,7 @@ case_relay_cost() {
     start_again $peers
     until_true 120 equal_chains $peers > /dev/null
     report relay "$(wc -w <<< "$peers") Fabric peers read from it" observed orderer $peers
-    set_up $node $STATIC
+    set_up $node $STATIC $RELAY
     start_node $node
     for name in $peers; do behind $name $node; done
     start_again $peers
