@@ -35,7 +35,7 @@ peer:
     pvtData:
       pullRetryThreshold: 60s
       pushAckTimeout: 3s
-      btlPullMargin: 10
+      # btlPullMargin is omitted: Fabric then takes 10, and Grapevine 0, with which queries do not lack short-lived rows.
       reconciliationEnabled: true
       transientstoreMaxBlockRetention: 20000
       implicitCollectionDisseminationPolicy: {requiredPeerCount: 0, maxPeerCount: 1}

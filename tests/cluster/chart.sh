@@ -107,11 +107,14 @@ has image.repository=own "image: own:$version"
 has image.tag=mybuild 'image: registry.example.com/grapevine:mybuild'
 has 'image.pullPolicy=Always,image.pullSecrets[0]=a' "image: registry.example.com/grapevine:$version"
 
-# The peer only warns of a retired key, so the chart passes it on and changes nothing else.
+# The tests of the configuration read the recorded file.
 core_file() { render "$1" | sed -n '/org1-0.yaml: |/,/org1-1.yaml: |/s/^    //p'; }
+recorded=$source/tests/releases/configurations/chart-0.8.yaml
+core_file image.tag= | diff "$recorded" - || fail "the chart's file is not the recorded one"
+# The peer only warns of a retired key, so the chart passes it on and changes nothing else.
 for value in 0.3 0.7 9.9; do
   has "config.grapevine.compatibility=$value" "compatibility: \"$value\""
-  core_file "config.grapevine.compatibility=$value" | grep -v compatibility | diff <(core_file image.tag=) - ||
+  core_file "config.grapevine.compatibility=$value" | grep -v compatibility | diff "$recorded" - ||
     fail "a retired key changes the other settings"
 done
 
