@@ -10,6 +10,7 @@
 #include "choices.h"
 #include "simulation/adversary.h"
 #include "simulation/gossip_network.h"
+#include "simulation/gossip_peer.h"
 #include "target.h"
 
 namespace {

@@ -28,7 +28,7 @@ struct NodeNetworkOptions {
   node::ChannelPeerConfig channel = Elected();  // every peer's, unless AddPeer gives another
   NetworkConfig network{};
   HostOptions host{};
-  std::function<std::unique_ptr<privatedata::CommittedChain>(const ledger::Ledger& ledger)> judge{};
+  std::function<std::unique_ptr<follower::JudgedState>(const ledger::Ledger& ledger)> judge{};
   std::function<void(std::size_t index, NodePeerOptions& peer)> adjust{};  // This optional hook changes single peers.
 
   // Dynamic election and state transfer.

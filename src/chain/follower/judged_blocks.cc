@@ -58,12 +58,6 @@ Bytes Serialize(ledger::BlockView& block, const state::BlockVerdict& verdict) {
 
 }  // namespace
 
-Result<Bytes> WithVerdict(const Bytes& block, const state::BlockVerdict& verdict) {
-  auto view = ledger::ParseBlock(block);
-  if (!view) return std::unexpected(view.error());
-  return Serialize(*view, verdict);
-}
-
 Result<Bytes> JudgedBlocks::Fill(const Bytes& block) const {
   auto view = ledger::ParseBlock(block);
   if (!view) return std::unexpected(view.error());

@@ -54,9 +54,6 @@ struct OpenState {
   std::optional<SnapshotSource> beginning_files{};  // The files of `beginning` are kept here.
 };
 
-// The serialised common.Block with other content in slots 2 and 4.
-base::Result<base::Bytes> WithVerdict(const base::Bytes& block, const state::BlockVerdict& verdict);
-
 // A value: copy it into jobs, any thread. All calls block on the disk.
 class JudgedBlocks : public JudgedState {
  public:
@@ -73,6 +70,7 @@ class JudgedBlocks : public JudgedState {
   const SnapshotInfo* beginning() const override;
   base::Result<std::shared_ptr<const JudgedState>> Freeze() const override;
   base::Result<base::Bytes> Read(std::uint64_t number) const override;
+  base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const override;
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const override;
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const override;
   base::Result<base::Bytes> ReadEnvelope(const ledger::TransactionLocation& location) const override {
@@ -118,9 +116,6 @@ class JudgedBlocks : public JudgedState {
   // Reads blocks for other peers: first to last, both included, which are in the ledger. Both slots are empty where
   // nothing is known. Stops as Ledger::ReadBlocks does.
   base::Result<std::vector<base::Bytes>> ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
-
-  // Reads like BlockReader::ReadRun, but only validated blocks, with their codes and commit hashes.
-  base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
 
   // Returns the validation codes and the commit hash of a block, without reading the block.
   base::Result<state::BlockVerdict> ReadVerdict(std::uint64_t number) const;

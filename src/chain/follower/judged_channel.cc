@@ -4,51 +4,19 @@
 
 namespace grapevine::follower {
 
-JudgedChannel& JudgedChannel::operator=(const JudgedChannel& other) {
-  if (this == &other) return *this;
-  executor_ = other.executor_;
-  workers_ = other.workers_;
-  state_ = other.state_;
-  current_height_ = other.current_height_;
-  tip_ = other.tip_;
-  return *this;
-}
-
 void JudgedChannel::Advance(Tip tip) {
   const bool has_grown = tip.height > tip_.height;
   tip_ = std::move(tip);
   if (has_grown) observers_.Tell();
 }
 
-std::optional<SnapshotBlock> JudgedChannel::snapshot_block() const {
-  if (!has_state()) return std::nullopt;
-  const auto state = state_();
-  const SnapshotInfo* const beginning = state->beginning();
-  if (beginning == nullptr || (state->first_block() > 0 && state->first_block() <= beginning->last_block))
-    return std::nullopt;
-  return SnapshotBlock{.hash = beginning->last_block_hash, .previous_hash = beginning->previous_block_hash};
-}
-
 base::Handle JudgedChannel::ReadBlock(std::uint64_t number, BlockDone done) {
   return ReadOne([number](const JudgedState& state) { return state.Read(number); }, std::move(done));
-}
-
-base::Handle JudgedChannel::ReadBlockByHash(std::string header_hash, BlockDone done) const {
-  return ReadOne([hash = std::move(header_hash)](const JudgedState& state) { return state.ReadByHash(hash); },
-                 std::move(done));
 }
 
 base::Handle JudgedChannel::ReadBlockByTransactionId(std::string id, BlockDone done) const {
   return ReadOne([id = std::move(id)](const JudgedState& state) { return state.ReadByTransactionId(id); },
                  std::move(done));
-}
-
-base::Handle JudgedChannel::ReadBlockByHash(std::string header_hash, BlockDone done) {
-  return std::as_const(*this).ReadBlockByHash(std::move(header_hash), std::move(done));
-}
-
-base::Handle JudgedChannel::ReadBlockByTransactionId(std::string id, BlockDone done) {
-  return std::as_const(*this).ReadBlockByTransactionId(std::move(id), std::move(done));
 }
 
 base::Handle JudgedChannel::ReadOne(std::move_only_function<base::Result<base::Bytes>(const JudgedState&)> read,
@@ -113,7 +81,7 @@ std::optional<base::Handle> JudgedChannel::RequireHeight(std::uint64_t wanted, R
 
 std::optional<base::Handle> JudgedChannel::WaitFor(std::optional<std::uint64_t> wanted, bool is_required,
                                                    Reached done) {
-  if (!current_height_ || (wanted && tip_.height >= *wanted)) return std::nullopt;
+  if (wanted && tip_.height >= *wanted) return std::nullopt;
   struct Wait {
     Reached done;
     base::Handle growth{};

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <type_traits>
-#include <typeinfo>
 #include <utility>
 
 #include "base/environment.h"
@@ -16,12 +15,6 @@
 #include "follower/judged_state.h"
 
 namespace grapevine::follower {
-
-// What a snapshot tells of its last block, which is not here: hashes of headers, raw.
-struct SnapshotBlock {
-  std::string hash;
-  std::string previous_hash;
-};
 
 // Its owner moves it forward; node::FollowedChannel does so behind a follower. One executor.
 class JudgedChannel : public ChannelBlocks {
@@ -46,8 +39,8 @@ class JudgedChannel : public ChannelBlocks {
         workers_(&environment.workers),
         state_(std::move(state)),
         current_height_(std::move(current_height)) {}
-  // An assignment copies the tip and the source of the state, but not the observers.
-  JudgedChannel& operator=(const JudgedChannel& other);
+  JudgedChannel(const JudgedChannel&) = delete;
+  JudgedChannel& operator=(const JudgedChannel&) = delete;
 
   // Tells the observers of growth within this call, unless the height stays the same. It must not fall.
   void Advance(Tip tip);
@@ -56,7 +49,7 @@ class JudgedChannel : public ChannelBlocks {
   std::uint64_t first_block() const override { return tip_.first_block; }
   msp::ChannelConfigPtr config() const override { return tip_.config; }
   // Returns the number of the newest validated configuration block.
-  virtual std::uint64_t config_number() const { return tip_.config_number; }
+  std::uint64_t config_number() const { return tip_.config_number; }
   // Returns false while config() is newer than the configuration in the world state.
   virtual bool is_config_validated() const { return true; }
   // Returns whether the world state may be older than one that this peer has answered from before.
@@ -71,24 +64,12 @@ class JudgedChannel : public ChannelBlocks {
   bool is_disputed() const { return first_disputed() != UINT64_MAX; }
   // Fails with kUnavailable if applications must not be told the outcome of this block.
   base::Result<void> CheckUndisputed(std::uint64_t block) const;
-  // Returns block first_block() - 1; nothing if the chain does not begin with a snapshot, or the state is not open.
-  virtual std::optional<SnapshotBlock> snapshot_block() const;
   base::Handle OnGrowth(std::function<void()> grown) override { return observers_.Add(std::move(grown)); }
-
-  // Returns whether streams of events may read several blocks at once from the state, instead of calling ReadBlock.
-  // That is false for a derived class, which may have its own ReadBlock, unless it overrides this function too.
-  virtual bool reads_blocks_from_state() const { return has_state() && typeid(*this) == typeid(JudgedChannel); }
 
   // JudgedState says what these read.
   base::Handle ReadBlock(std::uint64_t number, BlockDone done) override;
-  base::Handle ReadBlockByHash(std::string header_hash, BlockDone done) const;
   base::Handle ReadBlockByTransactionId(std::string id, BlockDone done) const;
-  // The services call these overloads, which a derived class may override. They call the const functions.
-  virtual base::Handle ReadBlockByHash(std::string header_hash, BlockDone done);
-  virtual base::Handle ReadBlockByTransactionId(std::string id, BlockDone done);
 
-  // Returns false if the object was made without a state. ReadState must not be called on such an object.
-  bool has_state() const { return state_ != nullptr; }
   // Runs `job` on a worker with what is judged now; `done` gets what it returns. A job that returns
   // base::Result<base::Bytes> does not run while the state is not open: `done` gets kUnavailable.
   template <typename Job, typename Done>
@@ -114,7 +95,7 @@ class JudgedChannel : public ChannelBlocks {
   // Returns the height that a request should wait for now, or nothing if the channel refuses requests.
   std::optional<std::uint64_t> current_height() const {
     if (is_disputed()) return std::nullopt;
-    return current_height_ ? current_height_() : height();
+    return current_height_();
   }
   // Returns the error with which a request fails if there is no such height.
   base::Error NotCurrent() const;
@@ -128,11 +109,6 @@ class JudgedChannel : public ChannelBlocks {
   std::optional<base::Handle> AwaitHeight(std::optional<std::uint64_t> wanted, Reached done);
 
  protected:
-  // Makes a channel without a state. The derived class overrides the functions that its users call: config and
-  // OpenState for an endorser, and those about blocks for the services.
-  JudgedChannel() = default;
-  JudgedChannel(const JudgedChannel& other) : ChannelBlocks(other) { *this = other; }
-
   // Runs `job` with the state on a worker, then `done` on the executor.
   using StateTask = std::move_only_function<void(const JudgedState&)>;
   virtual base::Handle RunJob(StateTask job, base::Task done) const;
@@ -144,8 +120,8 @@ class JudgedChannel : public ChannelBlocks {
   std::optional<base::Handle> WaitFor(std::optional<std::uint64_t> wanted, bool is_required, Reached done);
   base::Handle Freeze(UseState use, base::Task done) const;
 
-  base::Executor* executor_ = nullptr;
-  base::Workers* workers_ = nullptr;
+  base::Executor* executor_;
+  base::Workers* workers_;
   GetJudgedState state_;
   GetCurrentHeight current_height_;
   Tip tip_;

@@ -16,6 +16,11 @@ HashedKey ToHashedKey(base::ByteView key_hash, const state::StoredValue& value) 
 
 }  // namespace
 
+base::Result<ledger::BlockRun> JudgedState::ReadRun(std::uint64_t first, std::uint64_t last,
+                                                    std::size_t max_bytes) const {
+  return ledger::ReadRunSingly(first, last, max_bytes, [this](std::uint64_t number) { return Read(number); });
+}
+
 base::Result<ledger::TransactionLocation> JudgedState::FindValidated(base::ByteView id) const {
   const auto block = ReadByTransactionId(id);
   if (!block) return std::unexpected(block.error());

@@ -15,6 +15,7 @@
 #include "base/result.h"
 #include "follower/snapshot_info.h"
 #include "ledger/block_index.h"
+#include "ledger/block_run.h"
 #include "state/state_reader.h"
 #include "validation/key_change.h"
 
@@ -41,24 +42,14 @@ struct HashedKey {
   std::uint64_t transaction = 0;
 };
 
-// A derived class overrides either the const or the non-const overload of a function, and g++ would warn of the other.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Woverloaded-virtual"
-
 // Shows the blocks below height(). Its world state may include a few later blocks, unless the view comes from Freeze.
 // Get one on the executor from a GetJudgedState, and pass it to the worker job that reads it. JudgedBlocks is the main
 // implementation.
 //
 // Use it on one thread at a time. All calls may block on the disk, and fail with kUnavailable while the state is not
-// open. A function that a derived class does not override answers as if there were no blocks and no keys.
+// open.
 class JudgedState : public state::StateReader {
  public:
-  base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
-  base::Result<void> Scan(
-      base::ByteView name_space, base::ByteView start, base::ByteView end,
-      const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const override;
-  base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
-
   virtual bool is_open() const { return true; }
   virtual std::uint64_t height() const = 0;
   // Returns the number of the first block that can be read. It is 0 unless the peer joined from a snapshot.
@@ -66,28 +57,30 @@ class JudgedState : public state::StateReader {
   // Returns the snapshot from which the peer joined. It is null if there is none, or while the state is not open.
   virtual const SnapshotInfo* beginning() const { return nullptr; }
   // Returns a view of the newest state that does not change any more. Holding it does not delay validation.
-  virtual base::Result<std::shared_ptr<const JudgedState>> Freeze() const;
+  virtual base::Result<std::shared_ptr<const JudgedState>> Freeze() const = 0;
 
   // These read a serialised common.Block with this peer's validation codes and commit hash. They fail with kNotFound if
   // no validated block matches, and with kInvalid for a transaction from before the snapshot. If several transactions
   // have the same id, the first one counts.
-  virtual base::Result<base::Bytes> Read(std::uint64_t number) const;
-  base::Result<base::Bytes> ReadBlock(std::uint64_t number) const { return Read(number); }
-  virtual base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
-  virtual base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const;
+  virtual base::Result<base::Bytes> Read(std::uint64_t number) const = 0;
+  virtual base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const = 0;
+  virtual base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const = 0;
+  // Reads a run of validated blocks as BlockReader::ReadRun does, with their codes and commit hashes. Unless a derived
+  // class has a faster way, it calls Read for each.
+  virtual base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
   // Finds the first transaction with this id, or fails with kNotFound if no validated block has it.
-  virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const;
+  virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const = 0;
   // Works like FindTransaction, but the result has this peer's validation code. The errors are those of
   // ReadByTransactionId, which is called unless a derived class can do without the block.
   virtual base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const;
   // Reads the serialised common.Envelope at a location from FindValidated. A derived class may do without the block.
   virtual base::Result<base::Bytes> ReadEnvelope(const ledger::TransactionLocation& location) const;
   // Returns whether a valid or invalid transaction with this id exists, in a block or in the snapshot.
-  virtual base::Result<bool> HasTransaction(base::ByteView id) const;
+  virtual base::Result<bool> HasTransaction(base::ByteView id) const = 0;
 
   // Lists up to `max` valid transactions that wrote or deleted a public key, newest first.
   virtual base::Result<std::vector<state::Version>> VersionsOf(base::ByteView chaincode, base::ByteView key,
-                                                               std::size_t max) const;
+                                                               std::size_t max) const = 0;
   // Reads from their blocks what these transactions did to the key.
   virtual base::Result<std::vector<validation::KeyChange>> ReadChanges(base::ByteView chaincode, base::ByteView key,
                                                                        std::span<const state::Version> versions) const;
@@ -99,10 +92,10 @@ class JudgedState : public state::StateReader {
   virtual base::Result<validation::KeyHistory> ReadHistory(base::ByteView chaincode, base::ByteView key) const;
 
   // Lists the chaincodes that `_lifecycle` or the legacy lifecycle has defined, in order of name.
-  virtual base::Result<std::vector<std::string>> Chaincodes() const;
+  virtual base::Result<std::vector<std::string>> Chaincodes() const = 0;
   // Returns the chaincode's serialised protos.CollectionConfigPackage that applies to the transactions of `block`, or
   // the newest one if `block` is above the height. It is empty if there is none.
-  virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const;
+  virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const = 0;
   // Returns the collection's key with this hash, or nullopt if there is none.
   base::Result<std::optional<HashedKey>> KeyOf(base::ByteView chaincode, base::ByteView collection,
                                                base::ByteView key_hash) const;
@@ -128,17 +121,6 @@ class JudgedState : public state::StateReader {
     return {};
   }
 
-  // The private data library calls these non-const overloads, because programs written for earlier releases override
-  // them (as privatedata::CommittedChain). By default each calls the const function of the same name.
-  virtual base::Result<base::Bytes> ReadBlock(std::uint64_t number);
-  virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id);
-  virtual base::Result<std::vector<std::string>> Chaincodes();
-  virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block);
-  virtual base::Result<std::optional<HashedKey>> KeyOf(base::ByteView chaincode, base::ByteView collection,
-                                                       base::ByteView key_hash);
-  virtual base::Result<std::vector<HashedKey>> KeysOf(base::ByteView chaincode, base::ByteView collection,
-                                                      const std::string& after, std::size_t max);
-
   // Returns the database of a view that Freeze has made, in which rich queries find their indexes, or null if there is
   // none. It lives as long as this object.
   virtual const OpenState* frozen_state() const { return nullptr; }
@@ -150,8 +132,6 @@ class JudgedState : public state::StateReader {
     return nullptr;
   }
 };
-
-#pragma GCC diagnostic pop
 
 // Returns a view of what is validated now, for one worker job. It is called on the executor.
 using GetJudgedState = std::function<std::unique_ptr<JudgedState>()>;

@@ -37,17 +37,11 @@ class BlockSink {
   // The size of the blocks that wait for earlier blocks, for verification or for the disk.
   virtual std::size_t pending_bytes() const = 0;
 
-  // An implementation overrides one of the next two functions, and each calls the other by default. Only programs
-  // written against the first release override the second one.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Woverloaded-virtual"
   // Takes a block whose header may say anything: it is checked here. `done` runs once, as an event of
   // its own. Destroying the handle forgets the verdict, not the block.
   // Other peers wait for a block of kGossip, so any number is verified at once: success says this copy is valid under
   // the configuration in force. It is kept if its number is below limit(), without regard to pending_bytes().
-  virtual base::Handle Offer(std::uint64_t number, msp::Block block, BlockOrigin origin, Verdict done);
-  virtual base::Handle Offer(std::uint64_t number, base::Bytes block, BlockOrigin origin, Verdict done);
-#pragma GCC diagnostic pop
+  virtual base::Handle Offer(std::uint64_t number, msp::Block block, BlockOrigin origin, Verdict done) = 0;
 };
 
 }  // namespace grapevine::ledger

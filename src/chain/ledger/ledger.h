@@ -94,12 +94,6 @@ class Ledger {
   base::Handle Store(msp::Block block, base::Task stored);
   // Returns an error while the blocks passed to Store cannot be written, or take too long.
   const base::Result<void>& health() const { return health_; }
-  // Replaces these three values of the LedgerConfig.
-  void SetPauses(base::Duration first_retry, base::Duration last_retry, base::Duration slow_commit) {
-    config_.first_retry = first_retry;
-    config_.last_retry = last_retry;
-    config_.slow_commit = slow_commit;
-  }
   // Drops the waiting blocks, so that the folder can be opened again; no more may be appended. `closed` runs in a later
   // event, once no write is in progress. Destroying the ledger after that releases the folder.
   void Close(base::Task closed);

@@ -44,20 +44,14 @@ class MessageCrypto {
   virtual base::Handle VerifyByChannel(std::string channel, base::Bytes identity, base::Bytes signature,
                                        base::Bytes message, Done<void> done) = 0;
   // Whether the signature satisfies `policy`, a serialised common.SignaturePolicyEnvelope, under the MSPs of `channel`.
-  // Such policies say which peers may have the private data of a collection. The default answers kDenied.
+  // Such policies say which peers may have the private data of a collection.
   virtual base::Handle VerifyByPolicy(std::string channel, base::Bytes policy, base::Bytes identity,
-                                      base::Bytes signature, base::Bytes message, Done<void> done);
+                                      base::Bytes signature, base::Bytes message, Done<void> done) = 0;
   // Signature of the local signing identity over `message`.
   virtual base::Handle Sign(base::Bytes message, Done<base::Bytes> done) = 0;
 
-  // An implementation overrides one of the next two functions, and each calls the other by default. Only programs
-  // written against the first release override the second one.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Woverloaded-virtual"
   // The hash link to the previous block is the ledger's business.
-  virtual base::Handle VerifyBlock(std::string channel, std::uint64_t number, Block block, Done<void> done);
-  virtual base::Handle VerifyBlock(std::string channel, std::uint64_t number, base::Bytes block, Done<void> done);
-#pragma GCC diagnostic pop
+  virtual base::Handle VerifyBlock(std::string channel, std::uint64_t number, Block block, Done<void> done) = 0;
 
   // Header and metadata of a block that came without its data.
   virtual base::Handle VerifyBlockAttestation(std::string channel, base::Bytes block, Done<void> done) = 0;

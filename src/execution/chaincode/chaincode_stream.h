@@ -65,8 +65,6 @@ struct Request {
 using Responder = std::move_only_function<void(base::Result<std::string> payload)>;
 // Answers a request, at once or later; what is destroyed with the handle does not respond any more.
 using ServeRequest = std::function<base::Handle(const Request& request, Responder respond)>;
-// Does the same with a decoded request, which costs more.
-using AnswerRequest = std::function<base::Handle(Message request, Responder respond)>;
 // Gets the message with which the chaincode ended: COMPLETED, or ERROR with a text.
 using Ended = std::move_only_function<void(base::Result<Message>)>;
 
@@ -101,8 +99,6 @@ class ChaincodeStream final : private base::StreamHandler {
   // Messages name only the channel and the id, so two executions of a transaction cannot be told apart. A repeated
   // transaction therefore first waits, for at most `timeout`, until the chaincode has ended the abandoned execution.
   base::Handle Execute(Invocation invocation, base::Duration timeout, ServeRequest answer, Ended ended);
-  // Does the same, and decodes each request.
-  base::Handle Invoke(Invocation invocation, base::Duration timeout, AnswerRequest answer, Ended ended);
   std::size_t running() const { return transactions_.size(); }
   // Forgets all running transactions, and returns their `ended` for the caller to run. Each becomes null when the
   // handle of its invocation is destroyed.

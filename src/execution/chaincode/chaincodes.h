@@ -44,8 +44,6 @@ class Chaincodes {
   // stream. kCancelled means that the process was replaced at the monitor's request, because it was stuck in another
   // transaction. Destroying the handle abandons the invocation.
   base::Handle Execute(const std::string& package_id, Invocation invocation, ServeRequest answer, Ended ended);
-  // Works like Execute, but decodes each request before passing it to `answer`.
-  base::Handle Invoke(const std::string& package_id, Invocation invocation, AnswerRequest answer, Ended ended);
 
   // Sets the packages that will be invoked from now on. Those that were not in the previous set and are not running are
   // launched one after another, or at once if they are invoked. The streams of other packages are closed when idle.

@@ -14,11 +14,11 @@
 #include "base/transport.h"
 #include "chaincode/chaincodes.h"
 #include "chaincode/installed_packages.h"
-#include "endorsement/channel.h"
 #include "endorsement/collections.h"
 #include "endorsement/package_indexes.h"
 #include "endorsement/private_set_sink.h"
 #include "endorsement/system_chaincode.h"
+#include "follower/judged_channel.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"
@@ -104,7 +104,7 @@ class Endorser {
   Endorser& operator=(const Endorser&) = delete;
 
   // Starts endorsing on a channel, which is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, Channel& channel);
+  void AddChannel(const std::string& name, follower::JudgedChannel& channel);
   // Stops endorsing on a channel. Its proposals are answered with UNAVAILABLE, including those in progress.
   void RemoveChannel(const std::string& name);
   // Lets `chaincode` answer under a system chaincode's name. It is borrowed until RemoveSystemChaincode.
@@ -113,7 +113,7 @@ class Endorser {
   // Lets proposals to system chaincodes name this channel, whether or not transactions are endorsed in it. `channel` is
   // borrowed until the next call with this name. Passing null ends the channel's proposals in progress with
   // UNAVAILABLE.
-  void SetQueriedChannel(const std::string& name, Channel* channel);
+  void SetQueriedChannel(const std::string& name, follower::JudgedChannel* channel);
 
   // Endorses a serialised protos.SignedProposal. `done` runs once, in a later event, with the answer of
   // /protos.Endorser/ProcessProposal. Destroying the handle suppresses it.
@@ -134,9 +134,6 @@ class Endorser {
   using IndexSource =
       std::function<std::shared_ptr<const PackageIndexes>(const std::string& channel, const std::string& chaincode)>;
   void SetIndexSource(IndexSource source);
-
-  // The result expires when the endorser is destroyed.
-  std::weak_ptr<const bool> Watch() const { return lifetime_.Watch(); }
 
  private:
   void Leave(const std::string& channel);

@@ -52,8 +52,8 @@ struct EndorserContext {
   mutable Searches searches{config.max_searches};
   mutable Searches collection_scans{1};  // A collection without an index takes long to read, and tens of megabytes.
   mutable std::set<std::string> told_of_index{};  // the chaincodes whose missing index the log has named
-  std::map<std::string, Channel*> channels{};
-  std::map<std::string, Channel*> queried_channels{};
+  std::map<std::string, follower::JudgedChannel*> channels{};
+  std::map<std::string, follower::JudgedChannel*> queried_channels{};
   std::map<std::string, SystemChaincode*> system_chaincodes{};
   Endorser::IndexSource index_source{};
   mutable std::map<std::string, base::LogLimit> scan_warnings{};           // by chaincode
@@ -61,12 +61,12 @@ struct EndorserContext {
   mutable std::map<std::string, std::uint64_t> overdue_heights{};  // by channel; an evaluation has waited in vain
   mutable std::map<std::string, base::LogLimit> cut_warnings{};    // by chaincode
 
-  Channel* Find(const std::string& channel) const {
+  follower::JudgedChannel* Find(const std::string& channel) const {
     const auto found = channels.find(channel);
     return found == channels.end() ? nullptr : found->second;
   }
   // Returns the channel in which a proposal to this chaincode is answered; null if there is none.
-  Channel* FindFor(const std::string& chaincode, const std::string& channel) const {
+  follower::JudgedChannel* FindFor(const std::string& chaincode, const std::string& channel) const {
     if (executes() && !system_chaincodes.contains(chaincode)) return Find(channel);
     const auto found = queried_channels.find(channel);
     return found == queried_channels.end() ? Find(channel) : found->second;
@@ -91,12 +91,13 @@ struct Scope {
   const msp::ChannelConfigPtr config;
   std::vector<msp::IdentityPtr> signers;  // the proposal's signers under this configuration
   const std::shared_ptr<Simulation> simulation;
-  base::JobSequence jobs;                // the jobs that use it
-  std::shared_ptr<Execution> record;     // null unless the endorser has an observer; used on the executor
-  std::shared_ptr<Scope> caller;         // the scope of the calling chaincode, if that runs in another channel
-  std::string unavailable;               // why the proposal gets UNAVAILABLE; empty if it does not
-  std::weak_ptr<AdmittedCall> call;      // empty without admission control, and in the scope of a called chaincode
-  std::uint64_t collections_height = 0;  // Channel::collections_height of all chaincodes when the scope began
+  base::JobSequence jobs;             // the jobs that use it
+  std::shared_ptr<Execution> record;  // null unless the endorser has an observer; used on the executor
+  std::shared_ptr<Scope> caller;      // the scope of the calling chaincode, if that runs in another channel
+  std::string unavailable;            // why the proposal gets UNAVAILABLE; empty if it does not
+  std::weak_ptr<AdmittedCall> call;   // empty without admission control, and in the scope of a called chaincode
+  std::uint64_t collections_height =
+      0;  // follower::JudgedChannel::collections_height of all chaincodes when the scope began
   std::optional<CollectionChange> missed_change;  // The proposal must be executed again after this change.
 
   // Returns the call for which the transaction runs; null if there is none. Call it on the executor.

@@ -47,23 +47,10 @@ class PrivateSetSink {
                                   std::move_only_function<void(base::Result<void>)> done) = 0;
   // Waits, for a bounded time, while any of the sets is on its way to this peer. Returns nothing if none is, and `done`
   // does not run then. Otherwise it runs as for Distribute. An error, in the result or for `done`, makes the proposal
-  // end with UNAVAILABLE. By default it calls the next two functions, which released programs override.
+  // end with UNAVAILABLE.
   using Awaited = std::function<void(const base::Result<void>&)>;
   virtual base::Result<std::optional<base::Handle>> AwaitSets(const std::string& channel, const NeededSets& sets,
-                                                              Awaited done);
-
-  // Waits, for a bounded time, for the private data of the blocks below `height` that is on its way to this peer.
-  // Returns nothing if there is none, and `done` does not run then. Otherwise it runs as for Distribute.
-  virtual std::optional<base::Handle> AwaitCommitted(const std::string& /*channel*/, std::uint64_t /*height*/,
-                                                     std::function<void()> /*done*/) {  // NOLINT(performance-*)
-    return std::nullopt;
-  }
-  // Fails with kUnavailable if a query over the collection, in the world state of this height, would lack rows that
-  // are on their way to this peer's store.
-  virtual base::Result<void> CheckComplete(const std::string& /*channel*/, std::uint64_t /*height*/,
-                                           base::ByteView /*chaincode*/, base::ByteView /*collection*/) const {
-    return {};
-  }
+                                                              Awaited done) = 0;
 };
 
 }  // namespace grapevine::endorsement

@@ -212,10 +212,10 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
                                                      .packages = context_.installed(),
                                                      .known = context_.chaincodes.Find(channel_, chaincode),
                                                      .is_evaluation = is_evaluation_});
-  if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace && judged_->has_state()) {
+  if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace) {
     return LookUpId(found, std::move(check));
   }
-  UseState use = [found, check = std::move(check)](Result<std::shared_ptr<const StateSnapshot>> state) mutable {
+  UseState use = [found, check = std::move(check)](Result<std::shared_ptr<const follower::JudgedState>> state) mutable {
     if (!state) {
       found->readable = std::unexpected(state.error());
       return;
@@ -255,7 +255,7 @@ bool ProposalRun::IsNew(const follower::JudgedState& state, LookUp& found) {
   return is_taken && !*is_taken;
 }
 
-void ProposalRun::LookUpIn(std::shared_ptr<const StateSnapshot> state, LookUp& found) {
+void ProposalRun::LookUpIn(std::shared_ptr<const follower::JudgedState> state, LookUp& found) {
   const Proposal& proposal = **found.proposal;
   found.simulation = std::make_shared<Simulation>(std::move(state), proposal.transaction_id);
   if (found.is_evaluation) found.simulation->IgnoreReads();
@@ -457,7 +457,7 @@ void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
   const auto reached = [this](const Result<void>& outcome) {
     outcome ? Check(TargetOf(signed_proposal_)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
-  Channel* const channel = context_.Find(change.channel);
+  follower::JudgedChannel* const channel = context_.Find(change.channel);
   auto waiting = channel != nullptr ? channel->RequireHeight(channel->collections_height(change.chaincode), reached)
                                     : std::nullopt;
   if (!waiting) return reached({});

@@ -41,7 +41,7 @@ class ProposalRun {
 
  private:
   using CheckedProposal = std::expected<std::shared_ptr<const Proposal>, Refusal>;
-  using UseState = Channel::UseState;
+  using UseState = follower::JudgedChannel::UseState;
 
   // What an endorsement says, and what its transaction needs.
   struct Endorsement {
@@ -79,7 +79,7 @@ class ProposalRun {
   void LookUpId(const std::shared_ptr<LookUp>& found, std::move_only_function<CheckedProposal()> check);
   // These run on a worker.
   static bool IsNew(const follower::JudgedState& state, LookUp& found);
-  static void LookUpIn(std::shared_ptr<const StateSnapshot> state, LookUp& found);
+  static void LookUpIn(std::shared_ptr<const follower::JudgedState> state, LookUp& found);
   static base::Result<InvocableChaincode> FindChaincode(const std::string& name, const LookUp& found);
   void LookedUp(LookUp found);
   void Invoke();
@@ -121,14 +121,14 @@ class ProposalRun {
   bool is_evaluation_ = false;
   bool is_successful_ = false;
   bool has_awaited_change_ = false;  // The chaincode runs for the second time.
-  // These are Channel::collections_height before the state was opened.
+  // These are follower::JudgedChannel::collections_height before the state was opened.
   std::uint64_t own_collections_height_ = 0;
   std::uint64_t any_collections_height_ = 0;
 
-  std::string channel_;           // the channel that it names
-  Channel* judged_ = nullptr;     // that channel; null if it is not served
-  msp::ChannelConfigPtr config_;  // that channel's configuration
-  msp::IdentityPtr known_;        // the creator, if its earlier proposals were valid
+  std::string channel_;                        // the channel that it names
+  follower::JudgedChannel* judged_ = nullptr;  // that channel; null if it is not served
+  msp::ChannelConfigPtr config_;               // that channel's configuration
+  msp::IdentityPtr known_;                     // the creator, if its earlier proposals were valid
   std::shared_ptr<const Proposal> proposal_;
   std::shared_ptr<Scope> scope_;  // null without a simulation
   std::uint64_t height_ = 0;      // the height at which it is simulated

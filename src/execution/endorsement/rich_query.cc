@@ -146,7 +146,7 @@ class RichRows final : public RowSource {
   }
 
   Result<void> Scan(const Visit& visit) const {
-    const StateSnapshot& state = simulation_.state();
+    const follower::JudgedState& state = simulation_.state();
     if (!query_.collection.empty()) {
       return state.ScanPrivate(query_.chaincode, query_.collection, next_, end_,
                                [&](ByteView key, ByteView value) { return visit(key, value, {}, {}); });
@@ -324,7 +324,7 @@ class RichRows final : public RowSource {
   }
 
   Result<Row> ReadPrivate(const Ranked& row) const {
-    const StateSnapshot& state = simulation_.state();
+    const follower::JudgedState& state = simulation_.state();
     auto held = state.ReadPrivate(query_.chaincode, query_.collection, row.id);
     if (!held) return std::unexpected(held.error());
     std::string value = *held ? std::move((*held)->value) : std::string();

@@ -123,7 +123,7 @@ class PublicRange final : public RowSource {
     return {};
   }
 
-  const StateSnapshot& state_;
+  const follower::JudgedState& state_;
   const StateDatabase database_;
   const std::size_t max_rows_at_once_;
   RangeRecord* const record_;  // null if reads are not recorded
@@ -139,8 +139,8 @@ class PublicRange final : public RowSource {
 
 class PrivateRange final : public RowSource {
  public:
-  PrivateRange(const StateSnapshot& state, StateDatabase database, std::string chaincode, std::string collection,
-               std::string start, std::string end, std::size_t max)
+  PrivateRange(const follower::JudgedState& state, StateDatabase database, std::string chaincode,
+               std::string collection, std::string start, std::string end, std::size_t max)
       : state_(state),
         database_(database),
         chaincode_(std::move(chaincode)),
@@ -192,7 +192,7 @@ class PrivateRange final : public RowSource {
     return rows_.emplace_back(row.Take()).size();
   }
 
-  const StateSnapshot& state_;
+  const follower::JudgedState& state_;
   const StateDatabase database_;
   const std::string chaincode_;
   const std::string collection_;
@@ -209,7 +209,7 @@ class PrivateRange final : public RowSource {
 
 class History final : public RowSource {
  public:
-  History(const StateSnapshot& state, std::string chaincode, std::string key, std::size_t max)
+  History(const follower::JudgedState& state, std::string chaincode, std::string key, std::size_t max)
       : state_(state), chaincode_(std::move(chaincode)), key_(std::move(key)), max_(max) {}
 
   Result<std::optional<ByteView>> Next() override {
@@ -247,7 +247,7 @@ class History final : public RowSource {
     return row.Integer(4, change.value ? 0 : 1).Take();
   }
 
-  const StateSnapshot& state_;
+  const follower::JudgedState& state_;
   const std::string chaincode_;
   const std::string key_;
   const std::size_t max_;
@@ -268,14 +268,14 @@ std::unique_ptr<RowSource> RangeOf(Simulation& simulation, StateDatabase databas
   return std::make_unique<PublicRange>(simulation, database, chaincode, start, end, rows);
 }
 
-std::unique_ptr<RowSource> PrivateRangeOf(const StateSnapshot& state, StateDatabase database,
+std::unique_ptr<RowSource> PrivateRangeOf(const follower::JudgedState& state, StateDatabase database,
                                           const std::string& chaincode, const std::string& collection,
                                           const std::string& start, const std::string& end, std::size_t max) {
   return std::make_unique<PrivateRange>(state, database, chaincode, collection, start, end, max);
 }
 
-std::unique_ptr<RowSource> HistoryOf(const StateSnapshot& state, const std::string& chaincode, const std::string& key,
-                                     std::size_t max) {
+std::unique_ptr<RowSource> HistoryOf(const follower::JudgedState& state, const std::string& chaincode,
+                                     const std::string& key, std::size_t max) {
   return std::make_unique<History>(state, chaincode, key, max);
 }
 

@@ -52,12 +52,12 @@ class RowSource {
 std::unique_ptr<RowSource> RangeOf(Simulation& simulation, state::StateDatabase database, const std::string& chaincode,
                                    const std::string& start, const std::string& end, std::int32_t page_size = 0);
 // What is here of a collection.
-std::unique_ptr<RowSource> PrivateRangeOf(const StateSnapshot& state, state::StateDatabase database,
+std::unique_ptr<RowSource> PrivateRangeOf(const follower::JudgedState& state, state::StateDatabase database,
                                           const std::string& chaincode, const std::string& collection,
                                           const std::string& start, const std::string& end, std::size_t max);
 // What became of a key, newest first.
-std::unique_ptr<RowSource> HistoryOf(const StateSnapshot& state, const std::string& chaincode, const std::string& key,
-                                     std::size_t max);
+std::unique_ptr<RowSource> HistoryOf(const follower::JudgedState& state, const std::string& chaincode,
+                                     const std::string& key, std::size_t max);
 
 // A serialised protos.QueryResponse. Nothing: a part of the work for it is done, and StateQueries::Continue does the
 // next.

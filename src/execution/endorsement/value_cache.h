@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "chaincode/chaincode_stream.h"
-#include "endorsement/state_snapshot.h"
+#include "follower/judged_state.h"
 
 namespace grapevine::endorsement {
 
@@ -41,20 +41,20 @@ class CachedForms {
  public:
   // Returns a value that was just read in the form that a Fabric peer would give; an empty one if the key does not
   // exist. `collection` is empty for the public state.
-  base::Result<std::string> Read(const StateSnapshot& state, base::ByteView collection, base::ByteView key,
+  base::Result<std::string> Read(const follower::JudgedState& state, base::ByteView collection, base::ByteView key,
                                  std::optional<state::StoredValue> stored);
   // A transaction deletes the key of a collection. Collections have no history that could tell of it later.
   void NoteDeletion(base::ByteView collection, base::ByteView key);
   // A transaction sets the key's policy.
-  void NotePolicy(const StateSnapshot& state, base::ByteView collection, base::ByteView key);
+  void NotePolicy(const follower::JudgedState& state, base::ByteView collection, base::ByteView key);
 
  private:
   friend class ValueCache;
 
   std::string NameOf(base::ByteView collection, base::ByteView key) const;
-  base::Result<bool> IsAsWritten(const StateSnapshot& state, base::ByteView key, const state::StoredValue& stored,
-                                 const std::optional<CachedKey>& cached);
-  base::Result<void> LookForPolicy(const StateSnapshot& state);
+  base::Result<bool> IsAsWritten(const follower::JudgedState& state, base::ByteView key,
+                                 const state::StoredValue& stored, const std::optional<CachedKey>& cached);
+  base::Result<void> LookForPolicy(const follower::JudgedState& state);
 
   bool is_enabled_ = false;
   std::string chaincode_;

@@ -47,7 +47,6 @@ class ElectorHost {
   virtual void Gained() = 0;
   virtual void Lost() = 0;
 };
-using Surroundings = ElectorHost;  // the former name, kept for programs
 
 // Dynamic election of one node in one channel. One executor; events and timers only. Destroying it ends it without a
 // word.

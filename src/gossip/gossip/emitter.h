@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "base/ring_queue.h"  // Released programs rely on this include.
 #include "wire/envelope.h"
 #include "wire/pki_id.h"
 

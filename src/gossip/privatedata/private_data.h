@@ -42,7 +42,7 @@ struct PrivateDataParts {
   FindUndefinedCollection is_undefined = {};
   // Gives access to the validated chain. If it is empty, pushed sets are only kept in the transient store until their
   // retention ends; nothing is committed or fetched.
-  GetCommittedChain chain = {};
+  follower::GetJudgedState chain = {};
   std::weak_ptr<const void>* previous_store = nullptr;  // see SetWriterParts
   // Returns a height from which on no stored block changes a collection. If this is empty, the ledger's height counts.
   std::function<std::uint64_t()> collections_height = {};
@@ -55,8 +55,8 @@ struct PrivateDataParts {
 // Use it on one executor. Destroying it keeps the stored data, and a later instance continues with that.
 class PrivateData {
  public:
-  // AwaitSets waits at most this long for a store that is failing or not open. It also bounds AwaitSettled, and one
-  // short round of asking.
+  // AwaitSets waits at most this long for a store that is failing or not open. It also bounds one short round of
+  // asking.
   static constexpr base::Duration kMaxWait = std::chrono::seconds(2);
   // Event listeners wait this long for the missing data of a new block if StoreConfig::pull_time is 0.
   static constexpr base::Duration kDefaultListenerWait = std::chrono::seconds(5);
@@ -157,17 +157,6 @@ class PrivateData {
   void AcceptLoss(const CollectionName& collection, std::uint64_t end, SetWriter::Done done) {
     writer_.AcceptLoss(collection, end, std::move(done));
   }
-
-  // The next four functions serve released programs. IsAwaited replaces them.
-  //
-  // Calls `done` once, in a later event, when no set of the transaction is awaited. Returns nullopt if none is now.
-  std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index, std::function<void()> done);
-  // Returns whether the private data of the blocks below `height` is stored, or was requested in vain.
-  bool IsSettled(std::uint64_t height) const;
-  // Calls `done` once, in a later event: at the next change after which IsSettled is true, or after kMaxWait.
-  base::Handle AwaitSettled(std::uint64_t height, std::function<void()> done);
-  // Fails with kUnavailable if a query over the collection at this height would lack rows that are still to come.
-  base::Result<void> CheckComplete(std::uint64_t height, base::ByteView chaincode, base::ByteView collection) const;
 
   // Returns how much the transient store holds: sets that were pushed and are not known to be committed.
   const StoreUse& use() const { return writer_.use(); }

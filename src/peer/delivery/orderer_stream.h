@@ -46,14 +46,8 @@ class OrdererStreamUser {
   // The request is on its way.
   virtual void OnOpened() = 0;
 
-  // An implementation overrides one of the next two functions, and each calls the other by default. Only programs
-  // written against the first release override the second one.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Woverloaded-virtual"
   // The next block; for headers only, perhaps without data. Shares the received message's buffer.
-  virtual void OnBlock(std::uint64_t number, msp::Block block);
-  virtual void OnBlock(std::uint64_t number, base::Bytes block);
-#pragma GCC diagnostic pop
+  virtual void OnBlock(std::uint64_t number, msp::Block block) = 0;
 
   // The last event.
   virtual void OnStreamFailed(DeliverFailure failure) = 0;

@@ -9,12 +9,23 @@
 #include "follower/collection_lookup.h"
 #include "node/blocks/block_repair.h"
 #include "node/blocks/block_upkeep.h"
-#include "node/judged_chain.h"
 #include "node/serving/channel_serving.h"
 #include "node/serving/unseen_organizations.h"
 #include "node/supply/block_supply.h"
+#include "privatedata/reading/committed_values.h"
 
 namespace grapevine::node {
+
+namespace {
+
+// The result borrows the follower, and returns null while no block is validated.
+follower::GetJudgedState ChainOf(const follower::Follower& follower) {
+  return [&follower] {
+    return follower.height() == 0 ? nullptr : std::make_unique<privatedata::HeldState>(follower.blocks());
+  };
+}
+
+}  // namespace
 
 namespace {
 
@@ -103,7 +114,7 @@ void ChannelPeer::OpenPrivateData() {
                                             : follower::LooksUndefined(*follower_, config_.follower.database, chaincode,
                                                                        collection, height, std::move(done));
               },
-          .chain = follower_ ? ChainOf(*follower_, setup_.ledger) : setup_.judged,
+          .chain = follower_ ? ChainOf(*follower_) : setup_.judged,
           .previous_store = setup_.previous_private_store,
           .collections_height =
               [this] {
@@ -166,7 +177,6 @@ std::vector<UnseenOrganization> ChannelPeer::FindUnseenOrganizations() const {
 const ServingStatus& ChannelPeer::serving() const { return serving_->status(); }
 void ChannelPeer::UpdateWithdrawal() { serving_->UpdateWithdrawal(); }
 void ChannelPeer::ResumeServing() { serving_->Resume(); }
-void ChannelPeer::AdvertiseJudged(bool judged) { serving_->SetAdvertisesValidated(judged); }
 
 std::string ChannelPeer::rescue_trouble() const { return supply_->rescue_trouble(); }
 bool ChannelPeer::Resign() { return supply_->election().Resign(); }
@@ -174,9 +184,9 @@ void ChannelPeer::SetStaticLeader(bool leads) { supply_->election().SetStaticLea
 
 void ChannelPeer::OfferToApplications() {
   if (private_data_) {
-    private_blocks_ = std::make_unique<HeldPrivateBlocks>(
-        environment_, *private_data_, *follower_, ChainOf(*follower_, setup_.ledger),
-        HeldPrivateBlocksConfig{.max_wait = private_data_->listener_wait()});
+    private_blocks_ =
+        std::make_unique<HeldPrivateBlocks>(environment_, *private_data_, *follower_, ChainOf(*follower_),
+                                            HeldPrivateBlocksConfig{.max_wait = private_data_->listener_wait()});
   }
   offered_ =
       parts_.services->Offer(setup_.name, *follower_, parts_.members, private_blocks_.get(),

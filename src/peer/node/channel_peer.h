@@ -14,6 +14,7 @@
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
+#include "config/configuration.h"
 #include "delivery/deliver_client.h"
 #include "delivery/orderer_stream.h"
 #include "election/leader_election.h"
@@ -75,7 +76,7 @@ struct ChannelSetup {
   OnStopped stopped = {};
   // If there is no `state`, this gives the private data component a chain that was validated elsewhere. It must stay
   // valid for as long as the channel is joined.
-  privatedata::GetCommittedChain judged = {};
+  follower::GetJudgedState judged = {};
   // Makes the private data store wait for the last job from the previous time that the channel was joined. Pass the
   // same object each time within a process; it is borrowed like the ledger. Null means that no such job is running.
   std::weak_ptr<const void>* previous_private_store = nullptr;
@@ -201,12 +202,8 @@ class ChannelPeer {
   std::string rescue_trouble() const;
   // Returns whether new blocks reach this peer.
   bool is_supplied() const { return ordered_ ? ordered_->is_supplied() : monitor_->is_supplied(); }
-  // Sets whether other peers are told the validated height, as by default, or the stored height.
-  void AdvertiseJudged(bool judged);
   // Lets another peer be elected, and pulls blocks until then. Returns false unless that has begun with this call.
   bool Resign();
-  // A stopping leader does not wait for a successor, whom its blocks could strand. This remains for released programs.
-  bool NeedsSuccessor() const { return false; }
   // Sets OrdererSources::declared until the next configuration is applied.
   void SetDeclaredOrderers(std::vector<delivery::OrdererAddress> orderers);
   // Sets whether this peer leads, for a program that chooses leaders itself. It is ignored if leaders are elected.

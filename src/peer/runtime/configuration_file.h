@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/result.h"
+#include "config/configuration.h"
 #include "config/reader.h"
-#include "node/configuration.h"  // Released programs rely on this include.
 
 namespace grapevine::runtime {
 

@@ -4,7 +4,6 @@
 #include "base/executor.h"
 #include "config/configuration.h"
 #include "config/finding.h"
-#include "node/configuration.h"
 
 namespace grapevine::runtime {
 

@@ -11,7 +11,6 @@
 #include "config/finding.h"
 #include "delivery/orderer_sources.h"
 #include "msp/msp_folder.h"
-#include "node/configuration.h"
 #include "runtime/peer_tls.h"
 
 namespace grapevine::runtime {

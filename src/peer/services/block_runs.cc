@@ -2,26 +2,16 @@
 
 #include <algorithm>
 
-#include "follower/judged_blocks.h"
+#include "follower/judged_channel.h"
 #include "ledger/ledger.h"
-#include "services/judged_channel.h"
 #include "services/relay/ordered_channel.h"
 
 namespace grapevine::services {
 
 namespace {
 
-base::Result<ledger::BlockRun> ReadJudgedRun(const follower::JudgedState& state, std::uint64_t first,
-                                             std::uint64_t last) {
-  if (const auto* const blocks = dynamic_cast<const follower::JudgedBlocks*>(&state)) {
-    return blocks->ReadRun(first, last, ledger::kRunBytes);
-  }
-  return ledger::ReadRunSingly(first, last, ledger::kRunBytes,
-                               [&](std::uint64_t number) { return state.Read(number); });
-}
-
-base::Handle VisitRunOfOneBlock(base::Workers& workers, ChannelBlocks& channel, std::uint64_t number, UseRun use,
-                                base::Task done) {
+base::Handle VisitRunOfOneBlock(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t number,
+                                UseRun use, base::Task done) {
   auto job = std::make_unique<base::Handle>();
   base::Handle read = channel.ReadBlock(number, [&workers, job = job.get(), use = std::move(use),
                                                  done = std::move(done)](base::Result<base::Bytes> block) mutable {
@@ -38,13 +28,12 @@ base::Handle VisitRunOfOneBlock(base::Workers& workers, ChannelBlocks& channel, 
 
 }  // namespace
 
-base::Handle VisitRun(base::Workers& workers, ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
+base::Handle VisitRun(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
                       UseRun use, base::Task done) {
-  const auto* const judged = dynamic_cast<const JudgedChannel*>(&channel);
-  if (judged != nullptr && judged->reads_blocks_from_state()) {
+  if (const auto* const judged = dynamic_cast<const follower::JudgedChannel*>(&channel)) {
     return judged->ReadState(
         [first, last, use = std::move(use)](const follower::JudgedState& state) mutable {
-          use(ReadJudgedRun(state, first, last));
+          use(state.ReadRun(first, last, ledger::kRunBytes));
           return true;
         },
         [done = std::move(done)](bool) mutable { done(); });

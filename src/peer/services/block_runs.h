@@ -8,8 +8,9 @@
 #include <vector>
 
 #include "base/workers.h"
+#include "follower/channel_blocks.h"
 #include "ledger/block_run.h"
-#include "services/channel_blocks.h"
+#include "services/done.h"
 
 namespace grapevine::services {
 
@@ -17,13 +18,13 @@ namespace grapevine::services {
 // the error of the first block. A channel that offers only ReadBlock yields runs of one block. `use` may run on any
 // thread. Then `done` runs as an event of its own; destroying the handle suppresses it.
 using UseRun = std::move_only_function<void(base::Result<ledger::BlockRun>)>;
-base::Handle VisitRun(base::Workers& workers, ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
+base::Handle VisitRun(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
                       UseRun use, base::Task done);
 
 // Passes such a run to `encode` on a worker, and its result to `done`.
 template <typename T, typename Encode>
-base::Handle EncodeRun(base::Workers& workers, ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
-                       Encode encode, Done<std::vector<T>> done) {
+base::Handle EncodeRun(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first,
+                       std::uint64_t last, Encode encode, Done<std::vector<T>> done) {
   const auto result = std::make_shared<base::Result<std::vector<T>>>();
   return VisitRun(
       workers, channel, first, last,
@@ -35,8 +36,8 @@ base::Handle EncodeRun(base::Workers& workers, ChannelBlocks& channel, std::uint
 
 // Passes each block of such a run to `encode`. The result ends before a block that fails, unless that is the first.
 template <typename T, typename Encode>
-base::Handle EncodeEachBlock(base::Workers& workers, ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
-                             Encode encode, Done<std::vector<T>> done) {
+base::Handle EncodeEachBlock(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first,
+                             std::uint64_t last, Encode encode, Done<std::vector<T>> done) {
   auto each = [encode = std::move(encode)](ledger::BlockRun& run) -> base::Result<std::vector<T>> {
     std::vector<T> all;
     all.reserve(run.blocks.size());

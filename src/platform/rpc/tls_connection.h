@@ -76,6 +76,5 @@ class TlsConnection {
   base::Bytes local_certificate_;
   base::Workers* handshake_workers_ = nullptr;
 };
-using TlsChannel = TlsConnection;  // the former name, kept for programs
 
 }  // namespace grapevine::rpc

@@ -17,12 +17,6 @@
 #include "simulation/simulated_crypto.h"
 #include "simulation/world.h"
 
-// Released programs get GossipPeer through this header. It is part of the library `testing`, which the program
-// grapevine does not contain.
-#if __has_include("simulation/gossip_peer.h")
-#include "simulation/gossip_peer.h"
-#endif
-
 namespace grapevine::simulation {
 
 // What was received, for replay and for looking what leaks.

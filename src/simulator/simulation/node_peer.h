@@ -57,7 +57,7 @@ struct NodePeerOptions {
   HostOptions host{};
   bool is_relay = false;  // gives blocks to other peers in the place of an orderer, where the configuration is there
   // What the blocks of a ledger mean; empty: nobody here knows.
-  std::function<std::unique_ptr<privatedata::CommittedChain>(const ledger::Ledger& ledger)> judge{};
+  std::function<std::unique_ptr<follower::JudgedState>(const ledger::Ledger& ledger)> judge{};
   // If this is set, the peer serves applications, and is ready and listed only when it can.
   std::optional<ApplicationOptions> applications{};
   bool is_fabric = false;         // The peer pushes, pulls, elects and transfers state as Fabric's does.

@@ -40,7 +40,6 @@ class RemoteLedger final : public follower::JudgedState {
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const override {
     return AskBlock("GetBlockByTxID", id);
   }
-  using JudgedState::Chaincodes, JudgedState::FindTransaction;
   base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const override;
   base::Result<std::vector<std::string>> Chaincodes() const override;
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
@@ -49,7 +48,24 @@ class RemoteLedger final : public follower::JudgedState {
       const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const override;
   base::Result<validation::KeyHistory> ReadHistory(base::ByteView chaincode, base::ByteView key) const override;
 
+  // A peer offers none of these to its clients, so they fail with kInvalid.
+  base::Result<std::shared_ptr<const JudgedState>> Freeze() const override { return NotOffered("a frozen state"); }
+  base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t) const override {
+    return NotOffered("the expiry of keys");
+  }
+  base::Result<bool> HasTransaction(base::ByteView) const override { return NotOffered("the list of transaction ids"); }
+  base::Result<std::vector<state::Version>> VersionsOf(base::ByteView, base::ByteView, std::size_t) const override {
+    return NotOffered("the list of a key's versions");
+  }
+  base::Result<std::string> CollectionsFor(base::ByteView, std::uint64_t) const override {
+    return NotOffered("the history of collections");
+  }
+
  private:
+  static std::unexpected<base::Error> NotOffered(const char* what) {
+    return base::Fail(base::ErrorCode::kInvalid, "{} cannot be read over the network", what);
+  }
+
   RemoteLedger(PeerClient& peer, std::string channel, std::uint64_t height);
   base::Result<base::Bytes> AskBlock(const char* function, base::ByteView argument) const;
   void Keep(const base::Bytes& block) const;

@@ -5,7 +5,6 @@
 #include "msp/certificate_maker.h"
 #include "msp/fixture_network.h"
 #include "msp/msp.h"
-#include "msp/name_constraints.h"
 #include "msp/pem.h"
 
 namespace grapevine::msp {
@@ -144,18 +143,6 @@ TEST_F(ChainRule, NameConstraintsHold) {
   EXPECT_EQ(refusal("URI:https://peer0.example.com:7051/x"), "");
   EXPECT_THAT(refusal("URI:https://example.com/x"), HasSubstr("not permitted"));
   EXPECT_THAT(refusal("URI:https://10.1.2.3/x"), HasSubstr("no host name"));
-}
-
-TEST_F(ChainRule, ReleasedChecksOfNameConstraintsStillWork) {
-  const TestIdentity constrained = MakeRoot(CaSpecWith("root", "nameConstraints", "permitted;DNS:example.com"));
-  const TestIdentity inside = Issue(constrained, PeerSpecWith("subjectAltName", "DNS:a.example.com"));
-  const TestIdentity outside = Issue(constrained, PeerSpecWith("subjectAltName", "DNS:example.org"));
-  EXPECT_TRUE(HasCheckableNames(inside.x509.get()));
-  EXPECT_FALSE(HasCheckableNames(root_.x509.get()));
-  EXPECT_TRUE(HasOnlyCheckableConstraints(constrained.x509.get()));
-  EXPECT_FALSE(HasOnlyCheckableConstraints(root_.x509.get()));
-  EXPECT_TRUE(CheckNameConstraints(inside.x509.get(), constrained.x509.get()));
-  EXPECT_FALSE(CheckNameConstraints(outside.x509.get(), constrained.x509.get()));
 }
 
 TEST_F(ChainRule, ExtendedKeyUsageIsServerAuthenticationOnEveryCertificate) {

@@ -40,10 +40,10 @@ class ChaincodeStreamTest : public ::testing::Test {
   }
   // Requests are answered with "answer", unless answers_ is false.
   void Invoke(const std::string& transaction_id, base::Duration timeout = 30s) {
-    invocations_[transaction_id] = stream_->Invoke(
+    invocations_[transaction_id] = stream_->Execute(
         {.is_init = false, .channel = "ch", .transaction_id = transaction_id, .input = "input", .proposal = "proposal"},
         timeout,
-        [this](Message, Responder respond) {
+        [this](const Request&, Responder respond) {
           if (answers_) {
             respond(answer_);
           } else {

@@ -58,9 +58,9 @@ class ChaincodesTest : public ::testing::Test {
       : chaincodes_(world_.environment(), launcher_, {.stream = {.monitor = has_monitor ? &monitor_ : nullptr}}) {}
 
   void Invoke(const std::string& transaction_id) {
-    running_.push_back(chaincodes_.Invoke(
+    running_.push_back(chaincodes_.Execute(
         "basic:1", {.is_init = false, .channel = "ch", .transaction_id = transaction_id, .input = {}, .proposal = {}},
-        [](Message, Responder respond) {
+        [](const Request&, Responder respond) {
           respond("answer");
           return base::Handle();
         },
@@ -314,7 +314,7 @@ class LaunchOrderTest : public ::testing::Test, public Launcher {
 TEST_F(LaunchOrderTest, TheInvokedOneComesAtOnceAndTheOthersOneAfterAnother) {
   chaincodes_.Keep({"a", "b", "c", "d"});
   world_.scheduler.RunFor(500ms);
-  const base::Handle invoked = chaincodes_.Invoke("d", {}, {}, [](const base::Result<Message>&) {});
+  const base::Handle invoked = chaincodes_.Execute("d", {}, {}, [](const base::Result<Message>&) {});
   world_.scheduler.RunFor(10s);
   EXPECT_THAT(begun_, ElementsAre("a at 0", "d at 5", "b at 15", "c at 25"));
 }

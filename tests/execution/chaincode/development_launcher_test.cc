@@ -40,7 +40,7 @@ class DevelopmentLauncherTest : public ::testing::Test {
   // What became of it: the answer, or the error.
   std::string Invoke(GivenChaincode& chaincode, const std::string& package_id = kDeveloped) {
     std::string outcome;
-    const base::Handle running = chaincodes_.Invoke(
+    const base::Handle running = chaincodes_.Execute(
         package_id, {.is_init = false, .channel = "ch", .transaction_id = "t", .input = {}, .proposal = {}}, {},
         [&](const base::Result<Message>& ended) { outcome = ended ? ended->payload() : ended.error().message; });
     world_.Run();

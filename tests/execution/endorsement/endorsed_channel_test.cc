@@ -1,5 +1,4 @@
 // Which state a proposal is simulated on.
-#include "node/applications/endorsed_channel.h"
 
 #include <gtest/gtest.h>
 
@@ -22,7 +21,7 @@ class EndorsedChannelTest : public ::testing::Test {
   }
   base::Handle Open() {
     return channel_.Of("Org1MSP").OpenState(
-        [this](base::Result<std::shared_ptr<const StateSnapshot>> state) {
+        [this](base::Result<std::shared_ptr<const follower::JudgedState>> state) {
           found_ = state ? std::to_string((*state)->height()) : state.error().message;
         },
         [this] { outcome_ = found_; });

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "endorsement/state_snapshot.h"
 #include "follower/empty_state.h"
+#include "follower/judged_state.h"
 
 namespace grapevine::endorsement::testing {
 
@@ -30,11 +30,11 @@ class GivenState final : public follower::testing::EmptyState {
       return visit(key, value);
     });
   }
-  base::Result<std::optional<HeldValue>> ReadPrivate(base::ByteView, base::ByteView,
-                                                     base::ByteView key) const override {
+  base::Result<std::optional<follower::PrivateValue>> ReadPrivate(base::ByteView, base::ByteView,
+                                                                  base::ByteView key) const override {
     const auto found = private_values.find(key);
     return found == private_values.end() ? std::nullopt
-                                         : std::optional(HeldValue{.value = found->second, .version = {}});
+                                         : std::optional(follower::PrivateValue{.value = found->second, .version = {}});
   }
   base::Result<void> ScanPrivate(base::ByteView, base::ByteView, base::ByteView start, base::ByteView end,
                                  const std::function<bool(base::ByteView, base::ByteView)>& visit) const override {

@@ -511,12 +511,13 @@ TEST_F(PrivateQueryTest, PurgedAndExpiredKeysLeaveTheFiles) {
   Purge(purged);
   store_.Expire(2, 100).value();
   EXPECT_EQ(Entries(), 1U);
-  const privatedata::IndexGarbage garbage = store_.TakeIndexGarbage();
-  EXPECT_EQ(garbage.ranges.size(), 4U);
+  const privatedata::StoreChanges changes = store_.TakeChanges();
+  EXPECT_EQ(changes.index_garbage.ranges.size(), 4U);
   simulation::World world(1);
   privatedata::Compaction compaction(world.AddHost("peer").environment(), *index_.real, "channel");
-  compaction.RemovedEntries(garbage);
-  compaction.Removed(store_.TakeGarbage().value());
+  compaction.RemovedEntries(changes.index_garbage);
+  ASSERT_FALSE(changes.garbage.empty());
+  for (const privatedata::BlockRange& blocks : changes.garbage) compaction.Removed(blocks);
   world.scheduler().RunFor(std::chrono::minutes(1));
   index_.real.reset();  // RocksDB's threads have then deleted the replaced files.
   EXPECT_FALSE(is_in_a_file(purged));

@@ -28,9 +28,8 @@ class GivenPeers final : public PrivateSetSink {
                           std::vector<DistributedSet> sets,
                           std::move_only_function<void(base::Result<void>)> done) override;
   // Committed private data is always a little late.
-  std::optional<base::Handle> AwaitCommitted(const std::string& /*channel*/, std::uint64_t /*height*/,
-                                             std::function<void()> done) override {
-    return executor_.After(std::chrono::milliseconds(1), std::move(done));
+  base::Result<std::optional<base::Handle>> AwaitSets(const std::string&, const NeededSets&, Awaited done) override {
+    return executor_.After(std::chrono::milliseconds(1), [done = std::move(done)] { done({}); });
   }
 
   struct Given {

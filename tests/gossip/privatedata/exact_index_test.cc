@@ -14,7 +14,7 @@ struct StateWithoutKeys final : follower::testing::EmptyState {
   }
   base::Result<bool> MayHaveMetadata(base::ByteView /*name_space*/) const override { return has_policies; }
 
-  std::unique_ptr<CommittedChain> real;
+  std::unique_ptr<follower::JudgedState> real;
   bool has_policies = false;
 };
 

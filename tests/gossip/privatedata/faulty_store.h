@@ -84,7 +84,7 @@ struct FaultyChain final : follower::testing::EmptyState {
     return OrFault(real->Scan(name_space, start, end, visit));
   }
 
-  std::unique_ptr<CommittedChain> real;
+  std::unique_ptr<follower::JudgedState> real;
   const FaultyIndex& index;
   std::optional<std::uint64_t> damaged;  // This block cannot be read.
 };

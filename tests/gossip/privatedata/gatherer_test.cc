@@ -15,6 +15,7 @@
 #include "privatedata/store/imported_sets.h"
 #include "privatedata/store/revisit.h"
 #include "privatedata/store/value_entries.h"
+#include "privatedata/taken_garbage.h"
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
 #include "support/seeds.h"
@@ -129,13 +130,13 @@ TEST_F(GathererTest, ASetThatIsRestoredAfterItsPurgeLeavesTheDiskAgain) {
   chain_.AddUnsigned({PrivateTransaction("write", {{kCollection, {write}}})});
   chain_.AddUnsigned({PrivateTransaction("purge", {{kCollection, {purge}}})});
   Gather();
-  gatherer_->store().TakeGarbage();
+  TakeGarbage(gatherer_->store());
 
   Push("write", WriteSet({write}));
   ASSERT_TRUE(RevisitBlocks(gatherer_->store(), 1));
   Gather();
   EXPECT_FALSE(IsAnywhere("secret"));
-  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{1, 1}));
+  EXPECT_EQ(TakeGarbage(gatherer_->store()), (BlockRange{1, 1}));
 }
 
 TEST_F(GathererTest, ARenewedValueSurvivesARepairAndExpiresOnce) {
@@ -196,7 +197,7 @@ TEST_F(GathererTest, TheRestOfAnImportedSetIsKeptBeforeItsPurgeIsKnown) {
   for (const std::uint64_t transaction : {0U, 2U, 3U}) EXPECT_EQ(Held(1, transaction), WriteSet({b}));
   EXPECT_EQ(Use().held, 3U);
   EXPECT_FALSE(HasImportedSets());
-  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{1, 1})) << "the refused sets must leave the disk";
+  EXPECT_EQ(TakeGarbage(gatherer_->store()), (BlockRange{1, 1})) << "the refused sets must leave the disk";
   chain_.AddUnsigned(
       {PrivateTransaction("purge", {{kCollection, {{.key = "a", .is_delete = true, .is_purge = true}}}})});
   Gather();
@@ -475,7 +476,7 @@ TEST_F(SnapshotSetsTest, ALaterSnapshotRemovesOnlyWhatMayHaveBeenPurged) {
   RejoinByLaterSnapshot();
   EXPECT_EQ(Held(10), WriteSet(kept));
   EXPECT_FALSE(IsAnywhere("secret"));
-  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{0, 12}));
+  EXPECT_EQ(TakeGarbage(gatherer_->store()), (BlockRange{0, 12}));
 }
 
 TEST_F(SnapshotSetsTest, AnotherNetworksSnapshotIsReportedAndRemovesNothing) {
@@ -638,7 +639,7 @@ TEST_F(GathererTest, WhatHasExpiredIsGoneForGood) {
   EXPECT_FALSE(IsAnywhere("secret"));
   EXPECT_TRUE(ListMissing().empty());
   EXPECT_EQ(Use(), (CollectionUse{.expired = 2}));
-  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{1, 1}));
+  EXPECT_EQ(TakeGarbage(gatherer_->store()), (BlockRange{1, 1}));
 
   Push("tx1", PrivateSet("secret"));
   ASSERT_TRUE(gatherer_->LookAgain(*chain_.View(chain_.height()), "tx1", kNow));
@@ -667,7 +668,7 @@ TEST_F(GathererTest, APurgedKeyLeavesEverySetThatNamesIt) {
   EXPECT_EQ(Held(1, 0), WriteSet(rest));
   ASSERT_EQ(ListMissing().size(), 1U) << "nothing would be left of the third set";
   EXPECT_EQ(Use().purged, 1U);
-  const std::vector<PurgedValue> purged = gatherer_->store().TakePurged();
+  const std::vector<PurgedValue> purged = gatherer_->store().TakeChanges().purged;
   ASSERT_EQ(purged.size(), 2U) << "where it was written, and where it was purged";
   EXPECT_EQ(purged[0].place.block, 1U);
   EXPECT_EQ(purged[0].key, "a");

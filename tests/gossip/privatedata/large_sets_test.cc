@@ -73,7 +73,7 @@ class LargeSetsTest : public ::testing::TestWithParam<std::size_t> {
 
   FaultyIndex index_;
   PlayedChain chain_{::common::Block().SerializeAsString()};
-  std::unique_ptr<CommittedChain> state_;
+  std::unique_ptr<follower::JudgedState> state_;
   TransientStore pushed_{index_, "mychannel", {}};
   Gatherer gatherer_{index_, "mychannel", testing::kOrg1, pushed_, {}};
   CommittedStore& store_ = gatherer_.store();
@@ -93,16 +93,16 @@ TEST_P(LargeSetsTest, OneValueIsReadAndReplacedWithoutItsSet) {
 }
 
 TEST_P(LargeSetsTest, PurgesAndExpiryRemoveEveryCopyAndTellTheirCause) {
-  EXPECT_EQ(store_.TakeRemoval(), Removal::kNone);
+  EXPECT_EQ(store_.TakeChanges().removal, Removal::kNone);
   Commit({{.key = "key20", .is_delete = true, .is_purge = true}});
   EXPECT_EQ(CountCopies(20), 0);
-  EXPECT_EQ(store_.TakeRemoval(), Removal::kPurge);
+  EXPECT_EQ(store_.TakeChanges().removal, Removal::kPurge);
   EXPECT_LT(ReadFirstValue(), 1300 + (3 * GetParam()));
   while (chain_.height() <= kBlockToLive + 2) Commit({{"other", "1"}});
   EXPECT_EQ(CountCopies(10), 0);
-  EXPECT_EQ(store_.TakeRemoval(), Removal::kExpiry);
+  EXPECT_EQ(store_.TakeChanges().removal, Removal::kExpiry);
   Commit({{.key = "key10", .is_delete = true, .is_purge = true}});
-  EXPECT_EQ(store_.TakeRemoval(), Removal::kPurge) << "the expired value may still be on the disk";
+  EXPECT_EQ(store_.TakeChanges().removal, Removal::kPurge) << "the expired value may still be on the disk";
 }
 
 TEST_P(LargeSetsTest, APurgeReachesAnIndexThatIsBeingRemoved) {
@@ -113,7 +113,7 @@ TEST_P(LargeSetsTest, APurgeReachesAnIndexThatIsBeingRemoved) {
 
 TEST_P(LargeSetsTest, APurgeInAForeignCollectionErasesNothing) {
   ASSERT_TRUE(store_.Purge({kChaincode, "foreign"}, crypto::Sha256("key20").view(), 2, 0));
-  EXPECT_EQ(store_.TakeRemoval(), Removal::kNone);
+  EXPECT_EQ(store_.TakeChanges().removal, Removal::kNone);
 }
 
 TEST_P(LargeSetsTest, AWrongCopyIsNeverReturned) {

@@ -318,15 +318,6 @@ TEST_F(LossTest, ARestartResumesTheWaitForASetBehindManyNewerOnes) {
       CommittedReader(*index_, "mychannel").FindMissing({101, 0, kChaincode, kCollection}).value().value().is_awaited);
 }
 
-TEST_F(LossTest, ClearRemovesThePushedSetsOfAPeerThatJoinedFromASnapshot) {
-  Push("waiting", kCollection, {{.key = "a", .value = "pushed value"}});
-  CommittedStore store(*index_, "mychannel");
-  ASSERT_TRUE(store.Load() && store.WriteProgress({.next = 20, .marked_block = 12, .marked_hash = "old"}));
-  ASSERT_TRUE(IsAnywhere("pushed value"));
-  ASSERT_TRUE(store.Clear());
-  EXPECT_FALSE(IsAnywhere("pushed value"));
-}
-
 TEST_F(LossTest, AWriterWaitsForTheLastJobOfThePreviousOne) {
   simulation::Scheduler scheduler;
   simulation::SimulatedExecutor executor(scheduler, 1);

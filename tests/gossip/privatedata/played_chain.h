@@ -15,8 +15,8 @@
 #include "crypto/hash.h"
 #include "follower/empty_state.h"
 #include "follower/judged_blocks.h"
+#include "follower/judged_state.h"
 #include "ledger/block.h"
-#include "privatedata/sets/committed_chain.h"
 #include "validation/parsed_block.h"
 #include "validation/validation_code.h"
 
@@ -91,7 +91,9 @@ class PlayedChain {
     chaincodes_.insert(chaincode);
   }
 
-  std::unique_ptr<CommittedChain> View(std::uint64_t height) const { return std::make_unique<ViewOf>(*this, height); }
+  std::unique_ptr<follower::JudgedState> View(std::uint64_t height) const {
+    return std::make_unique<ViewOf>(*this, height);
+  }
 
  private:
   class ViewOf final : public follower::testing::EmptyState {

@@ -143,7 +143,6 @@ TEST_F(PrivateRefusalsTest, NeitherNewSetsNorRetriesExceedTheBoundOfWantedSets) 
 TEST_F(PrivateRefusalsTest, AStoreThatIsNotOpenCarriesNothingAndFailsReadsSoon) {
   Open();
   Commit("first");
-  EXPECT_FALSE(data_->AwaitTransaction(1, 0, nullptr));
   std::string error;
   const auto wait =
       data_->AwaitSets({testing::kChaincode, testing::kCollection}, {}, {2, 0},

@@ -10,6 +10,7 @@
 
 #include "privatedata/private_data.h"
 #include "privatedata/requester_world.h"
+#include "privatedata/taken_garbage.h"
 #include "simulation/simulated_disk.h"
 
 namespace grapevine::privatedata {
@@ -229,40 +230,6 @@ TEST(SetCollectorTest, ANewBlockGoesBeforeABacklogThatHasTakenAllRoom) {
   PlayedGiver::GiveAll(giver.requests.at(0));
   ASSERT_TRUE(world.RunUntil([&] { return world.Use().held == 21; }, 1min));
   EXPECT_EQ(giver.requests.at(1).digests.at(0).tx_id, "new");
-}
-
-// Returns how long a reader of all blocks waits.
-base::Duration WaitAsReader(CollectorWorld& world) {
-  const base::SteadyTime since = world.Now();
-  EXPECT_FALSE(world.data->IsSettled(world.meaning.height()));
-  int told = 0;
-  const base::Handle wait = world.data->AwaitSettled(world.meaning.height(), [&] { ++told; });
-  EXPECT_TRUE(world.RunUntil([&] { return told > 0; }, 1min));
-  const base::Duration waited = world.Now() - since;
-  world.data->HeightChanged();
-  world.Run(2 * PrivateData::kMaxWait);
-  EXPECT_EQ(told, 1);
-  return waited;
-}
-
-TEST(SetCollectorTest, AReaderWaitsUntilNewSetsAreHereOrNoPeerHasThem) {
-  CollectorWorld world;
-  world.AddBlock("given");
-  ASSERT_TRUE(world.RunUntil([&] { return world.data->gathered_to() == 2; }, 1s));
-  EXPECT_TRUE(world.data->IsSettled(1));
-  EXPECT_LT(WaitAsReader(world), 500ms);
-  EXPECT_EQ(world.Use().held, 1U);
-
-  world.giver(0).play = PlayedGiver::Refuse;
-  world.AddBlock("refused");
-  EXPECT_LT(WaitAsReader(world), 500ms);
-  world.AddBlock("");
-  EXPECT_LT(WaitAsReader(world), 500ms) << "what is asked for again holds no reader up";
-  EXPECT_TRUE(world.data->IsSettled(world.meaning.height()));
-
-  world.workers.holds = true;
-  world.AddBlock("");
-  EXPECT_EQ(WaitAsReader(world), PrivateData::kMaxWait) << "the disk hangs";
 }
 
 // Adds a block with a missing set, and returns how long a query over its collection waits.
@@ -502,7 +469,7 @@ TEST(SetCollectorTest, ForgetsWhatHasLeftTheDisk) {
   const auto garbage = [&] {
     CommittedStore store(*world.private_data, kChannel);
     EXPECT_TRUE(store.Load());
-    return store.TakeGarbage();
+    return TakeGarbage(store);
   };
   EXPECT_EQ(garbage(), (BlockRange{1, 1}));
   world.Run(1min);

@@ -259,14 +259,15 @@ TEST_F(StoreFaultsTest, EveryFieldOfARecordSurvivesARestart) {
   const MissingRecord read = store.FindMissing(At(1)).value().value();
   EXPECT_TRUE(read.tx_id == "id" && read.hash == "hash" && read.endorsers == record.endorsers && read.since == time);
   EXPECT_TRUE(read.facts.key_hashes == Hash("key") && read.facts.expires_with == 5);
-  EXPECT_TRUE((store.garbage_ranges() == std::vector<BlockRange>{{2, 4}}));
-  EXPECT_FALSE(store.TakeIndexGarbage().ranges.empty());
-  for (const std::size_t left : {1U, 0U}) {  // The record stays until the compaction has taken the range.
-    store.GarbageIsGone();
-    ASSERT_TRUE(store.Write());
-    EXPECT_EQ(Records(kGarbageKind), left);
-    store.TakeGarbage();
-  }
+  store.GarbageIsGone();
+  ASSERT_TRUE(store.Write());
+  EXPECT_EQ(Records(kGarbageKind), 1U) << "the record stays until the compaction has taken the range";
+  const StoreChanges changes = store.TakeChanges();
+  EXPECT_TRUE((changes.garbage == std::vector<BlockRange>{{2, 4}}));
+  EXPECT_FALSE(changes.index_garbage.ranges.empty());
+  store.GarbageIsGone();
+  ASSERT_TRUE(store.Write());
+  EXPECT_EQ(Records(kGarbageKind), 0U);
 }
 
 TEST_F(StoreFaultsTest, ARecordThatDoesNotDecodeIsAnError) {

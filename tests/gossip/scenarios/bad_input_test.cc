@@ -18,6 +18,7 @@
 #include "gossip/message.pb.h"
 #include "simulation/adversary.h"
 #include "simulation/gossip_network.h"
+#include "simulation/gossip_peer.h"
 #include "support/paths.h"
 #include "wire/tag.h"
 

@@ -31,7 +31,12 @@ class AccessChecksTest : public ::testing::Test {
   using Request = const msp::SignedData&;
 
   struct Channel final : follower::JudgedChannel {
-    Channel(base::Executor& on, msp::ChannelConfigPtr first) : executor(on) { Configure(std::move(first)); }
+    Channel(const base::Environment& environment, msp::ChannelConfigPtr first)
+        : JudgedChannel(
+              environment, [] { return std::make_unique<follower::testing::EmptyState>(); }, [] { return 1; }),
+          executor(environment.executor) {
+      Configure(std::move(first));
+    }
     void Configure(msp::ChannelConfigPtr next) { Advance({.height = 1, .config = std::move(next)}); }
     base::Handle OpenState(UseState use, base::Task done) override {
       use(state);
@@ -94,7 +99,7 @@ class AccessChecksTest : public ::testing::Test {
                                  .msp;
   simulation::World world_{1};
   simulation::Host& host_ = world_.AddHost("peer");
-  Channel channel_{host_.executor(), config_};
+  Channel channel_{host_.environment(), config_};
 };
 
 TEST_F(AccessChecksTest, TheChannelsPoliciesAdmitOnlyValidSigners) {

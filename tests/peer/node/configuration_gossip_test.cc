@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(ConfigGossipTest, EveryKeyReachesItsLibrary) {
-  Configuration configuration;
+  config::Configuration configuration;
   configuration.gossip = {.bootstrap = {"b:1", "c:1"},
                           .endpoint = "d:1",
                           .external_endpoint = "e:1",
@@ -81,7 +81,7 @@ TEST(ConfigGossipTest, EveryKeyReachesItsLibrary) {
 
 // The libraries' own defaults are Fabric's too, but for the send buffer, where they have the sample file's 200.
 TEST(ConfigGossipTest, DefaultsOfTheLibrariesAreThoseOfTheKeys) {
-  const channel::GossipConfig config = ToGossipConfig(Configuration{});
+  const channel::GossipConfig config = ToGossipConfig(config::Configuration{});
   const channel::GossipConfig defaults;
   EXPECT_EQ(config.comm.dial_timeout, defaults.comm.dial_timeout);
   EXPECT_EQ(config.comm.conn_timeout, defaults.comm.conn_timeout);
@@ -117,10 +117,10 @@ TEST(ConfigGossipTest, DefaultsOfTheLibrariesAreThoseOfTheKeys) {
 
 // What a file cannot say, code can: a node without push.
 TEST(ConfigGossipTest, ZeroIterationsSwitchPushOff) {
-  Configuration configuration;
+  config::Configuration configuration;
   configuration.gossip.endpoint = "peer0:7051";
   configuration.gossip.propagate_iterations = 0;
-  EXPECT_FALSE(HasError(Check(configuration)));
+  EXPECT_FALSE(config::HasError(config::Check(configuration)));
   EXPECT_EQ(ToGossipConfig(configuration).emitter.propagate_iterations, 0u);
 }
 

@@ -34,7 +34,7 @@ class PrivateSetDistributorTest : public ::testing::Test {
   base::Handle Begin(const std::string& channel, const std::string& tx_id) {
     protos::CollectionConfigPackage package;
     *package.add_config()->mutable_static_collection_config() = endorsement::ImplicitCollection(
-        "Org1MSP", "Org1MSP", ToChaincodeSupportConfig(Configuration{}).endorsing.implicit_collections);
+        "Org1MSP", "Org1MSP", ToChaincodeSupportConfig(config::Configuration{}).endorsing.implicit_collections);
     outcome_.reset();
     return distributor_.Distribute(channel, tx_id, 1,
                                    {{.chaincode = "marbles",
@@ -104,7 +104,7 @@ TEST_F(PrivateSetDistributorTest, WhoeverGivesUpHearsNothingMore) {
 }
 
 TEST(ConfigEndorserTest, EveryKeyReachesItsLibrary) {
-  Configuration configuration;
+  config::Configuration configuration;
   configuration.authentication_time_window = 1min;
   configuration.private_data.implicit_required_peers = 2;
   configuration.private_data.implicit_max_peers = 3;

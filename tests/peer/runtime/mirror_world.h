@@ -135,7 +135,7 @@ class MirrorWorld {
                               .read_block =
                                   [this](std::uint64_t number) {
                                     ++blocks_read;
-                                    return chain.View(ledger_height.value_or(chain.height()))->ReadBlock(number);
+                                    return chain.View(ledger_height.value_or(chain.height()))->Read(number);
                                   },
                               .stop_asked = stop_asked,
                               .ledger_start = ledger_start};

@@ -18,6 +18,7 @@
 #include "follower/state_builder.h"
 #include "follower/trusted_blocks.h"
 #include "privatedata/store/committed_store.h"
+#include "privatedata/taken_garbage.h"
 #include "runtime/fabric_import_world.h"
 #include "storage/left_out_channels.h"
 #include "storage/takeover/shared_folder.h"
@@ -293,7 +294,7 @@ TEST_F(PreparationTest, ErasesRemovedPrivateDataFromTheDisk) {
   const auto data = DataFolder::Open(files_, to_).value();
   privatedata::CommittedStore store(data->private_data(), "mychannel");
   ASSERT_TRUE(store.Load());
-  EXPECT_FALSE(store.TakeGarbage()) << "the next round would compact it again";
+  EXPECT_FALSE(TakeGarbage(store)) << "the next round would compact it again";
 }
 
 TEST_F(PreparationTest, GivesTheDiskBackToTheFabricPeer) {

@@ -14,6 +14,7 @@
 #include "database/leveldb_index.h"
 #include "privatedata/store/copied_index.h"
 #include "privatedata/store/imported_sets.h"
+#include "privatedata/taken_garbage.h"
 #include "runtime/mirror_world.h"
 #include "storage/takeover/fabric_missing_data.h"
 #include "support/scratch_folder.h"
@@ -311,7 +312,7 @@ TEST_F(TransientMirrorTest, ACopyOfFormat2IsCompletedAndErasedOnce) {
   EXPECT_THAT(world_.erased, ElementsAre(TransientContentKeys("mychannel", "")));
   privatedata::CommittedStore store(*world_.own, "mychannel");
   ASSERT_TRUE(store.Load());
-  EXPECT_TRUE(store.TakeGarbage()) << "the node compacts without waiting for a purge";
+  EXPECT_TRUE(TakeGarbage(store)) << "the node compacts without waiting for a purge";
 }
 
 TEST_F(TransientMirrorTest, ALargeCopyErasesPurgesAtOnceAndExpiredSetsOneSliceAtATime) {

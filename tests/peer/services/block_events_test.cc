@@ -239,14 +239,6 @@ TEST(BlockEvents, AReplayTakesOneJobForEachRunWhichIsKeptOnlyForOtherReaders) {
   EXPECT_LE(world.chain.reads(), 2 * runs + 2);
 }
 
-TEST(BlockEvents, ADerivedChannelIsAskedForEachBlockUnlessItAllowsRuns) {
-  EventWorld world;
-  world.chain.allows_runs = false;
-  EXPECT_THAT(world.Answer(kBlocks, From(Oldest(), Newest())),
-              ElementsAre("block 0", "block 1", "block 2", "block 3", "SUCCESS"));
-  EXPECT_EQ(world.chain.reads(), 4U);
-}
-
 TEST(BlockEvents, ARunEndsBeforeADisputedBlock) {
   EventWorld world;
   const auto other = world.Listen(kBlocks, From(NextCommit(), Forever()));

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "follower/follower_world.h"
-#include "node/applications/followed_channel.h"
 #include "services/gateway_world.h"
 
 namespace grapevine::services {
@@ -50,7 +49,7 @@ TEST(CommitWatchTest, ANewWaiterDoesNotMakeAnEarlierOneMissItsBlock) {
 }
 
 TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
-  struct StateWithoutBlocks final : follower::JudgedState {
+  struct StateWithoutBlocks final : follower::testing::EmptyState {
     std::uint64_t height() const override { return 20; }
     base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const override {
       EXPECT_EQ(id, "t");
@@ -58,7 +57,7 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
     }
   };
   GatewayWorld world;
-  JudgedChannel channel(
+  follower::JudgedChannel channel(
       world.peer.environment(), [] { return std::make_unique<StateWithoutBlocks>(); }, [] { return 20; });
   channel.Advance({.height = 20, .config = nullptr});
   OutcomeReader outcomes(world.peer.environment(), channel);
@@ -72,7 +71,7 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
 }
 
 TEST(CommitWatchTest, OneClientDoesNotMakeAPeerReadTheBlocksOnWhichItCatchesUp) {
-  struct GrowingState final : follower::JudgedState {
+  struct GrowingState final : follower::testing::EmptyState {
     explicit GrowingState(std::uint64_t count) : blocks(count) {}
     std::uint64_t height() const override { return blocks; }
     base::Result<ledger::TransactionLocation> FindValidated(base::ByteView) const override {
@@ -83,7 +82,7 @@ TEST(CommitWatchTest, OneClientDoesNotMakeAPeerReadTheBlocksOnWhichItCatchesUp) 
   };
   GatewayWorld world;
   std::uint64_t height = 20;
-  JudgedChannel channel(
+  follower::JudgedChannel channel(
       world.peer.environment(), [&] { return std::make_unique<GrowingState>(height); }, [&] { return height; });
   channel.Advance({.height = height, .config = nullptr});
   OutcomeReader outcomes(world.peer.environment(), channel);
@@ -104,15 +103,28 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
   GatewayWorld world;
   world.AddTransactions({{.id = "t"}});
   world.AddTransactions({{.id = "t", .code = 9}});
-  struct SlowSearchChannel final : JudgedChannel {
-    explicit SlowSearchChannel(GatewayWorld& of) : world(of) {}
-    base::Handle ReadBlock(std::uint64_t number, BlockDone done) override {
-      return world.chain.ReadBlock(number, std::move(done));
-    }
-    base::Handle ReadBlockByTransactionId(std::string, BlockDone done) override {
-      return world.peer.executor().After(1s, [this, done = std::move(done)]() mutable { done(world.chain.block(4)); });
+  // Its index names block 4 for every transaction.
+  struct State final : follower::testing::EmptyState {
+    explicit State(const JudgedChain& of) : chain(of) {}
+    base::Result<base::Bytes> Read(std::uint64_t number) const override { return chain.block(number); }
+    base::Result<base::Bytes> ReadByTransactionId(base::ByteView) const override { return chain.block(4); }
+    const JudgedChain& chain;
+  };
+  // The first two jobs, which are the searches, take a second.
+  struct SlowSearchChannel final : follower::JudgedChannel {
+    explicit SlowSearchChannel(GatewayWorld& of)
+        : JudgedChannel(
+              of.peer.environment(), [&of] { return std::make_unique<State>(of.chain); }, [] { return 0; }),
+          world(of) {}
+    base::Handle RunJob(StateTask job, base::Task done) const override {
+      if (++jobs > 2) return JudgedChannel::RunJob(std::move(job), std::move(done));
+      return world.peer.executor().After(1s, [this, job = std::move(job), done = std::move(done)]() mutable {
+        job(State(world.chain));
+        done();
+      });
     }
     GatewayWorld& world;
+    mutable int jobs = 0;
   } channel(world);
   channel.Advance({.height = 5, .config = nullptr});
   OutcomeReader outcomes(world.peer.environment(), channel);
@@ -127,15 +139,20 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
   EXPECT_TRUE(has_failed) << "the index has named a block without that transaction";
 }
 
-class ReadCountingChannel final : public node::FollowedChannel {
- public:
-  using FollowedChannel::FollowedChannel;
-  base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) override {
+// Counts how often blocks are read from their files.
+struct ReadCountingBlocks final : follower::JudgedBlocks {
+  ReadCountingBlocks(const JudgedBlocks& blocks, std::size_t& count) : JudgedBlocks(blocks), reads(count) {}
+  base::Result<base::Bytes> Read(std::uint64_t number) const override {
     ++reads;
-    return FollowedChannel::ReadBlock(number, std::move(done));
+    return JudgedBlocks::Read(number);
+  }
+  base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last,
+                                         std::size_t max_bytes) const override {
+    ++reads;
+    return JudgedBlocks::ReadRun(first, last, max_bytes);
   }
 
-  std::size_t reads = 0;
+  std::size_t& reads;
 };
 
 class HeldBlockTest : public ::testing::Test {
@@ -144,7 +161,13 @@ class HeldBlockTest : public ::testing::Test {
     ASSERT_TRUE(world_.Start());
     world_.Commit(1);
     world_.Run();
-    channel_.emplace(*world_.follower);
+    channel_.emplace(
+        world_.environment(),
+        [this] { return std::make_unique<ReadCountingBlocks>(world_.follower->shown_blocks(), reads_); },
+        [this] { return channel_->height(); });
+    const auto follow = [this] { channel_->Advance({.height = world_.follower->shown().height, .config = nullptr}); };
+    follow();
+    growth_ = world_.follower->OnGrowth(follow);
     outcomes_.emplace(world_.environment(), *channel_);
     watch_.emplace(*channel_, *outcomes_);
     waiting_ = watch_->Wait("never", [](const base::Result<Commit>&) { ADD_FAILURE(); });
@@ -160,7 +183,9 @@ class HeldBlockTest : public ::testing::Test {
   }
 
   follower::testing::FollowerWorld world_{"policies"};
-  std::optional<ReadCountingChannel> channel_;
+  std::size_t reads_ = 0;
+  std::optional<follower::JudgedChannel> channel_;
+  base::Handle growth_;
   std::optional<OutcomeReader> outcomes_;
   std::optional<CommitWatch> watch_;
   base::Handle waiting_;
@@ -177,7 +202,7 @@ TEST_F(HeldBlockTest, HasThePeersCodesWithoutBeingRead) {
       saw_invalid = saw_invalid || transaction.code != 0;
     }
   }
-  EXPECT_EQ(channel_->reads, 0U);
+  EXPECT_EQ(reads_, 0U);
 }
 
 TEST_F(HeldBlockTest, IsHeldOnlyWhileAClientWaits) {
@@ -186,14 +211,14 @@ TEST_F(HeldBlockTest, IsHeldOnlyWhileAClientWaits) {
   Report(2);
   CommitAndRead(1);
   CommitAndRead(2);
-  EXPECT_EQ(channel_->reads, 2U);
+  EXPECT_EQ(reads_, 2U);
 }
 
 TEST_F(HeldBlockTest, IsReadIfThereWasNoRoom) {
   watch_->BlockStored(1, base::Bytes(std::string(std::size_t{9} << 20, 'x')));
   for (std::uint64_t number = 2; number <= 10; ++number) Report(number);
   for (std::uint64_t number = 1; number <= 10; ++number) EXPECT_EQ(CommitAndRead(number)->number, number);
-  EXPECT_EQ(channel_->reads, 2U) << "the first is too large, and the last is one too many";
+  EXPECT_EQ(reads_, 2U) << "the first is too large, and the last is one too many";
 }
 
 }  // namespace

@@ -26,6 +26,10 @@ class NoChaincodes final : public chaincode::Launcher {
 
 class NoPeers final : public endorsement::PrivateSetSink {
  public:
+  base::Result<std::optional<base::Handle>> AwaitSets(const std::string&, const endorsement::NeededSets&,
+                                                      Awaited) override {
+    return std::nullopt;
+  }
   base::Handle Distribute(const std::string&, const std::string&, std::uint64_t,
                           std::vector<endorsement::DistributedSet>,
                           std::move_only_function<void(base::Result<void>)>) override {

@@ -13,10 +13,10 @@
 #include "base/executor.h"
 #include "common/common.pb.h"
 #include "follower/empty_state.h"
+#include "follower/judged_channel.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
-#include "services/judged_channel.h"
-#include "services/judged_state.h"
+#include "services/done.h"
 #include "state/memory_state.h"
 
 namespace grapevine::services {
@@ -44,7 +44,7 @@ struct GivenState {
 };
 
 // Configuration blocks take effect as they are added. It counts reads and subscribers.
-class JudgedChain final : public JudgedChannel {
+class JudgedChain final : public follower::JudgedChannel {
  public:
   explicit JudgedChain(const base::Environment& environment)
       : JudgedChannel(
@@ -84,9 +84,7 @@ class JudgedChain final : public JudgedChannel {
   std::uint64_t new_collections_height = 0;
   std::uint64_t disputed_block = UINT64_MAX;
   bool is_unreadable = false;  // Every read of a block fails.
-  bool allows_runs = true;     // Otherwise the choice is left to the base class.
 
-  bool reads_blocks_from_state() const override { return allows_runs || JudgedChannel::reads_blocks_from_state(); }
   std::uint64_t collections_height(const std::string&) const override { return new_collections_height; }
   std::uint64_t first_disputed() const override { return disputed_block; }
   base::Handle OnGrowth(std::function<void()> grown) override {

@@ -5,9 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "ledger/block.h"
+#include "ledger/ordered_block.h"
 #include "orderer/configuration.pb.h"
 #include "peer/configuration.pb.h"
-#include "services/relay/ordered_block.h"
 #include "services/relay_world.h"
 #include "support/kept_log.h"
 
@@ -53,10 +53,10 @@ TEST(OrdererBlocks, HaveAllSlotsOfMetadata) {
   const std::string serialized = maker.Next();
   auto early = ledger::ParseBlock(serialized).value();
   early.metadata.resize(3);
-  const auto ordered = AsOrdered(base::Bytes(ledger::SerializeBlock(early)));
+  const auto ordered = ledger::AsOrdered(base::Bytes(ledger::SerializeBlock(early)));
   ASSERT_TRUE(ordered);
   EXPECT_THAT(ledger::ParseBlock(*ordered)->metadata, SizeIs(5));
-  EXPECT_FALSE(AsOrdered(base::Bytes("no block")));
+  EXPECT_FALSE(ledger::AsOrdered(base::Bytes("no block")));
 }
 
 TEST(OrdererBlocks, HeadersAlone) {

@@ -15,7 +15,7 @@ namespace {
 using base::StatusCode;
 
 // Shows the state of a chain, and may have stored more blocks than that.
-struct CommittingChannel final : JudgedChannel {
+struct CommittingChannel final : follower::JudgedChannel {
   CommittingChannel(const base::Environment& environment, JudgedChain& shown)
       : JudgedChannel(environment, nullptr, [this] { return stored; }), chain(shown), stored(shown.height()) {
     Validate();
@@ -68,6 +68,10 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
       process.Register(package_id);
       launched(process.MakeStream());
     });
+  }
+  base::Result<std::optional<base::Handle>> AwaitSets(const std::string&, const endorsement::NeededSets&,
+                                                      Awaited) override {
+    return std::nullopt;
   }
   base::Handle Distribute(const std::string&, const std::string&, std::uint64_t,
                           std::vector<endorsement::DistributedSet>,

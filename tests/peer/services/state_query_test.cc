@@ -1,6 +1,4 @@
 // Queries that the world state answers.
-#include "services/queries/state_query.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -9,6 +9,7 @@
 #include "app/judging_peer.h"
 #include "crypto/hash.h"
 #include "dev/calls/remedies.h"
+#include "follower/empty_state.h"
 #include "state/memory_state.h"
 #include "validation/chain_judge.h"
 
@@ -20,7 +21,7 @@ using ::testing::HasSubstr;
 using ::testing::MatchesRegex;
 
 // Offers blocks but no keys, as a Fabric peer does.
-class OnlyBlocks final : public follower::JudgedState {
+class OnlyBlocks final : public follower::testing::EmptyState {
  public:
   explicit OnlyBlocks(follower::JudgedBlocks blocks) : blocks_(std::move(blocks)) {}
   std::uint64_t height() const override { return blocks_.height(); }

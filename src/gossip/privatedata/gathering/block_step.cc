@@ -36,7 +36,7 @@ ByteView DefinedBy(ByteView name_space, ByteView key) {
 }
 
 // Whether a collection that did not admit the organisation does so after this transaction of `block`.
-Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint64_t block, CommittedChain& chain,
+Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint64_t block, follower::JudgedState& chain,
                           const std::string& organization) {
   for (const state::NamespaceSet& part : transaction.results->namespaces) {
     for (const state::KeyWrite& write : part.writes) {
@@ -86,8 +86,8 @@ class SetOfSnapshot {
 
 }  // namespace
 
-Result<validation::ParsedBlock> ReadParsed(CommittedChain& chain, std::uint64_t number) {
-  auto block = chain.ReadBlock(number);
+Result<validation::ParsedBlock> ReadParsed(follower::JudgedState& chain, std::uint64_t number) {
+  auto block = chain.Read(number);
   if (!block) return std::unexpected(block.error());
   return validation::ParsedBlock::Parse(std::move(*block));
 }

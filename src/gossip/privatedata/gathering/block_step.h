@@ -17,7 +17,7 @@
 
 namespace grapevine::privatedata {
 
-base::Result<validation::ParsedBlock> ReadParsed(CommittedChain& chain, std::uint64_t number);
+base::Result<validation::ParsedBlock> ReadParsed(follower::JudgedState& chain, std::uint64_t number);
 // Returns the purges of a block's valid transactions, in their order.
 std::vector<KeyPurge> FindPurges(const validation::ParsedBlock& block);
 MissingSet DescribeMissing(const SetPlace& place, const MissingRecord& record, const CollectionRights& rights);
@@ -31,7 +31,7 @@ struct GatherJob {
   LedgerBinding& binding;
   SnapshotSets& snapshot;
   const std::string& organization;
-  CommittedChain& chain;
+  follower::JudgedState& chain;
   base::WallTime now;
   RightsFinder rights{chain};
   Gathered gathered{};

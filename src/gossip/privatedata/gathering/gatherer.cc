@@ -25,7 +25,7 @@ constexpr ByteView kCopyingKeys = "copying";
 constexpr ByteView kKeysCopied = "copied";
 
 // A world state that is being rebuilt cannot tell which values later blocks renew, so expiry does not pass its height.
-Result<bool> ExpireSets(CommittedStore& store, CommittedChain& chain, RightsFinder& rights, std::uint64_t next,
+Result<bool> ExpireSets(CommittedStore& store, follower::JudgedState& chain, RightsFinder& rights, std::uint64_t next,
                         std::size_t max) {
   RenewedValues renewed(store, chain, rights);
   const std::uint64_t end = std::min(next, chain.height());
@@ -51,7 +51,7 @@ std::uint64_t ReadTakenOverHeight(const ledger::BlockReader& blocks) {
 }
 
 Result<std::vector<MissingSet>> DescribeAllMissing(
-    const Result<std::vector<std::pair<SetPlace, MissingRecord>>>& records, CommittedChain& chain) {
+    const Result<std::vector<std::pair<SetPlace, MissingRecord>>>& records, follower::JudgedState& chain) {
   if (!records) return std::unexpected(records.error());
   RightsFinder finder(chain);
   std::vector<MissingSet> sets;
@@ -96,7 +96,7 @@ void Gatherer::Reload() {
   passes_->comparison.reset();
 }
 
-GatherJob Gatherer::NewJob(CommittedChain& chain, base::WallTime now) {
+GatherJob Gatherer::NewJob(follower::JudgedState& chain, base::WallTime now) {
   return {.store = store_,
           .pushed = pushed_,
           .imported = {index_, channel_},
@@ -108,7 +108,7 @@ GatherJob Gatherer::NewJob(CommittedChain& chain, base::WallTime now) {
           .now = now};
 }
 
-Result<bool> Gatherer::Confirm(CommittedChain& chain) { return passes_->binding.Confirm(store_, chain); }
+Result<bool> Gatherer::Confirm(follower::JudgedState& chain) { return passes_->binding.Confirm(store_, chain); }
 
 bool Gatherer::is_confirmed() const { return passes_->binding.is_confirmed(); }
 
@@ -129,7 +129,7 @@ std::uint64_t Gatherer::waiting_from() const {
   return hidden_to() > 0 ? std::min(imported_from_, gathered_to()) : imported_from_;
 }
 
-Result<bool> Gatherer::NoticeLoss(CommittedChain& chain, std::uint64_t noted, base::WallTime now) {
+Result<bool> Gatherer::NoticeLoss(follower::JudgedState& chain, std::uint64_t noted, base::WallTime now) {
   if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
   const auto damage = store_.DamageMark();
   if (!damage) return std::unexpected(damage.error());
@@ -153,7 +153,7 @@ Result<bool> Gatherer::NoticeLoss(CommittedChain& chain, std::uint64_t noted, ba
 }
 
 // All blocks are looked at again: any of them may have had what is gone.
-Result<void> Gatherer::Mend(CommittedChain& chain, GatherProgress progress, const std::string& damage) {
+Result<void> Gatherer::Mend(follower::JudgedState& chain, GatherProgress progress, const std::string& damage) {
   progress.damage = damage;
   progress.Revisit(0);
   passes_->binding.Reload();
@@ -180,7 +180,7 @@ Result<void> Gatherer::EndLoss(bool is_in_vain) {
   return store_.WriteProgress(progress);
 }
 
-Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
+Result<Gathered> Gatherer::Gather(follower::JudgedState& chain, base::WallTime now) {
   if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
   const std::uint64_t height = chain.height();
   if (height == 0) return Gathered();
@@ -343,7 +343,7 @@ Result<void> Gatherer::UsePassedImports(GatherJob& job) {
   return {};
 }
 
-Result<Gathered> Gatherer::LookAgain(CommittedChain& chain, const std::string& tx_id, base::WallTime now) {
+Result<Gathered> Gatherer::LookAgain(follower::JudgedState& chain, const std::string& tx_id, base::WallTime now) {
   if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
   const auto committed = chain.FindTransaction(tx_id);
   if (!committed && committed.error().code != ErrorCode::kNotFound) return std::unexpected(committed.error());
@@ -354,7 +354,7 @@ Result<Gathered> Gatherer::LookAgain(CommittedChain& chain, const std::string& t
   return std::move(job.gathered);
 }
 
-Result<std::vector<bool>> Gatherer::Complete(CommittedChain& chain, std::span<const ReceivedSet> sets) {
+Result<std::vector<bool>> Gatherer::Complete(follower::JudgedState& chain, std::span<const ReceivedSet> sets) {
   if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
   GatherJob job = NewJob(chain, {});
   std::vector<bool> right;
@@ -373,12 +373,12 @@ Result<std::vector<bool>> Gatherer::Complete(CommittedChain& chain, std::span<co
   return right;
 }
 
-Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, CommittedChain& chain,
+Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, follower::JudgedState& chain,
                                                 const std::optional<SetPlace>& after, std::size_t max) {
   return DescribeAllMissing(store.ListMissing(after, max), chain);
 }
 
-Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, CommittedChain& chain,
+Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, follower::JudgedState& chain,
                                                      const SetPlace& after, std::size_t max) {
   return DescribeAllMissing(store.ListLaterMissing(after, max), chain);
 }

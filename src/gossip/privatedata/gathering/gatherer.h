@@ -14,10 +14,10 @@
 #include "base/executor.h"
 #include "base/files.h"
 #include "base/result.h"
+#include "follower/judged_state.h"
 #include "ledger/block_store.h"
 #include "privatedata/asking/set_requester.h"
 #include "privatedata/config.h"
-#include "privatedata/sets/committed_chain.h"
 #include "privatedata/sets/missing_set.h"
 #include "privatedata/store/committed_store.h"
 #include "privatedata/store/transient_store.h"
@@ -46,25 +46,23 @@ class Gatherer {
 
   // Call this first in each job, and do nothing else unless it returns true. If the store was derived from another
   // ledger, each call hides a part of its sets. Gather then brings back the keys that this ledger proves.
-  base::Result<bool> Confirm(CommittedChain& chain);
+  base::Result<bool> Confirm(follower::JudgedState& chain);
   // Call this next. Compares what is here with what should be: blocks below `noted` were looked at,
   // according to a note that outlives the store. After a loss all blocks are looked at again that may have something to
   // do with it (GatherProgress::lost_to). False: the store is damaged, and as long as the chain tells of fewer blocks
   // than were looked at, nothing else can be done with it.
-  base::Result<bool> NoticeLoss(CommittedChain& chain, std::uint64_t noted, base::WallTime now);
+  base::Result<bool> NoticeLoss(follower::JudgedState& chain, std::uint64_t noted, base::WallTime now);
   // Last in each job. It is over when nothing is missing any more, or with `is_in_vain`: nobody has what is.
   base::Result<void> EndLoss(bool is_in_vain);
 
   // Looks at the next blocks, as many as one job should: new ones first, then older ones that have not been looked at,
   // or in which more is of interest since a collection has admitted the organisation.
-  base::Result<Gathered> Gather(CommittedChain& chain, base::WallTime now);
+  base::Result<Gathered> Gather(follower::JudgedState& chain, base::WallTime now);
   // A set of this transaction was pushed just now: too late, if the transaction is committed.
-  base::Result<Gathered> LookAgain(CommittedChain& chain, const std::string& tx_id, base::WallTime now);
-  // This overload notes no time for what it finds missing, and returns only errors.
-  base::Result<void> LookAgain(CommittedChain& chain, const std::string& tx_id);
+  base::Result<Gathered> LookAgain(follower::JudgedState& chain, const std::string& tx_id, base::WallTime now);
   // Tells for each set whether it is what was committed, or is no longer missing. Each key that the chain proves is
   // kept.
-  base::Result<std::vector<bool>> Complete(CommittedChain& chain, std::span<const ReceivedSet> sets);
+  base::Result<std::vector<bool>> Complete(follower::JudgedState& chain, std::span<const ReceivedSet> sets);
   // Returns the sets of which the last call of Complete got only a part, and nothing wrong.
   std::vector<SetPlace> TakePartial() { return std::exchange(partial_, {}); }
 
@@ -84,7 +82,7 @@ class Gatherer {
  private:
   struct Passes;
 
-  GatherJob NewJob(CommittedChain& chain, base::WallTime now);
+  GatherJob NewJob(follower::JudgedState& chain, base::WallTime now);
   bool IsRestoringSnapshot() const;
   base::Result<void> LookAtNewBlocks(GatherJob& job);
   base::Result<void> LookAtSnapshot(GatherJob& job);
@@ -94,7 +92,7 @@ class Gatherer {
   // Returns the next block for which imported sets wait although Gather will not come to it.
   base::Result<std::optional<std::uint64_t>> FindPassedImport(std::uint64_t height);
   base::Result<void> UsePassedImports(GatherJob& job);
-  base::Result<void> Mend(CommittedChain& chain, GatherProgress progress, const std::string& damage);
+  base::Result<void> Mend(follower::JudgedState& chain, GatherProgress progress, const std::string& damage);
 
   CommittedStore store_;
   std::string organization_;
@@ -109,10 +107,10 @@ class Gatherer {
 };
 
 // Missing sets that are known already, newest blocks first, behind `after` if that is set. Any thread.
-base::Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, CommittedChain& chain,
+base::Result<std::vector<MissingSet>> ListMissingSets(const CommittedReader& store, follower::JudgedState& chain,
                                                       const std::optional<SetPlace>& after, std::size_t max);
 // Lists them in the opposite order.
-base::Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, CommittedChain& chain,
+base::Result<std::vector<MissingSet>> ListLaterMissingSets(const CommittedReader& store, follower::JudgedState& chain,
                                                            const SetPlace& after, std::size_t max);
 
 }  // namespace grapevine::privatedata

@@ -10,7 +10,7 @@ using base::ErrorCode;
 using base::Result;
 
 // Returns an empty hash if the block is damaged or not here.
-Result<std::string> LedgerBinding::HashOf(CommittedChain& chain, std::uint64_t number) const {
+Result<std::string> LedgerBinding::HashOf(follower::JudgedState& chain, std::uint64_t number) const {
   if (number < chain.first_block()) {
     const follower::SnapshotInfo* const snapshot = chain.beginning();
     return snapshot != nullptr && snapshot->last_block == number ? snapshot->last_block_hash : "";
@@ -18,7 +18,7 @@ Result<std::string> LedgerBinding::HashOf(CommittedChain& chain, std::uint64_t n
   const auto entry = blocks_ ? blocks_->index().FindEntry(number) : std::nullopt;
   if (!entry) return std::unexpected(entry.error());
   if (*entry && !(*entry)->header_hash.empty()) return (*entry)->header_hash;
-  const auto bytes = *entry ? blocks_->Read(number) : chain.ReadBlock(number);
+  const auto bytes = *entry ? blocks_->Read(number) : chain.Read(number);
   const auto block = bytes ? msp::ParseBlock(*bytes) : std::unexpected(bytes.error());
   if (block) return block->header.Hash().ToString();
   if (bytes || block.error().code == ErrorCode::kCorrupt || block.error().code == ErrorCode::kNotFound) return "";
@@ -26,14 +26,14 @@ Result<std::string> LedgerBinding::HashOf(CommittedChain& chain, std::uint64_t n
 }
 
 // Returns whether the ledger has so many blocks, validated or not.
-Result<bool> LedgerBinding::Reaches(const CommittedChain& chain, std::uint64_t height) const {
+Result<bool> LedgerBinding::Reaches(const follower::JudgedState& chain, std::uint64_t height) const {
   if (chain.height() >= height || !blocks_) return true;
   const auto files = blocks_->index().FilesInfo();
   if (!files) return std::unexpected(files.error());
   return *files && !(*files)->no_blocks && (*files)->last_block + 1 >= height;
 }
 
-Result<bool> LedgerBinding::HasMarkedBlock(CommittedChain& chain, const GatherProgress& progress) const {
+Result<bool> LedgerBinding::HasMarkedBlock(follower::JudgedState& chain, const GatherProgress& progress) const {
   auto reaches = Reaches(chain, std::max(progress.next, progress.marked_block + 1));
   if (!reaches || !*reaches || progress.marked_hash.empty()) return reaches;
   const auto hash = HashOf(chain, progress.marked_block);
@@ -41,7 +41,7 @@ Result<bool> LedgerBinding::HasMarkedBlock(CommittedChain& chain, const GatherPr
   return hash->empty() || *hash == progress.marked_hash;
 }
 
-Result<void> LedgerBinding::Mark(CommittedChain& chain, std::uint64_t end, GatherProgress& progress) const {
+Result<void> LedgerBinding::Mark(follower::JudgedState& chain, std::uint64_t end, GatherProgress& progress) const {
   progress.first_block = chain.first_block();
   if (end == 0 || (end <= progress.marked_block + 1 && !progress.marked_hash.empty())) return {};
   auto hash = HashOf(chain, end - 1);
@@ -54,7 +54,7 @@ Result<void> LedgerBinding::Mark(CommittedChain& chain, std::uint64_t end, Gathe
 
 // Releases up to 0.5 did not name their last block. Unless the ledger contradicts such a store, it goes on serving
 // while it is compared with all blocks.
-Result<bool> LedgerBinding::Adopt(CommittedStore& store, CommittedChain& chain) const {
+Result<bool> LedgerBinding::Adopt(CommittedStore& store, follower::JudgedState& chain) const {
   GatherProgress progress = *store.progress();
   if (progress.next < chain.first_block()) return false;
   if (const auto checked = store.CheckSnapshot(chain); !checked) {
@@ -87,7 +87,7 @@ Result<void> LedgerBinding::BeginSettingAside(CommittedStore& store) const {
 }
 
 // Returns whether that was the last part.
-Result<bool> LedgerBinding::SetAside(CommittedStore& store, CommittedChain& chain) {
+Result<bool> LedgerBinding::SetAside(CommittedStore& store, follower::JudgedState& chain) {
   const std::uint64_t first = chain.first_block();
   GatherProgress progress{.next = first, .older = 0, .older_end = first, .damage = store.progress()->damage};
   store.ForgetUses();
@@ -103,7 +103,7 @@ Result<bool> LedgerBinding::SetAside(CommittedStore& store, CommittedChain& chai
   return done ? Result<bool>(cursor_.empty()) : std::unexpected(done.error());
 }
 
-Result<bool> LedgerBinding::Confirm(CommittedStore& store, CommittedChain& chain) {
+Result<bool> LedgerBinding::Confirm(CommittedStore& store, follower::JudgedState& chain) {
   if (auto loaded = store.Load(); !loaded) return std::unexpected(loaded.error());
   const std::optional<GatherProgress>& progress = store.progress();
   if (progress && progress->first_block.value_or(chain.first_block()) != chain.first_block()) is_confirmed_ = false;
@@ -135,7 +135,7 @@ void LedgerBinding::Reload() {
 }
 
 // A snapshot that is later than the ledger's last block has no hash of that block, but has its transactions.
-Result<bool> LedgerBinding::IsPartOf(CommittedChain& chain, EarlierLedger& ledger) const {
+Result<bool> LedgerBinding::IsPartOf(follower::JudgedState& chain, EarlierLedger& ledger) const {
   const auto hash = ledger.last_hash.empty() ? Result<std::string>() : HashOf(chain, ledger.height - 1);
   if (!hash) return std::unexpected(hash.error());
   if (!hash->empty()) return *hash == ledger.last_hash;
@@ -151,7 +151,7 @@ Result<bool> LedgerBinding::IsPartOf(CommittedChain& chain, EarlierLedger& ledge
   return true;
 }
 
-Result<bool> LedgerBinding::CompareLedgers(CommittedChain& chain) {
+Result<bool> LedgerBinding::CompareLedgers(follower::JudgedState& chain) {
   bool has_found = false;
   for (auto& [id, known] : ledgers_) {
     if (known.relation != Relation::kUnknown || !chain.is_open() || chain.height() < known.ledger.height) continue;

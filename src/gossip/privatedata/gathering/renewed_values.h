@@ -16,7 +16,7 @@ namespace grapevine::privatedata {
 // Serves one job of the store, and borrows its arguments. Calls block on the disk, and fail with its errors.
 class RenewedValues {
  public:
-  RenewedValues(const CommittedReader& sets, CommittedChain& chain, RightsFinder& rights)
+  RenewedValues(const CommittedReader& sets, follower::JudgedState& chain, RightsFinder& rights)
       : sets_(sets), chain_(chain), rights_(rights) {}
 
   // Returns the keys of an expired set whose values the world state still needs, and the first block with which one of
@@ -30,7 +30,7 @@ class RenewedValues {
   const std::set<std::string>& WrittenAt(const SetPlace& place);
 
   const CommittedReader& sets_;
-  CommittedChain& chain_;
+  follower::JudgedState& chain_;
   RightsFinder& rights_;
   std::shared_ptr<const follower::JudgedState> frozen_;
   std::map<SetPlace, std::set<std::string>> written_;

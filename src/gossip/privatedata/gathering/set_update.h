@@ -22,7 +22,7 @@ namespace grapevine::privatedata {
 class SetUpdate {
  public:
   // `committed` has no hash if it comes from a snapshot. `record` is stored if the set is missing.
-  SetUpdate(CommittedStore& store, CommittedChain& chain, const SetPlace& place, const CommittedSet& committed,
+  SetUpdate(CommittedStore& store, follower::JudgedState& chain, const SetPlace& place, const CommittedSet& committed,
             MissingRecord& record)
       : store_(store), chain_(chain), place_(place), committed_(committed), record_(record) {}
 
@@ -57,7 +57,7 @@ class SetUpdate {
   void IndexKeys();
 
   CommittedStore& store_;
-  CommittedChain& chain_;
+  follower::JudgedState& chain_;
   const SetPlace& place_;
   const CommittedSet& committed_;
   MissingRecord& record_;

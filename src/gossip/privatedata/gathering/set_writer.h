@@ -28,8 +28,8 @@ struct SetWriterParts {
   base::KeyValueIndex& index;
   ledger::BlockReader blocks;  // the ledger's blocks, `height` of them
   std::uint64_t height = 0;
-  std::string organization;  // own MSP id
-  GetCommittedChain chain;   // empty: nothing is judged here, and sets are kept as they were pushed
+  std::string organization;        // own MSP id
+  follower::GetJudgedState chain;  // empty: nothing is judged here, and sets are kept as they were pushed
   // The store of the channel's previous writer, whose last job the new one waits for. Null: there was none.
   std::weak_ptr<const void>* previous_store = nullptr;
   std::shared_ptr<ReaderHeights> readers = std::make_shared<ReaderHeights>();

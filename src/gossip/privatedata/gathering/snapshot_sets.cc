@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kSnapshotSamples = 64;
 
 // Lists the collections that are defined now, and the organisation's implicit collection of each chaincode.
-Result<std::vector<CollectionName>> ListCollections(CommittedChain& chain, const std::string& organization) {
+Result<std::vector<CollectionName>> ListCollections(follower::JudgedState& chain, const std::string& organization) {
   auto chaincodes = chain.Chaincodes();
   if (!chaincodes) return std::unexpected(chaincodes.error());
   chaincodes->emplace_back(validation::kLifecycleNamespace);
@@ -54,7 +54,7 @@ std::vector<std::string> SampleSnapshotIds(const follower::SnapshotSource& snaps
 
 }  // namespace
 
-Result<void> SnapshotSets::Begin(CommittedStore& store, CommittedChain& chain) {
+Result<void> SnapshotSets::Begin(CommittedStore& store, follower::JudgedState& chain) {
   const auto names = ListCollections(chain, organization_);
   if (!names) return std::unexpected(names.error());
   for (const CollectionName& name : *names) collections_[state::HashedNamespace(name.first, name.second)] = name;
@@ -87,12 +87,12 @@ Result<bool> SnapshotSets::ReadFiles(std::size_t max_keys, const CopyKey& copy) 
   return true;
 }
 
-Result<bool> SnapshotSets::ReadWorldState(CommittedChain& chain, std::size_t max_keys, const CopyKey& copy) {
+Result<bool> SnapshotSets::ReadWorldState(follower::JudgedState& chain, std::size_t max_keys, const CopyKey& copy) {
   for (; !collections_.empty(); collections_.erase(collections_.begin())) {
     const CollectionName& name = collections_.begin()->second;
     const auto keys = chain.KeysOf(name.first, name.second, std::exchange(last_key_, {}), max_keys);
     if (!keys) return std::unexpected(keys.error());
-    for (const HashedKey& key : *keys) {
+    for (const follower::HashedKey& key : *keys) {
       if (auto copied = copy(name, key); !copied) return std::unexpected(copied.error());
     }
     max_keys -= std::min(max_keys, keys->size());
@@ -103,12 +103,12 @@ Result<bool> SnapshotSets::ReadWorldState(CommittedChain& chain, std::size_t max
   return false;
 }
 
-Result<bool> SnapshotSets::CopyPart(CommittedStore& store, CommittedChain& chain, RightsFinder& rights,
+Result<bool> SnapshotSets::CopyPart(CommittedStore& store, follower::JudgedState& chain, RightsFinder& rights,
                                     std::size_t max_keys) {
   if (source_ == Source::kNone) {
     if (auto begun = Begin(store, chain); !begun) return std::unexpected(begun.error());
   }
-  const CopyKey copy = [&](const CollectionName& name, const HashedKey& key) -> Result<void> {
+  const CopyKey copy = [&](const CollectionName& name, const follower::HashedKey& key) -> Result<void> {
     // A transaction may give any bytes as hashes. No value can match those of another length.
     const bool has_hashes = key.key_hash.size() == kSetHashBytes && key.value_hash.size() == kSetHashBytes;
     if (key.block >= chain.first_block() || !has_hashes) return {};

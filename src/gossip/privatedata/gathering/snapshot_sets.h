@@ -8,9 +8,9 @@
 #include <string>
 
 #include "base/result.h"
+#include "follower/judged_state.h"
 #include "follower/snapshot_reader.h"
 #include "privatedata/sets/collection_rights.h"
-#include "privatedata/sets/committed_chain.h"
 #include "privatedata/store/committed_store.h"
 
 namespace grapevine::privatedata {
@@ -34,7 +34,8 @@ class SnapshotSets {
 
   // Copies those of the next `max_keys` keys whose collections admit the organisation, and returns whether more are
   // left. The world state stands in for a snapshot whose files are absent or damaged.
-  base::Result<bool> CopyPart(CommittedStore& store, CommittedChain& chain, RightsFinder& rights, std::size_t max_keys);
+  base::Result<bool> CopyPart(CommittedStore& store, follower::JudgedState& chain, RightsFinder& rights,
+                              std::size_t max_keys);
   // Makes CopyPart begin again. Call it after an error.
   void Restart() { source_ = Source::kNone; }
 
@@ -45,11 +46,11 @@ class SnapshotSets {
 
  private:
   enum class Source : std::uint8_t { kNone, kFiles, kWorldState };
-  using CopyKey = std::function<base::Result<void>(const CollectionName&, const HashedKey&)>;
+  using CopyKey = std::function<base::Result<void>(const CollectionName&, const follower::HashedKey&)>;
 
-  base::Result<void> Begin(CommittedStore& store, CommittedChain& chain);
+  base::Result<void> Begin(CommittedStore& store, follower::JudgedState& chain);
   base::Result<bool> ReadFiles(std::size_t max_keys, const CopyKey& copy);
-  base::Result<bool> ReadWorldState(CommittedChain& chain, std::size_t max_keys, const CopyKey& copy);
+  base::Result<bool> ReadWorldState(follower::JudgedState& chain, std::size_t max_keys, const CopyKey& copy);
 
   base::KeyValueIndex& index_;
   std::string prefix_;

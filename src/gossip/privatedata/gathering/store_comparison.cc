@@ -19,7 +19,8 @@ constexpr std::uint64_t kMaxRecountedBytes = std::uint64_t{256} << 20;
 
 }  // namespace
 
-Result<void> StoreComparison::ComparePurges(CommittedStore& store, CommittedChain& chain, std::size_t max_blocks) {
+Result<void> StoreComparison::ComparePurges(CommittedStore& store, follower::JudgedState& chain,
+                                            std::size_t max_blocks) {
   GatherProgress progress = *store.progress();
   for (; !unconfirmed_.empty() && max_blocks > 0; --max_blocks, unconfirmed_.erase(unconfirmed_.begin())) {
     auto& [number, left] = *unconfirmed_.begin();
@@ -51,7 +52,7 @@ Result<void> StoreComparison::ComparePurges(CommittedStore& store, CommittedChai
   return {};
 }
 
-Result<void> StoreComparison::Finish(CommittedStore& store, const CommittedChain& chain) const {
+Result<void> StoreComparison::Finish(CommittedStore& store, const follower::JudgedState& chain) const {
   GatherProgress progress = *store.progress();
   progress.is_comparing = false;
   Result<void> done = RemoveForeignSamples(store, chain);
@@ -60,7 +61,7 @@ Result<void> StoreComparison::Finish(CommittedStore& store, const CommittedChain
 }
 
 // One of these would make a later snapshot of this chain look like another chain's.
-Result<void> StoreComparison::RemoveForeignSamples(CommittedStore& store, const CommittedChain& chain) const {
+Result<void> StoreComparison::RemoveForeignSamples(CommittedStore& store, const follower::JudgedState& chain) const {
   return WalkKeys(index_, prefix_ + kSampleKind, [&](ByteView slot) -> Result<void> {
     std::string key = prefix_ + kSampleKind + std::string(slot);
     const auto sample = index_.Get(key);

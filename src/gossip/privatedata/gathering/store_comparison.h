@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "privatedata/sets/committed_chain.h"
+#include "follower/judged_state.h"
 #include "privatedata/store/committed_store.h"
 
 namespace grapevine::privatedata {
@@ -21,13 +21,13 @@ class StoreComparison {
 
   // Compares the next purges with up to `max_blocks` blocks. A purge may come from another chain or from a wrong
   // validation, so all of them must be compared before one is applied to a copy that still waits.
-  base::Result<void> ComparePurges(CommittedStore& store, CommittedChain& chain, std::size_t max_blocks);
+  base::Result<void> ComparePurges(CommittedStore& store, follower::JudgedState& chain, std::size_t max_blocks);
   bool has_compared_purges() const { return has_compared_purges_; }
   // Corrects the records that no single block explains, and clears GatherProgress::is_comparing.
-  base::Result<void> Finish(CommittedStore& store, const CommittedChain& chain) const;
+  base::Result<void> Finish(CommittedStore& store, const follower::JudgedState& chain) const;
 
  private:
-  base::Result<void> RemoveForeignSamples(CommittedStore& store, const CommittedChain& chain) const;
+  base::Result<void> RemoveForeignSamples(CommittedStore& store, const follower::JudgedState& chain) const;
   base::Result<void> CorrectCounters(CommittedStore& store) const;
 
   base::KeyValueIndex& index_;

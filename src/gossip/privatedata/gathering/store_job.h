@@ -12,10 +12,10 @@
 #include "base/executor.h"
 #include "base/files.h"
 #include "base/result.h"
+#include "follower/judged_state.h"
 #include "ledger/block_store.h"
 #include "privatedata/config.h"
 #include "privatedata/gathering/gatherer.h"
-#include "privatedata/sets/committed_chain.h"
 #include "privatedata/store/transient_store.h"
 
 namespace grapevine::privatedata {
@@ -23,7 +23,7 @@ namespace grapevine::privatedata {
 struct StoreWork {
   std::vector<PushedSet> pushed;
   std::vector<ReceivedSet> received;
-  std::unique_ptr<CommittedChain> chain;  // null: nothing is judged here
+  std::unique_ptr<follower::JudgedState> chain;  // null: nothing is judged here
   base::WallTime now{};
   std::uint64_t purge_below = 0;  // pushed sets of lower heights are too old
   // Pushed sets are kept for this many blocks before the first one that was not looked at. Nothing: no block is looked

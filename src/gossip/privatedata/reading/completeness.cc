@@ -114,7 +114,7 @@ Result<bool> HasEveryChange(const CommittedReader& sets, const follower::JudgedS
 class LackingKeys {
  public:
   // It returns whether the search goes on, and may get a key more than once.
-  using Visit = std::function<bool(const HashedKey&)>;
+  using Visit = std::function<bool(const follower::HashedKey&)>;
 
   LackingKeys(const CommittedReader& sets, const follower::JudgedState& state, const CollectionName& collection,
               std::uint64_t first_block, Visit visit)
@@ -189,15 +189,16 @@ class LackingKeys {
       if (!keys) return std::unexpected(keys.error());
       if (keys->empty()) break;
       after = keys->back().key_hash;
-      std::ranges::sort(*keys, {}, [](const HashedKey& key) { return std::pair(key.block, key.transaction); });
-      for (const HashedKey& key : *keys) {
+      std::ranges::sort(*keys, {},
+                        [](const follower::HashedKey& key) { return std::pair(key.block, key.transaction); });
+      for (const follower::HashedKey& key : *keys) {
         if (auto checked = key.block >= first ? CheckValue(key) : Result<void>(); !checked || is_over_) return checked;
       }
     }
     return {};
   }
 
-  Result<void> CheckValue(const HashedKey& key) {
+  Result<void> CheckValue(const follower::HashedKey& key) {
     const auto has_value = HasValue(key);
     if (!has_value) return std::unexpected(has_value.error());
     if (*has_value) return {};
@@ -207,7 +208,7 @@ class LackingKeys {
   }
 
   // The store is asked before the removed values, so that a value is found although it is just being removed.
-  Result<bool> HasValue(const HashedKey& key) {
+  Result<bool> HasValue(const follower::HashedKey& key) {
     const std::string hashes = key.key_hash + key.value_hash;
     Result<bool> is_held = IsInSet({key.block, key.transaction}, hashes);
     if (!is_held || *is_held) return is_held;
@@ -263,8 +264,9 @@ namespace {
 // Returns a key whose lack makes queries fail.
 // A key that is older than a complete state had its value there, and keeps it while it lives. So only the blocks since
 // the last verdict are checked.
-Result<std::optional<HashedKey>> FindRefusingKey(const CommittedReader& sets, const follower::JudgedState& state,
-                                                 const CollectionName& collection) {
+Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader& sets,
+                                                           const follower::JudgedState& state,
+                                                           const CollectionName& collection) {
   QueryGuard* const guard = sets.guard();
   const std::uint64_t height = state.height();
   const std::uint64_t first_refused = guard == nullptr ? kNoOutage : guard->FirstRefusedBlock();
@@ -297,8 +299,8 @@ Result<std::optional<HashedKey>> FindRefusingKey(const CommittedReader& sets, co
   first = std::max(first, *accepted_end);
   // The suspect's set may be older than its version, and may have been accepted or given up since.
   if (suspect_from != first) suspect.clear();
-  std::optional<HashedKey> lacking;
-  LackingKeys keys(sets, state, collection, first, [&](const HashedKey& key) {
+  std::optional<follower::HashedKey> lacking;
+  LackingKeys keys(sets, state, collection, first, [&](const follower::HashedKey& key) {
     lacking = key;
     return false;
   });
@@ -325,7 +327,7 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::Ju
   if (!accepted_end) return std::unexpected(accepted_end.error());
   CollectionLoss loss{.accepted_end = *accepted_end};
   std::set<std::string> hashes;
-  LackingKeys keys(sets, state, collection, 0, [&](const HashedKey& key) {
+  LackingKeys keys(sets, state, collection, 0, [&](const follower::HashedKey& key) {
     loss.first_block = hashes.empty() ? key.block : std::min(loss.first_block, key.block);
     loss.last_block = std::max(loss.last_block, key.block);
     hashes.insert(key.key_hash);
@@ -338,7 +340,7 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::Ju
   loss.keys = hashes.size();
   loss.is_counted = checks_unseen || !*has_unseen;
   if (loss.keys == 0) return loss;
-  LackingKeys unaccepted(sets, state, collection, *accepted_end, [](const HashedKey&) { return false; });
+  LackingKeys unaccepted(sets, state, collection, *accepted_end, [](const follower::HashedKey&) { return false; });
   if (auto found = unaccepted.Find(checks_unseen, /*covers_past=*/true); !found) return std::unexpected(found.error());
   loss.is_accepted = !unaccepted.is_over();
   const auto refusing = loss.is_accepted ? std::nullopt : FindRefusingKey(sets, state, collection);

@@ -19,7 +19,7 @@ using HeldSets = std::map<SetPlace, std::string>;
 // Remembers the verdict on each collection of a block, and its terms for as long as later blocks have the same ones.
 class Visibility {
  public:
-  Visibility(const CommittedReader& reader, CommittedChain& chain, const IsMemberBy& is_member)
+  Visibility(const CommittedReader& reader, follower::JudgedState& chain, const IsMemberBy& is_member)
       : reader_(reader), chain_(chain), is_member_(is_member) {}
 
   // Returns the visible ones of a block's sets, by their transactions.
@@ -61,7 +61,7 @@ class Visibility {
   }
 
   const CommittedReader& reader_;
-  CommittedChain& chain_;
+  follower::JudgedState& chain_;
   const IsMemberBy& is_member_;
   std::map<CollectionName, Known> known_;
 };
@@ -103,7 +103,7 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
   collection->set_rwset(std::move(rwset));
 }
 
-Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChain& chain, std::uint64_t block,
+Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, follower::JudgedState& chain, std::uint64_t block,
                                     const IsMemberBy& is_member) {
   if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
   HeldSets held;
@@ -135,7 +135,7 @@ Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChai
   return sets;
 }
 
-Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, CommittedChain& chain,
+Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, follower::JudgedState& chain,
                                                     std::uint64_t first, std::uint64_t end, std::size_t max_bytes,
                                                     const IsMemberBy& is_member) {
   std::vector<HeldSets> scanned = ScanRun(reader, first, end, max_bytes);

@@ -10,8 +10,8 @@
 
 #include "base/executor.h"
 #include "base/result.h"
+#include "follower/judged_state.h"
 #include "ledger/rwset/rwset.pb.h"
-#include "privatedata/sets/committed_chain.h"
 #include "privatedata/store/committed_store.h"
 
 namespace grapevine::privatedata {
@@ -32,11 +32,11 @@ using IsMemberBy = std::function<bool(const std::string& policy)>;
 
 // Collections that let only members read are left out for others; an organisation's own collections always are. One
 // job; blocks on the disk. The block must be below PrivateData::gathered_to, or its sets may be another chain's.
-base::Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, CommittedChain& chain, std::uint64_t block,
-                                          const IsMemberBy& is_member);
+base::Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, follower::JudgedState& chain,
+                                          std::uint64_t block, const IsMemberBy& is_member);
 // Reads likewise the first blocks of the range that ends before `end`: at least one, and no further ones once their
 // sets have `max_bytes`.
-base::Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, CommittedChain& chain,
+base::Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, follower::JudgedState& chain,
                                                           std::uint64_t first, std::uint64_t end, std::size_t max_bytes,
                                                           const IsMemberBy& is_member);
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/result.h"
+#include "follower/judged_state.h"
 #include "privatedata/sets/collection_policy.h"
-#include "privatedata/sets/committed_chain.h"
 #include "privatedata/sets/set_keys.h"
 
 namespace grapevine::privatedata {
@@ -35,7 +35,7 @@ struct CollectionRights {
 class RightsFinder {
  public:
   // While the chain is below `stored_height`, the present members of a collection are not known, and have no rights.
-  explicit RightsFinder(CommittedChain& chain, std::uint64_t stored_height = 0)
+  explicit RightsFinder(follower::JudgedState& chain, std::uint64_t stored_height = 0)
       : chain_(chain), stored_height_(stored_height) {}
 
   // Finds the rights to data that was committed in `block`. They have no policies if there is no such collection.
@@ -48,7 +48,7 @@ class RightsFinder {
   };
   const std::optional<CollectionTerms>& TermsIn(const std::string& package, const CollectionName& name);
 
-  CommittedChain& chain_;
+  follower::JudgedState& chain_;
   std::uint64_t stored_height_;
   std::map<CollectionName, std::vector<Known>> known_;
 };

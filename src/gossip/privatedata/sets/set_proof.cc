@@ -135,7 +135,7 @@ std::vector<std::string> KeysWithMetadata(ByteView rwset) {
   return keys;
 }
 
-Result<std::string> WithoutPossiblyPurged(CommittedChain& chain, const SetPlace& place, ByteView rwset,
+Result<std::string> WithoutPossiblyPurged(follower::JudgedState& chain, const SetPlace& place, ByteView rwset,
                                           std::uint64_t unseen) {
   std::string rest;
   for (const wire::Field& field : EntryFieldsOf(rwset)) {

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "privatedata/sets/committed_chain.h"
+#include "follower/judged_state.h"
 #include "privatedata/sets/committed_sets.h"
 #include "privatedata/sets/missing_set.h"
 #include "privatedata/sets/private_set.h"
@@ -47,8 +47,8 @@ std::vector<std::string> KeysWithMetadata(base::ByteView rwset);
 
 // A snapshot does not tell which keys were purged. This returns the set without the former values that a block from
 // `unseen` on may have purged. It reads the world state, and returns its errors.
-base::Result<std::string> WithoutPossiblyPurged(CommittedChain& chain, const SetPlace& place, base::ByteView rwset,
-                                                std::uint64_t unseen);
+base::Result<std::string> WithoutPossiblyPurged(follower::JudgedState& chain, const SetPlace& place,
+                                                base::ByteView rwset, std::uint64_t unseen);
 
 // Returns whether the set writes a value or metadata.
 bool HasKeys(base::ByteView rwset);

@@ -13,7 +13,7 @@ namespace grapevine::privatedata {
 using base::Result;
 
 BlockCompanion::BlockCompanion(base::Environment environment, msp::MessageCrypto& crypto, base::KeyValueIndex& index,
-                               GetCommittedChain chain, const std::string& channel)
+                               follower::GetJudgedState chain, const std::string& channel)
     : environment_(std::move(environment)),
       crypto_(crypto),
       reader_(index, channel),
@@ -22,9 +22,10 @@ BlockCompanion::BlockCompanion(base::Environment environment, msp::MessageCrypto
 
 BlockCompanion::~BlockCompanion() = default;
 
-Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedReader& reader, CommittedChain& chain,
-                                                               std::uint64_t first, std::uint64_t end,
-                                                               std::size_t max_bytes, std::uint64_t stored_height) {
+Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedReader& reader,
+                                                               follower::JudgedState& chain, std::uint64_t first,
+                                                               std::uint64_t end, std::size_t max_bytes,
+                                                               std::uint64_t stored_height) {
   if (auto checked = reader.CheckPurgesHold(first); !checked) return std::unexpected(checked.error());
   std::vector<Held> held;
   std::size_t bytes = 0;
@@ -51,7 +52,7 @@ base::Handle BlockCompanion::Find(const comm::ConnectionInfo& requester, std::ui
   Search& search = searches_[id];
   search.requester = requester;
   search.done = std::move(done);
-  std::shared_ptr<CommittedChain> chain = chain_();
+  std::shared_ptr<follower::JudgedState> chain = chain_();
   if (chain == nullptr || !reader_.IsOpen()) {  // without it the blocks do not wait
     search.step = environment_.executor.After(base::Duration::zero(), [this, id] { End(id); });
   } else {

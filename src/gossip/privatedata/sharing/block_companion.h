@@ -11,8 +11,8 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "comm/comm.h"
+#include "follower/judged_state.h"
 #include "msp/message_crypto.h"
-#include "privatedata/sets/committed_chain.h"
 #include "privatedata/store/committed_store.h"
 
 namespace grapevine::privatedata {
@@ -26,7 +26,7 @@ class BlockCompanion {
   using Done = std::move_only_function<void(Payloads payloads)>;
 
   BlockCompanion(base::Environment environment, msp::MessageCrypto& crypto, base::KeyValueIndex& index,
-                 GetCommittedChain chain, const std::string& channel);
+                 follower::GetJudgedState chain, const std::string& channel);
   ~BlockCompanion();
   BlockCompanion(const BlockCompanion&) = delete;
   BlockCompanion& operator=(const BlockCompanion&) = delete;
@@ -51,15 +51,16 @@ class BlockCompanion {
     base::Handle step;
   };
 
-  static base::Result<std::vector<Held>> Read(const CommittedReader& reader, CommittedChain& chain, std::uint64_t first,
-                                              std::uint64_t end, std::size_t max_bytes, std::uint64_t stored_height);
+  static base::Result<std::vector<Held>> Read(const CommittedReader& reader, follower::JudgedState& chain,
+                                              std::uint64_t first, std::uint64_t end, std::size_t max_bytes,
+                                              std::uint64_t stored_height);
   void Judge(std::uint64_t id);
   void End(std::uint64_t id);
 
   base::Environment environment_;
   msp::MessageCrypto& crypto_;
   CommittedReader reader_;
-  GetCommittedChain chain_;
+  follower::GetJudgedState chain_;
   std::string channel_;
   std::map<std::uint64_t, Search> searches_;
   std::uint64_t next_search_ = 1;

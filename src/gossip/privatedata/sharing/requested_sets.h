@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "privatedata/sets/committed_chain.h"
+#include "follower/judged_state.h"
 #include "privatedata/store/committed_store.h"
 #include "privatedata/store/transient_store.h"
 
@@ -20,9 +20,9 @@ namespace grapevine::privatedata {
 struct SetReaders {
   TransientReader pushed;
   CommittedReader committed;
-  std::shared_ptr<CommittedChain> chain;  // It is null unless the store is known to be this chain's.
-  std::uint64_t collections_height = 0;   // The newest policies are known from this height on.
-  std::uint64_t waiting_from = 0;         // Sets of blocks from here on may wait for their comparison.
+  std::shared_ptr<follower::JudgedState> chain;  // It is null unless the store is known to be this chain's.
+  std::uint64_t collections_height = 0;          // The newest policies are known from this height on.
+  std::uint64_t waiting_from = 0;                // Sets of blocks from here on may wait for their comparison.
 };
 
 // These digests name one block. There is at least one.

@@ -7,11 +7,11 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "channel/gossip_service.h"
+#include "follower/judged_state.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
 #include "privatedata/config.h"
 #include "privatedata/gathering/set_writer.h"
-#include "privatedata/sets/committed_chain.h"
 
 namespace grapevine::privatedata {
 
@@ -22,7 +22,7 @@ struct SetResponderParts {
   const ledger::Ledger& ledger;
   base::KeyValueIndex& index;
   SetWriter& writer;
-  GetCommittedChain chain;                                 // empty: nothing is judged here
+  follower::GetJudgedState chain;                          // empty: nothing is judged here
   std::function<std::uint64_t()> collections_height = {};  // PrivateDataParts describes it.
 };
 

@@ -352,14 +352,10 @@ void CommittedStore::WithdrawExactIndex() {
   if (exact_ != nullptr) exact_->Withdraw();
 }
 
-IndexGarbage CommittedStore::TakeIndexGarbage() {
+StoreChanges CommittedStore::TakeChanges() {
   std::uint64_t bytes = 0;
   for (const auto& [name, use] : uses_) bytes += use.bytes;
-  return indexes_.TakeGarbage(bytes);
-}
-
-StoreChanges CommittedStore::TakeChanges() {
-  changes_.index_garbage = TakeIndexGarbage();
+  changes_.index_garbage = indexes_.TakeGarbage(bytes);
   return std::exchange(changes_, {});
 }
 

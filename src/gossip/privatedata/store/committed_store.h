@@ -378,29 +378,6 @@ class CommittedStore : public CommittedReader {
   // Remembers the value that a key has in the snapshot, which a query gives while later values are missing.
   void NoteSnapshotKey(const CollectionName& collection, const follower::HashedKey& key);
 
-  // These serve released programs. Each takes one part of StoreChanges, and TakeGarbage spans all of garbage_ranges().
-  std::vector<PurgedValue> TakePurged() { return std::exchange(changes_.purged, {}); }
-  std::vector<SetPlace> TakeFound();
-  std::vector<OvertakenSet> TakeOvertaken() { return std::exchange(changes_.overtaken, {}); }
-  std::optional<BlockRange> TakeGarbage();
-  const std::vector<BlockRange>& garbage_ranges() const { return changes_.garbage; }
-  Removal TakeRemoval() { return std::exchange(changes_.removal, Removal::kNone); }
-  IndexGarbage TakeIndexGarbage();
-
-  // The next four functions serve released programs too. The peer sets aside what its ledger does not confirm.
-  //
-  // Removes all that the index has of the channel, pushed sets too. The progress goes last, so after a crash or an
-  // error it is done again.
-  base::Result<void> Clear() { return RemoveAll(/*keeps_pushed=*/false); }
-  // Works like Clear, but keeps pushed sets if the ledger did not begin with the genesis block.
-  base::Result<void> ClearForAnotherChain();
-  // Removes a set if it has a value that its transaction did not write.
-  base::Result<void> RemoveIfWrong(const SetPlace& place, const CommittedSet& committed);
-  // Call this if the progress ends before the chain's first block. The blocks between may have purged any key that is
-  // gone or was written since, so only the current values of such keys stay. Takes as long as reading everything.
-  // Nothing is removed unless CheckSnapshot returns true.
-  base::Result<void> RemovePossiblyPurged(follower::JudgedState& chain);
-
  private:
   struct Difference {
     base::ByteView lost;   // These entries were taken out of a set that stays.
@@ -416,7 +393,6 @@ class CommittedStore : public CommittedReader {
   void WithdrawExactIndex();
   void NoteRemoval(const SetPlace& place, std::uint64_t height);
   base::Result<void> Write(bool sync);
-  base::Result<void> RemoveAll(bool keeps_pushed);
   base::Result<void> MendHeld(const FindEnd& find_end);
   base::Result<void> MendMissing();
   base::Result<void> MendSet(const SetPlace& place, const SetFacts& facts);

@@ -1,8 +1,6 @@
 // The kinds of keys under which pushed sets wait for their transactions. Internal to the library.
 #pragma once
 
-#include "base/bytes.h"
-
 namespace grapevine::privatedata {
 
 // A kind follows the channel's name and a zero byte. An id is the set's name, the digest of its content and that of the
@@ -11,10 +9,5 @@ inline constexpr char kConfigKind = 'c';    // id -> collection configuration, s
 inline constexpr char kContentKind = 'd';   // id -> content
 inline constexpr char kAgeKind = 'h';       // height, id -> size, sender, organisation, client, time in seconds
 inline constexpr char kUnerasedKind = 't';  // -> nothing: deleted content may still be on the disk
-
-// `rest` is what follows the channel's prefix.
-inline bool IsTransientKey(base::ByteView rest) {
-  return rest.starts_with(kConfigKind) || rest.starts_with(kContentKind) || rest.starts_with(kAgeKind);
-}
 
 }  // namespace grapevine::privatedata

@@ -185,7 +185,7 @@ void SetCollector::ReadPage() {
   const std::optional<SetPlace> unread = table_->NextUnread(Now());
   const bool is_round =
       !unread && rounds_->IsDue(Now()) && table_->busy() + MissingTable::kPageSets <= limits_.max_wanted;
-  const std::shared_ptr<CommittedChain> chain = unread || is_round ? parts_.chain() : nullptr;
+  const std::shared_ptr<follower::JudgedState> chain = unread || is_round ? parts_.chain() : nullptr;
   if (chain == nullptr) return LookLater();
   const auto& loss = parts_.writer.health().loss();
   if (is_round && loss && table_->busy() == 0 && rounds_->IsInVain(environment_.executor.WallNow() - loss->since)) {

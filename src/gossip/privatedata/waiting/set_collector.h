@@ -12,10 +12,10 @@
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
+#include "follower/judged_state.h"
 #include "privatedata/asking/set_requester.h"
 #include "privatedata/config.h"
 #include "privatedata/gathering/set_writer.h"
-#include "privatedata/sets/committed_chain.h"
 #include "privatedata/store/committed_store.h"
 
 namespace grapevine::privatedata {
@@ -34,7 +34,7 @@ class SetCollector {
     channel::GossipService& gossip;
     base::KeyValueIndex& index;
     SetWriter& writer;
-    GetCommittedChain chain;
+    follower::GetJudgedState chain;
     base::Duration patience;        // See MissingTable.
     std::function<void()> changed;  // It runs when a wait ends without its data, and may destroy the collector.
     std::shared_ptr<ReaderHeights> readers;

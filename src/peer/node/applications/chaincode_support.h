@@ -16,7 +16,6 @@
 #include "endorsement/invocable.h"
 #include "follower/follower.h"
 #include "ledger/ledger.h"
-#include "node/applications/endorsed_channel.h"
 #include "node/applications/followed_channel.h"
 #include "node/applications/private_set_distributor.h"
 #include "privatedata/private_data.h"

@@ -5,44 +5,34 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <typeinfo>
 #include <utility>
 
 #include "follower/follower.h"
 #include "follower/judged_channel.h"
 #include "node/serving/serving_state.h"
 #include "privatedata/reading/committed_values.h"
-#include "services/judged_state.h"
 
 namespace grapevine::node {
 
 // One executor.
-class FollowedChannel : public follower::JudgedChannel, public services::ChannelState {
+class FollowedChannel : public follower::JudgedChannel {
  public:
   // Borrows the follower. Without `private_data` no private values are held.
   explicit FollowedChannel(follower::Follower& follower,
                            std::optional<privatedata::CommittedReader> private_data = std::nullopt)
       : JudgedChannel(
             follower.environment(),
-            [&follower, sets = private_data] {
+            [&follower, sets = std::move(private_data)] {
               return std::make_unique<privatedata::HeldState>(
                   follower.shown_blocks(),
                   sets ? std::optional(sets->PinnedAt(follower.shown().height)) : std::nullopt);
             },
             [this] { return CurrentHeight(); }),
-        ChannelState(static_cast<const JudgedChannel&>(*this)),
         follower_(follower),
-        private_data_(std::move(private_data)),
         growth_(follower.OnGrowth([this] { Refresh(); })) {
     Refresh();
   }
 
-  // A copy follows the same follower.
-  FollowedChannel(const FollowedChannel& other) : FollowedChannel(other.follower_, other.private_data_) {}
-  FollowedChannel& operator=(const FollowedChannel&) = delete;
-
-  using JudgedChannel::ReadState;
-  bool reads_blocks_from_state() const override { return typeid(*this) == typeid(FollowedChannel); }
   // Returns the newest stored configuration, so that a client that it revokes is refused while validation is behind.
   msp::ChannelConfigPtr config() const override {
     msp::ChannelConfigPtr validated = JudgedChannel::config();
@@ -63,15 +53,10 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
     return follower_.collections_height(chaincode);
   }
   std::uint64_t first_disputed() const override { return follower_.first_disputed(); }
-  // The block stays known while the state is not open.
-  std::optional<follower::SnapshotBlock> snapshot_block() const override {
-    return snapshot_block_ ? snapshot_block_ : JudgedChannel::snapshot_block();
-  }
 
   // Moves on to the follower's height. Returns false, and stays, while the follower builds its state anew.
   bool Refresh() {
     if (is_rebuilt()) return false;
-    if (!snapshot_block_ && follower_.first_block() > 0) snapshot_block_ = JudgedChannel::snapshot_block();
     Advance(
         {follower_.shown().height, follower_.first_block(), follower_.shown().config, follower_.shown().config_number});
     return true;
@@ -90,8 +75,6 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
   }
 
   follower::Follower& follower_;
-  std::optional<privatedata::CommittedReader> private_data_;
-  std::optional<follower::SnapshotBlock> snapshot_block_;
   base::Handle growth_;
 };
 

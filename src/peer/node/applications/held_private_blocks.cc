@@ -22,7 +22,7 @@ constexpr std::uint64_t kMaxPrivateRunBlocks = 256;
 Result<std::vector<HeldPrivateBlocks::Sets>> ReadSetsOfRun(const msp::SignedData& request,
                                                            const msp::ChannelConfigPtr& config,
                                                            const privatedata::CommittedReader& reader,
-                                                           privatedata::CommittedChain& chain, std::uint64_t first,
+                                                           follower::JudgedState& chain, std::uint64_t first,
                                                            std::uint64_t end) {
   std::map<std::string, bool> memberships;  // by policy
   const privatedata::IsMemberBy is_member = [&](const std::string& policy) {
@@ -38,7 +38,7 @@ Result<std::vector<HeldPrivateBlocks::Sets>> ReadSetsOfRun(const msp::SignedData
 }  // namespace
 
 HeldPrivateBlocks::HeldPrivateBlocks(base::Environment environment, privatedata::PrivateData& data,
-                                     const follower::Follower& follower, privatedata::GetCommittedChain chain,
+                                     const follower::Follower& follower, follower::GetJudgedState chain,
                                      const HeldPrivateBlocksConfig& config)
     : environment_(std::move(environment)),
       data_(data),

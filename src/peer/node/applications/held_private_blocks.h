@@ -6,8 +6,8 @@
 
 #include "base/environment.h"
 #include "follower/follower.h"
+#include "follower/judged_state.h"
 #include "privatedata/private_data.h"
-#include "privatedata/sets/committed_chain.h"
 #include "services/events/private_blocks.h"
 
 namespace grapevine::node {
@@ -21,7 +21,7 @@ struct HeldPrivateBlocksConfig {
 class HeldPrivateBlocks final : public services::PrivateBlocks {
  public:
   HeldPrivateBlocks(base::Environment environment, privatedata::PrivateData& data, const follower::Follower& follower,
-                    privatedata::GetCommittedChain chain, const HeldPrivateBlocksConfig& config = {});
+                    follower::GetJudgedState chain, const HeldPrivateBlocksConfig& config = {});
 
   // What is there in detail. Any thread, as long as the data folder is there.
   privatedata::CommittedReader reader() const { return data_.reader(); }
@@ -30,10 +30,6 @@ class HeldPrivateBlocks final : public services::PrivateBlocks {
                     std::move_only_function<void(base::Result<Sets>)> done) override;
   ReadRun PrepareRun(std::uint64_t first, const msp::SignedData& request) override;
   bool IsPending(std::uint64_t block) const override { return data_.IsPending(block); }
-  std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index,
-                                               std::function<void()> done) override {
-    return data_.AwaitTransaction(block, index, std::move(done));
-  }
 
  private:
   struct Reading {
@@ -55,7 +51,7 @@ class HeldPrivateBlocks final : public services::PrivateBlocks {
   base::Environment environment_;
   privatedata::PrivateData& data_;
   const follower::Follower& follower_;
-  privatedata::GetCommittedChain chain_;
+  follower::GetJudgedState chain_;
   HeldPrivateBlocksConfig config_;
   std::map<std::uint64_t, Reading> readings_;
   std::uint64_t next_id_ = 0;

@@ -31,12 +31,6 @@ class PrivateSetDistributor final : public endorsement::PrivateSetSink {
   // See privatedata::PrivateData::AwaitSets.
   base::Result<std::optional<base::Handle>> AwaitSets(const std::string& channel, const endorsement::NeededSets& sets,
                                                       Awaited done) override;
-  // See privatedata::PrivateData::AwaitSettled.
-  std::optional<base::Handle> AwaitCommitted(const std::string& channel, std::uint64_t height,
-                                             std::function<void()> done) override;
-  // See privatedata::PrivateData::CheckComplete.
-  base::Result<void> CheckComplete(const std::string& channel, std::uint64_t height, base::ByteView chaincode,
-                                   base::ByteView collection) const override;
 
  private:
   struct Distribution {

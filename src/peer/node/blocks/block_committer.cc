@@ -69,15 +69,14 @@ base::Handle BlockCommitter::VerifyAtOnce(std::uint64_t number, msp::Block block
   return base::Handle([offer = std::move(offer)] { *offer = nullptr; });
 }
 
-bool BlockCommitter::KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch) {
+void BlockCommitter::KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch) {
   if (number < next_) duplicates_.Add();
-  if (number < next_ || number >= limit()) return false;
+  if (number < next_ || number >= limit()) return;
   Candidate* candidate = Place(number, std::move(block), true);
-  if (candidate == nullptr) return false;
+  if (candidate == nullptr) return;
   candidate->origin = BlockOrigin::kGossip;
   if (!candidate->verifying) candidate->verified_under = epoch;
   Advance();
-  return true;
 }
 
 BlockCommitter::Candidate* BlockCommitter::Place(std::uint64_t number, msp::Block block, bool verified) {

@@ -3,7 +3,6 @@
 // follower::Follower.
 #pragma once
 
-#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -19,7 +18,6 @@
 #include "ledger/block_sink.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "node/blocks/ledger_writer.h"  // Released programs rely on this include.
 
 namespace grapevine::node {
 
@@ -50,28 +48,13 @@ struct BlockCommitterConfig {
 // ChannelPeer owns it. Use it on one executor. `ledger` and `crypto` must outlive it.
 class BlockCommitter final : public ledger::BlockSink {
  public:
-  // The callback for a committed block. It may omit the last parameter, as callbacks for the first release do.
-  struct OnCommitted : std::function<void(std::uint64_t number, const base::Bytes& block, bool is_config)> {
-    using function::function;
-    using function::operator();
-
-    OnCommitted(function full) : function(std::move(full)) {}  // NOLINT(google-explicit-constructor)
-    template <std::invocable<std::uint64_t, const base::Bytes&> Short>
-      requires(!std::invocable<Short, std::uint64_t, const base::Bytes&, bool>)
-    OnCommitted(Short observer)  // NOLINT(google-explicit-constructor)
-        : function([observer = std::move(observer)](std::uint64_t number, const base::Bytes& block, bool) mutable {
-            observer(number, block);
-          }) {}
-    void operator()(std::uint64_t number, const base::Bytes& block) const;
-  };
-
   struct Observers {
     // Reports that a block that did not come from gossip was verified and is the chain's next one. It is not durable
     // yet, but may be passed to gossip.
     std::function<void(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin)> verified;
     // Reports that the block is durable and the ledger's height includes it. If `is_config` is set, the callback must
     // apply the configuration and call SetEpoch before it returns. It may destroy the committer.
-    OnCommitted committed;
+    std::function<void(std::uint64_t number, const base::Bytes& block, bool is_config)> committed;
     // Reports that a block from gossip, which was accepted earlier, is invalid under the current configuration or does
     // not follow the chain. Gossip must then accept another block with that number.
     std::function<void(std::uint64_t number)> refused;
@@ -88,10 +71,6 @@ class BlockCommitter final : public ledger::BlockSink {
   std::uint64_t limit() const override { return next_ + config_.window; }
   std::size_t pending_bytes() const override { return pending_bytes_ + storing_bytes_; }
   base::Handle Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin origin, Verdict done) override;
-
-  // Takes a block that the caller has verified under the configuration of `epoch`. Returns false if the block is known
-  // or beyond the window.
-  bool OfferVerified(std::uint64_t number, base::Bytes block, std::uint64_t epoch);
 
   // Sets the sequence number of the current channel configuration.
   void SetEpoch(std::uint64_t epoch) { epoch_ = epoch; }
@@ -123,7 +102,7 @@ class BlockCommitter final : public ledger::BlockSink {
   using Candidates = std::deque<Candidate>;
 
   base::Handle VerifyAtOnce(std::uint64_t number, msp::Block block, Verdict done);
-  bool KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch);
+  void KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch);
   // Returns the buffered candidate that equals this block, or adds a new one. Returns null if there are too many.
   Candidate* Place(std::uint64_t number, msp::Block block, bool verified);
   void Advance();

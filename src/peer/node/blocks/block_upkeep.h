@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/environment.h"
+#include "config/configuration.h"
 #include "follower/rebuild_check.h"
 #include "ledger/block_maintenance.h"
 #include "ledger/ledger.h"

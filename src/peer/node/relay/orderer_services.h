@@ -16,7 +16,7 @@ namespace grapevine::node {
 struct OrdererServicesConfig {
   delivery::DeliverServiceConfig blocks{};
   services::OrdererBroadcastConfig envelopes{};
-  services::CheckReader check_reader = services::CheckPolicy;
+  services::CheckReader check_reader = endorsement::CheckPolicy;
   bool requires_roles = false;  // see OrdererBlocks::RequireRoles
 };
 

@@ -150,12 +150,7 @@ void ChannelServing::AdvertiseHeight() {
   const std::uint64_t stored = context_.setup.ledger.height();
   const bool validates = follower_ && follower_->work_state() != follower::FollowerState::kStopped &&
                          follower_->work_state() != follower::FollowerState::kNotJudged;
-  context_.parts.gossip.UpdateLedgerHeight(context_.setup.name, stored,
-                                           validates && advertises_validated_ ? follower_->shown_height() : stored);
-}
-
-void ChannelServing::SetAdvertisesValidated(bool advertises) {
-  if (std::exchange(advertises_validated_, advertises) != advertises) AdvertiseHeight();
+  context_.parts.gossip.UpdateLedgerHeight(context_.setup.name, stored, validates ? follower_->shown_height() : stored);
 }
 
 ChannelProgress ChannelServing::FindProgress(const PeerHeights& peers) const {

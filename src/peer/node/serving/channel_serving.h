@@ -33,8 +33,6 @@ class ChannelServing {
   // Tells other peers whether discovery may list this one in the channel, if that has changed.
   void UpdateWithdrawal();
   void AdvertiseHeight();
-  // Sets whether other peers are told the validated height, as by default, or the stored height.
-  void SetAdvertisesValidated(bool advertises);
   void AdvertiseChaincodes(std::vector<wire::Chaincode> chaincodes);
 
   // Returns the result of the last Update.
@@ -61,7 +59,6 @@ class ChannelServing {
   ServingStatus status_;
   base::Handle gauge_;                       // sets the gauge of the present state back to 0
   std::vector<wire::Chaincode> chaincodes_;  // those that are advertised
-  bool advertises_validated_ = true;
   bool is_withdrawn_ = false;
 };
 

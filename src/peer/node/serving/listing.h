@@ -5,11 +5,9 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 
 #include "base/executor.h"
-#include "node/configuration.h"
 
 namespace grapevine::node {
 
@@ -36,35 +34,6 @@ struct ChannelProgress {
   // This is set if `known` is reliable: it includes the heights of all other peers of the organisation, of which there
   // is at least one, or the ordering service has told its height.
   bool is_compared = false;
-};
-
-// A rule for all channels together, which only released programs use. It is implemented in src/compat.
-class Listing {
- public:
-  explicit Listing(const ListingConfig& config) : config_(config) {}
-
-  // Returns whether every channel is up to date. A channel that has been up to date stays so until it is stuck (see
-  // ListingConfig::stuck_after) or its state is rebuilt. Without channels the result stays as it was, because other
-  // organisations may still have to learn that the last channel was left.
-  bool Look(base::SteadyTime now, const std::map<std::string, ChannelProgress>& channels);
-  // Explains to an operator why the last Look returned false. It is empty if that returned true.
-  const std::string& obstacle() const { return obstacle_; }
-
- private:
-  static constexpr char kNoChannel[] = "no channel is joined";
-
-  struct ChannelRecord {
-    std::uint64_t judged = 0;
-    base::SteadyTime moved;   // when validation last advanced, or had nothing to do
-    base::SteadyTime behind;  // when it was last not up to date
-    bool is_current = false;
-  };
-
-  void Update(base::SteadyTime now, const ChannelProgress& progress, ChannelRecord& channel) const;
-
-  ListingConfig config_;
-  std::map<std::string, ChannelRecord> channels_;
-  std::string obstacle_ = kNoChannel;
 };
 
 }  // namespace grapevine::node

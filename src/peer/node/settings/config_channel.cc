@@ -9,7 +9,7 @@
 
 namespace grapevine::node {
 
-ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration) {
+ChannelPeerConfig ToChannelPeerConfig(const config::Configuration& configuration) {
   ChannelPeerConfig config;
   config.blocks = configuration.blocks;
   config.election = configuration.election;
@@ -38,7 +38,7 @@ ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration) {
   return config;
 }
 
-ChaincodeSupportConfig ToChaincodeSupportConfig(const Configuration& configuration) {
+ChaincodeSupportConfig ToChaincodeSupportConfig(const config::Configuration& configuration) {
   const config::ChaincodeConfig& keys = configuration.chaincode;
   // Fabric's peers take nothing shorter.
   constexpr base::Duration kMinExecution = std::chrono::seconds(1);

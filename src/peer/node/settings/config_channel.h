@@ -1,7 +1,7 @@
 // Turns a configuration into the settings of a node's channels.
 #pragma once
 
-#include "node/configuration.h"
+#include "config/configuration.h"
 
 namespace grapevine::node {
 
@@ -10,7 +10,7 @@ struct ChaincodeSupportConfig;
 
 // Bounds that have no key keep the defaults of their libraries; the overrides of orderer addresses need files and are
 // left to the runtime. `configuration` has passed Check.
-ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration);
-ChaincodeSupportConfig ToChaincodeSupportConfig(const Configuration& configuration);
+ChannelPeerConfig ToChannelPeerConfig(const config::Configuration& configuration);
+ChaincodeSupportConfig ToChaincodeSupportConfig(const config::Configuration& configuration);
 
 }  // namespace grapevine::node

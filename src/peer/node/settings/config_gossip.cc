@@ -6,7 +6,7 @@
 namespace grapevine::node {
 namespace {
 
-gossip::PullConfig ToPullConfig(const GossipKeys& keys) {
+gossip::PullConfig ToPullConfig(const config::GossipKeys& keys) {
   gossip::PullConfig pull;
   pull.pull_interval = keys.pull_interval;
   pull.peers = keys.pull_peers;
@@ -16,7 +16,7 @@ gossip::PullConfig ToPullConfig(const GossipKeys& keys) {
   return pull;
 }
 
-void FillComm(const GossipKeys& keys, comm::CommConfig& comm) {
+void FillComm(const config::GossipKeys& keys, comm::CommConfig& comm) {
   comm.dial_timeout = keys.dial_timeout;
   comm.conn_timeout = keys.conn_timeout;
   comm.receive_buffer = keys.receive_buffer_messages;
@@ -24,7 +24,7 @@ void FillComm(const GossipKeys& keys, comm::CommConfig& comm) {
   comm.alive_expiration_timeout = keys.alive_expiration;
 }
 
-void FillMembership(const GossipKeys& keys, membership::MembershipConfig& membership) {
+void FillMembership(const config::GossipKeys& keys, membership::MembershipConfig& membership) {
   membership.endpoint = keys.endpoint;
   membership.external_endpoint = keys.external_endpoint;
   membership.bootstrap = keys.bootstrap;
@@ -39,8 +39,8 @@ void FillMembership(const GossipKeys& keys, membership::MembershipConfig& member
 
 }  // namespace
 
-channel::GossipConfig ToGossipConfig(const Configuration& configuration) {
-  const GossipKeys& keys = configuration.gossip;
+channel::GossipConfig ToGossipConfig(const config::Configuration& configuration) {
+  const config::GossipKeys& keys = configuration.gossip;
   channel::GossipConfig config;
   FillComm(keys, config.comm);
   FillMembership(keys, config.membership);

@@ -1,7 +1,7 @@
 // Turns a configuration into the settings of gossip.
 #pragma once
 
-#include "node/configuration.h"
+#include "config/configuration.h"
 
 namespace grapevine::channel {
 struct GossipConfig;
@@ -10,6 +10,6 @@ struct GossipConfig;
 namespace grapevine::node {
 
 // Bounds and delays that have no key keep the defaults of their libraries. `configuration` has passed Check.
-channel::GossipConfig ToGossipConfig(const Configuration& configuration);
+channel::GossipConfig ToGossipConfig(const config::Configuration& configuration);
 
 }  // namespace grapevine::node

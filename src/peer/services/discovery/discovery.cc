@@ -30,12 +30,9 @@ class Discovery::Impl {
         method_(
             server.ServeUnary(kDiscover, [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
 
-  void AddChannel(const std::string& name, JudgedChannel& channel, StateSource state, const Members& members) {
+  void AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members& members) {
     context_.channels.erase(name);
-    auto adapter = AdaptChannel(context_.environment, channel, state);
-    JudgedChannel& judged = adapter ? *adapter : channel;
-    context_.channels.emplace(name,
-                              DiscoveryChannel{.judged = judged, .members = members, .adapter = std::move(adapter)});
+    context_.channels.emplace(name, DiscoveryChannel{.judged = channel, .members = members});
   }
 
   void RemoveChannel(const std::string& name) {
@@ -81,11 +78,8 @@ Discovery::Discovery(const base::Environment& environment, base::Server& server,
     : impl_(std::make_unique<Impl>(environment, server, std::move(own), config, std::move(sources))) {}
 Discovery::~Discovery() = default;
 
-void Discovery::AddChannel(const std::string& name, JudgedChannel& channel, const Members& members) {
-  impl_->AddChannel(name, channel, nullptr, members);
-}
-void Discovery::AddChannel(const std::string& name, JudgedChannel& channel, StateSource state, const Members& members) {
-  impl_->AddChannel(name, channel, state, members);
+void Discovery::AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members& members) {
+  impl_->AddChannel(name, channel, members);
 }
 void Discovery::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
 

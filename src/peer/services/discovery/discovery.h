@@ -1,7 +1,6 @@
 // Where applications find peers, orderers and endorsers: /discovery.Discovery/Discover.
 #pragma once
 
-#include <concepts>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -9,10 +8,9 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
+#include "follower/judged_channel.h"
 #include "msp/msp.h"
 #include "services/discovery/endorsement_layouts.h"
-#include "services/judged_channel.h"
-#include "services/judged_state.h"
 #include "services/members.h"
 
 namespace grapevine::endorsement {
@@ -57,22 +55,12 @@ class Discovery {
   Discovery& operator=(const Discovery&) = delete;
 
   // Starts serving a channel. All arguments are borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, JudgedChannel& channel, const Members& members);
-  // These overloads read the world state from `state`. A channel that has no state of its own needs one of them.
-  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& state, const Members& members) {
-    AddChannel(name, channel, &state, members);
-  }
-  template <std::derived_from<JudgedChannel> Channel>
-  void AddChannel(const std::string& name, JudgedChannel& channel, Channel& state, const Members& members) {
-    AddChannel(name, channel, &state, members);
-  }
+  void AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members& members);
   // Calls that ask about it are answered with UNAVAILABLE.
   void RemoveChannel(const std::string& name);
 
  private:
   class Impl;
-
-  void AddChannel(const std::string& name, JudgedChannel& channel, StateSource state, const Members& members);
 
   std::unique_ptr<Impl> impl_;
 };

@@ -26,10 +26,9 @@ class AdmittedCall;
 namespace grapevine::services {
 
 struct DiscoveryChannel {
-  JudgedChannel& judged;
+  follower::JudgedChannel& judged;
   const Members& members;
   MemberIdentities identities{};
-  std::unique_ptr<JudgedChannel> adapter{};  // owns `judged` if that comes from AdaptChannel
 };
 
 // What all calls share. Outlives them.
@@ -89,7 +88,7 @@ class DiscoveryCall {
   wire::FieldWriter response_;  // a discovery.Response
   bool has_logged_denial_ = false;
   // The channel of the present query, and the configuration that the client is checked against. Null without a channel.
-  const JudgedChannel* checked_channel_ = nullptr;
+  const follower::JudgedChannel* checked_channel_ = nullptr;
   std::uint64_t checked_sequence_ = 0;
   base::Handle pending_;
 };

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "delivery/run_source.h"
-#include "services/access.h"
+#include "endorsement/access.h"
 #include "services/events/private_responses.h"
 
 namespace grapevine::services {
@@ -33,7 +33,7 @@ constexpr EventMethod kPrivateMethod{"/protos.Deliver/DeliverWithPrivateData", "
 // Provides the blocks of one channel in the form that one of the methods sends.
 class EventSource : public delivery::RunSource {
  public:
-  EventSource(const base::Environment& environment, BlockResponses& responses, JudgedChannel& channel,
+  EventSource(const base::Environment& environment, BlockResponses& responses, follower::JudgedChannel& channel,
               const EventMethod& method)
       : environment_(environment), responses_(responses), channel_(channel), method_(method) {}
 
@@ -54,7 +54,7 @@ class EventSource : public delivery::RunSource {
          request =
              msp::SignedData{
                  .data = std::move(message), .identity = std::move(identity), .signature = std::move(signature)}] {
-          return services::CheckAccess(*config, resource, request);
+          return endorsement::CheckAccess(*config, resource, request);
         },
         std::move(done));
   }
@@ -76,14 +76,14 @@ class EventSource : public delivery::RunSource {
  private:
   const base::Environment& environment_;
   BlockResponses& responses_;
-  JudgedChannel& channel_;
+  follower::JudgedChannel& channel_;
   const EventMethod& method_;
 };
 
 // An event source with private data. Each client gets its own responses, because its rights decide their content.
 class PrivateEventSource final : public EventSource {
  public:
-  PrivateEventSource(const base::Environment& environment, BlockResponses& responses, JudgedChannel& channel,
+  PrivateEventSource(const base::Environment& environment, BlockResponses& responses, follower::JudgedChannel& channel,
                      PrivateBlocks& private_blocks)
       : EventSource(environment, responses, channel, kPrivateMethod),
         private_responses_(environment, channel, private_blocks) {}
@@ -106,7 +106,7 @@ delivery::DeliverMethod ToDeliverMethod(const EventMethod& method) {
 }  // namespace
 
 struct BlockEvents::Served {
-  JudgedChannel& channel;
+  follower::JudgedChannel& channel;
   std::list<EventSource> sources{};
   std::optional<PrivateEventSource> private_source{};
 };
@@ -120,7 +120,7 @@ BlockEvents::BlockEvents(const base::Environment& environment, base::Server& ser
 
 BlockEvents::~BlockEvents() = default;
 
-void BlockEvents::AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks) {
+void BlockEvents::AddChannel(const std::string& name, follower::JudgedChannel& channel, PrivateBlocks* private_blocks) {
   Served& served = *channels_.emplace(name, std::make_unique<Served>(channel)).first->second;
   for (const EventMethod& method : kMethods) {
     streams_.AddChannel(method.path, name, served.sources.emplace_back(environment_, responses_, channel, method));

@@ -47,7 +47,7 @@ std::size_t BytesOfResponses(const BlockResponses::Run& run) {
 
 }  // namespace
 
-base::Handle BlockResponses::Read(ChannelBlocks& channel, std::uint64_t number, ResponseForm form,
+base::Handle BlockResponses::Read(follower::ChannelBlocks& channel, std::uint64_t number, ResponseForm form,
                                   Done<base::Bytes> done) {
   return ReadRun(channel, {.first = number, .last = number}, form,
                  [done = std::move(done)](const base::Result<Run>& run) mutable {
@@ -56,8 +56,8 @@ base::Handle BlockResponses::Read(ChannelBlocks& channel, std::uint64_t number, 
                  });
 }
 
-base::Handle BlockResponses::ReadRun(ChannelBlocks& channel, const delivery::WantedRun& wanted, ResponseForm form,
-                                     Done<Run> done) {
+base::Handle BlockResponses::ReadRun(follower::ChannelBlocks& channel, const delivery::WantedRun& wanted,
+                                     ResponseForm form, Done<Run> done) {
   const Key key{.channel = &channel, .form = form, .first = wanted.first};
   if (Run kept = FindKept(key, wanted.last); !kept.empty()) {
     return environment_.executor.After(
@@ -119,7 +119,7 @@ void BlockResponses::Keep(const Key& key, const Run& run) {
   }
 }
 
-void BlockResponses::Forget(const ChannelBlocks& channel) {
+void BlockResponses::Forget(const follower::ChannelBlocks& channel) {
   std::erase_if(pending_, [&](const auto& entry) { return entry.first.channel == &channel; });
   std::erase_if(kept_order_, [&](const Key& key) { return key.channel == &channel; });
   std::erase_if(kept_, [&](const auto& entry) {

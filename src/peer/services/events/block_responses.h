@@ -10,7 +10,8 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "services/channel_blocks.h"
+#include "follower/channel_blocks.h"
+#include "services/done.h"
 
 namespace grapevine::delivery {
 struct WantedRun;
@@ -36,16 +37,17 @@ class BlockResponses {
 
   // The serialised protos.DeliverResponse with block `number`, below the channel's height. `done` runs as an event of
   // its own; destroying the handle suppresses it.
-  base::Handle Read(ChannelBlocks& channel, std::uint64_t number, ResponseForm form, Done<base::Bytes> done);
+  base::Handle Read(follower::ChannelBlocks& channel, std::uint64_t number, ResponseForm form, Done<base::Bytes> done);
   // Reads likewise the responses of a run, as delivery::RunSource says. That interface is internal to the libraries.
   using Run = std::vector<base::Bytes>;
-  base::Handle ReadRun(ChannelBlocks& channel, const delivery::WantedRun& wanted, ResponseForm form, Done<Run> done);
+  base::Handle ReadRun(follower::ChannelBlocks& channel, const delivery::WantedRun& wanted, ResponseForm form,
+                       Done<Run> done);
   // The channel goes: nobody waits for it any more.
-  void Forget(const ChannelBlocks& channel);
+  void Forget(const follower::ChannelBlocks& channel);
 
  private:
   struct Key {
-    const ChannelBlocks* channel = nullptr;
+    const follower::ChannelBlocks* channel = nullptr;
     ResponseForm form = ResponseForm::kBlock;
     std::uint64_t first = 0;
 

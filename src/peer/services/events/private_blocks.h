@@ -28,12 +28,6 @@ class PrivateBlocks {
 
   // Returns whether private data of a validated block is still on its way to this peer's store.
   virtual bool IsPending(std::uint64_t /*block*/) const { return false; }
-  // Waits for the private data of the transaction with this index in the block. Returns nothing if no wait is needed,
-  // and `done` does not run then. Otherwise it runs once, in a later event; destroying the handle suppresses it.
-  virtual std::optional<base::Handle> AwaitTransaction(std::uint64_t /*block*/, std::uint64_t /*index*/,
-                                                       std::function<void()> /*done*/) {  // NOLINT(performance-*)
-    return std::nullopt;
-  }
 
   // Returns what Read would for the first blocks of a range that ends with `last`: for at least one, or that one's
   // error. It blocks on the disk, and runs once on a worker.

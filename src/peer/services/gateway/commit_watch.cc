@@ -31,7 +31,7 @@ void CommitWatch::Search(const std::string& transaction, std::uint64_t id) {
 
 // Returns whether the new blocks were skipped. A running search is not replaced, because then it might never end.
 bool CommitWatch::SearchInsteadOfReading() {
-  if (!channel_.has_state() || channel_.is_rebuilding()) return false;
+  if (channel_.is_rebuilding()) return false;
   std::uint64_t searches = 0;
   for (const auto& [transaction, waiters] : waiting_) {
     for (const auto& [id, waiter] : waiters) {

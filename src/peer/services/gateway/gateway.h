@@ -11,10 +11,8 @@
 #include "base/environment.h"
 #include "base/transport.h"
 #include "delivery/orderer_sources.h"
-#include "services/events/private_blocks.h"
+#include "follower/judged_channel.h"
 #include "services/gateway/local_queries.h"
-#include "services/judged_channel.h"
-#include "services/judged_state.h"
 #include "services/members.h"
 #include "services/queries/endorser.h"
 #include "services/relay/ordered_channel.h"
@@ -71,10 +69,8 @@ struct GatewayParts {
 struct GatewaySources {
   // The channel's state, borrowed as long as the channel. It tells which endorsements a transaction needs. Null:
   // Endorse is passed on.
-  StateSource state = nullptr;
+  const follower::JudgedChannel* state = nullptr;
   std::function<OrderingService()> orderers = {};  // in force now; empty: Submit is passed on
-  // Released programs set this. It is ignored, because the channel's height waits for private data.
-  PrivateBlocks* private_blocks = nullptr;
 };
 
 // Serves the methods from construction to destruction. CommitStatus and ChaincodeEvents are answered from the judged
@@ -92,7 +88,8 @@ class Gateway {
 
   // Starts serving a channel. `channel` and `members` are borrowed until RemoveChannel or destruction. Without members
   // nothing can be passed on.
-  void AddChannel(const std::string& name, JudgedChannel& channel, const Members* members, GatewaySources sources = {});
+  void AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members* members,
+                  GatewaySources sources = {});
   // Calls that concern it end with UNAVAILABLE.
   void RemoveChannel(const std::string& name);
   // Reports a block that is stored and not validated yet. This is optional: it saves reading the block for the clients

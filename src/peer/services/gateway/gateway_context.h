@@ -27,12 +27,11 @@
 namespace grapevine::services {
 
 struct GatewayChannel {
-  GatewayChannel(const base::Environment& environment, JudgedChannel& channel, const Members* known,
+  GatewayChannel(const base::Environment& environment, follower::JudgedChannel& channel, const Members* known,
                  GatewaySources sources)
       : judged(channel),
         members(known),
-        adapter(AdaptChannel(environment, channel, sources.state)),
-        state(sources.state && adapter ? adapter.get() : static_cast<JudgedChannel*>(sources.state)),
+        state(sources.state),
         find_orderers(std::move(sources.orderers)),
         outcomes(environment, channel),
         commits(channel, outcomes),
@@ -42,10 +41,9 @@ struct GatewayChannel {
   bool IsBehind(const Member& peer) const { return peer.is_self ? is_behind() : progress.IsBehind(peer); }
   bool is_behind() const { return judged.height() < progress.height(); }
 
-  JudgedChannel& judged;
+  follower::JudgedChannel& judged;
   const Members* members;                          // null: nothing is passed on
-  std::unique_ptr<JudgedChannel> adapter;          // null unless the program implements the channel or its state
-  JudgedChannel* state;                            // null: Endorse is passed on
+  const follower::JudgedChannel* state;            // null: Endorse is passed on
   std::function<OrderingService()> find_orderers;  // empty: Submit is passed on
   OutcomeReader outcomes;
   CommitWatch commits;

@@ -15,7 +15,7 @@ class AdmittedCall;
 
 namespace grapevine::services {
 
-// Answers what this peer knows itself. Implemented by Endorser; tests have given ones.
+// Answers what this peer knows itself. Implemented by ProposalService; tests have given ones.
 class LocalQueries {
  public:
   virtual ~LocalQueries() = default;

@@ -12,7 +12,7 @@ namespace {
 base::Result<BlockOutcomePtr> OutcomeOfHeldBlock(const follower::JudgedState& state, std::uint64_t number,
                                                  base::ByteView held) {
   const auto* const blocks = dynamic_cast<const follower::JudgedBlocks*>(&state);
-  if (blocks == nullptr) {  // An embedding program's state has the codes only within its blocks.
+  if (blocks == nullptr) {  // Other states have the codes only within their blocks.
     const auto block = state.Read(number);
     return block ? ReadOutcome(*block) : std::unexpected(block.error());
   }
@@ -52,7 +52,7 @@ base::Handle OutcomeReader::ReadRun(std::uint64_t first, std::uint64_t last, Don
 void OutcomeReader::Hold(std::uint64_t number, const base::Bytes& block) {
   std::size_t bytes = block.size();
   for (const auto& [other, held] : held_) bytes += held.size();
-  if (channel_.has_state() && held_.size() < kMaxHeldBlocks && bytes <= kMaxHeldBytes) held_.emplace(number, block);
+  if (held_.size() < kMaxHeldBlocks && bytes <= kMaxHeldBytes) held_.emplace(number, block);
 }
 
 base::Handle OutcomeReader::Begin(std::uint64_t first, std::uint64_t last) {
@@ -93,13 +93,9 @@ BlockOutcomePtr OutcomeReader::FindKept(const std::string& transaction) const {
 }
 
 base::Handle OutcomeReader::FindCommit(const std::string& transaction, Done<Commit> done) {
-  // A channel without a state can only give whole blocks.
-  if (!channel_.has_state() || FindKept(transaction) != nullptr) {
-    return Find(transaction,
-                [transaction, done = std::move(done)](const base::Result<BlockOutcomePtr>& outcome) mutable {
-                  if (!outcome) return done(std::unexpected(outcome.error()));
-                  done(Commit{.block = (*outcome)->number, .code = (*outcome)->transactions.at(transaction).code});
-                });
+  if (const BlockOutcomePtr kept = FindKept(transaction)) {
+    const Commit commit{.block = kept->number, .code = kept->transactions.at(transaction).code};
+    return AnswerWithKept(environment_.executor, commit, std::move(done));
   }
   return channel_.ReadState(
       [transaction](const follower::JudgedState& state) -> base::Result<Commit> {

@@ -10,7 +10,6 @@
 #include "endorsement/proposal_form.h"
 #include "endorsement/proposal_log.h"
 #include "services/client_path.h"
-#include "validation/chaincode_definitions.h"
 
 namespace grapevine::services {
 
@@ -40,18 +39,10 @@ ProposalService::ProposalService(const base::Environment& environment, base::Ser
       metrics_(environment.metrics),
       own_endorser_(chaincodes == nullptr ? MakeQueryEndorser(environment, identity, config.time_window) : nullptr),
       endorser_(chaincodes == nullptr ? *own_endorser_ : *chaincodes),
-      system_(environment, &endorser_, std::move(identity.msp), control),
+      system_(environment, endorser_, std::move(identity.msp), control),
       places_(config.max_calls),
       method_(server.ServeUnary("/protos.Endorser/ProcessProposal",
                                 [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
-
-void ProposalService::AddChannel(const std::string& name, JudgedChannel& channel, StateSource state) {
-  system_.AddChannel(name, channel, state);
-  // An adapted state cannot be frozen, so the endorser cannot simulate `_lifecycle` on it.
-  if (own_endorser_ && system_.has_adapters()) {
-    own_endorser_->AddSystemChaincode(std::string(validation::kLifecycleNamespace), system_);
-  }
-}
 
 void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
   const auto weight = endorsement::WeighProposal(call->request());

@@ -12,12 +12,11 @@
 #include "base/transport.h"
 #include "endorsement/endorser.h"
 #include "endorsement/endorser_metrics.h"
+#include "follower/judged_channel.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"
 #include "services/gateway/local_queries.h"
-#include "services/judged_channel.h"
-#include "services/judged_state.h"
 #include "services/queries/channel_control.h"
 #include "services/queries/system_chaincodes.h"
 #include "services/shared_limit.h"
@@ -59,9 +58,8 @@ class ProposalService final : public LocalQueries {
   ProposalService(const ProposalService&) = delete;
   ProposalService& operator=(const ProposalService&) = delete;
 
-  // Answers queries about a channel. `channel` and `state` are borrowed until RemoveChannel or destruction. A channel
-  // that has no state of its own needs `state` for all queries but those about blocks.
-  void AddChannel(const std::string& name, JudgedChannel& channel, StateSource state = {});
+  // Answers queries about a channel. `channel` is borrowed until RemoveChannel or destruction.
+  void AddChannel(const std::string& name, follower::JudgedChannel& channel) { system_.AddChannel(name, channel); }
   // Proposals in the channel that are under way end with UNAVAILABLE.
   void RemoveChannel(const std::string& name) { system_.RemoveChannel(name); }
 
@@ -99,6 +97,5 @@ class ProposalService final : public LocalQueries {
   std::map<std::uint64_t, Running> calls_;
   base::Handle method_;
 };
-using Endorser = ProposalService;
 
 }  // namespace grapevine::services

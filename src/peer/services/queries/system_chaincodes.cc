@@ -72,17 +72,17 @@ class SystemChaincodes::Reading {
         done_(std::move(done)) {}
 
  private:
-  JudgedChannel* FindChannel() const {
+  follower::JudgedChannel* FindChannel() const {
     if (owner_lives_.expired()) return nullptr;
     const auto found = owner_.channels_.find(name_);
     return found == owner_.channels_.end() ? nullptr : found->second;
   }
 
   void Begin(bool needs_current) {
-    JudgedChannel& channel = *FindChannel();
+    follower::JudgedChannel& channel = *FindChannel();
     if (!needs_current && !channel.is_disputed()) return Read(channel);
     auto waiting = channel.AwaitHeight(channel.current_height(), [this](const Result<void>& reached) {
-      const JudgedChannel* const now = FindChannel();
+      const follower::JudgedChannel* const now = FindChannel();
       if (reached && now != nullptr) return Read(*now);
       End(ErrorResponse(reached ? kLeft : reached.error().message, kUnavailable));
     });
@@ -90,12 +90,12 @@ class SystemChaincodes::Reading {
     pending_ = std::move(*waiting);
   }
 
-  void Read(const JudgedChannel& channel) {
+  void Read(const follower::JudgedChannel& channel) {
     const msp::ChannelConfigPtr config = channel.config();
     pending_ = channel.ReadState([query = query_, config, number = channel.config_number()](
                                      const follower::JudgedState& state) { return query(state, *config, number); },
                                  [this, config](protos::Response response) {
-                                   const JudgedChannel* const now = FindChannel();
+                                   const follower::JudgedChannel* const now = FindChannel();
                                    if (now == nullptr) return End(ErrorResponse(kLeft, kUnavailable));
                                    // A configuration block that came meanwhile may have revoked the client, and the
                                    // state may already be newer.
@@ -117,36 +117,29 @@ class SystemChaincodes::Reading {
   base::Handle pending_;
 };
 
-SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser* endorser,
+SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser,
                                    msp::MspPtr own, ChannelControl* control)
     : environment_(environment), endorser_(endorser), own_(std::move(own)), control_(control) {
-  if (endorser_ == nullptr) return;
-  endorser_lives_ = endorser_->Watch();
   for (const validation::SystemName& system : validation::kSystemNames) {
-    if (NeedsNoSimulation(system.name)) endorser_->AddSystemChaincode(std::string(system.name), *this);
+    if (NeedsNoSimulation(system.name)) endorser_.AddSystemChaincode(std::string(system.name), *this);
   }
 }
 
 SystemChaincodes::~SystemChaincodes() {
-  if (endorser_lives_.expired()) return;
-  for (const auto& [name, unused] : channels_) endorser_->SetQueriedChannel(name, nullptr);
+  for (const auto& [name, unused] : channels_) endorser_.SetQueriedChannel(name, nullptr);
   for (const validation::SystemName& system : validation::kSystemNames) {
-    if (NeedsNoSimulation(system.name)) endorser_->RemoveSystemChaincode(std::string(system.name));
+    if (NeedsNoSimulation(system.name)) endorser_.RemoveSystemChaincode(std::string(system.name));
   }
 }
 
-void SystemChaincodes::AddChannel(const std::string& name, JudgedChannel& channel, StateSource state) {
-  auto adapter = AdaptChannel(environment_, channel, state);
-  channels_[name] = adapter ? adapter.get() : &channel;
-  if (endorser_ != nullptr) endorser_->SetQueriedChannel(name, channels_[name]);
-  adapters_.erase(name);
-  if (adapter) adapters_[name] = std::move(adapter);
+void SystemChaincodes::AddChannel(const std::string& name, follower::JudgedChannel& channel) {
+  channels_[name] = &channel;
+  endorser_.SetQueriedChannel(name, &channel);
 }
 
 void SystemChaincodes::RemoveChannel(const std::string& name) {
   channels_.erase(name);
-  if (endorser_ != nullptr) endorser_->SetQueriedChannel(name, nullptr);
-  adapters_.erase(name);
+  endorser_.SetQueriedChannel(name, nullptr);
 }
 
 std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& channel) const {
@@ -159,7 +152,6 @@ std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& 
 base::Handle SystemChaincodes::Invoke(const endorsement::Proposal& proposal, Respond done) {
   const auto& arguments = proposal.input.args();
   const std::string function = arguments.empty() ? "" : Printable(arguments[0]);
-  if (proposal.chaincode == validation::kLifecycleNamespace) return AskLifecycle(proposal, function, std::move(done));
   const bool is_cscc = proposal.chaincode == "cscc";
   if (!is_cscc && proposal.chaincode != "qscc") return AskState(proposal, function, std::move(done));
   const ChannelChange* const change = is_cscc ? FindChannelChange(function) : nullptr;
@@ -199,7 +191,7 @@ base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, c
       return Refuse(std::move(done), "too many rich queries of _state at a time: try again", kUnavailable);
     }
     slot = std::make_shared<std::shared_ptr<const int>>(rich_queries_);
-    if (!endorser_lives_.expired()) indexes = endorser_->FindIndexes(proposal.channel, arguments[0]);
+    indexes = endorser_.FindIndexes(proposal.channel, arguments[0]);
   }
   return Reading::Start(
       *this, channel->first, /*needs_current=*/true,

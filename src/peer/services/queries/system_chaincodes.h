@@ -9,8 +9,7 @@
 
 #include "base/environment.h"
 #include "endorsement/endorser.h"
-#include "services/judged_channel.h"
-#include "services/judged_state.h"
+#include "follower/judged_channel.h"
 #include "services/queries/channel_control.h"
 
 namespace grapevine::services {
@@ -20,19 +19,17 @@ struct ChannelChange;
 // They answer within an endorser from construction to destruction. One executor.
 class SystemChaincodes final : public endorsement::SystemChaincode {
  public:
-  // `own` is the MSP of the peer's organisation. `endorser` is borrowed; null: the caller adds this object to one.
+  // `own` is the MSP of the peer's organisation. `endorser` is borrowed, and must outlive this object.
   // `control` is borrowed too; null: clients join no channels.
-  SystemChaincodes(const base::Environment& environment, endorsement::Endorser* endorser, msp::MspPtr own,
+  SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser, msp::MspPtr own,
                    ChannelControl* control);
   ~SystemChaincodes() override;
   SystemChaincodes(const SystemChaincodes&) = delete;
   SystemChaincodes& operator=(const SystemChaincodes&) = delete;
 
-  // `channel` and `state` are borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, JudgedChannel& channel, StateSource state = {});
+  // `channel` is borrowed until RemoveChannel or destruction.
+  void AddChannel(const std::string& name, follower::JudgedChannel& channel);
   void RemoveChannel(const std::string& name);
-  // Returns true if a channel is a program's own implementation (AdaptChannel).
-  bool has_adapters() const { return !adapters_.empty(); }
   // Returns what clients are told if the peer is in the channel and has judged nothing of it yet.
   std::optional<std::string> DescribeUnready(const std::string& channel) const;
 
@@ -44,19 +41,15 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
 
   base::Handle AskState(const endorsement::Proposal& proposal, const std::string& function, Respond done);
   base::Handle AskChannel(const endorsement::Proposal& proposal, const std::string& function, Respond done);
-  // Answers the queries of `_lifecycle` without a simulation. It is defined in src/compat/services.
-  base::Handle AskLifecycle(const endorsement::Proposal& proposal, const std::string& function, Respond done);
   base::Handle ListChannels(const endorsement::Proposal& proposal, Respond done);
   base::Handle ChangeChannels(const endorsement::Proposal& proposal, const ChannelChange& change, Respond done);
   base::Handle Refuse(Respond done, std::string message, int status = 500) const;
 
   const base::Environment environment_;
-  endorsement::Endorser* const endorser_;
-  std::weak_ptr<const bool> endorser_lives_;  // Released programs may destroy the endorser first.
+  endorsement::Endorser& endorser_;
   const msp::MspPtr own_;
   ChannelControl* const control_;
-  std::map<std::string, JudgedChannel*> channels_;
-  std::map<std::string, std::unique_ptr<JudgedChannel>> adapters_;
+  std::map<std::string, follower::JudgedChannel*> channels_;
   // Each rich query holds a copy until its job has ended, even if its client has left.
   const std::shared_ptr<const int> rich_queries_ = std::make_shared<const int>();
   base::Lifetime lifetime_;

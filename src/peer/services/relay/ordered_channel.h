@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "delivery/orderer_sources.h"
-#include "services/channel_blocks.h"
+#include "follower/channel_blocks.h"
 
 namespace grapevine::ledger {
 class Ledger;
@@ -19,7 +19,7 @@ struct OrderingService {
 };
 
 // All blocks that are stored, judged or not. What their metadata says about transactions may be anybody's claim.
-class OrderedChannel : public ChannelBlocks {
+class OrderedChannel : public follower::ChannelBlocks {
  public:
   // Whether new blocks reach this node. OnGrowth's function runs when that changes, too.
   virtual bool is_supplied() const = 0;

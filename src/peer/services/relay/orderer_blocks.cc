@@ -38,7 +38,7 @@ RelayVerdict CheckRelayReader(const CheckReader& check, const msp::ChannelConfig
   const auto identity = validation::DeserializeKnown(config.msp_manager(), request.identity);
   const auto has_role = [&](auto type) { return identity && HasMspRole(config, **identity, type); };
   if (has_role(::common::MSPRole::PEER) || has_role(::common::MSPRole::ORDERER)) return {reader};
-  const std::string policy = PolicyOf(config, "event/Block");
+  const std::string policy = endorsement::PolicyOf(config, "event/Block");
   const auto client = check(config, policy, request);
   if (client) return {reader};
   const msp::Msp* const own = identity ? config.msp_manager().Find((*identity)->msp_id()) : nullptr;

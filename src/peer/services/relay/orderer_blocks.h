@@ -10,7 +10,7 @@
 #include "base/transport.h"
 #include "delivery/deliver_method.h"
 #include "delivery/deliver_streams.h"
-#include "services/access.h"
+#include "endorsement/access.h"
 #include "services/events/block_responses.h"
 #include "services/relay/ordered_channel.h"
 
@@ -28,7 +28,7 @@ class OrdererBlocks {
  public:
   // `server` is borrowed and must outlive it.
   OrdererBlocks(const base::Environment& environment, base::Server& server, delivery::DeliverServiceConfig config = {},
-                CheckReader check = CheckPolicy);
+                CheckReader check = endorsement::CheckPolicy);
   ~OrdererBlocks();
   OrdererBlocks(const OrdererBlocks&) = delete;
   OrdererBlocks& operator=(const OrdererBlocks&) = delete;

@@ -7,10 +7,10 @@
 
 #include "common/common.pb.h"
 #include "delivery/client_name.h"
+#include "endorsement/access.h"
 #include "endorsement/proposal_form.h"
 #include "msp/consenters.h"
 #include "orderer/ab.pb.h"
-#include "services/access.h"
 #include "services/nested_fields.h"
 #include "services/relay/submission.h"
 #include "wire/field_reader.h"
@@ -95,7 +95,8 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
   base::Handle CheckAccess(const msp::SignedData& request, const std::string& name,
                            const msp::ChannelConfigPtr& config) {
     return service_.environment_.workers.Run(
-        base::WorkKind::kVerify, [config, request] { return CheckPolicy(*config, "/Channel/Writers", request); },
+        base::WorkKind::kVerify,
+        [config, request] { return endorsement::CheckPolicy(*config, "/Channel/Writers", request); },
         [this, name](const Result<base::WallTime>& allowed) {
           check_.Reset();
           if (!allowed) return Answer(common::FORBIDDEN, allowed.error().message);

@@ -11,7 +11,8 @@
 
 #include "base/environment.h"
 #include "delivery/orderer_sources.h"
-#include "services/channel_blocks.h"
+#include "follower/channel_blocks.h"
+#include "services/done.h"
 
 namespace grapevine::services {
 

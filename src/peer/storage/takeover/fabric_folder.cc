@@ -46,7 +46,6 @@ constexpr const char* kTransientPath = "/transientstore";
 constexpr const char* kBookkeeperPath = "/ledgersData/bookkeeper";
 constexpr const char* kRequestsDatabase = "/2";  // follows the channel's name in the bookkeeper's keys
 constexpr char kRequestKind = 's';               // block -> nothing
-constexpr const char* kHeightBeforeReset = "__preResetHeight";
 constexpr const char* kSnapshotMark = "bootstrappingSnapshot.info";
 
 enum LedgerStatus : std::uint8_t { kLedgerActive, kLedgerPaused, kLedgerJoining, kLedgerLeaving };
@@ -67,18 +66,6 @@ Result<void> PutInto(const std::string& database, std::string key, std::string v
   base::IndexBatch batch;
   batch.Put(std::move(key), std::move(value));
   return (*index)->Write(batch, true);
-}
-
-// A copy gets the modification time of its original, by which a later call knows that it is still good.
-Result<void> CopyUnlessCurrent(base::FileSystem& files, const std::string& from, const std::string& to) {
-  std::error_code error;
-  const auto modified = fs::last_write_time(from, error);
-  const bool is_current =
-      !error && fs::last_write_time(to, error) == modified && fs::file_size(to, error) == fs::file_size(from, error);
-  if (is_current) return {};
-  auto copied = CopyFile(files, from, to);
-  if (copied) fs::last_write_time(to, modified, error);
-  return copied;
 }
 
 // Returns the sizes of a database's manifests and of the files that name the current one.
@@ -289,30 +276,6 @@ std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metada
   std::error_code error;
   if (!fs::exists(BlocksOf(channel) + "/" + kSnapshotMark, error)) return {};
   return "it begins with a snapshot, of which the Fabric peer has kept no files";
-}
-
-// A hard link would not do even for a complete file: the peer's reset and rollback truncate it in place.
-Result<void> FabricFolder::CopyBlocks(const std::string& channel, const std::string& to,
-                                      const BeforeFile& before_file) const {
-  const std::string from = BlocksOf(channel);
-  const auto numbers = ledger::ListBlockFiles(files_, from);
-  if (!numbers) return std::unexpected(numbers.error());
-  const auto earlier = files_.List(to);
-  if (!earlier) return std::unexpected(earlier.error());
-  std::error_code error;
-  for (const std::string& name : *earlier) {
-    if (fs::exists(from + "/" + name, error) || error) continue;
-    if (auto removed = files_.Remove(to + "/" + name); !removed) return removed;
-  }
-  for (const std::uint64_t number : *numbers) {
-    auto done = before_file ? before_file(number - numbers->front() + 1, numbers->size()) : Result<void>();
-    if (done) done = CopyUnlessCurrent(files_, ledger::BlockFilePath(from, number), ledger::BlockFilePath(to, number));
-    if (!done) return done;
-  }
-  if (const std::string mark = from + "/" + kHeightBeforeReset; fs::exists(mark, error) || error) {
-    if (auto copied = CopyFile(files_, mark, to + "/" + kHeightBeforeReset); !copied) return copied;
-  }
-  return files_.SyncFolder(to);
 }
 
 Result<void> FabricFolder::ForEachPrivateSet(const std::string& channel,

@@ -59,12 +59,6 @@ class FabricFolder {
   base::Result<std::vector<std::string>> Channels() const;
   // Returns the ledgers of the channels that the peer has joined, sorted.
   base::Result<std::vector<FabricLedger>> Ledgers() const;
-  // Is called before each file is copied. Its error ends the copying.
-  using BeforeFile = std::function<base::Result<void>(std::uint64_t number, std::uint64_t total)>;
-  // Makes the folder `to` hold durable copies of the block files and of the height before a rollback, and nothing
-  // else. Copies that an earlier call has made stay if the original is unchanged.
-  base::Result<void> CopyBlocks(const std::string& channel, const std::string& to,
-                                const BeforeFile& before_file = {}) const;
   // Visits the private sets from `first_block` on, in the order of blocks and transactions. An error of `visit` ends
   // it.
   base::Result<void> ForEachPrivateSet(const std::string& channel,

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "services/access.h"
+#include "endorsement/access.h"
 
 namespace grapevine::app {
 
@@ -102,7 +102,7 @@ base::Handle ReplayChain::CheckAccess(base::Bytes identity, base::Bytes signatur
       [config = config_, request = msp::SignedData{.data = std::move(message),
                                                    .identity = std::move(identity),
                                                    .signature = std::move(signature)}] {
-        return services::CheckPolicy(*config, kReaders, request);
+        return endorsement::CheckPolicy(*config, kReaders, request);
       },
       std::move(done));
 }

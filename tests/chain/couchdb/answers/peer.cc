@@ -111,6 +111,10 @@ class KeptSets final : public endorsement::PrivateSetSink {
  public:
   explicit KeptSets(base::Executor& executor) : executor_(executor) {}
 
+  base::Result<std::optional<base::Handle>> AwaitSets(const std::string&, const endorsement::NeededSets&,
+                                                      Awaited) override {
+    return std::nullopt;
+  }
   base::Handle Distribute(const std::string&, const std::string&, std::uint64_t,
                           std::vector<endorsement::DistributedSet> sets,
                           std::move_only_function<void(base::Result<void>)> done) override {

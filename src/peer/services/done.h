@@ -1,12 +1,13 @@
-// The blocks of a channel, under the names that this library uses.
+// The callback with which the services report the result of an operation.
 #pragma once
 
-#include "follower/channel_blocks.h"
+#include <functional>
+
+#include "base/result.h"
 
 namespace grapevine::services {
 
 template <typename T>
 using Done = std::move_only_function<void(base::Result<T>)>;
-using follower::ChannelBlocks;
 
 }  // namespace grapevine::services
