@@ -5,34 +5,9 @@
 namespace grapevine::msp {
 namespace {
 
-constexpr unsigned char kBoolean = 0x01;
-constexpr unsigned char kConstructed = 0x20;
 constexpr unsigned char kHighTagNumber = 0x1f;
-constexpr int kMaxDepth = 32;  // certificates nest about ten deep
 
 unsigned char ByteAt(base::ByteView bytes, std::size_t index) { return static_cast<unsigned char>(bytes[index]); }
-
-bool IsMinimalInteger(base::ByteView content) {
-  if (content.empty()) return false;
-  if (content.size() == 1) return true;
-  const bool second_is_negative = (ByteAt(content, 1) & 0x80) != 0;
-  return !(ByteAt(content, 0) == 0x00 && !second_is_negative) && !(ByteAt(content, 0) == 0xff && second_is_negative);
-}
-
-bool AreStrictElements(base::ByteView input, int depth) {
-  if (depth > kMaxDepth) return false;
-  while (!input.empty()) {
-    const auto element = TakeDer(input);
-    if (!element) return false;
-    if (element->tag == kDerInteger && !IsMinimalInteger(element->content)) return false;
-    if (element->tag == kBoolean &&
-        (element->content.size() != 1 || (element->content[0] != '\x00' && element->content[0] != '\xff'))) {
-      return false;
-    }
-    if ((element->tag & kConstructed) != 0 && !AreStrictElements(element->content, depth + 1)) return false;
-  }
-  return true;
-}
 
 }  // namespace
 
@@ -52,11 +27,6 @@ std::optional<DerElement> TakeDer(base::ByteView& input) {
   const DerElement element{ByteAt(input, 0), input.substr(header, length), input.substr(0, header + length)};
   input.remove_prefix(header + length);
   return element;
-}
-
-bool IsStrictDer(base::ByteView der) {
-  base::ByteView rest = der;
-  return TakeDer(rest) && rest.empty() && AreStrictElements(der, 0);
 }
 
 }  // namespace grapevine::msp

@@ -23,10 +23,6 @@ struct DerElement {
 // takes more than one byte.
 std::optional<DerElement> TakeDer(base::ByteView& input);
 
-// Whether `der` is exactly one element whose lengths, integers and booleans are the only ones that DER allows, at every
-// level that the tags show.
-bool IsStrictDer(base::ByteView der);
-
 using crypto::EncodeDer;
 
 }  // namespace grapevine::msp

@@ -17,7 +17,6 @@ bool HasLegalTag(const Message& message);
 inline bool IsChannelRestricted(Tag tag) {
   return tag == Tag::kChannelOnly || tag == Tag::kChannelAndOrg || tag == Tag::kChannelOrOrg;
 }
-inline bool IsOrgRestricted(Tag tag) { return tag == Tag::kOrgOnly || tag == Tag::kChannelAndOrg; }
 
 // 12.
 bool IsPullMessage(const Message& message);

@@ -309,14 +309,6 @@ Result<Proposal> ParseProposal(const base::Bytes& signed_proposal) {
   return Assemble(signed_proposal, parts, SignedDataOf(signed_proposal, parts), /*needs_hash=*/true);
 }
 
-Result<ProposalTarget> CheckForm(const base::Bytes& signed_proposal) {
-  Parts parts;
-  if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
-  return ProposalTarget{.channel = std::string(parts.channel),
-                        .chaincode = std::string(parts.chaincode),
-                        .creator = std::string(parts.creator)};
-}
-
 ByteView ChannelOf(ByteView signed_proposal) { return ContentAt(signed_proposal, {1, 1, 1, 4}); }
 
 // The fields lead through SignedProposal, Proposal, Header and SignatureHeader.

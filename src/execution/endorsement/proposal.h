@@ -70,8 +70,6 @@ base::ByteView TransactionIdOf(base::ByteView signed_proposal);
 // Takes a proposal apart and checks its form, but neither its time nor its creator, which stays null. kInvalid with the
 // reason.
 base::Result<Proposal> ParseProposal(const base::Bytes& signed_proposal);
-// Makes the same checks, and returns only the target.
-base::Result<ProposalTarget> CheckForm(const base::Bytes& signed_proposal);
 
 // All that can be said about a proposal without the state of its channel.
 std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposal, const ProposalTerms& terms);

@@ -34,7 +34,7 @@ base::Result<void> CheckBytesBesideData(base::ByteView request, base::ByteView d
 // adds. It allocates nothing, and does not check the form. kExhausted if it is beyond one of the two limits.
 base::Result<std::size_t> WeighProposal(base::ByteView signed_proposal);
 
-// Makes the checks of CheckForm.
+// Makes the checks of ParseProposal.
 base::Result<ProposalForm> ReadForm(const base::Bytes& signed_proposal);
 
 // Returns the same as without `decoded`, which is ignored if it is null or was read from another buffer.

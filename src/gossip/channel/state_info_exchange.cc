@@ -7,7 +7,6 @@
 #include "channel/site_relay.h"
 #include "channel/state_info_schedule.h"
 #include "channel/state_info_summary.h"
-#include "channel/withdrawal.h"
 #include "crypto/hash.h"
 #include "gossip/select_peers.h"
 #include "msp/channel_mac.h"
@@ -172,10 +171,6 @@ void StateInfoExchange::Add(const wire::StateInfo& info, const wire::Envelope& e
                        .properties = info.properties.value_or(wire::Properties()),
                        .timestamp = info.timestamp,
                        .state_info = envelope};
-  // Grapevine 0.4 sets left_channel when it withdraws.
-  const bool models_fabric = config_.handles_blocks_once;
-  if (!models_fabric && record.properties.left_channel && IsWithdrawn(record.properties))
-    record.properties.left_channel = false;
   const ChannelMember* before = cache_.Find(info.pki_id);
   const bool was_member = before != nullptr && !before->properties.left_channel;
   const bool is_member = !record.properties.left_channel;

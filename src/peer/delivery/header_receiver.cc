@@ -9,7 +9,7 @@ namespace grapevine::delivery {
 
 HeaderReceiver::HeaderReceiver(const OrdererStreamContext& context, const ledger::BlockSink& blocks,
                                OrdererAddress address, const DeliverLimits& limits, ByzantinePauses pauses,
-                               std::optional<std::uint64_t> end)
+                               std::uint64_t end)
     : context_(context),
       blocks_(blocks),
       address_(std::move(address)),
@@ -25,7 +25,7 @@ HeaderReceiver::HeaderReceiver(const OrdererStreamContext& context, const ledger
 // Asks for headers from the chain's height on, or from near the source's position if other peers have brought the chain
 // further.
 void HeaderReceiver::Connect() {
-  next_ = std::min(blocks_.next(), end() - limits_.max_header_lead);
+  next_ = std::min(blocks_.next(), end_ - limits_.max_header_lead);
   reading_ = false;
   stream_ = std::make_unique<OrdererStream>(
       context_, address_,
@@ -39,7 +39,7 @@ void HeaderReceiver::ReadUpTo(std::uint64_t end) {
 }
 
 void HeaderReceiver::ReadMore() {
-  if (stream_ == nullptr || reading_ || next_ >= end()) return;
+  if (stream_ == nullptr || reading_ || next_ >= end_) return;
   reading_ = true;
   stream_->Read();
 }

@@ -28,17 +28,14 @@ struct ByzantinePauses {
 // at a time, the newest that has arrived, and none of a block that the chain has already. One executor.
 class HeaderReceiver final : public OrdererStreamUser {
  public:
-  // All but the values are borrowed and must outlive it. `end`: see ReadUpTo. Without one, the receiver reads up to
-  // max_header_lead above the chain.
+  // All but the values are borrowed and must outlive it. `end`: see ReadUpTo.
   HeaderReceiver(const OrdererStreamContext& context, const ledger::BlockSink& blocks, OrdererAddress address,
-                 const DeliverLimits& limits, ByzantinePauses pauses, std::optional<std::uint64_t> end = std::nullopt);
+                 const DeliverLimits& limits, ByzantinePauses pauses, std::uint64_t end);
 
   // The newest one.
   const std::optional<SeenHeader>& newest() const { return newest_; }
   // Takes the headers of blocks below `end`, those to come included: max_header_lead above what the source is to give.
   void ReadUpTo(std::uint64_t end);
-  // Resumes reading after the chain has grown. Only a receiver without an end needs this call.
-  void Continue() { ReadMore(); }
 
  private:
   struct Unverified {
@@ -50,7 +47,6 @@ class HeaderReceiver final : public OrdererStreamUser {
   void OnBlock(std::uint64_t number, msp::Block block) override;
   void OnStreamFailed(DeliverFailure failure) override;
 
-  std::uint64_t end() const { return end_.value_or(blocks_.next() + limits_.max_header_lead); }
   void Connect();
   void ReadMore();
   void Saw(const SeenHeader& header);
@@ -67,7 +63,7 @@ class HeaderReceiver final : public OrdererStreamUser {
   std::optional<Unverified> unverified_;   // the newest, while another one is being verified
   std::deque<base::SteadyTime> failures_;  // within the last `longest`; pauses double, so there are few
   std::uint64_t next_ = 0;
-  std::optional<std::uint64_t> end_;
+  std::uint64_t end_;
   bool reading_ = false;
   base::Handle pause_;
   base::Handle verifying_;

@@ -190,8 +190,7 @@ void ChannelPeer::OfferToApplications() {
   }
   offered_ =
       parts_.services->Offer(setup_.name, *follower_, parts_.members, private_blocks_.get(),
-                             {.endorsed = EndorsedParts{.ledger = setup_.ledger,
-                                                        .private_data = private_data_.get(),
+                             {.endorsed = EndorsedParts{.private_data = private_data_.get(),
                                                         .advertise =
                                                             [this](std::vector<wire::Chaincode> chaincodes) {
                                                               serving_->AdvertiseChaincodes(std::move(chaincodes));

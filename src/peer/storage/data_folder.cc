@@ -310,12 +310,12 @@ Result<void> DataFolder::DeleteKeys(base::KeyValueIndex& index, const std::strin
 }
 
 Result<void> DataFolder::MarkLeft(const std::string& channel) {
-  const std::lock_guard lock(*marking_);
+  const std::lock_guard lock(marking_);
   return ledger::WriteFileOnce(files_, LedgerFolder(channel), kLeftMark, kLeftText);
 }
 
 Result<void> DataFolder::UnmarkLeft(const std::string& channel) {
-  const std::lock_guard lock(*marking_);
+  const std::lock_guard lock(marking_);
   return RemoveIfThere(LedgerFolder(channel), kLeftMark);
 }
 
@@ -406,7 +406,7 @@ Result<std::uint64_t> DataFolder::ReadIncarnation() const {
 }
 
 Result<void> DataFolder::WriteIncarnation(std::uint64_t incarnation) {
-  const std::scoped_lock lock(*incarnation_);
+  const std::scoped_lock lock(incarnation_);
   return ledger::WriteFileOnce(files_, own_folder(), kIncarnationFile, fmt::format("{}\n", incarnation));
 }
 
@@ -424,7 +424,7 @@ Result<std::string> DataFolder::ReadAnnounced() const {
 }
 
 Result<void> DataFolder::WriteAnnounced(const std::string& text) {
-  const std::scoped_lock lock(*incarnation_);
+  const std::scoped_lock lock(incarnation_);
   return ledger::WriteFileOnce(files_, own_folder(), kAnnouncedFile, text);
 }
 
@@ -433,7 +433,7 @@ Result<std::string> DataFolder::ReadMembers() const {
 }
 
 Result<void> DataFolder::WriteMembers(const std::string& text) {
-  const std::scoped_lock lock(*incarnation_);
+  const std::scoped_lock lock(incarnation_);
   return ledger::WriteFileOnce(files_, own_folder(), kMembersFile, text);
 }
 

@@ -196,10 +196,10 @@ class DataFolder {
   std::unique_ptr<LevelDbIndex> index_;
   std::unique_ptr<OnDemandIndex> private_data_;
   std::map<std::string, LevelDbStateFolder> states_;  // by channel
-  // The mutexes are behind pointers so that a folder can be moved. They guard the marks of left channels, which a job
-  // and the executor may both write, and the files of the incarnation and the members.
-  std::unique_ptr<std::mutex> marking_ = std::make_unique<std::mutex>();
-  std::unique_ptr<std::mutex> incarnation_ = std::make_unique<std::mutex>();
+  // The mutexes guard the marks of left channels, which a job and the executor may both write, and the files
+  // of the incarnation and the members.
+  std::mutex marking_;
+  mutable std::mutex incarnation_;
   std::vector<std::string> interrupted_removals_;  // Open has found these channels marked as removed.
 };
 

@@ -70,19 +70,13 @@ TEST(Pem, TellsWhatFollowsTheBlock) {
   EXPECT_EQ(DecodePem(kBlock + kBlock)->rest, kBlock);
 }
 
-TEST(Der, OnlyTheOneEncodingIsStrict) {
+TEST(Der, AnElementHasADefiniteAndMinimalLength) {
   using std::string_literals::operator""s;
-  EXPECT_TRUE(IsStrictDer("\x30\x03\x02\x01\x05"s));
-  EXPECT_FALSE(IsStrictDer("\x30\x03\x02\x01\x05\x00"s)) << "trailing";
-  EXPECT_FALSE(IsStrictDer("\x30\x04\x02\x01\x05"s)) << "truncated";
-  EXPECT_FALSE(IsStrictDer("\x30\x81\x03\x02\x01\x05"s)) << "long form of a short length";
-  EXPECT_FALSE(IsStrictDer("\x30\x80\x02\x01\x05\x00\x00"s)) << "indefinite length";
-  EXPECT_FALSE(IsStrictDer("\x30\x04\x02\x02\x00\x05"s)) << "superfluous zero";
-  EXPECT_TRUE(IsStrictDer("\x30\x04\x02\x02\x00\x85"s));
-  EXPECT_FALSE(IsStrictDer("\x30\x03\x01\x01\x01"s)) << "boolean other than 00 and ff";
-  std::string deep;
-  for (int i = 0; i < 60; ++i) deep = EncodeDer(kDerSequence, deep);
-  EXPECT_FALSE(IsStrictDer(deep));
+  const auto is_taken = [](base::ByteView der) { return TakeDer(der).has_value(); };
+  EXPECT_TRUE(is_taken("\x30\x03\x02\x01\x05"s));
+  EXPECT_FALSE(is_taken("\x30\x04\x02\x01\x05"s)) << "truncated";
+  EXPECT_FALSE(is_taken("\x30\x81\x03\x02\x01\x05"s)) << "long form of a short length";
+  EXPECT_FALSE(is_taken("\x30\x80\x02\x01\x05\x00\x00"s)) << "indefinite length";
 }
 
 }  // namespace

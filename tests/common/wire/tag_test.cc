@@ -97,8 +97,6 @@ TEST(TagTest, Restrictions) {
   EXPECT_FALSE(IsChannelRestricted(Tag::kEmpty) || IsChannelRestricted(Tag::kOrgOnly));
   EXPECT_TRUE(IsChannelRestricted(Tag::kChannelOnly) && IsChannelRestricted(Tag::kChannelAndOrg) &&
               IsChannelRestricted(Tag::kChannelOrOrg));
-  EXPECT_TRUE(IsOrgRestricted(Tag::kOrgOnly) && IsOrgRestricted(Tag::kChannelAndOrg));
-  EXPECT_FALSE(IsOrgRestricted(Tag::kChannelOrOrg) || IsOrgRestricted(Tag::kChannelOnly));
 }
 
 TEST(TagTest, KindsOfMessages) {

@@ -39,7 +39,7 @@ TEST(DecodedProposalTest, SkipsNoCheck) {
     const base::Bytes bytes(recorded.proposal);
     EXPECT_EQ(AnswerToProposal(bytes, another.get(), all_terms[0]), AnswerToProposal(bytes, nullptr, all_terms[0]));
     const auto form = ReadForm(bytes);
-    ASSERT_EQ(form.has_value(), CheckForm(bytes).has_value());
+    ASSERT_EQ(form.has_value(), ParseProposal(bytes).has_value());
     if (!form || form->decoded == nullptr) continue;
     for (const ProposalTerms& terms : all_terms) {
       const std::string answer = AnswerToProposal(bytes, form->decoded.get(), terms);

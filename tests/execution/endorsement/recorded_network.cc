@@ -103,7 +103,8 @@ std::unique_ptr<RecordedNetwork::Attempt> RecordedNetwork::Begin(const RecordedC
   services::ProposalService& service = is_newer ? *peer.newer_service : *peer.older_service;
   // The same is still running, and its chaincode silent.
   if (message.ends_with(" exists")) {
-    attempt->running.push_back(service.Answer(base::Bytes(recorded.proposal), [](const base::UnaryResult&) {}));
+    attempt->running.push_back(
+        service.Ask(base::Bytes(recorded.proposal), /*is_evaluation=*/false, {}, [](const base::UnaryResult&) {}));
   } else {
     peer.players.Add(attempt->transaction_id, attempt->conversation);
   }

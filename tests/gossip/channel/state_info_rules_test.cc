@@ -103,18 +103,6 @@ TEST_F(StateInfoRulesTest, AWithdrawnPeerAnnouncesOnlyTheMarkUntilItLeaves) {
   EXPECT_EQ(OwnChaincodesAfter(5s), "basic");
 }
 
-TEST_F(StateInfoRulesTest, APeerThatSaysLeftBesideTheMarkStaysAMemberExceptForFabric) {
-  const PlayedPeer& peer = Meet();
-  wire::StateInfo info = Content(peer.id, {2, 1});
-  info.properties = {.ledger_height = 1, .left_channel = true, .chaincodes = {{.name = "_withdrawn"}}};
-  for (const bool is_model : {false, true}) {
-    config_.handles_blocks_once = is_model;
-    Join();
-    Receive(peer, Sign(peer.id, wire::NewMessage(info)));
-    EXPECT_EQ(channel_->IsEligible(peer.pki_id()), !is_model);
-  }
-}
-
 TEST_F(StateInfoRulesTest, ChaincodesThatChangeDuringAFailingSignatureArePublishedWithoutAudience) {
   node_.crypto.failing_signatures = 1;
   Join();

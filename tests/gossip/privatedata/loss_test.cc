@@ -282,17 +282,17 @@ TEST_F(LossTest, ALargeStoreIsSetAsideInPartsAndSurvivesEachRestart) {
 TEST_F(LossTest, APushedSetThatItsRetentionEndsIsErasedAlsoAfterARestart) {
   Push("abandoned", kCollection, {{.key = "a", .value = "secret"}});
   StoreWork work;
-  EXPECT_FALSE(store_->Do(work).garbage);
+  EXPECT_TRUE(store_->Do(work).garbage_ranges.empty());
   work.purge_below = 1000;
   work.garbage_is_gone = true;
   const StoreOutcome removed = store_->Do(work);
-  EXPECT_TRUE(removed.garbage);
+  EXPECT_FALSE(removed.garbage_ranges.empty());
   EXPECT_EQ(removed.removal, Removal::kUncommitted);
   Open();
   const StoreOutcome restarted = store_->Do(work);
-  EXPECT_TRUE(restarted.garbage);
+  EXPECT_FALSE(restarted.garbage_ranges.empty());
   EXPECT_EQ(restarted.removal, Removal::kOther);
-  EXPECT_FALSE(store_->Do(work).garbage);
+  EXPECT_TRUE(store_->Do(work).garbage_ranges.empty());
   EXPECT_TRUE(Dump().empty());
 }
 

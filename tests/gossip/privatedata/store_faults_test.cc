@@ -188,9 +188,6 @@ TEST_F(StoreFaultsTest, WhileValuesAreRead) {
   EXPECT_EQ(KeysByCursor({}).value(), "ab");
   ExpectEachFaultReported([&] { return ErrorOf(ReadVisibleSets(reader_, state, 1, nullptr)); });
   ExpectEachFaultReported([&] { return ErrorOf(ListMissingSets(reader_, state, std::nullopt, 9)); });
-  ExpectEachFaultReported([&] { return ErrorOf(CommittedStore(index_, "mychannel").Clear()); });
-  EXPECT_EQ(index_.records.size(), 1U);
-  EXPECT_EQ(Records(kGarbageKind), 1U);
 }
 
 TEST_F(StoreFaultsTest, WhilePushedSetsAreListedDroppedAndPurged) {

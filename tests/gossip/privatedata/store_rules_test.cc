@@ -141,18 +141,18 @@ TEST_F(StoreRulesTest, APurgeSparesLaterWritesOfItsBlockAndReachesSetsThatArrive
 
 TEST_F(StoreRulesTest, AnErasureIsRepeatedAfterARestartUntilItIsReportedAsDone) {
   PushAndCommit("right", {{"a", "1"}});
-  EXPECT_FALSE(Job().garbage);
+  EXPECT_TRUE(Job().garbage_ranges.empty());
   for (const bool is_committed : {true, false}) {
     Push("wrong", {{"a", "wrong"}}).name.tx_id += is_committed ? "" : " and old";
     Commit("wrong", {{"a", "2"}});
     work_.purge_below = is_committed ? 0 : 9;
-    EXPECT_TRUE(Job().garbage);
+    EXPECT_FALSE(Job().garbage_ranges.empty());
     for (const bool is_gone : {false, true}) {
       work_.garbage_is_gone = is_gone;
-      EXPECT_FALSE(Job().garbage);
+      EXPECT_TRUE(Job().garbage_ranges.empty());
       work_.garbage_is_gone = false;
       Restart();
-      EXPECT_EQ(Job().garbage.has_value(), !is_gone);
+      EXPECT_EQ(Job().garbage_ranges.empty(), is_gone);
       EXPECT_EQ(outcome_.removal, is_gone ? Removal::kNone : is_committed ? Removal::kPurge : Removal::kOther);
     }
   }
@@ -203,7 +203,7 @@ TEST_F(StoreRulesTest, ACopyThatComesAfterItsExpiryOrHasNoTransactionIsErased) {
   AddEmptyBlocks(1);
   Settle();
   Push("expired", {{"a", "1"}});
-  EXPECT_TRUE(Job().garbage);
+  EXPECT_FALSE(Job().garbage_ranges.empty());
   Import(1, {{"a", "1"}});
   Import(2, {{"b", "1"}});
   Import(3, {{"c", "1"}});

@@ -214,7 +214,9 @@ class OpenStoreWorld : public PrivateStoreWorld {
             reader_.Read(place).value().value_or("").contains(at->second))
           continue;
         EXPECT_NE(outcome_.removal, Removal::kNone);
-        EXPECT_TRUE(outcome_.garbage && outcome_.garbage->first <= place.block && place.block <= outcome_.garbage->last)
+        EXPECT_TRUE(std::ranges::any_of(
+            outcome_.garbage_ranges,
+            [&](const BlockRange& blocks) { return blocks.first <= place.block && place.block <= blocks.last; }))
             << "a set of kind " << kind << " and block " << place.block << " stays on the disk";
       }
     }

@@ -61,7 +61,8 @@ struct GivenAnswers {
 
 // The peer's own.
 struct OwnEndorser final : LocalQueries {
-  base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override {
+  base::Handle Ask(base::Bytes signed_proposal, bool, const std::weak_ptr<endorsement::AdmittedCall>&,
+                   std::move_only_function<void(base::UnaryResult)> done) override {
     answers.asked.push_back(signed_proposal.ToString());
     ++running;
     base::Handle event;

@@ -167,8 +167,9 @@ TEST(ExecutedChaincodes, TheGatewayIsNoClientAmongOthers) {
   std::vector<base::StatusCode> answers;
   std::vector<base::Handle> calls;
   for (int i = 0; i < 50; ++i) {
-    calls.push_back(world.endorser->Answer(
-        base::Bytes("nonsense"), [&](const base::UnaryResult& result) { answers.push_back(result.status.code); }));
+    calls.push_back(
+        world.endorser->Ask(base::Bytes("nonsense"), /*is_evaluation=*/false, {},
+                            [&](const base::UnaryResult& result) { answers.push_back(result.status.code); }));
   }
   ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return answers.size() == 50; }, std::chrono::minutes(1)));
   EXPECT_EQ(std::ranges::count(answers, base::StatusCode::kResourceExhausted), 0);

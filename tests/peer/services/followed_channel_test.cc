@@ -174,5 +174,29 @@ TEST(FollowedChannel, KeepsItsHeightAndEndorsesNothingWhileTheStateIsBuiltAnew) 
   EXPECT_TRUE(open());
 }
 
+TEST(FollowedChannelState, AJobDoesNotRunWhileTheStateIsClosed) {
+  follower::testing::FollowerWorld world("policies");
+  ASSERT_TRUE(world.Start());
+  world.Commit(3);
+  ASSERT_TRUE(world.Reaches(3));
+  const node::FollowedChannel channel(*world.follower);
+  int runs = 0;
+  const auto read = [&] {
+    std::optional<base::Result<base::Bytes>> result;
+    const base::Handle pending = channel.ReadState(
+        [&](const follower::JudgedState&) -> base::Result<base::Bytes> { return base::Bytes(std::to_string(++runs)); },
+        [&](base::Result<base::Bytes> answer) { result = std::move(answer); });
+    EXPECT_TRUE(world.scheduler.RunUntil([&] { return result.has_value(); }, std::chrono::seconds(10)));
+    return result.value();
+  };
+  EXPECT_EQ(read().value().ToString(), "1");
+
+  world.follower->Rebuild("the test closes the state");
+  const auto refused = read();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, base::ErrorCode::kUnavailable);
+  EXPECT_EQ(runs, 1);
+}
+
 }  // namespace
 }  // namespace grapevine::services

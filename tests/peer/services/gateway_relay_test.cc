@@ -246,7 +246,8 @@ class GivenQueries final : public LocalQueries {
   std::vector<std::string> asked{};
   simulation::Host* host = nullptr;
 
-  base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override {
+  base::Handle Ask(base::Bytes signed_proposal, bool, const std::weak_ptr<endorsement::AdmittedCall>&,
+                   std::move_only_function<void(base::UnaryResult)> done) override {
     asked.push_back(signed_proposal.ToString());
     return host->executor().After({}, [this, done = std::move(done)]() mutable { done(answer); });
   }

@@ -159,7 +159,6 @@ Result<void> PrivateStore::Report(StoreOutcome& outcome) {
   }
   outcome.uses = store.uses();
   StoreChanges changes = store.TakeChanges();
-  for (const BlockRange& blocks : changes.garbage) outcome.garbage = BlockRange::Around(outcome.garbage, blocks);
   outcome.garbage_ranges = std::move(changes.garbage);
   outcome.index_garbage = std::move(changes.index_garbage);
   outcome.removal = changes.removal;
@@ -219,7 +218,7 @@ StoreOutcome PrivateStore::Do(const StoreWork& work) {
   if (!has_garbage && outcome.health) outcome.health = std::unexpected(has_garbage.error());
   // The erasure of any block includes the pushed sets.
   if (has_garbage.value_or(false)) {
-    outcome.garbage = BlockRange::Around(outcome.garbage, outcome.garbage_ranges.emplace_back());
+    outcome.garbage_ranges.emplace_back();
     // Frequent restarts must not put the erasure off for ever.
     outcome.removal = std::max(outcome.removal, is_first_job_ ? Removal::kOther : Removal::kUncommitted);
   }

@@ -60,14 +60,13 @@ struct StoreOutcome {
   Gathered gathered;
   StoreUse pushed_use;
   CollectionUses uses;
-  std::uint64_t gathered_to = 0;      // blocks below it have been looked at
-  std::optional<BlockRange> garbage;  // removed committed content is of these, and may still be on the disk
+  std::uint64_t gathered_to = 0;  // blocks below it have been looked at
   std::optional<StoreLoss> loss;
   std::vector<PurgedValue> purged_values{};
   bool was_foreign = false;  // It is true once if the store has hidden sets of another chain.
   IndexWork indexing{};
   IndexGarbage index_garbage{};
-  std::vector<BlockRange> garbage_ranges{};  // Only these parts of `garbage` have any.
+  std::vector<BlockRange> garbage_ranges{};  // Content of these blocks was removed, and may be on the disk.
   std::vector<SetPlace> found{};             // These sets were missing, and no longer are.
   // These are the newest missing sets on the disk, and the awaited ones. Only the first job, and the first after a
   // failure, list them.

@@ -24,18 +24,6 @@
 
 namespace grapevine::node {
 
-// An optional that can be assigned although ChaincodeParts holds references. It keeps MoreServices assignable.
-struct OptionalChaincodeParts : std::optional<ChaincodeParts> {
-  using optional::optional;
-  OptionalChaincodeParts(const optional& parts) : optional(parts) {}  // NOLINT(google-explicit-constructor)
-  OptionalChaincodeParts(const OptionalChaincodeParts&) = default;
-  OptionalChaincodeParts& operator=(OptionalChaincodeParts other) {
-    reset();
-    if (other) emplace(*other);
-    return *this;
-  }
-};
-
 struct MoreServices {
   // The transport for asking other peers what this one cannot know; borrowed, and must outlive the services. Null:
   // there is no gateway.
@@ -45,7 +33,7 @@ struct MoreServices {
   // The dialer for the ordering service; borrowed likewise. Null: transactions are passed on to other peers.
   delivery::Dialer* orderers = nullptr;
   // Executes chaincodes; nothing: none are.
-  OptionalChaincodeParts chaincodes{};
+  std::optional<ChaincodeParts> chaincodes{};
   ChaincodeSupportConfig chaincode_support{};
   // Lets administrators join channels; borrowed likewise. Null: they cannot.
   services::ChannelControl* control = nullptr;

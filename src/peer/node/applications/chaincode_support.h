@@ -44,7 +44,6 @@ struct ChaincodeSupportConfig {
 
 // What endorsing needs of a channel; borrowed.
 struct EndorsedParts {
-  const ledger::Ledger& ledger;
   privatedata::PrivateData* private_data = nullptr;  // null: there is no place for it
   // Others hear which chaincodes can be executed here.
   std::function<void(std::vector<wire::Chaincode>)> advertise{};

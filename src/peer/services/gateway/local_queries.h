@@ -21,18 +21,11 @@ class LocalQueries {
   virtual ~LocalQueries() = default;
   // `signed_proposal` is a serialised protos.SignedProposal. `done` gets what /protos.Endorser/ProcessProposal answers,
   // as an event of its own: UNIMPLEMENTED if another peer must be asked. Destroying the handle suppresses it.
-  virtual base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) = 0;
-  // Like Answer, for a caller that needs only the chaincode's response, and no endorsement.
-  virtual base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
-    return Answer(std::move(signed_proposal), std::move(done));
-  }
-  // Does the same as Evaluate or Answer for a call that the peer's admission control knows. `call` may be empty.
+  // An evaluation needs only the chaincode's response, and no endorsement. `call` is what the peer's admission control
+  // knows of the call, and may be empty.
   virtual base::Handle Ask(base::Bytes signed_proposal, bool is_evaluation,
-                           const std::weak_ptr<endorsement::AdmittedCall>& /*call*/,
-                           std::move_only_function<void(base::UnaryResult)> done) {
-    if (is_evaluation) return Evaluate(std::move(signed_proposal), std::move(done));
-    return Answer(std::move(signed_proposal), std::move(done));
-  }
+                           const std::weak_ptr<endorsement::AdmittedCall>& call,
+                           std::move_only_function<void(base::UnaryResult)> done) = 0;
 };
 
 }  // namespace grapevine::services

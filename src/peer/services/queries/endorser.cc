@@ -91,16 +91,6 @@ void ProposalService::Begin(std::uint64_t id) {
                          [&running] { return running.call->is_cancelled(); });
 }
 
-base::Handle ProposalService::Answer(base::Bytes signed_proposal,
-                                     std::move_only_function<void(base::UnaryResult)> done) {
-  return Ask(std::move(signed_proposal), /*is_evaluation=*/false, {}, std::move(done));
-}
-
-base::Handle ProposalService::Evaluate(base::Bytes signed_proposal,
-                                       std::move_only_function<void(base::UnaryResult)> done) {
-  return Ask(std::move(signed_proposal), /*is_evaluation=*/true, {}, std::move(done));
-}
-
 base::Handle ProposalService::Ask(base::Bytes signed_proposal, bool is_evaluation,
                                   const std::weak_ptr<endorsement::AdmittedCall>& call,
                                   std::move_only_function<void(base::UnaryResult)> done) {

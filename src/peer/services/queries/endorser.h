@@ -64,8 +64,6 @@ class ProposalService final : public LocalQueries {
   void RemoveChannel(const std::string& name) { system_.RemoveChannel(name); }
 
   // The caller has its own limit for its clients.
-  base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override;
-  base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override;
   base::Handle Ask(base::Bytes signed_proposal, bool is_evaluation,
                    const std::weak_ptr<endorsement::AdmittedCall>& call,
                    std::move_only_function<void(base::UnaryResult)> done) override;
