@@ -1,7 +1,6 @@
 // Reads a core.yaml and variables. Reading and checking end, and each finding says what to do.
 #include "config/check.h"
 #include "config/effective.h"
-#include "config/levels.h"
 #include "config/source.h"
 #include "target.h"
 
@@ -9,7 +8,7 @@ namespace grapevine::fuzz {
 
 std::vector<std::string> Seeds() {
   return {
-      JoinParts({"x: &tls {enabled: true, cert: {file: a}}\ngrapevine.compatibility: '0.7'\npeer:\n  tls: {<<: *tls}\n"
+      JoinParts({"x: &tls {enabled: true, cert: {file: a}}\npeer:\n  tls: {<<: *tls}\n"
                  "  gossip: {bootstrap: [a:1, b:2], pullInterval: 4s, aliveExpirationTimeout: 1h}\n"
                  "  handlers: {authFilters: [{name: DefaultAuth}]}\nchaincode: {system: {qscc: enable}}\n",
                  "CORE_GRAPEVINE_CHANNELS=[{name: a, block: b}]"})};
@@ -25,7 +24,7 @@ bool Fuzz(std::string_view input) {
     Require(!finding.rule.empty() && !finding.remedy.empty(), "a finding has a cause and a remedy");
   }
   const config::EffectiveSettings settings = config::ListEffectiveSettings({*file, variables});
-  Require(config::ParseLevel(settings.at(config::kLevelKey).value), "a known level applies");
+  Require(settings.contains("peer.gossip.orgLeader"), "each key has a value");
   return true;
 }
 

@@ -17,10 +17,10 @@ FollowerMetrics::FollowerMetrics(base::Metrics& metrics, std::string channel)
       duration_(metrics.GetTimeHistogram(
           "ledger_block_processing_time",
           "Seconds to validate a block whose signatures are already checked, and to store the result.",
-          {{"channel", channel_}}, base::TimeBuckets::kBoth)),
+          {{"channel", channel_}}, base::TimeBuckets::kLedger)),
       writing_duration_(metrics.GetTimeHistogram("ledger_statedb_commit_time",
                                                  "Seconds to write the outcome of a block to the world state.",
-                                                 {{"channel", channel_}}, base::TimeBuckets::kBoth)),
+                                                 {{"channel", channel_}}, base::TimeBuckets::kLedger)),
       validation_duration_(metrics.GetTimeHistogram("gossip_privdata_validation_duration",
                                                     "Seconds to validate a block", {{"channel", channel_}})) {}
 

@@ -111,10 +111,10 @@ Ledger::Ledger(base::Environment environment, OpenedLedger opened, LedgerConfig 
   durations_ = {&metrics.GetTimeHistogram("gossip_state_commit_duration",
                                           "Seconds from a verified block to a durable one", labels),
                 &metrics.GetTimeHistogram("ledger_blockstorage_commit_time", "Seconds to store a block", labels,
-                                          base::TimeBuckets::kBoth),
+                                          base::TimeBuckets::kLedger),
                 &metrics.GetTimeHistogram("ledger_blockstorage_and_pvtdata_commit_time",
                                           "Seconds to store a block; private data is stored apart", labels,
-                                          base::TimeBuckets::kBoth)};
+                                          base::TimeBuckets::kLedger)};
   for (base::Gauge* gauge : height_gauges_) gauge->Set(static_cast<std::int64_t>(height_));
 }
 

@@ -39,12 +39,11 @@ std::uint64_t Histogram::Quantile(std::uint32_t permille) const {
   return bounds_.back();
 }
 
-std::vector<std::uint64_t> TimeBounds(TimeBuckets buckets) {
+// Returns the bounds in nanoseconds, in ascending order.
+static std::vector<std::uint64_t> TimeBounds(TimeBuckets buckets) {
   constexpr std::uint64_t kMillisecond = 1'000'000;
-  std::vector<std::uint64_t> bounds = {5, 10, 50, 100, 1000, 10000};
-  if (buckets != TimeBuckets::kUsual) bounds.push_back(15);
-  if (buckets != TimeBuckets::kLedger) bounds.insert(bounds.end(), {25, 250, 500, 2500, 5000});
-  std::ranges::sort(bounds);
+  std::vector<std::uint64_t> bounds = {5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000};
+  if (buckets == TimeBuckets::kLedger) bounds = {5, 10, 15, 50, 100, 1000, 10000};
   for (std::uint64_t& bound : bounds) bound *= kMillisecond;
   return bounds;
 }

@@ -90,11 +90,7 @@ class Histogram {
 enum class TimeBuckets {
   kUsual,   // Prometheus' default, from 5 ms to 10 s
   kLedger,  // those of Fabric's ledger_* histograms
-  kBoth,    // the bounds of both, from which an exporter can show either
 };
-
-// Returns the bounds in nanoseconds, in ascending order.
-std::vector<std::uint64_t> TimeBounds(TimeBuckets buckets);
 
 // Owns the metrics of a node. References stay valid as long as the registry lives: look them up once.
 class Metrics {

@@ -59,7 +59,6 @@ void Endorser::Leave(const std::string& channel) {
   context_->creators.Forget(channel);
   context_->chaincodes.Forget(channel);
   context_->values.Forget(channel);
-  context_->overdue_heights.erase(channel);
   for (const auto& [id, run] : runs_) {
     if (run->Concerns(channel)) run->Abort(base::StatusCode::kUnavailable, "the peer leaves the channel");
   }

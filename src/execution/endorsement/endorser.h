@@ -45,7 +45,7 @@ struct EndorserConfig {
   base::Duration time_window = std::chrono::minutes(15);
   // This limits the rows of a query. It affects the signed result, so all endorsers of a channel should use the same
   // value.
-  std::size_t total_query_limit = 10'000;
+  std::size_t total_query_limit = 100'000;
   // This is the kind of state database that the channel's peers use. It decides which queries are supported.
   state::StateDatabase database = state::StateDatabase::kLevelDb;
   ImplicitCollections implicit_collections;
@@ -60,10 +60,6 @@ struct EndorserConfig {
   EnabledSystemChaincodes system_chaincodes{};
   bool answers_history = true;   // whether chaincodes and `_state` may read the history of a key
   std::size_t max_searches = 4;  // jobs of rich queries that run at a time
-  // An evaluation waits at most so long for the validation of stored blocks, and then reads the state before them. With
-  // zero it waits as an endorsement does, and with kNoPatience not at all.
-  base::Duration evaluation_patience{};
-  static constexpr base::Duration kNoPatience{1};
 };
 
 // The components that the endorser uses. The references are borrowed and must outlive it.

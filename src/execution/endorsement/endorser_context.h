@@ -58,8 +58,7 @@ struct EndorserContext {
   Endorser::IndexSource index_source{};
   mutable std::map<std::string, base::LogLimit> scan_warnings{};           // by chaincode
   mutable std::unordered_map<std::string_view, ProposalRun*> executing{};  // by transaction id, which the run owns
-  mutable std::map<std::string, std::uint64_t> overdue_heights{};  // by channel; an evaluation has waited in vain
-  mutable std::map<std::string, base::LogLimit> cut_warnings{};    // by chaincode
+  mutable std::map<std::string, base::LogLimit> cut_warnings{};            // by chaincode
 
   follower::JudgedChannel* Find(const std::string& channel) const {
     const auto found = channels.find(channel);

@@ -183,27 +183,11 @@ void ProposalRun::AwaitCollections(const std::string& chaincode, std::move_only_
   const bool waits = needed > judged_->height() && judged_->is_rebuilding();
   own_collections_height_ = waits ? 0 : needed;
   any_collections_height_ = judged_->collections_height({});
-  if (!waits) return AwaitStoredBlocks(chaincode, std::move(check));
+  if (!waits) return OpenState(chaincode, std::move(check));
   auto reached = [this, chaincode, check = std::move(check)](const Result<void>& outcome) mutable {
     outcome ? OpenState(chaincode, std::move(check)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
   pending_ = judged_->RequireHeight(needed, std::move(reached)).value_or(base::Handle());
-}
-
-// Blocks that have outlasted the patience of one evaluation do not delay the next.
-void ProposalRun::AwaitStoredBlocks(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
-  const base::Duration patience = context_.config.evaluation_patience;
-  const bool is_patient = is_evaluation_ && patience > EndorserConfig::kNoPatience &&
-                          judged_->height() >= context_.overdue_heights[channel_];
-  const std::uint64_t wanted = is_patient ? judged_->current_height().value_or(0) : 0;
-  if (wanted <= judged_->height()) return OpenState(chaincode, std::move(check));
-  const auto open = [this, wanted, chaincode,
-                     kept = std::make_shared<decltype(check)>(std::move(check))](const auto&...) {
-    context_.overdue_heights[channel_] = wanted;
-    OpenState(chaincode, std::move(*kept));
-  };
-  pending_ = base::Handle(
-      [timer = context_.environment.executor.After(patience, open), growth = judged_->RequireHeight(wanted, open)] {});
 }
 
 void ProposalRun::OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
@@ -224,8 +208,7 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
     if (found->proposal) LookUpIn(std::move(*state), *found);
   };
   // An evaluation waits for no further block, so that other clients' large blocks do not delay it.
-  const bool reads_at_once = is_evaluation_ && context_.config.evaluation_patience != base::Duration::zero();
-  if (reads_at_once && !IsSystemChaincode(chaincode) && judged_->answers_while_behind()) {
+  if (is_evaluation_ && !IsSystemChaincode(chaincode) && judged_->answers_while_behind()) {
     pending_ = judged_->ReadState(
         [use = std::move(use)](const follower::JudgedState& state) mutable {
           use(state.Freeze());

@@ -75,7 +75,6 @@ class ProposalRun {
   // `check` runs on a worker, and is about a proposal for `chaincode`.
   void OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
   void AwaitCollections(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
-  void AwaitStoredBlocks(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
   void LookUpId(const std::shared_ptr<LookUp>& found, std::move_only_function<CheckedProposal()> check);
   // These run on a worker.
   static bool IsNew(const follower::JudgedState& state, LookUp& found);

@@ -47,10 +47,11 @@ GossipConfig Consistent(GossipConfig config) {
     config.router.push = gossip::PushKind::kRandom;
     config.membership.is_scheduled = config.channel.is_scheduled = false;
   }
-  if (membership.is_scheduled && membership.keeps_default_pace) {
+  if (membership.is_scheduled) {
+    // Peers that have the default timeout must keep seeing this one.
     config.membership.alive_interval = std::min(membership.alive_interval, membership::kDefaultAliveInterval);
+    config.router.heartbeat_turns = membership::HeartbeatTurns(membership);
   }
-  if (membership.is_scheduled) config.router.heartbeat_turns = membership::HeartbeatTurns(membership);
   // All sync_peers are asked while a member is overdue. `time` is compared with zero first, because the products are
   // unsigned.
   const base::Duration time = membership.alive_expiration - membership::OverdueAfter(membership);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "base/derived_flag.h"
 #include "base/executor.h"
 
 namespace grapevine::election {
@@ -13,7 +14,7 @@ using namespace std::chrono_literals;  // NOLINT: 5s in the defaults below
 // and channel.
 struct ElectionConfig {
   bool use_leader_election = false;  // excludes org_leader
-  bool org_leader = false;
+  base::DerivedFlag org_leader = base::DerivedFlag::Unset(false);
   base::Duration startup_grace_period = 15s;
   base::Duration membership_sample_interval = 1s;
   base::Duration leader_alive_threshold = 10s;  // must be equal on all peers of an organisation
@@ -22,7 +23,8 @@ struct ElectionConfig {
   // A node whose ledger lacks more blocks than this of what half of its organisation has does not stand while a better
   // one may (docs/protocol/election.md#far-behind). 0: every node stands, as in Fabric.
   std::uint64_t max_blocks_behind = 100;
-  // This is grapevine.gossip.standbyDelivery (docs/protocol/mixed.md#standby-delivery).
+  // It has no key, and is off only in the simulations that show what it prevents
+  // (docs/protocol/mixed.md#standby-delivery).
   bool standby_delivery = true;
 
   // How often a leader declares itself, and for how long one that yielded does not stand again.

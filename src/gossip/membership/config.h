@@ -66,9 +66,6 @@ struct MembershipConfig {
   std::function<void(std::string text)> store_members{};
   // The last such text of an earlier start. A damaged one is ignored.
   std::string stored_members{};
-  // Makes GossipService send heartbeats at least as often as with the default times, so that peers which have those
-  // keep seeing this one. It needs is_scheduled.
-  bool keeps_default_pace = false;
 };
 
 // What the peer's first messages say.
@@ -78,8 +75,7 @@ inline std::string FirstExternalEndpoint(const MembershipConfig& config) {
 
 // Every member gets one of so many heartbeats directly: by default every second one, so that one may be lost.
 inline std::size_t HeartbeatTurns(const MembershipConfig& config) {
-  const base::Duration timeout =
-      config.keeps_default_pace ? std::min(config.alive_expiration, kDefaultAliveExpiration) : config.alive_expiration;
+  const base::Duration timeout = std::min(config.alive_expiration, kDefaultAliveExpiration);
   const auto turns = timeout * 2 / 5 / config.alive_interval;
   return turns > 1 ? static_cast<std::size_t>(turns) : 1;
 }

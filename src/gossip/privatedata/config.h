@@ -27,19 +27,19 @@ struct StoreConfig {
   bool reconciles = true;
   // ledger.pvtdataStore.purgedKeyAuditLogging: the log names each value that a purge removes.
   bool logs_purged_keys = true;
-  // grapevine.compatibility: a block waits only for one short round of asking.
+  // A block waits only for one short round of asking. It has no key: a development network sets it.
   bool waits_one_round = false;
   // btlPullMargin: a block waits only for one round of asking for a set whose blockToLive is at most this.
-  std::uint64_t pull_margin_blocks = 10;
+  std::uint64_t pull_margin_blocks = 0;
   // skipPullingInvalidTransactionsDuringCommit: listeners wait only for one round of asking for the set of an invalid
   // transaction, even while a member is unreachable.
   bool skips_invalid_transactions = false;
   // grapevine.privateData.refuseOutdatedRows: a query fails if it meets a key whose newest value is missing.
   bool refuses_outdated_rows = false;
   // grapevine.privateData.eraseExpiredWithin: expired values leave the disk within about this time.
-  base::Duration erase_expired_within = std::chrono::minutes(1);
+  base::Duration erase_expired_within = std::chrono::hours(1);
   // grapevine.privateData.incompleteQueries
-  IncompleteQueries incomplete_queries = IncompleteQueries::kAnswer;
+  IncompleteQueries incomplete_queries = IncompleteQueries::kRefuseInOutage;
 };
 
 // Bounds without a key. What one sender may take of `max_bytes` and `max_waiting_bytes` is what is free then: nobody

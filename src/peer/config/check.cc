@@ -64,7 +64,9 @@ std::string Product(std::string_view factor, std::string_view key, Duration valu
 
 class Checker {
  public:
-  explicit Checker(const Configuration& configuration) : configuration_(configuration) {}
+  explicit Checker(const Configuration& configuration) : configuration_(configuration) {
+    DeriveLeaderDefaults(configuration_);
+  }
 
   ConfigFindings Run() {
     CheckDurations();

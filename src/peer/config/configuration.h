@@ -1,8 +1,8 @@
 // The configuration of a peer: one typed value for each key of Fabric's core.yaml that Grapevine uses.
 //
 // Get it from ReadConfiguration (reader.h) or fill it in code, then call Check (check.h) to find invalid values. It is
-// a plain value that may be copied to any thread. The defaults are those that Fabric uses when a key is absent, which
-// in places differ from those in the sample core.yaml. docs/reference/configuration.md explains each key.
+// a plain value that may be copied to any thread. The initialisers here and in sections.h are the defaults of every
+// peer, however it is configured. docs/reference/configuration.md explains each key.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@ struct GossipKeys {
   base::Duration dial_timeout = 3s;
   base::Duration conn_timeout = 2s;
   std::uint64_t receive_buffer_messages = 20;
-  std::uint64_t send_buffer_messages = 20;
+  std::uint64_t send_buffer_messages = 200;
   base::Duration publish_cert_period = 10s;
 
   std::uint64_t propagate_iterations = 1;  // 0 turns push off, and can only be set in code.
@@ -123,65 +123,76 @@ struct BlockFilesConfig {
 };
 
 struct Configuration {
-  std::string id;                 // peer.id, for logs
+  // These say who the peer is.
+  std::string id;                   // peer.id, for logs
+  std::string organization;         // peer.localMspId
+  std::string msp_folder;           // peer.mspConfigPath
+  std::string key_provider = "SW";  // peer.BCCSP.Default
+  std::string key_store_folder;     // If this is empty, it is `keystore` below msp_folder.
+  Pkcs11Keys pkcs11;
+
+  // These say where and how it stores its data.
+  std::string data_folder;          // peer.fileSystemPath: the ledgers and all other persistent data
+  bool shares_data_folder = false;  // grapevine.sharedDataFolder
+  std::string shared_folder;        // peer.fileSystemPath, if data_folder has become a subfolder of it
+  std::string snapshots_folder;     // ledger.snapshots.rootDir; SnapshotsFolder has the default
+  BlockFilesConfig blocks;
+  ValidationConfig validation;
+  bool history_enabled = true;  // ledger.history.enableHistoryDatabase
+  std::vector<DeclaredChannel> declared_channels;
+
+  // These size it for its machine.
+  std::uint64_t processors = 0;              // grapevine.processors; 0: as many as the process can use
+  std::uint64_t io_threads = 0;              // grapevine.ioThreads; 0: TLS and HTTP/2 run on the event loop
+  std::uint64_t memory_megabytes = 0;        // grapevine.memoryMegabytes; 0: see node::MemoryBudget
+  std::uint64_t container_memory_bytes = 0;  // no key: `node start` sets it to the control groups' limit
+  std::uint64_t storage_megabytes = 64;      // grapevine.storage.memoryMegabytes
+
+  // These concern its connections.
   base::Endpoint listen_address;  // peer.listenAddress
   base::Endpoint address;         // peer.address
   bool address_auto_detect = false;
-  std::string msp_folder;        // peer.mspConfigPath
-  std::string organization;      // peer.localMspId
-  std::string key_store_folder;  // If this is empty, it is `keystore` below msp_folder.
-  std::string data_folder;       // peer.fileSystemPath: the ledgers and all other persistent data
-  std::string snapshots_folder;  // ledger.snapshots.rootDir; SnapshotsFolder has the default
-  base::Duration authentication_time_window = 15min;
-  bool has_time_window_check = true;             // checks proposals, unless peer.handlers.authFilters omits it
   base::Duration connection_timeout = 5s;        // bounds the handshake with a client
+  base::Duration max_connection_age = 0s;        // grapevine.maxConnectionAge; 0: unlimited
   std::uint64_t max_receive_bytes = 100U << 20;  // the largest message
   std::uint64_t max_send_bytes = 100U << 20;
   TlsConfig tls;
   KeepaliveConfig keepalive;
+  ProxyVariables proxy;
+
+  // These say how it gets blocks and private data. DeriveLeaderDefaults has the rule for the two flags.
   GossipKeys gossip;
-  ElectionConfig election;
+  ElectionConfig election{.org_leader = base::DerivedFlag::Unset(true)};
+  DeliverClientConfig deliver{.block_gossip_enabled = base::DerivedFlag::Unset(false)};
   StateTransferConfig state;
   PrivateDataConfig private_data;
-  ValidationConfig validation;
-  ChaincodeConfig chaincode;
-  DeliverClientConfig deliver;
-  OperationsConfig operations;
-  ServiceLimits limits;
-  base::Duration gateway_endorsement_timeout = 10s;
-  std::string admin_socket;    // grapevine.admin.socket
-  bool always_listed = false;  // grapevine.discovery.alwaysListed
-  DiscoveryKeys discovery;
-  bool relay_enabled = true;  // grapevine.relay.enabled
-  ProxyVariables proxy;
-  bool has_expiration_check = true;  // false if peer.handlers.authFilters names other filters only
-  std::string key_provider = "SW";   // peer.BCCSP.Default
-  Pkcs11Keys pkcs11{};
-  bool shares_data_folder = false;  // grapevine.sharedDataFolder
-  std::string shared_folder{};      // peer.fileSystemPath, if data_folder has become a subfolder of it
-  DockerConfig docker = {};
-  std::uint64_t storage_megabytes = 64;  // grapevine.storage.memoryMegabytes
-  base::Duration gateway_dial_timeout = 30s;
-  bool gateway_enabled = true;  // see ServesGateway
-  base::Duration gateway_broadcast_timeout = 10s;
-  SystemChaincodeKeys system_chaincodes{};
-  bool history_enabled = true;                    // ledger.history.enableHistoryDatabase
-  std::uint64_t chaincode_keepalive_seconds = 0;  // 0: no keepalive messages
-  bool ignores_plugins = false;                   // grapevine.ignorePlugins
-  std::uint64_t processors = 0;                   // grapevine.processors; 0: as many as the process can use
-  std::uint64_t memory_megabytes = 0;             // grapevine.memoryMegabytes; 0: see runtime::MemoryBudget
-  std::uint64_t container_memory_bytes = 0;       // no key: `node start` sets it to the control groups' limit
-  base::Duration drain_delay = 0s;                // grapevine.drain.delay
-  base::Duration drain_timeout = 5s;              // grapevine.drain.timeout
-  std::string compatibility{};                    // grapevine.compatibility: a release, as "0.6"; empty: "0.5"
-  BlockFilesConfig blocks{};
 
-  std::vector<DeclaredChannel> declared_channels{};
-  std::vector<DeclaredChaincode> declared_chaincodes{};
-  base::Duration max_connection_age = 0s;  // grapevine.maxConnectionAge; 0: unlimited
-  std::uint64_t io_threads = 0;            // grapevine.ioThreads; 0: TLS and HTTP/2 run on the event loop
-  bool allows_core_dumps = false;          // grapevine.coreDumps
-  bool always_checks_timestamps = false;   // grapevine.alwaysCheckTimestamps
+  // These concern its services for applications and other peers.
+  base::Duration authentication_time_window = 15min;
+  bool has_expiration_check = true;  // false if peer.handlers.authFilters names other filters only
+  bool ignores_plugins = false;      // grapevine.ignorePlugins
+  ServiceLimits limits;
+  DiscoveryKeys discovery;
+  bool always_listed = false;   // grapevine.discovery.alwaysListed
+  bool gateway_enabled = true;  // see ServesGateway
+  base::Duration gateway_endorsement_timeout = 30s;
+  base::Duration gateway_broadcast_timeout = 30s;
+  base::Duration gateway_dial_timeout = 2min;
+  bool relay_enabled = false;  // grapevine.relay.enabled
+
+  // These concern its chaincodes.
+  ChaincodeConfig chaincode;
+  std::uint64_t chaincode_keepalive_seconds = 0;  // 0: no keepalive messages
+  SystemChaincodeKeys system_chaincodes;
+  DockerConfig docker;
+  std::vector<DeclaredChaincode> declared_chaincodes;
+
+  // These concern its operator.
+  OperationsConfig operations;
+  std::string admin_socket;           // grapevine.admin.socket
+  base::Duration drain_delay = 0s;    // grapevine.drain.delay
+  base::Duration drain_timeout = 5s;  // grapevine.drain.timeout
+  bool allows_core_dumps = false;     // grapevine.coreDumps
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
@@ -200,10 +211,14 @@ inline bool ServesGateway(const Configuration& configuration) {
   return configuration.gateway_enabled && configuration.discovery.enabled;
 }
 
-// Returns how far a proposal's timestamp may be from this peer's clock. Zero means that there is no limit.
-inline base::Duration ProposalTimeWindow(const Configuration& configuration) {
-  const bool is_checked = configuration.has_time_window_check || configuration.always_checks_timestamps;
-  return is_checked ? configuration.authentication_time_window : base::Duration::zero();
+// Gives orgLeader and blockGossipEnabled their defaults, unless they are set. Reading, checking and opening a peer do
+// this by themselves. A peer without elections pulls its own blocks. It pushes them only if its settings make it a
+// leader, as Fabric's peer does, because then followers may depend on it.
+inline void DeriveLeaderDefaults(Configuration& configuration) {
+  ElectionConfig& election = configuration.election;
+  election.org_leader.Derive(!election.use_leader_election);
+  configuration.deliver.block_gossip_enabled.Derive(election.use_leader_election ||
+                                                    (election.org_leader.is_set() && election.org_leader));
 }
 
 // Returns the folder into which channel snapshots are written.

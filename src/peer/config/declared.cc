@@ -8,11 +8,6 @@
 
 namespace grapevine::config {
 
-std::string_view DeclaredFields(std::string_view key) {
-  if (key == kChannelsKey) return "name, block, snapshot, orderers, caCertsFile";
-  return key == kChaincodesKey ? "package, label, address" : "";
-}
-
 base::Result<void> CheckDeclared(const DeclaredChannel& channel) {
   if (channel.name.empty()) return base::Fail(base::ErrorCode::kInvalid, "the entry needs a name");
   const std::array is_absent = {channel.block.empty(), channel.snapshot.empty(), channel.orderers.empty()};

@@ -1,7 +1,8 @@
-// Tells the effective value of each key with its source, and what the newest level would change.
+// Tells the effective value of each key with its source.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -11,7 +12,7 @@ namespace grapevine::config {
 
 struct EffectiveSetting {
   std::string value;   // A secret is kHiddenValue.
-  std::string source;  // This is "variable", "other variables", "file", "level 0.6" or "default".
+  std::string source;  // This is "variable", "other variables", "file" or "default".
 };
 using EffectiveSettings = std::map<std::string, EffectiveSetting>;  // by key
 
@@ -24,11 +25,8 @@ struct SettingInputs {
 // Lists the keys that have an effect. Paths and addresses are as written, and each field of a list has its own entry.
 EffectiveSettings ListEffectiveSettings(const SettingInputs& inputs);
 
-// Returns a warning for each hazard that an old level keeps, and a note of the values that the newest would change.
-ConfigFindings AdviseOnLevel(const SettingInputs& inputs);
-
 // Reads as ReadConfiguration does, and adds to `defaults` each key that has not taken its value from `values`.
-ConfigReading ReadWithDefaults(const ConfigValues& values, EffectiveSettings& defaults);
+ConfigReading ReadWithDefaults(const ConfigValues& values, std::set<std::string>& defaults);
 
 // Returns the key that a variable sets, or an empty text if its name does not begin with CORE_.
 std::string KeyOfVariable(std::string_view name);

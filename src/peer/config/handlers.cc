@@ -133,12 +133,7 @@ void ReadHandlers(const ConfigValues& values, ConfigReading& reading) {
     CheckHandler(key, entry, reading);
     if (entry.kind == &HandlerKinds().front()) filters.emplace_back(entry.name);
   }
-  // Fabric 3 has a filter for the time of proposals. Peers that go on with a file of Fabric 2 do without it.
-  const auto has = [&](std::string_view name) {
-    return filters.empty() || std::ranges::find(filters, name) != filters.end();
-  };
-  reading.configuration.has_time_window_check = has("TimeWindowCheck");
-  reading.configuration.has_expiration_check = has("ExpirationCheck");
+  reading.configuration.has_expiration_check = filters.empty() || std::ranges::count(filters, "ExpirationCheck") > 0;
 }
 
 }  // namespace grapevine::config

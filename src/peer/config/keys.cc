@@ -7,9 +7,7 @@
 #include <iterator>
 #include <type_traits>
 
-#include "config/declared.h"
 #include "config/key_group.h"
-#include "config/levels.h"
 #include "config/value.h"
 
 namespace grapevine::config {
@@ -122,7 +120,7 @@ constexpr ConfigKey kKeys[] = {
     {"grapevine.storage.memoryMegabytes", kUnlessPositive, "node", &At<&C::storage_megabytes>,
      "memory for the caches and write buffers of all databases together"},
     {"grapevine.blocks.compress", kRaw, "node", &At<&C::blocks, &BlockFilesConfig::compress>,
-     "compress full block files; Fabric's tools and releases up to 0.3 then need `grapevine ledger unpack`"},
+     "compress full block files; Fabric's tools then need `grapevine ledger unpack`"},
     {"grapevine.blocks.fileKilobytes", kUnlessPositive, "node", &At<&C::blocks, &BlockFilesConfig::file_kilobytes>,
      "size at which a block file is full; 0: 65536, which is also the maximum"},
     {"grapevine.blocks.scrubInterval", kWhenAbsent, "node", &At<&C::blocks, &BlockFilesConfig::scrub_interval>,
@@ -138,15 +136,13 @@ constexpr ConfigKey kKeys[] = {
                 }),
     {"grapevine.maxConnectionAge", kRaw, "node", &At<&C::max_connection_age>,
      "clients are asked to connect again after about this time, so that they spread over the peers; 0: never"},
-    {kChannelsKey, kRaw, "node", {}, "channels that the peer joins by itself"},
-    {kChaincodesKey, kRaw, "node", {}, "chaincode packages that the peer installs by itself"},
+    {"grapevine.channels", kRaw, "node", &At<&C::declared_channels>, "channels that the peer joins by itself"},
+    {"grapevine.chaincodes", kRaw, "node", &At<&C::declared_chaincodes>,
+     "chaincode packages that the peer installs by itself"},
     {"grapevine.drain.delay", kRaw, "node", &At<&C::drain_delay>,
      "how long a stopping peer is unready but accepts connections, so that load balancers notice"},
     {"grapevine.drain.timeout", kWhenAbsent, "node", &At<&C::drain_timeout>,
      "how long a stopping peer then waits for running calls"},
-    WithDefault({kLevelKey, kRaw, "node", &At<&C::compatibility>,
-                 "the level: the release that the settings were written for, whose defaults apply"},
-                "0.5", nullptr),
     Boolean({"grapevine.emptyVariablesClear",
              kIgnored,
              "node",
@@ -158,7 +154,7 @@ constexpr ConfigKey kKeys[] = {
              "node",
              {},
              "a variable for a true useLeaderElection or a false orgLeader gives these keys and blockGossipEnabled the "
-             "defaults true, false and true; so does a file with both keys true from level 0.6 on"}),
+             "defaults true, false and true; so does a file with both keys true"}),
     // Addresses and transport.
     {"peer.address", kRaw, "node", &At<&C::address>,
      "where other peers of the organisation reach this one; for 0.0.0.0 the host is detected, as in Fabric"},
@@ -167,9 +163,7 @@ constexpr ConfigKey kKeys[] = {
     WithDefault({"peer.listenAddress", kRaw, "transport", &At<&C::listen_address>, "where the peer listens"},
                 "peer.address", [](C& c) { c.listen_address = c.address; }),
     {"peer.authentication.timewindow", kUnlessPositive, "transport", &At<&C::authentication_time_window>,
-     "maximum difference between a client's clock and this peer's"},
-    {"grapevine.alwaysCheckTimestamps", kRaw, "services", &At<&C::always_checks_timestamps>,
-     "proposals must be within that window even if peer.handlers.authFilters omits TimeWindowCheck"},
+     "maximum difference between a client's clock and this peer's, whatever peer.handlers.authFilters says"},
     {"peer.connectiontimeout", kUnlessPositive, "transport", &At<&C::connection_timeout>,
      "timeout of the TLS handshake with a client; not in the sample file"},
     {"peer.maxRecvMsgSize", kUnlessPositive, "transport", &At<&C::max_receive_bytes>,
@@ -218,7 +212,7 @@ constexpr ConfigKey kKeys[] = {
      "how long the gateway waits for another peer to endorse before it asks the next one"},
     {"peer.gateway.dialTimeout", kUnlessPositive, "services", &At<&C::gateway_dial_timeout>,
      "how long the gateway goes on connecting to a peer or orderer; calls try the next one after 3 s"},
-    {"grapevine.relay.enabled", kWhenAbsent, "services", &At<&C::relay_enabled>,
+    {"grapevine.relay.enabled", kRaw, "services", &At<&C::relay_enabled>,
      "other peers may use this one as an orderer: they get blocks, and their transactions are passed on"},
     {"grapevine.stateQueries.enabled", kWhenAbsent, "services", &At<&C::system_chaincodes, &Z::state>,
      "clients that may read blocks can read the world state through the system chaincode _state"},
@@ -252,7 +246,7 @@ constexpr ConfigKey kKeys[] = {
     {"peer.gossip.recvBuffSize", kUnlessPositive, "comm", &At<&C::gossip, &G::receive_buffer_messages>,
      "messages per connection, received and not yet dispatched"},
     {"peer.gossip.sendBuffSize", kUnlessPositive, "comm", &At<&C::gossip, &G::send_buffer_messages>,
-     "messages per connection that wait to be sent; the sample file has 200"},
+     "messages per connection that wait to be sent"},
     {"peer.gossip.publishCertPeriod", kUnlessPositive, "discovery", &At<&C::gossip, &G::publish_cert_period>,
      "how long after the start alive messages carry the identity"},
     WithNote({"peer.gossip.skipBlockVerification", kIgnored, "-", {}, "Fabric loads it and uses it nowhere"},
@@ -303,16 +297,14 @@ constexpr ConfigKey kKeys[] = {
     {"peer.gossip.msgExpirationFactor", kUnlessPositive, "discovery", &At<&C::gossip, &G::expiration_factor>,
      "a member silent for this many aliveExpirationTimeouts is forgotten"},
     // Election and leadership.
-    {"grapevine.gossip.standbyDelivery", kWhenAbsent, "node", &At<&C::election, &E::standby_delivery>,
-     "where leaders are elected beside Fabric's peers, one Grapevine peer replaces an ended leader at once, unless "
-     "that is a Fabric peer with a smaller PKI-ID"},
     {"grapevine.gossip.rescue", kRaw, "node", &At<&C::state, &S::rescue>,
      "a stalled peer gets blocks from its organisation, even without block gossip and state transfer: this peer "
      "fetches them, or pushes them to that peer"},
     {"peer.gossip.useLeaderElection", kRaw, "node", &At<&C::election, &E::use_leader_election>,
      "elect the peer that pulls blocks from the ordering service; excludes orgLeader"},
-    {"peer.gossip.orgLeader", kRaw, "node", &At<&C::election, &E::org_leader>,
-     "always pull blocks from the ordering service"},
+    WithDefault({"peer.gossip.orgLeader", kWhenAbsent, "node", &At<&C::election, &E::org_leader>,
+                 "always pull blocks from the ordering service"},
+                "true, unless useLeaderElection is", &DeriveLeaderDefaults),
     {"peer.gossip.election.startupGracePeriod", kUnlessPositive, "election",
      &At<&C::election, &E::startup_grace_period>, "longest wait for a stable view"},
     {"peer.gossip.election.membershipSampleInterval", kUnlessPositive, "election",
@@ -341,7 +333,8 @@ constexpr ConfigKey kKeys[] = {
      "no effect: the deliver client waits for buffer space, blocks nothing else and drops nothing; not in the sample "
      "file"},
     // Private data.
-    {"peer.gossip.pvtData.pullRetryThreshold", kRaw, "private data", &At<&C::private_data, &P::pull_retry_threshold>,
+    {"peer.gossip.pvtData.pullRetryThreshold", kWhenAbsent, "private data",
+     &At<&C::private_data, &P::pull_retry_threshold>,
      "applications see a block without its private data after this time; 0: after one round of asking"},
     {"peer.gossip.pvtData.transientstoreMaxBlockRetention", kUnlessPositive, "private data",
      &At<&C::private_data, &P::transient_store_blocks>,
@@ -514,9 +507,11 @@ constexpr ConfigKey kKeys[] = {
     {"chaincode.logging.format", kRaw, "Docker", &At<&C::docker, &X::log_format>,
      "passed to containers as CORE_CHAINCODE_LOGGING_FORMAT"},
     // Deliver client.
-    {"peer.deliveryclient.blockGossipEnabled", kWhenAbsent, "deliver client",
-     &At<&C::deliver, &D::block_gossip_enabled>,
-     "leaders push the blocks that they pull; the sample file has true up to 2.5 and false later; off for BFT"},
+    WithDefault(
+        {"peer.deliveryclient.blockGossipEnabled", kWhenAbsent, "deliver client",
+         &At<&C::deliver, &D::block_gossip_enabled>,
+         "leaders push the blocks that they pull; the sample file has true up to 2.5 and false later; off for BFT"},
+        "true if useLeaderElection or orgLeader is set to true, otherwise false", &DeriveLeaderDefaults),
     {"peer.deliveryclient.reconnectTotalTimeThreshold", kUnlessPositive, "deliver client",
      &At<&C::deliver, &D::reconnect_total_time_threshold>,
      "an elected leader that reaches no orderer gives up after this time; static leaders and BFT never do"},
@@ -548,20 +543,8 @@ constexpr ConfigKey kKeys[] = {
     {"grapevine.operations.trustAllHosts", kRaw, "operations", &At<&C::operations, &O::trust_all_hosts>,
      "without operations.tls, /logspec and the page of the network are served to other machines, and under any host "
      "name"},
-    {"grapevine.operations.allowCbc", kWhenAbsent, "operations", &At<&C::operations, &O::allows_cbc>,
-     "with operations.tls, clients may choose the cipher suites of TLS 1.2 that use CBC"},
     {"grapevine.coreDumps", kRaw, "operations", &At<&C::allows_core_dumps>,
      "a crash may write a core dump, which has keys and private data, and the peer's user may attach a debugger"},
-    {kLoggerNamesKey, kRaw, "operations", &At<&C::operations, &O::former_logger_names>,
-     "log as 0.2 did: the loggers are `node` and those below `gossip`, and `Committed block` lacks "
-     "block_and_pvtdata_commit"},
-    OneOf({kBucketsKey,
-           kRaw,
-           "operations",
-           {},
-           "buckets of the four `ledger_*_time` histograms: Fabric's, Prometheus' default ones, or both; none: both, "
-           "but Fabric's under the name `peer`"},
-          {{"fabric", "prometheus", "both"}, "names no set of buckets", true}),
     OneOf({"metrics.provider", kRaw, "operations", &At<&C::operations, &O::metrics_provider>,
            "how metrics are exported: not at all, at /metrics, or to a statsd server"},
           {{"disabled", "prometheus", "statsd"}, "is not offered", false}),
@@ -615,6 +598,17 @@ constexpr ReplacedPart kReplaced[] = {
     {"peer.endorser", kEarly, "remove it"},
     {"peer.gossip.ignoreSecurity", kEarly, "remove it"},
     {"peer.gossip.skipHandshake", kEarly, "remove it"},
+    {"grapevine.compatibility", "is retired: all peers have the same defaults",
+     "remove it; `grapevine node check --settings` shows the values in force"},
+    {"grapevine.alwaysCheckTimestamps", "is retired: the timestamps of proposals are always checked",
+     "remove it, and raise peer.authentication.timewindow if clients' clocks differ by more"},
+    {"grapevine.gossip.standbyDelivery", "is retired: standby delivery is always on", "remove it"},
+    {"grapevine.logging.formerNames", "is retired: the loggers have Fabric's names",
+     "remove it, and use those names in FABRIC_LOGGING_SPEC and in searches of the log"},
+    {"grapevine.metrics.ledgerBuckets", "is retired: the ledger's histograms have Fabric's buckets",
+     "remove it, and use those buckets in dashboards"},
+    {"grapevine.operations.allowCbc", "is retired: the operations endpoint refuses CBC",
+     "remove it, and let its clients use TLS 1.3 or a cipher suite with GCM"},
 };
 
 char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
@@ -623,22 +617,18 @@ std::string Format(base::Duration value) { return FormatDuration(value); }
 std::string Format(std::uint64_t value) { return fmt::format("{}", value); }
 std::string Format(std::int64_t value) { return fmt::format("{}", value); }
 std::string Format(bool value) { return value ? "true" : "false"; }
+std::string Format(base::DerivedFlag value) { return Format(static_cast<bool>(value)); }
 std::string Format(const std::string& value) { return value; }
 std::string Format(DelivererPolicy value) { return value == DelivererPolicy::kSimple ? "simple" : "cluster"; }
-std::string Format(const std::vector<std::string>& value) {
-  std::string text;
-  for (const std::string& element : value) text += (text.empty() ? "" : ", ") + element;
-  return text;
-}
-std::string Format(const std::vector<AddressOverride>& value) {
-  std::string text;
-  for (const AddressOverride& element : value) text += (text.empty() ? "" : ", ") + element.from + " -> " + element.to;
-  return text;
-}
+std::string Format(const AddressOverride& value) { return value.from + " -> " + value.to; }
+std::string Format(const ExternalBuilder& value) { return value.name; }
+std::string Format(const DeclaredChannel& value) { return value.name; }
+std::string Format(const DeclaredChaincode& value) { return value.package.empty() ? value.label : value.package; }
 
-std::string Format(const std::vector<ExternalBuilder>& value) {
+template <typename Element>
+std::string Format(const std::vector<Element>& value) {
   std::string text;
-  for (const ExternalBuilder& element : value) text += (text.empty() ? "" : ", ") + element.name;
+  for (const Element& element : value) text += (text.empty() ? "" : ", ") + Format(element);
   return text;
 }
 
@@ -708,9 +698,10 @@ std::string KindOf(const ConfigKey& key) {
       "cluster or simple",
       "list of from, to, caCertsFile",
       "list of name, path, propagateEnvironment",
-      "64-bit integer"};
-  if (!DeclaredFields(key.name).empty()) return fmt::format("list of {}", DeclaredFields(key.name));
-  if (key.name == kLevelKey) return ListLevels();
+      "64-bit integer",
+      "true or false",
+      "list of name, block, snapshot, orderers, caCertsFile",
+      "list of package, label, address"};
   const auto& [first, second, third] = key.choices.values;
   if (!third.empty()) return fmt::format("{}, {} or {}", first, second, third);
   if (!second.empty()) return fmt::format("{} or {}", first, second);

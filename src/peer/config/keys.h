@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -32,7 +33,15 @@ using ConfigPlace =
                  bool& (*)(Configuration&), std::string& (*)(Configuration&),
                  std::vector<std::string>& (*)(Configuration&), DelivererPolicy& (*)(Configuration&),
                  std::vector<AddressOverride>& (*)(Configuration&), std::vector<ExternalBuilder>& (*)(Configuration&),
-                 std::int64_t& (*)(Configuration&)>;
+                 std::int64_t& (*)(Configuration&), base::DerivedFlag& (*)(Configuration&),
+                 std::vector<DeclaredChannel>& (*)(Configuration&),
+                 std::vector<DeclaredChaincode>& (*)(Configuration&)>;
+
+// Tells whether an alternative of ConfigPlace is a list whose entries have fields.
+template <typename Place>
+inline constexpr bool kIsListOfGroups = false;
+template <typename Entry>
+inline constexpr bool kIsListOfGroups<std::vector<Entry>& (*)(Configuration&)> = !std::is_same_v<Entry, std::string>;
 
 // A default that depends on values read before it.
 struct DerivedDefault {
@@ -81,7 +90,7 @@ std::span<const NotApplicablePart> NotApplicableParts();
 // The part to which a key belongs; null if it belongs to none.
 const NotApplicablePart* FindNotApplicablePart(std::string_view key);
 
-// What earlier releases of Fabric had, and something else has now.
+// A key or group that earlier releases of Fabric or Grapevine read. Any value of it only causes a warning.
 struct ReplacedPart {
   std::string_view name;    // a key, or what stands before the dot in several
   std::string_view rule;    // what became of it

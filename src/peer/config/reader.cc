@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <concepts>
 #include <functional>
 #include <iterator>
 #include <set>
@@ -19,7 +20,6 @@
 #include "config/effective.h"
 #include "config/handlers.h"
 #include "config/key_group.h"
-#include "config/levels.h"
 #include "config/losses.h"
 #include "config/system_switches.h"
 #include "config/value.h"
@@ -32,7 +32,7 @@ constexpr std::int64_t kMaxCount = 2'147'483'647;
 constexpr std::size_t kMaxKeyLength = 200;  // that is compared with the known ones
 constexpr std::size_t kMaxGroups = 1000;    // in a list
 
-// Release 0.2 ignored these keys and so started with any value. A key that is honoured later belongs here too.
+// Fabric's peer starts with any value of these keys, so an unreadable one is only a warning.
 constexpr std::array<std::string_view, 4> kKeysThatOnlyWarn = {"chaincode.keepalive",
                                                                "ledger.history.enableHistoryDatabase",
                                                                "peer.gateway.broadcastTimeout", "peer.gateway.enabled"};
@@ -98,14 +98,12 @@ std::vector<std::string> SplitWords(std::string_view text) {
 class Reader {
  public:
   // `defaults` may be null.
-  Reader(const ConfigValues& values, EffectiveSettings* defaults)
-      : values_(values), defaults_(defaults), level_(LevelOf(TextOf(values, kLevelKey))) {}
+  Reader(const ConfigValues& values, std::set<std::string>* defaults) : values_(values), defaults_(defaults) {}
 
   ConfigReading Run() {
     for (const ConfigKey& key : ConfigKeys()) Read(key);
     ReadHandlers(values_, reading_);
     ReadSystemSwitches(values_, reading_);
-    reading_.configuration.operations.ledger_buckets = ParseLedgerBuckets(TextOf(values_, kBucketsKey));
     ReadStreamLimit();
     ReadKeyIds();
     ReadLogOptions();
@@ -136,41 +134,32 @@ class Reader {
  private:
   void Read(const ConfigKey& key) {
     if (IsSystemSwitch(key.name)) return;
-    if (key.name == kChannelsKey) return ReadChannels(key);
-    if (key.name == kChaincodesKey) return ReadChaincodes(key);
-    if (auto* place = std::get_if<std::vector<AddressOverride>& (*)(Configuration&)>(&key.place)) {
-      return ReadOverrides(key, (*place)(reading_.configuration));
-    }
-    if (auto* place = std::get_if<std::vector<ExternalBuilder>& (*)(Configuration&)>(&key.place)) {
-      return ReadBuilders(key, (*place)(reading_.configuration));
-    }
+    std::visit([&](auto place) { ReadInto(key, place); }, key.place);
+  }
+
+  template <typename Place>
+    requires kIsListOfGroups<Place>
+  void ReadInto(const ConfigKey& key, Place place) {
+    ReadEntries(key, place(reading_.configuration));
+  }
+
+  template <typename Place>
+  void ReadInto(const ConfigKey& key, Place place) {
     const auto found = values_.find(key.name);
     if (found != values_.end()) known_.insert(found->first);
     const std::string text(found != values_.end() ? Trim(found->second) : "");
-    if (text.empty()) {
-      TakeDefault(key);
-      return Unset(key);
-    }
+    if (text.empty()) return TakeDefault(key);
     if (text.size() < found->second.size()) {
       Add(Severity::kNote, key.name, found->second, "has blanks around it, which are left out", "remove them");
     }
     if (!IsChoice(key, text)) return;
     if (!key.note.empty()) Add(Severity::kNote, key.name, text, std::string(key.note), "remove it if you like");
     if (key.note.empty() && key.component == "-") not_applicable_.insert(key.name);
-    std::visit([&](auto place) { Store(key, text, place); }, key.place);
-  }
-
-  bool IsLevel(const ConfigKey& key, const std::string& text) {
-    const auto level = ParseLevel(text);
-    if (level) return true;
-    Refuse(key, text, level.error().message,
-           "write one of these, in quotes in YAML; a later level needs a later program");
-    return false;
+    Store(key, text, place);
   }
 
   // True as well if the key is no choice.
   bool IsChoice(const ConfigKey& key, const std::string& text) {
-    if (key.name == kLevelKey) return IsLevel(key, text);
     const auto& choices = key.choices.values;
     if (choices.front() == "true" && ParseBoolean(text)) return true;
     if (choices.front().empty() || std::ranges::find(choices, text) != choices.end()) return true;
@@ -218,7 +207,9 @@ class Reader {
     place(reading_.configuration) = *value;
   }
 
-  void Store(const ConfigKey& key, const std::string& text, bool& (*place)(Configuration&)) {
+  template <typename Flag>
+    requires std::convertible_to<Flag, bool>
+  void Store(const ConfigKey& key, const std::string& text, Flag& (*place)(Configuration&)) {
     const auto value = ParseBoolean(text);
     if (!value && OnlyWarns(key) && IsDisablingWord(text)) {
       place(reading_.configuration) = false;
@@ -255,9 +246,6 @@ class Reader {
     place(reading_.configuration) = text == "simple" ? DelivererPolicy::kSimple : DelivererPolicy::kCluster;
   }
 
-  void Store(const ConfigKey&, const std::string&, std::vector<AddressOverride>& (*)(Configuration&)) {}
-  void Store(const ConfigKey&, const std::string&, std::vector<ExternalBuilder>& (*)(Configuration&)) {}
-
   // Texts of one group in a list: addressOverrides.0.from.
   class Group {
    public:
@@ -280,11 +268,11 @@ class Reader {
   };
 
   // 0, then 1, until `take` finds nothing in one.
-  void ReadGroups(const ConfigKey& key, std::string_view fields, const std::function<void(Group&)>& take) {
+  void ReadGroups(const ConfigKey& key, const std::function<void(Group&)>& take) {
     if (const auto found = values_.find(key.name); found != values_.end()) {
       known_.insert(found->first);
       if (!found->second.empty()) {
-        Refuse(key, found->second, fmt::format("is not a list of {}", fields), "correct it, or remove the key");
+        Refuse(key, found->second, "is not a " + KindOf(key), "correct it, or remove the key");
       }
     }
     for (std::size_t i = 0; i < kMaxGroups; ++i) {
@@ -294,8 +282,8 @@ class Reader {
     }
   }
 
-  void ReadOverrides(const ConfigKey& key, std::vector<AddressOverride>& overrides) {
-    ReadGroups(key, "from, to and caCertsFile", [&](Group& group) {
+  void ReadEntries(const ConfigKey& key, std::vector<AddressOverride>& overrides) {
+    ReadGroups(key, [&](Group& group) {
       AddressOverride entry;
       entry.from = group.Take("from");
       entry.to = group.Take("to");
@@ -304,8 +292,8 @@ class Reader {
     });
   }
 
-  void ReadBuilders(const ConfigKey& key, std::vector<ExternalBuilder>& builders) {
-    ReadGroups(key, "name, path and propagateEnvironment", [&](Group& group) {
+  void ReadEntries(const ConfigKey& key, std::vector<ExternalBuilder>& builders) {
+    ReadGroups(key, [&](Group& group) {
       ExternalBuilder builder{.name = group.Take("name"), .path = group.Take("path"), .variables = {}};
       // The second is what 2.0 called it.
       for (const char* field : {"propagateEnvironment", "environmentWhitelist"}) {
@@ -320,9 +308,9 @@ class Reader {
     });
   }
 
-  void ReadChannels(const ConfigKey& key) {
-    ReadGroups(key, DeclaredFields(key.name), [&](Group& group) {
-      Declare(group, reading_.configuration.declared_channels,
+  void ReadEntries(const ConfigKey& key, std::vector<DeclaredChannel>& channels) {
+    ReadGroups(key, [&](Group& group) {
+      Declare(group, channels,
               {.name = group.Take("name"),
                .block = group.Take("block"),
                .snapshot = group.Take("snapshot"),
@@ -331,9 +319,9 @@ class Reader {
     });
   }
 
-  void ReadChaincodes(const ConfigKey& key) {
-    ReadGroups(key, DeclaredFields(key.name), [&](Group& group) {
-      Declare(group, reading_.configuration.declared_chaincodes,
+  void ReadEntries(const ConfigKey& key, std::vector<DeclaredChaincode>& chaincodes) {
+    ReadGroups(key, [&](Group& group) {
+      Declare(group, chaincodes,
               {.package = group.Take("package"), .label = group.Take("label"), .address = group.Take("address")});
     });
   }
@@ -392,27 +380,7 @@ class Reader {
 
   void TakeDefault(const ConfigKey& key) {
     if (key.otherwise.apply != nullptr) key.otherwise.apply(reading_.configuration);
-    const EffectiveSetting chosen = ChooseDefault(key.name);
-    if (!chosen.value.empty()) std::visit([&](auto place) { Store(key, chosen.value, place); }, key.place);
-    if (defaults_ != nullptr) defaults_->insert_or_assign(std::string(key.name), chosen);
-  }
-
-  // The value is empty for the default of the key table. Any other is valid, so Store does not call back.
-  EffectiveSetting ChooseDefault(std::string_view key) const {
-    const bool elects = reading_.configuration.election.use_leader_election;
-    std::string_view value = FindLevelDefault(level_, key);
-    if (value.empty()) return {"", "default"};
-    if (value == kOnlyWithElections) value = elects ? "true" : "false";
-    if (value == kOnlyWithoutElections) value = elects ? "false" : "true";
-    return {std::string(value), fmt::format("level {}", NameOf(level_))};
-  }
-
-  // Fabric's sample file and its code differ in this one, and nobody notices.
-  void Unset(const ConfigKey& key) {
-    if (key.name != "peer.gossip.sendBuffSize" || !FindLevelDefault(level_, key.name).empty()) return;
-    Add(Severity::kWarning, key.name, "",
-        "only 20 messages wait per connection, not the 200 of Fabric's sample file, and further ones are dropped",
-        "set it to 200");
+    if (defaults_ != nullptr) defaults_->emplace(key.name);
   }
 
   // Now that derived defaults may be in force.
@@ -441,10 +409,8 @@ class Reader {
   }
 
   void NegativeIsDefault(const ConfigKey& key, const std::string& text) {
-    // An earlier level's default need not be Fabric's.
-    const char* const origin = FindLevelDefault(level_, key.name).empty() ? ", as in Fabric" : " at this level";
-    Add(Severity::kWarning, key.name, text,
-        fmt::format("is negative, so the default {} is used{}", DefaultOf(key), origin), "correct it");
+    Add(Severity::kWarning, key.name, text, fmt::format("is negative, so the default {} is used", DefaultOf(key)),
+        "correct it");
   }
 
   void Refuse(const ConfigKey& key, const std::string& text, std::string rule, std::string remedy) {
@@ -462,8 +428,7 @@ class Reader {
   }
 
   const ConfigValues& values_;
-  EffectiveSettings* const defaults_;
-  const Level level_;
+  std::set<std::string>* const defaults_;
   std::set<std::string_view> known_;           // keys of values_ that the table has
   std::set<std::string_view> not_applicable_;  // the keys and parts without effect that values_ has
   std::set<std::string_view> replaced_;        // what was said about such parts
@@ -474,7 +439,7 @@ class Reader {
 
 ConfigReading ReadConfiguration(const ConfigValues& values) { return Reader(values, nullptr).Run(); }
 
-ConfigReading ReadWithDefaults(const ConfigValues& values, EffectiveSettings& defaults) {
+ConfigReading ReadWithDefaults(const ConfigValues& values, std::set<std::string>& defaults) {
   return Reader(values, &defaults).Run();
 }
 

@@ -1,14 +1,10 @@
-// Settings of the parts of a peer besides gossip itself. Defaults are Fabric's when the key is absent, for
-// ServiceLimits those of its sample file; the key of each member is in the table of keys.cc.
+// The settings of a peer's parts besides gossip itself, with their defaults. They are plain values.
+// docs/reference/configuration.md has the key of each member.
 #pragma once
 
-#include <concepts>
 #include <cstdint>
-#include <initializer_list>
 #include <map>
-#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "base/executor.h"
@@ -29,20 +25,20 @@ using statetransfer::StateTransferConfig;
 
 // Private data settings under Fabric's names. The batch and the interval have no effect.
 struct PrivateDataConfig {
-  base::Duration pull_retry_threshold{};
+  base::Duration pull_retry_threshold = 1min;
   std::uint64_t transient_store_blocks = 20000;
   base::Duration push_ack_timeout = 3s;
-  std::uint64_t btl_pull_margin_blocks = 10;
+  std::uint64_t btl_pull_margin_blocks = 0;
   std::uint64_t reconcile_batch_blocks = 10;
   base::Duration reconcile_sleep_interval = 1min;
   bool reconciliation_enabled = true;
   bool skip_pulling_invalid_transactions = false;
   std::uint64_t implicit_required_peers = 0;
   std::uint64_t implicit_max_peers = 1;
-  bool logs_purged_keys = true;                // ledger.pvtdataStore.purgedKeyAuditLogging
-  bool refuses_outdated_rows = false;          // grapevine.privateData.refuseOutdatedRows
-  base::Duration erase_expired_within = 1min;  // grapevine.privateData.eraseExpiredWithin
-  std::string incomplete_queries = "answer";   // grapevine.privateData.incompleteQueries
+  bool logs_purged_keys = true;                       // ledger.pvtdataStore.purgedKeyAuditLogging
+  bool refuses_outdated_rows = false;                 // grapevine.privateData.refuseOutdatedRows
+  base::Duration erase_expired_within = 1h;           // grapevine.privateData.eraseExpiredWithin
+  std::string incomplete_queries = "refuseInOutage";  // grapevine.privateData.incompleteQueries
 
   friend bool operator==(const PrivateDataConfig&, const PrivateDataConfig&) = default;
 };
@@ -125,46 +121,26 @@ struct DockerConfig {
   friend bool operator==(const DockerConfig&, const DockerConfig&) = default;
 };
 
-// How chaincodes are built, started and used. An initialiser without designators may leave out internal_query_limit and
-// cache_megabytes together: then its fifth value is a bool.
+// How chaincodes are built, started and used.
 struct ChaincodeConfig {
-  // Takes one value of an initialiser without designators.
-  struct Position {
-    Position() : is_flag(false) {}
-    template <std::integral Number>
-    Position(Number value) : is_flag(std::same_as<Number, bool>), number(static_cast<std::uint64_t>(value)) {}
-    template <std::convertible_to<std::string> Text>
-    Position(Text value) : is_flag(false), text(std::move(value)) {}
-    Position(std::vector<ExternalBuilder> value) : is_flag(false), list(std::move(value)) {}
-    Position(std::initializer_list<ExternalBuilder> value) : is_flag(false), list(value) {}
-    // Configurations are compared by their named fields only.
-    friend bool operator==(const Position&, const Position&) { return true; }
-
-    bool is_flag;
-    std::optional<std::uint64_t> number;
-    std::string text;
-    std::vector<ExternalBuilder> list;
-  };
-
   std::string mode = "net";  // or kDevelopmentMode
   base::Duration execute_timeout = 30s;
-  base::Duration startup_timeout = 5s;
-  std::uint64_t total_query_limit = 10'000;                                  // rows of a query
-  Position p5{}, p6{}, p7{}, p8{}, p9{}, p10{}, p11{}, p12{}, p13{}, p14{};  // Only the defaults below read these.
+  base::Duration startup_timeout = 5min;
+  std::uint64_t total_query_limit = 100'000;  // rows of a query
   // Fabric's peers fetch so many rows from CouchDB at a time, and have a cache of this size for its values.
-  std::uint64_t internal_query_limit = p5.is_flag ? 1000 : p5.number.value_or(1000);
-  std::uint64_t cache_megabytes = p5.is_flag ? 64 : p6.number.value_or(64);
-  bool use_write_batch = (p5.is_flag ? p5 : p7).number.value_or(0) != 0;
-  std::uint64_t max_write_batch = (p5.is_flag ? p6 : p8).number.value_or(1000);
-  bool use_read_batch = (p5.is_flag ? p7 : p9).number.value_or(0) != 0;
-  std::uint64_t max_read_batch = (p5.is_flag ? p8 : p10).number.value_or(1000);
+  std::uint64_t internal_query_limit = 1000;
+  std::uint64_t cache_megabytes = 64;
+  bool use_write_batch = false;
+  std::uint64_t max_write_batch = 1000;
+  bool use_read_batch = false;
+  std::uint64_t max_read_batch = 1000;
   // The variable CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG: for places in connection.json, as {{.peername}}.
-  std::string service_values = (p5.is_flag ? p9 : p11).text;
-  std::vector<ExternalBuilder> builders = (p5.is_flag ? p10 : p12).list;  // asked in this order
+  std::string service_values{};
+  std::vector<ExternalBuilder> builders{};  // asked in this order
   // The address at which the peer listens for chaincodes, and the one that chaincodes dial. Empty: derived from the
   // peer's own address.
-  base::Endpoint listen_address = (p5.is_flag ? p11 : p13).text;
-  base::Endpoint address = (p5.is_flag ? p12 : p14).text;
+  base::Endpoint listen_address{};
+  base::Endpoint address{};
 
   friend bool operator==(const ChaincodeConfig&, const ChaincodeConfig&) = default;
 };
@@ -193,9 +169,6 @@ struct StatsdConfig {
   friend bool operator==(const StatsdConfig&, const StatsdConfig&) = default;
 };
 
-// The buckets of the four histograms ledger_*_time. With kUnset, the level and the program's name decide.
-enum class LedgerBuckets : std::uint8_t { kUnset, kBoth, kFabric, kPrometheus };
-
 // operations.*, metrics.*
 struct OperationsConfig {
   base::Endpoint listen_address;  // empty: no operations endpoint
@@ -203,9 +176,6 @@ struct OperationsConfig {
   std::string metrics_provider = "disabled";  // prometheus, statsd, or disabled
   StatsdConfig statsd;
   bool trust_all_hosts = false;  // without TLS, other machines may use /logspec and the page, too
-  LedgerBuckets ledger_buckets = LedgerBuckets::kUnset;
-  bool former_logger_names = false;  // grapevine.logging.formerNames
-  bool allows_cbc = true;            // grapevine.operations.allowCbc
 
   friend bool operator==(const OperationsConfig&, const OperationsConfig&) = default;
 };

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include "config/key_group.h"
-#include "config/levels.h"
 
 namespace grapevine::config {
 
-ConfigFindings FindSiblingHazards(const Configuration& configuration) {
+ConfigFindings FindSiblingHazards(Configuration configuration) {
+  DeriveLeaderDefaults(configuration);
   ConfigFindings findings;
   const auto add = [&](Severity severity, const char* key, const char* value, const char* rule, const char* remedy) {
     findings.push_back({severity, key, value, rule, fmt::format("{} ({})", remedy, kSiblingsPage)});
@@ -47,13 +47,10 @@ ConfigFindings FindSiblingHazards(const Configuration& configuration, const Conf
 
 void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values) {
   if (!HasBoolean(values, "grapevine.leaderVariables", true)) return;
-  bool applies = variables.contains(kElectionKey) || HasBoolean(variables, kStaticLeaderKey, false);
-  if (!Keeps(TextOf(values, kLevelKey), FormerRule::kLeaderVariablesPush)) {
-    // An install script for 0.4 switches on elections without knowing that the file names a static leader.
-    const bool is_edited = HasBoolean(values, kElectionKey, true) && HasBoolean(values, kStaticLeaderKey, true);
-    applies = (applies || is_edited) && !HasBoolean(variables, kElectionKey, false);
-  }
-  if (!applies) return;
+  // An install script may switch on elections without knowing that the file names a static leader.
+  const bool is_edited = HasBoolean(values, kElectionKey, true) && HasBoolean(values, kStaticLeaderKey, true);
+  const bool chooses = variables.contains(kElectionKey) || HasBoolean(variables, kStaticLeaderKey, false) || is_edited;
+  if (!chooses || HasBoolean(variables, kElectionKey, false)) return;
   if (!variables.contains(kElectionKey)) values[kElectionKey] = "true";
   if (!variables.contains(kStaticLeaderKey)) values[kStaticLeaderKey] = "false";
   if (!variables.contains(kBlockGossipKey)) values[kBlockGossipKey] = "true";

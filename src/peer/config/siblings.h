@@ -17,12 +17,12 @@ inline constexpr std::string_view kSiblingsPage = "docs/protocol/mixed.md#settin
 
 // Returns a finding for each key that can strand a sibling. No peer can see its siblings' settings, so each finding
 // says which siblings it concerns.
-ConfigFindings FindSiblingHazards(const Configuration& configuration);
+ConfigFindings FindSiblingHazards(Configuration configuration);
 // Returns the findings that concern a Fabric 3 sibling whose settings are known.
 ConfigFindings FindSiblingHazards(const Configuration& configuration, const Configuration& sibling);
 
-// Applies grapevine.leaderVariables to `values`, which already include `variables`. The packaged file of earlier
-// releases had elections and block gossip, and the variables of existing containers rely on that.
+// Applies grapevine.leaderVariables to `values`, which already include `variables`. With that key, one variable or one
+// edit of the packaged file chooses elections, together with the block gossip that the followers need.
 void CompleteLeaderVariables(const ConfigValues& variables, ConfigValues& values);
 
 // Switches block gossip on, with a warning, if variables choose elections and the file would leave the followers

@@ -11,11 +11,9 @@
 
 #include "base/text.h"
 #include "base/yaml.h"
-#include "config/declared.h"
 #include "config/effective.h"
 #include "config/key_group.h"
 #include "config/keys.h"
-#include "config/levels.h"
 #include "config/siblings.h"
 #include "config/system_switches.h"
 #include "config/value.h"
@@ -109,21 +107,8 @@ class Flattener {
     if (!wire::IsUtf8(text))
       return Fail(ErrorCode::kInvalid, "line {}: {} is not UTF-8; save the file as that", line, key);
     if (values_.size() == kMaxKeys) return Fail(ErrorCode::kInvalid, "line {}: more than {} keys", line, kMaxKeys);
-    const auto [entry, is_new] = values_.emplace(key, text);
-    if (is_new) return {};
-    if (FindConfigKey(key) == FindConfigKey(kBlockGossipKey)) {  // Install scripts for 0.4 append this key.
-      entry->second = text;
-      return {};
-    }
-    if (FindConfigKey(key) != FindConfigKey(kLevelKey)) {
-      return Fail(ErrorCode::kInvalid, "line {}: {} appears twice; remove one of them", line, key);
-    }
-    // The packaged file has a level, and install scripts for earlier releases add their own before or after it.
-    // An unknown level stays, so that the reader refuses it.
-    const auto present = ParseLevel(Trim(entry->second));
-    const auto added = ParseLevel(Trim(text));
-    if (present && (!added || *added < *present)) entry->second = text;
-    return {};
+    if (values_.emplace(key, text).second || FindReplacedPart(key) != nullptr) return {};
+    return Fail(ErrorCode::kInvalid, "line {}: {} appears twice; remove one of them", line, key);
   }
 
   std::size_t steps_left_;
@@ -176,9 +161,7 @@ ConfigFinding Unquoted(const std::string& key, std::string text) {
 
 // Several values in one variable as YAML has them. False if `text` is something else.
 bool TakeYaml(const ConfigKey& key, const std::string& text, ConfigValues& values) {
-  const bool has_groups = !DeclaredFields(key.name).empty() ||
-                          std::holds_alternative<std::vector<AddressOverride>& (*)(Configuration&)>(key.place) ||
-                          std::holds_alternative<std::vector<ExternalBuilder>& (*)(Configuration&)>(key.place);
+  const bool has_groups = std::visit([](auto place) { return kIsListOfGroups<decltype(place)>; }, key.place);
   const bool is_list = has_groups || std::holds_alternative<std::vector<std::string>& (*)(Configuration&)>(key.place);
   const bool looks_like_yaml = (text.starts_with('[') && text.ends_with(']')) ||
                                (has_groups && (text.starts_with('{') || text.starts_with("- ")));

@@ -8,7 +8,6 @@
 
 #include "base/ascii.h"
 #include "config/key_group.h"
-#include "config/levels.h"
 #include "config/value.h"
 
 namespace grapevine::config {
@@ -36,14 +35,12 @@ bool EnablesSystemChaincode(const ConfigValues::value_type& entry) {
 }
 
 void DropEnablingVariables(ConfigValues& values, ConfigFindings& findings) {
-  if (Keeps(TextOf(values, kLevelKey), FormerRule::kVariablesDisableOthers)) return;
   if (std::ranges::none_of(values, EnablesSystemChaincode)) return;
   for (const ConfigKey& key : ConfigKeys()) {
     const auto found = values.find(key.name);
     if (!IsSystemSwitch(key.name) || (found != values.end() && !Trim(found->second).empty())) continue;
     findings.push_back({Severity::kWarning, std::string(key.name), "",
-                        "answers although the variables enable others only, with which release 0.3 disabled it",
-                        "set it to enable or disable"});
+                        "answers although the variables enable others only", "set it to enable or disable"});
   }
   std::erase_if(values, EnablesSystemChaincode);
 }

@@ -16,7 +16,7 @@ bool IsDisablingWord(std::string_view text);
 bool EnablesSystemChaincode(const ConfigValues::value_type& entry);
 
 // Keeps variables from forming a list where the file has none, and warns of each system chaincode that answers although
-// they omit it. With grapevine.compatibility 0.3 it does nothing.
+// they omit it.
 void DropEnablingVariables(ConfigValues& values, ConfigFindings& findings);
 
 // A list that enables a system chaincode disables those that it omits, as in Fabric. Without such a list they answer

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/derived_flag.h"
 #include "base/executor.h"
 #include "base/transport.h"
 
@@ -26,13 +27,14 @@ struct AddressOverride {
 enum class DelivererPolicy { kCluster, kSimple };
 
 struct DeliverClientConfig {
-  bool block_gossip_enabled = true;                    // leaders push what they pull; never for BFT
+  // Leaders push the blocks that they pull, except those of BFT orderers.
+  base::DerivedFlag block_gossip_enabled = base::DerivedFlag::Unset(true);
   base::Duration reconnect_total_time_threshold = 1h;  // an elected leader gives up
   base::Duration conn_timeout = 3s;
   base::Duration reconnect_backoff_threshold = 1h;    // longest single pause
   base::Duration block_censorship_timeout = 30s;      // BFT
   base::Duration minimal_reconnect_interval = 100ms;  // BFT
-  std::vector<AddressOverride> address_overrides;
+  std::vector<AddressOverride> address_overrides{};
   DelivererPolicy policy = DelivererPolicy::kCluster;
 
   friend bool operator==(const DeliverClientConfig&, const DeliverClientConfig&) = default;

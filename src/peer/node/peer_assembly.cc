@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "config/levels.h"
 #include "endorsement/admission.h"
 #include "node/serving/drain.h"
 #include "node/serving/peer_readiness.h"
@@ -24,7 +23,6 @@ constexpr base::Duration kLeavingTime = std::chrono::milliseconds(200);
 
 // A peer that is up to date has discovered the other organisations this long after its start.
 constexpr base::Duration kWarmUp = std::chrono::seconds(20);
-constexpr base::Duration kPatienceOfRelease03 = std::chrono::milliseconds(20);
 
 // Converts a configured limit, in which 0 means unlimited.
 std::size_t CallLimit(std::uint64_t limit) { return limit == 0 ? std::numeric_limits<std::size_t>::max() : limit; }
@@ -143,11 +141,6 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
                     .snapshots = given.snapshots,
                     .opens_ledgers = [this] { return opens_ledgers(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_->processors);
-  base::Duration& patience = more.chaincode_support.endorsing.evaluation_patience;
-  if (!config::Keeps(configuration.compatibility, config::FormerRule::kEvaluationsWait))
-    patience = endorsement::EndorserConfig::kNoPatience;
-  if (config::Keeps(configuration.compatibility, config::FormerRule::kEvaluationsWaitBriefly))
-    patience = kPatienceOfRelease03;
   const MemoryBudget memory(configuration);
   more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
   delivery::DeliverServiceConfig events{
@@ -156,7 +149,7 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
   if (given.adjust) given.adjust(more);
   return std::make_unique<ApplicationServices>(
       environment_, application_server_ ? *application_server_ : *gate_, given.identity, events,
-      services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration),
+      services::EndorserConfig{.time_window = window,
                                .max_calls = CallLimit(configuration.limits.endorser),
                                .mutual_tls = mutual_tls,
                                .admission = admission_.get()},

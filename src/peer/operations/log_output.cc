@@ -62,14 +62,6 @@ void AppendLogField(std::string& line, LogFormat format, const base::LogField& f
   line += text;
 }
 
-// Returns the text as release 0.2 wrote it, whose line for a committed block has one duration less.
-std::string FormerLogText(std::string_view logger, std::string_view line) {
-  std::string text(line);
-  const std::size_t begin = logger == "kvledger" ? text.find(" block_and_pvtdata_commit=") : std::string::npos;
-  if (begin != std::string::npos) text.erase(begin, text.find(' ', begin + 1) - begin);
-  return text;
-}
-
 }  // namespace
 
 std::string FormatLogEntry(LogFormat format, WallTime now, LogLevel level, std::string_view logger,
@@ -133,7 +125,7 @@ bool LogOutput::Enabled(LogLevel level, std::string_view logger) const {
   if (logger == kCallLogger && !logs_calls_.load(std::memory_order_relaxed)) return false;
   if (level < LogLevel::kOff) checked_[static_cast<std::size_t>(level)].fetch_add(1, std::memory_order_relaxed);
   const std::lock_guard lock(mutex_);
-  return level >= (uses_former_names_ ? spec_.LevelOf(FormerLoggerName(logger)) : spec_.LevelOf(logger));
+  return level >= spec_.LevelOf(logger);
 }
 
 bool LogOutput::Admit(LogLevel level, std::string_view logger, std::string_view format) {
@@ -168,11 +160,6 @@ void LogOutput::SetSpec(LogSpec spec) {
   lowest_.store(spec.lowest(), std::memory_order_relaxed);
   logs_calls_.store(spec.LevelOf(kCallLogger) <= LogLevel::kInfo, std::memory_order_relaxed);
   spec_ = std::move(spec);
-}
-
-void LogOutput::UseFormerLoggerNames() {
-  const std::lock_guard lock(mutex_);
-  uses_former_names_ = true;
 }
 
 std::vector<SeriousLine> LogOutput::SeriousAfter(std::uint64_t number) const {
@@ -232,9 +219,7 @@ void LogOutput::WriteAt(WallTime now, LogLevel level, std::string_view logger, s
     serious_.push_back({.number = ++last_serious_, .level = level, .text = std::string(line)});
     if (serious_.size() > limits_.serious_lines) serious_.pop_front();
   }
-  const std::string entry = uses_former_names_ ? FormatLogEntry(format_, now, level, FormerLoggerName(logger),
-                                                                FormerLogText(logger, line), fields)
-                                               : FormatLogEntry(format_, now, level, logger, line, fields);
+  const std::string entry = FormatLogEntry(format_, now, level, logger, line, fields);
   AnnounceDropped(now);
   if (standard_error_ == nullptr) {
     write_(entry);

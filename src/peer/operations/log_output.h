@@ -85,8 +85,6 @@ class LogOutput final : public base::LogSink {
   // Sets the specification for all threads.
   void SetSpec(LogSpec spec);
   LogSpec spec() const;
-  // Writes later lines with the logger names and texts of release 0.2. The specification selects by those names.
-  void UseFormerLoggerNames();
   // Writes how many lines were held back in periods that are over. Every line does that too; call it about once in a
   // period for the time after the last line.
   void WriteSummaries();
@@ -124,7 +122,6 @@ class LogOutput final : public base::LogSink {
 
   mutable std::mutex mutex_;  // guards what follows
   LogSpec spec_;
-  bool uses_former_names_ = false;
   base::WallTime period_start_;
   std::map<CauseKey, Cause> causes_;  // the causes seen in this period
   std::deque<SeriousLine> serious_;

@@ -38,57 +38,7 @@ bool IsLoggerName(std::string_view name) {
   });
 }
 
-// Each pair has the name of a logger in release 0.2, and its present name.
-constexpr std::pair<std::string_view, std::string_view> kRenamedLoggers[] = {
-    {"gossip.blocksprovider", "peer.blocksprovider"},
-    {"gossip.broadcast", "peer.broadcast"},
-    {"gossip.deliver", "common.deliver"},
-    {"gossip.docker", "dockercontroller"},
-    {"gossip.docker", "peer.chaincode"},
-    {"gossip.endorser", "endorser"},
-    {"gossip.externalbuilder", "chaincode.externalbuilder"},
-    {"gossip.gateway", "gateway"},
-    {"gossip.kvledger", "kvledger"},
-    {"node", "nodeCmd"},
-    {"orderer.deliver", "orderer.common.deliver"}};
-constexpr std::string_view kBuilderLoggers = "chaincode.externalbuilder.";
-
-bool IsLoggerOrChild(std::string_view name, std::string_view parent) {
-  return name.starts_with(parent) && (name.size() == parent.size() || name[parent.size()] == '.');
-}
-
-// Returns the present names of the loggers that earlier releases had under `name`.
-std::vector<std::string> PresentLoggerNames(std::string_view name) {
-  std::vector<std::string> names;
-  for (const auto& [former, present] : kRenamedLoggers) {
-    if (IsLoggerOrChild(name, former)) {
-      names.push_back(std::string(present).append(name.substr(former.size())));
-    }
-  }
-  // A chaincode's output was logged under gossip.BUILDER.LABEL, and a builder can have any name.
-  constexpr std::string_view kGossip = "gossip.";
-  if (names.empty() && name.starts_with(kGossip) && name != kGossip) {
-    names.push_back(std::string(kBuilderLoggers).append(name.substr(kGossip.size())));
-  }
-  return names;
-}
-
 }  // namespace
-
-std::string FormerLoggerName(std::string_view logger) {
-  if (logger.starts_with(kBuilderLoggers) && logger.substr(kBuilderLoggers.size()).contains('.')) {
-    return std::string("gossip.").append(logger.substr(kBuilderLoggers.size()));
-  }
-  for (const auto& [former, present] : kRenamedLoggers) {
-    if (IsLoggerOrChild(logger, present)) return std::string(former).append(logger.substr(present.size()));
-  }
-  static constexpr std::string_view kUnchanged[] = {
-      kCallLogger, "gossip.comm", "gossip.discovery", "gossip.election", "log", "orderer", "statsd"};
-  for (const std::string_view name : kUnchanged) {
-    if (IsLoggerOrChild(logger, name)) return std::string(logger);
-  }
-  return logger == "discovery" ? "gossip.discovery" : "gossip";
-}
 
 const char* NameOf(LogLevel level) {
   constexpr std::array kNames = {"debug", "info", "warn", "error", "fatal"};
@@ -135,20 +85,17 @@ Result<LogSpec> ParseLogSpec(std::string_view text) {
       spec.loggers_[std::string(logger)] = *level;
     }
   }
-  for (const auto& [name, level] : spec.loggers_) {
-    spec.thresholds_[name] = level.threshold;
-    for (std::string& present : PresentLoggerNames(name)) spec.thresholds_.emplace(std::move(present), level.threshold);
-  }
   return spec;
 }
 
 LogLevel LogSpec::LevelOf(std::string_view logger) const {
   LogLevel otherwise = default_level_.threshold;
   if (otherwise == LogLevel::kInfo && logger == kCallLogger) otherwise = LogLevel::kWarn;
-  if (thresholds_.empty()) return otherwise;
-  if (const auto exact = thresholds_.find(std::string(logger) + "."); exact != thresholds_.end()) return exact->second;
+  if (loggers_.empty()) return otherwise;
+  if (const auto exact = loggers_.find(std::string(logger) + "."); exact != loggers_.end())
+    return exact->second.threshold;
   for (;;) {
-    if (const auto found = thresholds_.find(logger); found != thresholds_.end()) return found->second;
+    if (const auto found = loggers_.find(logger); found != loggers_.end()) return found->second.threshold;
     const auto period = logger.rfind('.');
     if (period == std::string_view::npos) return otherwise;
     logger = logger.substr(0, period);

@@ -22,9 +22,6 @@ namespace grapevine::runtime {
 // This logger has a line for each call, at INFO. The default level INFO does not select it.
 inline constexpr std::string_view kCallLogger = "comm.grpc.server";
 
-// Returns the name under which release 0.2 wrote the lines of a peer's logger.
-std::string FormerLoggerName(std::string_view logger);
-
 // Returns the name that specifications and log lines have for the level.
 const char* NameOf(base::LogLevel level);
 
@@ -53,8 +50,7 @@ class LogSpec {
   static base::Result<Level> ParseLevel(std::string_view name);
 
   Level default_level_;
-  std::map<std::string, Level, std::less<>> loggers_;              // as they were written
-  std::map<std::string, base::LogLevel, std::less<>> thresholds_;  // also by the present names of renamed loggers
+  std::map<std::string, Level, std::less<>> loggers_;
 };
 
 // An empty text is "info". Error kInvalid: names the part that cannot be read, and what would be right.

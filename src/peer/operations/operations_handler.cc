@@ -106,7 +106,7 @@ OperationsResponse OperationsHandler::Metrics() {
   sources_.metrics.GetGauge("promhttp_metric_handler_requests_in_flight", "Scrapes that are being served.").Set(1);
   base::Counter& scrapes =
       sources_.metrics.GetCounter("promhttp_metric_handler_requests_total", "Scrapes served.", {{"code", "200"}});
-  std::string body = PrometheusText(metrics, sources_.ledger_buckets, sources_.has_channel) + process_.ToText(metrics);
+  std::string body = PrometheusText(metrics, sources_.has_channel) + process_.ToText(metrics);
   scrapes.Add();
   return {.content_type = kPrometheusContentType, .body = std::move(body), .allow = {}};
 }

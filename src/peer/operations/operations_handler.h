@@ -50,8 +50,6 @@ struct OperationsSources {
   std::string fabric_release = {};
   // Lists why applications cannot be served, for /readyz. If it is empty, `check_health` answers there. Must not block.
   std::function<std::vector<FailedCheck>()> check_readiness = {};
-  // /metrics shows these buckets of the histograms that have the bounds of TimeBuckets::kBoth.
-  base::TimeBuckets ledger_buckets = base::TimeBuckets::kBoth;
   // If this is set, /metrics omits the gauges of other channels, so that a channel that was left raises no alert.
   std::function<bool(const std::string& channel)> has_channel = {};
   // If this is set, it replaces `network` for a request under a foreign host name, which gets no text of the log.

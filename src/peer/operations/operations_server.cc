@@ -83,7 +83,6 @@ Result<void> OperationsServer::Start(base::IoLoop& loop) {
        .max_body_bytes = limits.max_body_bytes,
        .connection_bytes = limits.connection_bytes,
        .refused = [this](const std::string& reason) { handler_.CountRefused(reason); },
-       .allows_cbc = tls.allows_cbc,
        .body_limit = [most = limits.max_body_bytes](std::string_view path) { return BodyLimitOf(path, most); }},
       [this](const base::HttpRequest& request, HttpServer::Respond respond) {
         return AnswerWhenReady(request, std::move(respond));

@@ -26,7 +26,6 @@ struct OperationsTls {
   std::shared_ptr<const rpc::TlsIdentity> identity;
   std::vector<std::string> client_cas;  // PEM
   bool require_client_certificate = false;
-  bool allows_cbc = true;
 };
 
 struct OperationsLimits {

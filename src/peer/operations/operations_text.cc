@@ -75,12 +75,10 @@ void AppendValues(std::string& output, const Families& families, std::string_vie
   }
 }
 
-void AppendHistogram(std::string& output, const std::string& name, const Labels& labels, const Histogram& histogram,
-                     const std::vector<std::uint64_t>& shown_bounds) {
+void AppendHistogram(std::string& output, const std::string& name, const Labels& labels, const Histogram& histogram) {
   std::uint64_t at_or_below = 0;
   for (std::size_t i = 0; i < histogram.bounds().size(); ++i) {
     at_or_below += histogram.counts()[i];
-    if (!std::ranges::binary_search(shown_bounds, histogram.bounds()[i])) continue;
     const std::string bound = InUnits(histogram.bounds()[i], histogram.per_unit());
     output += fmt::format("{}_bucket{} {}\n", name, LabelText(labels, bound), at_or_below);
   }
@@ -91,17 +89,14 @@ void AppendHistogram(std::string& output, const std::string& name, const Labels&
 
 }  // namespace
 
-std::string PrometheusText(const base::Metrics& metrics, base::TimeBuckets ledger_buckets,
-                           const std::function<bool(const std::string&)>& has_channel) {
-  const std::vector<std::uint64_t> both = base::TimeBounds(base::TimeBuckets::kBoth);
-  const std::vector<std::uint64_t> chosen = base::TimeBounds(ledger_buckets);
+std::string PrometheusText(const base::Metrics& metrics, const std::function<bool(const std::string&)>& has_channel) {
   std::string output;
   AppendValues(output, metrics.counters(), "counter");
   AppendValues(output, metrics.gauges(), "gauge", has_channel);
   for (const auto& [name, family] : metrics.histograms()) {
     AppendHead(output, name, family.help, "histogram");
     for (const auto& [labels, histogram] : family.members) {
-      AppendHistogram(output, name, labels, *histogram, histogram->bounds() == both ? chosen : histogram->bounds());
+      AppendHistogram(output, name, labels, *histogram);
     }
   }
   return output;

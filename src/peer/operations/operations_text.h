@@ -11,9 +11,8 @@ namespace grapevine::runtime {
 inline constexpr char kPrometheusContentType[] = "text/plain; version=0.0.4; charset=utf-8";
 
 // All metrics, sorted by kind, name and labels. Called on the executor of `metrics`.
-// A histogram that has the bounds of TimeBuckets::kBoth shows only those of `ledger_buckets`.
 // If `has_channel` is set, the gauges of the channels that it denies are omitted.
-std::string PrometheusText(const base::Metrics& metrics, base::TimeBuckets ledger_buckets = base::TimeBuckets::kBoth,
+std::string PrometheusText(const base::Metrics& metrics,
                            const std::function<bool(const std::string&)>& has_channel = {});
 
 }  // namespace grapevine::runtime

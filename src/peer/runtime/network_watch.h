@@ -1,4 +1,4 @@
-// What a running node knows of its network, for the page of the operations endpoint (docs/operate/operations.md).
+// What a running node knows of its network, for the page of the operations endpoint (docs/operate/monitoring.md).
 #pragma once
 
 #include <cstddef>

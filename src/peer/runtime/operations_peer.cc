@@ -5,7 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include "config/levels.h"
 #include "node/channels/declarations.h"
 #include "node/serving/peer_readiness.h"
 #include "runtime/needs_check.h"
@@ -57,8 +56,6 @@ std::vector<FailedCheck> CheckReadiness(Peer& peer) {
 
 std::vector<FailedCheck> CheckHealth(Peer& peer) {
   if (!peer.running()) return CheckLiveness(peer);
-  // Up to release 0.4, rescued siblings and unmet needs were no troubles. The status names them in any case.
-  const bool has_new_troubles = !config::Keeps(peer.configuration().compatibility, config::FormerRule::kFewerTroubles);
   std::vector<FailedCheck> failed;
   if (peer.declarations() != nullptr) failed = peer.declarations()->Troubles();
   for (FailedCheck& trouble : peer.StoreTroubles()) failed.push_back(std::move(trouble));
@@ -84,7 +81,7 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (status.judgement && status.judgement->is_trouble()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});
     }
-    if (const std::string supplied = channel->rescue_trouble(); has_new_troubles && !supplied.empty()) {
+    if (const std::string supplied = channel->rescue_trouble(); !supplied.empty()) {
       failed.push_back({.component = "gossip", .reason = "channel " + name + ": " + supplied});
     }
     if (!status.agreement_trouble.empty()) {
@@ -95,7 +92,7 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     }
   }
   for (const node::UnmetNeed& need : ListUnmetNeeds(peer)) {
-    if (!has_new_troubles || !need.is_certain) continue;
+    if (!need.is_certain) continue;
     failed.push_back({.component = "chaincode", .reason = "channel " + need.channel + ": " + need.ToString()});
   }
   for (const auto& [name, reason] : peer.StoppedChannels()) {
@@ -125,11 +122,6 @@ void ShowTroubles(Peer& peer) {
 
 OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program) {
   const auto network = std::make_shared<NetworkWatch>(loop, peer, log, program.version);
-  const config::LedgerBuckets chosen = config::LedgerBucketsOf(peer.configuration());
-  base::TimeBuckets buckets = program.fabric_release.empty() ? base::TimeBuckets::kBoth : base::TimeBuckets::kLedger;
-  if (chosen == config::LedgerBuckets::kBoth) buckets = base::TimeBuckets::kBoth;
-  if (chosen == config::LedgerBuckets::kFabric) buckets = base::TimeBuckets::kLedger;
-  if (chosen == config::LedgerBuckets::kPrometheus) buckets = base::TimeBuckets::kUsual;
   return {.metrics = peer.metrics(),
           .show_metrics = peer.configuration().operations.metrics_provider == "prometheus",
           .log = log,
@@ -148,7 +140,6 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
           .update_metrics = [&peer] { ShowTroubles(peer); },
           .fabric_release = std::move(program.fabric_release),
           .check_readiness = [&peer] { return CheckReadiness(peer); },
-          .ledger_buckets = buckets,
           .has_channel =
               [&peer](const std::string& name) { return peer.HasChannel(name) || LacksDeclaredChannel(peer, name); },
           .network_without_log = [network](std::string_view since) { return network->AnswerWithoutLog(since); }};
@@ -160,8 +151,7 @@ OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, co
   if (config.tls.enabled) {
     options.tls = OperationsTls{.identity = tls.server,
                                 .client_cas = tls.client_authorities,
-                                .require_client_certificate = config.tls.client_auth_required,
-                                .allows_cbc = config.allows_cbc};
+                                .require_client_certificate = config.tls.client_auth_required};
   }
   return options;
 }

@@ -12,7 +12,6 @@
 
 #include "base/text.h"
 #include "config/access_table.h"
-#include "config/levels.h"
 #include "database/storage_memory.h"
 #include "launching/service_package.h"
 #include "msp/endorsing_signer.h"
@@ -196,6 +195,7 @@ Peer::~Peer() {
 }
 
 Result<std::unique_ptr<Peer>> Peer::Open(PeerHost host, PeerOptions options) {
+  config::DeriveLeaderDefaults(options.configuration);
   auto peer = std::unique_ptr<Peer>(new Peer(host, std::move(options)));
   if (auto opened = peer->Open(); !opened) return std::unexpected(opened.error());
   return peer;
@@ -379,8 +379,6 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
   membership.endpoint = endpoint_;
   membership.last_incarnation = last_incarnation;
   config.listing = {.endpoint = external_endpoint_, .always = configuration_.always_listed};
-  config.listing.serves_without_end =
-      config::Keeps(configuration_.compatibility, config::FormerRule::kReadyWithoutChainEnd);
   config.channel = node::ToChannelPeerConfig(configuration_);
   node::ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
   config.channel.orderer_overrides = files_.overrides;
@@ -417,8 +415,7 @@ node::NodeSetup Peer::MakeNodeSetup() {
     const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
     setup.relay = node::OrdererServicesConfig{
         .blocks = {.time_window = configuration_.authentication_time_window, .mutual_tls = mutual_tls},
-        .envelopes = {.mutual_tls = mutual_tls},
-        .requires_roles = !config::Keeps(configuration_.compatibility, config::FormerRule::kRelayNeedsNoRole)};
+        .envelopes = {.mutual_tls = mutual_tls}};
     node::MemoryBudget(configuration_).Fit(setup.relay->blocks);
   }
   return setup;

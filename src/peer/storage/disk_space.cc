@@ -53,8 +53,7 @@ config::ConfigFindings CheckCompression(base::FileSystem& files, const config::C
   const bool is_on = configuration.blocks.compress;
   return {{config::Severity::kNote, "grapevine.blocks.compress", is_on ? "true" : "false",
            fmt::format("compressed block files {} about {} MB", is_on ? "will save" : "would save", saving / kMegabyte),
-           fmt::format("{}Fabric's tools and releases up to 0.3 then need `grapevine ledger unpack`",
-                       is_on ? "" : "set it to true; ")}};
+           fmt::format("{}Fabric's tools then need `grapevine ledger unpack`", is_on ? "" : "set it to true; ")}};
 }
 
 }  // namespace grapevine::runtime

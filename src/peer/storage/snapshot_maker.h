@@ -1,4 +1,4 @@
-// Snapshots of channels on the disk, and the requests for those to come (docs/operate/operations.md#snapshots).
+// Snapshots of channels on the disk, and the requests for those to come (docs/operate/snapshots.md).
 #pragma once
 
 #include <cstdint>

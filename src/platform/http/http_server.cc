@@ -107,7 +107,6 @@ class HttpServer::Impl {
         items.push_back({MHD_OPTION_HTTPS_MEM_CERT, 0, chain.data()});
         items.push_back({MHD_OPTION_HTTPS_MEM_KEY, 0, key.data()});
       }
-      if (!options_.allows_cbc) priorities_ += ":-AES-128-CBC:-AES-256-CBC";
       items.push_back({MHD_OPTION_HTTPS_PRIORITIES, 0, priorities_.data()});
       if (!authorities.empty()) items.push_back({MHD_OPTION_HTTPS_MEM_TRUST, 0, authorities.data()});
     }
@@ -320,7 +319,7 @@ class HttpServer::Impl {
   base::IoLoop& loop_;
   HttpServerOptions options_;
   Handler handler_;
-  std::string priorities_ = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
+  std::string priorities_ = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1:-AES-128-CBC:-AES-256-CBC";
   base::Endpoint address_;
   std::unique_ptr<DelegatingCredentials> credentials_;  // null unless the identity has a signer
   MHD_Daemon* daemon_ = nullptr;

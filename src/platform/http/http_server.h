@@ -32,7 +32,6 @@ struct HttpServerOptions {
   // This optional function is told why a request did not reach the handler: "timeout", "body_too_large" or
   // "connections_of_one_host".
   std::function<void(const std::string& reason)> refused = {};
-  bool allows_cbc = true;  // whether clients may choose the cipher suites of TLS 1.2 that use CBC
   // If this is set, it replaces max_body_bytes with a limit for each path. It may run on another thread.
   std::function<std::size_t(std::string_view path)> body_limit = {};
 };

@@ -69,11 +69,10 @@ class ScenarioReader {
     std::vector<YamlValue::Field> known;
     for (const auto& field : order) known.push_back({field.key, keep});
     file.Fields(known);
-    has_applications_ = parts.contains("applications");
     for (const auto& field : order) {
       if (const auto part = parts.find(std::string(field.key)); part != parts.end()) field.read(part->second);
       if (field.key == "organizations" && scenario_.organizations.empty()) {
-        scenario_.organizations.push_back({.name = "org1", .core = CoreOf(Supply::kLeader, has_applications_)});
+        scenario_.organizations.push_back({.name = "org1", .core = CoreOf(Supply::kLeader)});
       }
       if (field.key == "channels" && scenario_.channels.empty()) AddDefaultChannel();
     }
@@ -140,7 +139,7 @@ class ScenarioReader {
     Organization organization{.name = value.key()};
     if (value.is_scalar()) {
       organization.peers = value.Count(1, limits_.machines);
-      organization.core = CoreOf(Supply::kLeader, has_applications_);
+      organization.core = CoreOf(Supply::kLeader);
       return organization;
     }
     SettingsFields settings;
@@ -170,7 +169,7 @@ class ScenarioReader {
     if (organization.supply != Supply::kRelays && names_relays) {
       value.Fail("relays are for supply: relays; add that, or leave relays out");
     }
-    organization.core = CoreOf(organization.supply, has_applications_);
+    organization.core = CoreOf(organization.supply);
     ReadSettings(settings, load_, organization, scenario_.warnings);
     return organization;
   }
@@ -328,7 +327,6 @@ class ScenarioReader {
 
   const Limits& limits_;
   const LoadFile& load_;
-  bool has_applications_ = false;
   Scenario scenario_;
 };
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "config/levels.h"
 #include "config/siblings.h"
 #include "scenario/machines.h"
 #include "scenario/run.h"
@@ -19,9 +18,8 @@ using config::kRescueKey;
 using config::kStaticLeaderKey;
 
 // The recommended values are the defaults, with every way of getting blocks switched on.
-config::Configuration RecommendedFor(const Organization& organization, bool has_applications) {
-  config::ConfigValues core =
-      CoreOf(organization.supply == Supply::kRelays ? Supply::kRelays : Supply::kLeader, has_applications);
+config::Configuration RecommendedFor(const Organization& organization) {
+  config::ConfigValues core = CoreOf(organization.supply == Supply::kRelays ? Supply::kRelays : Supply::kLeader);
   core.emplace(kRescueKey, "true");
   return config::ReadConfiguration(core).configuration;
 }
@@ -44,12 +42,10 @@ Deviations FindDeviations(const Scenario& scenario) {
   Deviations found;
   for (std::size_t i = 0; i < scenario.organizations.size(); ++i) {
     const Organization& organization = scenario.organizations[i];
-    const config::Configuration recommended = RecommendedFor(organization, scenario.has_applications());
+    const config::Configuration recommended = RecommendedFor(organization);
     const auto compare = [&](std::optional<std::size_t> peer, const config::ConfigValues& core) {
       const config::Configuration given = config::ReadConfiguration(core).configuration;
       for (const config::ConfigKey& key : config::ConfigKeys()) {
-        // A level from 0.5 on only chooses defaults, and each of those is compared by itself.
-        if (key.name == config::kLevelKey && config::LevelOf(given.compatibility) >= config::kUnsetLevel) continue;
         Deviation one{i, peer, key.name, FormatValue(key, given), FormatValue(key, recommended)};
         if (one.value != one.recommended && IsModelled(scenario, key.name)) found.push_back(std::move(one));
       }

@@ -27,7 +27,6 @@ constexpr KeyModel kKeyModels[] = {{"peer.gossip.bootstrap", Modelled::kNever},
                                    {"peer.deliveryclient.addressOverrides", Modelled::kNever},
                                    {"peer.deliveryclient.", Modelled::kAlways},
                                    {"grapevine.gossip.", Modelled::kAlways},
-                                   {"grapevine.compatibility", Modelled::kAlways},
                                    {"ledger.state.stateDatabase", Modelled::kWithValidation},
                                    {"ledger.state.totalQueryLimit", Modelled::kWithApplications},
                                    {"chaincode.executetimeout", Modelled::kWithApplications},
@@ -62,16 +61,13 @@ bool HasPackagedValue(const std::string& key, const auto& text) {
 
 }  // namespace
 
-config::ConfigValues CoreOf(Supply supply, bool has_applications) {
+config::ConfigValues CoreOf(Supply supply) {
   if (supply == Supply::kPackaged) return PackagedKeys();
   const bool elects = supply == Supply::kLeader;
-  config::ConfigValues core = {{"peer.gossip.useLeaderElection", elects ? "true" : "false"},
-                               {"peer.gossip.orgLeader", elects ? "false" : "true"},
-                               {"peer.gossip.sendBuffSize", "200"},  // the value in Fabric's sample file
-                               {"peer.gossip.state.enabled", elects ? "true" : "false"},
-                               {"peer.deliveryclient.blockGossipEnabled", elects ? "true" : "false"}};
-  if (has_applications) core.emplace("peer.gossip.pvtData.pullRetryThreshold", "60s");  // as in Fabric's sample file
-  return core;
+  return {{"peer.gossip.useLeaderElection", elects ? "true" : "false"},
+          {"peer.gossip.orgLeader", elects ? "false" : "true"},
+          {"peer.gossip.state.enabled", elects ? "true" : "false"},
+          {"peer.deliveryclient.blockGossipEnabled", elects ? "true" : "false"}};
 }
 
 config::Configuration ConfigurationOf(const Organization& organization, std::size_t peer) {

@@ -11,7 +11,7 @@
 namespace grapevine::scenario {
 
 // Returns the keys that an organisation has unless the scenario sets them.
-config::ConfigValues CoreOf(Supply supply, bool has_applications);
+config::ConfigValues CoreOf(Supply supply);
 // Returns the configuration of one peer.
 config::Configuration ConfigurationOf(const Organization& organization, std::size_t peer);
 // Returns what a peer would find about its settings for gossip and for the ordering service.

@@ -57,13 +57,15 @@ class CoreReader {
     return std::move(*core);
   }
 
-  static void ReadKeys(const YamlValue& value, config::ConfigValues& core) {
+  void ReadKeys(const YamlValue& value, config::ConfigValues& core) {
     if (!value.is_map()) value.Fail("must be the path of a core.yaml, or keys, as peer: {gossip: {pullInterval: 4s}}");
     const auto given = config::ReadCoreYaml(base::WriteYamlTree(value.node()));
     if (!given) value.Fail(given.error().message);
     for (const auto& [key, text] : *given) core.insert_or_assign(key, text);
     for (const config::ConfigFinding& finding : config::ReadConfiguration(core).findings) {
-      if (finding.severity != config::Severity::kNote && given->contains(finding.key)) value.Fail(ToString(finding));
+      if (finding.severity == config::Severity::kNote || !given->contains(finding.key)) continue;
+      if (config::FindReplacedPart(finding.key) == nullptr) value.Fail(ToString(finding));
+      Report(value, "core", finding);
     }
   }
 

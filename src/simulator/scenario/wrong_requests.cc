@@ -238,8 +238,7 @@ class AccessCheck {
         {"/protos.Deliver/DeliverFiltered", seek, "event/FilteredBlock", kReaders, kWrongTlsHash, has(id)},
         {"/protos.Deliver/DeliverWithPrivateData", seek, "event/Block", kReaders, kWrongTlsHash, {}, true}};
     if (follows) return all;
-    const bool checks_time = config::ProposalTimeWindow(core_) > base::Duration::zero();
-    const ClientFlaw filtered = checks_time && core_.has_expiration_check ? kWrongTime : kRevoked;
+    const ClientFlaw filtered = core_.has_expiration_check ? kWrongTime : kRevoked;
     const auto propose = [&](const std::string& chaincode, const std::vector<std::string>& arguments) {
       return state_.transactions->Propose(client.member, now, chaincode, arguments, 0).bytes.ToString();
     };

@@ -12,7 +12,6 @@
 
 #include "client/printable.h"
 #include "config/check.h"
-#include "config/levels.h"
 #include "config/value.h"
 #include "os/event_loop.h"
 #include "os/folder_owner.h"
@@ -138,10 +137,6 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   }
   ConfigFindings findings = loaded->reading.findings;
   const config::Configuration& configuration = loaded->reading.configuration;
-  const bool has_wrong_level = std::ranges::any_of(findings, [](const ConfigFinding& finding) {
-    return finding.key == config::kLevelKey && finding.severity == Severity::kError;
-  });
-  if (!has_wrong_level) std::ranges::move(config::AdviseOnLevel(inputs), std::back_inserter(findings));
   runtime::EventLoop loop;
   std::ranges::move(CheckAsOwner(*loaded, loop.WallNow()), std::back_inserter(findings));
   std::ranges::move(config::Advise(configuration), std::back_inserter(findings));

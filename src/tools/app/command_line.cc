@@ -13,7 +13,6 @@
 #include "app/peer/peer_program.h"
 #include "app/subcommands.h"
 #include "app/unknown_command.h"
-#include "dev/compatibility.h"
 #include "dev/service_bridge.h"
 
 namespace grapevine::app {
@@ -24,16 +23,6 @@ namespace {
 bool HasReaderLeft() {
   pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
   return poll(&output, 1, 0) > 0;
-}
-
-// The commands that read a core.yaml report a wrong level among their findings.
-base::Result<void> CheckLevelVariable(const std::vector<std::string>& arguments) {
-  const std::string command = arguments.empty() ? "" : arguments.front();
-  if (command != "dev" && command != "explore" && command != "orderer" && command != "simulate") return {};
-  const std::string text = ReadLevelVariable();
-  const auto level = config::ParseLevel(text);
-  if (!level) return base::Wrap(level.error(), "{} = {}", config::kLevelVariable, text);
-  return {};
 }
 
 // The help lists its groups in the order of their first commands. A command that is not named here is for operators.
@@ -108,10 +97,6 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   }
   if (const std::string unknown = DescribeUnknownCommand(app, arguments); !unknown.empty()) {
     context.Fail({base::ErrorCode::kInvalid, unknown});
-    return context.status;
-  }
-  if (const auto level = CheckLevelVariable(arguments); !level) {
-    context.Fail(level.error());
     return context.status;
   }
   try {

@@ -88,17 +88,17 @@ void AddRunOptions(CLI::App& dev, DevRunOptions& run) {
 void AddCheckOptions(CLI::App& dev, DevNetworkOptions& options) {
   dev.add_flag("--check", options.is_checked,
                "Look for mistakes in each transaction, execute it again in a new process, and report what differs");
-  CLI::Option* const strict = dev.add_flag_callback(
+  dev.add_flag_callback(
       "--strict", [&options] { options.is_checked = options.is_strict = true; },
       "As --check; warnings fail the run, too, and so does a run without transactions");
   std::vector<std::string> kinds = check::WarningKinds();
   kinds.emplace_back(check::kAllKinds);
-  dev.add_option("--fail-on", options.more_strict_kinds,
-                 "Let --strict fail on a newer kind of warning too, or on `all`")
+  dev.add_option("--fail-on", options.failing_kinds,
+                 "As --check; warnings of this kind fail the run, too, or those of `all` kinds")
       ->check(CLI::IsMember(kinds).description(""))
       ->type_name("KIND")
       ->allow_extra_args(false)
-      ->needs(strict);
+      ->each([&options](const std::string&) { options.is_checked = true; });
 }
 
 void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {

@@ -111,7 +111,7 @@ void Print(std::ostream& out, const std::string& folder, const AuditReport& repo
                        report.unfinished_bytes);
   }
   if (report.verdicts_differ) {
-    out << "  the verdicts differ, and either may be wrong: see docs/operate/operations.md#agreement-with-other-peers\n"
+    out << "  the verdicts differ, and either may be wrong: see docs/operate/disputes.md#agreement-with-other-peers\n"
         << fmt::format("  by this program's rules: {}\n", report.difference);
   } else if (!report.difference.empty()) {
     out << fmt::format("  WRONG: {}\n", report.difference);

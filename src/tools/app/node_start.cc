@@ -21,7 +21,6 @@
 #include "app/command_line.h"
 #include "client/printable.h"
 #include "config/check.h"
-#include "config/levels.h"
 #include "database/storage_memory.h"
 #include "database/storage_trimmer.h"
 #include "host/admin_report.h"
@@ -106,8 +105,6 @@ class NodePrinter {
   NodePrinter(const NodePrinter&) = delete;
   NodePrinter& operator=(const NodePrinter&) = delete;
 
-  void UsePlainText() { format_ = runtime::LogFormat::kConsole; }
-
   void Print(base::LogLevel level, const std::string& text) {
     const std::string line =
         format_ == runtime::LogFormat::kConsole
@@ -122,7 +119,7 @@ class NodePrinter {
 
  private:
   std::ostream& stream_;
-  runtime::LogFormat format_;
+  const runtime::LogFormat format_;
   std::optional<runtime::LogWriter> writer_;
 };
 
@@ -153,10 +150,7 @@ class NodeProcess {
 
  private:
   runtime::ProgramVersion Program() const {
-    const bool has_own_version = config::Keeps(configuration_.compatibility, config::FormerRule::kOwnVersion);
-    return {.version = options_.version,
-            .commit = options_.commit,
-            .fabric_release = has_own_version ? "" : options_.fabric_release};
+    return {.version = options_.version, .commit = options_.commit, .fabric_release = options_.fabric_release};
   }
 
   Result<void> ReadConfiguration() {
@@ -166,8 +160,6 @@ class NodeProcess {
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
     if (configuration_.allows_core_dumps) runtime::AllowCoreDumps(true);
-    if (configuration_.operations.former_logger_names) sink_.UseFormerLoggerNames();
-    if (config::Keeps(configuration_.compatibility, config::FormerRule::kPlainStartLine)) out_.UsePlainText();
     workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));
     configuration_.container_memory_bytes = runtime::ReadMemoryLimit().value_or(0);
     const node::MemoryBudget budget(configuration_);

@@ -12,7 +12,6 @@
 
 #include "app/subcommands.h"
 #include "client/printable.h"
-#include "config/levels.h"
 #include "database/storage_memory.h"
 #include "operations/log_output.h"
 #include "os/event_loop.h"
@@ -142,8 +141,7 @@ class PrepareProcess {
     for (const node::UnmetNeed& need : round.unmet) {
       const std::string line = fmt::format("{}: {}", need.channel, Printable(need.ToString()));
       ShowIfNew(line, line);
-      if (need.is_certain && !follows_ &&
-          !config::Keeps(configuration_.compatibility, config::FormerRule::kFewerTroubles)) {
+      if (need.is_certain && !follows_) {
         result = base::Fail(base::ErrorCode::kInvalid, "this peer lacks what channel {} needs", need.channel);
       }
     }

@@ -17,7 +17,6 @@
 #include "app/text_table.h"
 #include "base/ascii.h"
 #include "client/printable.h"
-#include "dev/compatibility.h"
 #include "os/processors.h"
 #include "os/read_file.h"
 #include "scenario/event_kinds.h"
@@ -125,13 +124,6 @@ void PrintLibrary(std::ostream& out) {
   PrintRows(table, out);
 }
 
-// Only in release 0.4 did the bound of `missing` also apply to peers that are cut from some machines.
-void BoundCutPeersAsRelease04(scenario::Scenario& read) {
-  if (!KeepsRule(config::FormerRule::kMissingBoundsCutPeers)) return;
-  const auto missing = std::ranges::find(read.expectations, "missing", &scenario::Expectation::figure);
-  if (missing != read.expectations.end()) read.ExpectByDefault({"cutMissing", missing->most});
-}
-
 class Simulation {
  public:
   Simulation(const SimulateOptions& options, CommandContext& context)
@@ -160,8 +152,7 @@ class Simulation {
       report.scenario = scenario_of(failed->seed);
       Explain(*failed, report);
     }
-    if (is_swarm && !KeepsRule(config::FormerRule::kNoRecoveryCoverage))
-      report.unreached = scenario::Summarize(report.outcomes).FindUnreached();
+    if (is_swarm) report.unreached = scenario::Summarize(report.outcomes).FindUnreached();
     report.verdict = scenario::ReachVerdict(
         report.scenario, report.outcomes,
         {.finds_keys = !is_swarm, .stop = [this] { return IsInterrupted(); }, .unreached = report.unreached});
@@ -194,7 +185,6 @@ class Simulation {
   Result<scenario::Scenario> Read(const std::string& text) const {
     auto scenario = scenario::ReadScenario(text, options_.scenario, {},
                                            CoreFilesIn(std::filesystem::path(options_.scenario).parent_path()));
-    if (scenario) BoundCutPeersAsRelease04(*scenario);
     if (!scenario || options_.events.empty()) return scenario;
     if (auto replaced = scenario::ReplaceEvents(options_.events, *scenario); !replaced) {
       return std::unexpected(replaced.error());

@@ -10,7 +10,6 @@
 #include "chaincode/package.h"
 #include "client/printable.h"
 #include "dev/chaincode_choice.h"
-#include "dev/compatibility.h"
 #include "dev/control/direct_state.h"
 #include "dev/dev_files.h"
 #include "dev/dev_package.h"
@@ -186,9 +185,7 @@ void DevChaincode::BeginBuild() {
   built_.reset();
   if (is_running_) {
     slow_build_ = world_.waiter.loop().After(kSlowBuild, [this] {
-      world_.Say(fmt::format(
-          "Building chaincode {} ({}); {}", name(), NameChanges(),
-          KeepsRule(config::FormerRule::kOldCodeDuringBuild) ? "the old code answers meanwhile" : "calls wait for it"));
+      world_.Say(fmt::format("Building chaincode {} ({}); calls wait for it", name(), NameChanges()));
     });
   }
   base::Program compile{

@@ -60,12 +60,10 @@ peer:
     pvtData:
       pushAckTimeout: 30s
       implicitCollectionDisseminationPolicy: {{requiredPeerCount: 0, maxPeerCount: {other_peers}}}
-  gateway: {{endorsementTimeout: 30s, broadcastTimeout: 30s, dialTimeout: 2m}}
   deliveryclient:
     connTimeout: 30s
 chaincode:
   mode: dev
-  startuptimeout: 300s
   externalBuilders:
     - name: dev
       path: {builder}
@@ -73,8 +71,6 @@ chaincode:
 ledger:
   state:
     stateDatabase: {database}
-    # Fabric's test network has this limit, too.
-    totalQueryLimit: 100000
 operations:
   listenAddress: {listen}:{operations_port}
 metrics:

@@ -6,7 +6,6 @@
 #include <random>
 #include <utility>
 
-#include "dev/compatibility.h"
 #include "dev/dev_files.h"
 #include "dev/ignored_keys.h"
 #include "dev/planned_identities.h"
@@ -58,10 +57,9 @@ void AddEnrolledNames(const DevOrganization& planned, const testnet::Organizatio
       !made.nodes.empty() && std::ranges::count(made.nodes, testnet::Role::kPeer, &testnet::Member::role) == 0;
   if (!only_orders) files["msp/tlscacerts/ca.crt"] = made.tls_ca.certificate;
   const std::string root = fmt::format("msp/cacerts/localhost-{}{}", planned.ca->port, EnrolledRootSuffix(*planned.ca));
-  const bool has_second_root = !KeepsRule(config::FormerRule::kOneRootFile);
-  if (has_second_root) files[root] = made.ca.certificate;
+  files[root] = made.ca.certificate;
   for (const testnet::Member& user : made.users) {
-    if (has_second_root) files["users/" + user.name + "/" + root] = made.ca.certificate;
+    files["users/" + user.name + "/" + root] = made.ca.certificate;
     files["users/" + user.name + "/msp/signcerts/cert.pem"] = user.certificate;
   }
   for (const testnet::Member& node : made.nodes) {

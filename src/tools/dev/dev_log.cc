@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "dev/calls/remedies.h"
-#include "dev/compatibility.h"
 #include "endorsement/system_chaincode.h"
 
 namespace grapevine::app {
@@ -36,7 +35,6 @@ DevLog::DevLog(const std::string& path, runtime::LogSpec spec, Listener listener
   std::error_code ignored;
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
   file_.open(path);
-  if (UsesFormerLoggerNames()) output_.UseFormerLoggerNames();
 }
 
 bool DevLog::Enabled(base::LogLevel level, std::string_view logger) const {

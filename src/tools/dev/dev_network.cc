@@ -196,7 +196,7 @@ void DevNetwork::CheckPackage(const DevChaincode& chaincode) {
 int DevNetwork::FinishChecks() {
   if (checker_) checker_->AwaitChecks();
   for (const DevChaincode& chaincode : chaincodes_) CheckPackage(chaincode);
-  return checker_ ? checker_->Summarize(options_.is_strict, options_.more_strict_kinds) : 0;
+  return checker_ ? checker_->Summarize(options_.is_strict, options_.failing_kinds) : 0;
 }
 
 // Defines the chaincodes on their channels, and returns when the network is ready for applications.

@@ -34,8 +34,8 @@ struct DevNetworkOptions {
   bool needs_all_chaincodes = true;  // If this is false, the network starts even if a chaincode fails to build or run.
   bool is_checked = false;           // --check
   bool is_strict = false;            // --strict
-  std::vector<std::string> more_strict_kinds{};  // --fail-on
-  bool refuses_stale_code = false;               // --no-stale-code
+  std::vector<std::string> failing_kinds{};  // --fail-on
+  bool refuses_stale_code = false;           // --no-stale-code
 };
 
 // Call Start, then use Connect to get clients. The caller owns the network and uses it on one thread, that of the

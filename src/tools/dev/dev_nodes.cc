@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "client/printable.h"
-#include "config/levels.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/control/proposal_guard.h"
 #include "dev/dev_addresses.h"
@@ -33,13 +32,10 @@ constexpr base::Duration kDebuggingTimeout = std::chrono::hours(24);
 // A test may fake its clock, and a stream that is kept repeats its old request. base::WallTime holds no wider window.
 constexpr base::Duration kDevTimeWindow = std::chrono::years(200);
 
-// Returns the only variables that reach the peers.
+// Returns the only variable that reaches the peers.
 auto PeerVariables() {
   auto variables = runtime::ReadProcessEnvironment();
-  std::erase_if(variables, [](const auto& variable) {
-    return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT" && variable.first != config::kLevelVariable &&
-           variable.first != "CORE_GRAPEVINE_METRICS_LEDGERBUCKETS";
-  });
+  std::erase_if(variables, [](const auto& variable) { return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT"; });
   return variables;
 }
 
@@ -155,7 +151,6 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   configuration.chaincode.builders.at(0).variables = InheritedVariables();
   configuration.chaincode.service_values = ServiceValuesOf(planned, world_.plan.organization(planned.msp_id));
   configuration.authentication_time_window = kDevTimeWindow;
-  configuration.has_time_window_check = configuration.always_checks_timestamps = false;
   configuration.gateway_endorsement_timeout =
       std::max(configuration.gateway_endorsement_timeout, configuration.chaincode.execute_timeout);
   if (options_.is_debugging) {

@@ -72,7 +72,7 @@ test('Go: a service starts, is checked and reloads; as a finished program it nee
   assert.equal(status, 0, output);
 });
 
-test('JavaScript: errors have a line, and newer kinds of findings do not fail --strict', limited, () => {
+test('JavaScript: errors have a line, and --strict and --fail-on fail for their findings', limited, () => {
   const folder = project({
     'package.json': manifest({ start: 'fabric-chaincode-node start' }),
     'package-lock.json': { packages: { 'node_modules/fabric-shim': { version: '2.5.7' } } },
@@ -84,15 +84,15 @@ test('JavaScript: errors have a line, and newer kinds of findings do not fail --
       "async Stamp(ctx) { await ctx.stub.getState('b'); await ctx.stub.putState('b', this.id); }"),
   });
   const calls = ['invoke cc Owner', 'invoke cc Sell', 'query cc Draw', 'invoke cc Stamp'].map((call) => `grapevine chaincode ${call}`);
-  const args = ['dev', '--port=0', '--orgs=1', `--chaincode=cc=${folder}`, '--strict'];
-  const { status, output } = grapevine([...args, '--accept=reads-random:index.js:4', '--run', `! ${calls.join(' && ')}`]);
+  const args = ['dev', '--port=0', '--orgs=1', `--chaincode=cc=${folder}`];
+  const { status, output } = grapevine([...args, '--strict', '--accept=reads-random:index.js:4', '--run', `! ${calls.join(' && ')}`]);
   assert.match(output, /TypeError: Cannot read.*\n.* at Shop.Owner \(.*index.js:3:\d+\)/);
   assert.match(output, /at index.js:4: cc Sell \[returned-error]/);
   assert.match(output, /cc Stamp \[shared-field]/);
   assert.match(output, /fabric-shim 2.5.7, but package.json asks for \^2.5.8.*\[outdated-lock]/);
   assert.match(output, /Accepted findings: 1/);
-  assert.equal(status, 0, output);
-  assert.equal(grapevine([...args, '--fail-on=all', '--run=true']).status, 5);
+  assert.equal(status, 3, output);
+  assert.equal(grapevine([...args, '--fail-on=outdated-lock', '--run=true']).status, 5);
 });
 
 test('JavaScript: random numbers that a library draws in a later callback, as bcryptjs does, have a line', limited, () => {

@@ -204,9 +204,8 @@ TEST_F(ServiceRulesTest, OnlyAPeerThatPushesAlongTreesAndRepairsHasTheMark) {
   }
 }
 
-TEST_F(ServiceRulesTest, ALongAliveIntervalIsShortenedOnlyOnRequest) {
-  std::vector<GossipConfig> configs(3);
-  configs[0].membership.keeps_default_pace = configs[1].membership.keeps_default_pace = true;
+TEST_F(ServiceRulesTest, ALongAliveIntervalIsShortenedIfHeartbeatsAreScheduled) {
+  std::vector<GossipConfig> configs(2);
   configs[1].membership.is_scheduled = false;
   for (std::size_t i = 0; i < configs.size(); ++i) {
     configs[i].membership.alive_interval = 1min;

@@ -9,7 +9,6 @@
 
 #include "config/access_table.h"
 #include "config/keys.h"
-#include "config/levels.h"
 #include "support/paths.h"
 
 namespace grapevine::config {
@@ -47,34 +46,6 @@ TEST(ConfigDocumentTest, ShowsTheTablesOfTheCode) {
     text += TableRow(part) + "\n";
   }
   EXPECT_EQ(documented, expected) << "the table must be:\n" << text;
-}
-
-std::string DescribeLevels(const LevelRange& levels) {
-  if (levels.last == kNewestLevel) return fmt::format("from {}", NameOf(levels.first));
-  if (levels.first == levels.last) return std::string(NameOf(levels.first));
-  return fmt::format("{} to {}", NameOf(levels.first), NameOf(levels.last));
-}
-
-TEST(ConfigDocumentTest, ShowsTheTablesOfTheLevels) {
-  std::ifstream document(testing::SourceFolder() / "docs/reference/levels.md");
-  std::string documented;
-  for (std::string line; std::getline(document, line);) {
-    std::erase(line, '`');
-    if (line.starts_with("| 0.") || line.starts_with("| from ")) documented += line + "\n";
-  }
-  std::string expected;
-  for (const LevelDefault& row : LevelDefaults()) {
-    const ConfigKey* const key = FindConfigKey(row.key);
-    ASSERT_NE(key, nullptr) << row.key;
-    const std::string otherwise = FormatDefault(*key);
-    expected += fmt::format("| {} | {} | {} | {} |\n", DescribeLevels(row.levels), key->name, row.value,
-                            otherwise.empty() ? "none" : otherwise);
-  }
-  for (const LevelRule& row : LevelRules()) {
-    expected += fmt::format("| {} | {} | {} |\n", DescribeLevels(row.levels), row.behaviour,
-                            row.hazard.empty() ? "-" : row.hazard);
-  }
-  EXPECT_EQ(documented, expected);
 }
 
 // Returns the cells that follow the path.

@@ -6,11 +6,11 @@
 #include <cctype>
 #include <filesystem>
 #include <map>
-#include <sstream>
 #include <string>
 #include <vector>
 
 #include "config/check.h"
+#include "config/fabric_sample.h"
 #include "config/source.h"
 #include "support/paths.h"
 #include "support/whole_file.h"
@@ -19,33 +19,6 @@ namespace grapevine::config {
 namespace {
 
 using Variables = std::map<std::string, std::string>;
-
-struct FabricKey {
-  std::string name;
-  std::string expected_class;
-  std::string sample;
-  std::string other;
-};
-
-std::vector<FabricKey> FabricKeys() {
-  std::istringstream file(testing::WholeFile(testing::TestData() / "config/fabric_keys.tsv"));
-  std::vector<FabricKey> keys;
-  for (std::string line; std::getline(file, line);) {
-    if (line.starts_with('#')) continue;
-    std::istringstream columns(line);
-    FabricKey& key = keys.emplace_back();
-    for (std::string* column : {&key.name, &key.expected_class, &key.sample, &key.other}) {
-      std::getline(columns, *column, '\t');
-    }
-  }
-  return keys;
-}
-
-ConfigValues FabricSample() {
-  std::string text;
-  for (const FabricKey& key : FabricKeys()) text += key.name + ": " + key.sample + "\n";
-  return ReadCoreYaml(text).value();
-}
 
 // Replaces the value of a key, and all that stands below it.
 ConfigValues WithYaml(ConfigValues values, const std::string& key, const std::string& yaml) {
@@ -156,7 +129,7 @@ TEST(FabricKeysTest, TheSettingsOfDeploymentToolsAreNoErrors) {
 }
 
 ConfigReading ReadSettings(const std::string& yaml, const Variables& variables = {}) {
-  ConfigValues values = ReadCoreYaml("peer.gossip.sendBuffSize: 200\n" + yaml).value();
+  ConfigValues values = ReadCoreYaml(yaml).value();
   const ConfigFindings of_variables = OverrideFromEnvironment(variables, values);
   ConfigReading reading = ReadConfiguration(values);
   reading.findings.insert(reading.findings.end(), of_variables.begin(), of_variables.end());
@@ -212,7 +185,6 @@ TEST(FabricKeysTest, SystemChaincodesAreDisabledAsInFabric) {
                            {"CORE_CHAINCODE_SYSTEM_CSCC", "enable"},
                            {"CORE_CHAINCODE_SYSTEM_LSCC", "disable"}}),
          {.lscc = false}, {"warning chaincode.system.qscc"});
-  EXPECT_FALSE(ReadSettings("grapevine.compatibility: 0.3", enable_qscc).configuration.system_chaincodes.cscc);
   expect(ReadSettings("chaincode.system: {cscc: disable, qscc: disable}", enable_qscc), {.cscc = false},
          {"warning chaincode.system._lifecycle", "warning chaincode.system.lscc"});
   expect(ReadSettings("chaincode.system: {_lifecycle: enable, cscc: enable}", enable_qscc), {.lscc = false},
@@ -235,13 +207,12 @@ TEST(FabricKeysTest, TheGatewaysLimitOnlyRaisesThatOfEventStreams) {
   EXPECT_EQ(ReadSettings("peer.limits.concurrency.gatewayService: 0").configuration.limits.gateway_streams, 0U);
 }
 
-TEST(FabricKeysTest, Level06HasEachLimitAndTimeoutOfTheSample) {
+TEST(FabricKeysTest, TheLimitsAndTimeoutsAreThoseOfTheSampleExceptForThePullMargin) {
   Configuration sample = ReadConfiguration(FabricSample()).configuration;
-  sample.private_data.erase_expired_within = std::chrono::hours(1);  // Fabric has no such key.
-  const Configuration level = ReadSettings("grapevine.compatibility: 0.6").configuration;
+  sample.private_data.btl_pull_margin_blocks = 0;
   for (const ConfigKey& key : ConfigKeys()) {
     if (KindOf(key) != "duration" && KindOf(key) != "integer") continue;
-    EXPECT_EQ(FormatValue(key, level), FormatValue(key, sample)) << key.name;
+    EXPECT_EQ(FormatValue(key, Configuration()), FormatValue(key, sample)) << key.name;
   }
 }
 

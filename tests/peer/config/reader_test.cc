@@ -39,7 +39,7 @@ const std::vector<Row> kRows = {
     {'i', 'S', "peer.limits.concurrency.deliverService", "2500"},
     {'i', 'S', "peer.limits.concurrency.gatewayService", "500"},
     {'b', 'S', "peer.gateway.enabled", "true"},
-    {'d', 'Z', "peer.gateway.broadcastTimeout", "10s"},
+    {'d', 'Z', "peer.gateway.broadcastTimeout", "30s"},
     {'b', 'S', "grapevine.stateQueries.enabled", "true"},
     {'b', 'R', "grapevine.ignorePlugins", "false"},
     {'b', 'S', "ledger.history.enableHistoryDatabase", "true"},
@@ -49,7 +49,7 @@ const std::vector<Row> kRows = {
     {'d', 'Z', "peer.gossip.dialTimeout", "3s"},
     {'d', 'Z', "peer.gossip.connTimeout", "2s"},
     {'i', 'Z', "peer.gossip.recvBuffSize", "20"},
-    {'i', 'Z', "peer.gossip.sendBuffSize", "20"},
+    {'i', 'Z', "peer.gossip.sendBuffSize", "200"},
     {'d', 'Z', "peer.gossip.publishCertPeriod", "10s"},
     {'i', 'Z', "peer.gossip.propagateIterations", "1"},
     {'i', 'Z', "peer.gossip.propagatePeerNum", "3"},
@@ -69,21 +69,19 @@ const std::vector<Row> kRows = {
     {'d', 'Z', "peer.gossip.reconnectInterval", "25s"},
     {'i', 'Z', "peer.gossip.maxConnectionAttempts", "120"},
     {'i', 'Z', "peer.gossip.msgExpirationFactor", "20"},
-    {'d', 'Z', "peer.gateway.endorsementTimeout", "10s"},
-    {'d', 'Z', "peer.gateway.dialTimeout", "30s"},
-    {'b', 'S', "grapevine.relay.enabled", "true"},
+    {'d', 'Z', "peer.gateway.endorsementTimeout", "30s"},
+    {'d', 'Z', "peer.gateway.dialTimeout", "2m"},
+    {'b', 'R', "grapevine.relay.enabled", "false"},
     {'d', 'Z', "metrics.statsd.writeInterval", "10s"},
     {'d', 'Z', "chaincode.executetimeout", "30s"},
-    {'d', 'Z', "chaincode.startuptimeout", "5s"},
+    {'d', 'Z', "chaincode.startuptimeout", "5m"},
     {'b', 'R', "chaincode.runtimeParams.useWriteBatch", "false"},
     {'i', 'Z', "chaincode.runtimeParams.maxSizeWriteBatch", "1000"},
     {'b', 'R', "chaincode.runtimeParams.useGetMultipleKeys", "false"},
     {'i', 'Z', "chaincode.runtimeParams.maxSizeGetMultipleKeys", "1000"},
-    {'i', 'Z', "ledger.state.totalQueryLimit", "10000"},
+    {'i', 'Z', "ledger.state.totalQueryLimit", "100000"},
     {'b', 'R', "grapevine.discovery.alwaysListed", "false"},
     {'b', 'R', "grapevine.operations.trustAllHosts", "false"},
-    {'b', 'S', "grapevine.operations.allowCbc", "true"},
-    {'b', 'R', "grapevine.alwaysCheckTimestamps", "false"},
     {'b', 'R', "grapevine.coreDumps", "false"},
     {'b', 'R', "grapevine.sharedDataFolder", "false"},
     {'i', 'Z', "grapevine.processors", "0"},
@@ -102,9 +100,8 @@ const std::vector<Row> kRows = {
     {'d', 'R', "grapevine.drain.delay", "0s"},
     {'d', 'S', "grapevine.drain.timeout", "5s"},
     {'b', 'R', "peer.gossip.useLeaderElection", "false"},
-    {'b', 'S', "grapevine.gossip.standbyDelivery", "true"},
     {'b', 'R', "grapevine.gossip.rescue", "false"},
-    {'b', 'R', "peer.gossip.orgLeader", "false"},
+    {'b', 'S', "peer.gossip.orgLeader", "true"},
     {'d', 'Z', "peer.gossip.election.startupGracePeriod", "15s"},
     {'d', 'Z', "peer.gossip.election.membershipSampleInterval", "1s"},
     {'d', 'Z', "peer.gossip.election.leaderAliveThreshold", "10s"},
@@ -117,7 +114,7 @@ const std::vector<Row> kRows = {
     {'i', 'S', "peer.gossip.state.maxRetries", "3"},
     {'i', 'S', "peer.gossip.state.channelSize", "100"},
     {'b', 'R', "peer.gossip.nonBlockingCommitMode", "false"},
-    {'d', 'R', "peer.gossip.pvtData.pullRetryThreshold", "0s"},
+    {'d', 'S', "peer.gossip.pvtData.pullRetryThreshold", "1m"},
     {'i', 'Z', "peer.gossip.pvtData.transientstoreMaxBlockRetention", "20000"},
     {'d', 'Z', "peer.gossip.pvtData.pushAckTimeout", "3s"},
     {'i', 'S', "peer.gossip.pvtData.btlPullMargin", "0"},
@@ -127,11 +124,10 @@ const std::vector<Row> kRows = {
     {'b', 'S', "ledger.pvtdataStore.purgedKeyAuditLogging", "true"},
     {'b', 'R', "peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", "false"},
     {'b', 'R', "grapevine.privateData.refuseOutdatedRows", "false"},
-    {'d', 'Z', "grapevine.privateData.eraseExpiredWithin", "1m"},
+    {'d', 'Z', "grapevine.privateData.eraseExpiredWithin", "1h"},
     {'i', 'R', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount", "0"},
     {'i', 'S', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.maxPeerCount", "1"},
-    {'b', 'R', "grapevine.logging.formerNames", "false"},
-    {'b', 'S', "peer.deliveryclient.blockGossipEnabled", "true"},
+    {'b', 'S', "peer.deliveryclient.blockGossipEnabled", "false"},
     {'d', 'Z', "peer.deliveryclient.reconnectTotalTimeThreshold", "1h"},
     {'d', 'Z', "peer.deliveryclient.connTimeout", "3s"},
     {'d', 'Z', "peer.deliveryclient.reConnectBackoffThreshold", "1h"},
@@ -163,7 +159,6 @@ const std::set<std::string> kOthers = {
     "grapevine.admin.socket",
     "grapevine.emptyVariablesClear",
     "grapevine.leaderVariables",
-    "grapevine.metrics.ledgerBuckets",
     "peer.address",
     "peer.listenAddress",
     "peer.tls.cert.file",
@@ -194,7 +189,6 @@ const std::set<std::string> kOthers = {
     "ledger.state.stateDatabase",
     "ledger.state.couchDBConfig.cacheSize",
     "ledger.state.couchDBConfig.internalQueryLimit",
-    "grapevine.compatibility",
     "chaincode.mode",
     "chaincode.system._lifecycle",
     "chaincode.system.cscc",
@@ -207,7 +201,7 @@ const std::set<std::string> kOthers = {
     "peer.chaincodeAddress",
 };
 
-// Release 0.2 started with any value of these keys.
+// Fabric's peer starts with any value of these keys.
 const std::set<std::string> kFormerlyIgnored = {"chaincode.keepalive", "ledger.history.enableHistoryDatabase",
                                                 "peer.gateway.broadcastTimeout", "peer.gateway.enabled"};
 
@@ -215,12 +209,10 @@ std::string ValueOf(const std::string& key, const ConfigReading& reading) {
   return FormatValue(*FindConfigKey(key), reading.configuration);
 }
 
-// What reading one key says of it. sendBuffSize is always set, since its absence is a finding of its own.
+// What reading one key says of it.
 struct OneKey {
   OneKey(const std::string& key, const std::string& text) {
-    ConfigValues values = {{"peer.gossip.sendBuffSize", "200"}};
-    values[key] = text;
-    const ConfigReading reading = ReadConfiguration(values);
+    const ConfigReading reading = ReadConfiguration({{key, text}});
     value = ValueOf(key, reading);
     for (const ConfigFinding& finding : reading.findings) {
       // fabric_keys_test.cc has the warnings about keys without effect.
@@ -247,16 +239,9 @@ TEST(ConfigReaderTest, TheTableHasTheKeysOfTheSpecification) {
   }
 }
 
-// The margin had no effect in 0.5, which is the level without a setting.
-Configuration WithoutSettings() {
-  Configuration configuration;
-  configuration.private_data.btl_pull_margin_blocks = 0;
-  return configuration;
-}
-
-TEST(ConfigReaderTest, AbsentKeysHaveFabricsDefaults) {
+TEST(ConfigReaderTest, AbsentKeysHaveTheDefaultsOfTheStructs) {
   const ConfigReading reading = ReadConfiguration({});
-  EXPECT_EQ(reading.configuration, WithoutSettings());
+  EXPECT_EQ(reading.configuration, Configuration());
   for (const Row& row : kRows) EXPECT_EQ(ValueOf(row.key, reading), row.value_if_absent) << row.key;
 }
 
@@ -264,9 +249,8 @@ TEST(ConfigReaderTest, EmptyValuesAreAbsent) {
   ConfigValues values;
   for (const ConfigKey& key : ConfigKeys()) values[std::string(key.name)] = "";
   const ConfigReading reading = ReadConfiguration(values);
-  EXPECT_EQ(reading.configuration, WithoutSettings());
-  ASSERT_EQ(reading.findings.size(), 1u);
-  EXPECT_EQ(reading.findings[0].key, "peer.gossip.sendBuffSize");
+  EXPECT_EQ(reading.configuration, Configuration());
+  EXPECT_EQ(reading.findings, ConfigFindings());
 }
 
 TEST(ConfigReaderTest, PresentValuesAreTaken) {
@@ -334,12 +318,9 @@ TEST(ConfigReaderTest, NegativeValuesAreRefused) {
 TEST(ConfigReaderTest, NegativePullMarginIsTheDefault) {
   const OneKey read("peer.gossip.pvtData.btlPullMargin", "-1");
   EXPECT_EQ(read.value, "0");
-  const ConfigValues later = {{"peer.gossip.pvtData.btlPullMargin", "-1"}, {"grapevine.compatibility", "0.6"}};
-  EXPECT_EQ(ReadConfiguration(later).configuration.private_data.btl_pull_margin_blocks, 10U);
   ASSERT_EQ(read.findings.size(), 1u);
   EXPECT_EQ(ToString(read.findings[0]),
-            "peer.gossip.pvtData.btlPullMargin = -1: is negative, so the default 0 is used at this level; correct it");
-  EXPECT_THAT(ToString(ReadConfiguration(later).findings.at(0)), ::testing::HasSubstr("10 is used, as in Fabric"));
+            "peer.gossip.pvtData.btlPullMargin = -1: is negative, so the default 0 is used; correct it");
 }
 
 TEST(ConfigReaderTest, BadValuesOfFormerlyIgnoredKeysGiveTheDefaultAndAWarning) {
@@ -434,8 +415,7 @@ TEST(ConfigReaderTest, ReadsAddressOverrides) {
                                                    {"peer.deliveryclient.addressOverrides.0.to", "b:7050"},
                                                    {"peer.deliveryclient.addressOverrides.0.caCertsFile", "my ca.pem"},
                                                    {"peer.deliveryclient.addressoverrides.1.FROM", "c:7050"},
-                                                   {"peer.deliveryclient.addressOverrides.3.from", "behind a gap"},
-                                                   {"peer.gossip.sendBuffSize", "200"}});
+                                                   {"peer.deliveryclient.addressOverrides.3.from", "behind a gap"}});
   EXPECT_EQ(reading.configuration.deliver.address_overrides,
             (std::vector<AddressOverride>{{"a:7050", "b:7050", "my ca.pem"}, {"c:7050", "", ""}}));
   ASSERT_EQ(reading.findings.size(), 1u);
@@ -444,7 +424,7 @@ TEST(ConfigReaderTest, ReadsAddressOverrides) {
   const OneKey text("peer.deliveryclient.addressOverrides", "a:7050");
   ASSERT_EQ(text.findings.size(), 1u);
   EXPECT_EQ(ToString(text.findings[0]),
-            "peer.deliveryclient.addressOverrides = a:7050: is not a list of from, to and caCertsFile; correct it, or "
+            "peer.deliveryclient.addressOverrides = a:7050: is not a list of from, to, caCertsFile; correct it, or "
             "remove the key");
 }
 
@@ -452,8 +432,7 @@ TEST(ConfigReaderTest, BuildersNeedANameAndAPath) {
   const ConfigReading reading = ReadConfiguration({{"chaincode.externalBuilders.0.name", "go"},
                                                    {"chaincode.externalBuilders.0.path", "/builders/go"},
                                                    {"chaincode.externalBuilders.0.environmentWhitelist", "HOME,GOPATH"},
-                                                   {"chaincode.externalBuilders.1.name", "node"},
-                                                   {"peer.gossip.sendBuffSize", "200"}});
+                                                   {"chaincode.externalBuilders.1.name", "node"}});
   ASSERT_EQ(reading.configuration.chaincode.builders.size(), 2U);
   EXPECT_EQ(reading.configuration.chaincode.builders[0],
             (ExternalBuilder{.name = "go", .path = "/builders/go", .variables = {"HOME", "GOPATH"}}));
@@ -494,7 +473,7 @@ TEST(ConfigReaderTest, PathsAreRelativeToTheFolderOfTheFile) {
                                              {"peer.deliveryclient.addressOverrides.0.caCertsFile", "ca.pem"},
                                              {"peer.address", "peer0:7051"}});
   ResolvePaths("/etc/fabric", reading.configuration);
-  Configuration expected = WithoutSettings();
+  Configuration expected = Configuration();
   expected.msp_folder = "/etc/fabric/msp";
   expected.data_folder = "/etc/fabric/../data";
   expected.admin_socket = "/etc/fabric/../data/grapevine/admin.sock";
@@ -538,8 +517,7 @@ TEST(ConfigReaderTest, OtherMetricsProvidersThanFabricsAreDisabled) {
 }
 
 TEST(ConfigReaderTest, DockersLimitsMayBeLargeOrNegativeAndAnUnreadableOneIsOnlyAWarning) {
-  const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
-                                                   {"vm.docker.hostConfig.Memory", "8589934592"},
+  const ConfigReading reading = ReadConfiguration({{"vm.docker.hostConfig.Memory", "8589934592"},
                                                    {"vm.docker.hostConfig.MemorySwap", "-1"},
                                                    {"vm.docker.hostConfig.CpuShares", "many"},
                                                    {"vm.docker.hostConfig.LogConfig.Config.Max-Size", "50m"},
@@ -553,8 +531,7 @@ TEST(ConfigReaderTest, DockersLimitsMayBeLargeOrNegativeAndAnUnreadableOneIsOnly
 }
 
 TEST(ConfigReaderTest, KeysOfAbsentPartsAreListedOnce) {
-  const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
-                                                   {"PEER.PROFILE.ENABLED", "false"},
+  const ConfigReading reading = ReadConfiguration({{"PEER.PROFILE.ENABLED", "false"},
                                                    {"peer.gossip.pvtData.reconcileBatchSize", "10"},
                                                    {"ledger.state.couchDBConfig.username", "z"},
                                                    {"peer.validatorPoolSize", "0"}});
@@ -577,8 +554,7 @@ TEST(ConfigReaderTest, KeysOfAbsentPartsAreListedOnce) {
 }
 
 TEST(ConfigReaderTest, KeysOfEarlierReleasesAreToldWhatTookTheirPlace) {
-  const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
-                                                   {"logging.gossip", "warning"},
+  const ConfigReading reading = ReadConfiguration({{"logging.gossip", "warning"},
                                                    {"logging.level", "info"},
                                                    {"metrics.enabled", "true"},
                                                    {"metrics.promReporter.listenAddress", "0.0.0.0:8080"}});
@@ -596,8 +572,7 @@ TEST(ConfigReaderTest, KeysOfEarlierReleasesAreToldWhatTookTheirPlace) {
 }
 
 TEST(ConfigReaderTest, BlanksAroundAValueAreLeftOut) {
-  const ConfigReading reading = ReadConfiguration(
-      {{"peer.gossip.sendBuffSize", "200"}, {"peer.localMspId", "Org1MSP \n"}, {"peer.tls.enabled", " true"}});
+  const ConfigReading reading = ReadConfiguration({{"peer.localMspId", "Org1MSP \n"}, {"peer.tls.enabled", " true"}});
   EXPECT_EQ(reading.configuration.organization, "Org1MSP");
   EXPECT_TRUE(reading.configuration.tls.enabled);
   ASSERT_EQ(reading.findings.size(), 2u);
@@ -607,8 +582,7 @@ TEST(ConfigReaderTest, BlanksAroundAValueAreLeftOut) {
 }
 
 TEST(ConfigReaderTest, UnknownKeysAreNamedWithTheNearestKnownOne) {
-  const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
-                                                   {"peer.gossip.pullIntervall", "4s"},
+  const ConfigReading reading = ReadConfiguration({{"peer.gossip.pullIntervall", "4s"},
                                                    {"peer.gossip.privData.pushAckTimeout", "3s"},
                                                    {"peer.deliveryclient.BLOCKGOSSIP", "true"},
                                                    {"peer.gossip.state", "on"},
@@ -629,8 +603,7 @@ TEST(ConfigReaderTest, UnknownKeysAreNamedWithTheNearestKnownOne) {
 }
 
 TEST(ConfigReaderTest, KeysWithoutEffectAreNoted) {
-  const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
-                                                   {"peer.gossip.skipBlockVerification", "true"},
+  const ConfigReading reading = ReadConfiguration({{"peer.gossip.skipBlockVerification", "true"},
                                                    {"peer.gossip.stateInfoRetentionInterval", "soon"},
                                                    {"peer.gossip.maxConnectionAttempts", "7"}});
   ASSERT_EQ(reading.findings.size(), 3u);
@@ -644,9 +617,7 @@ TEST(ConfigReaderTest, KeysWithoutEffectAreNoted) {
 }
 
 TEST(ConfigReaderTest, OnlyAKeyThatIsNearIsSuggested) {
-  const auto remedy = [](const std::string& key) {
-    return ReadConfiguration({{"peer.gossip.sendBuffSize", "200"}, {key, "1"}}).findings.at(0).remedy;
-  };
+  const auto remedy = [](const std::string& key) { return ReadConfiguration({{key, "1"}}).findings.at(0).remedy; };
   for (const char* key : {"FOO", "peer.foo", "peer.cache.enabled", "Profiles.Two.Consortium", "NEXT",
                           "PEER.COMMITTER.LEDGER.ORDERER", "PEER.ENDORSER.ENABLED", "PEER.GOSSIP.SKIPHANDSHAKE"}) {
     EXPECT_EQ(remedy(key), "remove it") << key;

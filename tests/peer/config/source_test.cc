@@ -189,7 +189,6 @@ metrics:
 Configuration SampleOfMain() {
   Configuration sample;
   sample.id = "jdoe";
-  sample.has_time_window_check = false;
   sample.listen_address = "0.0.0.0:7051";
   sample.address = "0.0.0.0:7051";
   sample.msp_folder = "msp";
@@ -204,9 +203,7 @@ Configuration SampleOfMain() {
   sample.operations.listen_address = "127.0.0.1:9443";
   sample.gossip.endpoint = "0.0.0.0:7051";
   sample.gossip.bootstrap = {"127.0.0.1:7051"};
-  sample.gossip.send_buffer_messages = 200;
-  sample.election.org_leader = true;
-  sample.private_data.pull_retry_threshold = 60s;
+  sample.private_data.btl_pull_margin_blocks = 10;
   sample.private_data.push_ack_timeout = 3s;
   sample.private_data.reconciliation_enabled = true;
   sample.deliver.block_gossip_enabled = false;
@@ -239,16 +236,6 @@ TEST(ConfigSourceTest, TheSampleFileOfMainGivesTheDocumentedValues) {
                                       "note peer.gossip.maxConnectionAttempts", "note not applicable"}));
   EXPECT_THAT(reading.findings[2].value, ::testing::HasSubstr("peer.client, peer.gossip.pvtData.reconcileBatchSize, "));
   EXPECT_EQ(KeysOf(Check(reading.configuration)), (std::vector<std::string>{"warning peer.address"}));
-}
-
-TEST(ConfigSourceTest, ProposalsMayBeOldWhereTheFileOfFabric2SaysSo) {
-  const auto window = [](const std::string& filters) {
-    const auto values = ReadCoreYaml("peer:\n  handlers:\n    authFilters: " + filters + "\n");
-    return ProposalTimeWindow(ReadConfiguration(values.value()).configuration);
-  };
-  EXPECT_EQ(window("[{name: DefaultAuth}, {name: ExpirationCheck}]"), 0s);
-  EXPECT_EQ(window("[{name: DefaultAuth}, {name: TimeWindowCheck}]"), 15min);
-  EXPECT_EQ(window("[]"), 15min);
 }
 
 // Other values of two keys, and three keys that are absent.

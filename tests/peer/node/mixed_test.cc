@@ -135,7 +135,7 @@ TEST(MixedElection, ASilentFabricLeaderThatWouldLeadOnGetsFabricsTime) {
   EXPECT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 12s));
 }
 
-TEST(MixedStandby, CanBeSwitchedOff) {
+TEST(MixedStandby, WithoutItBlocksPauseWhenTheLeaderEnds) {
   const auto off = [](std::size_t, NodePeerOptions& peer) { peer.channel.election.standby_delivery = false; };
   MixedNetwork network(1, {.programs = "ggf", .adjust = off});
   ASSERT_TRUE(network.Settle());

@@ -409,13 +409,7 @@ class ServingNode {
       {.msp = local_.msp, .identity = local_.serialized_identity, .crypto = crypto_, .sign = msp::SignerOf(local_)},
       {},
       {},
-      {.transport = &host.transport(),
-       .chaincodes = ChaincodeParts{.launcher = chaincode_, .packages = packages_},
-       .chaincode_support = [] {
-         ChaincodeSupportConfig support;
-         support.endorsing.evaluation_patience = 1ns;
-         return support;
-       }()}};
+      {.transport = &host.transport(), .chaincodes = ChaincodeParts{.launcher = chaincode_, .packages = packages_}}};
   OrdererServices relay_{host.environment(), host.server(), dialer_};
   std::optional<Node> node_;
   base::Handle approval_;

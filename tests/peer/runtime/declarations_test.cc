@@ -48,14 +48,12 @@ class DeclarationsTest : public ::testing::Test {
     PeerOptions options = world_.Options(0, 0, "peer");
     options.configuration.declared_channels = read.declared_channels;
     options.configuration.declared_chaincodes = read.declared_chaincodes;
-    options.configuration.compatibility = compatibility_;
     options.opens_in_background = true;
     // The configured orderer is down, and would keep a new channel from becoming ready.
     options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
       applied.orderers.addresses.clear();
       applied.orderers.organizations.clear();
     };
-    if (!compatibility_.empty()) options.hooks.configuration = nullptr;
     peer_.reset();
     peer_ = world_.Start(std::move(options));
   }
@@ -105,7 +103,6 @@ class DeclarationsTest : public ::testing::Test {
   }
   std::size_t packages() { return peer_->chaincode_host().packages().list()->labels().size(); }
 
-  std::string compatibility_;
   test::PeerWorld world_;
   std::unique_ptr<Peer> peer_;
 };
@@ -136,21 +133,6 @@ TEST_F(DeclarationsTest, APackageIsATroubleOnlyWhileAnotherOneIsApproved) {
   EXPECT_THAT(CheckReadiness(*peer_), IsEmpty());
   Approve("basic", peer_->declarations()->packages().labels().begin()->first);
   EXPECT_TRUE(world_.AdvanceUntil([&] { return ListUnmetNeeds(*peer_).empty(); }));
-}
-
-TEST_F(DeclarationsTest, AsRelease04ANewChannelNeedsNoOrdererAndAnotherPackageIsNoTrouble) {
-  compatibility_ = "0.4";
-  Restart("[{name: mychannel, block: my.block}]",
-          "[{label: basic, address: '127.0.0.1:" + std::to_string(test::FreePort()) + "'}]");
-  ASSERT_TRUE(Validates("mychannel") && Until([&] { return packages() == 1; }));
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return CheckReadiness(*peer_).empty(); }));
-  Commit(testnet::CommitDefinition("basic", {}));
-  Approve("basic", "basic:00");
-  ASSERT_TRUE(world_.AdvanceUntil([&] {
-    const auto unmet = ListUnmetNeeds(*peer_);
-    return !unmet.empty() && unmet.front().is_certain;
-  }));
-  for (const FailedCheck& trouble : CheckHealth(*peer_)) EXPECT_NE(trouble.component, "chaincode") << trouble.reason;
 }
 
 TEST_F(DeclarationsTest, AMissingChannelDelaysReadinessForALimitedTime) {
@@ -244,8 +226,7 @@ TEST_F(DeclarationsTest, AChannelThatWasLeftHasNoGauges) {
   Restart("[{name: mychannel, block: my.block}]");
   ASSERT_TRUE(Validates("mychannel"));
   const auto has_gauge = [&] {
-    return PrometheusText(peer_->metrics(), base::TimeBuckets::kBoth,
-                          [&](const std::string& name) { return peer_->HasChannel(name); })
+    return PrometheusText(peer_->metrics(), [&](const std::string& name) { return peer_->HasChannel(name); })
         .contains("grapevine_judged_height{");
   };
   EXPECT_TRUE(has_gauge());

@@ -91,28 +91,6 @@ TEST(LogSpecTest, SaysWhatIsWrong) {
       "info, warn, error, panic, fatal)");
 }
 
-TEST(LogSpecTest, TheNamesOfEarlierReleasesSelectTheRenamedLoggers) {
-  const std::pair<std::string, std::string> names[] = {{"gossip.kvledger", "kvledger"},
-                                                       {"gossip.endorser", "endorser"},
-                                                       {"gossip.gateway", "gateway"},
-                                                       {"gossip.blocksprovider", "peer.blocksprovider"},
-                                                       {"gossip.deliver", "common.deliver"},
-                                                       {"gossip.docker", "dockercontroller"},
-                                                       {"gossip.docker.dev-peer0", "peer.chaincode.dev-peer0"},
-                                                       {"gossip.externalbuilder", "chaincode.externalbuilder.go"},
-                                                       {"gossip.go.basic", "chaincode.externalbuilder.go.basic"},
-                                                       {"gossip.broadcast", "peer.broadcast"},
-                                                       {"node", "nodeCmd"}};
-  for (const auto& [former, present] : names) {
-    EXPECT_TRUE(FormerLoggerName(present).starts_with(former)) << present;
-    EXPECT_EQ(Spec(former + "=error").LevelOf(present), LogLevel::kError) << former;
-    EXPECT_EQ(Spec(former + "=error").ToString(), former + "=error:info");
-    EXPECT_EQ(Spec(former + "=error:" + present + "=debug").LevelOf(present), LogLevel::kDebug) << former;
-    EXPECT_EQ(Spec("gossip,gossip.=error").LevelOf(present), LogLevel::kInfo) << present;
-  }
-  EXPECT_EQ(Spec("gossip.endorser.=error").LevelOf("endorser"), LogLevel::kError);
-}
-
 TEST(LogSpecTest, CallsAreLoggedOnlyOnRequest) {
   for (const char* off : {"info", "warn", "gossip=debug", "comm.grpc.server=warn:debug"}) {
     EXPECT_GT(Spec(off).LevelOf(kCallLogger), LogLevel::kInfo) << off;

@@ -61,8 +61,6 @@ TEST(MemoryBudget, OneRequestMayTakeAQuarterOfTheContainer) {
   configuration.container_memory_bytes = 256U << 20;
   EXPECT_EQ(MemoryBudget(configuration).requests(), 32U << 20);
   EXPECT_EQ(MemoryBudget(configuration).largest_request() >> 20, 64U);
-  configuration.compatibility = "0.3";
-  EXPECT_EQ(MemoryBudget(configuration).largest_request(), 32U << 20);
 }
 
 TEST(MemoryBudget, ShrinksQueuesAndDatabasesOnlyInASmallContainer) {

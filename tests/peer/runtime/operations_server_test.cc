@@ -328,15 +328,11 @@ TEST_F(OperationsServerTest, DeeplyNestedLogLevelsDoNotOverflowTheStack) {
   EXPECT_EQ(handler.Handle({.method = "PUT", .path = "/logspec", .body = body}).status, 204U);
 }
 
-TEST_F(OperationsServerTest, CbcCanBeRefused) {
-  for (const bool allows_cbc : {true, false}) {
-    OperationsOptions options = SecureOptions(false);
-    options.tls->allows_cbc = allows_cbc;
-    Start(options);
-    const std::string offer = CurlTls() + " --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128-";
-    EXPECT_THAT(Curl(offer + "SHA", "/version"), EndsWith(allows_cbc ? " 200" : " 000"));
-    EXPECT_THAT(Curl(offer + "GCM-SHA256", "/version"), EndsWith(" 200"));
-  }
+TEST_F(OperationsServerTest, CbcIsRefused) {
+  Start(SecureOptions(false));
+  const std::string offer = CurlTls() + " --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128-";
+  EXPECT_THAT(Curl(offer + "SHA", "/version"), EndsWith(" 000"));
+  EXPECT_THAT(Curl(offer + "GCM-SHA256", "/version"), EndsWith(" 200"));
 }
 
 TEST_F(OperationsServerTest, OtherPathsAndMethodsAreRefused) {

@@ -1,5 +1,5 @@
 // The examples in packaging/ are well-formed, and every key and variable in them is one that the node reads.
-// Each way of installing gives the same peer, and an upgrade changes no setting.
+// Each way of installing gives the same peer.
 #include <gtest/gtest.h>
 #include <yaml-cpp/yaml.h>
 
@@ -7,14 +7,12 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
-#include <sstream>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/check.h"
 #include "config/effective.h"
-#include "config/levels.h"
 #include "config/siblings.h"
 #include "config/source.h"
 #include "runtime/configuration_file.h"
@@ -158,52 +156,18 @@ void ExpectAsPackage(const char* way, const config::EffectiveSettings& settings,
 // package_test.sh and cluster/chart.sh check that the image and the chart have the recorded files.
 TEST(InstallationsTest, EachDocumentedWayGivesTheSamePeer) {
   const auto archive = InstalledSettings(FirstYamlBlock("docs/operate/joining.md"));
-  EXPECT_EQ(archive.at(config::kLevelKey).value, config::NameOf(config::kNewestLevel));
   ExpectAsPackage("archive", archive, {});
   for (const char* example : {"packaging/compose.yaml", "packaging/kubernetes.yaml"}) {
     ExpectAsPackage(example, InstalledSettings(ReleasedFile("debian-0.2.yaml"), VariablesInYaml(SourceText(example))),
                     {});
   }
-  const std::string values = YAML::Dump(YAML::Load(FirstYamlBlock("docs/operate/kubernetes.md"))["config"]);
-  ExpectAsPackage("chart", InstalledSettings(ReleasedFile("chart-0.5.yaml") + values), {"grapevine.drain."});
+  ExpectAsPackage("chart", InstalledSettings(ReleasedFile("chart-0.8.yaml")), {"grapevine.drain."});
   // This image has the values of Fabric's.
   ExpectAsPackage("grapevine-peer",
                   InstalledSettings(SourceText("packaging/peer/core.yaml"),
                                     VariablesInYaml(FirstYamlBlock("docs/operate/migration.md"))),
                   {"vm.", "peer.networkId", "chaincode.externalBuilders", "chaincode.runtimeParams.use",
                    "peer.tls.enabled", "metrics.provider", "peer.gossip.state.enabled", "peer.localMspType"});
-}
-
-TEST(InstallationsTest, AnUpgradeChangesNoSetting) {
-  std::map<std::string, std::map<std::string, std::string>> records;  // by the file and its variables, then by key
-  std::istringstream lines(SourceText("tests/releases/effective.txt"));
-  for (std::string line, heading; std::getline(lines, line);) {
-    if (line.starts_with("== ")) {
-      heading = line.substr(3);
-    } else if (!line.starts_with('#')) {
-      records[heading][line.substr(0, line.find('='))] = line.substr(line.find('=') + 1);
-    }
-  }
-  const auto defaults = records.at("");
-  for (auto& [heading, expected] : records) {
-    std::istringstream words(heading);
-    std::string file;
-    words >> file;
-    ProcessEnvironment variables;
-    for (std::string word; words >> word;) variables.merge(config::ReadEnvironmentFile(word));
-    // An upgrade replaces the file of an image.
-    std::string text = SourceText("packaging/peer/core.yaml");
-    if (file != "grapevine-peer") text = file.empty() ? "" : ReleasedFile(file);
-    auto values = config::ReadCoreYaml(text).value();
-    config::OverrideFromEnvironment(variables, values);
-    const config::Configuration configuration = config::ReadConfiguration(values).configuration;
-    // The margin had no effect in 0.5, and only 0 has none now.
-    if (const char* margin = "peer.gossip.pvtData.btlPullMargin"; !values.contains(margin)) expected[margin] = "0";
-    expected.insert(defaults.begin(), defaults.end());
-    for (const auto& [key, value] : expected) {
-      EXPECT_EQ(config::FormatValue(*config::FindConfigKey(key), configuration), value) << heading << ": " << key;
-    }
-  }
 }
 
 // Returns the values of useLeaderElection, orgLeader and blockGossipEnabled.
@@ -221,24 +185,17 @@ TEST(InstallationsTest, TheEditsOfEarlierInstallScriptsStillWin) {
   EXPECT_EQ(InstalledRole(edited("useLeaderElection: false", "useLeaderElection: true")), "true false true");
   EXPECT_EQ(InstalledRole(edited("orgLeader: true", "orgLeader: false")), "false false false");
   EXPECT_EQ(InstalledRole(edited("blockGossipEnabled: false", "blockGossipEnabled: true")), "false true true");
-  EXPECT_EQ(InstalledRole(file + "peer.deliveryclient.blockGossipEnabled: true"), "false true true");
   EXPECT_EQ(InstalledRole(file, {{"CORE_PEER_GOSSIP_USELEADERELECTION", "true"}}), "true false true");
   EXPECT_EQ(InstalledRole(file, {{"CORE_PEER_GOSSIP_USELEADERELECTION", "false"}}), "false true false");
-  for (const std::string& older :
-       {file + "grapevine.compatibility: 0.3", "grapevine.compatibility: 0.3\n" + file,
-        file + "grapevine:\n  compatibility: 0.3", edited("\ngrapevine:", "\ngrapevine:\n  compatibility: 0.3")}) {
-    EXPECT_EQ(InstalledSettings(older).at(config::kLevelKey).value, "0.3");
-    EXPECT_EQ(InstalledRole(older), "false true false");
-  }
 }
 
 TEST(InstallationsTest, EachKeyThatAnEarlierFileLackedCanBeAppended) {
   const auto file = config::ReadCoreYaml(SourceText("packaging/core.yaml")).value();
-  for (const char* name : {"debian-0.2.yaml", "debian-0.5.yaml", "debian-0.6.yaml"}) {
+  for (const char* name : {"debian-0.2.yaml", "debian-0.5.yaml", "debian-0.6.yaml", "debian-0.7.yaml"}) {
     const auto earlier = config::ReadCoreYaml(ReleasedFile(name)).value();
     for (const auto& [key, text] : file) {
-      // Two keys may be repeated, and no release both knew and lacked the third.
-      if (key == config::kLevelKey || key == "grapevine.leaderVariables" || key == config::kBlockGossipKey) continue;
+      // The file has had these two since 0.5.
+      if (key == "grapevine.leaderVariables" || key == config::kBlockGossipKey) continue;
       EXPECT_TRUE(earlier.contains(key)) << name << ": " << key;
     }
   }

@@ -131,10 +131,6 @@ TEST(OrdererBlocks, AReaderWithoutARoleIsServedWithAWarningUnlessRolesAreRequire
     world.Run();
     return listener->heard();
   };
-  EXPECT_THAT(ask(plain.nodes[0]), ElementsAre("block 4"));
-  EXPECT_THAT(ask(plain.admin()), ElementsAre("block 4")) << "the MSP may list a peer among its administrators";
-  EXPECT_THAT(log.With("member of OrdererMSP that event/Block refuses"), SizeIs(1));
-  deliver.RequireRoles();
   EXPECT_THAT(ask(plain.nodes[0]), ElementsAre("FORBIDDEN", "end OK"));
   EXPECT_THAT(log.With("mychannel: a member of OrdererMSP counts as a client, because that MSP has no NodeOUs"),
               SizeIs(1));

@@ -129,7 +129,7 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
                                   .chaincodes = chaincodes,
                                   .packages = packages,
                                   .private_sets = *this},
-                                 {.time_window = {}, .implicit_collections = {}, .evaluation_patience = 500ms}};
+                                 {.time_window = {}, .implicit_collections = {}}};
   ProposalService service{peer.environment(), peer.server(), identity, {.admission = &admission}, &endorser};
 };
 

@@ -6,7 +6,6 @@
 #include <set>
 #include <span>
 
-#include "config/levels.h"
 #include "config/source.h"
 #include "scenario/library.h"
 #include "scenario/reader.h"
@@ -76,14 +75,17 @@ TEST(Swarm, AtLeastHalfOfItsOrganizationsAreNewInstallations) {
   EXPECT_GE(balance, 0);
 }
 
-TEST(Swarm, ANewInstallationHasThePackagedKeysAndTheDefaultsOfTheirLevel) {
+TEST(Swarm, ANewInstallationHasThePackagedKeys) {
   const Scenario scenario = ReadScenario("organizations: {org1: {supply: packaged}}", "").value();
   EXPECT_EQ(scenario.organizations.front().core, config::ReadCoreYaml(std::string(PackagedCoreYaml())).value());
-  const config::Configuration core = ConfigurationOf(scenario.organizations.front(), 0);
-  EXPECT_EQ(config::LevelOf(core.compatibility), config::kNewestLevel);
-  const config::ConfigKey& limit = *config::FindConfigKey(config::kQueryLimitKey);
-  EXPECT_EQ(FormatValue(limit, core), config::FindLevelDefault(config::kNewestLevel, limit.name));
   EXPECT_TRUE(UnmodelledKeys(scenario).empty());
+}
+
+TEST(Swarm, ARetiredKeyIsOnlyAWarning) {
+  const Scenario scenario =
+      ReadScenario("organizations: {org1: {core: {grapevine: {compatibility: '0.7'}}}}", "").value();
+  ASSERT_EQ(scenario.warnings.size(), 1U);
+  EXPECT_TRUE(scenario.warnings.front().contains("is retired")) << scenario.warnings.front();
 }
 
 TEST(Swarm, SomeNetworksWithSparesAndWithoutHaveOneKindOfCall) {

@@ -25,14 +25,14 @@ peer:
   address: peer0.org1.example.com:PORT
   listenAddress: 127.0.0.1:PORT
   deliveryclient: {blockGossipEnabled: false}
-  gossip: {orgLeader: true, sendBuffSize: 200, externalEndpoint: peer0.org1.example.com:7051}
+  gossip: {externalEndpoint: peer0.org1.example.com:7051}
   tls:
     enabled: true
     cert: {file: tls/server.crt}
     key: {file: tls/server.key}
     rootcert: {file: tls/ca.crt}
   profile: {enabled: false}
-grapevine: {compatibility: "0.7", admin: {socket: /tmp/admin.sock}}
+grapevine: {admin: {socket: /tmp/admin.sock}}
 vm: {endpoint: "unix:///no/docker.sock"}
 )";
   const std::string port = std::to_string(test::FreePort());
@@ -121,18 +121,18 @@ TEST(CheckCommandTest, PrintsJson) {
   EXPECT_EQ(run.status, 1);
 }
 
-TEST(CheckCommandTest, ShowsTheSettingsAndWhatTheNewestLevelWouldChange) {
+TEST(CheckCommandTest, ShowsTheSettingsAndOnlyWarnsOfARetiredVariable) {
   const PeerFolder folder;
   folder.Write("core.yaml", File());
   CheckOptions options{
       .config = folder.path(), .environment = {{"CORE_GRAPEVINE_COMPATIBILITY", "0.5"}}, .shows_settings = true};
   const CheckRun run(options);
-  EXPECT_TRUE(run.out.contains("\nledger.state.totalQueryLimit = 10000 (default)\n")) << run.out;
-  EXPECT_TRUE(run.out.contains("ledger.state.totalQueryLimit from 10000 to 100000")) << run.out;
+  EXPECT_TRUE(run.out.contains("\nledger.state.totalQueryLimit = 100000 (default)\n")) << run.out;
+  EXPECT_TRUE(run.out.contains("is retired: all peers have the same defaults")) << run.out;
   EXPECT_EQ(run.status, 0);
   options.json = true;
-  EXPECT_EQ(nlohmann::json::parse(CheckRun(options).out)["settings"]["grapevine.compatibility"],
-            (nlohmann::json{{"value", "0.5"}, {"source", "variable"}}));
+  EXPECT_EQ(nlohmann::json::parse(CheckRun(options).out)["settings"]["grapevine.relay.enabled"],
+            (nlohmann::json{{"value", "false"}, {"source", "default"}}));
 }
 
 TEST(CheckCommandTest, ShowsTheAdminSocketOfASharedFolder) {

@@ -238,19 +238,19 @@ TEST(CheckSummary, ATransactionIsCountedOnceWithItsWorstVerdict) {
   const DevPlan plan;
   const Findings none(plan.chaincodes);
   Summary summary;
-  EXPECT_EQ(summary.Status(none, false), 0);
-  EXPECT_EQ(summary.Status(none, true), kStrictStatus);
+  EXPECT_EQ(summary.Status(none, false, {}), 0);
+  EXPECT_EQ(summary.Status(none, true, WarningKinds()), kStrictStatus);
   EXPECT_EQ(summary.Lines(), "Check: no transaction was submitted\n");
   std::optional<Verdict> one;
   std::optional<Verdict> other;
   summary.Settle(one, {});
-  EXPECT_EQ(summary.Status(none, true), 0);
+  EXPECT_EQ(summary.Status(none, true, WarningKinds()), 0);
   summary.Settle(other, {.kind = Verdict::Kind::kNotChecked, .detail = "too large"});
-  EXPECT_EQ(summary.Status(none, true), kNotCheckedStatus);
+  EXPECT_EQ(summary.Status(none, true, WarningKinds()), kNotCheckedStatus);
   summary.Settle(one, {.kind = Verdict::Kind::kNotDeterministic, .detail = "cc Pay"});
   summary.Settle(one, {});
   summary.Explain("cc Pay", "the clock");
-  EXPECT_EQ(summary.Status(none, true), kNotDeterministicStatus);
+  EXPECT_EQ(summary.Status(none, true, WarningKinds()), kNotDeterministicStatus);
   EXPECT_EQ(summary.Lines(),
             "Check: 0 deterministic, 1 not deterministic, 1 not checked\n"
             "  1 not checked: too large\n"
@@ -262,21 +262,28 @@ base::Result<DevPlan> PlanAccepting(const std::string& list) {
                        "plan");
 }
 
-TEST(CheckFindings, ANewerKindFailsAStrictRunOnlyOnRequest) {
-  EXPECT_THAT(StrictKinds(), SizeIs(18)) << "a new kind must not fail the projects that pass with release 0.3";
-  EXPECT_THAT(StrictKinds(), ::testing::IsSubsetOf(WarningKinds()));
-  const std::vector<DevDefinition> chaincodes;
-  Findings findings(chaincodes);
-  Summary summary;
-  std::optional<Verdict> verdict;
-  summary.Settle(verdict, {});
-  findings.Add("cc", "Bid", {FindingKind::kReadsClock, "read the clock", ""});
-  EXPECT_EQ(summary.Status(findings, true), kStrictStatus);
-  EXPECT_EQ(summary.Status(findings, true, StrictKinds(/*as_release_02=*/true)), 0);
-  EXPECT_EQ(summary.Status(findings, true, {"reads-clock"}), kStrictStatus);
+TEST(CheckFindings, EveryKindOfWarningFailsARunOnlyOnRequest) {
+  for (auto number = std::to_underlying(FindingKind::kReadAfterWrite);
+       number < std::to_underlying(FindingKind::kNotDeterministic); ++number) {
+    const auto kind = static_cast<FindingKind>(number);
+    SCOPED_TRACE(NameOfFinding(kind));
+    const std::vector<DevDefinition> chaincodes;
+    Findings findings(chaincodes);
+    Summary summary;
+    std::optional<Verdict> verdict;
+    summary.Settle(verdict, {});
+    if (std::ranges::count(kBuildKinds, kind) > 0) {
+      findings.SetPackageProblems("cc", {"a problem"}, kind);
+    } else {
+      findings.Add("cc", "Bid", {kind, "a problem", ""});
+    }
+    EXPECT_EQ(summary.Status(findings, false, {}), 0);
+    EXPECT_NE(summary.Status(findings, false, {NameOfFinding(kind)}), 0);
+    EXPECT_NE(summary.Status(findings, true, WarningKinds()), 0);
+  }
 }
 
-TEST(CheckFindings, ANewerKindHasTheStatusOfItsConsequenceOnlyOnRequest) {
+TEST(CheckFindings, AKindHasTheStatusOfItsConsequence) {
   const std::vector<DevDefinition> chaincodes;
   Findings findings(chaincodes);
   Summary summary;
@@ -285,7 +292,6 @@ TEST(CheckFindings, ANewerKindHasTheStatusOfItsConsequenceOnlyOnRequest) {
   findings.Add("cc", "Bid", {FindingKind::kSharedField, "", ""});
   findings.Add("cc", "Bid", {FindingKind::kReturnedError, "", ""});
   for (const FindingKind kind : kBuildKinds) findings.SetPackageProblems("cc", {"a problem"}, kind);
-  EXPECT_EQ(summary.Status(findings, true), 0);
   EXPECT_EQ(summary.Status(findings, true, {"shared-field"}), kNotDeterministicStatus);
   EXPECT_EQ(summary.Status(findings, true, {"returned-error"}), kStrictStatus);
   findings.SetPackageProblems("cc", {}, FindingKind::kJarName);
@@ -294,7 +300,6 @@ TEST(CheckFindings, ANewerKindHasTheStatusOfItsConsequenceOnlyOnRequest) {
   findings.SetPackageProblems("cc", {"it runs a.js"}, FindingKind::kStaleOutput);
   EXPECT_THAT(findings.Lines(),
               ::testing::HasSubstr("Builds with warnings:\n  chaincode cc: it runs a.js [stale-output]"));
-  EXPECT_EQ(summary.Status(findings, true, StrictKinds()), 0);
   EXPECT_EQ(summary.Status(findings, true, {"stale-output"}), kRefusedStatus);
 }
 
@@ -306,7 +311,7 @@ TEST(CheckFindings, EachIsToldOnceForAFunctionAndCountsUnlessThePlanAcceptsIt) {
   summary.Settle(verdict, {});
   findings.Add("cc", "Token:Mint", {FindingKind::kHotKey, "used a", "", 5});
   EXPECT_THAT(findings.SetPackageProblems("cc", {"no script"}), IsEmpty());
-  EXPECT_EQ(summary.Status(findings, true), 0);
+  EXPECT_EQ(summary.Status(findings, true, WarningKinds()), 0);
 
   EXPECT_TRUE(findings.Add("cc", "Bid", {FindingKind::kHotKey, "used a", "", 5}));
   EXPECT_FALSE(findings.Add("cc", "Bid", {FindingKind::kHotKey, "used b", "", 6}));
@@ -314,13 +319,13 @@ TEST(CheckFindings, EachIsToldOnceForAFunctionAndCountsUnlessThePlanAcceptsIt) {
   EXPECT_TRUE(findings.Add("cc", "Bid", {FindingKind::kHotKey, "used c", "", 5}));
   EXPECT_EQ(findings.Lines(),
             "Transactions that may conflict in production:\n  6 used b: cc Bid [hot-key]\nAccepted findings: 2\n");
-  EXPECT_EQ(summary.Status(findings, true), kStrictStatus);
+  EXPECT_EQ(summary.Status(findings, true, WarningKinds()), kStrictStatus);
 
   EXPECT_THAT(findings.SetPackageProblems("other", {"no script"}), SizeIs(1));
   EXPECT_THAT(findings.SetPackageProblems("other", {"no script"}), IsEmpty());
-  EXPECT_EQ(summary.Status(findings, false), kRefusedStatus);
+  EXPECT_EQ(summary.Status(findings, false, {}), kRefusedStatus);
   findings.SetPackageProblems("other", {});
-  EXPECT_EQ(summary.Status(findings, false), 0);
+  EXPECT_EQ(summary.Status(findings, false, {}), 0);
 }
 
 TEST(CheckFindings, AnEntryThatCouldAcceptNothingIsRefusedWithItsLine) {

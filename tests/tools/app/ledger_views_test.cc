@@ -12,7 +12,6 @@
 
 #include "app/judging_peer.h"
 #include "client/printable.h"
-#include "config/levels.h"
 #include "host/state_report.h"
 
 namespace grapevine::app {
@@ -60,18 +59,11 @@ class LedgerViewsTest : public JudgingPeer {
   }
 };
 
-TEST_F(LedgerViewsTest, ADefinitionKeepsTheFieldsOfRelease04) {
+TEST_F(LedgerViewsTest, ADefinitionIsDecoded) {
   const Arguments commit = {{"id", Ask(ViewTransactions, {{"chaincode", "_lifecycle"}}).at("rows").at(0).at("id")}};
   const json decoded = Ask(ViewTransaction, commit);
   EXPECT_THAT(decoded.at("summary").dump(), HasSubstr(", sequence "));
   EXPECT_EQ(decoded.at("arguments").size(), 1U);
-
-  setenv(config::kLevelVariable, "0.4", 1);
-  const json raw = Ask(ViewTransaction, commit);
-  unsetenv(config::kLevelVariable);
-  EXPECT_EQ(raw.at("arguments"), decoded.at("arguments"));
-  EXPECT_NE(raw.at("summary"), decoded.at("summary"));
-  EXPECT_THAT(raw.at("writes").dump(), HasSubstr("ChaincodeDefinition"));
 }
 
 TEST_F(LedgerViewsTest, PagesLeaveNothingOutAtAnyBound) {

@@ -300,7 +300,7 @@ void MissingTable::EndWait(Entry& entry) {
 
 void MissingTable::EndFleeting(base::SteadyTime now) {
   now_ = now;
-  if (config_.waits_one_round) return;  // Only listeners wait that long, as in earlier releases.
+  if (config_.waits_one_round) return;  // Only listeners wait that long.
   for (std::uint64_t block = FirstBlock(kFleeting); block != kNoOutage; block = FirstBlock(kFleeting, block + 1)) {
     const Fetch& fetch = fetches_.at(block);
     if (now - fetch.since < kFleetingWait || Reaches(fetch.holders)) continue;

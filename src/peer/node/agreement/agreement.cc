@@ -275,7 +275,7 @@ void AgreementCheck::Rounds::ApplyVote() {
   vote_ = CountAgreementVotes(peers_, gossip_.organization(), dismissed_);
   const std::string difference = DescribeStateDifference(vote_.dissenter, vote_.difference);
   const auto explain = [&](const char* consequence) {
-    return fmt::format("{}; {}: see docs/operate/operations.md#recovering-from-a-difference", difference, consequence);
+    return fmt::format("{}; {}: see docs/operate/disputes.md#recovering-from-a-difference", difference, consequence);
   };
   trouble_ = vote_.state == AgreementState::kAlarm ? explain("this peer goes on serving") : "";
   disputed_.Set(vote_.state == AgreementState::kDisputed ? 1 : 0);

@@ -43,7 +43,7 @@ struct Agreement {
 //
 // Any difference raises an alarm. While other organisations outvote this peer, the channel is in dispute: the peer
 // refuses applications from that block on (Follower::SetDispute). The check changes nothing on the disk.
-// docs/operate/operations.md#agreement-with-other-peers has the rules.
+// docs/operate/disputes.md#agreement-with-other-peers has the rules.
 class AgreementCheck {
  public:
   // `gossip` must have joined the channel. It and `follower`, which validates the channel's blocks, must outlive the

@@ -1,5 +1,5 @@
 // When each new block came to this node, and from whom: what the page of the network tells about the way of a block
-// (docs/operate/operations.md#the-network-in-a-browser).
+// (docs/operate/monitoring.md#the-network-in-a-browser).
 #pragma once
 
 #include <cstddef>

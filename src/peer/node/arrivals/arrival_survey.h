@@ -1,5 +1,5 @@
 // When each new block came to the nodes of the network, and from whom, as they tell one another: the way of a block for
-// the page of the network (docs/operate/operations.md#the-network-in-a-browser).
+// the page of the network (docs/operate/monitoring.md#the-network-in-a-browser).
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Replaces a channel's damaged blocks by copies from other peers or orderers, one block file at a time
-// (docs/operate/operations.md#damaged-blocks).
+// (docs/operate/recovery.md#damaged-blocks).
 #pragma once
 
 #include <cstdint>

@@ -14,7 +14,6 @@ base::Handle OrdererServices::Offer(const std::string& channel, services::Ordere
   farewell_.Reset();
   if (blocks_ == nullptr) {
     blocks_ = std::make_unique<services::OrdererBlocks>(environment_, server_, config_.blocks, config_.check_reader);
-    if (config_.requires_roles) blocks_->RequireRoles();
     envelopes_ = std::make_unique<services::OrdererBroadcast>(environment_, server_, orderers_, config_.envelopes);
   }
   blocks_->AddChannel(channel, ledger);

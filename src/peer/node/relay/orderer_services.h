@@ -17,7 +17,6 @@ struct OrdererServicesConfig {
   delivery::DeliverServiceConfig blocks{};
   services::OrdererBroadcastConfig envelopes{};
   services::CheckReader check_reader = endorsement::CheckPolicy;
-  bool requires_roles = false;  // see OrdererBlocks::RequireRoles
 };
 
 // Serves all channels that are offered. The methods do not exist before the first one, and go soon after the last one:

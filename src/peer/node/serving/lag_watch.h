@@ -1,4 +1,4 @@
-// Tells the operator that a channel is behind others and does not advance (docs/operate/operations.md#behind).
+// Tells the operator that a channel is behind others and does not advance (docs/operate/monitoring.md#behind).
 #pragma once
 
 #include <cstdint>

@@ -22,8 +22,6 @@ struct ListingConfig {
   // A listed peer is withdrawn if it has lacked a block of a serving sibling for this long.
   base::Duration stuck_after = std::chrono::seconds(30);
   std::uint64_t near_blocks = 20;  // A channel at most this far behind counts as up to date.
-  // grapevine.compatibility: a new ledger also serves if no orderer or peer tells the chain's end.
-  bool serves_without_end = false;
 };
 
 // The progress of validation in one channel.

@@ -62,8 +62,7 @@ ServingStatus ServingRule::FindStartingState(base::SteadyTime now, const Serving
   const std::uint64_t validated = facts.progress.judged;
   const bool is_untold = heights_.end() == 0 && !heights_.failure().empty();
   // A ledger that has served does not depend on the orderers: it would still serve if its peer had not restarted.
-  const bool needs_end = facts.is_new_ledger ? !(is_untold && config_.serves_without_end)
-                                             : !(is_untold || IsStuck(now) || !heights_.is_gaining());
+  const bool needs_end = facts.is_new_ledger || !(is_untold || IsStuck(now) || !heights_.is_gaining());
   const std::uint64_t end = needs_end ? heights_.end() : 0;
   const std::uint64_t target = facts.awaits_private_data || IsListed(state_) ? end : std::max(end, facts.stored);
   if (target > validated + config_.near_blocks) return {ServingState::kCatchingUp, DescribeHeights(facts)};

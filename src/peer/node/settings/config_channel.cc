@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include "config/levels.h"
 #include "node/applications/chaincode_support.h"
 #include "node/channel_peer.h"
 
@@ -18,8 +17,6 @@ ChannelPeerConfig ToChannelPeerConfig(const config::Configuration& configuration
   config.private_data.retention_blocks = configuration.private_data.transient_store_blocks;
   config.private_data.push_ack_timeout = configuration.private_data.push_ack_timeout;
   config.private_data.pull_time = configuration.private_data.pull_retry_threshold;
-  config.private_data.waits_one_round =
-      config::Keeps(configuration.compatibility, config::FormerRule::kOneRoundForPrivateData);
   config.private_data.reconciles = configuration.private_data.reconciliation_enabled;
   config.private_data.logs_purged_keys = configuration.private_data.logs_purged_keys;
   config.private_data.pull_margin_blocks = configuration.private_data.btl_pull_margin_blocks;
@@ -56,7 +53,7 @@ ChaincodeSupportConfig ToChaincodeSupportConfig(const config::Configuration& con
   // Intervals of more than 68 years would overflow the clock.
   config.chaincodes.stream.keepalive =
       std::chrono::seconds(std::min<std::uint64_t>(configuration.chaincode_keepalive_seconds, INT32_MAX));
-  config.endorsing.time_window = config::ProposalTimeWindow(configuration);
+  config.endorsing.time_window = configuration.authentication_time_window;
   config.endorsing.refuses_expired = configuration.has_expiration_check;
   const config::SystemChaincodeKeys& system = configuration.system_chaincodes;
   config.endorsing.system_chaincodes = {.lifecycle = system.lifecycle,

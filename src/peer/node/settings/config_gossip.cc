@@ -1,7 +1,6 @@
 #include "node/settings/config_gossip.h"
 
 #include "channel/gossip_service.h"
-#include "config/levels.h"
 
 namespace grapevine::node {
 namespace {
@@ -44,8 +43,6 @@ channel::GossipConfig ToGossipConfig(const config::Configuration& configuration)
   channel::GossipConfig config;
   FillComm(keys, config.comm);
   FillMembership(keys, config.membership);
-  config.membership.keeps_default_pace =
-      !config::Keeps(configuration.compatibility, config::FormerRule::kSlowHeartbeats);
   config.emitter.propagate_iterations = keys.propagate_iterations;
   config.emitter.max_burst_size = keys.max_burst_messages;
   config.emitter.max_burst_latency = keys.max_burst_latency;

@@ -1,7 +1,5 @@
 #include "node/settings/memory_budget.h"
 
-#include "config/levels.h"
-
 namespace grapevine::node {
 
 namespace {
@@ -18,10 +16,7 @@ std::size_t TotalBudget(const config::Configuration& configuration) {
 }  // namespace
 
 MemoryBudget::MemoryBudget(const config::Configuration& configuration)
-    : total_(TotalBudget(configuration)),
-      storage_megabytes_(configuration.storage_megabytes),
-      largest_request_(config::Keeps(configuration.compatibility, config::FormerRule::kSmallerRequests) ? requests()
-                                                                                                        : total_ / 4) {
+    : total_(TotalBudget(configuration)), storage_megabytes_(configuration.storage_megabytes) {
   if (storage_megabytes_ == config::Configuration().storage_megabytes) {
     storage_megabytes_ = std::clamp<std::uint64_t>(total_ / 8 >> 20, 1, storage_megabytes_);
   }

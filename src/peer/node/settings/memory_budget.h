@@ -23,7 +23,7 @@ class MemoryBudget {
   // Returns the memory for large requests.
   std::size_t requests() const { return total_ / 8; }
   // Returns the size of the largest request, which is received alone. The peer holds at least three copies of it.
-  std::size_t largest_request() const { return largest_request_; }
+  std::size_t largest_request() const { return total_ / 4; }
   // Returns the memory for the copies, results and responses of the calls in progress.
   std::size_t calls() const { return total_ / 4; }
   // Returns the bound on a queue or cache that has `usual` bytes in a budget of kUsualBytes or more.
@@ -37,7 +37,6 @@ class MemoryBudget {
  private:
   std::size_t total_;
   std::uint64_t storage_megabytes_;
-  std::size_t largest_request_;
 };
 
 }  // namespace grapevine::node

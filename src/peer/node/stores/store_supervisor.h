@@ -1,4 +1,4 @@
-// The one place to which a peer's stores report errors (docs/operate/operations.md#disk-errors-and-damage).
+// The one place to which a peer's stores report errors (docs/operate/recovery.md#disk-errors-and-damage).
 //
 // Damage is repaired. After any other error the store is probed with a synced write until one succeeds, so an idle peer
 // recovers, too.

@@ -4,11 +4,9 @@
 #include <utility>
 
 #include "config/access_table.h"
-#include "config/levels.h"
 #include "http/host_name.h"
 #include "msp/signer.h"
 #include "rpc/socket.h"
-#include "runtime/configuration_file.h"
 
 namespace grapevine::runtime {
 
@@ -109,18 +107,14 @@ Result<void> Orderer::ListenForAdmins() {
                 "TLS, or listen on 127.0.0.1",
                 address);
   }
-  // Up to release 0.4, requests from web pages were served like any other.
-  const bool ignores_origin = config::Keeps(ReadVariable(ReadProcessEnvironment(), config::kLevelVariable),
-                                            config::FormerRule::kOrdererIgnoresOrigin);
   static constexpr config::Listener kListener = config::Listener::kOrdererAdmin;
-  const auto serve = [this, is_secure, ignores_origin](base::HttpRequest request, HttpServer::Respond respond) {
+  const auto serve = [this, is_secure](base::HttpRequest request, HttpServer::Respond respond) {
     if (!is_secure && AsksForBlockUnderForeignName(request)) {
       respond(RefuseForeignName());
       return base::Handle();
     }
     // A path without a row gets the answer for an unknown one.
     if (config::FindAccessRule(kListener, request.path) == nullptr) request.path.clear();
-    if (ignores_origin) request.headers.erase("origin");
     return participation_->Serve(request, std::move(respond));
   };
   auto admin = HttpServer::Listen(host_.loop,

@@ -50,7 +50,7 @@ struct GatewayConfig {
   // peer.gateway.dialTimeout: a peer or orderer whose dial has timed out gets so long to connect, for later calls.
   base::Duration long_dial_timeout = 0s;
   // peer.gateway.broadcastTimeout: for one orderer to answer; then the next one is asked.
-  base::Duration broadcast_timeout = 10s;
+  base::Duration broadcast_timeout = 30s;
   endorsement::Admission* admission = nullptr;  // borrowed; null: calls begin at once
 };
 

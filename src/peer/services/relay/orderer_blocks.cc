@@ -1,6 +1,5 @@
 #include "services/relay/orderer_blocks.h"
 
-#include <set>
 #include <utility>
 
 #include "delivery/run_source.h"
@@ -16,11 +15,6 @@ constexpr char kDeliver[] = "/orderer.AtomicBroadcast/Deliver";
 // The size of the responses that are kept for peers that come a little later than the first.
 constexpr std::size_t kMaxSharedBytes = 64UL << 20;
 
-struct RelayVerdict {
-  base::Result<base::WallTime> allowed;
-  std::string msp_without_roles{};  // It is set if the caller is served only because it may be a peer.
-};
-
 bool HasMspRole(const msp::ChannelConfig& config, const msp::Identity& identity, ::common::MSPRole::MSPRoleType type) {
   ::common::MSPRole role;
   role.set_msp_identifier(identity.msp_id());
@@ -31,22 +25,21 @@ bool HasMspRole(const msp::ChannelConfig& config, const msp::Identity& identity,
 }
 
 // Runs on a worker.
-RelayVerdict CheckRelayReader(const CheckReader& check, const msp::ChannelConfig& config,
-                              const msp::SignedData& request, bool requires_roles) {
-  const auto reader = check(config, config.in_maintenance() ? "/Channel/Orderer/Readers" : "/Channel/Readers", request);
-  if (!reader) return {reader};
+base::Result<base::WallTime> CheckRelayReader(const CheckReader& check, const msp::ChannelConfig& config,
+                                              const msp::SignedData& request) {
+  auto reader = check(config, config.in_maintenance() ? "/Channel/Orderer/Readers" : "/Channel/Readers", request);
+  if (!reader) return reader;
   const auto identity = validation::DeserializeKnown(config.msp_manager(), request.identity);
   const auto has_role = [&](auto type) { return identity && HasMspRole(config, **identity, type); };
-  if (has_role(::common::MSPRole::PEER) || has_role(::common::MSPRole::ORDERER)) return {reader};
+  if (has_role(::common::MSPRole::PEER) || has_role(::common::MSPRole::ORDERER)) return reader;
   const std::string policy = endorsement::PolicyOf(config, "event/Block");
   const auto client = check(config, policy, request);
-  if (client) return {reader};
+  if (client) return reader;
   const msp::Msp* const own = identity ? config.msp_manager().Find((*identity)->msp_id()) : nullptr;
   const bool may_be_peer = own != nullptr && !own->has_node_ous() && !own->is_idemix();
-  if (may_be_peer && !requires_roles) return {reader, own->id()};
-  return {base::Wrap(client.error(), "channel {}: a member of {} {}, and event/Block needs {}", config.channel_id(),
-                     own == nullptr ? "an unknown MSP" : own->id(),
-                     may_be_peer ? "counts as a client, because that MSP has no NodeOUs" : "is not a peer", policy)};
+  return base::Wrap(client.error(), "channel {}: a member of {} {}, and event/Block needs {}", config.channel_id(),
+                    own == nullptr ? "an unknown MSP" : own->id(),
+                    may_be_peer ? "counts as a client, because that MSP has no NodeOUs" : "is not a peer", policy);
 }
 
 }  // namespace
@@ -69,33 +62,20 @@ class OrdererBlocks::Source final : public delivery::RunSource {
                            Done<base::WallTime> done) override {
     return service_.environment_.workers.Run(
         base::WorkKind::kVerify,
-        [check = service_.check_, config = channel_.config(), requires_roles = service_.requires_roles_,
+        [check = service_.check_, config = channel_.config(),
          request =
              msp::SignedData{
                  .data = std::move(message), .identity = std::move(identity), .signature = std::move(signature)}] {
-          return CheckRelayReader(check, *config, request, requires_roles);
+          return CheckRelayReader(check, *config, request);
         },
-        [this, done = std::move(done)](RelayVerdict verdict) mutable {
-          if (!verdict.msp_without_roles.empty()) WarnOfMissingRoles(verdict.msp_without_roles);
-          done(std::move(verdict.allowed));
-        });
+        std::move(done));
   }
   std::uint64_t config_sequence() const override { return channel_.config()->sequence(); }
   bool is_supplied() const override { return channel_.is_supplied(); }
 
  private:
-  void WarnOfMissingRoles(const std::string& msp_id) {
-    if (!warned_of_.insert(msp_id).second) return;
-    service_.environment_.log.Warn(
-        "channel {}: the relay gives blocks to a member of {} that event/Block refuses, because that MSP has no "
-        "NodeOUs to tell peers from clients: enable them, or set grapevine.relay.enabled to false; level 0.7 "
-        "refuses it",
-        channel_.config()->channel_id(), msp_id);
-  }
-
   OrdererBlocks& service_;
   OrderedChannel& channel_;
-  std::set<std::string> warned_of_;  // MSP ids
 };
 
 OrdererBlocks::OrdererBlocks(const base::Environment& environment, base::Server& server,

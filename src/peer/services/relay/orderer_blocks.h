@@ -37,9 +37,6 @@ class OrdererBlocks {
   void AddChannel(const std::string& name, OrderedChannel& channel);
   // Stops serving a channel. Its readers get NOT_FOUND.
   void RemoveChannel(const std::string& name);
-  // An identity of an MSP without NodeOUs may be a peer, so it is served with a warning. After this call it counts as a
-  // client.
-  void RequireRoles() { requires_roles_ = true; }
   // Tells all clients SERVICE_UNAVAILABLE for as long as this object and the server live. Call it before the server
   // shuts down.
   void Stop() { streams_.Stop(); }
@@ -49,7 +46,6 @@ class OrdererBlocks {
 
   base::Environment environment_;
   const CheckReader check_;
-  bool requires_roles_ = false;
   BlockResponses responses_;
   std::map<std::string, std::unique_ptr<Source>> sources_;
   delivery::DeliverStreams streams_;

@@ -1,4 +1,4 @@
-// A backup of blocks is restored to `ledgersData/chains/chains` (docs/operate/operations.md#backup). In a shared folder
+// A backup of blocks is restored to `ledgersData/chains/chains` (docs/operate/backup.md). In a shared folder
 // that path is the Fabric peer's, and the node's blocks are in its subfolder.
 #pragma once
 

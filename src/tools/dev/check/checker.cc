@@ -7,7 +7,6 @@
 #include "crypto/hash.h"
 #include "dev/check/mistakes.h"
 #include "dev/check/private_leaks.h"
-#include "dev/compatibility.h"
 #include "os/processors.h"
 #include "os/remove_folder.h"
 
@@ -374,18 +373,19 @@ void Checker::AwaitChecks() {
   }
 }
 
-int Checker::Summarize(bool is_strict, const std::vector<std::string>& more_kinds) {
-  std::vector<std::string> kinds = StrictKinds(KeepsRule(config::FormerRule::kFewerStrictKinds));
-  kinds.insert(kinds.end(), more_kinds.begin(), more_kinds.end());
-  if (std::ranges::count(more_kinds, std::string(kAllKinds)) > 0) kinds = WarningKinds();
+int Checker::Summarize(bool is_strict, const std::vector<std::string>& failing_kinds) {
+  const bool fails_on_all = is_strict || std::ranges::count(failing_kinds, std::string(kAllKinds)) > 0;
+  const std::vector<std::string> kinds = fails_on_all ? WarningKinds() : failing_kinds;
   const Findings& findings = reporter_.findings();
   world_.terminal << summary_.Lines() << findings.Lines() << std::flush;
   const int status = summary_.Status(findings, is_strict, kinds);
   if (status != kStrictStatus) return status;
-  world_.Say(findings.HasAnyOf(kinds)
-                 ? "--strict fails on these warnings: correct them, or list KIND:FUNCTION or KIND:FILE:LINE under "
-                   "the chaincode's `accept` in grapevine-dev.yaml"
-                 : "--strict fails because nothing was checked");
+  world_.Say(
+      findings.HasAnyOf(kinds)
+          ? fmt::format("{} fails on these warnings: correct them, or list KIND:FUNCTION or KIND:FILE:LINE under "
+                        "the chaincode's `accept` in grapevine-dev.yaml",
+                        is_strict ? "--strict" : "--fail-on")
+          : "--strict fails because nothing was checked");
   return status;
 }
 

@@ -51,8 +51,9 @@ class Checker {
   void NoteRestore() { risks_.Restart(); }
   // Runs the loop until all checks have ended or the waiter is interrupted.
   void AwaitChecks();
-  // Writes the summary, and returns the exit status. `more_kinds` fail a strict run besides the usual ones.
-  int Summarize(bool is_strict, const std::vector<std::string>& more_kinds);
+  // Writes the summary, and returns the exit status. Warnings of `failing_kinds` fail the run, and all fail a strict
+  // one.
+  int Summarize(bool is_strict, const std::vector<std::string>& failing_kinds);
 
  private:
   struct Code {

@@ -41,17 +41,6 @@ std::vector<std::string> WarningKinds() {
           kFindingNames.begin() + std::to_underlying(FindingKind::kNotDeterministic)};
 }
 
-// These lists never grow, so that an upgrade fails no project that passed. Users ask for a new kind with --fail-on.
-std::vector<std::string> StrictKinds(bool as_release_02) {
-  std::vector<std::string> kinds = {"read-after-write", "private-data-in-block", "dropped-write",   "dropped-event",
-                                    "late-request",     "ignored-limit",         "cut-query",       "query-from-memory",
-                                    "hot-key",          "phantom-read",          "unrepeated-query"};
-  if (as_release_02) return kinds;
-  kinds.insert(kinds.end(), {"reads-clock", "reads-random", "opens-connection", "missing-file", "ignored-error",
-                             "fails-at-one-peer", "stuck"});
-  return kinds;
-}
-
 // A client may put the name of the contract before that of the function.
 bool Findings::IsAccepted(FindingKind kind, const std::string& chaincode, const std::string& function) const {
   const std::string name = NameOfFinding(kind);

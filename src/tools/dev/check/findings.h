@@ -71,8 +71,6 @@ const char* NameOfFinding(FindingKind kind);
 base::Result<void> CheckAcceptance(const std::string& entry);
 // Returns the names of the kinds that are warnings.
 std::vector<std::string> WarningKinds();
-// Returns the names of the kinds that fail --strict, in release 0.2 or since 0.3.
-std::vector<std::string> StrictKinds(bool as_release_02 = false);
 
 class Findings {
  public:

@@ -41,13 +41,13 @@ std::string Summary::Lines() const {
 int Summary::Status(const Findings& findings, bool is_strict, const std::vector<std::string>& failing_kinds) const {
   const auto fails_on = [&](FindingKind kind) {
     const std::string name = NameOfFinding(kind);
-    return is_strict && std::ranges::count(failing_kinds, name) > 0 && findings.HasAnyOf({name});
+    return std::ranges::count(failing_kinds, name) > 0 && findings.HasAnyOf({name});
   };
   if (Count(Verdict::Kind::kNotDeterministic) > 0 || fails_on(FindingKind::kSharedField))
     return kNotDeterministicStatus;
   if (Count(Verdict::Kind::kNotChecked) > 0) return kNotCheckedStatus;
   if (findings.has_refusals() || std::ranges::any_of(kBuildKinds, fails_on)) return kRefusedStatus;
-  return is_strict && (counts_.empty() || findings.HasAnyOf(failing_kinds)) ? kStrictStatus : 0;
+  return (is_strict && counts_.empty()) || findings.HasAnyOf(failing_kinds) ? kStrictStatus : 0;
 }
 
 }  // namespace grapevine::app::check

@@ -38,9 +38,8 @@ class Summary {
   void Explain(const std::string& call, const std::string& cause) { causes_[call] = cause; }
 
   std::string Lines() const;
-  // A strict run fails without a transaction, and with a warning of one of `failing_kinds`.
-  int Status(const Findings& findings, bool is_strict,
-             const std::vector<std::string>& failing_kinds = StrictKinds()) const;
+  // A run fails with a warning of one of `failing_kinds`, and a strict one also without a transaction.
+  int Status(const Findings& findings, bool is_strict, const std::vector<std::string>& failing_kinds) const;
 
  private:
   std::size_t Count(Verdict::Kind kind) const;

@@ -7,7 +7,6 @@
 
 #include "base/inspection.h"
 #include "client/printable.h"
-#include "dev/compatibility.h"
 #include "dev/dev_files.h"
 #include "endorsement/proposal.h"
 #include "validation/system_chaincodes.h"
@@ -44,7 +43,7 @@ void BuildGate::Admit(const base::Bytes& signed_proposal, Decided decided) {
   if (!proposal || !validation::FindSystemName(proposal->chaincode).name.empty() ||
       std::ranges::any_of(exempt_, exempts))
     return decided({});
-  if (!waits || KeepsRule(config::FormerRule::kOldCodeDuringBuild)) return decided(Decide(proposal->chaincode));
+  if (!waits) return decided(Decide(proposal->chaincode));
   if (waiting_.size() == kMaxWaiting)
     return decided({base::StatusCode::kUnavailable, "too many calls wait for a chaincode's build: try again", {}});
   const bool is_unbuilt = std::ranges::any_of(chaincodes_, &DevChaincode::has_changed);

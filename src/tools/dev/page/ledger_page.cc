@@ -13,7 +13,6 @@
 #include "client/printable.h"
 #include "config/access_table.h"
 #include "dev/calls/shown_text.h"
-#include "dev/compatibility.h"
 #include "dev/page/ledger_views.h"
 #include "dev/page/page_call.h"
 #include "dev/page/parameter_names.h"
@@ -262,8 +261,6 @@ void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRou
 }
 
 void GuardLogSpec(const DevWorld& world, const PageAccess& access, runtime::OperationsSources& sources) {
-  // Up to release 0.4 the route had only the rules of any peer.
-  if (KeepsRule(config::FormerRule::kOpenLogSpec)) return;
   const auto handler = std::make_shared<runtime::OperationsHandler>(world.waiter.loop(), sources);
   sources.routes["PUT /logspec"] = [&world, access, handler](HttpRequest request, RespondToPage respond) {
     // Scripts may reach a peer by its name in /etc/hosts. Browsers may not, and they send Origin with every PUT.

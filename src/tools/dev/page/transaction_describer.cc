@@ -10,7 +10,6 @@
 #include "client/printable.h"
 #include "client/remote_ledger.h"
 #include "dev/calls/shown_text.h"
-#include "dev/compatibility.h"
 #include "host/transaction_decoder.h"
 #include "msp/serialized_identity.h"
 #include "state/read_check.h"
@@ -88,8 +87,7 @@ json TransactionDescriber::Summarize(const validation::Transaction& transaction,
     summary += ShownValue(arguments[i], max_bytes);
   }
   const json definition = DecodeDefinition(transaction);
-  const bool has_title = !definition.is_null() && !KeepsRule(config::FormerRule::kEscapedDefinitions);
-  row["summary"] = has_title ? ShownValue(DefinitionTitle(definition), max_bytes) : summary;
+  row["summary"] = definition.is_null() ? summary : ShownValue(DefinitionTitle(definition), max_bytes);
   if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
     row["eventName"] = ShownValue(event->name, max_bytes);
     row["eventPayload"] = ShownValue(event->payload, max_bytes);
@@ -296,7 +294,7 @@ const std::string& TransactionDescriber::NameOf(ByteView identity) {
 }
 
 std::string TransactionDescriber::Shown(ByteView value, bool is_protobuf) const {
-  if (is_protobuf && !KeepsRule(config::FormerRule::kEscapedDefinitions)) return UndecodedText(value);
+  if (is_protobuf) return UndecodedText(value);
   return ShownValue(value, ledger_.bounds.detail_value_bytes);
 }
 
