@@ -29,6 +29,7 @@ target_link_libraries(grapevine_golden_folder PUBLIC grapevine_validation nlohma
 target_include_directories(grapevine_golden_folder PUBLIC ${GRAPEVINE_TEST_ROOTS})
 
 grapevine_test(base DEPENDS base simulation LABELS unit)
+grapevine_test(encoding DEPENDS encoding LABELS unit)
 grapevine_test(view DEPENDS view LABELS unit)
 grapevine_test(wire DEPENDS wire crypto LABELS unit)
 grapevine_test(crypto DEPENDS crypto LIBRARIES OpenSSL::Crypto LABELS unit)

@@ -139,6 +139,8 @@ echo '*' > lib/all/.gitignore
 touch passwords .env .env.local lib/{chaincode.jar,a.js,a.js.map,tls.pem,wallet/admin.id,cjs/b.js,all/data.json}
 echo '//registry.invalid/:_authToken=secret' > .npmrc
 expect 0 'ignored: lib/tls.pem, lib/wallet/admin.id, passwords.The package [^:]*secrets: .env, .env.local, .npmrc;' jar=. --dry-run
+printf '# secrets\rpasswords\r' > .grapevineignore
+expect 1 "grapevineignore': its lines end with CR alone" jar=. --dry-run
 echo '!.env' > .grapevineignore
 # shellcheck disable=SC2016
 echo '//registry.invalid/:_authToken=${TOKEN}' > .npmrc

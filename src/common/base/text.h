@@ -1,4 +1,4 @@
-// Text files as editors and shells save them. Pure functions.
+// Explains why a reader refuses a text that looks right in an editor. Pure functions.
 #pragma once
 
 #include <string>
@@ -6,12 +6,13 @@
 
 namespace grapevine::base {
 
-// UTF-8 without a byte-order mark. A text in UTF-16, as PowerShell writes it, is known by its mark; any other is taken
-// as it is. Lines that only carriage returns end, as of old Macs, end with line feeds.
-std::string DecodeText(std::string text);
+// Tells whether a text has several lines, which only carriage returns separate. A reader of lines must refuse such a
+// text, because it would take all of it for one line, which may be a comment.
+bool HasOnlyCarriageReturns(std::string_view text);
+inline constexpr char kOnlyCarriageReturns[] = "its lines end with CR alone; save it with LF or CRLF";
 
-// What an editor does not show, or copying has added, and YAML does not take, up to and with `line` (from 1 on): ";
-// line 3 is indented with a tab, ..."; empty if there is nothing.
+// Returns what YAML does not take although it looks right, up to and with `line` (from 1 on), such as "; line 3 is
+// indented with a tab, ...". The result is empty if there is nothing.
 std::string FindInvisibleCause(std::string_view text, int line);
 
 }  // namespace grapevine::base

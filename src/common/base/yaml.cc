@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/json_escapes.h"
 #include "base/text.h"
 
 namespace grapevine::base {
@@ -65,7 +64,8 @@ class Merger {
 }  // namespace
 
 YamlDocument LoadYaml(const std::string& text) {
-  YamlDocument document{.root = YAML::Load(JsonAsYaml(DecodeText(text))), .repeated = {}};
+  if (HasOnlyCarriageReturns(text)) throw YAML::ParserException(YAML::Mark(), kOnlyCarriageReturns);
+  YamlDocument document{.root = YAML::Load(text), .repeated = {}};
   Merger(document).Take(document.root);
   return document;
 }

@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "base/ascii.h"
-#include "base/json_escapes.h"
+#include "base/text.h"
 
 namespace grapevine::base {
 namespace {
@@ -237,7 +237,8 @@ void YamlNode::Fail(const std::string& problem) const {
 }
 
 YamlNode ParseYamlTree(const std::string& utf8) {
-  std::istringstream stream(JsonAsYaml(utf8));
+  if (HasOnlyCarriageReturns(utf8)) throw YamlError(1, kOnlyCarriageReturns);
+  std::istringstream stream(utf8);
   TreeBuilder builder;
   YAML::Parser(stream).HandleNextDocument(builder);
   return builder.TakeRoot();

@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "base/base64.h"
-#include "base/text.h"
 #include "common/common.pb.h"
 #include "msp/block.h"
 
@@ -23,6 +22,7 @@ struct FileKind {
 constexpr FileKind kFileKinds[] = {
     {"{",
      "it is JSON: `configtxlator proto_encode --type common.Block --input FILE --output BLOCK` makes a block of it"},
+    {"\xef\xbb\xbf", "it is a text with a byte-order mark, not the block itself"},
     {"<", "it is a web page or another text with <tags>, not the block itself"},
     {"-----BEGIN", "it is PEM, as certificates and keys are"},
     {"\x1f\x8b"sv, "it is compressed: `gunzip` unpacks it"},
@@ -74,12 +74,11 @@ std::string DescribeTransaction(base::ByteView bytes) {
 }  // namespace
 
 std::string DescribeNonConfigBlock(base::ByteView bytes) {
-  const std::string text = base::DecodeText(std::string(bytes));
-  if (text.find_first_not_of(" \t\r\n") == std::string::npos) {
+  if (bytes.find_first_not_of(" \t\r\n") == base::ByteView::npos) {
     return fmt::format("it is empty, as after a download that failed: {}", kFetch);
   }
   for (const FileKind& kind : kFileKinds) {
-    if (text.starts_with(kind.begin)) return kind.description;
+    if (bytes.starts_with(kind.begin)) return kind.description;
   }
   if (std::string copy = DescribeCopy(bytes); !copy.empty()) return copy;
   if (std::string transaction = DescribeTransaction(bytes); !transaction.empty()) return transaction;

@@ -71,11 +71,25 @@ std::string Reasons(const MspFolder& folder, const std::string& subfolder) {
   return reasons.empty() ? "" : fmt::format(" ({})", fmt::join(reasons, "; "));
 }
 
+// Refuses PEM that is only saved in the wrong way. Skipping such a revocation list would admit revoked certificates.
+// The search for the private key explains the files of the keystore.
+Result<void> CheckPemEncodings(const MspFolder& folder) {
+  for (const auto& [subfolder, files] : folder) {
+    if (subfolder == "keystore") continue;
+    for (const auto& [name, content] : files) {
+      const std::string problem = DescribeMisencodedPem(content);
+      if (!problem.empty()) return Fail(ErrorCode::kInvalid, "{}: {}", CleanPath(subfolder + "/" + name), problem);
+    }
+  }
+  return {};
+}
+
 class FolderReader {
  public:
   FolderReader(const MspFolder& folder, const std::string& msp_id) : folder_(folder) { config_.set_name(msp_id); }
 
   Result<::msp::FabricMSPConfig> Read() {
+    if (auto checked = CheckPemEncodings(folder_); !checked) return std::unexpected(checked.error());
     CopyCertificates("cacerts", *config_.mutable_root_certs());
     if (config_.root_certs().empty() && !broken_) {
       return Fail(ErrorCode::kInvalid, "cacerts: there is no PEM file; expected the organisation's root certificate{}",

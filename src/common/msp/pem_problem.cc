@@ -1,5 +1,6 @@
 #include "msp/pem_problem.h"
 
+#include "base/text.h"
 #include "msp/der.h"
 #include "msp/pem.h"
 
@@ -26,7 +27,18 @@ std::string DescribeBrokenBlock(base::ByteView text) {
 
 }  // namespace
 
+std::string DescribeMisencodedPem(base::ByteView text) {
+  std::string narrow(text);
+  std::erase(narrow, '\0');  // UTF-16 has a zero byte beside each ASCII character.
+  if (!Has(narrow, kBeginMark) || DecodePem(text)) return {};
+  if (text.starts_with("\xef\xbb\xbf") || text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
+    return "it begins with a byte-order mark; save it as UTF-8 without one";
+  }
+  return base::HasOnlyCarriageReturns(text) ? base::kOnlyCarriageReturns : "";
+}
+
 std::string DescribeNonPem(base::ByteView text) {
+  if (std::string problem = DescribeMisencodedPem(text); !problem.empty()) return problem;
   if (text.find_first_not_of(kBlanks) == base::ByteView::npos) return "it is empty";
   if (IsDerElement(text)) return "it is DER: `openssl x509 -inform der -in FILE` makes PEM of a certificate";
   if (Has(text, kBeginMark)) return DescribeBrokenBlock(text);

@@ -10,6 +10,10 @@ namespace grapevine::msp {
 // Describes a text in which DecodePem finds nothing: "it is DER: `openssl x509 -inform der -in FILE` makes PEM of it".
 std::string DescribeNonPem(base::ByteView text);
 
+// Describes PEM that DecodePem cannot read because of a byte-order mark or its line ends. The result is empty for any
+// other text.
+std::string DescribeMisencodedPem(base::ByteView text);
+
 // Whether a block of a type that ends in `type_end` is in the text: "CERTIFICATE", "PRIVATE KEY".
 bool HasPem(base::ByteView text, base::ByteView type_end);
 

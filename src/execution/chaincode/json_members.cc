@@ -6,6 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/characters.h"
+#include "encoding/decode.h"
+
 namespace grapevine::chaincode {
 namespace {
 
@@ -91,6 +94,15 @@ class PackageJsonBuilder final : public nlohmann::json_sax<nlohmann::ordered_jso
 };
 
 }  // namespace
+
+std::string DecodeJson(base::ByteView file) {
+  const std::string text = encoding::DecodeText(std::string(file));
+  std::string valid;
+  for (base::ByteView rest = text, before = rest; !rest.empty(); before = rest) {
+    valid += base::TakeCharacter(rest) ? before.substr(0, before.size() - rest.size()) : "\ufffd";
+  }
+  return valid;
+}
 
 base::Result<nlohmann::ordered_json> ParsePackageJson(base::ByteView file) {
   PackageJsonBuilder builder;

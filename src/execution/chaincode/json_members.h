@@ -5,21 +5,12 @@
 #include <nlohmann/json.hpp>
 
 #include "base/bytes.h"
-#include "base/characters.h"
 #include "base/result.h"
-#include "base/text.h"
 
 namespace grapevine::chaincode {
 
 // Decodes a file for the parser. Bytes that are no UTF-8, as from a Windows code page, become U+FFFD.
-inline std::string DecodeJson(base::ByteView file) {
-  const std::string text = base::DecodeText(std::string(file));
-  std::string valid;
-  for (base::ByteView rest = text, before = rest; !rest.empty(); before = rest) {
-    valid += base::TakeCharacter(rest) ? before.substr(0, before.size() - rest.size()) : "\ufffd";
-  }
-  return valid;
-}
+std::string DecodeJson(base::ByteView file);
 
 // Deeper values are left out. They have no meaning, and copying them would overflow the stack.
 inline constexpr int kMaxPackageJsonDepth = 64;

@@ -19,6 +19,7 @@
 #include "config/address.h"
 #include "config/source.h"
 #include "config/value.h"
+#include "encoding/decode.h"
 #include "operations/log_output.h"
 #include "operations/log_spec.h"
 #include "os/read_file.h"
@@ -181,7 +182,7 @@ void ChooseDataFolder(config::Configuration& configuration) {
 }
 
 base::Result<config::SettingInputs> ReadSettingInputs(const std::string& file, const ProcessEnvironment& process) {
-  const auto text = ReadFile(file, "the configuration");
+  const auto text = encoding::DecodeFile(ReadFile(file, "the configuration"));
   if (!text) return std::unexpected(text.error());
   auto values = config::ReadCoreYaml(*text);
   if (!values) return base::Wrap(values.error(), "'{}'", file);

@@ -10,9 +10,9 @@
 #include <system_error>
 #include <utility>
 
-#include "base/text.h"
 #include "config/access_table.h"
 #include "database/storage_memory.h"
+#include "encoding/decode.h"
 #include "launching/service_package.h"
 #include "msp/endorsing_signer.h"
 #include "msp/pem.h"
@@ -165,7 +165,7 @@ Result<std::string> ReadDeclaredPackage(const config::DeclaredChaincode& declare
 Result<std::string> ReadDeclaredAuthorities(const std::string& path) {
   auto content = ReadDeclaredFile(path, "caCertsFile");
   if (!content) return content;
-  const std::vector<std::string> texts = {base::DecodeText(std::move(*content))};
+  const std::vector<std::string> texts = {encoding::DecodeText(std::move(*content))};
   if (const auto trust = rpc::TlsTrust::FromPem(texts); !trust)
     return base::Wrap(trust.error(), "caCertsFile '{}'", path);
   return texts.front();

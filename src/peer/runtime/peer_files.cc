@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/text.h"
+#include "encoding/decode.h"
 #include "msp/certificate.h"
 #include "msp/pem_problem.h"
 #include "os/read_file.h"
@@ -86,7 +86,7 @@ class Reader {
       return Error(kFolder, path, "the peer has no identity", "set it to the folder with signcerts, keystore, cacerts");
     }
     std::vector<UnreadFile> unread;
-    auto folder = ReadMspFolder(path, &unread);
+    auto folder = encoding::DecodeFolder(ReadMspFolder(path, &unread));
     if (!folder) return Error(kFolder, path, folder.error().message, kWantedFolder);
     if (folder->empty()) return Error(kFolder, path, DescribeOtherFolder(path), kWantedFolder);
     reading_.files.msp = std::move(*folder);
@@ -109,6 +109,7 @@ class Reader {
       return Error("peer.BCCSP.SW.FileKeyStore.KeyStore", path, keys.error().message,
                    "it must be the folder with the private key");
     }
+    for (auto& [name, key] : *keys) key = encoding::DecodeText(std::move(key));
     reading_.files.msp[kKeys] = std::move(*keys);
     for (UnreadFile& file : unread_keys) unread.push_back({kKeys, std::move(file.path), std::move(file.reason)});
   }
@@ -171,8 +172,7 @@ class Reader {
         continue;
       }
       std::string problem;
-      auto text = ReadFile(entry.ca_certs_file, "caCertsFile");
-      if (text) *text = base::DecodeText(std::move(*text));
+      auto text = encoding::DecodeFile(ReadFile(entry.ca_certs_file, "caCertsFile"));
       if (!text) {
         problem = text.error().message;
       } else if (const auto trust = rpc::TlsTrust::FromPem({*text}); !trust) {
@@ -252,7 +252,7 @@ class Reader {
       return std::nullopt;
     }
     auto text = ReadFile(path, purpose);
-    if (text) return base::DecodeText(std::move(*text));
+    if (text) return encoding::DecodeText(std::move(*text));
     Error(key, path, text.error().message, "it must be " + wanted);
     return std::nullopt;
   }

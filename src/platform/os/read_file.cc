@@ -13,8 +13,6 @@
 #include <system_error>
 #include <utility>
 
-#include "base/text.h"
-
 namespace grapevine::runtime {
 
 namespace fs = std::filesystem;
@@ -34,9 +32,7 @@ std::optional<base::Result<std::string>> ReadTextIfFile(const fs::path& path) {
     return base::Fail(ErrorCode::kExhausted, "'{}' is too long for a certificate or key: {} bytes", path.string(),
                       size);
   }
-  auto text = ReadFile(path.string(), "MSP file");
-  if (text) *text = base::DecodeText(std::move(*text));
-  return text;
+  return ReadFile(path.string(), "MSP file");
 }
 
 // What config.yaml names and the subfolders do not have.

@@ -23,7 +23,7 @@ struct UnreadFile {
   std::string reason;  // with the path
 };
 
-// The text files in a folder by name, as DecodeText gives them; its folders, pipes, sockets and links that lead nowhere
+// The text files in a folder by name, not yet decoded; its folders, pipes, sockets and links that lead nowhere
 // are nobody's certificates. A file that cannot be read is added to `unread`. kNotFound if there is no such folder.
 base::Result<std::map<std::string, std::string>> ReadTextFiles(const std::string& folder,
                                                                std::vector<UnreadFile>& unread);

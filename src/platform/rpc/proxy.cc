@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
+#include "base/escaping.h"
 #include "rpc/socket.h"
 #include "rpc/status_mapping.h"
 
@@ -61,8 +62,9 @@ Result<Proxy> ParseProxy(std::string_view url) {
   if (const std::size_t at = url.rfind('@'); at != std::string_view::npos) {
     const std::string_view user = url.substr(0, at);
     const std::size_t colon = std::min(user.find(':'), user.size());
-    const std::string password = PercentDecode(user.substr(std::min(colon + 1, user.size())));
-    proxy.authorization = "Basic " + base::EncodePaddedBase64(PercentDecode(user.substr(0, colon)) + ":" + password);
+    const std::string password = base::PercentDecode(user.substr(std::min(colon + 1, user.size())));
+    proxy.authorization =
+        "Basic " + base::EncodePaddedBase64(base::PercentDecode(user.substr(0, colon)) + ":" + password);
     url.remove_prefix(at + 1);
   }
   proxy.endpoint = url;

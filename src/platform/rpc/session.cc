@@ -57,7 +57,7 @@ struct StatusFields {
   StatusFields(const Status& status, std::size_t max_bytes) : StatusFields(Shorten(status, max_bytes)) {}
   explicit StatusFields(const Status& status)
       : code(std::to_string(static_cast<int>(status.code))),
-        message(PercentEncode(status.message)),
+        message(EncodeStatusMessage(status.message)),
         details(EncodeBase64(status.details)) {}
   void AddTo(FieldList& fields) const {
     fields.Add("grpc-status", code);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "base/escaping.h"
 #include "base/unseen_call.h"
 
 namespace grapevine::rpc {
@@ -51,41 +52,23 @@ Status StatusOfTrailers(ByteView code, ByteView message, ByteView details) {
   const int value = base::ParseNumber<int>(code).value_or(-1);
   const bool known = value >= 0 && value <= static_cast<int>(StatusCode::kUnauthenticated);
   if (!known) {
-    return {.code = StatusCode::kUnknown,
-            .message = fmt::format("unknown grpc-status '{}': {}", PercentEncode(code), PercentDecode(message)),
-            .details = std::string(details)};
+    return {
+        .code = StatusCode::kUnknown,
+        .message = fmt::format("unknown grpc-status '{}': {}", EncodeStatusMessage(code), base::PercentDecode(message)),
+        .details = std::string(details)};
   }
   Status status{
-      .code = static_cast<StatusCode>(value), .message = PercentDecode(message), .details = std::string(details)};
+      .code = static_cast<StatusCode>(value), .message = base::PercentDecode(message), .details = std::string(details)};
   if (base::IsUnseen(status)) status.details.clear();  // A server that answers has seen the call.
   return status;
 }
 
-std::string PercentEncode(ByteView text) {
-  std::string encoded;
-  encoded.reserve(text.size());
-  constexpr ByteView kDigits = "0123456789ABCDEF";
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto c = static_cast<unsigned char>(text[i]);
-    const bool is_outer_space = c == ' ' && (i == 0 || i + 1 == text.size());  // RFC 9113, 8.2.1, forbids it.
-    if (c >= ' ' && c <= '~' && c != '%' && !is_outer_space) {
-      encoded += text[i];
-    } else {
-      encoded += {'%', kDigits[c / 16], kDigits[c % 16]};
-    }
-  }
+std::string EncodeStatusMessage(ByteView text) {
+  std::string encoded = base::PercentEncode(text, R"( !"#$&'()*+,-./:;<=>?@[\]^_`{|}~)");
+  // RFC 9113, 8.2.1, forbids a space at either end of a header's value.
+  if (encoded.starts_with(' ')) encoded.replace(0, 1, "%20");
+  if (encoded.ends_with(' ')) encoded.replace(encoded.size() - 1, 1, "%20");
   return encoded;
-}
-
-std::string PercentDecode(ByteView text) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const std::string byte = text[i] == '%' ? base::FromHex(text.substr(i + 1, 2)).value_or("") : "";
-    decoded += byte.empty() ? text[i] : byte.front();
-    if (!byte.empty()) i += 2;
-  }
-  return decoded;
 }
 
 }  // namespace grapevine::rpc

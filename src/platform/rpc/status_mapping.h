@@ -16,9 +16,7 @@ base::Status StatusOfHttp(int http_status);
 // `grpc-status` and what belongs to it. A code that gRPC does not know becomes kUnknown.
 base::Status StatusOfTrailers(base::ByteView code, base::ByteView message, base::ByteView details);
 
-// `grpc-message` on the wire: everything but printable ASCII, and '%', as %XX. Decoding never fails: what is not an
-// escape stays.
-std::string PercentEncode(base::ByteView text);
-std::string PercentDecode(base::ByteView text);
+// Returns `grpc-message` as it is on the wire: '%' and everything but printable ASCII become %XX.
+std::string EncodeStatusMessage(base::ByteView text);
 
 }  // namespace grapevine::rpc

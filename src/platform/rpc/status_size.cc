@@ -130,7 +130,7 @@ std::size_t HeaderBytesOf(const Status& status) {
   constexpr std::size_t kCodeDigits = 2;
   std::size_t bytes = kOverhead + ByteView("grpc-status").size() + kCodeDigits;
   if (!status.message.empty()) {
-    bytes += kOverhead + ByteView("grpc-message").size() + PercentEncode(status.message).size();
+    bytes += kOverhead + ByteView("grpc-message").size() + EncodeStatusMessage(status.message).size();
   }
   if (!status.details.empty()) {
     bytes += kOverhead + ByteView("grpc-status-details-bin").size() + Base64Bytes(status.details.size());

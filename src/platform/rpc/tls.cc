@@ -28,11 +28,13 @@ std::string TextOf(const BioPtr& memory) {
   return std::string(text, static_cast<std::size_t>(size));
 }
 
+bool IsPemInOneLine(ByteView text) { return text.contains("-----BEGIN ") && base::HasOnlyCarriageReturns(text); }
+
 // All certificates of a PEM text; other PEM blocks are passed over.
 Result<X509StackPtr> ReadCertificates(ByteView pem) {
   ERR_clear_error();
-  const std::string decoded = base::DecodeText(std::string(pem));
-  const BioPtr text = OpenText(decoded);
+  if (IsPemInOneLine(pem)) return Fail(ErrorCode::kInvalid, "{}", base::kOnlyCarriageReturns);
+  const BioPtr text = OpenText(pem);
   X509StackPtr certificates(crypto::Required(sk_X509_new_null()));
   while (X509* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) {
     crypto::Required(sk_X509_push(certificates.get(), certificate));
@@ -104,8 +106,10 @@ Result<std::shared_ptr<const TlsIdentity>> TlsIdentity::FromPem(ByteView certifi
   native->chain = std::move(*chain);
 
   ERR_clear_error();
-  const std::string decoded = base::DecodeText(std::string(private_key));
-  const BioPtr text = OpenText(decoded);
+  if (IsPemInOneLine(private_key)) {
+    return Fail(ErrorCode::kInvalid, "TLS private key: {}", base::kOnlyCarriageReturns);
+  }
+  const BioPtr text = OpenText(private_key);
   native->key.reset(PEM_read_bio_PrivateKey(text.get(), nullptr, NoPassPhrase, nullptr));
   if (!native->key) {
     return Fail(ErrorCode::kInvalid, "TLS private key: not an unencrypted PEM private key: {}", TakeOpenSslError());

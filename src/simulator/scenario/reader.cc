@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "encoding/decode.h"
 #include "scenario/event_reader.h"
 #include "scenario/figures.h"
 #include "scenario/history_check.h"
@@ -351,7 +352,7 @@ auto Reading(const std::string& name, const std::string& text, Read read) -> bas
 }  // namespace
 
 bool IsCoreYaml(const std::string& text) {
-  const auto is_core = [&] { return HasCoreSections(base::ParseYamlTree(base::DecodeText(text))); };
+  const auto is_core = [&] { return HasCoreSections(base::ParseYamlTree(encoding::DecodeText(text))); };
   return text.size() <= Limits().file_bytes && Reading("", text, is_core).value_or(false);
 }
 
@@ -362,8 +363,9 @@ base::Result<Scenario> ReadScenario(const std::string& text, const std::string& 
     return base::Fail(ErrorCode::kInvalid, "{}: larger than {} bytes, so that it can hardly be a scenario", name,
                       limits.file_bytes);
   }
-  return Reading(name, text, [&] {
-    const base::YamlNode root = base::ParseYamlTree(base::DecodeText(text));
+  const std::string decoded = encoding::DecodeText(text);
+  return Reading(name, decoded, [&] {
+    const base::YamlNode root = base::ParseYamlTree(decoded);
     if (!root.is_map()) throw base::YamlError(1, "is not a scenario: it needs keys, as organizations: {org1: 5}");
     Scenario scenario = ScenarioReader(limits, load).Read(root);
     scenario.name = name;

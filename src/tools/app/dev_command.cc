@@ -7,6 +7,7 @@
 #include "app/init_command.h"
 #include "app/subcommands.h"
 #include "base/duration.h"
+#include "base/escaping.h"
 #include "client/printable.h"
 #include "dev/check/findings.h"
 #include "dev/coverage.h"
@@ -30,12 +31,6 @@ struct DevArguments {
   DevUserRequest user;
 };
 
-std::string ShellWord(const std::string& text) {
-  std::string word = "'";
-  for (const char letter : text) word += letter == '\'' ? std::string("'\\''") : std::string(1, letter);
-  return word + "'";
-}
-
 Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out) {
   const auto network = FindRunningNetwork(arguments.options.wishes.folder);
   if (!network) return std::unexpected(network.error());
@@ -44,7 +39,7 @@ Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out)
   nlohmann::json object;
   for (const auto& [name, value] : VariablesOf(network->layout, network->plan, **organization)) {
     object[name] = value;
-    if (!arguments.json) fmt::print(out, "export {}={}\n", name, ShellWord(value));
+    if (!arguments.json) fmt::print(out, "export {}={}\n", name, base::QuoteForShell(value));
   }
   if (arguments.json) fmt::print(out, "{}\n", PrintableJson(object));
   return {};
@@ -184,7 +179,7 @@ Result<void> MakeNewProject(const NewProjectOptions& options, std::ostream& out)
   fmt::print(out,
              "Wrote the chaincode `assets` and its test. Next:\n\n  cd {}\n  {} test\n  grapevine dev --chaincode "
              "assets=. --couchdb\n",
-             IsDevName(options.folder) ? options.folder : Printable(ShellWord(options.folder)),
+             IsDevName(options.folder) ? options.folder : Printable(base::QuoteForShell(options.folder)),
              options.language == "go" ? "go" : "npm");
   return {};
 }

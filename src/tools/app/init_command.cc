@@ -16,6 +16,7 @@
 #include "client/printable.h"
 #include "dev/dev_files.h"
 #include "dev/plan_file.h"
+#include "encoding/decode.h"
 #include "os/read_file.h"
 #include "project/find_network.h"
 #include "project/plan_text.h"
@@ -38,8 +39,10 @@ base::Result<std::string> ReadProjectFile(const std::filesystem::path& root, con
     return base::Fail(base::ErrorCode::kInvalid, "{}: is larger than {} MB; is it the right file?", path,
                       kMaxYamlBytes >> 20);
   }
-  auto text = runtime::ReadFile(root / path, "a file of the project");
-  if (text) *text = base::DecodeText(std::move(*text));
+  auto text = encoding::DecodeFile(runtime::ReadFile(root / path, "a file of the project"));
+  if (text && base::HasOnlyCarriageReturns(*text)) {
+    return base::Fail(base::ErrorCode::kInvalid, "{}: {}", path, base::kOnlyCarriageReturns);
+  }
   return text;
 }
 

@@ -17,6 +17,7 @@
 #include "app/text_table.h"
 #include "base/ascii.h"
 #include "client/printable.h"
+#include "encoding/decode.h"
 #include "os/processors.h"
 #include "os/read_file.h"
 #include "scenario/event_kinds.h"
@@ -64,7 +65,9 @@ using ScenarioText = std::function<std::string(std::uint64_t seed)>;
 
 // Returns a reader for the files that a scenario names. Their paths are relative to `folder`.
 scenario::LoadFile CoreFilesIn(const std::filesystem::path& folder) {
-  return [folder](const std::string& path) { return runtime::ReadFile((folder / path).string(), "the core.yaml"); };
+  return [folder](const std::string& path) {
+    return encoding::DecodeFile(runtime::ReadFile((folder / path).string(), "the core.yaml"));
+  };
 }
 
 // Returns the scenario that tries one core.yaml. It has the absolute path, so that it can be saved in any folder.

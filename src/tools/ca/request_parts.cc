@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/bytes.h"
+#include "base/escaping.h"
 
 namespace grapevine::ca {
 namespace {
@@ -20,17 +21,11 @@ std::string_view TakeUntil(std::string_view& text, char separator) {
 
 // `plus` is what a plus sign stands for.
 std::optional<std::string> Unescape(std::string_view text, char plus) {
-  std::string plain;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      plain += text[i] == '+' ? plus : text[i];
-      continue;
-    }
-    const auto byte = base::FromHex(text.substr(i + 1, 2));
-    if (!byte || byte->empty()) return std::nullopt;
-    plain += *byte;
-    i += 2;
-  }
+  std::string escaped(text);
+  std::ranges::replace(escaped, '+', plus);
+  std::string plain = base::PercentDecode(escaped);
+  // Every percent sign must begin an escape, which is two bytes longer than what it stands for.
+  if (plain.size() + 2 * static_cast<std::size_t>(std::ranges::count(text, '%')) != text.size()) return std::nullopt;
   return plain;
 }
 
@@ -61,15 +56,7 @@ std::string Target::Argument(const std::string& key) const {
   return found == query.end() ? std::string() : found->second;
 }
 
-std::string EscapeName(std::string_view name) {
-  std::string escaped;
-  for (const char c : name) {
-    const bool is_plain =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || std::string_view("0123456789-_.~$&+=:@").contains(c);
-    escaped += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return escaped;
-}
+std::string EscapeName(std::string_view name) { return base::PercentEncode(name, "-_.~$&+=:@"); }
 
 struct Fields::Document {
   nlohmann::json root;

@@ -1,6 +1,7 @@
 #include "ca/times.h"
 
-#include <algorithm>
+#include <google/protobuf/util/time_util.h>
+
 #include <cstdint>
 #include <string>
 
@@ -8,44 +9,15 @@
 #include "base/duration.h"
 
 namespace grapevine::ca {
-namespace {
-
-// A 0 in the pattern stands for any digit.
-bool HasShape(std::string_view text, std::string_view pattern) {
-  return std::ranges::equal(text, pattern,
-                            [](char c, char wanted) { return wanted == '0' ? c >= '0' && c <= '9' : c == wanted; });
-}
-
-unsigned DigitsAt(std::string_view text, std::size_t position, std::size_t count = 2) {
-  return base::ParseNumber<unsigned>(text.substr(position, count)).value_or(0);
-}
-
-std::optional<std::chrono::minutes> ParseHourAndMinute(std::string_view text) {
-  if (!HasShape(text, "00:00") || DigitsAt(text, 0) > 23 || DigitsAt(text, 3) > 59) return std::nullopt;
-  return std::chrono::hours(DigitsAt(text, 0)) + std::chrono::minutes(DigitsAt(text, 3));
-}
-
-}  // namespace
 
 std::optional<Time> ParseRfc3339(std::string_view text) {
-  constexpr std::string_view kShape = "0000-00-00T00:00:00";
-  if (!HasShape(text.substr(0, kShape.size()), kShape)) return std::nullopt;
-  const std::chrono::year_month_day date(std::chrono::year(static_cast<int>(DigitsAt(text, 0, 4))),
-                                         std::chrono::month(DigitsAt(text, 5)), std::chrono::day(DigitsAt(text, 8)));
-  const auto minutes = ParseHourAndMinute(text.substr(11, 5));
-  if (!date.ok() || !minutes || DigitsAt(text, 17) > 59) return std::nullopt;
-  const Time local = std::chrono::sys_days(date) + *minutes + std::chrono::seconds(DigitsAt(text, 17));
-  std::string_view zone = text.substr(kShape.size());
-  if (zone.starts_with('.')) {
-    const std::size_t end = zone.find_first_not_of("0123456789", 1);
-    if (end == 1 || end == std::string_view::npos) return std::nullopt;
-    zone.remove_prefix(end);
-  }
-  if (zone == "Z") return local;
-  if (!zone.starts_with('+') && !zone.starts_with('-')) return std::nullopt;
-  const auto offset = ParseHourAndMinute(zone.substr(1));
-  if (!offset) return std::nullopt;
-  return zone.starts_with('+') ? local - *offset : local + *offset;
+  const auto year = base::ParseNumber<int>(text.substr(0, 4));
+  if (!year || text.contains('\0')) return std::nullopt;
+  // Protobuf ends the program if an offset moves the time out of the years 1 to 9999.
+  if ((*year <= 1 || *year == 9999) && !text.ends_with('Z')) return std::nullopt;
+  google::protobuf::Timestamp time;
+  if (!google::protobuf::util::TimeUtil::FromString(std::string(text), &time)) return std::nullopt;
+  return Time(std::chrono::seconds(time.seconds()));
 }
 
 std::optional<Time> ParseTimeFilter(std::string_view text, Time now) {

@@ -4,6 +4,7 @@
 
 #include "client/grpc_target.h"
 #include "crypto/hash.h"
+#include "encoding/decode.h"
 #include "os/read_file.h"
 
 namespace grapevine::app {
@@ -13,17 +14,19 @@ using base::Result;
 namespace {
 
 Result<rpc::TlsClientConfig> LoadTls(const DialSettings& settings) {
-  const Result<std::string> root = settings.root_file.empty()
-                                       ? settings.root_pem
-                                       : runtime::ReadFile(settings.root_file, "the TLS root certificate");
+  const Result<std::string> root =
+      settings.root_file.empty()
+          ? settings.root_pem
+          : encoding::DecodeFile(runtime::ReadFile(settings.root_file, "the TLS root certificate"));
   if (!root) return std::unexpected(root.error());
   const auto trust = rpc::TlsTrust::FromPem({*root});
   if (!trust) return base::Wrap(trust.error(), "the TLS root certificate '{}'", settings.root_file);
   Result<std::shared_ptr<const rpc::TlsIdentity>> identity = settings.identity;
   if (!settings.certificate_file.empty()) {
-    const auto certificate = runtime::ReadFile(settings.certificate_file, "the TLS client certificate");
+    const auto certificate =
+        encoding::DecodeFile(runtime::ReadFile(settings.certificate_file, "the TLS client certificate"));
     if (!certificate) return std::unexpected(certificate.error());
-    const auto key = runtime::ReadFile(settings.key_file, "the TLS client key");
+    const auto key = encoding::DecodeFile(runtime::ReadFile(settings.key_file, "the TLS client key"));
     if (!key) return std::unexpected(key.error());
     identity = rpc::TlsIdentity::FromPem(*certificate, *key);
     if (!identity) return base::Wrap(identity.error(), "the TLS client certificate '{}'", settings.certificate_file);

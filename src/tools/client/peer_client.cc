@@ -9,6 +9,7 @@
 #include "client/unknown_outcome.h"
 #include "common/common.pb.h"
 #include "discovery/protocol.pb.h"
+#include "encoding/decode.h"
 #include "gateway/gateway.pb.h"
 #include "ledger/varint.h"
 #include "os/read_file.h"
@@ -78,7 +79,7 @@ config::Configuration TokenSettingsOf(const ClientProfile& profile) {
 // A key in a file takes precedence, because the token may belong to a peer whose core.yaml was given only for its
 // address.
 Result<ClientUser> LoadUserOf(const ClientProfile& profile, base::WallTime now) {
-  const auto folder = runtime::ReadMspFolder(profile.msp_folder);
+  const auto folder = encoding::DecodeFolder(runtime::ReadMspFolder(profile.msp_folder));
   if (!folder) return base::Wrap(folder.error(), "the user's MSP folder");
   if (IsBareIdentity(*folder)) {
     auto bare = LoadBareIdentity(*folder, profile.msp_id);

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/ascii.h"
-#include "base/text.h"
 #include "client/user_files.h"
+#include "encoding/decode.h"
 
 namespace grapevine::app {
 
@@ -130,7 +130,7 @@ Result<void> AddSourceFiles(const SourceLayout& layout, PackedFiles& files) {
     auto content = entry ? ReadUserFile(entry->path()) : std::unexpected(entry.error());
     if (!content) return std::unexpected(content.error());
     if (name.starts_with("META-INF/")) {
-      *content = base::DecodeText(std::move(*content));  // Fabric's peers take no byte-order mark
+      *content = encoding::DecodeText(std::move(*content));  // Fabric's peers take no byte-order mark
       if (auto checked = CheckIndexFile(name, *content); !checked) return checked;
     }
     files[name] = std::move(*content);

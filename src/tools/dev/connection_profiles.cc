@@ -5,7 +5,7 @@
 #include <ranges>
 
 #include "base/ascii.h"
-#include "base/text.h"
+#include "encoding/decode.h"
 #include "project/project_files.h"
 #include "project/texts.h"
 #include "project/yaml_tree.h"
@@ -179,7 +179,7 @@ base::Result<void> RenewProfiles(const DevLayout& layout, const DevPlan& plan, c
     if (auto inside = CheckInside(layout, path); !inside) return inside;
     const auto old = ReadPlainFile(path, "a connection profile");
     if (!old) return base::Wrap(old.error(), "{}", profile.place);
-    ProfileRenewal renewal{layout, plan, keys, profile.to, base::DecodeText(*old)};
+    ProfileRenewal renewal{layout, plan, keys, profile.to, encoding::DecodeText(*old)};
     const auto now = project::ReadYaml(*old, profile.to, [&](const base::YamlNode& root) { return renewal.Run(root); });
     if (!now) return std::unexpected(now.error());
     for (const int line : renewal.unfilled)

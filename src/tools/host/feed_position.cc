@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/ascii.h"
-#include "base/text.h"
 #include "client/printable.h"
+#include "encoding/decode.h"
 #include "ledger/chain_start.h"
 #include "os/posix_files.h"
 #include "os/read_file.h"
@@ -37,7 +37,7 @@ Result<std::optional<FeedPosition>> ReadFeedPosition(const std::string& path, co
   const auto content = runtime::ReadFile(path, "the position in the channel");
   if (!content && content.error().code == ErrorCode::kNotFound) return std::nullopt;
   if (!content) return std::unexpected(content.error());
-  const auto entries = nlohmann::json::parse(base::DecodeText(*content), nullptr, false);
+  const auto entries = nlohmann::json::parse(encoding::DecodeText(*content), nullptr, false);
   const auto text = [&](const char* name) {
     const auto found = entries.is_object() ? entries.find(name) : entries.end();
     return found != entries.end() && found->is_string() ? found->get<std::string>() : std::string();

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "base/ascii.h"
-#include "base/json_escapes.h"
 #include "project/project_files.h"
 #include "project/yaml_tree.h"
 
@@ -220,8 +219,7 @@ base::Result<FoundNetwork> ReadFablo(const std::string& text, const std::string&
     if (file.ends_with(".json") && base::Trim(line).starts_with("//"))
       return base::Fail(base::ErrorCode::kInvalid, "{}:{}: JSON has no comments; remove this line", file, number);
   }
-  return ReadYaml(base::JoinEscapedSurrogates(text), file,
-                  [&](const YamlNode& root) { return FabloReader(file).Read(root); });
+  return ReadYaml(text, file, [&](const YamlNode& root) { return FabloReader(file).Read(root); });
 }
 
 }  // namespace grapevine::app::project

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "client/printable.h"
+#include "encoding/decode.h"
 
 namespace grapevine::app::project {
 
@@ -13,7 +14,7 @@ base::Result<YamlNode> ReadYamlTree(const std::string& text, const std::string& 
     return base::Fail(ErrorCode::kInvalid, "{}: is larger than {} MB; is it the right file?", file,
                       kMaxYamlBytes >> 20);
   }
-  const std::string decoded = base::DecodeText(text);
+  const std::string decoded = encoding::DecodeText(text);
   try {
     return base::ParseYamlTree(decoded);
   } catch (const YamlError& error) {

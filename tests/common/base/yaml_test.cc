@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "base/yaml_tree.h"
+
 namespace grapevine::base {
 namespace {
 
@@ -48,6 +50,11 @@ TEST(LoadYaml, OnlyKeysWithValuesCanBeMerged) {
 }
 
 // Each node is taken once: 10^9 values otherwise.
+TEST(LoadYaml, LinesThatEndWithCarriageReturnsAreNotTakenForOneComment) {
+  EXPECT_THROW(LoadYaml("# settings\ra: 1\r"), YAML::Exception);
+  EXPECT_THROW(ParseYamlTree("# settings\ra: 1\r"), YamlError);
+}
+
 TEST(LoadYaml, AliasesOfAliasesCostNothing) {
   std::string text = "a0: &a0 {x: 1}\n";
   for (int i = 1; i < 10; ++i) {

@@ -177,6 +177,20 @@ TEST(MspFolder, FilesThatAreNotPemAreSkippedWithAWarning) {
   EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("cacerts/README")));
 }
 
+TEST(MspFolder, ARevocationListThatIsSavedInAnotherWayIsNotSkipped) {
+  const std::string list = "-----BEGIN X509 CRL-----\nMIIB\n-----END X509 CRL-----\n";
+  MspFolder folder = ReadFixtureMspFolder(kPeer);
+  std::string& file = folder["crls"]["a.pem"] = list;
+  std::ranges::replace(file, '\n', '\r');
+  EXPECT_THAT(Error(folder), HasSubstr("crls/a.pem: its lines end with CR alone"));
+  // The library for gossip alone passes files on without decoding them.
+  file = "\xef\xbb\xbf" + list;
+  EXPECT_THAT(Error(folder), HasSubstr("crls/a.pem: it begins with a byte-order mark"));
+  file = "\xff\xfe";
+  for (const char c : list) file += {c, '\0'};
+  EXPECT_THAT(Error(folder), HasSubstr("crls/a.pem: it begins with a byte-order mark"));
+}
+
 TEST(MspFolder, ConfigFileNamesOrganizationalUnits) {
   MspFolder folder = ReadFixtureMspFolder(kPeer);
   std::string& config = folder[""]["config.yaml"];

@@ -92,7 +92,9 @@ TEST(StatusSize, DamagedDetailsAndTinyLimitsStillGiveAStatusThatFits) {
   EXPECT_EQ(Shorten(whole, 0), (Status{StatusCode::kAborted, {}, {}}));
 }
 
-TEST(StatusSize, AHeaderValueNeitherBeginsNorEndsWithASpace) { EXPECT_EQ(PercentEncode(" a ü "), "%20a %C3%BC%20"); }
+TEST(StatusSize, AHeaderValueNeitherBeginsNorEndsWithASpace) {
+  EXPECT_EQ(EncodeStatusMessage(" a ü "), "%20a %C3%BC%20");
+}
 
 class LongStatusAgainst : public OracleTest {};
 INSTANTIATE_TEST_SUITE_P(Grpc, LongStatusAgainst, ::testing::Values("cpp", "go"), OracleName);

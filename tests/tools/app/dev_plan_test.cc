@@ -240,7 +240,7 @@ TEST_F(DevPlanTest, AProjectsProfileKeepsAllButItsCertificatesPathsAndAddresses)
 TEST_F(DevPlanTest, APlaceholderInAProfileGetsTheCertificateOrAWarning) {
   const std::string yaml = "organizations: [{msp_id: A, folder: a.test, peers: [p]}]\nprofiles: [p.yaml]";
   for (const char* profile :
-       {R"({"a": "\ud83d\ude00\ud83d\ude00", "peers": {"p": {"tlsCACerts": {"pem": "${PEM}"}}}})",
+       {R"({"a": "\u00e9\u00e9", "peers": {"p": {"tlsCACerts": {"pem": "${PEM}"}}}})",
         R"(peers: {p: {tlsCACerts: {pem: "PEM"}}})", "peers:\n p:\n  tlsCACerts:\n   pem: |\n     ${PEM}\nb: 1"}) {
     Put("p.yaml", profile);
     EXPECT_THAT(Write(yaml), ::testing::HasSubstr("is renewed"));
@@ -252,10 +252,10 @@ TEST_F(DevPlanTest, APlaceholderInAProfileGetsTheCertificateOrAWarning) {
   EXPECT_THAT(Write(yaml), ::testing::StartsWith("Warning: p.yaml:1: `pem` is no certificate"));
 }
 
-TEST_F(DevPlanTest, SurrogatesAreEscapesOnlyInJson) {
-  EXPECT_THAT(base::ParseYamlTree(R"(["\"\uD83D\ude00", "\\ud83d", "\ud83d\u0041\ude00"])").Texts(),
-              ::testing::ElementsAre("\"\U0001f600", R"(\ud83d)", "\ufffdA\ufffd"));
-  EXPECT_THAT(base::ParseYamlTree(R"(['"\ud83d\ude00"'])").Texts(), ::testing::ElementsAre(R"("\ud83d\ude00")"));
+TEST_F(DevPlanTest, AProfileWithEscapedSurrogatesIsRefusedWithTheRemedy) {
+  Put("p.json", R"({"a": "\ud83d\ude00"})");
+  EXPECT_THAT(Write("organizations: [{msp_id: A, folder: a.test, peers: [p]}]\nprofiles: [p.json]"),
+              ::testing::HasSubstr("write the character itself"));
 }
 
 TEST_F(DevPlanTest, TheApplicationsFolderGetsLinksAndLosesNothing) {

@@ -24,13 +24,11 @@ using ::testing::IsEmpty;
 
 TEST(IgnoreRulesTest, PatternsMeanWhatTheyMeanToGit) {
   const std::tuple<const char*, const char*, bool> cases[] = {
-      {"*.out", "a/b.out", true}, {"/b", "a/b", false},         {"/b", "b", true},
-      {"a/b", "x/a/b", false},    {"a/*", "a/b", true},         {"a/*/c", "a/b/b/c", false},
-      {"a/**/c", "a/c", true},    {"a/**/c", "a/b/b/c", true},  {"**/b/c", "b/c", true},
-      {"a/**", "a", false},       {"a/**", "a/b/c", true},      {"b/", "b", false},
-      {"*\n!b", "b", false},      {"!b\n*", "b", true},         {"#b", "#b", false},
-      {"\\#b", "#b", true},       {"\\!b", "!b", true},         {"b  \r\n", "b", true},
-      {"b\\ ", "b ", true},       {"\xEF\xBB\xBFz", "z", true}, {"[a-c]?", "b1", true},
+      {"*.out", "a/b.out", true}, {"/b", "a/b", false},         {"/b", "b", true},       {"a/b", "x/a/b", false},
+      {"a/*", "a/b", true},       {"a/*/c", "a/b/b/c", false},  {"a/**/c", "a/c", true}, {"a/**/c", "a/b/b/c", true},
+      {"**/b/c", "b/c", true},    {"a/**", "a", false},         {"a/**", "a/b/c", true}, {"b/", "b", false},
+      {"*\n!b", "b", false},      {"!b\n*", "b", true},         {"#b", "#b", false},     {"\\#b", "#b", true},
+      {"\\!b", "!b", true},       {"b  \r\n", "b", true},       {"b\\ ", "b ", true},    {"[a-c]?", "b1", true},
       {"*", ".b", true},          {"\n/\n!\n \n!/", "b", false}};
   for (const auto& [text, path, is_excluded] : cases) {
     IgnoreRules rules;
@@ -66,6 +64,12 @@ class SourceFilesTest : public ::testing::Test {
   SourceFiles files_{
       {.reads = [](const std::string&) {}, .written = [this](const SourceWrite& write) { changes_.Written(write); }}};
 };
+
+TEST_F(SourceFilesTest, AnIgnoreFileMayHaveAByteOrderMark) {
+  Put(".gitignore", "\xef\xbb\xbfx");
+  Put(".grapevineignore", std::string("\xff\xfey\0", 4));
+  EXPECT_EQ(ReadIgnoreFiles(root_), "x\ny");
+}
 
 TEST_F(SourceFilesTest, EveryFileCountsUnlessItIsIgnored) {
   Put(".git/HEAD");

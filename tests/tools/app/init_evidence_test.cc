@@ -155,7 +155,7 @@ TEST(InitEvidence, CryptogensNamesAndFablosReleasesCount) {
                 {"root_name: root.mill.bakery.test", "tls_names: [peer0.lan]"});
   ExpectWritten({{"fablo-config.json", R"({"$schema": "/download/1.0.0/", "global": {"fabricVersion": "3.0.0"},
     "orgs": [{"organization": {"name": "A", "domain": "a.test"}, "peer": {"instances": 1}}],
-    "channels": [{"name": "c", "orgs": [{"name": "A", "peers": ["peer0"]}]}], "hooks": {"a": "\ud83d\ude00"},
+    "channels": [{"name": "c", "orgs": [{"name": "A", "peers": ["peer0"]}]}],
     "chaincodes": [{"name": "k", "channel": "c", "initRequired": true}]})"}},
                 {"name: k\n", "!affiliations", "!init_required"});
 }

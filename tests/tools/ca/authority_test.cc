@@ -414,11 +414,13 @@ TEST(CaRequests, HaveTimesInSeveralForms) {
   using namespace std::chrono_literals;
   const Time noon = std::chrono::sys_days(std::chrono::February / 28 / 2026) + 12h;
   EXPECT_EQ(ParseRfc3339("2026-02-28T13:30:00.123+01:30"), noon);
+  EXPECT_EQ(ParseRfc3339("0001-01-01T00:00:00Z"), std::chrono::sys_days(std::chrono::January / 1 / 1));
   EXPECT_EQ(ParseTimeFilter("2026-02-28", {}), noon - 12h);
   EXPECT_EQ(ParseTimeFilter("-30d", noon), noon - 720h);
   EXPECT_EQ(ParseTimeFilter("+1h30m", noon), noon + 90min);
-  for (const char* wrong : {"", "2026-02-29", "2026-02-28T24:00:00Z", "2026-02-28T12:00:00", "2026-02-28T12:00:00.Z",
-                            "-d", "+5", "-99999999999d"}) {
+  for (const char* wrong :
+       {"", "2026-02-29", "2026-02-28T24:00:00Z", "2026-02-28T12:00:00", "2026-02-28T12:00:00.Z", "26-02-28",
+        "0001-01-01T00:00:00+01:00", "9999-12-31T23:59:59-01:00", "-d", "+5", "-99999999999d"}) {
     EXPECT_EQ(ParseTimeFilter(wrong, noon), std::nullopt) << wrong;
   }
 }

@@ -8,6 +8,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/escaping.h"
+
 namespace grapevine::runtime {
 
 using base::ErrorCode;
@@ -123,7 +125,7 @@ class Containers::Slot {
   void Upload() {
     if (plan_->archive.empty()) return Start();
     step_ = all_.client_.Call({.method = "PUT",
-                               .target = "/containers/" + name_ + "/archive?path=" + EscapeArgument(plan_->folder),
+                               .target = "/containers/" + name_ + "/archive?path=" + base::PercentEncode(plan_->folder),
                                .content_type = "application/x-tar",
                                .body = std::exchange(plan_->archive, {})},
                               [this](const Result<std::string>& uploaded) {
@@ -193,7 +195,7 @@ base::Handle Containers::Run(ContainerPlan plan, Ended ended) {
 void Containers::RemoveLeftovers(const std::string& label) {
   if (!std::exchange(needs_listing_, false)) return;
   const std::string filters = nlohmann::json({{"label", {label}}}).dump();
-  listing_ = client_.Call({.method = "GET", .target = "/containers/json?all=1&filters=" + EscapeArgument(filters)},
+  listing_ = client_.Call({.method = "GET", .target = "/containers/json?all=1&filters=" + base::PercentEncode(filters)},
                           [this](const Result<std::string>& listed) {
                             const auto all = nlohmann::json::parse(listed.value_or(""), nullptr, false);
                             needs_listing_ = !all.is_array();
@@ -202,7 +204,7 @@ void Containers::RemoveLeftovers(const std::string& label) {
                             for (const auto& one : all) {
                               if (!one.contains(name) || !one[name].is_string()) continue;
                               const auto path = one[name].get<std::string>();
-                              SlotOf(EscapeArgument(path.substr(path.rfind('/') + 1))).RemoveLeftover();
+                              SlotOf(base::PercentEncode(path.substr(path.rfind('/') + 1))).RemoveLeftover();
                             }
                           });
 }

@@ -9,6 +9,7 @@
 
 #include "base/ascii.h"
 #include "config/value.h"
+#include "encoding/decode.h"
 #include "launching/docker/http_exchange.h"
 #include "os/read_file.h"
 #include "rpc/unix_socket.h"
@@ -27,14 +28,14 @@ constexpr std::size_t kMaxRefusalBytes = 2000;
 
 // Reads the files for each call, so that renewed ones count at once. Blocks on the disk.
 Result<rpc::TlsClientConfig> ReadDockerTls(const config::DockerConfig& config) {
-  const auto authority = ReadFile(config.tls_ca_file, "vm.docker.tls.ca.file");
+  const auto authority = encoding::DecodeFile(ReadFile(config.tls_ca_file, "vm.docker.tls.ca.file"));
   if (!authority) return std::unexpected(authority.error());
   const auto trust = rpc::TlsTrust::FromPem({*authority});
   if (!trust) return base::Wrap(trust.error(), "vm.docker.tls.ca.file '{}'", config.tls_ca_file);
   std::shared_ptr<const rpc::TlsIdentity> identity;
   if (!config.tls_cert_file.empty()) {
-    const auto certificate = ReadFile(config.tls_cert_file, "vm.docker.tls.cert.file");
-    const auto key = ReadFile(config.tls_key_file, "vm.docker.tls.key.file");
+    const auto certificate = encoding::DecodeFile(ReadFile(config.tls_cert_file, "vm.docker.tls.cert.file"));
+    const auto key = encoding::DecodeFile(ReadFile(config.tls_key_file, "vm.docker.tls.key.file"));
     if (!certificate || !key) return std::unexpected(certificate ? key.error() : certificate.error());
     auto read = rpc::TlsIdentity::FromPem(*certificate, *key);
     if (!read) return base::Wrap(read.error(), "vm.docker.tls.cert.file '{}'", config.tls_cert_file);
@@ -71,15 +72,6 @@ Result<DockerEndpoint> ParseDockerEndpoint(const config::DockerConfig& config) {
   auto address = rpc::SplitEndpoint(place);
   if (!address) return std::unexpected(address.error());
   return DockerEndpoint{.socket_path = {}, .address = std::move(*address), .uses_tls = uses_tls};
-}
-
-std::string EscapeArgument(std::string_view value) {
-  std::string escaped;
-  for (const char c : value) {
-    const bool is_plain = std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("-._~").contains(c);
-    escaped += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return escaped;
 }
 
 // Reads the files for TLS, finds the daemon's addresses, connects to one after the other, and exchanges the messages.

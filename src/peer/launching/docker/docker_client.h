@@ -24,8 +24,6 @@ struct DockerEndpoint {
 
 // Accepts unix://PATH, and tcp://, http:// or https:// before HOST[:PORT]. The kInvalid error reads on from the value.
 base::Result<DockerEndpoint> ParseDockerEndpoint(const config::DockerConfig& config);
-// Escapes a value for the query of a URL.
-std::string EscapeArgument(std::string_view value);
 
 struct DockerRequest {
   std::string method;

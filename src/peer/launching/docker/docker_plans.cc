@@ -10,6 +10,7 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
+#include "base/escaping.h"
 #include "crypto/hash.h"
 
 namespace grapevine::runtime {
@@ -82,8 +83,6 @@ std::string ReplaceEach(std::string text, std::string_view from, std::string_vie
   return text;
 }
 
-std::string QuoteForShell(const std::string& word) { return "'" + ReplaceEach(word, "'", R"('\'')") + "'"; }
-
 // Users' text need not be UTF-8.
 std::string DumpSettings(const json& settings) { return settings.dump(-1, ' ', false, json::error_handler_t::replace); }
 
@@ -145,7 +144,7 @@ std::vector<std::string> ChaincodeCommand(const ChaincodeStart& start) {
   if (start.language == ChaincodeLanguage::kJava) {
     return {"/root/chaincode-java/start", "--peerAddress", start.peer_address};
   }
-  return {"/bin/sh", "-c", fmt::format(kNodeStart, QuoteForShell(start.peer_address))};
+  return {"/bin/sh", "-c", fmt::format(kNodeStart, base::QuoteForShell(start.peer_address))};
 }
 
 }  // namespace
@@ -206,7 +205,7 @@ std::string BuilderSettings(const Configuration& configuration, ChaincodeLanguag
   std::string script = language == ChaincodeLanguage::kNode ? kNodeBuild : "./build.sh";
   std::vector<std::string> variables;
   if (language == ChaincodeLanguage::kGolang) {
-    script = fmt::format(kGoBuild, fmt::arg("path", QuoteForShell(go_path.empty() ? "." : go_path)),
+    script = fmt::format(kGoBuild, fmt::arg("path", base::QuoteForShell(go_path.empty() ? "." : go_path)),
                          fmt::arg("flags", configuration.docker.dynamic_link ? "" : kStaticLinking));
     variables = configuration.docker.go_variables;
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/duration.h"
+#include "base/escaping.h"
 
 namespace grapevine::runtime {
 
@@ -39,8 +40,7 @@ ImageBuild::ImageBuild(const ImageBuildParts& parts, std::shared_ptr<const chain
 }
 
 void ImageBuild::Inspect(const std::string& image, std::move_only_function<void(bool)> inspected) {
-  std::string path = EscapeArgument(image);  // the slashes of a name are those of the path
-  for (std::size_t at = path.find("%2F"); at != std::string::npos; at = path.find("%2F", at)) path.replace(at, 3, "/");
+  const std::string path = base::PercentEncode(image, "-._~/");  // the slashes of a name are those of the path
   step_ = parts_.client.Call({.method = "GET", .target = "/images/" + path + "/json", .patience = kInspectionPatience},
                              [this, image, inspected = std::move(inspected)](const Result<std::string>& found) mutable {
                                if (found || found.error().code == ErrorCode::kNotFound)
@@ -74,7 +74,7 @@ void ImageBuild::Pull(const BaseImage& image, base::Task pulled) {
   const bool has_tag = image.name.find(':', image.name.rfind('/') + 1) != std::string::npos;
   CallWithProgress(
       {.method = "POST",
-       .target = "/images/create?fromImage=" + EscapeArgument(image.name) + (has_tag ? "" : "&tag=latest")},
+       .target = "/images/create?fromImage=" + base::PercentEncode(image.name) + (has_tag ? "" : "&tag=latest")},
       [this, &image, pulled = std::move(pulled)](const Result<void>& ended, const DockerProgress& /*said*/) mutable {
         if (ended) return pulled();
         End(base::Wrap(ended.error(), "Docker lacks the image '{}' that {} names, and could not pull it", image.name,
@@ -116,7 +116,7 @@ void ImageBuild::Download() {
   };
   step_ = parts_.client.Call(
       {.method = "GET",
-       .target = "/containers/" + builder_ + "/archive?path=" + EscapeArgument("/chaincode/output/."),
+       .target = "/containers/" + builder_ + "/archive?path=" + base::PercentEncode("/chaincode/output/."),
        .stream = take},
       [this](const Result<std::string>& downloaded) {
         if (!downloaded) return End(base::Wrap(downloaded.error(), "could not download what was compiled"));
@@ -134,7 +134,7 @@ void ImageBuild::Assemble(std::string context) {
   const config::DockerConfig& config = parts_.configuration.docker;
   CallWithProgress({.method = "POST",
                     .target = fmt::format("/build?t={}&networkmode={}&rm=1&forcerm=1{}", image_,
-                                          EscapeArgument(config.host.network_mode), config.pull ? "&pull=1" : ""),
+                                          base::PercentEncode(config.host.network_mode), config.pull ? "&pull=1" : ""),
                     .content_type = "application/x-tar",
                     .body = base::Bytes(std::move(context))},
                    [this](const Result<void>& built, const DockerProgress& progress) {

@@ -11,7 +11,7 @@
 #include "app/subcommands.h"
 #include "base/metrics.h"
 #include "base/random.h"
-#include "base/text.h"
+#include "encoding/decode.h"
 #include "operations/log_output.h"
 #include "os/event_loop.h"
 #include "os/posix_files.h"
@@ -51,10 +51,10 @@ Result<ReplayOrdererOptions> ReadFiles(const Options& options) {
     return std::move(content).value_or("");
   };
   orderer.chain.genesis = base::Bytes(read(options.genesis, "the genesis block"));
-  orderer.tls_certificate = base::DecodeText(read(options.tls_certificate, "the TLS certificate"));
-  orderer.tls_key = base::DecodeText(read(options.tls_key, "the TLS key"));
+  orderer.tls_certificate = encoding::DecodeText(read(options.tls_certificate, "the TLS certificate"));
+  orderer.tls_key = encoding::DecodeText(read(options.tls_key, "the TLS key"));
   for (const std::string& path : options.tls_client_authorities) {
-    if (!path.empty()) orderer.tls_client_authorities.push_back(base::DecodeText(read(path, "the TLS client CA")));
+    if (!path.empty()) orderer.tls_client_authorities.push_back(encoding::DecodeText(read(path, "the TLS client CA")));
   }
   if (failure) return std::unexpected(*failure);
   return orderer;

@@ -14,6 +14,7 @@
 #include "app/deploy/deployment.h"
 #include "app/subcommands.h"
 #include "base/ascii.h"
+#include "base/escaping.h"
 #include "client/chaincode_status.h"
 #include "dev/chaincode_choice.h"
 #include "dev/running_networks.h"
@@ -142,6 +143,7 @@ Result<DeployPeers> ChooseDeployPeers(const DeployOptions& options, const Deploy
   return peers;
 }
 
+// Quotes a word only as far as a shell needs it, so that a policy stays readable.
 std::string QuotedForShell(const std::string& word) {
   const auto has_only = [&](std::string_view others) {
     return std::ranges::all_of(
@@ -149,9 +151,7 @@ std::string QuotedForShell(const std::string& word) {
   };
   if (!word.empty() && has_only("_-+=.,:/@")) return word;
   if (has_only("_-+=.,:/@'() ")) return '"' + word + '"';
-  std::string quoted = "'";
-  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
+  return base::QuoteForShell(word);
 }
 
 // Returns the command with which another organisation approves the same definition.

@@ -16,14 +16,15 @@
 #include "app/peer/go_tool.h"
 #include "app/temporary_folder.h"
 #include "base/ascii.h"
-#include "base/text.h"
 #include "chaincode/package.h"
 #include "client/source_files.h"
 #include "dev/check/package_check.h"
 #include "dev/dev_files.h"
 #include "dev/sources/source_files.h"
+#include "encoding/decode.h"
 #include "launching/posix_processes.h"
 #include "launching/service_package.h"
+#include "project/project_files.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {
@@ -51,7 +52,7 @@ struct PackingRecipe {
 };
 
 std::string SourceTextOf(const std::string& path) {
-  return base::DecodeText(ReadPlainFile(path, "a source").value_or(""));
+  return encoding::DecodeText(ReadPlainFile(path, "a source").value_or(""));
 }
 
 // Returns the language as builder.sh names it, and by the same signs.
@@ -175,12 +176,10 @@ std::string WithoutOutputPatterns(const std::string& patterns) {
 bool IsSecretsFile(const std::filesystem::path& path) {
   const std::string name = path.filename();
   if (name != ".npmrc") return name == ".env" || name.starts_with(".env.");
-  std::istringstream lines(SourceTextOf(path));
-  for (std::string line; std::getline(lines, line);) {
-    // A value such as ${NPM_TOKEN} only names a variable.
-    if ((line.contains("_auth") || line.contains("_password")) && !line.contains("${")) return true;
-  }
-  return false;
+  // npm ends a line at either character. A value such as ${NPM_TOKEN} only names a variable.
+  return std::ranges::any_of(project::SplitAt(SourceTextOf(path), "\r\n"), [](const std::string& line) {
+    return (line.contains("_auth") || line.contains("_password")) && !line.contains("${");
+  });
 }
 
 bool HasPemPrivateKey(std::string_view content) {
@@ -244,12 +243,21 @@ class PackingFilter {
                     NameSomeFiles(secrets_)));
   }
 
+  // Returns why an ignore file was not read. The package would then have files that it must leave out.
+  const std::optional<base::Error>& failure() const { return failure_; }
+
  private:
+  std::string ReadPatterns(const std::string& path) {
+    auto text = ReadIgnoreFile(path);
+    if (!text && !failure_) failure_ = text.error();
+    return std::move(text).value_or("");
+  }
+
   void ReadRules(const std::string& folder) {
-    const std::string git = ReadPlainFile(folder + "/.gitignore", "patterns").value_or("");
+    const std::string git = ReadPatterns(folder + "/.gitignore");
     git_.Add(folder, git);
     git_in_output_.Add(folder, WithoutOutputPatterns(git));
-    const std::string own = ReadPlainFile(folder + "/.grapevineignore", "patterns").value_or("");
+    const std::string own = ReadPatterns(folder + "/.grapevineignore");
     own_.Add(folder, own);
     not_brought_back_.Add(folder, own);
   }
@@ -279,6 +287,7 @@ class PackingFilter {
   IgnoreRules not_brought_back_;  // It excludes whatever no !PATTERN in .grapevineignore names.
   std::set<std::string> ignored_;
   std::set<std::string> secrets_;
+  std::optional<base::Error> failure_;
 };
 
 // `private_keys` gets the names of the packed files that have one.
@@ -290,6 +299,7 @@ Result<PackedFiles> CollectUnignoredFiles(const PackingRecipe& recipe, const Say
   };
   PackedFiles files;
   if (auto added = AddSourceFiles(layout, files); !added) return std::unexpected(added.error());
+  if (const auto& failure = filter.failure()) return std::unexpected(*failure);
   filter.NameOmissions(say);
   std::set<std::string> keys;
   for (const auto& [name, content] : files) {

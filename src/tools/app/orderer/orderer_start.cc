@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/duration.h"
-#include "base/text.h"
+#include "encoding/decode.h"
 #include "operations/log_output.h"
 #include "operations/operations_server.h"
 #include "os/event_loop.h"
@@ -33,9 +33,7 @@ constexpr std::size_t kOrderingWorkers = 2;
 
 Result<std::string> ReadPemSetting(const std::string& path, const char* setting) {
   if (path.empty()) return Fail(ErrorCode::kInvalid, "TLS is on, so give {}", setting);
-  auto content = runtime::ReadFile(path, setting);
-  if (!content) return content;
-  return base::DecodeText(std::move(*content));
+  return encoding::DecodeFile(runtime::ReadFile(path, setting));
 }
 
 // Splits a list as Fabric's orderer takes it from a variable.
@@ -115,7 +113,7 @@ Result<runtime::OrdererOptions> ReadOrdererOptions(const OrdererSettings& settin
     }
     if (*time > base::Duration::zero()) options.block_time = *time;
   }
-  auto folder = runtime::ReadMspFolder(settings.msp_folder);
+  auto folder = encoding::DecodeFolder(runtime::ReadMspFolder(settings.msp_folder));
   if (!folder) return base::Wrap(folder.error(), "--msp (ORDERER_GENERAL_LOCALMSPDIR)");
   options.msp = std::move(*folder);
   if (const auto read = ReadOrdererTls(settings, options); !read) return std::unexpected(read.error());

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/yaml.h"
 #include "client/grpc_target.h"
+#include "encoding/decode.h"
 
 namespace grapevine::app {
 namespace {
@@ -51,7 +52,7 @@ bool ProfilePeers::Names(std::string_view address) const {
 
 base::Result<ProfilePeers> ReadConnectionProfile(std::string text, const std::string& channel,
                                                  const std::string& target) try {
-  text = base::DecodeText(std::move(text));
+  text = encoding::DecodeText(std::move(text));
   const YAML::Node root = base::LoadYaml(text).root;
   auto names = EndorsingPeersOf(root, channel);
   if (!names) return std::unexpected(names.error());

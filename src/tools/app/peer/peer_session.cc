@@ -6,6 +6,7 @@
 #include "base/ascii.h"
 #include "config/source.h"
 #include "config/value.h"
+#include "encoding/decode.h"
 #include "os/read_file.h"
 #include "runtime/peer_files.h"
 
@@ -47,7 +48,7 @@ Result<void> PeerSession::LoadUser() {
     tls.client_cert_file = tls.cert_file;
     tls.client_key_file = tls.key_file;
   }
-  const auto text = runtime::ReadFile(loaded->path, "the configuration");
+  const auto text = encoding::DecodeFile(runtime::ReadFile(loaded->path, "the configuration"));
   auto values = text ? config::ReadCoreYaml(*text) : std::unexpected(text.error());
   if (!values) return std::unexpected(values.error());
   values_ = std::move(*values);

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "base/ascii.h"
-#include "base/text.h"
 #include "client/printable.h"
 #include "client/source_files.h"
 #include "dev/check/clock_script.h"
 #include "dev/dev_files.h"
+#include "encoding/decode.h"
 #include "query/index.h"
 
 namespace grapevine::app::check {
@@ -19,7 +19,7 @@ namespace grapevine::app::check {
 namespace {
 
 std::string TextOrNothing(const std::string& path) {
-  return base::DecodeText(ReadPlainFile(path, "a file").value_or(""));
+  return encoding::DecodeText(ReadPlainFile(path, "a file").value_or(""));
 }
 
 // Returns the rest of each line of a file that begins with `start`.

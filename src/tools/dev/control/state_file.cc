@@ -8,9 +8,9 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
-#include "base/text.h"
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
+#include "encoding/decode.h"
 
 namespace grapevine::app {
 
@@ -224,7 +224,7 @@ std::string NameStateEntry(std::size_t index, std::string_view key) {
 }
 
 Result<StateFile> ParseStateFile(std::string text, const std::string& collection) {
-  text = base::DecodeText(std::move(text));
+  text = encoding::DecodeText(std::move(text));
   // The parser would take a zero byte for the end of the file.
   if (text.contains('\0')) return Fail(ErrorCode::kInvalid, "it has zero bytes: save it as JSON in UTF-8");
   StateFileSplitter file;

@@ -41,8 +41,6 @@ bool MatchesNames(const std::vector<std::string>& parts, const std::vector<std::
 }  // namespace
 
 void IgnoreRules::Add(const std::string& folder, std::string_view text) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   for (std::string& line : PartsBetween(text, '\n')) {
     if (line.ends_with('\r')) line.pop_back();
     while (line.ends_with(' ') && !line.ends_with("\\ ")) line.pop_back();

@@ -10,7 +10,9 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/text.h"
 #include "dev/dev_files.h"
+#include "encoding/decode.h"
 
 namespace grapevine::app {
 
@@ -48,9 +50,15 @@ bool IsOwnOutput(const struct stat& file) {
   });
 }
 
+base::Result<std::string> ReadIgnoreFile(const std::string& path) {
+  std::string text = encoding::DecodeText(ReadPlainFile(path, "patterns").value_or(""));
+  if (!base::HasOnlyCarriageReturns(text)) return text;
+  return base::Fail(base::ErrorCode::kInvalid, "'{}': {}", path, base::kOnlyCarriageReturns);
+}
+
 std::string ReadIgnoreFiles(const std::string& folder) {
-  return ReadPlainFile(folder + "/.gitignore", "patterns").value_or("") + "\n" +
-         ReadPlainFile(folder + "/.grapevineignore", "patterns").value_or("");
+  return ReadIgnoreFile(folder + "/.gitignore").value_or("") + "\n" +
+         ReadIgnoreFile(folder + "/.grapevineignore").value_or("");
 }
 
 void SourceList::Add(std::string_view lines) {

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.h"
 #include "dev/sources/ignore_rules.h"
 
 namespace grapevine::app {
@@ -21,6 +22,9 @@ inline constexpr std::size_t kMaxSourceFiles = 1'000'000;  // folders count, too
 // A larger file counts as changed whenever it is written.
 inline constexpr std::size_t kMaxComparedBytes = std::size_t{8} << 20;
 
+// Returns the text of an ignore file, which is empty if there is none, or kInvalid for its line ends. Blocks on the
+// disk.
+base::Result<std::string> ReadIgnoreFile(const std::string& path);
 // Returns the texts of a folder's .gitignore and .grapevineignore, with a line feed between them. Blocks on the disk.
 std::string ReadIgnoreFiles(const std::string& folder);
 // Returns the repository's folders above `root`, the outermost first; none if their ignore files exclude the root
