@@ -7,9 +7,9 @@
 namespace grapevine::simulation {
 namespace {
 
-NodeNetworkOptions ToNetworkOptions(const MixedOptions& mixed) {
+PeerNetworkOptions ToNetworkOptions(const MixedOptions& mixed) {
   using enum MixedOptions::Leaders;
-  NodeNetworkOptions options{.peers = {mixed.programs.size()}};
+  PeerNetworkOptions options{.peers = {mixed.programs.size()}};
   if (mixed.foreign_peers > 0) options.peers.push_back(mixed.foreign_peers);
   options.adjust = [mixed](std::size_t index, NodePeerOptions& peer) {
     const char program = index < mixed.programs.size() ? mixed.programs[index] : 'g';
@@ -29,7 +29,7 @@ NodeNetworkOptions ToNetworkOptions(const MixedOptions& mixed) {
 }  // namespace
 
 MixedNetwork::MixedNetwork(std::uint64_t seed, const MixedOptions& options)
-    : NodeNetwork(seed, ToNetworkOptions(options)) {
+    : PeerNetwork(seed, ToNetworkOptions(options)) {
   network().Observe([this](const Host& from, const Host& to, const base::Bytes& message, bool) {
     const comm::Arrival head = comm::DescribeMessage(message.view());
     if (head.cargo != comm::Cargo::kPushedBlock) return;

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 
 namespace grapevine::simulation {
 
@@ -34,7 +34,7 @@ struct MixedFigures {
   base::Duration gap{};      // the longest time until any peer that still runs had a block
 };
 
-class MixedNetwork : public NodeNetwork {
+class MixedNetwork : public PeerNetwork {
  public:
   MixedNetwork(std::uint64_t seed, const MixedOptions& options);
   ~MixedNetwork();

@@ -30,7 +30,7 @@
 #include "os/read_file.h"
 #include "os/worker_pool.h"
 #include "runtime/configuration_file.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine {
 namespace {
@@ -240,12 +240,13 @@ class KillTest {
     const auto yaml = WriteCoreYaml(work_, 1, "127.0.0.1:0", "", false, orderer_->address());
     const auto configuration =
         Need(runtime::LoadConfiguration(yaml, {}), "the observer's configuration").reading.configuration;
-    observer_ = Need(runtime::Peer::Open({.loop = loop_, .workers = workers_, .files = files_, .log = log_},
-                                         {.configuration = configuration,
-                                          .files = Need(runtime::LoadPeerFiles(configuration), "the observer's files"),
-                                          .hooks = {},
-                                          .seed = {}}),
-                     "the observer");
+    observer_ =
+        Need(runtime::RealPeer::Open({.loop = loop_, .workers = workers_, .files = files_, .log = log_},
+                                     {.configuration = configuration,
+                                      .files = Need(runtime::ReadValidPeerFiles(configuration), "the observer's files"),
+                                      .hooks = {},
+                                      .seed = {}}),
+             "the observer");
     Need(observer_->Start(), "the observer");
     bool joined = false;
     observer_->JoinChannel(genesis_, [&](base::Result<std::string> channel) {
@@ -296,7 +297,7 @@ class KillTest {
   runtime::WorkerPool workers_{loop_, 2};
   base::Bytes genesis_;
   std::unique_ptr<app::ReplayOrderer> orderer_;
-  std::unique_ptr<runtime::Peer> observer_;
+  std::unique_ptr<runtime::RealPeer> observer_;
   fs::path victim_yaml_;
 };
 

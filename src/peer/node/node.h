@@ -1,5 +1,5 @@
-// The protocol logic of one peer: its gossip and its joined channels. The same code runs in a real peer (runtime::Peer)
-// and in simulations, which differ only in the environment and the parts that they pass in.
+// The protocol logic of one peer: its gossip and its joined channels. The same code runs in a real peer
+// (runtime::RealPeer) and in simulations, which differ only in the environment and the parts that they pass in.
 #pragma once
 
 #include <cstdint>

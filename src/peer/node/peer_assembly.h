@@ -1,6 +1,6 @@
 // The whole peer: its channels, declarations and stores, the node, the services for applications, admission, readiness
 // and draining. It reaches the outside only through interfaces, so `grapevine node start` and the simulator run this
-// same class. Its host, runtime::Peer or simulation::NodePeer, provides the network, the identity, the disk and the
+// same class. Its host, runtime::RealPeer or simulation::NodePeer, provides the network, the identity, the disk and the
 // chaincodes.
 #pragma once
 

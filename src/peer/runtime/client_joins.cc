@@ -6,7 +6,7 @@
 
 #include "follower/follower.h"
 #include "node/node.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::runtime {
 
@@ -21,7 +21,7 @@ constexpr base::Duration kFolderChecked = std::chrono::seconds(2);
 
 }  // namespace
 
-follower::Follower* FindBeginning(Peer& peer, const std::string& channel) {
+follower::Follower* FindBeginning(RealPeer& peer, const std::string& channel) {
   node::ChannelPeer* const joined = peer.node() == nullptr ? nullptr : peer.node()->FindChannel(channel);
   follower::Follower* const follower = joined == nullptr ? nullptr : joined->follower();
   if (follower == nullptr || follower->height() > 0) return nullptr;

@@ -19,17 +19,17 @@ class Follower;
 
 namespace grapevine::runtime {
 
-class Peer;
+class RealPeer;
 
 // The follower of a channel of which nothing is judged yet, and soon something will be: its next growth says that
 // clients are served. Null if there is no such follower.
-follower::Follower* FindBeginning(Peer& peer, const std::string& channel);
+follower::Follower* FindBeginning(RealPeer& peer, const std::string& channel);
 
 // One executor.
 class ClientJoins final : public services::ChannelControl {
  public:
   // `executor` and `peer` are borrowed and must outlive this object.
-  ClientJoins(base::Executor& executor, Peer& peer, base::Logger log)
+  ClientJoins(base::Executor& executor, RealPeer& peer, base::Logger log)
       : executor_(executor), peer_(peer), log_(std::move(log)), resets_(peer, log_) {}
 
   // See ResetWatch.
@@ -56,7 +56,7 @@ class ClientJoins final : public services::ChannelControl {
   void WaitUntilServed(const std::string& channel, Done done);
 
   base::Executor& executor_;
-  Peer& peer_;
+  RealPeer& peer_;
   const base::Logger log_;
   ResetWatch resets_;
   std::string joining_snapshot_;

@@ -9,7 +9,7 @@
 #include "launching/service_package.h"
 #include "node/channels/declarations.h"
 #include "os/read_file.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 #include "storage/left_out_channels.h"
 #include "storage/takeover/fabric_needs.h"
 #include "storage/takeover/fabric_snapshots.h"
@@ -73,7 +73,7 @@ config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::
   return findings;
 }
 
-std::vector<node::UnmetNeed> ListUnmetNeeds(Peer& peer) {
+std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer) {
   if (peer.chaincodes() == nullptr || peer.node() == nullptr) return {};
   node::NeedsByChannel channels;
   // The approval of a declared package may be in a channel that does not run, or in blocks that one still lacks.

@@ -12,7 +12,7 @@
 
 namespace grapevine::runtime {
 
-class Peer;
+class RealPeer;
 
 // A service manager runs `node check` before each start and waits only briefly, so it searches at most this much.
 inline constexpr std::uint64_t kMaxSearchedBlockBytes = std::uint64_t{512} << 20;
@@ -28,6 +28,6 @@ config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::
                                          std::uint64_t max_searched_bytes = kMaxSearchedBlockBytes);
 
 // Returns the list of a running peer. Call it on the peer's executor.
-std::vector<node::UnmetNeed> ListUnmetNeeds(Peer& peer);
+std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer);
 
 }  // namespace grapevine::runtime

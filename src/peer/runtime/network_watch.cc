@@ -247,7 +247,7 @@ class NetworkWatch::Look {
   }
 
   const NetworkWatch& watch_;
-  Peer& peer_;
+  RealPeer& peer_;
   const base::SteadyTime begin_;
   view::Record record_;
   bool is_first_ = true;  // what is so at the first look is no news
@@ -262,7 +262,7 @@ class NetworkWatch::Look {
   base::Handle next_;
 };
 
-NetworkWatch::NetworkWatch(base::Executor& executor, Peer& peer, const LogOutput& log, std::string version,
+NetworkWatch::NetworkWatch(base::Executor& executor, RealPeer& peer, const LogOutput& log, std::string version,
                            NetworkWatchConfig config)
     : executor_(executor), peer_(peer), log_(log), version_(std::move(version)), config_(config) {}
 NetworkWatch::~NetworkWatch() = default;

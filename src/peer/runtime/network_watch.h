@@ -11,7 +11,7 @@
 
 #include "base/executor.h"
 #include "operations/log_output.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 #include "view/record.h"
 
 namespace grapevine::runtime {
@@ -30,7 +30,7 @@ struct NetworkWatchConfig {
 // Looks only while a client asks, and costs nothing else. One executor, the peer's; what it refers to must outlive it.
 class NetworkWatch {
  public:
-  NetworkWatch(base::Executor& executor, Peer& peer, const LogOutput& log, std::string version,
+  NetworkWatch(base::Executor& executor, RealPeer& peer, const LogOutput& log, std::string version,
                NetworkWatchConfig config = {});
   ~NetworkWatch();
   NetworkWatch(const NetworkWatch&) = delete;
@@ -47,7 +47,7 @@ class NetworkWatch {
   const view::Record& Watch();
 
   base::Executor& executor_;
-  Peer& peer_;
+  RealPeer& peer_;
   const LogOutput& log_;
   const std::string version_;
   const NetworkWatchConfig config_;

@@ -14,12 +14,12 @@ namespace grapevine::runtime {
 
 namespace {
 
-bool LacksDeclaredChannel(const Peer& peer, const std::string& name) {
+bool LacksDeclaredChannel(const RealPeer& peer, const std::string& name) {
   return peer.declarations() != nullptr && peer.declarations()->IsMissing(name);
 }
 
 // Only services count, because the peer launches other chaincodes again at their next invocation.
-std::int64_t CountUnreachableChaincodes(Peer& peer, const std::string& channel) {
+std::int64_t CountUnreachableChaincodes(RealPeer& peer, const std::string& channel) {
   const auto* const invocable = peer.chaincodes() != nullptr ? peer.chaincodes()->Find(channel) : nullptr;
   if (invocable == nullptr) return 0;
   return std::ranges::count_if(*invocable, [&](const auto& entry) {
@@ -28,7 +28,7 @@ std::int64_t CountUnreachableChaincodes(Peer& peer, const std::string& channel) 
   });
 }
 
-void ShowMissingParts(Peer& peer) {
+void ShowMissingParts(RealPeer& peer) {
   for (const config::DeclaredChannel& declared : peer.configuration().declared_channels) {
     peer.metrics()
         .GetGauge("grapevine_declared_channel_missing", "1 until a declared channel is joined",
@@ -45,16 +45,16 @@ void ShowMissingParts(Peer& peer) {
 
 }  // namespace
 
-std::vector<FailedCheck> CheckLiveness(const Peer& peer) {
+std::vector<FailedCheck> CheckLiveness(const RealPeer& peer) {
   if (peer.running()) return {};
   return {{.component = "gossip", .reason = "the peer is not running"}};
 }
 
-std::vector<FailedCheck> CheckReadiness(Peer& peer) {
+std::vector<FailedCheck> CheckReadiness(RealPeer& peer) {
   return peer.readiness() != nullptr ? peer.readiness()->Check() : CheckLiveness(peer);
 }
 
-std::vector<FailedCheck> CheckHealth(Peer& peer) {
+std::vector<FailedCheck> CheckHealth(RealPeer& peer) {
   if (!peer.running()) return CheckLiveness(peer);
   std::vector<FailedCheck> failed;
   if (peer.declarations() != nullptr) failed = peer.declarations()->Troubles();
@@ -108,7 +108,7 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
   return failed;
 }
 
-void ShowTroubles(Peer& peer) {
+void ShowTroubles(RealPeer& peer) {
   ShowMissingParts(peer);
   const std::vector<FailedCheck> troubles = CheckHealth(peer);
   for (const char* component : {"certificate", "chaincode", "channel", "delivery", "docker", "endorser", "gossip",
@@ -120,7 +120,7 @@ void ShowTroubles(Peer& peer) {
   }
 }
 
-OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program) {
+OperationsSources ShowPeer(base::IoLoop& loop, RealPeer& peer, LogOutput& log, ProgramVersion program) {
   const auto network = std::make_shared<NetworkWatch>(loop, peer, log, program.version);
   return {.metrics = peer.metrics(),
           .show_metrics = peer.configuration().operations.metrics_provider == "prometheus",
@@ -156,7 +156,7 @@ OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, co
   return options;
 }
 
-base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, Peer& peer, LogOutput& log,
+base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, RealPeer& peer, LogOutput& log,
                                                                     const TlsMaterial& tls, ProgramVersion program) {
   const config::OperationsConfig& config = peer.configuration().operations;
   if (config.listen_address.empty()) return nullptr;

@@ -181,7 +181,7 @@ class FolderHost final : public node::ChannelHost {
 
   Result<void> Attach(node::Node& node, node::ChannelSetup setup) override {
     const std::string name = setup.name;
-    const PeerHooks& hooks = parts_.hooks;
+    const RealPeerHooks& hooks = parts_.hooks;
     setup.committed = [&hooks, name](std::uint64_t number) {
       // The hook may leave the channel, which destroys this function and its `name`.
       if (hooks.committed) hooks.committed(std::string(name), number);

@@ -14,8 +14,8 @@
 #include "node/applications/application_services.h"
 #include "node/channels/channel_set.h"
 #include "node/node.h"
-#include "runtime/peer.h"
 #include "runtime/peer_tls.h"
+#include "runtime/real_peer.h"
 #include "storage/data_folder.h"
 #include "storage/stored_channel.h"
 
@@ -27,7 +27,7 @@ struct PeerChannelsParts {
   DataFolder& data;
   PeerTls& tls;
   const config::Configuration& configuration;
-  const PeerHooks& hooks;
+  const RealPeerHooks& hooks;
   const msp::LocalMsp& identity;  // in force, as are the files
   const PeerFiles& files;
   base::FileSystem& disk;

@@ -280,7 +280,7 @@ base::Result<PeerFiles> FilesUnlessError(PeerFilesReading reading) {
 
 PeerFilesReading ReadPeerFiles(const Configuration& configuration) { return Reader(configuration).Run(); }
 
-base::Result<PeerFiles> LoadPeerFiles(const Configuration& configuration) {
+base::Result<PeerFiles> ReadValidPeerFiles(const Configuration& configuration) {
   return FilesUnlessError(ReadPeerFiles(configuration));
 }
 

@@ -31,7 +31,7 @@ struct PeerFiles {
 
 // Reads them all; blocks on the disk, and on a token for TLS keys that are not in use yet. Call it at start, and again
 // when FileWatch reports a change. The error is the first of ReadPeerFiles and names the key and the path.
-base::Result<PeerFiles> LoadPeerFiles(const config::Configuration& configuration);
+base::Result<PeerFiles> ReadValidPeerFiles(const config::Configuration& configuration);
 
 // The files as far as they could be read, with all findings, errors included.
 struct PeerFilesReading {

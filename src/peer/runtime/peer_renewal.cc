@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/peer_assembly.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 #include "runtime/token/token.h"
 #include "runtime/token/token_work.h"
 
@@ -25,7 +25,7 @@ constexpr base::Duration kBetweenLooksAtSuccessor = std::chrono::milliseconds(10
 
 }  // namespace
 
-void Peer::PrepareReload(Done done) {
+void RealPeer::PrepareReload(Done done) {
   if (token_work_ == nullptr || !UsesToken(configuration_)) return ReserveIncarnation(std::move(done));
   token_work_->FindKeys(configuration_, [this, done = std::move(done)](std::vector<crypto::PrivateKey> keys) mutable {
     ReserveIncarnation([token = Token::Of(configuration_), in_use = std::move(keys),
@@ -36,7 +36,7 @@ void Peer::PrepareReload(Done done) {
   });
 }
 
-void Peer::ReserveIncarnation(Done done) {
+void RealPeer::ReserveIncarnation(Done done) {
   // Somewhat ahead of the clock, to be still in the future when it is needed.
   constexpr base::Duration kAhead = std::chrono::seconds(10);
   const std::int64_t soon = (host_.loop.WallNow() + kAhead).time_since_epoch().count();
@@ -48,13 +48,13 @@ void Peer::ReserveIncarnation(Done done) {
       });
 }
 
-Result<void> Peer::Reload(PeerFiles files) {
+Result<void> RealPeer::Reload(PeerFiles files) {
   auto identity = FindNewIdentity(files);
   if (!identity) return std::unexpected(identity.error());
   return TakeUp(std::move(files), std::move(*identity));
 }
 
-void Peer::Renew(PeerFiles files, Done done) {
+void RealPeer::Renew(PeerFiles files, Done done) {
   auto identity = FindNewIdentity(files);
   const bool is_other_node = identity && (identity->has_value() || files.overrides != files_.overrides);
   if (!is_other_node || !running()) {
@@ -78,7 +78,7 @@ void Peer::Renew(PeerFiles files, Done done) {
   });
 }
 
-Result<void> Peer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity) {
+Result<void> RealPeer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity) {
   const bool is_other_node = identity.has_value() || files.overrides != files_.overrides;
   if (is_other_node && running() && reserved_incarnation_ == 0) {
     // A full disk would keep the node from starting again: it must show before the node is stopped.
@@ -93,7 +93,7 @@ Result<void> Peer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity
   return StartNode();
 }
 
-std::map<std::string, std::size_t> Peer::FindKnown() const {
+std::map<std::string, std::size_t> RealPeer::FindKnown() const {
   std::map<std::string, std::size_t> known;
   if (!running() || chaincodes() == nullptr) return known;
   for (const std::string& channel : assembly_->node()->Channels()) {
@@ -104,7 +104,7 @@ std::map<std::string, std::size_t> Peer::FindKnown() const {
 }
 
 // The gateway needs other peers as endorsers, and private data needs them as receivers.
-void Peer::AwaitSuccessor(base::SteadyTime since) {
+void RealPeer::AwaitSuccessor(base::SteadyTime since) {
   const auto known = FindKnown();
   const auto knows = [&](std::size_t enough_peers) {
     return std::ranges::all_of(renewal_->known, [&](const auto& earlier) {
@@ -122,7 +122,7 @@ void Peer::AwaitSuccessor(base::SteadyTime since) {
   renewal_->look = host_.loop.After(kBetweenLooksAtSuccessor, [this, since] { AwaitSuccessor(since); });
 }
 
-void Peer::EndRenewal() {
+void RealPeer::EndRenewal() {
   if (!renewal_) return;
   renewal_.reset();
   assembly_->gate().Open();

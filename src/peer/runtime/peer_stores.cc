@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "node/peer_assembly.h"
-#include "runtime/peer.h"
 #include "runtime/private_store_upkeep.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::runtime {
 
@@ -17,7 +17,7 @@ struct StoreInbox {
   bool is_open = true;
 };
 
-std::vector<std::string> RelayedChannelsOf(Peer& peer) {
+std::vector<std::string> RelayedChannelsOf(RealPeer& peer) {
   std::vector<std::string> names = peer.running() ? peer.node()->Channels() : std::vector<std::string>();
   std::erase_if(names, [&](const std::string& name) {
     const follower::Follower* const follower = peer.node()->FindChannel(name)->follower();
@@ -28,7 +28,7 @@ std::vector<std::string> RelayedChannelsOf(Peer& peer) {
 
 }  // namespace
 
-void Peer::SuperviseStores() {
+void RealPeer::SuperviseStores() {
   const auto inbox = std::make_shared<StoreInbox>();
   store_reports_ = base::Handle([inbox] {
     const std::scoped_lock lock(inbox->mutex);
@@ -54,11 +54,11 @@ void Peer::SuperviseStores() {
                               .discard_index = [data] { return data->DiscardIndex(); }});
 }
 
-std::vector<node::FailedCheck> Peer::StoreTroubles() const {
+std::vector<node::FailedCheck> RealPeer::StoreTroubles() const {
   return assembly_->stores() != nullptr ? assembly_->stores()->troubles() : std::vector<node::FailedCheck>();
 }
 
-void Peer::OpenPrivateData() {
+void RealPeer::OpenPrivateData() {
   PrivateStoreUpkeep::Parts parts{.data = *data_,
                                   .stop = stop_.get_token(),
                                   .scrub_interval = configuration_.blocks.scrub_interval,

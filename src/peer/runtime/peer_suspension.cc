@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "node/peer_assembly.h"
-#include "runtime/peer.h"
 #include "runtime/private_store_upkeep.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::runtime {
 
@@ -15,24 +15,24 @@ constexpr base::Duration kHoldPatience = std::chrono::seconds(1);
 
 }  // namespace
 
-void Peer::HoldCalls(base::Task idle) {
+void RealPeer::HoldCalls(base::Task idle) {
   EndRenewal();
   held_chaincodes_ = chaincodes_->Retain();
   assembly_->gate().Close(kHoldPatience, std::move(idle));
 }
 
-void Peer::ReleaseCalls() {
+void RealPeer::ReleaseCalls() {
   held_chaincodes_.Reset();
   assembly_->gate().Open();
 }
 
-void Peer::Suspend() {
+void RealPeer::Suspend() {
   assembly_->EndDeclarations();
   assembly_->StopServices();
   StopNode();
 }
 
-void Peer::CloseDataFolder() {
+void RealPeer::CloseDataFolder() {
   store_reports_.Reset();
   private_upkeep_.reset();
   std::exchange(stop_, {}).request_stop();
@@ -41,7 +41,7 @@ void Peer::CloseDataFolder() {
   data_.reset();
 }
 
-base::Result<void> Peer::Resume() {
+base::Result<void> RealPeer::Resume() {
   base::Result<void> opened = OpenDataFolder();
   if (opened) opened = OpenChannels();
   return opened ? StartNode() : opened;

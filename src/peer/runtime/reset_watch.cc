@@ -9,7 +9,7 @@
 
 #include "follower/follower.h"
 #include "node/node.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 #include "storage/data_folder.h"
 
 namespace grapevine::runtime {

@@ -11,13 +11,13 @@
 namespace grapevine::runtime {
 
 class DataFolder;
-class Peer;
+class RealPeer;
 
 // One executor.
 class ResetWatch {
  public:
   // Borrowed, and must outlive it.
-  explicit ResetWatch(Peer& peer, base::Logger log = {}) : peer_(peer), log_(std::move(log)) {}
+  explicit ResetWatch(RealPeer& peer, base::Logger log = {}) : peer_(peer), log_(std::move(log)) {}
 
   // Looks for marks in the ledgers' folders. Call it once, before the peer runs. `data` and `workers` are borrowed; the
   // workers must have ended their jobs when `data` goes.
@@ -40,7 +40,7 @@ class ResetWatch {
   void Look(const std::string& channel);
   bool IsComplete(const std::string& channel, std::uint64_t height) const;
 
-  Peer& peer_;
+  RealPeer& peer_;
   base::Logger log_;
   DataFolder* data_ = nullptr;
   base::Workers* workers_ = nullptr;

@@ -5,13 +5,13 @@
 #include <string>
 #include <utility>
 
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 #include "storage/takeover/shared_folder.h"
 #include "storage/takeover/way_back.h"
 
 namespace grapevine::runtime {
 
-void SharedFolder::Attach(PeerHooks& hooks) {
+void SharedFolder::Attach(RealPeerHooks& hooks) {
   is_attached_ = true;
   const auto source_of = [](const ChannelStorage& storage) {
     return MirrorSource{.private_data = storage.private_data,

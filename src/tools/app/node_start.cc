@@ -41,9 +41,9 @@
 #include "os/worker_pool.h"
 #include "runtime/configuration_file.h"
 #include "runtime/operations_peer.h"
-#include "runtime/peer.h"
 #include "runtime/peer_check.h"
 #include "runtime/processor_use.h"
+#include "runtime/real_peer.h"
 #include "runtime/startup_endpoint.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
@@ -268,7 +268,7 @@ class NodeProcess {
   }
 
   Result<void> OpenPeer() {
-    auto files = runtime::LoadPeerFiles(configuration_);
+    auto files = runtime::ReadValidPeerFiles(configuration_);
     if (!files) return std::unexpected(files.error());
     auto hosted = HostedPeer::Open({.loop = loop_, .workers = workers_, .files = file_system_, .log = sink_},
                                    {.configuration = configuration_,
@@ -370,7 +370,7 @@ class NodeProcess {
 
   void Reload() {
     if (stopping_) return;
-    auto files = runtime::LoadPeerFiles(configuration_);
+    auto files = runtime::ReadValidPeerFiles(configuration_);
     if (files) {
       for (const auto& finding : files->warnings) log_.Warn("{}", ToString(finding));
       for (const auto& finding : runtime::CheckTlsCertificates(configuration_, *files)) {
@@ -441,7 +441,7 @@ class NodeProcess {
   base::Logger log_{&sink_, kNodeLogger};
   runtime::PosixFileSystem file_system_;
   std::optional<base::Handle> claim_;  // keeps `node prepare` out of the data folder
-  runtime::PeerHooks hooks_;
+  runtime::RealPeerHooks hooks_;
   base::Handle giving_back_;  // runs when all below has let go of the data folder, also after a failed start
   runtime::EventLoop loop_;
   // These must be constructed before the first thread starts.
@@ -453,7 +453,7 @@ class NodeProcess {
   std::shared_ptr<runtime::Token> token_;             // stays open between the check and the start
   std::unique_ptr<runtime::StartupEndpoint> probes_;  // until the peer's own operations endpoint listens
   std::unique_ptr<HostedPeer> hosted_;
-  runtime::Peer* peer_ = nullptr;  // that of `hosted_`
+  runtime::RealPeer* peer_ = nullptr;  // that of `hosted_`
   // It is destroyed before the peer, because cancelling its job updates the peer's metrics.
   runtime::StorageTrimmer trimmer_{loop_, workers_};
   std::optional<runtime::DiskSpaceWatch> disk_space_;

@@ -51,7 +51,7 @@ base::Result<void> ChooseAddresses(const std::string& listen, const std::vector<
   return {};
 }
 
-void DialNodesLocally(const DevPlan& plan, const DevKeys& keys, runtime::PeerHooks& hooks) {
+void DialNodesLocally(const DevPlan& plan, const DevKeys& keys, runtime::RealPeerHooks& hooks) {
   if (plan.announced_host() == plan.local_host()) return;
   const auto transport = std::make_shared<LocalPeersTransport>(plan);
   hooks.network = [transport](const node::NodeParts& parts) {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "dev/dev_keys.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::app {
 
@@ -16,6 +16,6 @@ base::Result<void> ChooseAddresses(const std::string& listen, const std::vector<
 
 // Lets a peer reach the other nodes on this machine, because the announced host may have a meaning only outside. It
 // wraps the hooks node_config and services_config, which must be set. `plan` and `keys` must outlive the peer.
-void DialNodesLocally(const DevPlan& plan, const DevKeys& keys, runtime::PeerHooks& hooks);
+void DialNodesLocally(const DevPlan& plan, const DevKeys& keys, runtime::RealPeerHooks& hooks);
 
 }  // namespace grapevine::app

@@ -156,14 +156,14 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   if (options_.is_debugging) {
     configuration.chaincode.execute_timeout = configuration.gateway_endorsement_timeout = kDebuggingTimeout;
   }
-  auto files = runtime::LoadPeerFiles(configuration);
+  auto files = runtime::ReadValidPeerFiles(configuration);
   if (!files) return std::unexpected(files.error());
   DevPeer& node = *peers_.emplace_back(std::make_unique<DevPeer>());
   const bool is_alone = std::ranges::count(world_.plan.peers, planned.msp_id, &DevNode::msp_id) == 1;
   auto log = OpenLog(planned.name, is_alone ? planned.msp_id : planned.name, &node);
   if (!log) return std::unexpected(log.error());
   node.log = std::move(*log);
-  runtime::PeerHooks hooks;
+  runtime::RealPeerHooks hooks;
   node.tap.emplace(calls_, planned.name, !options_.is_debugging).Attach(hooks);
   hooks.node_config = [this](node::NodeConfig& config) {
     config.channel.follower.ordered_height = [this](const std::string& channel) {

@@ -75,7 +75,7 @@ class DevNodes {
   const CallLog& calls() const { return calls_; }
   // Returns null while the ledgers are closed.
   runtime::Orderer* orderer() const { return orderer_.get(); }
-  runtime::Peer& peer(std::size_t index) const { return peers_[index]->hosted->peer(); }
+  runtime::RealPeer& peer(std::size_t index) const { return peers_[index]->hosted->peer(); }
   // Returns the plan's peers of a channel, without those that have left it or whose organisation was removed from it.
   std::vector<std::size_t> PeersIn(const std::string& channel) const;
   // Returns null while the peer is not in the channel.

@@ -78,7 +78,7 @@ struct Shared {
 };
 using SharedChannels = std::map<wire::PkiId, std::vector<Shared>>;
 
-SharedChannels FindShared(runtime::Peer& peer) {
+SharedChannels FindShared(runtime::RealPeer& peer) {
   SharedChannels shared;
   for (const std::string& name : peer.Channels()) {
     node::ChannelPeer* channel = peer.node()->FindChannel(name);
@@ -115,7 +115,7 @@ std::string DescribeResuming(const std::string& channel) {
   return fmt::format("stop the peer and run `grapevine node resume -c {}`", channel);
 }
 
-base::Error NotInChannel(const runtime::Peer& peer, const std::string& channel) {
+base::Error NotInChannel(const runtime::RealPeer& peer, const std::string& channel) {
   const auto channels = peer.Channels();
   if (const auto stopped = peer.StoppedChannels().find(channel); stopped != peer.StoppedChannels().end()) {
     return {base::ErrorCode::kUnavailable,
@@ -152,7 +152,7 @@ json DescribeChaincodes(const node::ChaincodeSupport& support, const std::string
   return chaincodes;
 }
 
-json DescribeChannel(runtime::Peer& peer, const std::string& name) {
+json DescribeChannel(runtime::RealPeer& peer, const std::string& name) {
   const ledger::Ledger& ledger = *peer.FindLedger(name);
   json info = {{"channel", name},
                {"height", ledger.height()},
@@ -199,7 +199,7 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
   return info;
 }
 
-json DescribePeer(runtime::Peer& peer) {
+json DescribePeer(runtime::RealPeer& peer) {
   const auto& configuration = peer.configuration();
   json status = {{"id", configuration.id},
                  {"mspId", configuration.organization},
@@ -258,7 +258,7 @@ json DescribePeer(runtime::Peer& peer) {
   return status;
 }
 
-json DescribePeers(runtime::Peer& peer, const std::string& channel) {
+json DescribePeers(runtime::RealPeer& peer, const std::string& channel) {
   json peers = json::array();
   if (peer.node() != nullptr) {
     const SharedChannels shared = FindShared(peer);

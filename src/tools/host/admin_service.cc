@@ -60,7 +60,7 @@ Result<std::uint64_t> FindPosition(const ledger::Ledger& ledger, const std::stri
 }
 
 // What to know after joining by a block that does not have the own organisation; else empty.
-std::string DescribeAbsence(const runtime::Peer& peer, const std::string& channel) {
+std::string DescribeAbsence(const runtime::RealPeer& peer, const std::string& channel) {
   const std::string& organization = peer.configuration().organization;
   const auto config = peer.FindConfig(channel);
   if (config == nullptr || config->application_organizations().contains(organization)) return {};
@@ -71,7 +71,7 @@ std::string DescribeAbsence(const runtime::Peer& peer, const std::string& channe
 }
 
 // Reads a block, with validation codes and commit hash if the node knows them.
-base::Handle ReadBlock(runtime::Peer& peer, const std::string& channel, std::uint64_t number,
+base::Handle ReadBlock(runtime::RealPeer& peer, const std::string& channel, std::uint64_t number,
                        ledger::Done<base::Bytes> done) {
   const node::ChannelPeer* running = peer.node() == nullptr ? nullptr : peer.node()->FindChannel(channel);
   if (running == nullptr) return peer.FindLedger(channel)->ReadBlock(number, std::move(done));
@@ -91,7 +91,7 @@ json DescribeSnapshot(const runtime::MadeSnapshot& made) {
           {"commitHash", base::ToHex(made.info.commit_hash)}};
 }
 
-Result<node::ChannelPeer*> FindPrivateChannel(runtime::Peer& peer, const std::string& channel) {
+Result<node::ChannelPeer*> FindPrivateChannel(runtime::RealPeer& peer, const std::string& channel) {
   if (peer.FindLedger(channel) == nullptr) return std::unexpected(NotInChannel(peer, channel));
   node::ChannelPeer* joined = peer.node() != nullptr ? peer.node()->FindChannel(channel) : nullptr;
   if (joined != nullptr && joined->keeps_private_data() && joined->follower() != nullptr) return joined;
@@ -100,7 +100,7 @@ Result<node::ChannelPeer*> FindPrivateChannel(runtime::Peer& peer, const std::st
 
 }  // namespace
 
-Result<std::unique_ptr<AdminService>> AdminService::Listen(base::IoLoop& loop, runtime::Peer& peer,
+Result<std::unique_ptr<AdminService>> AdminService::Listen(base::IoLoop& loop, runtime::RealPeer& peer,
                                                            const std::string& socket, std::string version) {
   rpc::ServerOptions options;
   options.listen_address = "unix:" + socket;
@@ -113,7 +113,7 @@ Result<std::unique_ptr<AdminService>> AdminService::Listen(base::IoLoop& loop, r
   return std::unique_ptr<AdminService>(new AdminService(loop, peer, std::move(version), std::move(*server)));
 }
 
-AdminService::AdminService(base::IoLoop& loop, runtime::Peer& peer, std::string version,
+AdminService::AdminService(base::IoLoop& loop, runtime::RealPeer& peer, std::string version,
                            std::unique_ptr<rpc::GrpcServer> server)
     : peer_(peer), version_(std::move(version)), server_(std::move(server)), feed_(loop, peer) {
   Serve(kAdminStatus, &AdminService::Status);
@@ -216,7 +216,7 @@ void AdminService::GetInfo(const CallPtr& call) {
   });
 }
 
-runtime::Peer::Joined AdminService::AnswerJoined(const CallPtr& call) {
+runtime::RealPeer::Joined AdminService::AnswerJoined(const CallPtr& call) {
   return lifetime_.Guard([this, call](Result<std::string> joined) {
     if (!joined) return Refuse(*call, joined.error());
     json answer = {{"channel", *joined}, {"height", peer_.FindLedger(*joined)->height()}};

@@ -13,7 +13,7 @@
 #include "base/io_loop.h"
 #include "base/transport.h"
 #include "host/transaction_feed.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::rpc {
 class GrpcServer;
@@ -29,7 +29,7 @@ class AdminService {
  public:
   // Listens at `socket`, an absolute path. `loop` and `peer` are borrowed and must outlive it. `version`: of the
   // program.
-  static base::Result<std::unique_ptr<AdminService>> Listen(base::IoLoop& loop, runtime::Peer& peer,
+  static base::Result<std::unique_ptr<AdminService>> Listen(base::IoLoop& loop, runtime::RealPeer& peer,
                                                             const std::string& socket, std::string version);
   // What became of the last attempt to take up renewed files: the status tells of a failure until one succeeds.
   void SetRenewal(const base::Result<void>& taken);
@@ -42,14 +42,15 @@ class AdminService {
  private:
   using CallPtr = std::shared_ptr<base::UnaryCall>;
 
-  AdminService(base::IoLoop& loop, runtime::Peer& peer, std::string version, std::unique_ptr<rpc::GrpcServer> server);
+  AdminService(base::IoLoop& loop, runtime::RealPeer& peer, std::string version,
+               std::unique_ptr<rpc::GrpcServer> server);
   void Serve(const char* method, void (AdminService::*handler)(const CallPtr& call));
   void Status(const CallPtr& call);
   void Channels(const CallPtr& call);
   void GetInfo(const CallPtr& call);
   void Join(const CallPtr& call);
   void JoinBySnapshot(const CallPtr& call);
-  runtime::Peer::Joined AnswerJoined(const CallPtr& call);
+  runtime::RealPeer::Joined AnswerJoined(const CallPtr& call);
   void Leave(const CallPtr& call);
   void DismissDispute(const CallPtr& call);
   void Fetch(const CallPtr& call);
@@ -70,7 +71,7 @@ class AdminService {
   using Describe = std::move_only_function<base::Result<nlohmann::json>(const follower::JudgedBlocks& blocks)>;
   void AnswerFromState(const CallPtr& call, const std::string& channel, Describe describe);
 
-  runtime::Peer& peer_;
+  runtime::RealPeer& peer_;
   std::string version_;
   std::string renewal_failure_;  // empty: none
   std::unique_ptr<rpc::GrpcServer> server_;

@@ -24,10 +24,10 @@ std::vector<std::string> PemsOf(const runtime::TlsMaterial& tls) {
 HostedPeer::HostedPeer(base::IoLoop& loop, Services services, runtime::TlsMaterial operations_tls)
     : loop_(loop), services_(std::move(services)), operations_tls_(std::move(operations_tls)) {}
 
-Result<std::unique_ptr<HostedPeer>> HostedPeer::Open(runtime::PeerHost host, runtime::PeerOptions options,
+Result<std::unique_ptr<HostedPeer>> HostedPeer::Open(runtime::PeerHost host, runtime::RealPeerOptions options,
                                                      Services services) {
   std::unique_ptr<HostedPeer> hosted(new HostedPeer(host.loop, std::move(services), options.files.operations_tls));
-  auto peer = runtime::Peer::Open(host, std::move(options));
+  auto peer = runtime::RealPeer::Open(host, std::move(options));
   if (!peer) return std::unexpected(peer.error());
   hosted->peer_ = std::move(*peer);
   hosted->stalled_ = std::make_unique<StalledSiblings>(host.loop, *hosted->peer_,

@@ -1,5 +1,5 @@
-// A peer as the `grapevine` program runs it for `node start`, `dev` and `demo`: a runtime::Peer together with the admin
-// socket and the operations endpoint that its configuration names.
+// A peer as the `grapevine` program runs it for `node start`, `dev` and `demo`: a runtime::RealPeer together with the
+// admin socket and the operations endpoint that its configuration names.
 #pragma once
 
 #include <functional>
@@ -8,7 +8,7 @@
 #include "host/admin_service.h"
 #include "host/stalled_siblings.h"
 #include "runtime/operations_peer.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::app {
 
@@ -27,11 +27,11 @@ class HostedPeer {
     std::string fallback_socket{};
   };
 
-  // Opens the peer as runtime::Peer::Open does. The caller then calls Listen, and starts the peer.
-  static base::Result<std::unique_ptr<HostedPeer>> Open(runtime::PeerHost host, runtime::PeerOptions options,
+  // Opens the peer as runtime::RealPeer::Open does. The caller then calls Listen, and starts the peer.
+  static base::Result<std::unique_ptr<HostedPeer>> Open(runtime::PeerHost host, runtime::RealPeerOptions options,
                                                         Services services);
 
-  runtime::Peer& peer() const { return *peer_; }
+  runtime::RealPeer& peer() const { return *peer_; }
   // These return null while the service is not listening, or if the configuration has no address for it.
   AdminService* admin() const { return admin_.get(); }
   const runtime::OperationsServer* operations() const { return operations_.get(); }
@@ -51,7 +51,7 @@ class HostedPeer {
   base::IoLoop& loop_;
   const Services services_;
   runtime::TlsMaterial operations_tls_;
-  std::unique_ptr<runtime::Peer> peer_;
+  std::unique_ptr<runtime::RealPeer> peer_;
   std::unique_ptr<StalledSiblings> stalled_;
   base::Handle moved_socket_;  // removes the folder of a socket that has moved
   std::unique_ptr<AdminService> admin_;

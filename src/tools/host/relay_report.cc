@@ -21,7 +21,7 @@ namespace {
 
 class RelayReport {
  public:
-  RelayReport(runtime::Peer& peer, const std::string& ca_file) : peer_(peer), tls_(peer.configuration().tls) {
+  RelayReport(runtime::RealPeer& peer, const std::string& ca_file) : peer_(peer), tls_(peer.configuration().tls) {
     if (tls_.enabled) ca_file_ = ca_file.empty() ? tls_.root_cert_file : ca_file;
   }
 
@@ -182,7 +182,7 @@ class RelayReport {
     }
   }
 
-  runtime::Peer& peer_;
+  runtime::RealPeer& peer_;
   const config::TlsConfig& tls_;
   std::string ca_file_;
   json findings_ = json::array();
@@ -191,7 +191,7 @@ class RelayReport {
 
 }  // namespace
 
-json DescribeRelay(runtime::Peer& peer, const std::string& channel, const std::string& ca_file) {
+json DescribeRelay(runtime::RealPeer& peer, const std::string& channel, const std::string& ca_file) {
   return RelayReport(peer, ca_file).Describe(channel);
 }
 

@@ -4,13 +4,13 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::app {
 
 // Returns the JSON that admin_protocol.h describes, for one joined channel or, if `channel` is empty, for all.
 // `ca_file` is the path at which the other peers keep the CA of this peer's TLS certificate; empty means this peer's
 // own path.
-nlohmann::json DescribeRelay(runtime::Peer& peer, const std::string& channel, const std::string& ca_file);
+nlohmann::json DescribeRelay(runtime::RealPeer& peer, const std::string& channel, const std::string& ca_file);
 
 }  // namespace grapevine::app

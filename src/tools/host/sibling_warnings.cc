@@ -9,7 +9,8 @@
 
 namespace grapevine::app {
 
-void AddSiblingWarnings(runtime::Peer& peer, const std::string& name, bool leads, std::vector<std::string>& warnings) {
+void AddSiblingWarnings(runtime::RealPeer& peer, const std::string& name, bool leads,
+                        std::vector<std::string>& warnings) {
   const channel::GossipService& service = peer.node()->gossip();
   std::vector<std::string> siblings;
   for (const channel::ChannelMember& member : service.PeersOfChannel(name)) {

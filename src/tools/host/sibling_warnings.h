@@ -4,12 +4,13 @@
 #include <string>
 #include <vector>
 
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::app {
 
 // Adds a line for each such key, if the running channel has Fabric peers of this organisation. `leads` says whether
 // this peer is a leader there. Call it on the peer's executor.
-void AddSiblingWarnings(runtime::Peer& peer, const std::string& name, bool leads, std::vector<std::string>& warnings);
+void AddSiblingWarnings(runtime::RealPeer& peer, const std::string& name, bool leads,
+                        std::vector<std::string>& warnings);
 
 }  // namespace grapevine::app

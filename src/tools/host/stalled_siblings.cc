@@ -15,7 +15,7 @@ constexpr base::Duration kSiblingSampleInterval = std::chrono::seconds(10);
 constexpr std::uint64_t kSamplesOfStall = 4;
 
 // No peer pushes with BFT ordering, whatever the key says.
-bool CouldPushIn(runtime::Peer& peer, const std::string& name) {
+bool CouldPushIn(runtime::RealPeer& peer, const std::string& name) {
   const node::ChannelPeer* const channel = peer.node() != nullptr ? peer.node()->FindChannel(name) : nullptr;
   const auto current = peer.FindConfig(name);
   return channel != nullptr && current != nullptr && channel->status().leader &&
@@ -32,7 +32,7 @@ std::string DescribeStalledSibling(const std::string& endpoint, std::uint64_t he
 
 }  // namespace
 
-StalledSiblings::StalledSiblings(base::Executor& executor, runtime::Peer& peer, base::Logger log)
+StalledSiblings::StalledSiblings(base::Executor& executor, runtime::RealPeer& peer, base::Logger log)
     : executor_(executor), peer_(peer), log_(std::move(log)) {
   if (peer_.configuration().deliver.block_gossip_enabled) return;
   timer_ = executor_.After(kSiblingSampleInterval, [this] { Sample(); });

@@ -9,14 +9,14 @@
 
 #include "base/executor.h"
 #include "base/log.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::app {
 
 // Use it on the peer's executor. The executor and the peer are borrowed. It logs each stall once.
 class StalledSiblings {
  public:
-  StalledSiblings(base::Executor& executor, runtime::Peer& peer, base::Logger log);
+  StalledSiblings(base::Executor& executor, runtime::RealPeer& peer, base::Logger log);
   StalledSiblings(const StalledSiblings&) = delete;
   StalledSiblings& operator=(const StalledSiblings&) = delete;
 
@@ -32,7 +32,7 @@ class StalledSiblings {
   void Sample();
 
   base::Executor& executor_;
-  runtime::Peer& peer_;
+  runtime::RealPeer& peer_;
   base::Logger log_;
   std::map<std::pair<std::string, std::string>, Lag> lags_;  // by channel and endpoint
   base::Handle timer_;

@@ -18,7 +18,7 @@ using base::Result;
 namespace {
 
 // Returns the follower that judges the requested transactions, now or later, or the reason why none will.
-Result<follower::Follower*> FindJudge(runtime::Peer& peer, const FeedQuestion& question) {
+Result<follower::Follower*> FindJudge(runtime::RealPeer& peer, const FeedQuestion& question) {
   const ledger::Ledger* ledger = peer.FindLedger(question.channel);
   if (ledger == nullptr) return std::unexpected(NotInChannel(peer, question.channel));
   node::ChannelPeer* joined = peer.node() != nullptr ? peer.node()->FindChannel(question.channel) : nullptr;

@@ -10,7 +10,7 @@
 #include "base/executor.h"
 #include "base/transport.h"
 #include "host/transaction_lines.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::app {
 
@@ -26,7 +26,7 @@ struct TransactionFeedConfig {
 class TransactionFeed {
  public:
   // `executor` and `peer` are borrowed and must outlive this object.
-  TransactionFeed(base::Executor& executor, runtime::Peer& peer, TransactionFeedConfig config = {})
+  TransactionFeed(base::Executor& executor, runtime::RealPeer& peer, TransactionFeedConfig config = {})
       : executor_(executor), peer_(peer), config_(config) {}
   ~TransactionFeed();
   TransactionFeed(const TransactionFeed&) = delete;
@@ -48,7 +48,7 @@ class TransactionFeed {
   void End(std::uint64_t id, const base::Result<FeedLines>& lines);
 
   base::Executor& executor_;
-  runtime::Peer& peer_;
+  runtime::RealPeer& peer_;
   TransactionFeedConfig config_;
   std::map<std::uint64_t, Waiting> calls_;
   std::uint64_t next_call_ = 0;

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "support/private_sets.h"
 #include "support/seeds.h"
 
@@ -13,8 +13,8 @@ namespace grapevine::privatedata {
 namespace {
 
 using namespace std::chrono_literals;
-using simulation::NodeNetwork;
 using simulation::NodePeer;
+using simulation::PeerNetwork;
 
 class Keepers {
  public:
@@ -28,7 +28,7 @@ class Keepers {
     return network_.RunUntil(
         [&] {
           for (std::size_t i = 0; i < network_.size(); ++i) {
-            if (network_.peer(i).gossip().PeersOfChannel(NodeNetwork::kChannel).size() != network_.size() - 1) {
+            if (network_.peer(i).gossip().PeersOfChannel(PeerNetwork::kChannel).size() != network_.size() - 1) {
               return false;
             }
           }
@@ -40,12 +40,12 @@ class Keepers {
   void Push(std::size_t from, const std::string& tx_id, const std::string& organization) {
     network_.peer(from)
         .gossip()
-        .SendByCriteria(wire::NewMessage(testing::PushOf(tx_id, tx_id, {organization}), NodeNetwork::kChannel),
+        .SendByCriteria(wire::NewMessage(testing::PushOf(tx_id, tx_id, {organization}), PeerNetwork::kChannel),
                         {.timeout = 3s,
                          .min_ack = 1,
                          .max_peers = 1,
                          .is_eligible = [&](const gossip::Peer& peer) { return peer.organization == organization; },
-                         .channel = NodeNetwork::kChannel},
+                         .channel = PeerNetwork::kChannel},
                         [this, tx_id](base::Result<std::vector<comm::AckResult>> results) {
                           if (results) keeper_[tx_id] = results->front().peer;
                         })
@@ -78,13 +78,13 @@ class Keepers {
       network_.peer(network_.peer(index).pki_id() == keeper.pki_id ? other : index)
           .gossip()
           .Send(
-              wire::NewMessage(wire::PrivateDataRequest{{testing::DigestOf(tx_id, 1'000'000)}}, NodeNetwork::kChannel),
+              wire::NewMessage(wire::PrivateDataRequest{{testing::DigestOf(tx_id, 1'000'000)}}, PeerNetwork::kChannel),
               {keeper});
     }
     return network_.RunUntil([&] { return answered_ >= keeper_.size(); }, 30s);
   }
 
-  NodeNetwork network_;
+  PeerNetwork network_;
   std::map<std::string, comm::RemotePeer> keeper_;  // of acknowledged sets
   std::map<std::size_t, comm::AcceptedMessages> answers_;
   std::size_t answered_ = 0;
@@ -95,7 +95,7 @@ TEST(KeepersTest, WhatWasAcknowledgedIsThereForMembersAfterCrashes) {
   for (const std::uint64_t seed : testing::Seeds(5)) {
     SCOPED_TRACE("GRAPEVINE_SEED=" + std::to_string(seed) + " GRAPEVINE_SEEDS=1");
     Keepers keepers(seed);
-    NodeNetwork& network = keepers.network_;
+    PeerNetwork& network = keepers.network_;
     ASSERT_TRUE(keepers.Settled());
     constexpr std::size_t kSets = 100;
     for (std::size_t i = 0; i < kSets; ++i) {

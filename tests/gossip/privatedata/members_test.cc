@@ -15,7 +15,7 @@
 #include "privatedata/played_chain.h"
 #include "privatedata/store/committed_store.h"
 #include "simulation/gossip_peer.h"
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "support/private_sets.h"
 #include "support/seeds.h"
 
@@ -23,8 +23,8 @@ namespace grapevine::privatedata {
 namespace {
 
 using namespace std::chrono_literals;
-using simulation::NodeNetwork;
 using simulation::NodePeer;
+using simulation::PeerNetwork;
 using testing::ConfigsFor;
 using testing::kChaincode;
 using testing::kOrg1;
@@ -77,7 +77,7 @@ class Members {
         [&] {
           for (std::size_t i = 0; i < network_.size(); ++i) {
             if (!network_.peer(i).running()) continue;
-            if (network_.peer(i).gossip().PeersOfChannel(NodeNetwork::kChannel).size() < network_.size()) return false;
+            if (network_.peer(i).gossip().PeersOfChannel(PeerNetwork::kChannel).size() < network_.size()) return false;
           }
           return true;
         },
@@ -109,7 +109,7 @@ class Members {
                                     .collection_configs = base::Bytes(ConfigsFor(members, collection))};
       network_.peer(senders[random_.Below(senders.size())])
           .gossip()
-          .SendByCriteria(wire::NewMessage(std::move(push), NodeNetwork::kChannel),
+          .SendByCriteria(wire::NewMessage(std::move(push), PeerNetwork::kChannel),
                           {.timeout = 3s,
                            .min_ack = 1,
                            .max_peers = 1,
@@ -117,7 +117,7 @@ class Members {
                                [this, keepers](const gossip::Peer& peer) {
                                  return peer.pki_id != hostile_->pki_id() && Contains(keepers, peer.organization);
                                },
-                           .channel = NodeNetwork::kChannel},
+                           .channel = PeerNetwork::kChannel},
                           [this, tx_id, collection](const base::Result<std::vector<comm::AckResult>>& results) {
                             if (results) Acknowledged(tx_id, collection);
                           })
@@ -173,7 +173,7 @@ class Members {
   // Every entitled node has everything.
   bool IsComplete() {
     for (std::size_t i = 0; i < network_.size(); ++i) {
-      const CommittedReader reader(network_.peer(i).private_data(), NodeNetwork::kChannel);
+      const CommittedReader reader(network_.peer(i).private_data(), PeerNetwork::kChannel);
       for (const auto& [place, tx_id] : expected_) {
         if (IsEntitled(i, place) && reader.Read(place).value() != SetIn(place.collection, tx_id)) return false;
       }
@@ -183,7 +183,7 @@ class Members {
   std::size_t CountStrays() {
     std::size_t count = 0;
     for (std::size_t i = 0; i < network_.size(); ++i) {
-      const CommittedReader reader(network_.peer(i).private_data(), NodeNetwork::kChannel);
+      const CommittedReader reader(network_.peer(i).private_data(), PeerNetwork::kChannel);
       for (const auto& [place, tx_id] : expected_) {
         if (!IsEntitled(i, place) && reader.Read(place).value()) ++count;
       }
@@ -191,7 +191,7 @@ class Members {
     return count;
   }
 
-  NodeNetwork& network() { return network_; }
+  PeerNetwork& network() { return network_; }
   base::Random& random() { return random_; }
   // Sets of the collection that were committed before its members changed, or after that.
   std::size_t CountCommitted(const std::string& collection, bool is_changed) const {
@@ -248,7 +248,7 @@ class Members {
     hostile_ = std::make_unique<simulation::GossipPeer>(
         network_.world(), network_.authority(),
         simulation::GossipPeerOptions{.name = kHostile, .organization = kOrg2, .gossip = {}, .host = {}});
-    hostile_->Join(NodeNetwork::kChannel, network_.configuration().join);
+    hostile_->Join(PeerNetwork::kChannel, network_.configuration().join);
     hostile_->Start();
     requests_ = hostile_->gossip().AcceptUnvalidated("requests", [](const comm::ReceivedMessage& received) {
       return received.message().As<wire::PrivateDataRequest>() != nullptr;
@@ -264,7 +264,7 @@ class Members {
     }
     if (random_.Below(4) == 0) return;
     request.Respond(
-        wire::UnsignedEnvelope(wire::NewMessage(std::move(response), NodeNetwork::kChannel, request.message().nonce)));
+        wire::UnsignedEnvelope(wire::NewMessage(std::move(response), PeerNetwork::kChannel, request.message().nonce)));
   }
   void AskForEverything() {
     std::vector<wire::PrivateDataDigest> digests;
@@ -280,13 +280,13 @@ class Members {
     }
     for (std::size_t i = 0; i < 3; ++i) {
       const NodePeer& peer = network_.peer(i);
-      hostile_->gossip().Send(wire::NewMessage(wire::PrivateDataRequest{digests}, NodeNetwork::kChannel, 1),
+      hostile_->gossip().Send(wire::NewMessage(wire::PrivateDataRequest{digests}, PeerNetwork::kChannel, 1),
                               {{.endpoint = peer.endpoint(), .pki_id = peer.pki_id()}});
     }
     ask_ = hostile_->host().executor().After(500ms, [this] { AskForEverything(); });
   }
 
-  NodeNetwork network_;
+  PeerNetwork network_;
   base::Random random_;
   std::unique_ptr<PlayedChain> meaning_;
   std::unique_ptr<simulation::GossipPeer> hostile_;

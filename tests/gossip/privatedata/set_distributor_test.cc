@@ -11,15 +11,15 @@
 #include <vector>
 
 #include "privatedata/played_chain.h"
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "support/private_sets.h"
 
 namespace grapevine::privatedata {
 namespace {
 
 using namespace std::chrono_literals;
-using simulation::NodeNetwork;
 using simulation::NodePeer;
+using simulation::PeerNetwork;
 using testing::kChaincode;
 using testing::kCollection;
 using testing::kOrg1;
@@ -63,12 +63,12 @@ class SetDistributorTest : public ::testing::Test {
         120s));
   }
   void Start(std::vector<std::size_t> peers) {
-    simulation::NodeNetworkOptions options{.peers = std::move(peers)};
+    simulation::PeerNetworkOptions options{.peers = std::move(peers)};
     options.channel.private_data_limits = limits_;
     options.judge = [this](const ledger::Ledger& ledger) {
       return ledger.height() == 0 ? nullptr : meaning_->View(ledger.height());
     };
-    network_ = std::make_unique<NodeNetwork>(1, std::move(options));
+    network_ = std::make_unique<PeerNetwork>(1, std::move(options));
     meaning_ = std::make_unique<PlayedChain>(network_->chain().block(0));
     network_->StartAll();
   }
@@ -124,10 +124,10 @@ class SetDistributorTest : public ::testing::Test {
   }
   base::SteadyTime now() { return network_->world().scheduler().Now(); }
 
-  static constexpr const char* kChannel = NodeNetwork::kChannel;
+  static constexpr const char* kChannel = PeerNetwork::kChannel;
   PrivateDataLimits limits_;
   std::unique_ptr<PlayedChain> meaning_;
-  std::unique_ptr<NodeNetwork> network_;
+  std::unique_ptr<PeerNetwork> network_;
   std::optional<base::Result<void>> outcome_;
   base::Duration took_{};
   int transactions_ = 1000;

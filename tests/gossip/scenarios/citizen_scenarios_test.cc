@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "support/seeds.h"
 
 namespace grapevine {
@@ -16,15 +16,15 @@ namespace {
 
 using namespace std::chrono_literals;
 using simulation::CrashKind;
-using simulation::NodeNetwork;
-using simulation::NodeNetworkOptions;
 using simulation::NodePeer;
+using simulation::PeerNetwork;
+using simulation::PeerNetworkOptions;
 using simulation::Unsynced;
 
 std::vector<std::uint64_t> CitizenSeeds() { return testing::Seeds(testing::Quick() ? 1 : 5); }
 
 // All running peers have the whole chain, with one hash.
-::testing::AssertionResult OneChain(NodeNetwork& network) {
+::testing::AssertionResult OneChain(PeerNetwork& network) {
   const auto expected = network.chain_height();
   std::set<std::string> hashes;
   for (std::size_t i = 0; i < network.size(); ++i) {
@@ -32,13 +32,13 @@ std::vector<std::uint64_t> CitizenSeeds() { return testing::Seeds(testing::Quick
     if (network.height(i) != expected) {
       return ::testing::AssertionFailure() << "peer " << i << " has " << network.height(i) << " of " << expected;
     }
-    hashes.insert(network.peer(i).ledger(NodeNetwork::kChannel).current_hash());
+    hashes.insert(network.peer(i).ledger(PeerNetwork::kChannel).current_hash());
   }
   if (hashes.size() != 1) return ::testing::AssertionFailure() << hashes.size() << " different chains";
   return ::testing::AssertionSuccess();
 }
 
-bool CatchUp(NodeNetwork& network, base::Duration limit = 120s) {
+bool CatchUp(PeerNetwork& network, base::Duration limit = 120s) {
   return network.RunUntil([&] { return network.AllHave(network.chain_height()); }, limit);
 }
 
@@ -47,7 +47,7 @@ bool CatchUp(NodeNetwork& network, base::Duration limit = 120s) {
 TEST(CitizenScenario, ElectedLeadersPullAndGossipSpreads) {
   for (const std::uint64_t seed : CitizenSeeds()) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
-    NodeNetwork network(seed, {.peers = {4, 3}});
+    PeerNetwork network(seed, {.peers = {4, 3}});
     network.StartAll();
     ASSERT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 60s));
     network.RunFor(10s);
@@ -64,7 +64,7 @@ TEST(CitizenScenario, ElectedLeadersPullAndGossipSpreads) {
 TEST(CitizenScenario, AnotherLeaderGoesOnWhenTheLeaderDies) {
   for (const std::uint64_t seed : CitizenSeeds()) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
-    NodeNetwork network(seed, {.peers = {4}});
+    PeerNetwork network(seed, {.peers = {4}});
     network.StartAll();
     ASSERT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 60s));
     network.Order(5);
@@ -86,12 +86,12 @@ TEST(CitizenScenario, AnotherLeaderGoesOnWhenTheLeaderDies) {
 TEST(CitizenScenario, ALatePeerCatchesUpByStateTransfer) {
   for (const std::uint64_t seed : CitizenSeeds()) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
-    NodeNetwork network(seed, {.peers = {3, 1}});
+    PeerNetwork network(seed, {.peers = {3, 1}});
     network.StartAll();
     ASSERT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 60s));
     network.Order(300);
     ASSERT_TRUE(CatchUp(network));
-    auto stand_by = NodeNetworkOptions::Elected();
+    auto stand_by = PeerNetworkOptions::Elected();
     stand_by.election.use_leader_election = false;
     network.Start(network.AddPeer(0, stand_by));
     network.Start(network.AddPeer(1, stand_by));
@@ -105,7 +105,7 @@ TEST(CitizenScenario, ALatePeerCatchesUpByStateTransfer) {
 TEST(CitizenScenario, OneHonestOrdererIsEnough) {
   for (const std::uint64_t seed : CitizenSeeds()) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
-    NodeNetwork network(seed, {.peers = {3}, .orderers = 4});
+    PeerNetwork network(seed, {.peers = {3}, .orderers = 4});
     network.Order(3);
     simulation::OrdererBehaviour lies;
     lies.lies = {{3, network.chain().ForgedBlock(3)}, {4, base::Bytes(std::string("no block"))}};
@@ -126,7 +126,7 @@ TEST(CitizenScenario, OneHonestOrdererIsEnough) {
 TEST(CitizenScenario, NothingAdvertisedIsLostByCrashes) {
   for (const std::uint64_t seed : CitizenSeeds()) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
-    NodeNetwork network(seed, {.peers = {3, 2}});
+    PeerNetwork network(seed, {.peers = {3, 2}});
     network.StartAll();
     ASSERT_TRUE(network.RunUntil([&] { return network.OneLeaderEach(); }, 60s));
     for (std::size_t round = 0; round < 10; ++round) {
@@ -134,11 +134,11 @@ TEST(CitizenScenario, NothingAdvertisedIsLostByCrashes) {
       victim.disk().CrashAt(victim.disk().operations() + 1 + network.world().random().Below(20));
       network.Order(5);
       (void)network.RunUntil([&] { return victim.disk().crashed(); }, 30s);
-      const std::uint64_t advertised = victim.height(NodeNetwork::kChannel);
+      const std::uint64_t advertised = victim.height(PeerNetwork::kChannel);
       victim.Crash(CrashKind::kMachine);
       network.RunFor(base::Duration(network.world().random().Below(3'000'000'000)));
       ASSERT_TRUE(victim.Restart(Unsynced::kScrambled));
-      EXPECT_GE(victim.height(NodeNetwork::kChannel), advertised);
+      EXPECT_GE(victim.height(PeerNetwork::kChannel), advertised);
     }
     network.Order(1);
     ASSERT_TRUE(CatchUp(network));

@@ -7,16 +7,16 @@
 #include <string>
 #include <utility>
 
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 
 namespace grapevine {
 namespace {
 
 using namespace std::chrono_literals;
 using simulation::CrashKind;
-using simulation::NodeNetwork;
-using simulation::NodeNetworkOptions;
 using simulation::NodePeer;
+using simulation::PeerNetwork;
+using simulation::PeerNetworkOptions;
 using simulation::Unsynced;
 
 constexpr std::size_t kBlocks = 12;
@@ -24,25 +24,25 @@ constexpr std::size_t kBlocks = 12;
 // One static leader that pulls the chain, and one that never leads and watches what the first one advertises.
 class DiskWorld {
  public:
-  static NodeNetworkOptions Options() {
-    NodeNetworkOptions options;
+  static PeerNetworkOptions Options() {
+    PeerNetworkOptions options;
     options.peers = {1};
     options.channel.election = {.use_leader_election = false, .org_leader = true};
     options.gossip.channel.publish_state_info_interval = 100ms;
     return options;
   }
-  explicit DiskWorld(NodeNetworkOptions options = Options()) : network_(7, std::move(options)) {
-    auto watcher = NodeNetworkOptions::Elected();
+  explicit DiskWorld(PeerNetworkOptions options = Options()) : network_(7, std::move(options)) {
+    auto watcher = PeerNetworkOptions::Elected();
     watcher.election.use_leader_election = false;
     network_.Start(network_.AddPeer(0, watcher));
   }
 
-  NodeNetwork& network() { return network_; }
+  PeerNetwork& network() { return network_; }
   NodePeer& leader() { return network_.peer(0); }
   // What the other one has seen of the first one's height.
   std::uint64_t Advertised() {
-    if (network_.peer(1).Find(NodeNetwork::kChannel) == nullptr) return 0;
-    for (const auto& member : network_.peer(1).gossip().PeersOfChannel(NodeNetwork::kChannel)) {
+    if (network_.peer(1).Find(PeerNetwork::kChannel) == nullptr) return 0;
+    for (const auto& member : network_.peer(1).gossip().PeersOfChannel(PeerNetwork::kChannel)) {
       if (member.peer.pki_id == leader().pki_id()) return member.properties.ledger_height;
     }
     return 0;
@@ -61,15 +61,15 @@ class DiskWorld {
       return ::testing::AssertionFailure()
              << "heights " << network_.height(0) << " and " << network_.height(1) << " of " << network_.chain_height();
     }
-    if (leader().ledger(NodeNetwork::kChannel).current_hash() !=
-        network_.peer(1).ledger(NodeNetwork::kChannel).current_hash()) {
+    if (leader().ledger(PeerNetwork::kChannel).current_hash() !=
+        network_.peer(1).ledger(PeerNetwork::kChannel).current_hash()) {
       return ::testing::AssertionFailure() << "different chains";
     }
     return ::testing::AssertionSuccess();
   }
 
  private:
-  NodeNetwork network_;
+  PeerNetwork network_;
 };
 
 std::uint64_t OperationsWithoutFault() {
@@ -121,12 +121,12 @@ TEST(Durability, AFailureOfEachOperationIsSurvivedWithoutRestart) {
       DiskWorld world;
       NodePeer& leader = world.leader();
       world.network().Start(0);
-      ASSERT_TRUE(world.network().RunUntil([&] { return leader.Find(NodeNetwork::kChannel) != nullptr; }, 10s));
+      ASSERT_TRUE(world.network().RunUntil([&] { return leader.Find(PeerNetwork::kChannel) != nullptr; }, 10s));
       leader.disk().FailAt(leader.disk().operations() + operation, index_applied);
       world.OrderChain();
       EXPECT_TRUE(world.BothGetTheChain());
       world.network().RunFor(2s);  // what the ledger stored in spite of the failure is found out at the next attempt
-      const auto trouble = leader.Find(NodeNetwork::kChannel)->status().trouble;
+      const auto trouble = leader.Find(PeerNetwork::kChannel)->status().trouble;
       EXPECT_FALSE(trouble) << trouble->message;
       EXPECT_EQ(world.Advertised(), world.network().chain_height());
     }
@@ -136,7 +136,7 @@ TEST(Durability, AFailureOfEachOperationIsSurvivedWithoutRestart) {
 // While the disk is read-only the height stays, the node says why, serves what it has, and goes on afterwards.
 TEST(Durability, AReadOnlyDiskIsServedFromAndWaitedFor) {
   DiskWorld world;
-  NodeNetwork& network = world.network();
+  PeerNetwork& network = world.network();
   network.Start(0);
   network.Order(5);
   ASSERT_TRUE(world.BothGetTheChain());
@@ -145,12 +145,12 @@ TEST(Durability, AReadOnlyDiskIsServedFromAndWaitedFor) {
   network.RunFor(30s);
   EXPECT_EQ(network.height(0), 6U);
   EXPECT_EQ(world.Advertised(), 6U);
-  ASSERT_TRUE(world.leader().Find(NodeNetwork::kChannel)->status().trouble);
-  EXPECT_NE(world.leader().Find(NodeNetwork::kChannel)->status().trouble->message.find("read-only"), std::string::npos)
-      << world.leader().Find(NodeNetwork::kChannel)->status().trouble->message;
+  ASSERT_TRUE(world.leader().Find(PeerNetwork::kChannel)->status().trouble);
+  EXPECT_NE(world.leader().Find(PeerNetwork::kChannel)->status().trouble->message.find("read-only"), std::string::npos)
+      << world.leader().Find(PeerNetwork::kChannel)->status().trouble->message;
 
   network.peer(1).Stop();
-  auto stand_by = NodeNetworkOptions::Elected();
+  auto stand_by = PeerNetworkOptions::Elected();
   stand_by.election.use_leader_election = false;
   const std::size_t newcomer = network.AddPeer(0, stand_by);
   network.Start(newcomer);
@@ -159,25 +159,25 @@ TEST(Durability, AReadOnlyDiskIsServedFromAndWaitedFor) {
 
   world.leader().disk().SetReadOnly(false);
   EXPECT_TRUE(world.BothGetTheChain());
-  EXPECT_FALSE(world.leader().Find(NodeNetwork::kChannel)->status().trouble);
+  EXPECT_FALSE(world.leader().Find(PeerNetwork::kChannel)->status().trouble);
 }
 
 TEST(Durability, ASlowDiskIsNamedAsTheReason) {
   auto options = DiskWorld::Options();
   options.host.costs.disk = 8s;
   DiskWorld world(options);
-  NodeNetwork& network = world.network();
+  PeerNetwork& network = world.network();
   network.Start(0);
   network.Order(2);
   const auto slow = [&] {
-    const auto* channel = world.leader().Find(NodeNetwork::kChannel);
+    const auto* channel = world.leader().Find(PeerNetwork::kChannel);
     return channel != nullptr && channel->status().trouble &&
            channel->status().trouble->code == base::ErrorCode::kTimeout;
   };
   EXPECT_TRUE(network.RunUntil(slow, 60s));
   EXPECT_EQ(network.height(0), 1U);
   EXPECT_TRUE(world.BothGetTheChain());
-  EXPECT_FALSE(world.leader().Find(NodeNetwork::kChannel)->status().trouble);
+  EXPECT_FALSE(world.leader().Find(PeerNetwork::kChannel)->status().trouble);
 }
 
 }  // namespace

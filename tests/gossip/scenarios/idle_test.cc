@@ -1,21 +1,21 @@
 // A network in which nothing happens for a year. What is periodic is rare here, so that it takes no time.
 #include <gtest/gtest.h>
 
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "support/seeds.h"
 
 namespace grapevine {
 namespace {
 
 using namespace std::chrono_literals;
-using simulation::NodeNetwork;
-using simulation::NodeNetworkOptions;
+using simulation::PeerNetwork;
+using simulation::PeerNetworkOptions;
 
 constexpr int kRarer = 2000;
 constexpr base::Duration kMonth = std::chrono::hours(24 * 30);
 
-NodeNetworkOptions IdleOptions() {
-  NodeNetworkOptions options{.peers = {2, 1}};
+PeerNetworkOptions IdleOptions() {
+  PeerNetworkOptions options{.peers = {2, 1}};
   options.host.wall_offset = -14 * kMonth;  // certificates are valid all the time
   channel::GossipConfig& gossip = options.gossip;
   node::ChannelPeerConfig& channel = options.channel;
@@ -33,7 +33,7 @@ NodeNetworkOptions IdleOptions() {
 }
 
 TEST(IdleScenario, AYearChangesNothing) {
-  NodeNetwork network(1, IdleOptions());
+  PeerNetwork network(1, IdleOptions());
   network.StartAll();
   network.Order();
   network.RunFor(kMonth);
@@ -53,10 +53,10 @@ TEST(IdleScenario, AYearChangesNothing) {
   EXPECT_LE(network.world().scheduler().pending(), pending + 10);
   for (std::size_t i = 0; i < network.size(); ++i) {
     simulation::NodePeer& peer = network.peer(i);
-    EXPECT_EQ(peer.gossip().PeersOfChannel(NodeNetwork::kChannel).size(), 2U);
+    EXPECT_EQ(peer.gossip().PeersOfChannel(PeerNetwork::kChannel).size(), 2U);
     EXPECT_EQ(peer.host().metrics().CounterValue("gossip_membership_deaths"), 0U);
     EXPECT_EQ(peer.host().metrics().Snapshot().size(), metrics[i]);
-    EXPECT_TRUE(peer.Find(NodeNetwork::kChannel)->is_supplied());
+    EXPECT_TRUE(peer.Find(PeerNetwork::kChannel)->is_supplied());
   }
   network.Order();
   EXPECT_TRUE(network.RunUntil([&] { return network.AllHave(3); }, 1s));

@@ -5,23 +5,23 @@
 #include <cstddef>
 #include <string>
 
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 
 namespace grapevine {
 namespace {
 
 using namespace std::chrono_literals;
 using base::WorkKind;
-using simulation::NodeNetwork;
-using simulation::NodeNetworkOptions;
+using simulation::PeerNetwork;
+using simulation::PeerNetworkOptions;
 
 constexpr std::size_t kSilentNames = 6;
 
 // Five peers whose machines have one processor each.
 class StalledWorkTest : public ::testing::Test {
  protected:
-  static NodeNetworkOptions Options() {
-    NodeNetworkOptions options;
+  static PeerNetworkOptions Options() {
+    PeerNetworkOptions options;
     options.peers = {3, 2};
     options.host.workers = 1;
     for (std::size_t i = 0; i < kSilentNames; ++i) {
@@ -65,7 +65,7 @@ class StalledWorkTest : public ::testing::Test {
     }
   }
 
-  NodeNetwork network_{11, Options()};
+  PeerNetwork network_{11, Options()};
 };
 
 TEST_F(StalledWorkTest, ADiskThatHangsForHalfAMinute) { StallWhileBlocksCome(WorkKind::kDisk, 30s); }

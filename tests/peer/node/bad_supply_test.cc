@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 
 namespace grapevine::node {
 namespace {
@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 class BadSupplyTest : public ::testing::Test {
  protected:
-  void Start(simulation::NodeNetworkOptions options = {}) {
+  void Start(simulation::PeerNetworkOptions options = {}) {
     net_.emplace(1, std::move(options));
     net_->StartAll();
     net_->RunFor(30s);
@@ -42,7 +42,7 @@ class BadSupplyTest : public ::testing::Test {
     return net_->peer(peer).host().metrics().GetGauge(name, "", {{"channel", "mychannel"}}).value();
   }
 
-  std::optional<simulation::NodeNetwork> net_;
+  std::optional<simulation::PeerNetwork> net_;
 };
 
 TEST_F(BadSupplyTest, TheLeadershipGoesToTheOnlyPeerWithOrderers) {

@@ -5,7 +5,7 @@
 #include "follower/trusted_blocks.h"
 #include "ledger/sealed_files.h"
 #include "node/blocks/block_upkeep.h"
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "simulation/simulated_block.h"
 
 namespace grapevine::node {
@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 class DamagedLedger : public ::testing::Test {
  protected:
   void Start(std::size_t peers, config::BlockFilesConfig blocks = {}, std::size_t count = 30) {
-    simulation::NodeNetworkOptions options{.peers = {peers}};
+    simulation::PeerNetworkOptions options{.peers = {peers}};
     options.channel.blocks = blocks;
     network_.emplace(1, options);
     network_->StartAll();
@@ -55,7 +55,7 @@ class DamagedLedger : public ::testing::Test {
     EXPECT_TRUE(network_->RunUntil([&] { return network_->AllHave(network_->chain_height()); }, 2min));
   }
 
-  std::optional<simulation::NodeNetwork> network_;
+  std::optional<simulation::PeerNetwork> network_;
 };
 
 TEST_F(DamagedLedger, TheScrubFindsDamageAndAPeerSuppliesTheBlocks) {

@@ -2,21 +2,21 @@
 #include <gtest/gtest.h>
 
 #include "msp/block.h"
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "simulation/simulated_block.h"
 
 namespace grapevine::node {
 namespace {
 
 using namespace std::chrono_literals;
-using simulation::NodeNetwork;
+using simulation::PeerNetwork;
 
 // One organisation whose peers all pull from the ordering service themselves.
 class ChannelChangeTest : public ::testing::Test {
  protected:
-  explicit ChannelChangeTest(const simulation::NodeNetworkOptions& options = Options()) : network_(1, options) {}
-  static simulation::NodeNetworkOptions Options() {
-    simulation::NodeNetworkOptions options{.peers = {2}, .orderers = 2};
+  explicit ChannelChangeTest(const simulation::PeerNetworkOptions& options = Options()) : network_(1, options) {}
+  static simulation::PeerNetworkOptions Options() {
+    simulation::PeerNetworkOptions options{.peers = {2}, .orderers = 2};
     options.channel.election = {.org_leader = true};
     return options;
   }
@@ -33,7 +33,7 @@ class ChannelChangeTest : public ::testing::Test {
     ASSERT_TRUE(first().Start());
     auto configuration = network_.configuration();
     configuration.orderers = SourcesOf(0);
-    ASSERT_TRUE(first().Join({.name = NodeNetwork::kChannel,
+    ASSERT_TRUE(first().Join({.name = PeerNetwork::kChannel,
                               .genesis = network_.chain().block(0),
                               .configuration = configuration,
                               .apply = std::move(apply)}));
@@ -56,21 +56,21 @@ class ChannelChangeTest : public ::testing::Test {
   void OfferConfigurationBlock() {
     const auto orderer = network_.authority().Issue("OrdererMSP", "another");
     const auto genesis = msp::ParseBlock(network_.chain().block(0))->header.Hash().ToString();
-    const auto block = simulation::MakeBlock(network_.authority(), orderer, NodeNetwork::kChannel, 1, genesis,
-                                             {simulation::ConfigTransaction(NodeNetwork::kChannel, "changed")});
+    const auto block = simulation::MakeBlock(network_.authority(), orderer, PeerNetwork::kChannel, 1, genesis,
+                                             {simulation::ConfigTransaction(PeerNetwork::kChannel, "changed")});
     first()
-        .Find(NodeNetwork::kChannel)
+        .Find(PeerNetwork::kChannel)
         ->blocks()
         .Offer(1, block, ledger::BlockOrigin::kStateTransfer, [](const base::Result<void>&) {})
         .Detach();
   }
   simulation::NodePeer& first() { return network_.peer(0); }
   std::int64_t Gauge(const std::string& name) {
-    return first().host().metrics().GetGauge(name, "", {{"channel", NodeNetwork::kChannel}}).value();
+    return first().host().metrics().GetGauge(name, "", {{"channel", PeerNetwork::kChannel}}).value();
   }
-  bool SecondSeesFirst() { return !network_.peer(1).gossip().PeersOfChannel(NodeNetwork::kChannel).empty(); }
+  bool SecondSeesFirst() { return !network_.peer(1).gossip().PeersOfChannel(PeerNetwork::kChannel).empty(); }
 
-  NodeNetwork network_;
+  PeerNetwork network_;
 };
 
 TEST_F(ChannelChangeTest, ARunningDeliveryGoesOverToTheNewOrderers) {
@@ -84,12 +84,12 @@ TEST_F(ChannelChangeTest, ARunningDeliveryGoesOverToTheNewOrderers) {
 class LaterLeadershipTest : public ChannelChangeTest {
  protected:
   LaterLeadershipTest() : ChannelChangeTest(Options()) {}
-  static simulation::NodeNetworkOptions Options() {
-    simulation::NodeNetworkOptions options{.peers = {1}, .orderers = 2};
+  static simulation::PeerNetworkOptions Options() {
+    simulation::PeerNetworkOptions options{.peers = {1}, .orderers = 2};
     options.channel.deliver.reconnect_total_time_threshold = 10s;
     return options;
   }
-  bool Leads() { return first().Find(NodeNetwork::kChannel)->status().leader; }
+  bool Leads() { return first().Find(PeerNetwork::kChannel)->status().leader; }
 };
 
 // An elected leader gives up when no orderer delivers, and is elected again.
@@ -113,11 +113,11 @@ TEST_F(ChannelChangeTest, AConfigurationThatCannotBeAppliedEndsTheChannel) {
   Start([](const base::Bytes&) { return base::Fail(base::ErrorCode::kInvalid, "not understood"); });
   ASSERT_TRUE(network_.RunUntil([&] { return SecondSeesFirst(); }, 60s));
   OfferConfigurationBlock();
-  ASSERT_TRUE(network_.RunUntil([&] { return first().Find(NodeNetwork::kChannel) == nullptr; }, 10s));
-  EXPECT_EQ(first().height(NodeNetwork::kChannel), 2U) << "an upgraded program goes on from here";
+  ASSERT_TRUE(network_.RunUntil([&] { return first().Find(PeerNetwork::kChannel) == nullptr; }, 10s));
+  EXPECT_EQ(first().height(PeerNetwork::kChannel), 2U) << "an upgraded program goes on from here";
   EXPECT_TRUE(network_.RunUntil([&] { return !SecondSeesFirst(); }, 60s));
   EXPECT_EQ(Deliveries(), 1U);
-  EXPECT_TRUE(network_.RunUntil([&] { return first().gossip().FindChannel(NodeNetwork::kChannel) == nullptr; }, 60s));
+  EXPECT_TRUE(network_.RunUntil([&] { return first().gossip().FindChannel(PeerNetwork::kChannel) == nullptr; }, 60s));
 }
 
 // An alarm about a channel that the peer is not in would never end.
@@ -127,7 +127,7 @@ TEST_F(ChannelChangeTest, NothingIsCountedForAChannelThatWasLeft) {
   first().disk().SetCapacity(0);
   network_.Order(30);
   first()
-      .Find(NodeNetwork::kChannel)
+      .Find(PeerNetwork::kChannel)
       ->blocks()
       .Offer(100, network_.chain().block(30), ledger::BlockOrigin::kStateTransfer, [](const base::Result<void>&) {})
       .Detach();
@@ -136,7 +136,7 @@ TEST_F(ChannelChangeTest, NothingIsCountedForAChannelThatWasLeft) {
                                            "grapevine_deliver_connected", "gossip_membership_total_peers_known",
                                            "gossip_leader_election_leader"};
   for (const std::string& name : gauges) EXPECT_GT(Gauge(name), 0) << name;
-  first().Leave(NodeNetwork::kChannel);
+  first().Leave(PeerNetwork::kChannel);
   network_.RunFor(60s);
   for (const std::string& name : gauges) EXPECT_EQ(Gauge(name), 0) << name;
 }

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 
 namespace grapevine::node {
 namespace {
@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 class CutOffLeaderTest : public ::testing::Test {
  protected:
-  void Start(simulation::NodeNetworkOptions options) {
+  void Start(simulation::PeerNetworkOptions options) {
     orderers_ = options.orderers;
     net_.emplace(1, std::move(options));
     net_->StartAll();
@@ -47,7 +47,7 @@ class CutOffLeaderTest : public ::testing::Test {
     return !net_->RunUntil([&] { return net_->Leaders(0) != std::vector{leader_}; }, time);
   }
 
-  std::optional<simulation::NodeNetwork> net_;
+  std::optional<simulation::PeerNetwork> net_;
   std::size_t orderers_ = 0;
   std::size_t leader_ = 0;
 };

@@ -10,14 +10,14 @@
 #include "endorsement/endorser.h"
 #include "node/applications/chaincode_support.h"
 #include "node/settings/config_channel.h"
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "support/private_sets.h"
 
 namespace grapevine::node {
 namespace {
 
 using namespace std::chrono_literals;
-using simulation::NodeNetwork;
+using simulation::PeerNetwork;
 
 class PrivateSetDistributorTest : public ::testing::Test {
  protected:
@@ -56,8 +56,8 @@ class PrivateSetDistributorTest : public ::testing::Test {
     return !outcome_ ? "no outcome" : *outcome_ ? "" : outcome_->error().message;
   }
 
-  static constexpr const char* kChannel = NodeNetwork::kChannel;
-  NodeNetwork network_{1, {.peers = {2}}};
+  static constexpr const char* kChannel = PeerNetwork::kChannel;
+  PeerNetwork network_{1, {.peers = {2}}};
   PrivateSetDistributor distributor_{network_.peer(0).host().executor()};
   std::optional<base::Result<void>> outcome_;
 };

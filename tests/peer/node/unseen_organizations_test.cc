@@ -9,7 +9,7 @@
 
 #include "msp/idemix_vectors.h"
 #include "ordering/test_channel.h"
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 #include "support/kept_log.h"
 
 namespace grapevine::node {
@@ -24,7 +24,7 @@ using ::testing::StartsWith;
 
 class UnseenOrganizationsTest : public ::testing::Test {
  protected:
-  void Make(simulation::NodeNetworkOptions options = {.peers = {1, 1}}) {
+  void Make(simulation::PeerNetworkOptions options = {.peers = {1, 1}}) {
     net_.emplace(1, std::move(options));
     net_->peer(0).host().SetLog(&log_);
   }
@@ -40,7 +40,7 @@ class UnseenOrganizationsTest : public ::testing::Test {
   }
 
   grapevine::testing::KeptLog log_;
-  std::optional<simulation::NodeNetwork> net_;
+  std::optional<simulation::PeerNetwork> net_;
 };
 
 TEST_F(UnseenOrganizationsTest, AnOrdinaryStartReportsNothing) {

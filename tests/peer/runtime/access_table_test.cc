@@ -45,7 +45,7 @@ class AccessTableTest : public ::testing::Test {
   void SetUp() override {
     const std::string list =
         testnet::IssueRevocationList(own_.ca.issuer, {revoked_.serial}, world_.network.config().not_before);
-    PeerOptions options = world_.Options(0, 0, "first");
+    RealPeerOptions options = world_.Options(0, 0, "first");
     options.files.msp["crls"]["crl.pem"] = list;
     peer_ = world_.Start(std::move(options));
     ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
@@ -161,7 +161,7 @@ class AccessTableTest : public ::testing::Test {
   const Member& client_ = own_.users[1];
   const Member revoked_ = world_.network.Issue(own_, testnet::Role::kAdmin, "revoked");
   std::string transaction_;
-  std::unique_ptr<Peer> peer_;
+  std::unique_ptr<RealPeer> peer_;
   std::unique_ptr<rpc::GrpcTransport> transport_;
   std::unique_ptr<base::Connection> connection_;
 };

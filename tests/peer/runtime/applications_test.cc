@@ -36,17 +36,17 @@ class ApplicationsTest : public ::testing::Test {
   }
 
   // In the channel, with its first block judged.
-  std::unique_ptr<Peer> StartInChannel() { return StartInChannel(world_.Options(0, 0, "first")); }
-  std::unique_ptr<Peer> StartInChannel(PeerOptions options) {
+  std::unique_ptr<RealPeer> StartInChannel() { return StartInChannel(world_.Options(0, 0, "first")); }
+  std::unique_ptr<RealPeer> StartInChannel(RealPeerOptions options) {
     auto peer = world_.Start(std::move(options));
     EXPECT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
     EXPECT_TRUE(Judges(*peer, 1));
     return peer;
   }
-  bool Judges(Peer& peer, std::uint64_t height) {
+  bool Judges(RealPeer& peer, std::uint64_t height) {
     return world_.AdvanceUntil([&] { return peer.node()->FindChannel("mychannel")->follower()->height() >= height; });
   }
-  void Dial(const Peer& peer) {
+  void Dial(const RealPeer& peer) {
     connection_.reset();
     const base::Handle dial = transport_->Dial(
         peer.endpoint(), kDeadline,

@@ -21,7 +21,7 @@ class ClientJoinsTest : public ::testing::Test {
   }
 
   test::PeerWorld world_;
-  std::unique_ptr<Peer> peer_ = world_.Start(world_.Options(0, 0, "peer"));
+  std::unique_ptr<RealPeer> peer_ = world_.Start(world_.Options(0, 0, "peer"));
   ClientJoins joins_{world_.manual_time, *peer_, base::Logger(&world_.log, "test")};
 };
 

@@ -89,7 +89,7 @@ class WholePeers final : public Driver {
  public:
   WholePeers() {
     for (std::size_t i = 0; i < kPeers; ++i) EXPECT_TRUE(Join(i, {}));
-    runtime::PeerOptions options = Options(network_.organizations()[0], 1);
+    runtime::RealPeerOptions options = Options(network_.organizations()[0], 1);
     options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
       applied.orderers = {};
     };
@@ -249,7 +249,7 @@ class WholePeers final : public Driver {
 
     GuardedTransport transport;
     std::unique_ptr<runtime::SharedFolder> shared;
-    std::unique_ptr<runtime::Peer> peer;
+    std::unique_ptr<runtime::RealPeer> peer;
     const base::KeyValueIndex* store = nullptr;
     base::IndexBatch as_fabric;  // It has the sets of the last stop in the form of Fabric's store.
     std::size_t network = 0;
@@ -292,8 +292,8 @@ class WholePeers final : public Driver {
     static_cast<void>(slot.channel().private_data()->reader().ForEachHeld(0, slot.height(), add));
   }
 
-  runtime::PeerOptions Options(const testnet::Organization& organization, std::size_t index) {
-    runtime::PeerOptions options = world_.Options(0, 0, "asker");
+  runtime::RealPeerOptions Options(const testnet::Organization& organization, std::size_t index) {
+    runtime::RealPeerOptions options = world_.Options(0, 0, "asker");
     options.configuration.organization = organization.msp_id;
     options.configuration.state.enabled = false;
     options.configuration.tls.enabled = options.configuration.tls.client_auth_required = false;
@@ -314,7 +314,7 @@ class WholePeers final : public Driver {
   }
   base::Result<void> Open(std::size_t peer) {
     Slot& slot = slots_[peer];
-    runtime::PeerOptions options = Options(network_.organizations()[peer], 0);
+    runtime::RealPeerOptions options = Options(network_.organizations()[peer], 0);
     options.configuration.data_folder = OwnOf(peer);
     if (slot.shares_folder) {
       auto shared = Share(peer);
@@ -362,7 +362,7 @@ class WholePeers final : public Driver {
   std::array<SignedChain, kNetworks> chains_{
       {{network_, kChannel, 10}, {network_, kChannel, 10}, {network_, kChannel, 11}}};
   std::array<Slot, kPeers> slots_;
-  std::unique_ptr<runtime::Peer> asker_;  // It knows the organisations from another channel.
+  std::unique_ptr<runtime::RealPeer> asker_;  // It knows the organisations from another channel.
   std::uint64_t starts_ = 0;
 };
 

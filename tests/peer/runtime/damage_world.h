@@ -31,7 +31,7 @@ class DamageWorld : public ::testing::Test {
 
   void SetUp() override {
     ASSERT_EQ(Start(), "");
-    for (Peer* peer : {sound_.get(), damaged_.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+    for (RealPeer* peer : {sound_.get(), damaged_.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
     Commit(world_.blocks.Invoke({testnet::CommitDefinition(testing::kChaincode, {"Org1MSP", "Org2MSP"}, configs_)}));
     while (ids_.size() < kTransactions / 2) CommitNext();
     Stop();
@@ -57,7 +57,7 @@ class DamageWorld : public ::testing::Test {
 
   // Returns why the damaged peer does not start, or an empty text.
   std::string Start(bool is_alone = false) {
-    PeerOptions options = world_.Options(0, 0, OwnPartOf("damaged"));
+    RealPeerOptions options = world_.Options(0, 0, OwnPartOf("damaged"));
     options.opens_in_background = !right_.empty();
     if (!is_alone) {
       sound_ = world_.Start(world_.Options(0, 1, "sound"));
@@ -109,7 +109,7 @@ class DamageWorld : public ::testing::Test {
     return text;
   }
 
-  static node::ChannelPeer* ChannelOf(Peer& peer) {
+  static node::ChannelPeer* ChannelOf(RealPeer& peer) {
     return peer.running() ? peer.node()->FindChannel("mychannel") : nullptr;
   }
 
@@ -120,7 +120,7 @@ class DamageWorld : public ::testing::Test {
     return value;
   }
 
-  base::Result<void> KeepPrivateData(Peer& peer, const std::string& id, const testing::PrivateWrite& write) {
+  base::Result<void> KeepPrivateData(RealPeer& peer, const std::string& id, const testing::PrivateWrite& write) {
     std::optional<base::Result<void>> kept;
     const auto keeping = ChannelOf(peer)->private_data()->Distribute(
         id, 2,
@@ -137,7 +137,7 @@ class DamageWorld : public ::testing::Test {
     for (const base::ByteView transaction : view.transactions) {
       const auto write = PrivateWriteOf(ids_.size());
       ids_.emplace_back(ledger::TransactionId(transaction));
-      for (Peer* peer : {sound_.get(), damaged_.get()}) EXPECT_TRUE(KeepPrivateData(*peer, ids_.back(), write));
+      for (RealPeer* peer : {sound_.get(), damaged_.get()}) EXPECT_TRUE(KeepPrivateData(*peer, ids_.back(), write));
     }
     Commit(block);
   }
@@ -147,8 +147,8 @@ class DamageWorld : public ::testing::Test {
   const std::filesystem::path folder_ = world_.folder / "damaged";
   const std::filesystem::path own_ = OwnPartOf(folder_);
   std::unique_ptr<SharedFolder> shared_;
-  std::unique_ptr<Peer> sound_;
-  std::unique_ptr<Peer> damaged_;
+  std::unique_ptr<RealPeer> sound_;
+  std::unique_ptr<RealPeer> damaged_;
   std::set<std::string> wrong_;
 
  private:
@@ -168,7 +168,7 @@ class DamageWorld : public ::testing::Test {
 
   void Commit(const std::string& block) {
     const std::uint64_t height = world_.blocks.height();
-    for (Peer* peer : {sound_.get(), damaged_.get()}) {
+    for (RealPeer* peer : {sound_.get(), damaged_.get()}) {
       world_.Offer(*peer, height - 1, block);
       const auto is_done = [&] {
         return ChannelOf(*peer)->private_data()->gathered_to() == height && world_.workers.in_flight() == 0;
@@ -178,7 +178,7 @@ class DamageWorld : public ::testing::Test {
   }
 
   // Reads what chaincodes, queries and listeners get. There is no answer where the services would refuse or wait.
-  Answers Ask(Peer& peer) const {
+  Answers Ask(RealPeer& peer) const {
     node::ChannelPeer* const channel = ChannelOf(peer);
     if (channel == nullptr || node::FindRefusingState(*channel->follower())) return {};
     const privatedata::PrivateData& data = *channel->private_data();

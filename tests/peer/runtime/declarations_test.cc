@@ -45,7 +45,7 @@ class DeclarationsTest : public ::testing::Test {
     config::OverrideFromEnvironment({{"CORE_GRAPEVINE_CHAINCODES", chaincodes}}, values);
     config::Configuration read = config::ReadConfiguration(values).configuration;
     config::ResolvePaths(world_.folder, read);
-    PeerOptions options = world_.Options(0, 0, "peer");
+    RealPeerOptions options = world_.Options(0, 0, "peer");
     options.configuration.declared_channels = read.declared_channels;
     options.configuration.declared_chaincodes = read.declared_chaincodes;
     options.opens_in_background = true;
@@ -104,7 +104,7 @@ class DeclarationsTest : public ::testing::Test {
   std::size_t packages() { return peer_->chaincode_host().packages().list()->labels().size(); }
 
   test::PeerWorld world_;
-  std::unique_ptr<Peer> peer_;
+  std::unique_ptr<RealPeer> peer_;
 };
 
 TEST_F(DeclarationsTest, JoinsAndInstallsAndKeepsWhatIsNoLongerDeclared) {

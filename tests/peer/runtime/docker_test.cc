@@ -441,7 +441,7 @@ TEST_F(DockerTest, HealthFailsOnlyForADaemonThatHasAnsweredBefore) {
   EXPECT_TRUE(host_->CheckDocker());
 
   docker_.ListenAt(socket_);
-  PeerOptions options = world_.Options(0, 0, "peer");
+  RealPeerOptions options = world_.Options(0, 0, "peer");
   options.configuration.docker = configuration_.docker;
   const auto peer = world_.Start(std::move(options));
   host_.reset();

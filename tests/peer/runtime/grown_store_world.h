@@ -65,7 +65,7 @@ class GrownStoreWorld : public ::testing::Test {
   // The peer stays null if it refuses to start.
   void Start() {
     Stop();
-    PeerOptions options = world_.Options(0, 0, "data");
+    RealPeerOptions options = world_.Options(0, 0, "data");
     options.opens_in_background = !sets_.empty();
     peer_ = world_.TryOpen(std::move(options)).value_or(nullptr);
     EXPECT_TRUE(peer_ == nullptr || peer_->Start());
@@ -157,7 +157,7 @@ class GrownStoreWorld : public ::testing::Test {
   test::PeerWorld world_;
   const std::filesystem::path folder_ = world_.folder / "data";
   const std::filesystem::path store_ = folder_ / "grapevine/private_data";
-  std::unique_ptr<Peer> peer_;
+  std::unique_ptr<RealPeer> peer_;
   std::mt19937_64 questions_{1};
 
  private:

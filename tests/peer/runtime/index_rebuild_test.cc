@@ -33,9 +33,9 @@ class IndexRebuildTest : public ::testing::Test {
     Restart();
   }
 
-  void Restart(PeerHooks hooks = {}) {
+  void Restart(RealPeerHooks hooks = {}) {
     peer_.reset();
-    PeerOptions options = world_.Options(0, 0, "peer");
+    RealPeerOptions options = world_.Options(0, 0, "peer");
     options.configuration.validation.enabled = false;
     options.hooks = std::move(hooks);
     peer_ = world_.Start(std::move(options));
@@ -82,13 +82,13 @@ class IndexRebuildTest : public ::testing::Test {
   test::PeerWorld world_;
   const std::filesystem::path folder_ = world_.folder / "peer";
   const std::filesystem::path blocks_ = folder_ / "ledgersData/chains/chains/mychannel";
-  std::unique_ptr<Peer> peer_;
+  std::unique_ptr<RealPeer> peer_;
 };
 
 TEST_F(IndexRebuildTest, ASlowJoinDoesNotBlockTheLoopAndIsAnswered) {
   std::atomic<bool> is_joining = false;
   std::latch may_finish(1);
-  PeerHooks hooks;
+  RealPeerHooks hooks;
   hooks.joining = [&](const ChannelStorage&) {
     is_joining = true;
     world_.loop.Post([] {});

@@ -45,8 +45,9 @@ class StoredFolderTest : public ::testing::Test {
   }
   // Starts a peer, waits until it has judged all, and ends it.
   void Run() {
-    auto peer = Peer::Open({.loop = world_.manual_time, .workers = world_.workers, .files = disk_, .log = world_.log},
-                           world_.Options(0, 0, "data"));
+    auto peer =
+        RealPeer::Open({.loop = world_.manual_time, .workers = world_.workers, .files = disk_, .log = world_.log},
+                       world_.Options(0, 0, "data"));
     ASSERT_TRUE(peer) << peer.error().message;
     const auto started = (*peer)->Start();
     ASSERT_TRUE(started) << started.error().message;

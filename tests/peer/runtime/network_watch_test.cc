@@ -31,8 +31,8 @@ class NetworkWatchTest : public ::testing::Test {
 
   test::PeerWorld world_;
   LogOutput log_{{.write = [](std::string_view) {}}};
-  std::unique_ptr<Peer> first_;
-  std::unique_ptr<Peer> second_;
+  std::unique_ptr<RealPeer> first_;
+  std::unique_ptr<RealPeer> second_;
 };
 
 TEST_F(NetworkWatchTest, ShowsMembersHeightsAndWhereABlockCameFrom) {

@@ -21,7 +21,7 @@ class PeerChannelsTest : public ::testing::Test {
 
   PeerChannelsTest() : peer_(Start()) {}
 
-  std::unique_ptr<Peer> Start() { return world_.Start(world_.Options(0, 0, "first")); }
+  std::unique_ptr<RealPeer> Start() { return world_.Start(world_.Options(0, 0, "first")); }
   void Restart() {
     peer_.reset();
     peer_ = Start();
@@ -47,7 +47,7 @@ class PeerChannelsTest : public ::testing::Test {
   }
 
   test::PeerWorld world_;
-  std::unique_ptr<Peer> peer_;
+  std::unique_ptr<RealPeer> peer_;
 };
 
 TEST_F(PeerChannelsTest, OfTwoWhoJoinAtOnceOneDoes) {

@@ -29,13 +29,13 @@ config::Configuration ConfigurationOf(const PeerFolder& folder) {
 }
 
 std::string ErrorOf(const config::Configuration& configuration) {
-  const auto files = LoadPeerFiles(configuration);
+  const auto files = ReadValidPeerFiles(configuration);
   return files ? "no error" : files.error().message;
 }
 
 TEST(PeerFilesTest, ReadsMspAndTls) {
   const PeerFolder folder;
-  const auto files = LoadPeerFiles(ConfigurationOf(folder));
+  const auto files = ReadValidPeerFiles(ConfigurationOf(folder));
   ASSERT_TRUE(files) << files.error().message;
   EXPECT_EQ(files->msp.at("signcerts").size(), 1u);
   EXPECT_EQ(files->msp.at("keystore").count("priv_sk"), 1u);
@@ -53,7 +53,7 @@ TEST(PeerFilesTest, TheClientPairMayBeAnother) {
   config::Configuration configuration = ConfigurationOf(folder);
   configuration.tls.client_cert_file = folder / "msp/signcerts/peer0.org1.example.com-cert.pem";
   configuration.tls.client_key_file = folder / "msp/keystore/priv_sk";
-  const auto files = LoadPeerFiles(configuration);
+  const auto files = ReadValidPeerFiles(configuration);
   ASSERT_TRUE(files) << files.error().message;
   EXPECT_NE(files->tls.client->certificate(), files->tls.server->certificate());
 
@@ -66,7 +66,7 @@ TEST(PeerFilesTest, PlaintextIsWarnedAbout) {
   const PeerFolder folder;
   config::Configuration configuration = ConfigurationOf(folder);
   configuration.tls = {};
-  const auto files = LoadPeerFiles(configuration);
+  const auto files = ReadValidPeerFiles(configuration);
   ASSERT_TRUE(files) << files.error().message;
   EXPECT_EQ(files->tls.server, nullptr);
   ASSERT_EQ(files->warnings.size(), 1u);
@@ -111,7 +111,7 @@ TEST(PeerFilesTest, ErrorsNameKeyAndPathAndWhatWouldBeRight) {
   c = good;
   c.tls.client_auth_required = false;
   c.tls.client_root_ca_files = {folder / "none"};
-  EXPECT_TRUE(LoadPeerFiles(c)) << "not read unless clients must have certificates, as in Fabric";
+  EXPECT_TRUE(ReadValidPeerFiles(c)) << "not read unless clients must have certificates, as in Fabric";
   c.tls.client_auth_required = true;
   c.tls.client_root_ca_files = {folder / "tls"};
   EXPECT_EQ(ErrorOf(c), "peer.tls.clientRootCAs.files = " + folder / "tls" + ": the certificates '" + folder / "tls" +
@@ -131,7 +131,7 @@ TEST(PeerFilesTest, FoldersOfTheMspMayBeLinks) {
   std::filesystem::rename(folder / "msp/signcerts", folder / "signcerts");
   std::filesystem::create_symlink("../signcerts", folder / "msp/signcerts");
   std::filesystem::create_symlink("nowhere", folder / "msp/keystore/.#priv_sk");
-  const auto files = LoadPeerFiles(ConfigurationOf(folder));
+  const auto files = ReadValidPeerFiles(ConfigurationOf(folder));
   ASSERT_TRUE(files) << files.error().message;
   EXPECT_EQ(files->msp.at("signcerts").size(), 1u);
   EXPECT_EQ(files->msp.at("keystore").size(), 1u);
@@ -155,7 +155,7 @@ TEST(PeerFilesTest, WhatIsNoPartOfAnMspIsLeftAlone) {
   fs::create_directories(folder / "msp/signcerts/..2026_12_20");
   fs::create_symlink("zz.pem", folder / "msp/cacerts/zz.pem");
   folder.Write("msp/README.md", "how to renew");
-  const auto files = LoadPeerFiles(ConfigurationOf(folder));
+  const auto files = ReadValidPeerFiles(ConfigurationOf(folder));
   ASSERT_TRUE(files) << files.error().message;
   EXPECT_EQ(files->msp.at("").size(), 1u) << "config.yaml alone";
   ASSERT_EQ(files->warnings.size(), 1u);
@@ -174,7 +174,7 @@ TEST(PeerFilesTest, AFolderAboveOrBesideTheMspIsTold) {
 // As PowerShell and Notepad save them.
 TEST(PeerFilesTest, TextsMayHaveAByteOrderMark) {
   const PeerFolder folder;
-  const auto expected = LoadPeerFiles(ConfigurationOf(folder));
+  const auto expected = ReadValidPeerFiles(ConfigurationOf(folder));
   ASSERT_TRUE(expected) << expected.error().message;
   for (const std::string name : {"tls/server.crt", "tls/server.key", "tls/ca.crt", "msp/keystore/priv_sk"}) {
     const std::string text = ReadFile(folder / name, "the test's file").value();
@@ -182,7 +182,7 @@ TEST(PeerFilesTest, TextsMayHaveAByteOrderMark) {
     for (const char c : text) utf16 += {c, '\0'};
     folder.Write(name, name == "tls/server.key" ? "\xef\xbb\xbf" + text : utf16);
   }
-  const auto files = LoadPeerFiles(ConfigurationOf(folder));
+  const auto files = ReadValidPeerFiles(ConfigurationOf(folder));
   ASSERT_TRUE(files) << files.error().message;
   EXPECT_EQ(files->msp, expected->msp);
   EXPECT_EQ(files->tls.authorities, expected->tls.authorities);
@@ -222,7 +222,7 @@ TEST(PeerFilesTest, TheKeyStoreMayBeElsewhere) {
   config::Configuration configuration = ConfigurationOf(folder);
   std::filesystem::rename(folder / "msp/keystore", folder / "keys");
   configuration.key_store_folder = folder / "keys";
-  const auto files = LoadPeerFiles(configuration);
+  const auto files = ReadValidPeerFiles(configuration);
   ASSERT_TRUE(files) << files.error().message;
   EXPECT_EQ(files->msp.at("keystore").count("priv_sk"), 1u);
 
@@ -239,7 +239,7 @@ TEST(PeerFilesTest, OverridesWithoutReadableCertificatesAreSkipped) {
                                              {"c:1", "d:1", folder / "empty"},
                                              {"e:1", "f:1", folder / "tls/ca.crt"},
                                              {"g:1", "h:1", ""}};
-  const auto files = LoadPeerFiles(configuration);
+  const auto files = ReadValidPeerFiles(configuration);
   ASSERT_TRUE(files) << files.error().message;
   ASSERT_EQ(files->overrides.size(), 2u);
   EXPECT_EQ(files->overrides[1].from, "g:1");
@@ -261,7 +261,7 @@ TEST(PeerFilesTest, OperationsHaveTheirOwnTls) {
   config::Configuration configuration = ConfigurationOf(folder);
   configuration.operations.listen_address = "127.0.0.1:9443";
   configuration.operations.tls = configuration.tls;
-  const auto files = LoadPeerFiles(configuration);
+  const auto files = ReadValidPeerFiles(configuration);
   ASSERT_TRUE(files) << files.error().message;
   ASSERT_NE(files->operations_tls.server, nullptr);
   EXPECT_EQ(files->operations_tls.client_authorities.size(), 1u);

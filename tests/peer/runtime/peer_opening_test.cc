@@ -25,19 +25,19 @@ class PeerOpeningTest : public ::testing::Test {
   }
 
   // Nothing is open before the loop runs.
-  std::unique_ptr<Peer> StartInBackground() {
+  std::unique_ptr<RealPeer> StartInBackground() {
     auto options = world_.Options(0, 0, "first");
     options.opens_in_background = true;
     return world_.Start(std::move(options));
   }
-  void WaitUntilOpen(Peer& peer) {
+  void WaitUntilOpen(RealPeer& peer) {
     bool is_open = false;
     peer.WhenOpen([&] { is_open = true; });
     EXPECT_FALSE(is_open) << "never within the call";
     ASSERT_TRUE(world_.Await([&] { return is_open; }));
     EXPECT_THAT(peer.OpeningChannels(), IsEmpty());
   }
-  base::Result<void> Leave(Peer& peer, const std::string& channel) {
+  base::Result<void> Leave(RealPeer& peer, const std::string& channel) {
     std::optional<base::Result<void>> outcome;
     peer.LeaveChannel(channel, [&](base::Result<void> left) { outcome = std::move(left); });
     EXPECT_FALSE(outcome) << "never within the call";

@@ -1,6 +1,4 @@
-// runtime::Peer with real sockets, disks and certificates.
-#include "runtime/peer.h"
-
+// runtime::RealPeer with real sockets, disks and certificates.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -12,6 +10,7 @@
 #include "msp/serialized_identity.h"
 #include "peer_world.h"
 #include "runtime/operations_peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -26,7 +25,7 @@ using ::testing::IsEmpty;
 
 class PeerTest : public ::testing::Test {
  protected:
-  std::unique_ptr<Peer> StartFirst() { return world_.Start(world_.Options(0, 0, "first")); }
+  std::unique_ptr<RealPeer> StartFirst() { return world_.Start(world_.Options(0, 0, "first")); }
 
   std::string IncarnationFile() const { return (world_.folder / "first/grapevine/incarnation").string(); }
   std::uint64_t StoredIncarnation() const {
@@ -131,7 +130,7 @@ TEST_F(PeerTest, WorksWithoutTls) {
 
 TEST_F(PeerTest, MayLeaveAChannelWhenABlockIsCommitted) {
   auto options = world_.Options(0, 0, "first");
-  std::unique_ptr<Peer> peer;
+  std::unique_ptr<RealPeer> peer;
   std::string left;
   options.hooks.committed = [&](const std::string& channel, std::uint64_t number) {
     if (number != 1) return;

@@ -16,7 +16,7 @@
 #include "os/event_loop.h"
 #include "os/posix_files.h"
 #include "os/worker_pool.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 #include "support/listener.h"
 #include "support/manual_time_loop.h"
 #include "testnet/block_maker.h"
@@ -54,9 +54,9 @@ class PeerWorld {
   }
 
   // Of peer `index` of an organisation; its data folder is `name`.
-  runtime::PeerOptions Options(std::size_t organization, std::size_t index, const std::string& name) const {
+  runtime::RealPeerOptions Options(std::size_t organization, std::size_t index, const std::string& name) const {
     const auto& member = network.peer(organization, index);
-    runtime::PeerOptions options;
+    runtime::RealPeerOptions options;
     options.configuration.organization = member.msp_id;
     options.configuration.listen_address = "127.0.0.1:0";
     options.configuration.gossip.endpoint = "127.0.0.1:0";
@@ -71,11 +71,11 @@ class PeerWorld {
     return options;
   }
 
-  base::Result<std::unique_ptr<runtime::Peer>> TryOpen(runtime::PeerOptions options) {
-    return runtime::Peer::Open({.loop = *peer_loop, .workers = workers, .files = files, .log = log},
-                               std::move(options));
+  base::Result<std::unique_ptr<runtime::RealPeer>> TryOpen(runtime::RealPeerOptions options) {
+    return runtime::RealPeer::Open({.loop = *peer_loop, .workers = workers, .files = files, .log = log},
+                                   std::move(options));
   }
-  std::unique_ptr<runtime::Peer> Start(runtime::PeerOptions options) {
+  std::unique_ptr<runtime::RealPeer> Start(runtime::RealPeerOptions options) {
     auto peer = TryOpen(std::move(options));
     EXPECT_TRUE(peer) << peer.error().message;
     if (!peer) return nullptr;
@@ -84,7 +84,7 @@ class PeerWorld {
     return std::move(*peer);
   }
 
-  base::Result<std::string> Join(runtime::Peer& peer, const std::string& block) {
+  base::Result<std::string> Join(runtime::RealPeer& peer, const std::string& block) {
     std::optional<base::Result<std::string>> outcome;
     peer.JoinChannel(base::Bytes(block), [&](base::Result<std::string> joined) { outcome = std::move(joined); });
     if (!Await([&] { return outcome.has_value(); })) {
@@ -94,14 +94,14 @@ class PeerWorld {
   }
 
   // As if an ordering service had given it.
-  void Offer(runtime::Peer& peer, std::uint64_t number, const std::string& block) {
+  void Offer(runtime::RealPeer& peer, std::uint64_t number, const std::string& block) {
     peer.node()
         ->FindChannel("mychannel")
         ->blocks()
         .Offer(number, base::Bytes(block), ledger::BlockOrigin::kOrderer, [](const base::Result<void>&) {})
         .Detach();
   }
-  bool Reaches(runtime::Peer& peer, std::uint64_t height) {
+  bool Reaches(runtime::RealPeer& peer, std::uint64_t height) {
     return AdvanceUntil([&] { return peer.FindLedger("mychannel")->height() >= height; });
   }
   // Waits for an answer. The peers' short pauses end, but too little time passes for a timeout.

@@ -411,7 +411,7 @@ TEST_F(PreparationTest, JoiningAChannelThatWasLeftOutImportsItsPrivateData) {
   JoinFabricBySnapshot(kHeight - 1);
   fs::rename(from_ / "snapshots/completed/mychannel/7", world_.folder / "snapshot");
   const auto shared = SharedFolder::TakeOver(files_, from_, "Org1MSP", {}).value();
-  PeerOptions options = world_.Options(0, 0, OwnPartOf("fabric"));
+  RealPeerOptions options = world_.Options(0, 0, OwnPartOf("fabric"));
   shared->Attach(options.hooks);
   auto peer = world_.Start(std::move(options));
   std::optional<base::Result<std::string>> joined;

@@ -15,9 +15,11 @@ using testing::PushOf;
 
 class PrivateDataTest : public ::testing::Test {
  protected:
-  static comm::RemotePeer Remote(const Peer& peer) { return {.endpoint = peer.endpoint(), .pki_id = peer.pki_id()}; }
+  static comm::RemotePeer Remote(const RealPeer& peer) {
+    return {.endpoint = peer.endpoint(), .pki_id = peer.pki_id()};
+  }
 
-  base::Result<void> Push(Peer& from, const Peer& to, wire::PrivateDataMessage push) {
+  base::Result<void> Push(RealPeer& from, const RealPeer& to, wire::PrivateDataMessage push) {
     std::optional<std::vector<comm::AckResult>> results;
     const auto sent = from.node()->gossip().comm().SendWithAck(
         wire::NewMessage(std::move(push), "mychannel"), kDeadline, 1, {Remote(to)},
@@ -25,7 +27,7 @@ class PrivateDataTest : public ::testing::Test {
     EXPECT_TRUE(world_.Await([&] { return results.has_value(); }));
     return results->at(0).outcome;
   }
-  std::vector<std::string> Ask(Peer& from, const Peer& to, const std::string& tx_id) {
+  std::vector<std::string> Ask(RealPeer& from, const RealPeer& to, const std::string& tx_id) {
     std::optional<std::vector<std::string>> sets;
     auto answers = from.node()->gossip().AcceptUnvalidated("answers", [](const comm::ReceivedMessage& received) {
       return received.message().As<wire::PrivateDataResponse>() != nullptr;
@@ -42,7 +44,7 @@ class PrivateDataTest : public ::testing::Test {
     return *sets;
   }
   // Of a collection that the channel may have defined since the keeper's last block.
-  static wire::PrivateDataMessage NewestPush(const Peer& keeper) {
+  static wire::PrivateDataMessage NewestPush(const RealPeer& keeper) {
     wire::PrivateDataMessage push = PushOf("tx", "42", {keeper.configuration().organization});
     push.simulation_height = 2;
     return push;
@@ -56,7 +58,7 @@ TEST_F(PrivateDataTest, IsKeptOverARestartAndGivenToMembersOnly) {
   auto keeper = world_.Start(world_.Options(0, 0, "keeper"));
   auto member = world_.Start(world_.Options(0, 1, "member"));
   auto stranger = world_.Start(world_.Options(1, 0, "stranger"));
-  for (Peer* peer : {keeper.get(), member.get(), stranger.get()}) {
+  for (RealPeer* peer : {keeper.get(), member.get(), stranger.get()}) {
     ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   }
   EXPECT_EQ(Ask(*member, *keeper, "tx"), std::vector<std::string>());
@@ -75,7 +77,7 @@ TEST_F(PrivateDataTest, IsKeptOverARestartAndGivenToMembersOnly) {
 TEST_F(PrivateDataTest, APushIsKeptWhileTheStoreIsBeingOpened) {
   auto member = world_.Start(world_.Options(0, 1, "member"));
   auto keeper = world_.Start(world_.Options(0, 0, "keeper"));
-  for (Peer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  for (RealPeer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   ASSERT_TRUE(Push(*member, *keeper, NewestPush(*keeper)));
   keeper.reset();
   auto options = world_.Options(0, 0, "keeper");
@@ -93,7 +95,7 @@ TEST_F(PrivateDataTest, APushIsKeptWhileTheStoreIsBeingOpened) {
 TEST_F(PrivateDataTest, OfACollectionThatDoesNotExistIsRefused) {
   auto keeper = world_.Start(world_.Options(0, 0, "keeper"));
   auto member = world_.Start(world_.Options(0, 1, "member"));
-  for (Peer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  for (RealPeer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   node::ChannelPeer* channel = keeper->node()->FindChannel("mychannel");
   ASSERT_TRUE(world_.AdvanceUntil([&] { return channel->follower()->height() == 1; }));
   for (int round = 0; round < 2; ++round) {
@@ -110,7 +112,7 @@ TEST_F(PrivateDataTest, ASetMayBeAsLargeAsAMessage) {
   constexpr std::size_t kMaxMessageBytes = 100UL << 20;
   auto keeper = world_.Start(world_.Options(0, 0, "keeper"));
   auto member = world_.Start(world_.Options(0, 1, "member"));
-  for (Peer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  for (RealPeer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   const std::string rwset = PrivateSet(std::string(kMaxMessageBytes - 1000, 'x'));
   wire::PrivateDataMessage push = NewestPush(*keeper);
   push.rwset = base::Bytes(rwset);
@@ -122,7 +124,7 @@ TEST_F(PrivateDataTest, ASetMayBeAsLargeAsAMessage) {
 TEST_F(PrivateDataTest, ADamagedStoreIsRepairedNotThrownAway) {
   auto keeper = world_.Start(world_.Options(0, 0, "keeper"));
   auto member = world_.Start(world_.Options(0, 1, "member"));
-  for (Peer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  for (RealPeer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   ASSERT_TRUE(Push(*member, *keeper, NewestPush(*keeper)));
   keeper.reset();
   std::filesystem::resize_file(world_.folder / "keeper/grapevine/private_data/CURRENT", 3);

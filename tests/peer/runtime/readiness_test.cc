@@ -61,7 +61,7 @@ class PeerReadinessTest : public ::testing::Test {
   static constexpr char kNotServing[] = "\x08\x02";
 
   test::PeerWorld world_;
-  std::unique_ptr<Peer> peer_;
+  std::unique_ptr<RealPeer> peer_;
   rpc::GrpcTransport transport_{world_.manual_time, world_.workers, {}};
   std::unique_ptr<base::Connection> connection_;
 };

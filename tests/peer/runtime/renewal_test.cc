@@ -157,7 +157,7 @@ TEST_F(RenewalTest, AnExpiredTlsCertificateIsTroubleUntilItIsRenewed) {
 // Calls a peer without pause. Its proposals are malformed: a node that has looked at one answers UNKNOWN.
 class BusyClient {
  public:
-  BusyClient(test::PeerWorld& world, const Peer& peer) {
+  BusyClient(test::PeerWorld& world, const RealPeer& peer) {
     const testnet::Organization& organization = world.network.organizations()[0];
     const testnet::Member& user = organization.users[1];
     const auto identity = rpc::TlsIdentity::FromPem(user.tls_certificate, user.tls_key.PrivatePem()).value();

@@ -23,7 +23,7 @@ class ResetWatchTest : public ::testing::Test {
   }
 
   test::PeerWorld world_;
-  std::unique_ptr<Peer> peer_ = world_.Start(world_.Options(0, 0, "peer"));
+  std::unique_ptr<RealPeer> peer_ = world_.Start(world_.Options(0, 0, "peer"));
   const std::filesystem::path mark_ = world_.folder / "marks/ledgersData/chains/chains/mychannel/__preResetHeight";
   std::unique_ptr<DataFolder> marks_ = DataFolder::Open(world_.files, world_.folder / "marks").value();
   ResetWatch watch_{*peer_};

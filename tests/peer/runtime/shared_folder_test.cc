@@ -46,7 +46,7 @@ class SharedFolderTest : public ::testing::Test {
   }
   // Runs the node until it has judged all blocks, and returns how many private sets it holds and how many wait.
   std::pair<std::uint64_t, std::uint64_t> RunNode(SharedFolder* attached = nullptr) {
-    PeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
+    RealPeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
     if (attached != nullptr) attached->Attach(options.hooks);
     const auto peer = world_.Start(std::move(options));
     const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
@@ -116,7 +116,7 @@ TEST_F(SharedFolderTest, ANodeThatIsKilledHasGivenEverythingBack) {
 TEST_F(SharedFolderTest, AChannelIsGivenBackWhenItIsJoined) {
   fs::remove_all(folder_);
   const auto shared = TakeOver().value();
-  PeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
+  RealPeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
   shared->Attach(options.hooks);
   const auto peer = world_.Start(std::move(options));
   ASSERT_EQ(world_.Join(*peer, world_.blocks.genesis()), "mychannel");

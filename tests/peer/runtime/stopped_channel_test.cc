@@ -24,20 +24,20 @@ class StoppedChannelTest : public ::testing::Test {
   }
 
   // In both channels.
-  std::unique_ptr<Peer> StartInBoth() {
+  std::unique_ptr<RealPeer> StartInBoth() {
     auto peer = StartFirst();
     EXPECT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
     EXPECT_TRUE(world_.Join(*peer, other_->genesis()));
     return peer;
   }
-  std::unique_ptr<Peer> StartFirst() { return world_.Start(world_.Options(0, 0, "first")); }
+  std::unique_ptr<RealPeer> StartFirst() { return world_.Start(world_.Options(0, 0, "first")); }
 
   // What no version of this program knows: common.Capabilities with "V9_0".
   std::string Unknown() {
     using namespace std::string_literals;
     return world_.blocks.NextConfig({{{}, "Capabilities", "\n\x08\n\x04V9_0\x12\x00"s}});
   }
-  void ExpectStopped(Peer& peer, const ::testing::Matcher<std::string>& reason) {
+  void ExpectStopped(RealPeer& peer, const ::testing::Matcher<std::string>& reason) {
     EXPECT_THAT(peer.Channels(), ElementsAre("other"));
     ASSERT_TRUE(peer.StoppedChannels().contains("mychannel"));
     EXPECT_THAT(peer.StoppedChannels().at("mychannel").message, reason);
@@ -50,7 +50,7 @@ class StoppedChannelTest : public ::testing::Test {
     EXPECT_EQ(health[0].component, "channel");
     EXPECT_THAT(health[0].reason, AllOf(HasSubstr("channel mychannel is stopped"), reason));
   }
-  static std::int64_t Metric(Peer& peer) {
+  static std::int64_t Metric(RealPeer& peer) {
     return peer.metrics().GetGauge("grapevine_channel_stopped", "", {{"channel", "mychannel"}}).value();
   }
   std::filesystem::path LedgerFolder() const { return world_.folder / "first/ledgersData/chains/chains/mychannel"; }

@@ -63,7 +63,7 @@ class StoredPrivateDataTest : public ::testing::Test {
   }
 
   test::PeerWorld world_;
-  std::unique_ptr<Peer> peer_;
+  std::unique_ptr<RealPeer> peer_;
   const fs::path store_ = world_.folder / "data/grapevine/private_data";
 };
 

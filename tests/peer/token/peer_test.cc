@@ -41,21 +41,21 @@ class TokenPeerTest : public ::testing::Test {
     std::ofstream(world_.folder / name) << content;
     return (world_.folder / name).string();
   }
-  std::unique_ptr<Peer> StartWithToken() {
+  std::unique_ptr<RealPeer> StartWithToken() {
     soft_.Import(member_.key);
     soft_.Import(member_.tls_key, "tls");
-    PeerOptions options;
+    RealPeerOptions options;
     options.configuration = configuration_;
-    options.files = LoadPeerFiles(configuration_).value();
+    options.files = ReadValidPeerFiles(configuration_).value();
     return world_.Start(std::move(options));
   }
-  std::unique_ptr<Peer> StartNeighbour(const Peer& known) {
-    PeerOptions options = world_.Options(0, 1, "neighbour");
+  std::unique_ptr<RealPeer> StartNeighbour(const RealPeer& known) {
+    RealPeerOptions options = world_.Options(0, 1, "neighbour");
     options.configuration.gossip.bootstrap = {known.endpoint()};
     return world_.Start(std::move(options));
   }
   bool Until(const std::function<bool()>& holds) { return world_.loop.RunUntil(holds, kDeadline); }
-  bool SeeEachOther(Peer& one, Peer& other) {
+  bool SeeEachOther(RealPeer& one, RealPeer& other) {
     return Until([&] { return !one.node()->gossip().Peers().empty() && !other.node()->gossip().Peers().empty(); });
   }
   std::vector<std::string> TokenErrors() const {
@@ -102,7 +102,7 @@ TEST_F(TokenPeerTest, ATokenThatIsPulledOutIsATroubleUntilItIsBack) {
   EXPECT_EQ(troubles[0].component, "token");
   EXPECT_THAT(troubles[0].reason, HasSubstr(kCause));
   EXPECT_TRUE(CheckLiveness(*peer).empty());
-  EXPECT_TRUE(peer->Reload(LoadPeerFiles(configuration_).value())) << "keys in use need no token";
+  EXPECT_TRUE(peer->Reload(ReadValidPeerFiles(configuration_).value())) << "keys in use need no token";
 
   soft_.PutBack();
   ASSERT_TRUE(Until([&] { return CheckHealth(*peer).empty(); }));
@@ -115,14 +115,15 @@ TEST_F(TokenPeerTest, ARenewedCertificateIsTakenUpOnceItsKeyIsInTheToken) {
   const auto peer = StartWithToken();
   const testnet::Member renewed = world_.network.Issue(organization_, testnet::Role::kPeer, "renewed");
   Write("msp/signcerts/cert.pem", renewed.certificate);
-  EXPECT_THAT(peer->Reload(LoadPeerFiles(configuration_).value()).error().message, HasSubstr("has no private key"));
+  EXPECT_THAT(peer->Reload(ReadValidPeerFiles(configuration_).value()).error().message,
+              HasSubstr("has no private key"));
   EXPECT_EQ(peer->token_trouble(), "");
   EXPECT_TRUE(peer->identity().key.Sign("message"));
 
   soft_.Import(renewed.key);
   soft_.Import(renewed.tls_key);
   Write("tls/server.crt", renewed.tls_certificate);
-  ASSERT_TRUE(peer->Reload(LoadPeerFiles(configuration_).value()));
+  ASSERT_TRUE(peer->Reload(ReadValidPeerFiles(configuration_).value()));
   EXPECT_EQ(peer->identity().serialized_identity, renewed.SerializedIdentity());
   EXPECT_EQ(peer->tls().server->ChainPem(), renewed.tls_certificate);
   const auto neighbour = StartNeighbour(*peer);
@@ -136,7 +137,7 @@ TEST_F(TokenPeerTest, APreparedReloadDoesNotWaitForTheToken) {
     std::optional<base::Result<void>> taken;
     peer->PrepareReload([&](const base::Result<void>&) {
       change();
-      const auto files = LoadPeerFiles(configuration_);
+      const auto files = ReadValidPeerFiles(configuration_);
       taken = files ? peer->Reload(*files) : std::unexpected(files.error());
     });
     EXPECT_TRUE(Until([&] { return taken.has_value(); }));
@@ -244,7 +245,7 @@ TEST_F(TokenPeerTest, TheLoopGoesOnWhileAHandshakeWaitsForTheToken) {
   const auto device = std::make_shared<test::PlayedDevice>(member_.tls_key);
   const auto token = std::make_shared<Token>(device->Plug(), "played", TokenLimits{.patience = std::chrono::hours(1)});
   const crypto::PrivateKey key = token->FindKey(test::PublicKeyOf(member_.tls_key)).value();
-  PeerOptions options = world_.Options(0, 0, "peer");
+  RealPeerOptions options = world_.Options(0, 0, "peer");
   options.files.find_key = [this](const crypto::PublicKey&) {
     return crypto::PrivateKey::FromPem(member_.key.PrivatePem());
   };

@@ -84,7 +84,7 @@ class JudgingPeer : public ::testing::Test {
   std::string IdOf(std::size_t block, std::size_t transaction) const { return Recorded(block, transaction)["tx_id"]; }
 
   test::PeerWorld world_;
-  std::unique_ptr<runtime::Peer> peer_;
+  std::unique_ptr<runtime::RealPeer> peer_;
   std::unique_ptr<AdminService> admin_;
   std::filesystem::path chain_;
   nlohmann::json index_;

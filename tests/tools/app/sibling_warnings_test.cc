@@ -28,7 +28,7 @@ class SiblingWarningsTest : public JudgingPeer {
     return Run({"node", "status"}).out;
   }
 
-  std::unique_ptr<runtime::Peer> sibling_;
+  std::unique_ptr<runtime::RealPeer> sibling_;
 };
 
 TEST_F(SiblingWarningsTest, ALeaderThatPushesNamesTheFabricPeerAndTheKey) {

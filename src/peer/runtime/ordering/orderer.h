@@ -18,7 +18,7 @@
 #include "ordering/participation.h"
 #include "os/tracked_workers.h"
 #include "rpc/server.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::runtime {
 

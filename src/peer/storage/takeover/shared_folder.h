@@ -16,7 +16,7 @@
 
 namespace grapevine::runtime {
 
-struct PeerHooks;
+struct RealPeerHooks;
 class WayBack;
 
 // Returns the node's data folder within a shared one.
@@ -51,7 +51,7 @@ class SharedFolder {
 
   // Sets the hooks with which one peer gives the Fabric peer each channel and private set as it gets them, so that
   // nothing is lost if the process is killed. This object must outlive that peer.
-  void Attach(PeerHooks& hooks);
+  void Attach(RealPeerHooks& hooks);
 
   // Logs for each channel whether the Fabric peer finds everything, and fails if it does not. Without Attach it first
   // copies what has come since TakeOver. Call it once, as the last thing.

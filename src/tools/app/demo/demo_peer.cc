@@ -109,7 +109,7 @@ base::Result<std::unique_ptr<DemoPeer>> DemoPeer::Create(const DemoWorld& world,
   return peer;
 }
 
-runtime::PeerHooks DemoPeer::MakeHooks(OnCommitted committed) {
+runtime::RealPeerHooks DemoPeer::MakeHooks(OnCommitted committed) {
   return {.network =
               [this](node::NodeParts parts) {
                 cable_ = std::make_unique<Cable>(world_.host.loop, parts.transport, parts.server, parts.orderers);

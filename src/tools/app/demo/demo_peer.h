@@ -50,7 +50,7 @@ class DemoPeer {
   const std::string& organization() const { return peer().configuration().organization; }
   // Where others dial it; the same port after a restart.
   const base::Endpoint& endpoint() const { return peer().endpoint(); }
-  runtime::Peer& peer() const { return hosted_->peer(); }
+  runtime::RealPeer& peer() const { return hosted_->peer(); }
   // Precondition: it has a page.
   const base::Endpoint& page() const { return hosted_->operations()->address(); }
 
@@ -84,7 +84,7 @@ class DemoPeer {
 
  private:
   DemoPeer(const DemoWorld& world, std::string name);
-  runtime::PeerHooks MakeHooks(OnCommitted committed);
+  runtime::RealPeerHooks MakeHooks(OnCommitted committed);
   // Null unless it runs and has joined.
   node::ChannelPeer* channel() const;
 

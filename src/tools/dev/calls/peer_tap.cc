@@ -3,14 +3,14 @@
 #include <fmt/format.h>
 
 #include "client/printable.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 #include "services/gateway/proposal_request.h"
 #include "services/gateway/relayed_call.h"
 #include "services/nested_fields.h"
 
 namespace grapevine::app {
 
-void PeerTap::Attach(runtime::PeerHooks& hooks) {
+void PeerTap::Attach(runtime::RealPeerHooks& hooks) {
   hooks.chaincode_config = [this](chaincode::ChaincodeConfig& config) { config.stream.monitor = this; };
   hooks.services_config = [this](node::MoreServices& services) {
     services.chaincode_support.endorsing.observer = this;

@@ -11,7 +11,7 @@
 #include "services/gateway/gateway_observer.h"
 
 namespace grapevine::runtime {
-struct PeerHooks;
+struct RealPeerHooks;
 }
 
 namespace grapevine::app {
@@ -28,7 +28,7 @@ class PeerTap final : private chaincode::ChaincodeMonitor,
   PeerTap& operator=(const PeerTap&) = delete;
 
   // Lets the peer that is opened with these hooks report to the log.
-  void Attach(runtime::PeerHooks& hooks);
+  void Attach(runtime::RealPeerHooks& hooks);
 
  private:
   void AskedLate(const chaincode::Message& request) override { calls_.AskedLate(peer_, request); }

@@ -31,7 +31,7 @@ std::shared_ptr<const Execution> InChannel(const std::string& channel, std::shar
   return copy;
 }
 
-std::string FindPackageId(runtime::Peer& peer, const LoggedCall& call) {
+std::string FindPackageId(runtime::RealPeer& peer, const LoggedCall& call) {
   const auto* const invocable = peer.chaincodes()->Find(call.channel);
   return invocable != nullptr && invocable->contains(call.chaincode) ? invocable->at(call.chaincode).package_id : "";
 }

@@ -17,13 +17,13 @@
 #include "dev/dev_world.h"
 #include "dev/page/page_routes.h"
 #include "operations/operations_server.h"
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 namespace grapevine::app {
 
 struct BrowsedPeer {
   std::string name;
-  runtime::Peer* peer = nullptr;
+  runtime::RealPeer* peer = nullptr;
 };
 
 // The functions run on the executor that all peers share, and what they return is used within the same event.

@@ -1,7 +1,7 @@
 // A network of complete nodes and an ordering service in one simulated world: what scenarios about whole peers start
 // from.
 //
-//   NodeNetwork network(seed, {.peers = {3, 2}});
+//   PeerNetwork network(seed, {.peers = {3, 2}});
 //   network.StartAll();
 //   network.Order(10);
 //   ASSERT_TRUE(network.RunUntil([&] { return network.AllHave(network.chain_height()); }, 60s));
@@ -20,7 +20,7 @@
 
 namespace grapevine::simulation {
 
-struct NodeNetworkOptions {
+struct PeerNetworkOptions {
   std::vector<std::size_t> peers = {3};  // per organisation: Org1MSP, Org2MSP, ...
   std::size_t orderers = 1;
   std::string consensus_type = "etcdraft";
@@ -37,12 +37,12 @@ struct NodeNetworkOptions {
 
 // Peers are numbered through all organisations: those of Org1MSP first. The first of each organisation is its anchor
 // peer and the others' bootstrap peer. All are in the one channel. Single-threaded, like the world.
-class NodeNetwork {
+class PeerNetwork {
  public:
-  NodeNetwork(std::uint64_t seed, NodeNetworkOptions options);
-  ~NodeNetwork();
-  NodeNetwork(const NodeNetwork&) = delete;
-  NodeNetwork& operator=(const NodeNetwork&) = delete;
+  PeerNetwork(std::uint64_t seed, PeerNetworkOptions options);
+  ~PeerNetwork();
+  PeerNetwork(const PeerNetwork&) = delete;
+  PeerNetwork& operator=(const PeerNetwork&) = delete;
 
   static constexpr char kChannel[] = "mychannel";
 
@@ -83,7 +83,7 @@ class NodeNetwork {
  private:
   static std::string MspId(std::size_t organization);
 
-  NodeNetworkOptions options_;
+  PeerNetworkOptions options_;
   World world_;
   Authority authority_;
   OrderedChain chain_;

@@ -1,18 +1,18 @@
-#include "simulation/node_network.h"
+#include "simulation/peer_network.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace grapevine::simulation {
 
-node::ChannelPeerConfig NodeNetworkOptions::Elected() {
+node::ChannelPeerConfig PeerNetworkOptions::Elected() {
   node::ChannelPeerConfig config;
   config.election.use_leader_election = true;
   config.state.enabled = true;
   return config;
 }
 
-NodeNetwork::NodeNetwork(std::uint64_t seed, NodeNetworkOptions options)
+PeerNetwork::PeerNetwork(std::uint64_t seed, PeerNetworkOptions options)
     : options_(std::move(options)), world_(seed, options_.network), authority_(seed), chain_(authority_, kChannel) {
   auto& orderers = configuration_.orderers;
   orderers.consensus_type = options_.consensus_type;
@@ -31,13 +31,13 @@ NodeNetwork::NodeNetwork(std::uint64_t seed, NodeNetworkOptions options)
   authority_.SetReaders(kChannel, {join.organizations.begin(), join.organizations.end()});
 }
 
-NodeNetwork::~NodeNetwork() = default;
+PeerNetwork::~PeerNetwork() = default;
 
-std::string NodeNetwork::MspId(std::size_t organization) { return "Org" + std::to_string(organization + 1) + "MSP"; }
+std::string PeerNetwork::MspId(std::size_t organization) { return "Org" + std::to_string(organization + 1) + "MSP"; }
 
-std::size_t NodeNetwork::AddPeer(std::size_t organization) { return AddPeer(organization, options_.channel); }
+std::size_t PeerNetwork::AddPeer(std::size_t organization) { return AddPeer(organization, options_.channel); }
 
-std::size_t NodeNetwork::AddPeer(std::size_t organization, node::ChannelPeerConfig config) {
+std::size_t PeerNetwork::AddPeer(std::size_t organization, node::ChannelPeerConfig config) {
   NodePeerOptions options{.name = "peer" + std::to_string(peers_.size()),
                           .organization = MspId(organization),
                           .gossip = options_.gossip,
@@ -51,19 +51,19 @@ std::size_t NodeNetwork::AddPeer(std::size_t organization, node::ChannelPeerConf
   return peers_.size() - 1;
 }
 
-void NodeNetwork::StartAll() {
+void PeerNetwork::StartAll() {
   for (std::size_t i = 0; i < peers_.size(); ++i) {
     if (!peers_[i]->running()) Start(i);
   }
 }
 
 // Neither starting nor joining fails on a disk that works.
-void NodeNetwork::Start(std::size_t index) {
+void PeerNetwork::Start(std::size_t index) {
   (void)peers_[index]->Start();
   (void)peers_[index]->Join({.name = kChannel, .genesis = chain_.block(0), .configuration = configuration_});
 }
 
-bool NodeNetwork::RunUntil(const std::function<bool()>& reached, base::Duration limit) {
+bool PeerNetwork::RunUntil(const std::function<bool()>& reached, base::Duration limit) {
   const base::SteadyTime end = world_.scheduler().Now() + limit;
   while (!reached()) {
     if (world_.scheduler().Now() >= end) return false;
@@ -72,12 +72,12 @@ bool NodeNetwork::RunUntil(const std::function<bool()>& reached, base::Duration 
   return true;
 }
 
-bool NodeNetwork::AllHave(std::uint64_t height) const {
+bool PeerNetwork::AllHave(std::uint64_t height) const {
   return std::ranges::all_of(peers_,
                              [&](const auto& peer) { return !peer->running() || peer->height(kChannel) == height; });
 }
 
-std::vector<std::size_t> NodeNetwork::Leaders(std::size_t organization) const {
+std::vector<std::size_t> PeerNetwork::Leaders(std::size_t organization) const {
   std::vector<std::size_t> leaders;
   for (std::size_t i = 0; i < peers_.size(); ++i) {
     if (peers_[i]->organization() != MspId(organization)) continue;
@@ -87,7 +87,7 @@ std::vector<std::size_t> NodeNetwork::Leaders(std::size_t organization) const {
   return leaders;
 }
 
-bool NodeNetwork::OneLeaderEach() const {
+bool PeerNetwork::OneLeaderEach() const {
   for (std::size_t organization = 0; organization < firsts_.size(); ++organization) {
     const bool runs = std::ranges::any_of(
         peers_, [&](const auto& peer) { return peer->running() && peer->organization() == MspId(organization); });

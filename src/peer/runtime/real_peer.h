@@ -62,7 +62,7 @@ struct PeerHost {
   base::LogSink& log;
 };
 
-// A channel's stores, as they are passed to PeerHooks. They stay valid until the peer closes its data folder.
+// A channel's stores, as they are passed to RealPeerHooks. They stay valid until the peer closes its data folder.
 struct ChannelStorage {
   std::string channel;
   base::KeyValueIndex& private_data;
@@ -72,7 +72,7 @@ struct ChannelStorage {
 
 // Optional callbacks for demos, tests, and data folders that are shared with a Fabric peer. They run on the executor
 // unless their comment says otherwise.
-struct PeerHooks {
+struct RealPeerHooks {
   // Wraps the parts through which the node reaches the network. What it returns must live until the peer is stopped.
   std::function<node::NodeParts(node::NodeParts)> network;
   // Changes a channel's configuration as the node sees it, for example to run a recorded network at other addresses.
@@ -95,12 +95,12 @@ struct PeerHooks {
   std::function<std::function<base::Result<void>()>(ReportStoreError)> fabric_stores = {};
 };
 
-struct PeerOptions {
+struct RealPeerOptions {
   // This must have passed config::Check. Port 0 means any free port in listen_address, and the port that the peer
   // listens on in the gossip endpoints.
   config::Configuration configuration;
   PeerFiles files;
-  PeerHooks hooks;
+  RealPeerHooks hooks;
   std::string log_name = "gossip";    // the root of its loggers (base::Logger::Renamed)
   std::optional<std::uint64_t> seed;  // If this is empty, the operating system provides the seed.
   // If this is set, Open waits neither for the ledgers nor for the private data store. Each channel is joined when its
@@ -114,17 +114,17 @@ struct PeerOptions {
 //
 // Use it only on the executor of the host's loop. Several peers in a process may share the loop and the workers; each
 // has its own data folder, port, metrics and randomness.
-class Peer {
+class RealPeer {
  public:
   using Joined = std::move_only_function<void(base::Result<std::string> channel)>;
   using Done = std::move_only_function<void(base::Result<void>)>;
 
   // Opens the data folder, the ledgers of all channels that were joined earlier, and the port. It blocks on the disk.
   // An error names the key, file or folder, and the remedy.
-  static base::Result<std::unique_ptr<Peer>> Open(PeerHost host, PeerOptions options);
-  ~Peer();
-  Peer(const Peer&) = delete;
-  Peer& operator=(const Peer&) = delete;
+  static base::Result<std::unique_ptr<RealPeer>> Open(PeerHost host, RealPeerOptions options);
+  ~RealPeer();
+  RealPeer(const RealPeer&) = delete;
+  RealPeer& operator=(const RealPeer&) = delete;
 
   // Starts gossip and all channels. After Stop or Kill, it starts the peer again at the same address.
   base::Result<void> Start();
@@ -190,8 +190,8 @@ class Peer {
   // later event, unless Stop, Kill or another Renew is called before the files are in use.
   void Renew(PeerFiles files, Done done);
   // Does in advance the work for which Reload would block on the disk or on a PKCS #11 token. Inside `done`, neither
-  // LoadPeerFiles nor Reload nor Renew waits for the token. `done` runs once, in a later event. Reload may be called
-  // even after an error.
+  // ReadValidPeerFiles nor Reload nor Renew waits for the token. `done` runs once, in a later event. Reload may be
+  // called even after an error.
   void PrepareReload(Done done);
   // Returns when an enrolment certificate that is present but not yet valid becomes valid, if there is one. Reload
   // switches to it from then on.
@@ -251,7 +251,7 @@ class Peer {
     base::Handle look{};
   };
 
-  Peer(PeerHost host, PeerOptions options);
+  RealPeer(PeerHost host, RealPeerOptions options);
   // Runs a disk job on a worker, and then passes its result to `then`. It cannot be cancelled by the caller.
   template <typename Job, typename Then>
   void Run(Job job, Then then) {
@@ -285,7 +285,7 @@ class Peer {
   PeerHost host_;
   config::Configuration configuration_;
   PeerFiles files_;
-  PeerHooks hooks_;
+  RealPeerHooks hooks_;
   base::Metrics metrics_;
   base::Random random_;
   base::Logger log_;

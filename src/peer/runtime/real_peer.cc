@@ -1,4 +1,4 @@
-#include "runtime/peer.h"
+#include "runtime/real_peer.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -94,7 +94,7 @@ void LimitRequests(const node::MemoryBudget& memory, rpc::ServerOptions& options
 }
 
 // An embedding program gets the server through these hooks, and may serve methods of its own there.
-rpc::RequestLimit MethodLimitsOf(const PeerHooks& hooks) {
+rpc::RequestLimit MethodLimitsOf(const RealPeerHooks& hooks) {
   rpc::RequestLimit listed = config::RequestLimitsOf(config::Listener::kPeer);
   if (!hooks.network && !hooks.application_server) return listed;
   return
@@ -173,7 +173,7 @@ Result<std::string> ReadDeclaredAuthorities(const std::string& path) {
 
 }  // namespace
 
-Peer::Peer(PeerHost host, PeerOptions options)
+RealPeer::RealPeer(PeerHost host, RealPeerOptions options)
     : host_(host),
       configuration_(std::move(options.configuration)),
       files_(std::move(options.files)),
@@ -188,24 +188,24 @@ Peer::Peer(PeerHost host, PeerOptions options)
   workers_.HurryValidation([this] { return assembly_->is_in_use(); });
 }
 
-Peer::~Peer() {
+RealPeer::~RealPeer() {
   workers_.HurryValidation(nullptr);
   stop_.request_stop();
   snapshots_.Stop();
 }
 
-Result<std::unique_ptr<Peer>> Peer::Open(PeerHost host, PeerOptions options) {
+Result<std::unique_ptr<RealPeer>> RealPeer::Open(PeerHost host, RealPeerOptions options) {
   config::DeriveLeaderDefaults(options.configuration);
-  auto peer = std::unique_ptr<Peer>(new Peer(host, std::move(options)));
+  auto peer = std::unique_ptr<RealPeer>(new RealPeer(host, std::move(options)));
   if (auto opened = peer->Open(); !opened) return std::unexpected(opened.error());
   return peer;
 }
 
-base::Environment Peer::MakeEnvironment() {
+base::Environment RealPeer::MakeEnvironment() {
   return {.executor = host_.loop, .workers = workers_, .random = random_, .metrics = metrics_, .log = log_};
 }
 
-Result<void> Peer::Open() {
+Result<void> RealPeer::Open() {
   auto identity = FindNewIdentity(files_);
   if (!identity) return std::unexpected(identity.error());
   if (auto taken = TakeFiles(std::move(files_), std::move(*identity)); !taken) return taken;
@@ -221,7 +221,7 @@ Result<void> Peer::Open() {
   return Listen();
 }
 
-Result<void> Peer::OpenDataFolder() {
+Result<void> RealPeer::OpenDataFolder() {
   auto data = DataFolder::Open(host_.files, configuration_.data_folder);
   if (!data) return std::unexpected(data.error());
   data_ = std::move(*data);
@@ -240,7 +240,7 @@ Result<void> Peer::OpenDataFolder() {
   return {};
 }
 
-Result<void> Peer::OpenChannels() {
+Result<void> RealPeer::OpenChannels() {
   auto host = MakeChannelHost({.environment = MakeEnvironment(),
                                .data = *data_,
                                .tls = tls_,
@@ -258,7 +258,7 @@ Result<void> Peer::OpenChannels() {
 
 // Returns the identity in `files`, or nullopt if the current one stays. A new key without its certificate, or the
 // reverse, is not a new identity.
-Result<std::optional<msp::LocalMsp>> Peer::FindNewIdentity(const PeerFiles& files) {
+Result<std::optional<msp::LocalMsp>> RealPeer::FindNewIdentity(const PeerFiles& files) {
   auto local =
       msp::LoadLocalMsp(files.msp, configuration_.organization, kLocalMspVersion, host_.loop.WallNow(), files.find_key);
   if (!local) {
@@ -276,7 +276,7 @@ Result<std::optional<msp::LocalMsp>> Peer::FindNewIdentity(const PeerFiles& file
   return std::move(*local);
 }
 
-Result<void> Peer::TakeFiles(PeerFiles files, std::optional<msp::LocalMsp> identity) {
+Result<void> RealPeer::TakeFiles(PeerFiles files, std::optional<msp::LocalMsp> identity) {
   if (configuration_.tls.enabled) {
     if (auto set = tls_.SetMaterial(files.tls); !set) return base::Wrap(set.error(), "peer.tls");
   }
@@ -287,7 +287,7 @@ Result<void> Peer::TakeFiles(PeerFiles files, std::optional<msp::LocalMsp> ident
   return {};
 }
 
-Result<void> Peer::Listen() {
+Result<void> RealPeer::Listen() {
   rpc::ServerOptions options;
   options.listen_address =
       listening_.empty() ? configuration_.listen_address : WithPort(configuration_.listen_address, listening_);
@@ -337,7 +337,7 @@ Result<void> Peer::Listen() {
   return {};
 }
 
-Result<void> Peer::Start() {
+Result<void> RealPeer::Start() {
   if (server_ == nullptr) {
     if (auto listening = Listen(); !listening) return listening;
   }
@@ -372,7 +372,7 @@ Result<void> Peer::Start() {
   return StartNode();
 }
 
-node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
+node::NodeConfig RealPeer::MakeNodeConfig(std::uint64_t last_incarnation) const {
   node::NodeConfig config;
   config.gossip = node::ToGossipConfig(configuration_);
   auto& membership = config.gossip.membership;
@@ -387,7 +387,7 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
   return config;
 }
 
-node::NodeSetup Peer::MakeNodeSetup() {
+node::NodeSetup RealPeer::MakeNodeSetup() {
   node::NodeSetup setup{
       .transport = *transport_,
       .orderers = *orderers_,
@@ -421,7 +421,7 @@ node::NodeSetup Peer::MakeNodeSetup() {
   return setup;
 }
 
-void Peer::AddFaults(node::HostCondition& condition) const {
+void RealPeer::AddFaults(node::HostCondition& condition) const {
   for (const PeerCertificate& certificate : certificates_.certificates()) {
     if (certificate.use == PeerCertificate::Use::kOperations || !certificates_.HasExpired(certificate)) continue;
     condition.faults.push_back({.component = "certificate", .reason = certificates_.Describe(certificate)});
@@ -436,7 +436,7 @@ void Peer::AddFaults(node::HostCondition& condition) const {
   }
 }
 
-Result<void> Peer::StartNode() {
+Result<void> RealPeer::StartNode() {
   crypto_ = std::make_unique<msp::MspMessageCrypto>(MakeEnvironment(), *local_);
   for (const auto& config : assembly_->channels().Configs()) crypto_->SetChannel(config->channel_id(), config);
   assembly_->CreateNode(MakeNodeSetup());
@@ -467,7 +467,7 @@ Result<void> Peer::StartNode() {
 
 // Stores the incarnation if it has grown. That happens when one of this peer's own messages with a later incarnation is
 // received, because the file or the clock was set back.
-void Peer::PersistIncarnation() {
+void RealPeer::PersistIncarnation() {
   const std::uint64_t incarnation = node()->gossip().membership().incarnation();
   if (incarnation <= durable_incarnation_) return;
   durable_incarnation_ = incarnation;
@@ -479,7 +479,7 @@ void Peer::PersistIncarnation() {
 }
 
 // Stored members are only hints, so no failure stops the peer.
-void Peer::UseStoredMembers(membership::MembershipConfig& config) {
+void RealPeer::UseStoredMembers(membership::MembershipConfig& config) {
   const auto stored = data_->ReadMembers();
   if (!stored) log_.Warn("the stored members are ignored: {}", stored.error().message);
   config.stored_members = stored.value_or("");
@@ -491,7 +491,7 @@ void Peer::UseStoredMembers(membership::MembershipConfig& config) {
   };
 }
 
-void Peer::UseStoredChannels(channel::GossipConfig& config) {
+void RealPeer::UseStoredChannels(channel::GossipConfig& config) {
   const auto stored = data_->ReadAnnounced();
   if (!stored) log_.Warn("the names of former channels are ignored: {}", stored.error().message);
   config.stored_channels = stored.value_or("");
@@ -503,13 +503,13 @@ void Peer::UseStoredChannels(channel::GossipConfig& config) {
   };
 }
 
-void Peer::StopNode() {
+void RealPeer::StopNode() {
   membership_changes_.Reset();
   assembly_->DestroyNode();
   crypto_.reset();
 }
 
-void Peer::Kill() {
+void RealPeer::Kill() {
   assembly_->EndDeclarations();
   StopNode();
   EndRenewal();
@@ -522,13 +522,13 @@ void Peer::Kill() {
   server_.reset();
 }
 
-void Peer::BeginDrain(base::Task done) {
+void RealPeer::BeginDrain(base::Task done) {
   if (!assembly_->is_listening()) return host_.loop.Post(std::move(done));
   EndRenewal();
   assembly_->BeginDrain(std::move(done));
 }
 
-void Peer::Stop(base::Task done) {
+void RealPeer::Stop(base::Task done) {
   if (!assembly_->is_listening()) return host_.loop.Post(std::move(done));
   assembly_->EndDeclarations();
   assembly_->StopServices();
@@ -540,43 +540,43 @@ void Peer::Stop(base::Task done) {
   }));
 }
 
-bool Peer::is_draining() const { return assembly_->is_draining(); }
-bool Peer::running() const { return assembly_->node() != nullptr; }
-node::Node* Peer::node() { return assembly_->node(); }
-const node::ChaincodeSupport* Peer::chaincodes() const { return assembly_->chaincodes(); }
-PeerReadiness* Peer::readiness() { return assembly_->readiness(); }
-const Declarations* Peer::declarations() const { return assembly_->declarations(); }
+bool RealPeer::is_draining() const { return assembly_->is_draining(); }
+bool RealPeer::running() const { return assembly_->node() != nullptr; }
+node::Node* RealPeer::node() { return assembly_->node(); }
+const node::ChaincodeSupport* RealPeer::chaincodes() const { return assembly_->chaincodes(); }
+PeerReadiness* RealPeer::readiness() { return assembly_->readiness(); }
+const Declarations* RealPeer::declarations() const { return assembly_->declarations(); }
 
-base::Endpoint Peer::external_endpoint() const {
+base::Endpoint RealPeer::external_endpoint() const {
   return running() ? assembly_->node()->gossip().Self().external_endpoint : base::Endpoint();
 }
 
-std::string Peer::token_trouble() const { return token_work_ ? token_work_->trouble() : ""; }
+std::string RealPeer::token_trouble() const { return token_work_ ? token_work_->trouble() : ""; }
 
-bool Peer::HasChannel(const std::string& channel) const { return assembly_->channels().Has(channel); }
-void Peer::JoinChannel(base::Bytes block, Joined done) {
+bool RealPeer::HasChannel(const std::string& channel) const { return assembly_->channels().Has(channel); }
+void RealPeer::JoinChannel(base::Bytes block, Joined done) {
   assembly_->channels().Join(std::move(block), std::move(done));
 }
-void Peer::JoinBySnapshot(std::string folder, Joined done) {
+void RealPeer::JoinBySnapshot(std::string folder, Joined done) {
   assembly_->channels().JoinBySnapshot(std::move(folder), std::move(done));
 }
 
-Result<void> Peer::LeaveChannel(const std::string& channel) { return assembly_->channels().Leave(channel); }
-void Peer::LeaveChannel(const std::string& channel, Done done) {
+Result<void> RealPeer::LeaveChannel(const std::string& channel) { return assembly_->channels().Leave(channel); }
+void RealPeer::LeaveChannel(const std::string& channel, Done done) {
   assembly_->channels().Leave(channel, std::move(done));
 }
-std::vector<std::string> Peer::Channels() const { return assembly_->channels().Running(); }
-const std::map<std::string, base::Error>& Peer::StoppedChannels() const { return assembly_->channels().stopped(); }
-std::vector<std::string> Peer::OpeningChannels() const { return assembly_->channels().Opening(); }
-const std::map<std::string, std::string>& Peer::LeftOutChannels() const { return assembly_->channels().left_out(); }
-const std::vector<std::string>& Peer::PausedChannels() const { return assembly_->channels().paused(); }
-std::vector<std::string> Peer::CertificateWarnings(const std::string& channel) const {
+std::vector<std::string> RealPeer::Channels() const { return assembly_->channels().Running(); }
+const std::map<std::string, base::Error>& RealPeer::StoppedChannels() const { return assembly_->channels().stopped(); }
+std::vector<std::string> RealPeer::OpeningChannels() const { return assembly_->channels().Opening(); }
+const std::map<std::string, std::string>& RealPeer::LeftOutChannels() const { return assembly_->channels().left_out(); }
+const std::vector<std::string>& RealPeer::PausedChannels() const { return assembly_->channels().paused(); }
+std::vector<std::string> RealPeer::CertificateWarnings(const std::string& channel) const {
   return assembly_->channels().CertificateWarnings(channel);
 }
 
-void Peer::WhenOpen(base::Task done) { assembly_->channels().WhenOpen(std::move(done)); }
-ledger::Ledger* Peer::FindLedger(const std::string& channel) { return assembly_->channels().FindLedger(channel); }
-msp::ChannelConfigPtr Peer::FindConfig(const std::string& channel) const {
+void RealPeer::WhenOpen(base::Task done) { assembly_->channels().WhenOpen(std::move(done)); }
+ledger::Ledger* RealPeer::FindLedger(const std::string& channel) { return assembly_->channels().FindLedger(channel); }
+msp::ChannelConfigPtr RealPeer::FindConfig(const std::string& channel) const {
   return assembly_->channels().FindConfig(channel);
 }
 
