@@ -1,5 +1,5 @@
 // A network of complete nodes and an ordering service in one simulated world: what scenarios about whole peers start
-// from.
+// from. Unlike NodeNetwork, which wraps it for other programs, it exposes the peers' parts and is not installed.
 //
 //   PeerNetwork network(seed, {.peers = {3, 2}});
 //   network.StartAll();
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "simulation/model_orderer.h"
+#include "simulation/node_network.h"
 #include "simulation/node_peer.h"
 #include "simulation/world.h"
 
@@ -44,7 +45,7 @@ class PeerNetwork {
   PeerNetwork(const PeerNetwork&) = delete;
   PeerNetwork& operator=(const PeerNetwork&) = delete;
 
-  static constexpr char kChannel[] = "mychannel";
+  static constexpr auto& kChannel = NodeNetwork::kChannel;
 
   World& world() { return world_; }
   Authority& authority() { return authority_; }

@@ -8,19 +8,10 @@
 #include <vector>
 
 #include "comm/comm.h"
+#include "gossip/peer.h"
 #include "wire/pki_id.h"
 
 namespace grapevine::gossip {
-
-struct Peer {
-  wire::PkiId pki_id;
-  base::Endpoint endpoint;        // where it is dialled: the internal endpoint if known, else the external one
-  std::string external_endpoint;  // empty: hidden from other organisations
-  std::string organization;       // MSP id; empty: unknown, which every filter treats as "no"
-
-  bool has_external_endpoint() const { return !external_endpoint.empty(); }
-  comm::RemotePeer remote() const { return {endpoint, pki_id}; }
-};
 
 // One executor. Implemented by membership::Discovery; tests have a given one.
 class PeerView {

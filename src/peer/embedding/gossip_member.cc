@@ -12,6 +12,7 @@
 
 #include "base/inspection.h"
 #include "channel/config_update.h"
+#include "channel/gossip_service.h"
 #include "channel/withdrawal.h"
 #include "election/leader_election.h"
 #include "embedding/config_fetch.h"
@@ -140,13 +141,15 @@ class AssembledMember final : public GossipMember {
   }
 
   void StartGossip() {
-    membership::MembershipConfig& own = options_.settings.membership;
+    membership::MembershipConfig& own = settings_.membership;
+    own.endpoint = options_.endpoint;
+    own.external_endpoint = options_.external_endpoint;
     if (own.endpoint.empty()) own.endpoint = options_.address.ends_with(":0") ? server_->address() : options_.address;
     if (own.external_endpoint.empty() && options_.is_listed) own.external_endpoint = own.endpoint;
-    own.bootstrap.insert(own.bootstrap.end(), options_.bootstrap.begin(), options_.bootstrap.end());
+    own.bootstrap = options_.bootstrap;
     gossip_ = std::make_unique<channel::GossipService>(
         environment_, channel::GossipParts{.transport = *transport_, .server = *server_, .crypto = *crypto_},
-        crypto_->own_identity(), options_.settings);
+        crypto_->own_identity(), settings_);
     gossip_->Start();
   }
 
@@ -177,7 +180,7 @@ class AssembledMember final : public GossipMember {
     election_ = std::make_unique<election::LeaderElection>(
         environment_, *gossip_, channel_,
         election::ElectionConfig{.use_leader_election = true,
-                                 .leader_alive_threshold = options_.settings.channel.leader_alive_threshold},
+                                 .leader_alive_threshold = settings_.channel.leader_alive_threshold},
         [] { return kAdvertisedHeight; }, election::LeaderElection::Observers{.gained = changed, .lost = changed});
   }
 
@@ -189,7 +192,7 @@ class AssembledMember final : public GossipMember {
   // Takes note of a verified block, and gives up those that gossip no longer holds.
   void Follow(const msp::Block& block) {
     const std::uint64_t number = block.view()->header.number;
-    const std::uint64_t oldest = number - std::min(number, options_.settings.channel.block_window);
+    const std::uint64_t oldest = number - std::min(number, settings_.channel.block_window);
     seen_.insert(number);
     seen_.erase(seen_.begin(), seen_.lower_bound(oldest));
     gossip_->UpdateLedgerHeight(channel_, oldest, kAdvertisedHeight);
@@ -251,7 +254,7 @@ class AssembledMember final : public GossipMember {
 
   void NoteDeclaration(const wire::PkiId& leader) {
     declared_ = leader;
-    declaration_expiry_ = environment_.executor.After(options_.settings.channel.leader_alive_threshold, [this] {
+    declaration_expiry_ = environment_.executor.After(settings_.channel.leader_alive_threshold, [this] {
       declared_ = {};
       ReportLeader();
     });
@@ -289,6 +292,7 @@ class AssembledMember final : public GossipMember {
   }
 
   GossipMemberOptions options_;
+  channel::GossipConfig settings_;
   StandardErrorLog standard_error_;
   base::Random random_{std::random_device()()};
   base::Metrics metrics_;

@@ -11,7 +11,8 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "base/workers.h"
-#include "channel/gossip_service.h"
+#include "channel/channel_member.h"
+#include "gossip/peer.h"
 #include "msp/block.h"
 
 namespace grapevine::embedding {
@@ -40,8 +41,10 @@ struct GossipMemberOptions {
   std::function<void(const base::Error& reason)> on_left{};
 
   base::LogSink* log = nullptr;  // It is borrowed. Without it, warnings go to standard error.
-  // The endpoints in `settings.membership` replace `address` where other peers dial another one.
-  channel::GossipConfig settings{};
+  // These replace `address` where other peers dial another one. The first is for the member's own organisation. The
+  // second is for the others, and setting it lists the member.
+  base::Endpoint endpoint{};
+  base::Endpoint external_endpoint{};
 
   // Works like `on_members`, but adds each member's ledger height and chaincodes in `properties`, and is also called
   // when a member announces them again. They are the member's own signed claims, and a few seconds old.

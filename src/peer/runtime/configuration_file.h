@@ -1,4 +1,5 @@
-// The configuration of this process: core.yaml, the environment, and the machine's own address.
+// The configuration of this process: core.yaml, the environment, and the machine's own address. The results are plain
+// values. The functions may be called on any thread, and LoadConfiguration blocks on the disk.
 #pragma once
 
 #include <map>

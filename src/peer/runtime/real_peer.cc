@@ -171,7 +171,26 @@ Result<std::string> ReadDeclaredAuthorities(const std::string& path) {
   return texts.front();
 }
 
+base::Error MissingPeerFiles() {
+  return {ErrorCode::kInvalid, "the peer's files are missing; read them with LoadPeerFiles"};
+}
+
 }  // namespace
+
+Result<std::shared_ptr<const PeerFiles>> LoadPeerFiles(const config::Configuration& configuration) {
+  auto files = ReadValidPeerFiles(configuration);
+  if (!files) return std::unexpected(files.error());
+  return std::make_shared<const PeerFiles>(std::move(*files));
+}
+
+Result<std::unique_ptr<Peer>> Peer::Open(PeerHost host, PeerOptions options) {
+  if (options.files == nullptr) return std::unexpected(MissingPeerFiles());
+  return RealPeer::Open(host, {.configuration = std::move(options.configuration),
+                               .files = *options.files,
+                               .hooks = {std::move(options.hooks)},
+                               .log_name = std::move(options.log_name),
+                               .seed = options.seed});
+}
 
 RealPeer::RealPeer(PeerHost host, RealPeerOptions options)
     : host_(host),
@@ -538,6 +557,30 @@ void RealPeer::Stop(base::Task done) {
     Kill();
     chaincode_host_->AwaitContainers(std::move(done));
   }));
+}
+
+void RealPeer::Renew(const std::shared_ptr<const PeerFiles>& files, Done done) {
+  if (files != nullptr) return Renew(*files, std::move(done));
+  host_.loop.Post(lifetime_.Guard([done = std::move(done)]() mutable { done(std::unexpected(MissingPeerFiles())); }));
+}
+
+std::optional<std::uint64_t> RealPeer::Height(const std::string& channel) {
+  const ledger::Ledger* ledger = FindLedger(channel);
+  return ledger == nullptr ? std::nullopt : std::optional(ledger->height());
+}
+
+base::Handle RealPeer::ReadBlock(const std::string& channel, std::uint64_t number, BlockRead done) {
+  if (const node::ChannelPeer* joined = running() ? node()->FindChannel(channel) : nullptr) {
+    return joined->ReadBlocks(number, number, 0,
+                              [done = std::move(done)](Result<std::vector<base::Bytes>> blocks) mutable {
+                                if (!blocks) return done(std::unexpected(blocks.error()));
+                                done(std::move(blocks->front()));
+                              });
+  }
+  if (const ledger::Ledger* ledger = FindLedger(channel)) return ledger->ReadBlock(number, std::move(done));
+  return host_.loop.After({}, [channel, done = std::move(done)]() mutable {
+    done(Fail(ErrorCode::kNotFound, "the peer has not joined channel {}", channel));
+  });
 }
 
 bool RealPeer::is_draining() const { return assembly_->is_draining(); }

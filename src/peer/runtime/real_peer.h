@@ -1,5 +1,6 @@
 // A real peer: it gives the assembled peer (node::PeerAssembly, whose core is "the node" below) sockets, TLS, X.509
-// identities and ledgers on disk. This is the class that a program embeds to run a peer.
+// identities and ledgers on disk. It implements runtime::Peer, and adds what the `grapevine` program and the tests
+// need.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +32,7 @@
 #include "runtime/certificate_watch.h"
 #include "runtime/client_joins.h"
 #include "runtime/orderer_dialer.h"
+#include "runtime/peer.h"
 #include "runtime/peer_files.h"
 #include "runtime/peer_tls.h"
 #include "storage/data_folder.h"
@@ -54,14 +56,6 @@ class TokenWork;
 using Declarations = node::Declarations;
 using PeerReadiness = node::PeerReadiness;
 
-// What the peers of one process share. It is borrowed and must outlive them.
-struct PeerHost {
-  base::IoLoop& loop;
-  base::Workers& workers;
-  base::FileSystem& files;
-  base::LogSink& log;
-};
-
 // A channel's stores, as they are passed to RealPeerHooks. They stay valid until the peer closes its data folder.
 struct ChannelStorage {
   std::string channel;
@@ -72,13 +66,7 @@ struct ChannelStorage {
 
 // Optional callbacks for demos, tests, and data folders that are shared with a Fabric peer. They run on the executor
 // unless their comment says otherwise.
-struct RealPeerHooks {
-  // Wraps the parts through which the node reaches the network. What it returns must live until the peer is stopped.
-  std::function<node::NodeParts(node::NodeParts)> network;
-  // Changes a channel's configuration as the node sees it, for example to run a recorded network at other addresses.
-  std::function<void(const std::string& channel, node::AppliedConfiguration&)> configuration;
-  // Reports that a block is durable. It may leave channels, but must not stop or destroy the peer.
-  std::function<void(const std::string& channel, std::uint64_t number)> committed;
+struct RealPeerHooks : PeerHooks {
   // Changes the node's settings, for example to shorten timeouts that a test cannot wait for.
   std::function<void(node::NodeConfig&)> node_config = {};
   // Runs on a worker when a channel is joined, once its ledger has been created. An error fails the join.
@@ -95,71 +83,49 @@ struct RealPeerHooks {
   std::function<std::function<base::Result<void>()>(ReportStoreError)> fabric_stores = {};
 };
 
+// These are the PeerOptions, with the files as a value, more hooks and one more option.
 struct RealPeerOptions {
-  // This must have passed config::Check. Port 0 means any free port in listen_address, and the port that the peer
-  // listens on in the gossip endpoints.
   config::Configuration configuration;
   PeerFiles files;
   RealPeerHooks hooks;
-  std::string log_name = "gossip";    // the root of its loggers (base::Logger::Renamed)
-  std::optional<std::uint64_t> seed;  // If this is empty, the operating system provides the seed.
+  std::string log_name = "gossip";
+  std::optional<std::uint64_t> seed;
   // If this is set, Open waits neither for the ledgers nor for the private data store. Each channel is joined when its
   // ledger is open (see OpeningChannels).
   bool opens_in_background = false;
 };
 
-// Call Open, then Start, then JoinChannel for each new channel; channels that were joined earlier resume by themselves.
-// To shut down, call Stop, and destroy the peer after its callback. Destroying a running peer is like a crash: no other
-// peer is told, and the ledgers stay intact.
-//
-// Use it only on the executor of the host's loop. Several peers in a process may share the loop and the workers; each
-// has its own data folder, port, metrics and randomness.
-class RealPeer {
+// runtime::Peer describes the order of the calls, the ownership, the executor and the methods that are overridden here.
+class RealPeer final : public Peer {
  public:
-  using Joined = std::move_only_function<void(base::Result<std::string> channel)>;
-  using Done = std::move_only_function<void(base::Result<void>)>;
-
-  // Opens the data folder, the ledgers of all channels that were joined earlier, and the port. It blocks on the disk.
-  // An error names the key, file or folder, and the remedy.
   static base::Result<std::unique_ptr<RealPeer>> Open(PeerHost host, RealPeerOptions options);
-  ~RealPeer();
+  ~RealPeer() override;
   RealPeer(const RealPeer&) = delete;
   RealPeer& operator=(const RealPeer&) = delete;
 
-  // Starts gossip and all channels. After Stop or Kill, it starts the peer again at the same address.
-  base::Result<void> Start();
-  // Makes the peer unready, hands over its leadership, sends its clients elsewhere and lets their calls finish. `done`
-  // runs once, as an event of its own, unless Kill comes first. Call it once, and call Stop after `done`.
-  void BeginDrain(base::Task done);
+  base::Result<void> Start() override;
+  void BeginDrain(base::Task done) override;
+  void Stop(base::Task done) override;
+  void Renew(const std::shared_ptr<const PeerFiles>& files, Done done) override;
+  void JoinChannel(base::Bytes block, Joined done) override;
+  void JoinBySnapshot(std::string folder, Joined done) override;
+  void LeaveChannel(const std::string& channel, Done done) override;
+  std::vector<std::string> Channels() const override;
+  const std::map<std::string, base::Error>& StoppedChannels() const override;
+  std::optional<std::uint64_t> Height(const std::string& channel) override;
+  // The block has its validation codes and commit hash if the node knows them.
+  base::Handle ReadBlock(const std::string& channel, std::uint64_t number, BlockRead done) override;
+  const base::Endpoint& endpoint() const override { return endpoint_; }
+  base::Metrics& metrics() override { return metrics_; }
+
   bool is_draining() const;
-  // Closes streams and connections gracefully, then calls `done`. The ledgers stay open.
-  void Stop(base::Task done);
-  // Stops the peer as if its process had died.
+  // Stops the peer as if its process had died. It cancels the callback of BeginDrain. Start may follow.
   void Kill();
 
-  // Joins a channel with `block`, a serialised configuration block that comes from an administrator and is trusted. It
-  // may be the genesis block, which need not include this peer's organisation. It may also be a later configuration
-  // block that does include it, and the ledger then starts there. A channel that was left continues with its ledger.
-  //
-  // `done` runs once, in a later event, with the channel's name. It gets kInvalid if the block is unsuitable or the
-  // channel is already joined.
-  void JoinChannel(base::Bytes block, Joined done);
-  // Joins a channel from the snapshot in `folder`, which a Fabric or Grapevine peer has made. The ledger starts after
-  // the snapshot's last block, and the folder is not needed afterwards. This takes long. It also fails with kInvalid if
-  // the peer has a different ledger of the channel.
-  void JoinBySnapshot(std::string folder, Joined done);
-  // Leaves a channel and tells the other peers. The ledger stays on disk, but a restart does not join the channel
-  // again. Returns kNotFound if the channel is not joined.
+  // Leaves a channel at once, and blocks on the disk.
   base::Result<void> LeaveChannel(const std::string& channel);
-  // Leaves a channel without blocking on the disk. `done` runs once, in a later event.
-  void LeaveChannel(const std::string& channel, Done done);
   // Returns whether the peer has the channel in any state: running, opening, stopped, paused or left out.
   bool HasChannel(const std::string& channel) const;
-  // Lists the channels that are joined and running, in order of name.
-  std::vector<std::string> Channels() const;
-  // Lists the joined channels that an error has stopped, each with the reason and the remedy. The peer takes no part in
-  // them and trusts no identity through them. A restart or JoinChannel tries again, and they can be left.
-  const std::map<std::string, base::Error>& StoppedChannels() const;
   // Lists the joined channels whose ledgers are still being opened, in order of name. Each starts when its ledger is
   // open.
   std::vector<std::string> OpeningChannels() const;
@@ -217,8 +183,6 @@ class RealPeer {
   ChaincodeHost& chaincode_host() { return *chaincode_host_; }
   // Returns null unless the peer is running. Reload may replace the node.
   node::Node* node();
-  // Returns the endpoint at which peers of the same organisation reach this one, with the actual port.
-  const base::Endpoint& endpoint() const { return endpoint_; }
   // Returns the endpoint that is published to other organisations. It is empty if the peer is hidden from them or is
   // not running.
   base::Endpoint external_endpoint() const;
@@ -235,7 +199,6 @@ class RealPeer {
   const wire::PkiId& pki_id() const { return pki_id_; }
   // Returns null unless the peer is running and executes chaincodes.
   const node::ChaincodeSupport* chaincodes() const;
-  base::Metrics& metrics() { return metrics_; }
   // Returns null while the peer does not listen. CheckReadiness in operations_peer.h uses it.
   PeerReadiness* readiness();
   // Returns null unless the peer is running. CheckHealth in operations_peer.h uses it.

@@ -1,4 +1,4 @@
-// Whole files of the operating system, for start-up and for commands.
+// Reads whole files, for start-up and for commands. The functions block on the disk, and may be called on any thread.
 #pragma once
 
 #include <map>

@@ -70,18 +70,6 @@ std::string DescribeAbsence(const runtime::RealPeer& peer, const std::string& ch
       organization, fmt::join(config->application_organizations() | std::views::keys, ", "));
 }
 
-// Reads a block, with validation codes and commit hash if the node knows them.
-base::Handle ReadBlock(runtime::RealPeer& peer, const std::string& channel, std::uint64_t number,
-                       ledger::Done<base::Bytes> done) {
-  const node::ChannelPeer* running = peer.node() == nullptr ? nullptr : peer.node()->FindChannel(channel);
-  if (running == nullptr) return peer.FindLedger(channel)->ReadBlock(number, std::move(done));
-  return running->ReadBlocks(number, number, 0,
-                             [done = std::move(done)](Result<std::vector<base::Bytes>> blocks) mutable {
-                               if (!blocks) return done(std::unexpected(blocks.error()));
-                               done(std::move(blocks->front()));
-                             });
-}
-
 // Describes a snapshot in the format of kAdminSnapshot.
 json DescribeSnapshot(const runtime::MadeSnapshot& made) {
   return {{"channel", made.info.channel},
@@ -178,7 +166,7 @@ void AdminService::Read(const CallPtr& call, const std::string& channel, std::ui
   }
   const std::uint64_t id = next_read_++;
   reads_[id] =
-      ReadBlock(peer_, channel, number, [this, id, call, use = std::move(use)](Result<base::Bytes> block) mutable {
+      peer_.ReadBlock(channel, number, [this, id, call, use = std::move(use)](Result<base::Bytes> block) mutable {
         if (block) {
           use(*block);
         } else {

@@ -84,7 +84,7 @@ class PeerWorld {
     return std::move(*peer);
   }
 
-  base::Result<std::string> Join(runtime::RealPeer& peer, const std::string& block) {
+  base::Result<std::string> Join(runtime::Peer& peer, const std::string& block) {
     std::optional<base::Result<std::string>> outcome;
     peer.JoinChannel(base::Bytes(block), [&](base::Result<std::string> joined) { outcome = std::move(joined); });
     if (!Await([&] { return outcome.has_value(); })) {

@@ -110,23 +110,23 @@ base::Result<std::unique_ptr<DemoPeer>> DemoPeer::Create(const DemoWorld& world,
 }
 
 runtime::RealPeerHooks DemoPeer::MakeHooks(OnCommitted committed) {
-  return {.network =
-              [this](node::NodeParts parts) {
-                cable_ = std::make_unique<Cable>(world_.host.loop, parts.transport, parts.server, parts.orderers);
-                return node::NodeParts{.transport = *cable_,
-                                       .server = *cable_,
-                                       .crypto = parts.crypto,
-                                       .orderers = *cable_,
-                                       .services = parts.services};
-              },
-          .configuration =
-              [this](const std::string&, node::AppliedConfiguration& applied) {
-                applied.join.anchor_peers = world_.anchors;
-                for (auto& [name, organization] : applied.orderers.organizations) organization.addresses.clear();
-                applied.orderers.addresses = {world_.orderer};
-              },
-          .committed = [this, committed = std::move(committed)](const std::string&,
-                                                                std::uint64_t number) { committed(*this, number); }};
+  return {{.network =
+               [this](node::NodeParts parts) {
+                 cable_ = std::make_unique<Cable>(world_.host.loop, parts.transport, parts.server, parts.orderers);
+                 return node::NodeParts{.transport = *cable_,
+                                        .server = *cable_,
+                                        .crypto = parts.crypto,
+                                        .orderers = *cable_,
+                                        .services = parts.services};
+               },
+           .configuration =
+               [this](const std::string&, node::AppliedConfiguration& applied) {
+                 applied.join.anchor_peers = world_.anchors;
+                 for (auto& [name, organization] : applied.orderers.organizations) organization.addresses.clear();
+                 applied.orderers.addresses = {world_.orderer};
+               },
+           .committed = [this, committed = std::move(committed)](const std::string&,
+                                                                 std::uint64_t number) { committed(*this, number); }}};
 }
 
 base::Result<void> DemoPeer::Start() {

@@ -1,0 +1,47 @@
+# Checks that the installed headers are those of the manual, and that they stay few enough to be read.
+#   cmake -DPROJECT_SOURCE_DIR=FOLDER -P headers_test.cmake
+cmake_minimum_required(VERSION 3.25)
+include(${PROJECT_SOURCE_DIR}/cmake/GrapevineHeaders.cmake)
+
+# expect_at_most(LIMIT DESCRIPTION HEADER...): counts these headers together with all that they include.
+function(expect_at_most limit description)
+  grapevine_follow_includes(headers ${ARGN})
+  list(LENGTH headers count)
+  message(STATUS "${count} headers ${description}")
+  if(count GREATER limit)
+    list(SORT headers)
+    message(SEND_ERROR "More than ${limit} headers ${description}; replace an include by a declaration: ${headers}")
+  endif()
+endfunction()
+
+file(READ ${PROJECT_SOURCE_DIR}/docs/reference/embedding.md page)
+string(REGEX MATCHALL "`[a-z_/]+\\.h`" named "${page}")
+list(TRANSFORM named REPLACE "`" "")
+list(REMOVE_DUPLICATES named)
+list(SORT named)
+if(NOT named STREQUAL GRAPEVINE_DOCUMENTED_HEADERS)
+  message(SEND_ERROR "cmake/installed_headers.txt must list the headers of embedding.md, in this order: ${named}")
+endif()
+
+foreach(header ${GRAPEVINE_DOCUMENTED_HEADERS})
+  grapevine_locate(path ${header} ${GRAPEVINE_HEADER_ROOTS})
+  file(READ ${path} text)
+  if(text MATCHES " Internal[ \n]")
+    message(SEND_ERROR "${header} is documented, but marked as internal")
+  endif()
+endforeach()
+
+set(used "")
+file(GLOB examples ${PROJECT_SOURCE_DIR}/examples/*/main.cc)
+foreach(example ${examples})
+  grapevine_read_includes(included ${example})
+  list(APPEND used ${included})
+endforeach()
+foreach(header ${used})
+  if(NOT header IN_LIST GRAPEVINE_DOCUMENTED_HEADERS)
+    message(SEND_ERROR "An example includes ${header}, which is not documented")
+  endif()
+endforeach()
+
+expect_at_most(45 "are included by the examples" ${used})
+expect_at_most(150 "are installed" ${GRAPEVINE_DOCUMENTED_HEADERS})
