@@ -91,9 +91,6 @@ endif()
 grapevine_test(token DEPENDS runtime testnet LABELS loopback)
 if(NOT GRAPEVINE_SANITIZE)  # It reads the sources, so one build is enough.
   grapevine_test(style LABELS static EXTENDED SourceTree.IsFormatted)
-  add_test(NAME headers COMMAND ${CMAKE_COMMAND} -DPROJECT_SOURCE_DIR=${PROJECT_SOURCE_DIR}
-           -P ${CMAKE_CURRENT_SOURCE_DIR}/style/headers_test.cmake)
-  set_tests_properties(headers PROPERTIES LABELS static)
 endif()
 if(TARGET grapevine_app)
   grapevine_test(app DEPENDS app LABELS loopback SHARDS 2)

@@ -46,6 +46,8 @@ add_test(NAME take_over COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/take_over_test.sh $<
 add_test(NAME image COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/image_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 set_tests_properties(hosts as_peer first_process strict_token package off_chain files take_over image PROPERTIES LABELS loopback)
 set_tests_properties(install PROPERTIES LABELS static COST 20)
+add_test(NAME headers COMMAND ${CMAKE_COMMAND} -DPROJECT_SOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/headers_test.cmake)
+set_tests_properties(headers PROPERTIES LABELS static)
 if(GRAPEVINE_JOIN_LIBRARIES AND MOLD)  # The other builds check the order of the libraries, with the system's linker.
   set_tests_properties(install PROPERTIES ENVIRONMENT LDFLAGS=-fuse-ld=mold)
 endif()

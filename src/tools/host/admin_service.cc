@@ -204,7 +204,7 @@ void AdminService::GetInfo(const CallPtr& call) {
   });
 }
 
-runtime::RealPeer::Joined AdminService::AnswerJoined(const CallPtr& call) {
+runtime::Peer::Joined AdminService::AnswerJoined(const CallPtr& call) {
   return lifetime_.Guard([this, call](Result<std::string> joined) {
     if (!joined) return Refuse(*call, joined.error());
     json answer = {{"channel", *joined}, {"height", peer_.FindLedger(*joined)->height()}};

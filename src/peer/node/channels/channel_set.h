@@ -18,7 +18,7 @@
 
 namespace grapevine::node {
 
-// The functions of runtime::RealPeer with similar names end here, and describe the errors. Use it on one executor.
+// The functions of runtime::Peer with similar names end here, and describe the errors. Use it on one executor.
 // Destroying it suppresses every `done`.
 class ChannelSet {
  public:
