@@ -27,7 +27,7 @@ void Settle(MixedNetwork& network) {
 
 void CompareWithRealPeers() {
   fmt::print("| static Fabric leader | missed of 900 |\n|---|---|\n");
-  for (const char* programs : {"ffffffffff", "ff33333333", "ffgggggggg"}) {
+  for (const char* programs : {"ffffffffff", "ffgggggggg"}) {
     MixedNetwork network(1, {.programs = programs, .leaders = kStatic});
     Settle(network);
     fmt::print("| {} | {} |\n", programs, network.Measure(100, 200).missed);

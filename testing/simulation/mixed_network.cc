@@ -15,8 +15,8 @@ PeerNetworkOptions ToNetworkOptions(const MixedOptions& mixed) {
     const char program = index < mixed.programs.size() ? mixed.programs[index] : 'g';
     peer.is_fabric = program == 'f';
     peer.lets_others_lead = index > 0;
-    peer.gossip.channel.announces_blocks = program != '2';
-    peer.gossip.channel.sponsors_peers = peer.channel.election.standby_delivery = program == 'g';
+    peer.gossip.channel.announces_blocks = program != 'u';
+    peer.channel.election.standby_delivery = program == 'g';
     peer.channel.state.rescue = mixed.rescue && program == 'g';
     peer.channel.election.use_leader_election = mixed.leaders == kElected;
     peer.channel.election.org_leader = mixed.leaders == kAll || (mixed.leaders == kStatic && index == 0);

@@ -17,7 +17,7 @@ namespace grapevine::simulation {
 struct MixedOptions {
   enum class Leaders { kElected, kStatic, kAll };  // kAll has the settings of Fabric 3's sample file.
 
-  // Each letter is a peer: f for Fabric, g for Grapevine, and 2 or 3 for one that pushes as Grapevine 0.2 or 0.3 does.
+  // Each letter is a peer: f for Fabric, g for Grapevine, and u for a Grapevine peer that follows no trees.
   // The first one leads.
   std::string programs;
   Leaders leaders = Leaders::kElected;

@@ -14,7 +14,7 @@ constexpr std::size_t kMinMixedAnnouncedBytes = std::size_t{1} << 20;
 bool BlockAnnouncer::MayAnnounce(const wire::Envelope& block) const {
   const std::size_t bytes = block.encoded().size();
   if (!config_.announces_blocks || bytes < comm::kLargeMessageBytes) return false;
-  return (config_.sponsors_peers && bytes >= kMinMixedAnnouncedBytes) || !IsMixed();
+  return bytes >= kMinMixedAnnouncedBytes || !IsMixed();
 }
 
 bool BlockAnnouncer::IsMixed() const {

@@ -40,7 +40,7 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
       announcer_(
           std::make_shared<BlockAnnouncer>(environment_.executor, parts, state_infos, window_, channel, config_)),
       relay_(std::make_shared<SiteRelay>(environment_, parts, state_infos, window_, *announcer_, channel)) {
-  if (config_.announces_blocks && config_.sponsors_peers) {
+  if (config_.announces_blocks) {
     mixed_ = std::make_shared<MixedPush>(environment_, parts, state_infos, window_, channel);
   }
   transfers_->SetBusy([weak = std::weak_ptr(relay_)](const wire::PkiId& peer) {

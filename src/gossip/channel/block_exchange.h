@@ -85,7 +85,7 @@ class BlockExchange final : public gossip::PullItems {
   std::size_t stored() const { return window_.size(); }
   // Returns the number after the newest block in the window, or 0 if that is empty.
   std::uint64_t window_end() const { return window_.end(); }
-  // Returns whether this peer looks after the peers that follow no trees. See ChannelConfig::sponsors_peers.
+  // Returns whether this peer looks after the peers that follow no trees. See ChannelConfig::announces_blocks.
   bool is_sponsor() const { return mixed_ != nullptr; }
   // Returns the lowest block number above `number` in the window, or UINT64_MAX if there is none.
   std::uint64_t NextHeld(std::uint64_t number) const { return window_.NextHeld(number); }

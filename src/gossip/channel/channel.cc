@@ -30,7 +30,7 @@ Channel::Channel(base::Environment environment, ChannelParts parts, std::string 
                  return state_infos_.Members();
                }),
       leadership_(config.leader_alive_threshold * 10, config.max_members) {
-  state_infos_.SetRole(kSponsorRole, config.announces_blocks && config.sponsors_peers);
+  state_infos_.SetRole(kSponsorRole, config.announces_blocks);
   state_infos_.SetObservers(
       {.height = [this](const wire::PkiId& peer, std::uint64_t height) { PeerHeight(peer, height); },
        .members = [this] { tracker_.Changed(); },

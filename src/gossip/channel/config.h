@@ -50,14 +50,12 @@ struct ChannelConfig {
   std::size_t max_bad_signatures = 8;           // in one snapshot; then the rest of it is dropped
 
   // Whether second copies of large blocks may be replaced by announcements. GossipService turns it off unless the node
-  // pushes along trees and repairs.
+  // pushes along trees and repairs. With it, the node also pushes blocks directly to the peers that follow no trees
+  // (docs/protocol/mixed.md#push).
   bool announces_blocks = true;
   bool has_state_transfer = false;  // peer.gossip.state.enabled: the node can fetch blocks that have left the window
   // Whether state infos are exchanged with foreign members in turn, and not sent to a foreign member that has them all.
   bool is_scheduled = true;
-  // Whether peers that follow no trees get their blocks directly (docs/protocol/mixed.md#push). It needs
-  // `announces_blocks`. Without it they have places in the trees, as in Grapevine 0.3.
-  bool sponsors_peers = true;
   // Makes a simulated peer handle a block only when it first arrives, as Fabric's does. It never forwards a pulled
   // block, and never commits one that came too early.
   bool handles_blocks_once = false;

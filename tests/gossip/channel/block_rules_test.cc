@@ -257,7 +257,7 @@ TEST_F(BlockRulesTest, AnEmptyOrInvalidAnswerSendsRepairToTheNextPeerAtOnce) {
 
 TEST_F(BlockRulesTest, TheSourcesOfARepairAreBoundedAndForgottenAtItsEnd) {
   config_.max_repair_sources = 1;
-  config_.sponsors_peers = false;
+  config_.announces_blocks = false;
   Join();
   PlayedPeer& second = Meet();
   const PlayedPeer& foreign = Meet({.organization = kOrg2});

@@ -200,7 +200,7 @@ TEST_F(SponsorTest, TheAllowanceDoublesIfTwoReceiversAnswerAndOtherwiseHalves) {
       0U);
 }
 
-TEST_F(SponsorTest, BesideAFabricPeerOnlyASponsorAnnouncesAndOnlyFromOneMebibyteOn) {
+TEST_F(SponsorTest, BesideAFabricPeerASponsorAnnouncesOnlyFromOneMebibyteOn) {
   PlayedPeer& sponsor = Meet(kSponsor);
   const PlayedPeer& fabric = Meet(kFabric);
   Receive(fabric, Data(1, kLargeBlock));
@@ -208,10 +208,6 @@ TEST_F(SponsorTest, BesideAFabricPeerOnlyASponsorAnnouncesAndOnlyFromOneMebibyte
   const wire::Envelope large = Data(2, kLargeMixedBlock);
   Receive(fabric, large);
   EXPECT_EQ(NewsAfter(1s, sponsor), "announcement 2, offer 2");
-  config_.sponsors_peers = false;
-  Join();
-  Receive(fabric, large);
-  EXPECT_FALSE(node_.emitted.back().announce);
 }
 
 }  // namespace

@@ -52,15 +52,13 @@ class StateInfoRulesTest : public PlayedPeersTest {
 
 TEST_F(StateInfoRulesTest, TheMarksFollowTheSettings) {
   const struct {
-    bool announces, transfers, sponsors;
+    bool announces, transfers;
     std::uint64_t nonce;
     bool is_sponsor;
-  } cases[] = {
-      {true, false, true, kTreesMark, true}, {true, true, false, kTransferMark, false}, {false, true, true, 0, false}};
+  } cases[] = {{true, false, kTreesMark, true}, {true, true, kTransferMark, true}, {false, true, 0, false}};
   for (const auto& row : cases) {
     config_.announces_blocks = row.announces;
     config_.has_state_transfer = row.transfers;
-    config_.sponsors_peers = row.sponsors;
     JoinWithRounds();
     EXPECT_EQ(OwnMessage().nonce, row.nonce);
     EXPECT_EQ(NonceOf(state_infos().Find(node_.pki_id())), row.nonce);

@@ -24,9 +24,8 @@ class PaceTest : public LedgerTransferWorld {
       options.gossip.channel = {.pull = {.pull_interval = 1h},
                                 .repair_jitter_min = 1h,
                                 .repair_jitter_max = 1h,
-                                .announces_blocks = letter == 'g' || letter == 't',
-                                .has_state_transfer = letter == 't',
-                                .sponsors_peers = is_sponsor};
+                                .announces_blocks = is_sponsor && (letter == 'g' || letter == 't'),
+                                .has_state_transfer = letter == 't'};
     };
     const std::size_t own = std::min(letters.find('o'), letters.size());
     Build(own, letters.size() - own);

@@ -23,18 +23,16 @@ void ClaimRoles(simulation::NodePeer& peer, std::uint8_t roles) {
   peer.gossip().FindChannel(kName)->state_infos().SetRole(roles, true);
 }
 
-// Ten real peers of Fabric 3.1.5 missed 27 of 900 deliveries, and 107 if eight followers were Grapevine 0.3.
+// Ten real peers of Fabric 3.1.5 missed 27 of 900 deliveries.
 TEST(MixedModel, MissesAboutAsManyBlocksAsRealPeers) {
-  for (const auto& [programs, real] : {std::pair{"ffffffffff", 27.0}, std::pair{"ff33333333", 107.0}}) {
-    MixedNetwork network(1, {.programs = programs, .leaders = kStatic});
-    ASSERT_TRUE(network.Settle());
-    EXPECT_NEAR(static_cast<double>(network.Measure(100, 200, 200ms).missed), real, real / 2) << programs;
-    EXPECT_TRUE(network.AllHave(network.chain_height()));
-  }
+  MixedNetwork network(1, {.programs = "ffffffffff", .leaders = kStatic});
+  ASSERT_TRUE(network.Settle());
+  EXPECT_NEAR(static_cast<double>(network.Measure(100, 200, 200ms).missed), 27.0, 27.0 / 2);
+  EXPECT_TRUE(network.AllHave(network.chain_height()));
 }
 
 TEST(MixedPush, ReachesEveryPeerInEveryMix) {
-  for (const char* programs : {"gfffffffff", "fgfgfgfgfg", "fggggggggg", "3gg3322ff", "2gg2222"}) {
+  for (const char* programs : {"gfffffffff", "fgfgfgfgfg", "fggggggggg", "ugguuuu"}) {
     SCOPED_TRACE(programs);
     MixedNetwork network(1, {.programs = programs});
     ASSERT_TRUE(network.Settle());
@@ -63,7 +61,7 @@ TEST(MixedPush, ABlockOfAStaticFabricLeaderEntersTheTrees) {
 }
 
 TEST(MixedPush, APeerThatOnlyClaimsToSponsorKeepsNoBlockFromOthers) {
-  MixedNetwork network(1, {.programs = "g2ggffff", .leaders = kStatic});
+  MixedNetwork network(1, {.programs = "guggffff", .leaders = kStatic});
   ASSERT_TRUE(network.Settle());
   ClaimRoles(network.peer(1), channel::kSponsorRole);
   network.RunFor(10s);
@@ -190,7 +188,7 @@ TEST(MixedStandby, ALeaderThatHasResignedStopsPullingBeforeAFabricPeerStarts) {
 }
 
 TEST(MixedRescue, PeersWithoutOrderersGetBlocksFromTheirSiblings) {
-  for (const char* programs : {"ffgff", "ggf", "3fgg"}) {
+  for (const char* programs : {"ffgff", "ggf"}) {
     SCOPED_TRACE(programs);
     MixedNetwork network(1, {.programs = programs, .leaders = kAll, .rescue = true});
     ASSERT_TRUE(network.Settle());
