@@ -68,10 +68,6 @@ base::Handle Endorser::Process(base::Bytes signed_proposal, std::move_only_funct
   return Start(std::move(signed_proposal), /*is_evaluation=*/false, {}, std::move(done));
 }
 
-base::Handle Endorser::Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
-  return Start(std::move(signed_proposal), /*is_evaluation=*/true, {}, std::move(done));
-}
-
 base::Handle Endorser::Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
                              std::move_only_function<void(base::UnaryResult)> done,
                              std::function<bool()> is_cancelled) {

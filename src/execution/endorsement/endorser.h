@@ -83,7 +83,7 @@ struct QueryParts {
 };
 
 // Handles all proposals of a peer. Its owner registers channels with AddChannel and system chaincodes with
-// AddSystemChaincode, and passes each proposal to Process or Evaluate. Errors are part of the answer, as a gRPC status
+// AddSystemChaincode, and passes each proposal to Process or Start. Errors are part of the answer, as a gRPC status
 // or as the response's status.
 //
 // An execution that a chaincode has begun goes on without its caller, until it ends or times out, because a failed read
@@ -114,13 +114,10 @@ class Endorser {
   // Endorses a serialised protos.SignedProposal. `done` runs once, in a later event, with the answer of
   // /protos.Endorser/ProcessProposal. Destroying the handle suppresses it.
   base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
-  // Works like Process, for a caller that needs only the chaincode's response. The answer may lack the endorsement, and
-  // its payload must not be used.
-  base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
-  // Does the same as Evaluate or Process, in the turns that the peer's admission control gives to `call`, which may be
-  // empty. A caller that is not told when its client leaves passes `is_cancelled`, which is used while the handle
-  // lives.
+  // Works like Process, in the turns that the peer's admission control gives to `call`, which may be empty. The answer
+  // to an evaluation may lack the endorsement, and its payload must not be used. A caller that is not told when its
+  // client leaves passes `is_cancelled`, which is used while the handle lives.
   base::Handle Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
                      std::move_only_function<void(base::UnaryResult)> done, std::function<bool()> is_cancelled = {});
 

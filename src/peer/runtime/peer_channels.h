@@ -38,10 +38,4 @@ struct PeerChannelsParts {
 
 std::shared_ptr<node::ChannelHost> MakeChannelHost(PeerChannelsParts parts);
 
-// Keeps the name and the constructor with which node::ChannelSet was released.
-class PeerChannels : public node::ChannelSet {
- public:
-  explicit PeerChannels(const PeerChannelsParts& parts) : ChannelSet(parts.environment, MakeChannelHost(parts)) {}
-};
-
 }  // namespace grapevine::runtime

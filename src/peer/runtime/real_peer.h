@@ -50,7 +50,6 @@ struct NodeSetup;
 
 namespace grapevine::runtime {
 
-class PeerChannels;
 class PrivateStoreUpkeep;
 class TokenWork;
 using Declarations = node::Declarations;

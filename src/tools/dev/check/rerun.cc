@@ -100,11 +100,11 @@ void Rerun::Invoke(const Part& part, Running& running) {
   ++unfinished_;
   running.invocation.Reset();
   Replay* const replay = &running.replay.emplace(part);
-  running.invocation = stream_->Invoke(
+  running.invocation = stream_->Execute(
       part.invocation, kRerunTimeout,
-      [this, replay](const Message& request, chaincode::Responder respond) {
+      [this, replay](const chaincode::Request& request, chaincode::Responder respond) {
         if (is_finished_) return base::Handle();
-        auto answer = replay->Answer(request);
+        auto answer = replay->Answer(request.Decode());
         if (replay->has_diverged()) answer.emplace(Fail(ErrorCode::kNotFound, "the peer did not get this request"));
         if (answer) respond(std::move(*answer));
         return base::Handle();
