@@ -17,9 +17,7 @@ class ChaincodeSupportTest : public ::testing::Test {
   ChaincodeSupportTest() {
     channel_.CommitTo(chain_.blocks.size() - 1);
     support_.AddChannel(family_.chains.begin()->first, channel_.follower(),
-                        {.ledger = channel_.ledger(),
-                         .private_data = nullptr,
-                         .advertise = [this](std::vector<wire::Chaincode> chaincodes) {
+                        {.private_data = nullptr, .advertise = [this](std::vector<wire::Chaincode> chaincodes) {
                            advertised_.push_back(std::move(chaincodes));
                          }});
     Run();
@@ -110,7 +108,7 @@ TEST(ChaincodeSupportIndexes, OnlyADefinedChaincodeKeepsItsIndexesWithoutAPackag
   node::ChaincodeSupport support(
       world.environment(), {.msp = peer.local.msp, .identity = peer.local.serialized_identity, .crypto = peer.crypto},
       {.launcher = peer.players, .packages = packages});
-  support.AddChannel(name, channel.follower(), {.ledger = channel.ledger()});
+  support.AddChannel(name, channel.follower(), {});
   world.scheduler.RunFor(std::chrono::seconds(2));
   EXPECT_THAT(world.log.With(R"(the index of chaincode 'gone' on "owner" is removed)"), SizeIs(1));
   EXPECT_THAT(world.log.With("is removed"), SizeIs(1));
@@ -128,7 +126,7 @@ TEST(ChaincodeSupportLog, TellsOfEachChaincodeOnceHoweverManyFollow) {
   node::ChaincodeSupport support(
       world.environment(), {.msp = peer.local.msp, .identity = peer.local.serialized_identity, .crypto = peer.crypto},
       {.launcher = peer.players, .packages = packages});
-  support.AddChannel(name, channel.follower(), {.ledger = channel.ledger()});
+  support.AddChannel(name, channel.follower(), {});
   std::size_t known = 0;
   for (const char package : {'a', 'b'}) {
     packages.Install(base::Bytes(family.packages.at(package)), [](const auto&) {}).Detach();

@@ -365,7 +365,7 @@ TEST_F(BackupTest, NoticesADeletionInTheLogThatItContinues) {
   const auto data = Open(to_);
   ASSERT_TRUE(data->private_data().Write({{{"a", "value"}}}, true));
   ASSERT_EQ(BackUp(), "");
-  ASSERT_TRUE(privatedata::CommittedStore(data->private_data(), "mychannel").Clear());
+  ASSERT_TRUE(privatedata::CommittedStore(data->private_data(), "mychannel").ClearForAnotherChain());
   ExpectRefusal("the backup has private data of collection");
 }
 
