@@ -15,6 +15,7 @@
 #include "ledger/sealed_files.h"
 #include "os/throwaway_data.h"
 #include "privatedata/store/committed_store.h"
+#include "privatedata/store/index_walk.h"
 #include "privatedata/store/transient_keys.h"
 #include "privatedata/store/transient_store.h"
 #include "runtime/fabric_import_world.h"
@@ -365,7 +366,10 @@ TEST_F(BackupTest, NoticesADeletionInTheLogThatItContinues) {
   const auto data = Open(to_);
   ASSERT_TRUE(data->private_data().Write({{{"a", "value"}}}, true));
   ASSERT_EQ(BackUp(), "");
-  ASSERT_TRUE(privatedata::CommittedStore(data->private_data(), "mychannel").ClearForAnotherChain());
+  const std::string prefix = std::string("mychannel") + '\0';
+  ASSERT_TRUE(privatedata::WalkKeys(data->private_data(), prefix, [&](base::ByteView rest) {
+    return data->private_data().Write({{{prefix + std::string(rest), std::nullopt}}}, false);
+  }));
   ExpectRefusal("the backup has private data of collection");
 }
 

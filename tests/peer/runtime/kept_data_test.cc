@@ -135,7 +135,7 @@ TEST_F(KeptDataTest, APurgeThatOnlyANewValidationAcceptsIsObeyed) {
                                                                      [&] { return data_->RemoveDatabases(); },
                                                                      [&] { return data_->Reset(); }};
   for (const auto& remedy : remedies) {
-    ASSERT_TRUE(privatedata::CommittedStore(data_->private_data(), "mychannel").ClearForAnotherChain());
+    ASSERT_TRUE(data_->RemovePrivateData("mychannel"));
     ASSERT_FALSE(is_purged({0}));
     ASSERT_TRUE(remedy());
     EXPECT_TRUE(is_purged({}));
