@@ -570,17 +570,21 @@ std::optional<std::uint64_t> RealPeer::Height(const std::string& channel) {
 }
 
 base::Handle RealPeer::ReadBlock(const std::string& channel, std::uint64_t number, BlockRead done) {
-  if (const node::ChannelPeer* joined = running() ? node()->FindChannel(channel) : nullptr) {
-    return joined->ReadBlocks(number, number, 0,
-                              [done = std::move(done)](Result<std::vector<base::Bytes>> blocks) mutable {
-                                if (!blocks) return done(std::unexpected(blocks.error()));
-                                done(std::move(blocks->front()));
-                              });
+  const ledger::Ledger* ledger = FindLedger(channel);
+  if (ledger == nullptr) {
+    return host_.loop.After({}, [channel, done = std::move(done)]() mutable {
+      done(Fail(ErrorCode::kNotFound, "the peer has not joined channel {}", channel));
+    });
   }
-  if (const ledger::Ledger* ledger = FindLedger(channel)) return ledger->ReadBlock(number, std::move(done));
-  return host_.loop.After({}, [channel, done = std::move(done)]() mutable {
-    done(Fail(ErrorCode::kNotFound, "the peer has not joined channel {}", channel));
-  });
+  const node::ChannelPeer* joined = running() ? node()->FindChannel(channel) : nullptr;
+  // Only the ledger reports an error for a block that it does not have.
+  const bool is_stored = number >= ledger->first_block() && number < ledger->height();
+  if (joined == nullptr || !is_stored) return ledger->ReadBlock(number, std::move(done));
+  return joined->ReadBlocks(number, number, 0,
+                            [done = std::move(done)](Result<std::vector<base::Bytes>> blocks) mutable {
+                              if (!blocks) return done(std::unexpected(blocks.error()));
+                              done(std::move(blocks->front()));
+                            });
 }
 
 bool RealPeer::is_draining() const { return assembly_->is_draining(); }
