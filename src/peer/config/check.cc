@@ -265,7 +265,9 @@ class Checker {
       return;
     }
     const bool depends_on_others = election.use_leader_election || !election.org_leader;
-    if (!configuration_.deliver.block_gossip_enabled && depends_on_others) {
+    // A follower that omits the key tells nothing about its leader's value.
+    const base::DerivedFlag pushes = configuration_.deliver.block_gossip_enabled;
+    if (pushes.is_set() && !pushes && depends_on_others) {
       // Fabric's peer starts with these settings, and they work for an organisation's only peer if it elects itself.
       Warn(kBlockGossipKey,
            "without peer.gossip.orgLeader and peer.gossip.state.enabled, peers that do not lead never get blocks",

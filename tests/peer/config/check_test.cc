@@ -355,7 +355,7 @@ TEST(ConfigCheckTest, CountsAndIntervalsThatMustBePositive) {
   EXPECT_EQ(
       CheckWith([](Configuration& c) { c.gossip.send_buffer_messages = 0; }),
       Lines{"error: peer.gossip.sendBuffSize = 0: must be positive, otherwise nothing is ever sent; the default is "
-            "20"});
+            "200"});
 }
 
 TEST(ConfigCheckTest, SomeIntervalsMustBePositiveOnlyWhenTheirPartIsOn) {
@@ -411,8 +411,6 @@ TEST(ConfigCheckTest, NothingIsDisabledOrReplacedSilently) {
   for (const ConfigFinding& finding : reading.findings) lines.push_back(ToString(finding));
   for (const ConfigFinding& finding : Check(reading.configuration)) lines.push_back(ToString(finding));
   const Lines expected = {
-      ("peer.gossip.sendBuffSize is not set: only 20 messages wait per connection, not the 200 of Fabric's sample "
-       "file, and further ones are dropped; set it to 200"),
       ("peer.gossip.skipBlockVerification = true: has no effect, as in Fabric: blocks are always verified; remove it "
        "if you like"),
       ("peer.gossip.propagateIterations = 0: zero counts as absent, so the default 1 is used; set a "

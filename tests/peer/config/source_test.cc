@@ -638,11 +638,11 @@ TEST(ConfigSourceTest, WhatFilesLeaveAroundVariablesIsLeftOutAndTold) {
 // Fabric 2 keeps the file's value, Fabric 3 clears it.
 TEST(ConfigSourceTest, AnEmptyVariableClearsWhatTheFileHasIfItIsToldTo) {
   const ConfigValues file = {{"peer.gossip.bootstrap", "a:1"},
-                             {"peer.gossip.orgLeader", "false"},
+                             {"peer.tls.enabled", "false"},
                              {"peer.deliveryclient.addressOverrides.0.from", "b:1"},
                              {"peer.discovery.enabled", "false"}};
   std::map<std::string, std::string> environment = {{"CORE_PEER_GOSSIP_BOOTSTRAP", "\r"},
-                                                    {"CORE_PEER_GOSSIP_ORGLEADER", ""},
+                                                    {"CORE_PEER_TLS_ENABLED", ""},
                                                     {"CORE_PEER_DELIVERYCLIENT_ADDRESSOVERRIDES", "\"\""},
                                                     {"CORE_PEER_ID", ""},
                                                     {"CORE_PEER", ""}};
