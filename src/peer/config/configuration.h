@@ -169,8 +169,9 @@ struct Configuration {
 
   // These concern its services for applications and other peers.
   base::Duration authentication_time_window = 15min;
-  bool has_expiration_check = true;  // false if peer.handlers.authFilters names other filters only
-  bool ignores_plugins = false;      // grapevine.ignorePlugins
+  bool checks_proposal_times = true;  // no key: a development network lets its tests choose any time
+  bool has_expiration_check = true;   // false if peer.handlers.authFilters names other filters only
+  bool ignores_plugins = false;       // grapevine.ignorePlugins
   ServiceLimits limits;
   DiscoveryKeys discovery;
   bool always_listed = false;   // grapevine.discovery.alwaysListed
@@ -219,6 +220,11 @@ inline void DeriveLeaderDefaults(Configuration& configuration) {
   election.org_leader.Derive(!election.use_leader_election);
   configuration.deliver.block_gossip_enabled.Derive(election.use_leader_election ||
                                                     (election.org_leader.is_set() && election.org_leader));
+}
+
+// Returns how far a proposal's timestamp may be from this peer's clock. Zero means that there is no limit.
+inline base::Duration ProposalTimeWindow(const Configuration& configuration) {
+  return configuration.checks_proposal_times ? configuration.authentication_time_window : base::Duration::zero();
 }
 
 // Returns the folder into which channel snapshots are written.

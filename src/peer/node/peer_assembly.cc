@@ -149,7 +149,7 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
   if (given.adjust) given.adjust(more);
   return std::make_unique<ApplicationServices>(
       environment_, application_server_ ? *application_server_ : *gate_, given.identity, events,
-      services::EndorserConfig{.time_window = window,
+      services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration),
                                .max_calls = CallLimit(configuration.limits.endorser),
                                .mutual_tls = mutual_tls,
                                .admission = admission_.get()},

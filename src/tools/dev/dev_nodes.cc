@@ -151,6 +151,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   configuration.chaincode.builders.at(0).variables = InheritedVariables();
   configuration.chaincode.service_values = ServiceValuesOf(planned, world_.plan.organization(planned.msp_id));
   configuration.authentication_time_window = kDevTimeWindow;
+  configuration.checks_proposal_times = false;
   configuration.gateway_endorsement_timeout =
       std::max(configuration.gateway_endorsement_timeout, configuration.chaincode.execute_timeout);
   if (options_.is_debugging) {

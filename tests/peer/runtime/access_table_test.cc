@@ -46,6 +46,7 @@ class AccessTableTest : public ::testing::Test {
     const std::string list =
         testnet::IssueRevocationList(own_.ca.issuer, {revoked_.serial}, world_.network.config().not_before);
     RealPeerOptions options = world_.Options(0, 0, "first");
+    options.configuration.relay_enabled = true;
     options.files.msp["crls"]["crl.pem"] = list;
     peer_ = world_.Start(std::move(options));
     ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));

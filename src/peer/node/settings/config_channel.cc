@@ -53,7 +53,7 @@ ChaincodeSupportConfig ToChaincodeSupportConfig(const config::Configuration& con
   // Intervals of more than 68 years would overflow the clock.
   config.chaincodes.stream.keepalive =
       std::chrono::seconds(std::min<std::uint64_t>(configuration.chaincode_keepalive_seconds, INT32_MAX));
-  config.endorsing.time_window = configuration.authentication_time_window;
+  config.endorsing.time_window = config::ProposalTimeWindow(configuration);
   config.endorsing.refuses_expired = configuration.has_expiration_check;
   const config::SystemChaincodeKeys& system = configuration.system_chaincodes;
   config.endorsing.system_chaincodes = {.lifecycle = system.lifecycle,
