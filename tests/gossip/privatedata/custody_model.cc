@@ -361,6 +361,25 @@ std::string Model::CheckArrival(std::size_t peer, const Set& set, const Observat
   return {};
 }
 
+// A snapshot names only the set of a key's last policy, so the holders must send the value's set with it.
+std::string Model::CheckArrivalWithPolicy(std::size_t peer, const Observations& seen) const {
+  const Extent& ledger = peers[peer].folder.ledger;
+  for (const auto& [name, key] : chains_[ledger.network].back().state) {
+    if (key.version->block >= ledger.first || HasValue(seen[peer].reads, *key.value)) continue;
+    const auto takes_part = [&](std::size_t one) {
+      return IsUpToDate(one) && !peers[one].is_cut_off && IsEntitled(one, *key.version) &&
+             IsEntitled(one, *key.value->set);
+    };
+    const Entry& last = **std::ranges::find(key.version->entries, name, &Entry::key);
+    for (std::size_t other = 0; other < kPeers && takes_part(peer); ++other) {
+      if (takes_part(other) && HasValue(seen[other].reads, *key.value) && HasEntry(seen[other].to_peers, last)) {
+        return Broken("2, a value with a later policy does not arrive", peer, NameOf(*key.value));
+      }
+    }
+  }
+  return {};
+}
+
 // A set that lacks only entries without values may count as missing or as whole.
 std::string Model::CheckMissing(std::size_t peer, const Observation& seen) const {
   std::set<Place> unexplained = seen.missing;
@@ -404,6 +423,7 @@ std::string Model::CheckSettled(const Observations& seen) {
     for (const Set& set : sets_) {
       if (auto broken = CheckArrival(peer, set, seen); !broken.empty()) return broken;
     }
+    if (auto broken = CheckArrivalWithPolicy(peer, seen); !broken.empty()) return broken;
     if (auto broken = CheckRows(peer, seen[peer]); !broken.empty()) return broken;
     if (auto broken = CheckMissing(peer, seen[peer]); !broken.empty()) return broken;
   }

@@ -161,6 +161,7 @@ class Model {
   std::string CheckRemoved(std::size_t peer, const Entry& entry, const Observation& seen) const;
   std::string CheckKept(std::size_t peer, const Entry& entry, const Observation& seen) const;
   std::string CheckArrival(std::size_t peer, const Set& set, const Observations& seen) const;
+  std::string CheckArrivalWithPolicy(std::size_t peer, const Observations& seen) const;
   std::string CheckMissing(std::size_t peer, const Observation& seen) const;
 
   std::array<std::vector<Block>, kNetworks> chains_{{{Block()}, {Block()}, {Block()}}};

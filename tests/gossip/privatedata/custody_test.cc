@@ -398,6 +398,18 @@ TEST(CustodyTest, ChosenSequencesBreakNoPromise) {
   for (const char* sequence : kSequences) EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
 }
 
+TEST(CustodyTest, AValueWithALaterPolicyArrivesAfterASnapshot) {
+  for (const char* sequence : {
+           "write 0 +a+b; write 0 ~a; write 0 -b; snapshot 0; unjoin 1 1",
+           // The value's own set has expired.
+           "write 0 +x; blocks 0 2; write 0 ~x; blocks 0 1; snapshot 0; unjoin 1 1",
+           // The only holder has the value from a snapshot itself.
+           "members 0 3; write 0 +a; write 0 ~a; snapshot 0; unjoin 1 1; check; cut 0; unjoin 2 1",
+       }) {
+    EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
+  }
+}
+
 TEST(CustodyTest, RangesHavePreviousValues) {
   for (const char* sequence : {
            "write 0 +a+b+c+x; invalid 0 +a+d; lose 0 +a-b!c+d+x; lose 0 +a+b+c; check; blocks 0 2",

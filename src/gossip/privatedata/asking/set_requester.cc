@@ -249,8 +249,15 @@ void SetRequester::Received(const comm::ReceivedMessage& message) {
   Answer answer{.sender = sender, .bytes = message.envelope().encoded().size()};
   std::vector<ReceivedSet> received;
   const auto& elements = message.message().As<wire::PrivateDataResponse>()->elements;
-  for (std::size_t i = 0; i < std::min(elements.size(), limits_.max_request_sets); ++i) {
+  std::vector<wire::PrivateDataElement> unasked;
+  for (std::size_t i = 0; i < std::min(elements.size(), limits_.max_digests); ++i) {
+    const std::size_t first = received.size();
     Take(elements[i], answer, received);
+    if (received.size() > first) {
+      received[first].older = std::exchange(unasked, {});
+    } else if (elements[i].digest.tx_id.empty() && elements[i].rwsets.size() == 1) {
+      unasked.push_back(elements[i]);
+    }
   }
   givers_.Lives(sender);
   transfers_.Answered(sender, comm::Cargo::kPrivateDataResponse, received.empty() ? 0 : answer.bytes);

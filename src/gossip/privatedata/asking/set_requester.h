@@ -28,6 +28,8 @@ struct ReceivedSet {
   MissingSet wanted;
   base::Bytes rwset;  // shares the buffer of the whole answer
   wire::PkiId sender;
+  // The peer has added these older sets, which may have the values of keys whose policies this one sets.
+  std::vector<wire::PrivateDataElement> older{};
 };
 
 // Several peers are asked at a time, those first that can have a set: its endorsers, then members of the collection

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "ledger/block.h"
+#include "privatedata/reading/value_finder.h"
 #include "privatedata/store/value_entries.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/validation_code.h"
@@ -433,17 +434,60 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
     return held ? Result<Receipt>(Receipt::kWhole) : std::unexpected(held.error());
   }
   if (place.block >= job_.chain.height()) return Receipt::kPartial;  // The world state is being rebuilt.
+  const auto set = FindInBlock(place);
+  if (!set) return std::unexpected(set.error());
+  return *set ? take(**set) : Receipt::kWrong;
+}
+
+Result<std::optional<CommittedSet>> BlockStep::FindInBlock(const SetPlace& place) {
   std::optional<validation::ParsedBlock>& block = job_.received_block;
   if (!block || block->number() != place.block) {
     auto read = ReadParsed(job_.chain, place.block);
     if (!read) return std::unexpected(read.error());
     block = std::move(*read);
   }
-  if (place.transaction >= block->transactions.size()) return Receipt::kWrong;
-  for (const CommittedSet& set : FindCommittedSets(block->transactions[place.transaction])) {
-    if (set.chaincode == place.chaincode && set.collection == place.collection) return take(set);
+  if (place.transaction >= block->transactions.size()) return std::nullopt;
+  for (CommittedSet& set : FindCommittedSets(block->transactions[place.transaction])) {
+    if (set.chaincode == place.chaincode && set.collection == place.collection) return std::move(set);
   }
-  return Receipt::kWrong;
+  return std::nullopt;
+}
+
+// A snapshot cannot prove the place, so a peer could claim many places for a value. Only the first one is stored.
+Result<void> BlockStep::ReceiveValues(const SetPlace& asked, const SetPlace& place, ByteView rwset) {
+  if (CollectionOf(place) != CollectionOf(asked) || place >= asked || place.block >= job_.chain.height()) return {};
+  if (auto written = store_.Write(); !written) return written;
+  ValueFinder values(store_, CollectionOf(place));
+  std::set<std::string, std::less<>> lacking;
+  for (std::string& hash : WrittenKeyHashes(rwset)) {
+    const auto key = job_.chain.KeyOf(place.chaincode, place.collection, hash);
+    if (!key) return std::unexpected(key.error());
+    if (!*key) continue;
+    const auto held = values.Find(**key, {(*key)->block, (*key)->transaction});
+    if (!held) return std::unexpected(held.error());
+    if (!*held) lacking.insert(std::move(hash));
+  }
+  if (lacking.empty()) return {};
+  const std::string part = WithoutKeys(rwset, [&](ByteView hash) { return !lacking.contains(hash); });
+  const Result<void> taken =
+      place.block < job_.chain.first_block() ? LookAtSnapshotSet(place, {}, part) : TakeRenewed(place, part);
+  return taken ? store_.Write() : taken;
+}
+
+// Takes values from an expired set. The next expiry removes those that no policy has renewed.
+Result<void> BlockStep::TakeRenewed(const SetPlace& place, ByteView rwset) {
+  const auto rights = job_.rights.Find(CollectionOf(place), place.block);
+  const auto set = rights ? FindInBlock(place) : std::unexpected(rights.error());
+  if (!set) return std::unexpected(set.error());
+  if (!*set) return {};
+  MissingRecord record;
+  record.facts = {.key_hashes = (*set)->key_hashes, .expires_with = rights->ExpiresWith(place.block)};
+  if (!store_.IsOver(record.facts) || !rights->IsMember(job_.organization)) return {};
+  SetUpdate update(store_, job_.chain, place, **set, record);
+  if (auto loaded = update.Load(); !loaded) return std::unexpected(loaded.error());
+  update.Offer(rwset);
+  const auto outcome = update.Finish(/*is_wanted=*/false);
+  return outcome ? Result<void>() : std::unexpected(outcome.error());
 }
 
 }  // namespace grapevine::privatedata

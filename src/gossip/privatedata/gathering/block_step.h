@@ -59,6 +59,8 @@ class BlockStep {
   enum class Receipt : std::uint8_t { kWhole, kPartial, kWrong };
   // Takes the proved keys of a copy that another peer has sent. The caller must write the store's batch.
   base::Result<Receipt> Receive(const SetPlace& place, base::ByteView rwset);
+  // Takes the current values that this peer lacks from an older set, which another peer has sent with the set `asked`.
+  base::Result<void> ReceiveValues(const SetPlace& asked, const SetPlace& place, base::ByteView rwset);
   // Commits the pushed sets whose transactions are in the snapshot, if the world state tells their places. Removes
   // those that have no current value.
   base::Result<void> UsePushedBeforeSnapshot();
@@ -74,6 +76,9 @@ class BlockStep {
   base::Result<bool> OfferWaiting(SetUpdate& update, const SetPlace& place, bool is_over);
   base::Result<void> OfferRepeated(SetUpdate& update, const SetName& name, const SetPlace& place);
   base::Result<bool> UsePushed(const PushedSet& set);
+  // Returns nothing if the block has no set at that place. The result borrows from the job's `received_block`.
+  base::Result<std::optional<CommittedSet>> FindInBlock(const SetPlace& place);
+  base::Result<void> TakeRenewed(const SetPlace& place, base::ByteView rwset);
   void SetAside(const SetPlace& place, const std::string& unproved);
   base::Result<void> RemoveStrays(std::uint64_t number);
   base::Result<void> Write();

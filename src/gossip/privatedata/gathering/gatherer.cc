@@ -364,6 +364,10 @@ Result<std::vector<bool>> Gatherer::Complete(follower::JudgedState& chain, std::
     // A second copy of a set must find the first one.
     const auto written = places.insert(set.wanted.place).second ? Result<void>() : store_.Write();
     if (!written) return std::unexpected(written.error());
+    for (const wire::PrivateDataElement& older : set.older) {
+      const auto taken = BlockStep(job).ReceiveValues(set.wanted.place, PlaceOf(older.digest), older.rwsets[0]);
+      if (!taken) return std::unexpected(taken.error());
+    }
     const auto receipt = BlockStep(job).Receive(set.wanted.place, set.rwset);
     if (!receipt) return std::unexpected(receipt.error());
     right.push_back(*receipt == BlockStep::Receipt::kWhole);

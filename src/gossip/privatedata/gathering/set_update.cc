@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "privatedata/reading/committed_values.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::privatedata {
 
@@ -70,13 +71,29 @@ bool SetUpdate::IsExcused(const state::KeyWrite& write) {
   return value && *value && crypto::Sha256((*value)->value).view() == write.value;
 }
 
-bool SetUpdate::IsWhole(const KeyTest& is_purged) {
+bool SetUpdate::IsWhole(const std::vector<const state::KeyWrite*>& needed, const KeyTest& is_purged) const {
   if (!committed_.hash.empty()) return is_exact_ || IsCommittedSet(content_, committed_, is_purged);
+  return HasWrites(content_, needed, is_purged);
+}
+
+// Returns the writes that the set must have. The set keeps the policies that stand in for the others, because they tell
+// which older sets another peer needs with this one.
+std::vector<const state::KeyWrite*> SetUpdate::TakeExcusedPolicies() {
+  if (!committed_.hash.empty()) return committed_.writes;
   NotePolicies(content_);
   for (const std::string& hash : WrittenKeyHashes(content_)) policy_keys_.erase(hash);
-  std::vector<const state::KeyWrite*> needed = committed_.writes;
-  std::erase_if(needed, [&](const state::KeyWrite* write) { return IsExcused(*write); });
-  return HasWrites(content_, needed, is_purged);
+  std::vector<const state::KeyWrite*> needed;
+  wire::FieldWriter policies;
+  for (const state::KeyWrite* write : committed_.writes) {
+    if (IsExcused(*write)) {
+      const std::string& key = policy_keys_.find(write->key)->second.key;
+      policies.Element(kMetadataWritesField, wire::FieldWriter().Bytes(1, key).Take());
+    } else {
+      needed.push_back(write);
+    }
+  }
+  content_ = MergeSets(content_, policies.Take());
+  return needed;
 }
 
 // Purges and expiry must find each key that the set has or lacks.
@@ -98,8 +115,9 @@ Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
     const std::set named(hashes.begin(), hashes.end());
     content_ = WithoutKeys(content_, [&](ByteView hash) { return !named.contains(hash); });
   }
+  const std::vector<const state::KeyWrite*> needed = TakeExcusedPolicies();
   if (has_purges) content_ = WithoutKeys(content_, is_purged);
-  const bool is_whole = IsWhole([&](ByteView hash) { return has_purges && is_purged(hash); });
+  const bool is_whole = IsWhole(needed, [&](ByteView hash) { return has_purges && is_purged(hash); });
   if (!error_) return std::unexpected(error_.error());
   for (auto& [copy, removal] : discarded_) {
     store_.Erase(std::move(removal), place_.block, copy.empty() || copy == content_ ? Removal::kNone : Removal::kOther);

@@ -52,7 +52,8 @@ class SetUpdate {
   };
 
   bool IsInWorldState(const SetEntry& entry);
-  bool IsWhole(const KeyTest& is_purged);
+  std::vector<const state::KeyWrite*> TakeExcusedPolicies();
+  bool IsWhole(const std::vector<const state::KeyWrite*>& needed, const KeyTest& is_purged) const;
   bool IsExcused(const state::KeyWrite& write);
   void IndexKeys();
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "crypto/hash.h"
+#include "privatedata/reading/value_finder.h"
 #include "privatedata/sets/collection_policy.h"
 #include "privatedata/store/query_guard.h"
 #include "privatedata/store/removed_sets.h"
@@ -22,8 +22,6 @@ using follower::HashedKey;
 
 namespace {
 
-// A policy, or a repeated value, leaves a key's value in an older set. So many of them are searched.
-constexpr std::size_t kMaxSearchedSets = 100;
 // Most walks end at one of the first records, so their pages begin small.
 constexpr std::size_t kFirstMissingPage = 4;
 constexpr std::size_t kMaxMissingPage = 1024;
@@ -71,10 +69,6 @@ Result<std::uint64_t> FindUnnotedEnd(const CommittedReader& sets, const follower
   const auto noted = sets.ReadUnrecordedEnd(collection, 0);
   if (!noted) return std::unexpected(noted.error());
   return *noted > 0 ? 0 : last_block - std::min(last_block, (*terms)->block_to_live);
-}
-
-void AddValueHashes(ByteView key, ByteView value, std::set<std::string>& hashes) {
-  hashes.insert(crypto::Sha256(key).ToString().append(crypto::Sha256(value).view()));
 }
 
 }  // namespace
@@ -209,39 +203,15 @@ class LackingKeys {
 
   // The store is asked before the removed values, so that a value is found although it is just being removed.
   Result<bool> HasValue(const follower::HashedKey& key) {
-    const std::string hashes = key.key_hash + key.value_hash;
-    Result<bool> is_held = IsInSet({key.block, key.transaction}, hashes);
-    if (!is_held || *is_held) return is_held;
-    const std::string prefix = sets_.Key(kKeyKind, CollectionKey(collection_) + key.key_hash);
-    std::vector<state::Version> older;
-    const auto listed = sets_.index_->ScanBackward(prefix, prefix + VersionKey(key.block, key.transaction),
-                                                   [&](ByteView record, ByteView) {
-                                                     record.remove_prefix(prefix.size());
-                                                     if (const auto version = TakeVersion(record))
-                                                       older.push_back({version->first, version->second});
-                                                     return older.size() < kMaxSearchedSets;
-                                                   });
-    if (!listed) return std::unexpected(listed.error());
-    for (const state::Version& version : older) {
-      if (is_held = IsInSet(version, hashes); !is_held || *is_held) return is_held;
-    }
+    const auto held = values_.Find(key, {key.block, key.transaction});
+    if (!held) return std::unexpected(held.error());
+    if (*held) return true;
     if (auto updated = removed_.Update(); !updated) return std::unexpected(updated.error());
     for (; removed_seen_ < removed_.values().size(); ++removed_seen_) {
-      AddValueHashes(removed_.values()[removed_seen_].key, removed_.values()[removed_seen_].value, removed_hashes_);
+      const WrittenValue& write = removed_.values()[removed_seen_];
+      removed_hashes_.insert(HashKeyAndValue(write.key, write.value));
     }
-    return removed_hashes_.contains(hashes);
-  }
-
-  Result<bool> IsInSet(const state::Version& version, const std::string& hashes) {
-    if (set_version_ != version) {
-      const auto set = sets_.Read({version.block, version.transaction, collection_.first, collection_.second});
-      if (!set) return std::unexpected(set.error());
-      if (!*set) return false;
-      set_version_ = version;
-      set_hashes_.clear();
-      for (const WrittenValue& write : WrittenValuesOf(**set)) AddValueHashes(write.key, write.value, set_hashes_);
-    }
-    return set_hashes_.contains(hashes);
+    return removed_hashes_.contains(key.key_hash + key.value_hash);
   }
 
   const CommittedReader& sets_;
@@ -251,12 +221,10 @@ class LackingKeys {
   const Visit visit_;
   std::optional<bool> is_member_;
   bool is_over_ = false;
+  ValueFinder values_{sets_, collection_};
   RemovedValues removed_;
   std::size_t removed_seen_ = 0;
-  // Each element is the hash of a key, followed by that of its value.
-  std::set<std::string> removed_hashes_;
-  std::optional<state::Version> set_version_;  // Keys of one set follow each other, so the last one is kept.
-  std::set<std::string> set_hashes_;
+  std::set<std::string> removed_hashes_;  // The elements are results of HashKeyAndValue.
 };
 
 namespace {

@@ -5,10 +5,13 @@
 #include <map>
 #include <utility>
 
+#include "crypto/hash.h"
 #include "msp/block.h"
+#include "privatedata/reading/value_finder.h"
 #include "privatedata/sets/collection_policy.h"
 #include "privatedata/sets/collection_rights.h"
 #include "privatedata/sets/committed_sets.h"
+#include "privatedata/sets/set_proof.h"
 
 namespace grapevine::privatedata {
 
@@ -60,13 +63,45 @@ bool IsAnswerFinal(const SetReaders& readers, std::uint64_t block) {
          block < readers.waiting_from;
 }
 
+// A transaction that sets only a key's policy gives the key its version, but an older set has the value. A requester
+// cannot ask for that set if it has expired, or if the requester knows only a snapshot, which has no transaction ids.
+// So the older set is added unasked, with its own rights. Fabric's peers ignore it.
+Result<void> AddSetsOfValues(const SetReaders& readers, RightsFinder& rights, const PrivateDataDigest& digest,
+                             base::ByteView rwset, std::vector<FoundSet>& sets) {
+  const CollectionName collection(digest.chaincode, digest.collection);
+  const state::Version own{digest.block, digest.tx_in_block};
+  ValueFinder values(readers.committed, collection);
+  std::set<state::Version> versions = {own};
+  for (const std::string& name : KeysWithMetadata(rwset)) {
+    const auto key = readers.chain->KeyOf(digest.chaincode, digest.collection, crypto::Sha256(name).view());
+    if (!key) return std::unexpected(key.error());
+    const auto version = *key ? values.Find(**key, own) : std::nullopt;
+    if (!version) return std::unexpected(version.error());
+    if (!*version || !versions.insert(**version).second) continue;
+    auto admitted = rights.Find(collection, (*version)->block);
+    if (!admitted) return std::unexpected(admitted.error());
+    if (!digest.tx_id.empty() && !HasExpired((*version)->block, admitted->block_to_live, readers.chain->height())) {
+      continue;
+    }
+    const PrivateDataDigest older{.tx_id = {},
+                                  .chaincode = digest.chaincode,
+                                  .collection = digest.collection,
+                                  .block = (*version)->block,
+                                  .tx_in_block = (*version)->transaction};
+    sets.push_back({older, std::nullopt, std::move(admitted->policies)});
+  }
+  return {};
+}
+
 Result<void> AddUnlessExpired(const SetReaders& readers, RightsFinder& rights, const PrivateDataDigest& digest,
-                              std::vector<FoundSet>& sets) {
+                              base::ByteView rwset, std::vector<FoundSet>& sets) {
   auto admitted = rights.Find({digest.chaincode, digest.collection}, digest.block);
   if (!admitted) return std::unexpected(admitted.error());
-  if (!HasExpired(digest.block, admitted->block_to_live, readers.chain->height())) {
-    sets.push_back({digest, std::nullopt, std::move(admitted->policies)});
+  if (HasExpired(digest.block, admitted->block_to_live, readers.chain->height())) return {};
+  if (digest.tx_id.empty() || admitted->block_to_live > 0) {
+    if (auto added = AddSetsOfValues(readers, rights, digest, rwset, sets); !added) return added;
   }
+  sets.push_back({digest, std::nullopt, std::move(admitted->policies)});
   return {};
 }
 
@@ -106,7 +141,9 @@ Result<FoundSets> FindSettledSets(const SetReaders& readers, std::span<const Wan
       if (*needs_block) return found;
       if (!*held) continue;
       bytes += (*held)->size();
-      if (auto added = AddUnlessExpired(readers, rights, digest, sets); !added) return std::unexpected(added.error());
+      if (auto added = AddUnlessExpired(readers, rights, digest, **held, sets); !added) {
+        return std::unexpected(added.error());
+      }
     }
     std::ranges::move(sets, std::back_inserter(found.sets));
     if (IsAnswerFinal(readers, block)) found.final_blocks.insert(block);
@@ -131,10 +168,10 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
     const auto named = names.Find(digest);
     if (!named && !is_before_ledger) continue;
     const bool is_committed = is_before_ledger || (rights && named->hash);
-    const auto standing = is_committed ? readers.committed.StandingOf(PlaceOf(digest)) : Standing::kUnknown;
-    if (!standing) return std::unexpected(standing.error());
-    if (*standing == Standing::kHeld) {
-      if (auto added = AddUnlessExpired(readers, *rights, digest, found.sets); !added)
+    const auto held = is_committed ? readers.committed.Read(PlaceOf(digest)) : std::nullopt;
+    if (!held) return std::unexpected(held.error());
+    if (*held) {
+      if (auto added = AddUnlessExpired(readers, *rights, digest, **held, found.sets); !added)
         return std::unexpected(added.error());
       continue;
     }

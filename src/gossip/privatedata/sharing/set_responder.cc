@@ -49,6 +49,7 @@ class SetResponder::Impl {
     std::vector<FoundSet> found;                            // These sets are still to be read.
     std::map<std::string, bool> admits;                     // by policy, whether it admits the requester
     std::set<std::uint64_t> final_blocks;                   // Asking again would bring no further set of these.
+    std::set<PrivateDataDigest> committed;  // These committed sets are in the answer, and are not repeated.
     ReadSets read;
     std::size_t max_bytes = 0;
     std::uint64_t collections_height = 0;
@@ -227,7 +228,8 @@ void SetResponder::Impl::Judge(Id id) {
 void SetResponder::Impl::Read(Id id) {
   Answer& answer = answering_.at(id);
   std::erase_if(answer.found, [&](const FoundSet& set) {
-    return std::ranges::none_of(set.policies, [&](const std::string& policy) { return answer.admits.at(policy); });
+    return std::ranges::none_of(set.policies, [&](const std::string& policy) { return answer.admits.at(policy); }) ||
+           (!set.pushed && !answer.committed.insert(set.digest).second);
   });
   if (answer.found.empty()) return NextBlock(id);
   answer.step = environment_.workers.Run(

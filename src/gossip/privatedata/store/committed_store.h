@@ -230,6 +230,7 @@ class CommittedReader {
   friend class LackingKeys;
   friend class PreviousValues;
   friend class ValueCursor;
+  friend class ValueFinder;
 
   // Returns the newest sets that name a key, and the older ones that may have its value in a world state of this
   // height. The newest one comes first.
