@@ -112,8 +112,8 @@ class JudgedState : public state::StateReader {
                                                                 base::ByteView /*key*/) const {
     return std::nullopt;
   }
-  // Visits the private values that this peer holds, as Scan does. A key whose newest value is missing has its previous
-  // one.
+  // Visits the private values that this peer holds, as Scan does. It fails with kUnavailable if a live key of the
+  // collection lacks its value, and omits that key if its loss is accepted.
   using VisitPrivate = std::function<bool(base::ByteView key, base::ByteView value)>;
   virtual base::Result<void> ScanPrivate(base::ByteView /*chaincode*/, base::ByteView /*collection*/,
                                          base::ByteView /*start*/, base::ByteView /*end*/,

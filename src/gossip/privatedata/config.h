@@ -8,13 +8,6 @@
 
 namespace grapevine::privatedata {
 
-// Says what a range or query does if a live key of its collection lacks its value, and that loss is not accepted.
-enum class IncompleteQueries : std::uint8_t {
-  kAnswer,
-  kRefuseInOutage,  // It fails while listeners still wait for the key's block.
-  kRefuse,
-};
-
 // Keys of peer.gossip.pvtData, unless another key is named.
 struct StoreConfig {
   // transientstoreMaxBlockRetention: sets are kept while the ledger grows by so many blocks.
@@ -34,12 +27,10 @@ struct StoreConfig {
   // skipPullingInvalidTransactionsDuringCommit: listeners wait only for one round of asking for the set of an invalid
   // transaction, even while a member is unreachable.
   bool skips_invalid_transactions = false;
-  // grapevine.privateData.refuseOutdatedRows: a query fails if it meets a key whose newest value is missing.
-  bool refuses_outdated_rows = false;
   // grapevine.privateData.eraseExpiredWithin: expired values leave the disk within about this time.
   base::Duration erase_expired_within = std::chrono::hours(1);
-  // grapevine.privateData.incompleteQueries
-  IncompleteQueries incomplete_queries = IncompleteQueries::kRefuseInOutage;
+  // grapevine.privateData.incompleteQueries is `answer`: every missing value counts as an accepted loss.
+  bool accepts_every_loss = false;
 };
 
 // Bounds without a key. What one sender may take of `max_bytes` and `max_waiting_bytes` is what is free then: nobody

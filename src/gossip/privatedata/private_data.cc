@@ -1,6 +1,5 @@
 #include "privatedata/private_data.h"
 
-#include "privatedata/store/query_guard.h"
 #include "privatedata/waiting/missing_table.h"
 
 namespace grapevine::privatedata {
@@ -17,26 +16,6 @@ void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string
                      SetCollector::Parts{parts.gossip, parts.index, writer_, parts.chain, patience,
                                          [this] { changes_.Tell(); }, readers_},
                      channel, config_, limits);
-}
-
-void PrivateData::SetQueryRules(const std::string& channel, const std::string& organization) {
-  readers_->guard().rule = config_.incomplete_queries;
-  readers_->guard().organization = organization;
-  base::Counter& queries = environment_.metrics.GetCounter(
-      "grapevine_private_outdated_queries",
-      "Ranges and queries that used a previous value because the newest is missing", {{"channel", channel}});
-  const auto count = lifetime_.Guard([this, &queries, channel](const SetPlace& place) {
-    queries.Add();
-    if (!outdated_limit_.Allow()) return;
-    environment_.log.Warn(
-        "channel {}: a query of collection '{}' of chaincode '{}' has used an outdated value, because private data of "
-        "block {} is missing; see `grapevine privatedata status`",
-        channel, place.collection, place.chaincode, place.block);
-  });
-  readers_->SetOutdatedRows({.are_refused = config_.refuses_outdated_rows,
-                             .report = [&executor = environment_.executor, count](SetPlace place) {
-                               executor.Post(std::bind_front(count, std::move(place)));
-                             }});
 }
 
 // A failing store would delay every block. Only the reads that need it are refused instead.

@@ -27,6 +27,7 @@
 #include "privatedata/sharing/push_receiver.h"
 #include "privatedata/sharing/set_distributor.h"
 #include "privatedata/sharing/set_responder.h"
+#include "privatedata/store/query_guard.h"
 #include "privatedata/store/store_workers.h"
 #include "privatedata/waiting/set_collector.h"
 
@@ -96,7 +97,8 @@ class PrivateData {
                      {.gossip = parts.gossip, .crypto = parts.crypto, .ledger = parts.ledger, .writer = writer_},
                      channel, config) {
     if (parts.chain) StartFetching(parts, channel, limits);
-    SetQueryRules(channel, parts.gossip.organization());
+    readers_->guard().accepts_every_loss = config.accepts_every_loss;
+    readers_->guard().organization = parts.gossip.organization();
     writer_.OnChange([this] { changes_.Tell(); });
   }
 
@@ -152,8 +154,9 @@ class PrivateData {
   // block to block. The observer of OnChange runs when that ends.
   bool IsPending(std::uint64_t block) const;
 
-  // Lets queries answer without the collection's missing values of blocks below `end`, which are still asked for.
-  // `done` runs once, in a later event, unless this object is destroyed first. It gets the errors of the store.
+  // Lets queries and listeners go on without the collection's missing values of blocks below `end`, which are still
+  // asked for. `done` runs once, in a later event, unless this object is destroyed first. It gets the errors of the
+  // store.
   void AcceptLoss(const CollectionName& collection, std::uint64_t end, SetWriter::Done done) {
     writer_.AcceptLoss(collection, end, std::move(done));
   }
@@ -184,7 +187,6 @@ class PrivateData {
   class ReadWait;
 
   void StartFetching(const PrivateDataParts& parts, const std::string& channel, const PrivateDataLimits& limits);
-  void SetQueryRules(const std::string& channel, const std::string& organization);
   bool IsLate(const CollectionName& collection, const state::Version& first, const state::Version& last) const;
 
   const ledger::Ledger& ledger_;
@@ -201,7 +203,6 @@ class PrivateData {
   SetDistributor distributor_;
   std::optional<BlockCompanion> companion_;
   std::optional<SetCollector> collector_;
-  base::LogLimit outdated_limit_{environment_.executor, 1, std::chrono::seconds(10)};
   base::Lifetime lifetime_;
 };
 

@@ -129,6 +129,8 @@ void ChannelPeer::OpenPrivateData() {
   follower_->ShowAfter(std::bind_front(&privatedata::PrivateData::IsAwaited, private_data_.get()),
                        std::bind_front(&privatedata::PrivateData::WaitEnd, private_data_.get()));
   private_data_->Observe([this] { follower_->AwaitedChanged(); }).Detach();
+  incomplete_ = std::make_unique<IncompleteCollections>(base::WithLogger(environment_, "gossip.privdata"),
+                                                        *private_data_, *follower_, setup_.name);
   agreement_->YieldWhile([this] { return private_data_->has_slow_pushes(); });
 }
 
@@ -270,6 +272,7 @@ ChannelStatus ChannelPeer::status() const {
     status.private_data = private_data_->use();
     status.missing_private_data = private_data_->health().missing();
     status.private_data_trouble = private_data_->health().trouble();
+    if (status.private_data_trouble.empty() && incomplete_) status.private_data_trouble = incomplete_->trouble();
     if (const privatedata::SetPlace* set = private_data_->FindAwaited()) {
       status.awaited_private_data = fmt::format("block {}, transaction {}, chaincode {}, collection {}", set->block,
                                                 set->transaction, set->chaincode, set->collection);

@@ -24,6 +24,7 @@
 #include "node/agreement/agreement.h"
 #include "node/applications/application_services.h"
 #include "node/applications/held_private_blocks.h"
+#include "node/applications/incomplete_collections.h"
 #include "node/arrivals/arrival_log.h"
 #include "node/blocks/block_committer.h"
 #include "node/relay/ordered_ledger.h"
@@ -240,6 +241,7 @@ class ChannelPeer {
   std::unique_ptr<AgreementCheck> agreement_;                 // null if validation is off
   std::unique_ptr<privatedata::PrivateData> private_data_;    // null without a store for private data
   std::optional<privatedata::CommittedReader> shown_values_;  // keeps the values that later blocks remove
+  std::unique_ptr<IncompleteCollections> incomplete_;         // null without private data or validation
   std::unique_ptr<HeldPrivateBlocks> private_blocks_;         // null without private data or validation
   base::Handle offered_;                                      // keeps the channel registered with the services
   std::unique_ptr<statetransfer::StateResponder> responder_;

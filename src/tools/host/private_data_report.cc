@@ -1,7 +1,6 @@
 #include "host/private_data_report.h"
 
 #include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -39,7 +38,7 @@ base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& stor
                                 : loss->is_counted ? known
                                                    : "unchecked"},
                       {"lackingKeys", loss->keys},
-                      {"refusesQueries", loss->refuses_queries}};
+                      {"refusesQueries", is_incomplete}};
   if (loss->keys > 0) description.update({{"firstBlock", loss->first_block}, {"lastBlock", loss->last_block}});
   if (loss->accepted_end > 0) description["acceptedThrough"] = loss->accepted_end - 1;
   return description;
@@ -49,8 +48,7 @@ base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& stor
 void AddCompleteness(const PrivateDataFacts& facts, json& description) {
   const privatedata::QueryGuard* const guard = facts.store->guard();
   if (guard == nullptr || !facts.shown) return;
-  constexpr std::array kRuleNames = {"answer", "refuseInOutage", "refuse"};
-  description["incompleteQueries"] = kRuleNames.at(static_cast<std::size_t>(guard->rule));
+  description["incompleteQueries"] = guard->accepts_every_loss ? "answer" : "refuse";
   if (const std::uint64_t block = guard->first_wait; block != privatedata::kNoOutage)
     description["listenerWait"] = block;
   const auto state = facts.shown->AtOneMoment();

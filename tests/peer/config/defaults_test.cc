@@ -122,8 +122,9 @@ TEST(ConfigDefaultsTest, AFileAndAProgramGetTheSameLeaderDefaults) {
 }
 
 TEST(ConfigDefaultsTest, ARetiredKeyGetsOneWarningAndChangesNothing) {
-  for (const std::string key : {"compatibility", "alwaysCheckTimestamps", "gossip.standbyDelivery",
-                                "logging.formerNames", "metrics.ledgerBuckets", "operations.allowCbc"}) {
+  for (const std::string key :
+       {"compatibility", "alwaysCheckTimestamps", "gossip.standbyDelivery", "logging.formerNames",
+        "metrics.ledgerBuckets", "operations.allowCbc", "privateData.refuseOutdatedRows"}) {
     for (const char* value : {"0.2", "'0.7'", "latest", "true", "false", "[a, b]", "{a: 1, b: 2}"}) {
       const std::string twice = fmt::format("grapevine.{0}: {1}\ngrapevine:\n  {0}: 0.3\n", key, value);
       const ConfigReading reading = ReadConfiguration(ReadCoreYaml(twice).value());
@@ -148,11 +149,14 @@ TEST(ConfigDefaultsTest, AVariableWinsThenTheFileThenTheDefault) {
   EXPECT_EQ(SettingWithSource(inputs, key), "8 (variable)");
 }
 
-TEST(ConfigDefaultsTest, IncompleteQueriesAreRefusedInAnOutage) {
+TEST(ConfigDefaultsTest, IncompleteQueriesAreRefusedUnlessTheSettingSaysAnswer) {
   const std::string key = "grapevine.privateData.incompleteQueries";
-  EXPECT_EQ(SettingWithSource({}, key), "refuseInOutage (default)");
-  EXPECT_EQ(SettingWithSource({{{key, "refuse"}}, {}}, key), "refuse (file)");
-  EXPECT_EQ(ReadConfiguration({{key, "refuze"}}).findings.at(0).severity, Severity::kError);
+  EXPECT_EQ(SettingWithSource({}, key), "refuse (default)");
+  EXPECT_EQ(SettingWithSource({{{key, "answer"}}, {}}, key), "answer (file)");
+  const ConfigReading reading = ReadConfiguration({{key, "refuseInOutage"}});
+  EXPECT_EQ(reading.configuration, Configuration());
+  ASSERT_EQ(reading.findings.size(), 1U);
+  EXPECT_EQ(reading.findings[0].severity, Severity::kWarning);
 }
 
 TEST(ConfigDefaultsTest, LeaderVariablesIsABoolean) {

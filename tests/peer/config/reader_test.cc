@@ -123,7 +123,6 @@ const std::vector<Row> kRows = {
     {'b', 'S', "peer.gossip.pvtData.reconciliationEnabled", "true"},
     {'b', 'S', "ledger.pvtdataStore.purgedKeyAuditLogging", "true"},
     {'b', 'R', "peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", "false"},
-    {'b', 'R', "grapevine.privateData.refuseOutdatedRows", "false"},
     {'d', 'Z', "grapevine.privateData.eraseExpiredWithin", "1h"},
     {'i', 'R', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount", "0"},
     {'i', 'S', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.maxPeerCount", "1"},

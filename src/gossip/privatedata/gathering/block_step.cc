@@ -64,6 +64,14 @@ bool IsValid(const validation::ParsedBlock& block, std::size_t index) {
          metadata[ledger::kTransactionsFilterSlot][index] == static_cast<char>(validation::Code::kValid);
 }
 
+std::string HashValues(ByteView rwset) {
+  std::string hashes;
+  for (const WrittenValue& write : WrittenValuesOf(rwset)) {
+    if (!write.value.empty()) hashes += crypto::Sha256(write.value).view();
+  }
+  return hashes;
+}
+
 // Describes a set from before the ledger's first block by the hashes of its record, which it borrows.
 class SetOfSnapshot {
  public:
@@ -187,6 +195,7 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
     record.endorsers = EndorsersOf(transaction, rights->organizations);
     record.is_awaited = is_valid && is_new && !*was_committed;
   }
+  for (const state::KeyWrite* write : set.writes) record.value_hashes += write->is_delete ? "" : write->value;
   const auto outcome = update.Finish(is_wanted);
   if (!outcome) return std::unexpected(outcome.error());
   if (*outcome != SetUpdate::Outcome::kNewlyMissing) return {};
@@ -429,7 +438,8 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
   };
   if (place.block < job_.chain.first_block()) return take(SetOfSnapshot(record).set());
   // The usual answer needs no block.
-  if (crypto::Sha256(rwset).view() == record.hash && NamedKeyHashes(rwset) == record.facts.key_hashes) {
+  if (crypto::Sha256(rwset).view() == record.hash && NamedKeyHashes(rwset) == record.facts.key_hashes &&
+      HashValues(rwset) == record.value_hashes) {
     const Result<void> held = store_.Hold(place, rwset, record.facts, /*was_missing=*/true);
     return held ? Result<Receipt>(Receipt::kWhole) : std::unexpected(held.error());
   }

@@ -72,8 +72,9 @@ bool SetUpdate::IsExcused(const state::KeyWrite& write) {
 }
 
 bool SetUpdate::IsWhole(const std::vector<const state::KeyWrite*>& needed, const KeyTest& is_purged) const {
-  if (!committed_.hash.empty()) return is_exact_ || IsCommittedSet(content_, committed_, is_purged);
-  return HasWrites(content_, needed, is_purged);
+  // Endorsers can sign the hash of a set that lacks a value of the transaction, so that hash alone is not enough.
+  if (committed_.hash.empty() || is_exact_) return HasWrites(content_, needed, is_purged);
+  return IsCommittedSet(content_, committed_, is_purged);
 }
 
 // Returns the writes that the set must have. The set keeps the policies that stand in for the others, because they tell
@@ -129,8 +130,8 @@ Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   const bool has_changed = kept != held_;
   if (has_changed) store_.Replace(place_, held_, kept);
 
-  const bool is_outdated =
-      missing_ && (missing_->hash != record_.hash || missing_->value_hashes != record_.value_hashes);
+  const bool is_outdated = missing_ && (missing_->hash != record_.hash ||
+                                        (record_.hash.empty() && missing_->value_hashes != record_.value_hashes));
   const bool is_noted = !is_whole && is_wanted && (!missing_ || is_outdated);
   if (missing_ && (is_whole || store_.IsOver(record_.facts) || (is_outdated && !is_wanted))) {
     store_.EndMissing(place_, /*has_arrived=*/is_whole && has_changed && !content_.empty());

@@ -117,7 +117,6 @@ Result<bool> SnapshotSets::CopyPart(CommittedStore& store, follower::JudgedState
     if (!found->IsMember(organization_)) return {};
     const SetPlace place{key.block, key.transaction, name.first, name.second};
     store.batch().Put(prefix_ + PlaceKey(place) + key.key_hash, key.value_hash);
-    store.NoteSnapshotKey(name, key);
     return {};
   };
   return source_ == Source::kFiles ? ReadFiles(max_keys, copy) : ReadWorldState(chain, max_keys, copy);

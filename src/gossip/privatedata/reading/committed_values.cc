@@ -79,29 +79,17 @@ class CommittedValues::FirstValues {
   FirstValues(std::string start, ByteView end, std::size_t max_bytes)
       : start_(std::move(start)), end_(end), max_bytes_(max_bytes) {}
 
-  // A row has no value while only other values of its key were found.
-  struct Row {
-    std::optional<std::string> value;
-    state::Version version;
-  };
-
-  bool Wants(ByteView key) const {
-    const auto row = values_.find(key);
-    return key >= start_ && (end_.empty() || key < end_) && (row == values_.end() || !row->second.value);
-  }
-  // The world state has this hash and version for the key. Returns whether the value is the current one.
-  bool Add(const WrittenValue& write, ByteView value_hash, const state::Version& version) {
-    const bool is_current = crypto::Sha256(write.value).view() == value_hash;
-    if (!Wants(write.key)) return is_current;
-    const auto [row, is_new] = values_.emplace(write.key, Row{.value = {}, .version = version});
-    if (is_new) bytes_ += BytesOf(*row);
-    if (is_current) bytes_ += row->second.value.emplace(write.value).size();
+  bool Wants(ByteView key) const { return key >= start_ && (end_.empty() || key < end_) && !values_.contains(key); }
+  // The world state has this hash for the key. Returns whether the value is the current one.
+  bool Add(const WrittenValue& write, ByteView value_hash) {
+    if (crypto::Sha256(write.value).view() != value_hash) return false;
+    if (Wants(write.key)) bytes_ += BytesOf(*values_.emplace(write.key, write.value).first);
     while (bytes_ > max_bytes_ && values_.size() > 1) {
       bytes_ -= BytesOf(*values_.rbegin());
       end_ = std::move(values_.extract(std::prev(values_.end())).key());
       is_cut_ = true;
     }
-    return is_current;
+    return true;
   }
 
   const auto& values() const { return values_; }
@@ -109,11 +97,11 @@ class CommittedValues::FirstValues {
   std::optional<std::string> rest() const { return is_cut_ ? std::optional(end_) : std::nullopt; }
 
  private:
-  using Values = std::map<std::string, Row, std::less<>>;
+  using Values = std::map<std::string, std::string, std::less<>>;
 
   static std::size_t BytesOf(const Values::value_type& entry) {
     constexpr std::size_t kBytesOfNode = 128;
-    return kBytesOfNode + entry.first.size() + (entry.second.value ? entry.second.value->size() : 0);
+    return kBytesOfNode + entry.first.size() + entry.second.size();
   }
 
   const std::string start_;
@@ -124,29 +112,20 @@ class CommittedValues::FirstValues {
   bool is_cut_ = false;
 };
 
-Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
+Result<void> CommittedValues::Scan(ByteView chaincode, ByteView name, ByteView start, ByteView end,
                                    const std::function<bool(ByteView, ByteView)>& visit,
                                    const ScanLimits& limits) const {
-  return ScanRows(CollectionName(chaincode, collection), KeyRange(start, end), visit, limits, nullptr);
-}
-
-Result<void> CommittedValues::ScanRows(const CollectionName& collection, const KeyRange& range,
-                                       const std::function<bool(ByteView, ByteView)>& visit, const ScanLimits& limits,
-                                       PreviousValues* previous) const {
-  RemovedValues removed(sets_.removed(), collection, height_, sets_.outage_);
-  query::Effort unbounded;
-  for (std::optional<std::string> next = range.first; next;) {
-    FirstValues first(std::move(*next), range.second, limits.max_bytes);
+  const CollectionName collection(chaincode, name);
+  RemovedValues removed(sets_.removed(), collection, height_);
+  for (std::optional<std::string> next(start); next;) {
+    FirstValues first(std::move(*next), end, limits.max_bytes);
     const auto is_small = FindByState(collection, limits.max_keys, first);
     if (!is_small) return std::unexpected(is_small.error());
     if (auto found = *is_small ? Result<void>() : FindInAllSets(collection, first); !found) return found;
     if (auto updated = removed.Update(); !updated) return updated;
     if (auto added = AddCurrent(collection, removed.values(), first); !added) return added;
-    for (const auto& [key, row] : first.values()) {
-      const auto value =
-          row.value || previous == nullptr ? row.value : previous->FindRow(key, row.version, removed, unbounded);
-      if (!value) return std::unexpected(value.error());
-      if (*value && !visit(key, **value)) return {};
+    for (const auto& [key, value] : first.values()) {
+      if (!visit(key, value)) return {};
     }
     next = first.rest();
   }
@@ -160,7 +139,7 @@ Result<void> CommittedValues::AddCurrent(const CollectionName& collection, const
     if (!values.Wants(write.key)) continue;
     const auto known = state_.Get(hashed, crypto::Sha256(write.key).view());
     if (!known) return std::unexpected(known.error());
-    if (*known) values.Add(write, (*known)->value, (*known)->version);
+    if (*known) values.Add(write, (*known)->value);
   }
   return {};
 }
@@ -187,27 +166,25 @@ Result<bool> CommittedValues::FindByState(const CollectionName& collection, std:
                                    });
   if (!scanned) return std::unexpected(scanned.error());
   if (count > max_keys) return false;
-  const auto take = [&](const state::Version& version, const state::Version& current,
-                        std::map<std::string, std::string>& wanted) -> Result<void> {
+  const auto take = [&](const state::Version& version, std::map<std::string, std::string>& wanted) -> Result<void> {
     const auto set = ReadWrites(sets_, collection.first, collection.second, version);
     if (!set) return std::unexpected(set.error());
     if (!*set) return {};
     for (const WrittenValue& write : WrittenValuesOf(**set)) {
       const auto found = wanted.find(crypto::Sha256(write.key).ToString());
-      if (found != wanted.end() && values.Add(write, found->second, current)) wanted.erase(found);
+      if (found != wanted.end() && values.Add(write, found->second)) wanted.erase(found);
     }
     return {};
   };
   for (auto& [version, keys] : by_version) {
-    if (auto taken = take(version, version, keys); !taken) return std::unexpected(taken.error());
+    if (auto taken = take(version, keys); !taken) return std::unexpected(taken.error());
     // The remaining keys are those whose metadata was written last.
     for (auto key = keys.begin(); key != keys.end();) {
       std::map<std::string, std::string> wanted = {*key++};
       const auto transactions = sets_.TransactionsWith(collection, wanted.begin()->first);
       if (!transactions) return std::unexpected(transactions.error());
       for (auto one = transactions->rbegin(); one != transactions->rend() && !wanted.empty(); ++one) {
-        if (auto taken = take({one->first, one->second}, version, wanted); !taken)
-          return std::unexpected(taken.error());
+        if (auto taken = take({one->first, one->second}, wanted); !taken) return std::unexpected(taken.error());
       }
     }
   }
@@ -237,10 +214,8 @@ Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, Byt
       OpenPrivate(chaincode, collection, {.columns = {}, .first = std::string(start), .end = std::string(end)});
   if (!cursor) return std::unexpected(cursor.error());
   if (*cursor == nullptr) {
-    const CollectionName name(chaincode, collection);
-    PreviousValues previous(*sets_, *this, name);
-    auto scanned = CommittedValues(*sets_, *this, height()).ScanRows(name, KeyRange(start, end), visit, {}, &previous);
-    return scanned ? CheckQueryIsWhole(*sets_, name) : scanned;
+    auto scanned = CommittedValues(*sets_, *this, height()).Scan(chaincode, collection, start, end, visit);
+    return scanned ? sets_->CheckNothingLost(CollectionName(chaincode, collection)) : scanned;
   }
   for (query::Effort unbounded;;) {
     const auto row = (*cursor)->Next(unbounded);
@@ -256,10 +231,9 @@ Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView
   if (auto allowed = CheckQueryMayAnswer(*sets_, *this, CollectionName(chaincode, collection)); !allowed)
     return std::unexpected(allowed.error());
   auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
-  cursor->UsePreviousValues(*this);
   const auto is_usable = cursor->Open();
   if (!is_usable) return std::unexpected(is_usable.error());
-  if (auto whole = CheckQueryIsWhole(*sets_, CollectionName(chaincode, collection)); !whole)
+  if (auto whole = sets_->CheckNothingLost(CollectionName(chaincode, collection)); !whole)
     return std::unexpected(whole.error());
   if (!*is_usable) return nullptr;
   return cursor;

@@ -16,7 +16,6 @@
 
 namespace grapevine::privatedata {
 
-class PreviousValues;
 struct WrittenValue;
 
 using KeyValue = follower::PrivateValue;
@@ -46,18 +45,13 @@ class CommittedValues {
   // Visits start <= key < end in bytewise order until `visit` returns false, as far as values are here and up to date;
   // an empty `end` means the end of the collection. It reads the whole collection, so HeldState calls it only while
   // there is no index.
-  base::Result<void> Scan(base::ByteView chaincode, base::ByteView collection, base::ByteView start, base::ByteView end,
+  base::Result<void> Scan(base::ByteView chaincode, base::ByteView name, base::ByteView start, base::ByteView end,
                           const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
                           const ScanLimits& limits = {}) const;
 
  private:
-  friend class HeldState;
   class FirstValues;
 
-  // Works like Scan, and asks `previous`, unless it is null, for the keys whose newest value is missing.
-  base::Result<void> ScanRows(const CollectionName& collection, const KeyRange& range,
-                              const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
-                              const ScanLimits& limits, PreviousValues* previous) const;
   // Returns false if the collection has more than `max_keys` keys.
   base::Result<bool> FindByState(const CollectionName& collection, std::size_t max_keys, FirstValues& values) const;
   base::Result<void> FindInAllSets(const CollectionName& collection, FirstValues& values) const;

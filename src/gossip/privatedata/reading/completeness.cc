@@ -12,7 +12,6 @@
 #include "privatedata/sets/collection_policy.h"
 #include "privatedata/store/query_guard.h"
 #include "privatedata/store/removed_sets.h"
-#include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {
 
@@ -145,7 +144,7 @@ class LackingKeys {
     return *key && (*key)->block >= first_block_ ? CheckValue(**key) : Result<void>();
   }
 
-  // Ends the search unless the organisation is a member. An empty answer is Fabric's ordinary one for the others.
+  // Ends the search unless the organisation is a member. The others have no right to the values.
   Result<void> CheckMembership() {
     if (is_member_) return {};
     const auto terms = FindPresentTerms(state_, collection_);
@@ -237,25 +236,23 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
                                                            const CollectionName& collection) {
   QueryGuard* const guard = sets.guard();
   const std::uint64_t height = state.height();
-  const std::uint64_t first_refused = guard == nullptr ? kNoOutage : guard->FirstRefusedBlock();
-  // Chaincodes could not be launched if one missing approval made the list of approvals fail.
-  if (first_refused >= height || collection.first == validation::kLifecycleNamespace) return std::nullopt;
+  if (guard == nullptr || guard->accepts_every_loss) return std::nullopt;
   auto progress = sets.ReadProgress();
   if (!progress) return std::unexpected(progress.error());
   const QueryVerdict::Epoch epoch(std::move(progress->damage), progress->older_end, progress->is_comparing);
   const auto with_verdict = [&](const auto& use) {
     guard->verdicts.Change([&](auto& verdicts) {
       QueryVerdict& verdict = verdicts[collection];
-      if (verdict.epoch != epoch || verdict.first_block > first_refused) verdict = {.epoch = epoch};
+      if (verdict.epoch != epoch) verdict = {.epoch = epoch};
       use(verdict);
     });
   };
-  std::uint64_t first = first_refused;
+  std::uint64_t first = 0;
   std::string suspect;
   std::uint64_t suspect_from = 0;
   with_verdict([&](const QueryVerdict& verdict) {
     const auto later = verdict.heights.upper_bound(height);
-    if (later != verdict.heights.begin()) first = std::max(first, *std::prev(later));
+    if (later != verdict.heights.begin()) first = *std::prev(later);
     suspect = verdict.lacking_key;
     suspect_from = verdict.lacking_from;
   });
@@ -263,7 +260,7 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
 
   const auto accepted_end = sets.ReadAcceptedEnd(collection);
   if (!accepted_end) return std::unexpected(accepted_end.error());
-  const bool covers_past = first == 0;  // There is no verdict, and the rule is not confined to an outage.
+  const bool covers_past = first == 0;  // There is no verdict.
   first = std::max(first, *accepted_end);
   // The suspect's set may be older than its version, and may have been accepted or given up since.
   if (suspect_from != first) suspect.clear();
@@ -280,7 +277,6 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
     verdict.lacking_key = lacking ? lacking->key_hash : "";
     verdict.lacking_from = first;
     if (keys.is_over()) return;
-    verdict.first_block = first_refused;
     verdict.heights.insert(height);
     if (verdict.heights.size() > kMaxRememberedHeights) verdict.heights.erase(verdict.heights.begin());
   });
@@ -308,13 +304,14 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::Ju
   loss.keys = hashes.size();
   loss.is_counted = checks_unseen || !*has_unseen;
   if (loss.keys == 0) return loss;
-  LackingKeys unaccepted(sets, state, collection, *accepted_end, [](const follower::HashedKey&) { return false; });
-  if (auto found = unaccepted.Find(checks_unseen, /*covers_past=*/true); !found) return std::unexpected(found.error());
-  loss.is_accepted = !unaccepted.is_over();
-  const auto refusing = loss.is_accepted ? std::nullopt : FindRefusingKey(sets, state, collection);
+  const auto refusing = FindRefusingKey(sets, state, collection);
   if (!refusing) return std::unexpected(refusing.error());
-  loss.refuses_queries = refusing->has_value();
+  loss.is_accepted = !*refusing;
   return loss;
+}
+
+Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const CollectionName& collection) {
+  return sets.guard() != nullptr && sets.guard()->accepts_every_loss ? UINT64_MAX : sets.ReadAcceptedEnd(collection);
 }
 
 Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::JudgedState& state,
@@ -322,11 +319,26 @@ Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::Ju
   const auto lacking = FindRefusingKey(sets, state, collection);
   if (!lacking) return std::unexpected(lacking.error());
   if (!*lacking) return {};
+  const auto set = sets.FindMissing({(*lacking)->block, (*lacking)->transaction, collection.first, collection.second});
+  if (!set) return std::unexpected(set.error());
   return base::Fail(
       base::ErrorCode::kUnavailable,
-      "this peer lacks a value of collection '{}' from block {}, so the answer could lack rows; try again, "
-      "or ask another peer",
-      collection.second, (*lacking)->block);
+      "this peer lacks a value of collection '{}' from block {}, transaction {}, so the answer could lack "
+      "rows: start a peer that has the value, write the key again, or run `grapevine privatedata "
+      "accept-loss`",
+      collection.second, (*lacking)->block,
+      *set && !(*set)->tx_id.empty() ? (*set)->tx_id : std::to_string((*lacking)->transaction));
+}
+
+Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const follower::JudgedState& state,
+                                                const std::vector<CollectionName>& collections) {
+  std::set<CollectionName> incomplete;
+  for (const CollectionName& collection : collections) {
+    const auto lacking = FindRefusingKey(sets, state, collection);
+    if (!lacking) return std::unexpected(lacking.error());
+    if (*lacking) incomplete.insert(collection);
+  }
+  return incomplete;
 }
 
 }  // namespace grapevine::privatedata

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <vector>
 
 #include "follower/judged_state.h"
 #include "privatedata/store/committed_store.h"
@@ -42,9 +44,9 @@ struct CollectionLoss {
   std::uint64_t last_block = 0;
   std::uint64_t accepted_end = 0;  // Losses below this block are accepted.
   bool is_counted = true;          // It is false if the keys of unseen blocks were left out.
-  // A policy gives a key a later block than that of its missing set, so these do not follow from the numbers above.
-  bool is_accepted = false;      // Keys lack their values, and the acceptance covers all of them.
-  bool refuses_queries = false;  // CheckQueryMayAnswer fails for the loss.
+  // Keys lack their values, and the acceptance covers all of them. A policy gives a key a later block than that of its
+  // missing set, so this does not follow from the numbers above.
+  bool is_accepted = false;
 };
 
 // Reads all records of missing sets if the collection has one. With `checks_unseen` it may also read the whole
@@ -52,9 +54,15 @@ struct CollectionLoss {
 base::Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
                                        const CollectionName& collection, bool checks_unseen);
 
-// Fails with kUnavailable if the collection is incomplete, and StoreConfig::incomplete_queries refuses queries for
-// that. It remembers its verdicts, so that it usually takes one read at most. `state` must be frozen.
+// Returns the block below which the collection's losses count as accepted.
+base::Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const CollectionName& collection);
+
+// Fails with kUnavailable if the organisation is a member, a live key lacks its value, and that loss is not accepted.
+// It remembers its verdicts, so that it usually takes one read at most. `state` must be frozen.
 base::Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::JudgedState& state,
                                        const CollectionName& collection);
+// Returns those of the collections for which CheckQueryMayAnswer finds such a key.
+base::Result<std::set<CollectionName>> FindIncomplete(const CommittedReader& sets, const follower::JudgedState& state,
+                                                      const std::vector<CollectionName>& collections);
 
 }  // namespace grapevine::privatedata

@@ -7,7 +7,6 @@
 #include "ledger/varint.h"
 #include "privatedata/reading/completeness.h"
 #include "query/sort_key.h"
-#include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {
 
@@ -27,11 +26,6 @@ constexpr std::size_t kBytesOfCopiesAhead = std::size_t{32} << 10;
 
 }  // namespace
 
-// No chaincode could be launched during a recovery if the approvals could not be listed.
-Result<void> CheckQueryIsWhole(const CommittedReader& sets, const CollectionName& collection) {
-  return collection.first == validation::kLifecycleNamespace ? Result<void>() : sets.CheckNothingLost(collection);
-}
-
 ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedState& state, CollectionName collection,
                          const query::IndexRange& range)
     : sets_(sets),
@@ -43,12 +37,9 @@ ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedStat
       fields_(query::FieldsOfStoredIndex(range.columns)),
       first_(ValueEntryStart(prefix_, range.first)),
       end_(index_.is_by_key() && range.end.empty() ? prefix_ + '\xff' : ValueEntryStart(prefix_, range.end)),
-      removed_(sets.removed(), index_.collection, state.height(), sets.outage_) {
+      removed_(sets.removed(), index_.collection, state.height()) {
   if (fields_) collator_.emplace();
-  // Queries of the lifecycle go on while damage may have brought entries back.
-  const bool may_trust =
-      sets.heights_ != nullptr && !fields_ && index_.collection.first != validation::kLifecycleNamespace;
-  if (may_trust) exact_ = sets.heights_->exact()->ViewAt(state.height());
+  if (sets.heights_ != nullptr && !fields_) exact_ = sets.heights_->exact()->ViewAt(state.height());
 }
 
 Result<bool> ValueCursor::Open() {
@@ -139,7 +130,7 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
     if (candidates_.empty()) {
       const auto is_usable = ReadEntries();
       if (!is_usable) return std::unexpected(is_usable.error());
-      if (auto whole = CheckQueryIsWhole(sets_, index_.collection); !whole) return std::unexpected(whole.error());
+      if (auto whole = sets_.CheckNothingLost(index_.collection); !whole) return std::unexpected(whole.error());
       if (*is_usable) continue;
       return base::Fail(base::ErrorCode::kUnavailable,
                         "an index of collection '{}' has changed during the query: try again",
@@ -147,7 +138,6 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
     }
     Candidate candidate = std::move(candidates_.front());
     candidates_.pop_front();
-    if (outdated_rows_.contains(candidate.key)) continue;
     const auto is_current = IsCurrent(candidate);
     if (!is_current) return std::unexpected(is_current.error());
     if (*is_current) {
@@ -161,7 +151,6 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
       part.Spend((*value)->size());
       if (query::SortKeyOf(query::Document(candidate.key, **value), *fields_, *collator_) != candidate.sort_key)
         continue;
-      if (is_outdated_) outdated_rows_.insert(candidate.key);
     }
     return Row{
         .key = std::move(candidate.key), .value = std::move(**value), .is_cut = query::IsCut(candidate.sort_key)};
@@ -214,7 +203,6 @@ Result<bool> ValueCursor::IsCurrent(const Candidate& candidate) {
 Result<std::optional<std::string>> ValueCursor::ValueOf(const Candidate& candidate, query::Effort& part) {
   const std::string& key = candidate.key;
   part.Spend(kStepsOfPrivateRecord);
-  is_outdated_ = false;
   const auto key_hash = crypto::Sha256(key);
   const auto known = state_.Get(hashed_namespace_, key_hash.view());
   if (!known) return std::unexpected(known.error());
@@ -229,11 +217,8 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(const Candidate& candida
     value = FindInSet(*version, candidate, (*known)->value, part);
   }
   if (!value || *value) return value;
-  if (auto whole = CheckQueryIsWhole(sets_, index_.collection); !whole) return std::unexpected(whole.error());
-  value = removed_.Find(key, (*known)->value);
-  if (!value || *value || !previous_) return value;
-  is_outdated_ = true;
-  return previous_->FindRow(key, (*known)->version, removed_, part);
+  if (auto whole = sets_.CheckNothingLost(index_.collection); !whole) return std::unexpected(whole.error());
+  return removed_.Find(key, (*known)->value);
 }
 
 Result<std::optional<std::string>> ValueCursor::ReadCopy(const SetPlace& place, const std::string& key) {

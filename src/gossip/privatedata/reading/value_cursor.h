@@ -6,14 +6,12 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "follower/judged_state.h"
 #include "follower/private_cursor.h"
-#include "privatedata/reading/previous_values.h"
 #include "privatedata/store/committed_store.h"
 #include "privatedata/store/exact_index.h"
 #include "privatedata/store/removed_sets.h"
@@ -21,10 +19,6 @@
 #include "query/find.h"
 
 namespace grapevine::privatedata {
-
-// Fails while a query of the collection could lack lost values. Another thread may recover the store at any time, so
-// call it after reading, too.
-base::Result<void> CheckQueryIsWhole(const CommittedReader& sets, const CollectionName& collection);
 
 // An entry only names a candidate: unless the index is exact, the world state decides whether its key exists, and with
 // which value. So the rows are those of CommittedValues::Scan. One thread at a time; calls block on the disk.
@@ -36,8 +30,6 @@ class ValueCursor final : public follower::PrivateCursor {
   ValueCursor(const ValueCursor&) = delete;
   ValueCursor& operator=(const ValueCursor&) = delete;
 
-  // Lets keys whose newest value is missing have their previous one. `blocks` is the state, with its ledger.
-  void UsePreviousValues(const follower::JudgedBlocks& blocks) { previous_.emplace(sets_, blocks, index_.collection); }
   // Call this first. Returns false if the index cannot answer for this state.
   base::Result<bool> Open();
 
@@ -90,10 +82,6 @@ class ValueCursor final : public follower::PrivateCursor {
   RemovedValues removed_;
   std::size_t removed_seen_ = 0;
   std::map<std::string, Candidate> removed_entries_;  // These stand in for the entries that the store has deleted.
-  std::optional<PreviousValues> previous_;
-  bool is_outdated_ = false;  // The last call of ValueOf has returned a previous value.
-  // The newest values of these rows may arrive during the query, at a later place in an index of fields.
-  std::set<std::string> outdated_rows_;
   // Neighbouring keys often come from one transaction, so the last set is kept.
   std::optional<state::Version> set_version_;
   std::string set_;

@@ -34,7 +34,7 @@ inline constexpr char kSampleKind = 'w';     // bit width of a block's number ->
 inline constexpr char kRemovedKind = 'z';    // collection -> height: states below it may have values that are removed
 inline constexpr char kProofKind = 'e';      // place, hash of a key -> hash of its value in the snapshot
 
-inline constexpr char kSnapshotKeyKind = 'f';    // collection, hash of a key -> its version and hash in the snapshot
+inline constexpr char kSnapshotKeyKind = 'f';    // Only releases up to 0.7 write and read these records.
 inline constexpr char kListenerKind = 'l';       // -> the first block for which only listeners still wait
 inline constexpr char kEarlierSetKind = 'a';     // place, id of an earlier ledger -> private read-write set
 inline constexpr char kEarlierLedgerKind = 'b';  // id -> EarlierLedger

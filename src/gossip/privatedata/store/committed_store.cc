@@ -483,11 +483,6 @@ void CommittedStore::Describe(const SetPlace& place, const SetFacts& facts) {
   batch_.Put(Key(kExpiryKind, ExpiryKey(facts.expires_with, place)), facts.key_hashes);
 }
 
-void CommittedStore::NoteSnapshotKey(const CollectionName& collection, const follower::HashedKey& key) {
-  batch_.Put(Key(kSnapshotKeyKind, CollectionKey(collection) + key.key_hash),
-             VersionKey(key.block, key.transaction) + key.value_hash);
-}
-
 bool CommittedStore::MustWriteProgress() const {
   if (!progress_) return false;
   const GatherProgress written = written_progress_.value_or(GatherProgress());

@@ -144,9 +144,10 @@ struct MissingRecord {
   std::string hash;  // empty: its block was never here, and `facts` need not name all keys
   std::vector<wire::PkiId> endorsers;
   SetFacts facts;
-  base::WallTime since{};      // in seconds
-  bool is_awaited = false;     // The transaction is valid, its block was new, and the threshold has not passed.
-  std::string value_hashes{};  // If there is no `hash`, the snapshot has these 32 bytes for each key of `facts`.
+  base::WallTime since{};   // in seconds
+  bool is_awaited = false;  // The transaction is valid, its block was new, and the threshold has not passed.
+  // These are the hashes of the set's values, in order. Releases up to 0.7 stored them only for sets without a `hash`.
+  std::string value_hashes{};
 };
 
 // The keys of an index whose values are the held sets of these blocks, or their sets of another kind.
@@ -208,6 +209,7 @@ class CommittedReader {
   // concern sets from `block` on. Call it before reading sets that leave this peer.
   base::Result<void> CheckPurgesHold(std::uint64_t block) const;
   // These also fail while lost sets of the block or collection are searched for, because an answer would lack them.
+  // Another thread may recover the store at any time, so call them after reading, too.
   base::Result<void> CheckNothingLost(std::uint64_t block) const;
   base::Result<void> CheckNothingLost(const CollectionName& collection) const;
 
@@ -228,7 +230,6 @@ class CommittedReader {
  private:
   friend class CommittedValues;
   friend class LackingKeys;
-  friend class PreviousValues;
   friend class ValueCursor;
   friend class ValueFinder;
 
@@ -376,8 +377,6 @@ class CommittedStore : public CommittedReader {
   void SampleTransaction(const SetPlace& place, base::ByteView id);
   // Remembers transactions of the ledger's snapshot in the same way.
   void SampleSnapshot(std::uint64_t last_block, const std::vector<std::string>& ids);
-  // Remembers the value that a key has in the snapshot, which a query gives while later values are missing.
-  void NoteSnapshotKey(const CollectionName& collection, const follower::HashedKey& key);
 
  private:
   struct Difference {

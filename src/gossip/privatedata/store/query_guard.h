@@ -9,7 +9,6 @@
 #include <tuple>
 
 #include "base/worker_shared.h"
-#include "privatedata/config.h"
 #include "privatedata/sets/set_keys.h"
 #include "privatedata/store/reader_heights.h"
 
@@ -21,21 +20,14 @@ struct QueryVerdict {
   using Epoch = std::tuple<std::string, std::uint64_t, bool>;
 
   Epoch epoch{};
-  std::uint64_t first_block = 0;      // Keys of earlier blocks were not checked.
   std::set<std::uint64_t> heights{};  // No key lacked its value in these world states.
   std::string lacking_key{};          // The last refusal was for the key with this hash.
   std::uint64_t lacking_from = 0;     // The search that found it began at this block.
 };
 
 struct QueryGuard {
-  // Returns the first block whose missing values make a query fail unless they are accepted, or kNoOutage.
-  std::uint64_t FirstRefusedBlock() const {
-    if (rule == IncompleteQueries::kAnswer) return kNoOutage;
-    return rule == IncompleteQueries::kRefuse ? 0 : first_wait.load();
-  }
-
   // These two are set before there are readers.
-  IncompleteQueries rule = IncompleteQueries::kAnswer;
+  bool accepts_every_loss = false;
   std::string organization;
   // Listeners wait for this block. A query must see the present value, because it may have waited since its call began.
   std::atomic<std::uint64_t> first_wait = kNoOutage;

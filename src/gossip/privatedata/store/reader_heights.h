@@ -4,12 +4,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
-#include <utility>
-
-#include "privatedata/sets/missing_set.h"
 
 namespace grapevine::privatedata {
 
@@ -18,13 +14,6 @@ class RemovedSets;
 struct QueryGuard;
 
 inline constexpr std::uint64_t kNoOutage = UINT64_MAX;
-
-// What a query does when it meets a key whose newest value is missing.
-struct OutdatedRows {
-  bool are_refused = false;
-  // Any thread calls this once for a query that gives a previous value, with the place of the newest one.
-  std::function<void(SetPlace)> report{};
-};
 
 // One executor.
 class ReaderHeights {
@@ -39,10 +28,6 @@ class ReaderHeights {
 
   // Returns the rule by which these readers' queries are refused. Any thread may call it.
   QueryGuard& guard() const { return *guard_; }
-
-  // Set this before there are readers. Any thread may then get it.
-  void SetOutdatedRows(OutdatedRows rows) { outdated_rows_ = std::move(rows); }
-  const OutdatedRows& outdated_rows() const { return outdated_rows_; }
 
   // This is the block at which the present outage has begun (see MissingTable), or kNoOutage.
   void SetOutage(std::uint64_t block) { outage_ = block; }
@@ -73,7 +58,6 @@ class ReaderHeights {
   std::shared_ptr<RemovedSets> removed_;
   std::shared_ptr<ExactIndex> exact_;
   std::shared_ptr<QueryGuard> guard_;
-  OutdatedRows outdated_rows_;
   std::uint64_t outage_ = kNoOutage;
   std::map<std::uint64_t, std::weak_ptr<const std::uint64_t>> pins_;
   std::shared_ptr<const std::uint64_t> newest_;  // Keeping it saves an allocation for each reader.

@@ -22,7 +22,6 @@ void RemovedSets::SetOldestReader(std::uint64_t height, std::uint64_t outage) {
     for (auto& all = queue.expired_at; !all.empty() && all.front().first <= std::min(height, outage); all.pop_front()) {
       queue.expired_bytes -= kBytesOfValueRecord + all.front().second->second->size();
       queue.expired.erase(all.front().second);
-      ++queue.expired_dropped;
     }
   });
 }
@@ -66,26 +65,8 @@ void RemovedSets::Queue::DropFirst() {
   ++dropped;
 }
 
-void RemovedValues::UpdateExpired() {
-  std::size_t next = rwsets_.size();
-  sets_->queue_.Read([&](const RemovedSets::Queue& queue) {
-    expired_seen_ = std::max(expired_seen_, queue.expired_dropped);
-    for (; expired_seen_ - queue.expired_dropped < queue.expired_at.size(); ++expired_seen_) {
-      const auto& [height, set] = queue.expired_at[expired_seen_ - queue.expired_dropped];
-      const bool was_live = set->first.block < outage_ && height > outage_;
-      if (was_live && CollectionOf(set->first) == collection_) rwsets_.push_back(set->second);
-    }
-  });
-  for (; next < rwsets_.size(); ++next) {
-    for (const WrittenValue& write : WrittenValuesOf(*rwsets_[next])) {
-      if (!write.value.empty()) expired_keys_.insert(values_.emplace_back(write).key);
-    }
-  }
-}
-
 base::Result<void> RemovedValues::Update() {
   if (sets_ == nullptr || height_ == 0) return {};
-  if (outage_ < height_) UpdateExpired();
   std::size_t next = rwsets_.size();
   const bool is_complete = sets_->queue_.Read([&](const RemovedSets::Queue& queue) {
     if (height_ >= queue.needed_below) return true;

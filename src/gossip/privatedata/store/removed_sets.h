@@ -8,7 +8,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -58,7 +57,6 @@ class RemovedSets {
     std::uint64_t outage = kNoOutage;
     Sets expired;
     std::deque<std::pair<std::uint64_t, Sets::iterator>> expired_at;  // These are their heights, in ascending order.
-    std::uint64_t expired_dropped = 0;
     std::size_t expired_bytes = 0;
   };
 
@@ -69,11 +67,9 @@ class RemovedSets {
 // first and this object second, so that it finds a value that is being removed. One thread at a time.
 class RemovedValues {
  public:
-  // `sets` is borrowed. There are no values if it is null, or `height` is 0. The values from before the
-  // block `outage` that have expired since are included.
-  RemovedValues(const RemovedSets* sets, CollectionName collection, std::uint64_t height,
-                std::uint64_t outage = kNoOutage)
-      : sets_(sets), collection_(std::move(collection)), height_(height), outage_(outage) {}
+  // `sets` is borrowed. There are no values if it is null, or `height` is 0.
+  RemovedValues(const RemovedSets* sets, CollectionName collection, std::uint64_t height)
+      : sets_(sets), collection_(std::move(collection)), height_(height) {}
 
   // Appends the newly removed values to values(). Fails with kUnavailable if some are lost.
   base::Result<void> Update();
@@ -81,19 +77,12 @@ class RemovedValues {
   const std::vector<WrittenValue>& values() const { return values_; }
   // Calls Update, and returns the key's value with this hash if it was removed.
   base::Result<std::optional<std::string>> Find(base::ByteView key, base::ByteView value_hash);
-  // Returns whether the key had a value when the outage began, which has expired. Call Update first.
-  bool HasExpiredInOutage(base::ByteView key) const { return expired_keys_.contains(key); }
 
  private:
-  void UpdateExpired();
-
   const RemovedSets* sets_;
   CollectionName collection_;
   std::uint64_t height_;
-  std::uint64_t outage_;
   std::uint64_t seen_ = 0;
-  std::uint64_t expired_seen_ = 0;
-  std::set<base::ByteView> expired_keys_;
   std::vector<std::shared_ptr<const std::string>> rwsets_;  // These own the bytes of the values.
   std::vector<WrittenValue> values_;
   std::multimap<base::ByteView, base::ByteView> by_key_;  // It has the first values, as far as Find has needed them.

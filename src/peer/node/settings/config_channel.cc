@@ -21,13 +21,8 @@ ChannelPeerConfig ToChannelPeerConfig(const config::Configuration& configuration
   config.private_data.logs_purged_keys = configuration.private_data.logs_purged_keys;
   config.private_data.pull_margin_blocks = configuration.private_data.btl_pull_margin_blocks;
   config.private_data.skips_invalid_transactions = configuration.private_data.skip_pulling_invalid_transactions;
-  config.private_data.refuses_outdated_rows = configuration.private_data.refuses_outdated_rows;
   config.private_data.erase_expired_within = configuration.private_data.erase_expired_within;
-  using enum privatedata::IncompleteQueries;
-  const std::string& rule = configuration.private_data.incomplete_queries;
-  config.private_data.incomplete_queries = rule == "refuse"           ? kRefuse
-                                           : rule == "refuseInOutage" ? kRefuseInOutage
-                                                                      : kAnswer;
+  config.private_data.accepts_every_loss = configuration.private_data.incomplete_queries == "answer";
   if (configuration.validation.state_database == "CouchDB") config.follower.database = state::StateDatabase::kCouchDb;
   config.agreement.database = config.follower.database;
   // Fabric's producers wait while more than twice the buffer is held; here they wait for numbers beyond the window.

@@ -1,0 +1,76 @@
+#include "node/applications/incomplete_collections.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <utility>
+#include <vector>
+
+#include "privatedata/reading/completeness.h"
+
+namespace grapevine::node {
+
+using privatedata::CollectionName;
+
+namespace {
+
+// A key can outlive the record of its missing set, if that set has expired.
+std::vector<CollectionName> ListCollectionsWithGaps(const privatedata::PrivateData& data) {
+  std::vector<CollectionName> names;
+  for (const auto& [name, use] : data.collections()) {
+    if (use.missing > 0 || use.expired > 0) names.push_back(name);
+  }
+  return names;
+}
+
+}  // namespace
+
+IncompleteCollections::IncompleteCollections(base::Environment environment, privatedata::PrivateData& data,
+                                             const follower::Follower& follower, std::string channel)
+    : environment_(std::move(environment)),
+      data_(data),
+      follower_(follower),
+      channel_(std::move(channel)),
+      changes_(data.Observe([this] { CheckLater(); })) {}
+
+void IncompleteCollections::CheckLater() {
+  if (is_planned_ || (found_.empty() && ListCollectionsWithGaps(data_).empty())) return;
+  is_planned_ = true;
+  timer_ = environment_.executor.After(kCheckInterval, [this] { Check(); });
+}
+
+void IncompleteCollections::Check() {
+  is_planned_ = false;
+  if (is_checking_ || data_.gathered_to() < follower_.shown().height) return CheckLater();
+  is_checking_ = true;
+  job_ = environment_.workers.Run(
+      base::WorkKind::kDisk,
+      [sets = data_.reader().PinnedAt(follower_.shown().height), shown = follower_.shown_blocks(),
+       names = ListCollectionsWithGaps(data_)] {
+        const auto state = shown.AtOneMoment();
+        return state ? privatedata::FindIncomplete(sets, *state, names) : std::unexpected(state.error());
+      },
+      [this](base::Result<std::set<CollectionName>> found) {
+        is_checking_ = false;
+        if (found) Report(std::move(*found));
+        if (!found || !found_.empty()) CheckLater();
+      });
+}
+
+void IncompleteCollections::Report(std::set<CollectionName> found) {
+  std::vector<std::string> lasting;
+  for (const CollectionName& name : found) {
+    if (found_.contains(name))
+      lasting.push_back(fmt::format("collection '{}' of chaincode '{}'", name.second, name.first));
+  }
+  found_ = std::move(found);
+  if (lasting.empty()) return trouble_.clear();
+  std::string trouble = fmt::format(
+      "queries are refused because a live key lacks its value in {}: start a peer that has the data, write the keys "
+      "again, or run `grapevine privatedata accept-loss`",
+      fmt::join(lasting, ", "));
+  if (trouble != trouble_) environment_.log.Warn("channel {}: {}", channel_, trouble);
+  trouble_ = std::move(trouble);
+}
+
+}  // namespace grapevine::node
