@@ -112,6 +112,12 @@ class JudgedState : public state::StateReader {
                                                                 base::ByteView /*key*/) const {
     return std::nullopt;
   }
+  // Fails with kUnavailable if this peer is outside the collection, and so lacks rows that a client of the organisation
+  // `caller` may expect. Call it before a query.
+  virtual base::Result<void> CheckPrivateQuery(base::ByteView /*chaincode*/, base::ByteView /*collection*/,
+                                               const std::string& /*caller*/) const {
+    return {};
+  }
   // Visits the private values that this peer holds, as Scan does. It fails with kUnavailable if a live key of the
   // collection lacks its value, and omits that key if its loss is accepted.
   using VisitPrivate = std::function<bool(base::ByteView key, base::ByteView value)>;

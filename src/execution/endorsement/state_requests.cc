@@ -235,13 +235,20 @@ Result<std::string> StateRequests::GetMetadata(const protos::GetStateMetadata& r
   return result.SerializeAsString();
 }
 
+Result<void> StateRequests::BeginPrivateQuery(const std::string& collection) {
+  Result<void> begun = BeginRead(collection);
+  if (begun) begun = simulation_->BeginPrivateQuery();
+  if (begun) begun = collections_.CheckExists(collection);
+  if (!begun) return begun;
+  const std::string client = caller_.signers.empty() ? "" : caller_.signers.front()->msp_id();
+  return simulation_->state().CheckPrivateQuery(caller_.chaincode, collection, client);
+}
+
 Result<QueryAnswer> StateRequests::GetRange(const protos::GetStateByRange& request) {
   const auto page = Parse<protos::QueryMetadata>(request.metadata());
   if (!page) return std::unexpected(page.error());
   if (!request.collection().empty()) {
-    if (auto begun = BeginRead(request.collection()); !begun) return std::unexpected(begun.error());
-    if (auto begun = simulation_->BeginPrivateQuery(); !begun) return std::unexpected(begun.error());
-    if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
+    if (auto begun = BeginPrivateQuery(request.collection()); !begun) return std::unexpected(begun.error());
     return queries_.Open(PrivateRangeOf(simulation_->state(), config_.database, caller_.chaincode, request.collection(),
                                         request.start_key(), request.end_key(), queries_.total_limit()));
   }
@@ -270,9 +277,7 @@ Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& 
   const bool is_private = !request.collection().empty();
   const bool is_paged = !is_private && (page->page_size() != 0 || !page->bookmark().empty());
   if (is_private) {
-    if (auto begun = BeginRead(request.collection()); !begun) return std::unexpected(begun.error());
-    if (auto begun = simulation_->BeginPrivateQuery(); !begun) return std::unexpected(begun.error());
-    if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
+    if (auto begun = BeginPrivateQuery(request.collection()); !begun) return std::unexpected(begun.error());
   } else if (is_paged) {
     if (auto begun = simulation_->BeginPage(); !begun) return std::unexpected(begun.error());
   }

@@ -90,6 +90,7 @@ class StateRequests {
 
   // What each request for a collection begins with.
   base::Result<void> BeginRead(const std::string& collection);
+  base::Result<void> BeginPrivateQuery(const std::string& collection);
   base::Result<void> BeginWrite(const std::string& collection);
   base::Result<void> CheckMetadata() const;
   std::span<const query::Index> IndexesOf(const std::string& collection) const;

@@ -8,6 +8,8 @@
 #include "crypto/hash.h"
 #include "privatedata/reading/completeness.h"
 #include "privatedata/reading/value_cursor.h"
+#include "privatedata/sets/collection_policy.h"
+#include "privatedata/store/query_guard.h"
 #include "privatedata/store/removed_sets.h"
 
 namespace grapevine::privatedata {
@@ -205,6 +207,31 @@ Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t 
 Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteView collection, ByteView key) const {
   if (!sets_) return std::nullopt;
   return sets_->IsOpen() ? CommittedValues(*sets_, *this, height()).Find(chaincode, collection, key) : StoreIsOpening();
+}
+
+// If neither organisation has ever been a member, no rows is the right answer. Chaincodes that loop over all
+// collections rely on it.
+Result<void> HeldState::CheckPrivateQuery(ByteView chaincode, ByteView collection, const std::string& caller) const {
+  if (!sets_ || sets_->guard() == nullptr) return {};
+  const std::string& own = sets_->guard()->organization;
+  auto package = CollectionsFor(chaincode, height());
+  if (!package) return std::unexpected(package.error());
+  auto terms = FindCollection(*package, collection);
+  if (!terms || terms->IsMember(own)) return {};
+  const auto keys = KeysOf(chaincode, collection, {}, 1);
+  if (!keys) return std::unexpected(keys.error());
+  if (keys->empty()) return {};
+  const auto definitions = collections_->DefinedIn(chaincode);
+  if (!definitions) return std::unexpected(definitions.error());
+  for (auto block = definitions->begin(); !terms || !(terms->IsMember(own) || terms->IsMember(caller)); ++block) {
+    if (block == definitions->end()) return {};
+    if (package = CollectionsFor(chaincode, *block + 1); !package) return std::unexpected(package.error());
+    terms = FindCollection(*package, collection);
+  }
+  return base::Fail(base::ErrorCode::kUnavailable,
+                    "this peer's organisation {} is no member of collection '{}', so the answer would lack rows: ask a "
+                    "peer of a member",
+                    own, collection);
 }
 
 Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, ByteView start, ByteView end,

@@ -76,6 +76,8 @@ class HeldState : public follower::JudgedBlocks {
   base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override;
   base::Result<std::optional<KeyValue>> ReadPrivate(base::ByteView chaincode, base::ByteView collection,
                                                     base::ByteView key) const override;
+  base::Result<void> CheckPrivateQuery(base::ByteView chaincode, base::ByteView collection,
+                                       const std::string& caller) const override;
   base::Result<void> ScanPrivate(base::ByteView chaincode, base::ByteView collection, base::ByteView start,
                                  base::ByteView end, const VisitPrivate& visit) const override;
   base::Result<std::shared_ptr<follower::PrivateCursor>> OpenPrivate(base::ByteView chaincode,
