@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "app/temporary_folder.h"
 #include "client/printable.h"
 #include "config/check.h"
 #include "config/value.h"
@@ -126,6 +127,15 @@ ConfigFindings CheckBootstrapNames(const config::Configuration& configuration, r
   return findings;
 }
 
+ConfigFindings CheckFabricChannels(base::FileSystem& files, const config::Configuration& configuration) {
+  if (configuration.shared_folder.empty()) return {};
+  ConfigFindings findings = runtime::CheckChannelNeeds(files, configuration);
+  const auto folder = TemporaryFolder::Make("check");
+  const auto scratch = folder ? base::Result<std::string>((*folder)->path()) : std::unexpected(folder.error());
+  std::ranges::move(runtime::CheckMissingPrivateData(files, configuration, scratch), std::back_inserter(findings));
+  return findings;
+}
+
 }  // namespace
 
 int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& err) {
@@ -144,7 +154,7 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   std::ranges::move(CheckBootstrapNames(configuration, loop), std::back_inserter(findings));
   runtime::PosixFileSystem files;
   std::ranges::move(runtime::CheckTakeOver(files, configuration), std::back_inserter(findings));
-  for (const ConfigFinding& need : runtime::CheckChannelNeeds(files, configuration)) {
+  for (const ConfigFinding& need : CheckFabricChannels(files, configuration)) {
     findings.emplace_back(need).rule = Printable(need.rule);  // It has names that other organisations chose.
   }
   std::ranges::move(runtime::CheckCompression(files, configuration), std::back_inserter(findings));

@@ -17,7 +17,10 @@ class TemporaryFolder {
  public:
   // `purpose` is part of its name.
   static base::Result<std::unique_ptr<TemporaryFolder>> Make(const std::string& purpose) {
-    std::string path = (std::filesystem::temp_directory_path() / ("grapevine-" + purpose + "-XXXXXX")).string();
+    std::error_code error;
+    const std::filesystem::path parent = std::filesystem::temp_directory_path(error);
+    if (error) return base::Fail(base::ErrorCode::kIo, "there is no folder for temporary files: {}", error.message());
+    std::string path = (parent / ("grapevine-" + purpose + "-XXXXXX")).string();
     if (mkdtemp(path.data()) == nullptr) {
       return base::Fail(base::ErrorCode::kIo, "cannot make a temporary folder '{}'", path);
     }

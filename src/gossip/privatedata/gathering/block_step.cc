@@ -202,7 +202,6 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
   std::vector<MissingSet>& missing = job_.gathered.missing;
   missing.emplace_back(DescribeMissing(place, record, *rights)).is_valid = is_valid;
   if (is_new && !*was_committed) std::swap(missing[job_.gathered.new_missing++], missing.back());
-  if (auto accepted = AcceptIfFabricLacked(place); !accepted) return accepted;
   return store_.IndexEarlierValues(place, set.writes);
 }
 
@@ -213,17 +212,6 @@ Result<void> BlockStep::NoteIfRemovedSince(const SetPlace& place, bool is_over) 
   const bool is_revisited = place.block >= progress.older && place.block < progress.older_end;
   if (!is_revisited || !(is_over || store_.HasPurges(place))) return {};
   return store_.NoteUnrecorded(place, progress.next);
-}
-
-// The Fabric peer has answered without this set, so a take-over must not stop queries. That does not hold for sets that
-// were lost here, or for a collection that has admitted the organisation later.
-Result<void> BlockStep::AcceptIfFabricLacked(const SetPlace& place) {
-  if (place.block >= job_.trusted_height || place.block < store_.progress()->lost_to) return {};
-  const auto package = job_.chain.CollectionsFor(place.chaincode, job_.trusted_height);
-  if (!package) return std::unexpected(package.error());
-  const auto terms = FindCollection(*package, place.collection);
-  if (!terms || !terms->IsMember(job_.organization)) return {};
-  return store_.AcceptLoss(CollectionOf(place), place.block + 1);
 }
 
 // Offers the set of an earlier transaction with the same id.
@@ -370,9 +358,9 @@ Result<void> BlockStep::LookAtSnapshotSet(const SetPlace& place, SnapshotKeys ke
   if (is_member && !pushed.empty()) update.Offer(pushed);
   const auto outcome = update.Finish(is_member && !is_over);
   if (!outcome) return std::unexpected(outcome.error());
-  if (*outcome != SetUpdate::Outcome::kNewlyMissing) return {};
-  job_.gathered.missing.push_back(DescribeMissing(place, record, *rights));
-  return AcceptIfFabricLacked(place);
+  if (*outcome == SetUpdate::Outcome::kNewlyMissing)
+    job_.gathered.missing.push_back(DescribeMissing(place, record, *rights));
+  return {};
 }
 
 // Returns false if the set must stay, because it has a current value but its place cannot be told. Only a current value

@@ -71,7 +71,6 @@ class BlockStep {
   base::Result<void> LookAt(const validation::Transaction& transaction, const CommittedSet& set, const SetPlace& place,
                             bool is_valid);
   base::Result<void> NoteIfRemovedSince(const SetPlace& place, bool is_over);
-  base::Result<void> AcceptIfFabricLacked(const SetPlace& place);
   base::Result<void> LoadWaiting(std::uint64_t number);
   base::Result<bool> OfferWaiting(SetUpdate& update, const SetPlace& place, bool is_over);
   base::Result<void> OfferRepeated(SetUpdate& update, const SetName& name, const SetPlace& place);

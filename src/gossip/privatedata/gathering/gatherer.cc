@@ -40,14 +40,17 @@ Result<void> UnlessBlockIsDamaged(const base::Error& error) {
   return error.cause == base::ErrorCause::kBlockDamage ? Result<void>() : std::unexpected(error);
 }
 
-// Returns the height below which a Fabric peer has committed the blocks. An error costs only a needless wait.
-std::uint64_t ReadTakenOverHeight(const ledger::BlockReader& blocks) {
-  const std::uint64_t trusted = follower::ReadTrustedHeight(blocks).value_or(0);
-  if (trusted == 0) return 0;  // A ledger that was joined again lacks the Fabric peer's values.
-  const std::string note = blocks.ReadNote(follower::kContinuedBlocksNote).value_or("");
-  const std::uint64_t continued = base::ParseNumber<std::uint64_t>(note).value_or(0);
-  const bool has_blocks = continued > trusted && blocks.index().FindEntry(continued - 1).value_or(std::nullopt);
-  return has_blocks ? continued : trusted;
+// Returns the height below which a Fabric peer has committed the blocks.
+Result<std::uint64_t> ReadTakenOverHeight(const ledger::BlockReader& blocks) {
+  auto trusted = follower::ReadTrustedHeight(blocks);
+  if (!trusted || *trusted == 0) return trusted;  // A ledger that was joined again lacks the Fabric peer's values.
+  const auto note = blocks.ReadNote(follower::kContinuedBlocksNote);
+  if (!note) return std::unexpected(note.error());
+  const std::uint64_t continued = base::ParseNumber<std::uint64_t>(*note).value_or(0);
+  if (continued <= *trusted) return trusted;
+  const auto last = blocks.index().FindEntry(continued - 1);
+  if (!last) return std::unexpected(last.error());
+  return *last ? continued : *trusted;
 }
 
 Result<std::vector<MissingSet>> DescribeAllMissing(
@@ -210,12 +213,21 @@ Result<Gathered> Gatherer::Gather(follower::JudgedState& chain, base::WallTime n
   return std::move(job.gathered);
 }
 
+Result<void> Gatherer::NoticeTakeOver() {
+  if (!passes_->blocks || passes_->trusted_height) return {};
+  const auto height = ReadTakenOverHeight(*passes_->blocks);
+  if (!height) return std::unexpected(height.error());
+  auto forgotten = *height > 0 ? store_.ForgetTakeOverAcceptances(*height) : Result<void>();
+  if (forgotten) passes_->trusted_height = *height;
+  return forgotten;
+}
+
 Result<void> Gatherer::LookAtNewBlocks(GatherJob& job) {
   GatherProgress progress = *store_.progress();
   const std::uint64_t left = job.chain.height() - std::min(job.chain.height(), progress.next);
   const std::uint64_t end =
       progress.next + std::min<std::uint64_t>(left, IsRestoringSnapshot() ? 0 : limits_.max_gathered_blocks);
-  if (passes_->blocks && !passes_->trusted_height) passes_->trusted_height = ReadTakenOverHeight(*passes_->blocks);
+  if (auto read = NoticeTakeOver(); !read) return read;
   job.trusted_height = passes_->trusted_height.value_or(0);
   if (auto marked = job.binding.Mark(job.chain, end, progress); !marked) return marked;
   for (store_.SetProgress(progress); progress.next < end; store_.SetProgress(progress)) {

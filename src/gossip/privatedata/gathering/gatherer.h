@@ -52,6 +52,9 @@ class Gatherer {
   // do with it (GatherProgress::lost_to). False: the store is damaged, and as long as the chain tells of fewer blocks
   // than were looked at, nothing else can be done with it.
   base::Result<bool> NoticeLoss(follower::JudgedState& chain, std::uint64_t noted, base::WallTime now);
+  // Reads once how far a Fabric peer has committed this ledger, and withdraws what a take-over by release 0.7 has
+  // accepted. Call it before a loss is accepted. Gather calls it too.
+  base::Result<void> NoticeTakeOver();
   // Last in each job. It is over when nothing is missing any more, or with `is_in_vain`: nobody has what is.
   base::Result<void> EndLoss(bool is_in_vain);
 

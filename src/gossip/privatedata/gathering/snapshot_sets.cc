@@ -7,7 +7,6 @@
 #include "follower/judged_blocks.h"
 #include "follower/snapshot_files.h"
 #include "privatedata/store/index_walk.h"
-#include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {
 
@@ -18,21 +17,6 @@ namespace {
 
 // The store remembers so many of the snapshot's transactions. Their ids are hashes, so the first ones are a sample.
 constexpr std::size_t kSnapshotSamples = 64;
-
-// Lists the collections that are defined now, and the organisation's implicit collection of each chaincode.
-Result<std::vector<CollectionName>> ListCollections(follower::JudgedState& chain, const std::string& organization) {
-  auto chaincodes = chain.Chaincodes();
-  if (!chaincodes) return std::unexpected(chaincodes.error());
-  chaincodes->emplace_back(validation::kLifecycleNamespace);
-  std::vector<CollectionName> collections;
-  for (const std::string& chaincode : *chaincodes) {
-    const auto package = chain.CollectionsFor(chaincode, UINT64_MAX);
-    if (!package) return std::unexpected(package.error());
-    for (std::string& name : CollectionNames(*package)) collections.emplace_back(chaincode, std::move(name));
-    collections.emplace_back(chaincode, std::string(validation::kImplicitCollectionPrefix) + organization);
-  }
-  return collections;
-}
 
 // A snapshot that is absent or damaged must not stop the private data of new blocks. Other errors may pass.
 bool IsSnapshotUnusable(const base::Error& error) {

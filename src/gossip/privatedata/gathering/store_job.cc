@@ -110,6 +110,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   const auto is_ready = gatherer_.NoticeLoss(*work.chain, *noted_, work.now);
   if (!is_ready) return std::unexpected(is_ready.error());
   if (!*is_ready) return {};
+  if (auto noticed = gatherer_.NoticeTakeOver(); !noticed) return noticed;
   if (work.garbage_is_gone) store.GarbageIsGone();
   if (work.listener_wait) store.NoteListenerWait(*work.listener_wait);
   if (auto ended = store.EndWaits(work.overdue); !ended) return ended;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
+
+#include "validation/chaincode_definitions.h"
 
 namespace grapevine::privatedata {
 
@@ -37,6 +40,21 @@ base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, st
     }
   }
   return rights;
+}
+
+base::Result<std::vector<CollectionName>> ListCollections(const follower::JudgedState& chain,
+                                                          const std::string& organization) {
+  auto chaincodes = chain.Chaincodes();
+  if (!chaincodes) return std::unexpected(chaincodes.error());
+  chaincodes->emplace_back(validation::kLifecycleNamespace);
+  std::vector<CollectionName> collections;
+  for (const std::string& chaincode : *chaincodes) {
+    const auto package = chain.CollectionsFor(chaincode, UINT64_MAX);
+    if (!package) return std::unexpected(package.error());
+    for (std::string& name : CollectionNames(*package)) collections.emplace_back(chaincode, std::move(name));
+    collections.emplace_back(chaincode, std::string(validation::kImplicitCollectionPrefix) + organization);
+  }
+  return collections;
 }
 
 }  // namespace grapevine::privatedata

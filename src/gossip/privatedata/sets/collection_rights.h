@@ -53,4 +53,8 @@ class RightsFinder {
   std::map<CollectionName, std::vector<Known>> known_;
 };
 
+// Lists the collections that are defined now, and the organisation's implicit collection of each chaincode.
+base::Result<std::vector<CollectionName>> ListCollections(const follower::JudgedState& chain,
+                                                          const std::string& organization);
+
 }  // namespace grapevine::privatedata

@@ -13,8 +13,11 @@ using base::Result;
 namespace {
 
 // These letters follow kGapKind. Each record has two numbers.
-constexpr char kAcceptedGap = 'a';    // -> the block below which losses are accepted, and 0
+constexpr char kAcceptedGap = 'a';    // -> the block below which losses are accepted, and kByOperator or 0
 constexpr char kUnrecordedGap = 'u';  // -> the height and the block below which keys may have no record
+
+// Release 0.7 wrote 0 instead, both for an operator and for a take-over.
+constexpr std::uint64_t kByOperator = 1;
 
 Result<std::pair<std::uint64_t, std::uint64_t>> ReadGapRecord(const base::KeyValueIndex& index,
                                                               const std::string& key) {
@@ -44,7 +47,7 @@ Result<std::uint64_t> CommittedReader::ReadUnrecordedEnd(const CollectionName& c
 Result<void> CommittedStore::AcceptLoss(const CollectionName& collection, std::uint64_t end) {
   const auto known = ReadAcceptedEnd(collection);
   if (!known) return std::unexpected(known.error());
-  if (*known < end) batch_.Put(Key(kGapKind, kAcceptedGap + CollectionKey(collection)), VersionKey(end, 0));
+  if (*known < end) batch_.Put(Key(kGapKind, kAcceptedGap + CollectionKey(collection)), VersionKey(end, kByOperator));
   return {};
 }
 
@@ -53,6 +56,15 @@ Result<void> CommittedStore::ForgetAcceptedLosses() {
     batch_.Delete(std::string(key));
     return true;
   });
+}
+
+Result<void> CommittedStore::ForgetTakeOverAcceptances(std::uint64_t taken_over_height) {
+  auto scanned = index_->Scan(Key(kGapKind, {&kAcceptedGap, 1}), [&](ByteView key, ByteView value) {
+    const auto record = TakeVersion(value);
+    if (record && record->second != kByOperator && record->first <= taken_over_height) batch_.Delete(std::string(key));
+    return true;
+  });
+  return scanned && !batch_.changes.empty() ? Write() : scanned;
 }
 
 // The calls of one batch come in the order of their blocks, so the last one has the highest numbers.

@@ -301,6 +301,9 @@ class CommittedStore : public CommittedReader {
   base::Result<void> AcceptLoss(const CollectionName& collection, std::uint64_t end);
   // Withdraws every acceptance. Call it when the store has lost data, since nobody has accepted that.
   base::Result<void> ForgetAcceptedLosses();
+  // Withdraws the acceptances of release 0.7 that end at or below this height, because its take-over made them by
+  // itself. It writes.
+  base::Result<void> ForgetTakeOverAcceptances(std::uint64_t taken_over_height);
   // Notes that world states below `height` may have keys of this set, although it is neither held nor missing.
   base::Result<void> NoteUnrecorded(const SetPlace& place, std::uint64_t height);
   base::Result<void> Write() { return Write(false); }

@@ -174,6 +174,13 @@ std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const Peer
     } else if (peer.validates) {
       comparison.CheckConfig(**needs.config);
       for (const auto& [name, one] : needs.chaincodes) comparison.CheckChaincode(name, one);
+      for (const auto& [chaincode, collection] : needs.incomplete) {
+        comparison.Add(
+            fmt::format("the Fabric peer lacks values of collection '{}' of chaincode '{}', so queries of that "
+                        "collection will be refused",
+                        collection, chaincode),
+            kRemedyBeforeTakeOver);
+      }
     }
   }
   return unmet;

@@ -4,7 +4,9 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -26,12 +28,18 @@ struct ChaincodeNeeds {
 struct ChannelNeeds {
   base::Result<msp::ChannelConfigPtr> config;          // It is never null. An error says why it cannot be applied.
   std::map<std::string, ChaincodeNeeds> chaincodes{};  // The keys are names.
+  // A take-over would leave live keys of these collections without their values. Each has its chaincode first.
+  std::set<std::pair<std::string, std::string>> incomplete{};
 };
 using NeedsByChannel = std::map<std::string, ChannelNeeds>;
 
 // Reads the definitions, and the approvals of `organization`. It blocks on the disk, and has the errors of `state`.
 base::Result<ChannelNeeds> ReadChannelNeeds(const state::StateReader& state, msp::ChannelConfigPtr config,
                                             const std::string& organization);
+
+inline constexpr const char* kRemedyBeforeTakeOver =
+    "start a peer that has the data, write the keys again, or run `grapevine privatedata accept-loss` after the "
+    "take-over";
 
 struct PeerAbilities {
   bool validates = true;

@@ -14,8 +14,11 @@
 #include "os/folder_draft.h"
 #include "privatedata/gathering/store_job.h"
 #include "privatedata/reading/committed_values.h"
+#include "privatedata/reading/completeness.h"
+#include "privatedata/sets/collection_rights.h"
 #include "privatedata/store/compaction.h"
 #include "privatedata/store/imported_sets.h"
+#include "privatedata/store/query_guard.h"
 #include "privatedata/store/transient_store.h"
 #include "storage/data_folder.h"
 #include "storage/left_out_channels.h"
@@ -128,13 +131,35 @@ class ChannelPreparer {
       if (!needs) return std::unexpected(needs.error());
       needs_ = std::move(*needs);
     }
+    if (*note == kForeignPrivateData) return {};
     const std::string height = std::to_string(blocks_->height());
-    if (*note == kForeignPrivateData || *note == height) return {};
+    if (*note == height) {
+      // The Fabric peer may have fetched missing data without a new block.
+      if (auto found = FindIncomplete(); !found || !needs_ || needs_->incomplete.empty()) return found;
+    }
     // The genesis block has no private data. A note above 0 tells the final import that the position is from here.
     auto done = *note == "0" ? blocks_->reader().WriteNote(kPreparedNote, "1") : Result<void>();
     if (done) done = ImportSets();
     if (done) done = GatherSets();
-    return done ? blocks_->reader().WriteNote(kPreparedNote, height) : done;
+    if (done) done = blocks_->reader().WriteNote(kPreparedNote, height);
+    return done ? FindIncomplete() : done;
+  }
+
+  follower::JudgedBlocks PreparedBlocks() const {
+    return {blocks_->reader(), builder_->state(), blocks_->height(), blocks_->first_block()};
+  }
+
+  Result<void> FindIncomplete() {
+    if (!needs_) return {};
+    const privatedata::HeldState state(PreparedBlocks());
+    const privatedata::CommittedReader sets(data_.private_data(), channel_,
+                                            std::make_shared<privatedata::ReaderHeights>());
+    sets.guard()->organization = options_.organization;
+    const auto names = privatedata::ListCollections(state, options_.organization);
+    auto incomplete = names ? privatedata::FindIncomplete(sets, state, *names) : std::unexpected(names.error());
+    if (!incomplete) return std::unexpected(incomplete.error());
+    needs_->incomplete = std::move(*incomplete);
+    return {};
   }
 
   Result<void> IndexBlocks(std::uint64_t copied_height) {
@@ -249,8 +274,7 @@ class ChannelPreparer {
     for (bool is_erased = false;;) {
       privatedata::StoreWork work;
       work.garbage_is_gone = std::exchange(is_erased, false);
-      work.chain = std::make_unique<privatedata::HeldState>(
-          follower::JudgedBlocks(blocks_->reader(), builder_->state(), height, blocks_->first_block()));
+      work.chain = std::make_unique<privatedata::HeldState>(PreparedBlocks());
       work.now = std::chrono::system_clock::now();
       work.oldest_reader = height;
       const privatedata::StoreOutcome outcome = store.Do(work);

@@ -12,13 +12,17 @@
 #include <cerrno>
 #include <filesystem>
 #include <limits>
+#include <map>
 #include <system_error>
 
 #include "base/error_cause.h"
 #include "ledger/sealed_files.h"
+#include "node/applications/channel_needs.h"
+#include "privatedata/sets/set_keys.h"
 #include "storage/data_folder.h"
 #include "storage/left_out_channels.h"
 #include "storage/takeover/channel_copy.h"
+#include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/fabric_snapshots.h"
 
 namespace grapevine::runtime {
@@ -144,6 +148,36 @@ config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Conf
     add(Severity::kWarning, rule, "enlarge the volume, unless its file system has reflinks");
   } else {
     add(Severity::kError, rule, "enlarge the volume, or import into a folder on another one");
+  }
+  return findings;
+}
+
+config::ConfigFindings CheckMissingPrivateData(base::FileSystem& files, const config::Configuration& configuration,
+                                               const base::Result<std::string>& scratch) {
+  const std::string& from = configuration.shared_folder;
+  config::ConfigFindings findings;
+  const bool has_run = files.OpenForRead(configuration.data_folder + "/grapevine/incarnation").has_value();
+  const bool has_channels =
+      !from.empty() && !files.List(ChainsFolder(from)).value_or(std::vector<std::string>()).empty();
+  if (!has_channels || (has_run && !IsFabricPeerRunning(from))) return findings;
+  const auto folder = scratch ? FabricFolder::OpenRunning(files, from, *scratch) : std::unexpected(scratch.error());
+  const auto ledgers = folder ? (*folder)->Ledgers() : std::unexpected(folder.error());
+  if (!ledgers) {
+    return {{config::Severity::kNote, "peer.fileSystemPath", from,
+             "the Fabric peer's private data was not checked: " + ledgers.error().message,
+             "`grapevine node prepare` checks it"}};
+  }
+  for (const FabricLedger& ledger : *ledgers) {
+    std::map<privatedata::CollectionName, std::size_t> counts;
+    for (const privatedata::SetPlace& place : ledger.missing_sets) ++counts[CollectionOf(place)];
+    for (const auto& [name, count] : counts) {
+      findings.push_back({config::Severity::kWarning, "peer.fileSystemPath", from,
+                          fmt::format("channel {}: the Fabric peer lacks {} private write sets of collection '{}' of "
+                                      "chaincode '{}', so queries of that collection will be refused if they have a "
+                                      "current value",
+                                      ledger.channel, count, name.second, name.first),
+                          node::kRemedyBeforeTakeOver});
+    }
   }
   return findings;
 }

@@ -37,6 +37,11 @@ bool IsFullDisk(const base::Error& error);
 
 // Returns nothing unless the data folder is shared with a Fabric peer that has channels which are not taken over yet.
 config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Configuration& configuration);
+// Warns of each collection of which the Fabric peer in a shared folder lacks private data, unless that peer has been
+// replaced. `scratch` is an empty folder for the copies of its databases. The findings have names that other
+// organisations chose.
+config::ConfigFindings CheckMissingPrivateData(base::FileSystem& files, const config::Configuration& configuration,
+                                               const base::Result<std::string>& scratch);
 // Returns whether a Fabric peer holds the lock of this data folder. Otherwise it takes that lock for a moment.
 bool IsFabricPeerRunning(const std::string& folder);
 
