@@ -150,8 +150,7 @@ class PrivateData {
     return config_.pull_time > base::Duration::zero() ? config_.pull_time : kDefaultListenerWait;
   }
   // Returns whether private data of a validated block is still expected: the store has not processed the block, or a
-  // set of it has been missing for less than listener_wait(). While a member is unreachable, these times add up from
-  // block to block. The observer of OnChange runs when that ends.
+  // set of it has been missing for less than listener_wait(). The observer of OnChange runs when that ends.
   bool IsPending(std::uint64_t block) const;
 
   // Lets queries and listeners go on without the collection's missing values of blocks below `end`, which are still

@@ -68,9 +68,6 @@ void PrintProgress(const json& channel, std::ostream& out) {
   } else if (channel.contains("comparing")) {
     fmt::print(out, "the store has been compared with all blocks\n");
   }
-  if (channel.contains("listenerWait")) {
-    fmt::print(out, "listeners for private data wait for block {}\n", NumberIn(channel, "listenerWait"));
-  }
 }
 
 void PrintPrivateData(const json& channel, std::ostream& out) {
@@ -178,15 +175,23 @@ Result<void> AcceptLoss(const PrivateDataOptions& options, std::ostream& out) {
     return {};
   }
   PrintLoss(options.chaincode, options.collection, *loss, out);
-  if (loss->value("state", "") == "incomplete") {
-    fmt::print(out, "to accept this loss, repeat the command with --through {}\n", NumberIn(*loss, "lastBlock"));
+  if (loss->contains("unacceptedSets")) {
+    fmt::print(out,
+               "{} sets of blocks up to {} are missing; those of valid transactions stop listeners for private data\n",
+               NumberIn(*loss, "unacceptedSets"), NumberIn(*loss, "lastSetBlock"));
+  }
+  const bool is_incomplete = loss->value("state", "") == "incomplete";
+  if (is_incomplete || loss->contains("unacceptedSets")) {
+    const std::uint64_t last_key = is_incomplete ? loss->value("lastBlock", std::uint64_t{0}) : 0;
+    fmt::print(out, "to accept this loss, repeat the command with --through {}\n",
+               std::max(last_key, loss->value("lastSetBlock", std::uint64_t{0})));
   }
   return {};
 }
 
 void AddAcceptLossCommand(CLI::App& data, CommandContext& context) {
-  CLI::App* accept =
-      data.add_subcommand("accept-loss", "Show what a collection lacks, and let queries answer without it");
+  CLI::App* accept = data.add_subcommand(
+      "accept-loss", "Show what a collection lacks, and let queries and listeners go on without it");
   const auto options = std::make_shared<PrivateDataOptions>();
   AddTargetOptions(*accept, options->target);
   accept->add_option(kChannelOption, options->target.channel, "The channel")->type_name("CHANNEL")->required();

@@ -83,7 +83,7 @@ inline constexpr const char* kAdminQuery = "/grapevine.Admin/Query";
 //                   "missingSince", "missingSets": [{"block", "transaction", "id", "since"}], newest block first, the
 //                   first ones, "asked": [endpoints or PKI-IDs of who was asked in vain],
 //                   "completeness": as PrivateLoss; absent while the world state is not open}],
-//  "incompleteQueries": the setting, "listenerWait": the block for which listeners wait; absent if they do not,
+//  "incompleteQueries": the setting,
 //  "comparing": whether the store is being compared with all blocks; absent while that is not known yet,
 //  "olderBlocks": {"next", "end"}: those that the store still has to look at; absent if there are none,
 //  "lost": {"height": private data of blocks below it was here and is looked for, "since"}; absent if nothing was lost}
@@ -91,7 +91,8 @@ inline constexpr const char* kAdminPrivateData = "/grapevine.Admin/PrivateData";
 // {"channel", "chaincode", "collection"} ->
 // {"state": complete, incomplete, accepted, unchecked or notMember, "lackingKeys": live keys without their values,
 //  "firstBlock", "lastBlock": of these keys; absent if there are none, "acceptedThrough": a block; absent if no loss is
-//  accepted, "refusesQueries"}
+//  accepted, "refusesQueries", "unacceptedSets": missing sets of shown blocks, with or without live keys,
+//  "lastSetBlock": of these sets; both are absent if there are none}
 inline constexpr const char* kAdminPrivateLoss = "/grapevine.Admin/PrivateLoss";
 // {"channel", "chaincode", "collection", "through": the number of a shown block, as a text} -> {}
 inline constexpr const char* kAdminAcceptLoss = "/grapevine.Admin/AcceptLoss";

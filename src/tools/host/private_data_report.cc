@@ -40,6 +40,9 @@ base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& stor
                       {"lackingKeys", loss->keys},
                       {"refusesQueries", is_incomplete}};
   if (loss->keys > 0) description.update({{"firstBlock", loss->first_block}, {"lastBlock", loss->last_block}});
+  const auto sets = privatedata::CountUnacceptedSets(store, name, state.height());
+  if (!sets) return std::unexpected(sets.error());
+  if (sets->count > 0) description.update({{"unacceptedSets", sets->count}, {"lastSetBlock", sets->last_block}});
   if (loss->accepted_end > 0) description["acceptedThrough"] = loss->accepted_end - 1;
   return description;
 }
@@ -49,8 +52,6 @@ void AddCompleteness(const PrivateDataFacts& facts, json& description) {
   const privatedata::QueryGuard* const guard = facts.store->guard();
   if (guard == nullptr || !facts.shown) return;
   description["incompleteQueries"] = guard->accepts_every_loss ? "answer" : "refuse";
-  if (const std::uint64_t block = guard->first_wait; block != privatedata::kNoOutage)
-    description["listenerWait"] = block;
   const auto state = facts.shown->AtOneMoment();
   if (!state) return;
   const bool checks_unseen = !description.contains("olderBlocks");  // Otherwise all collections would be read whole.

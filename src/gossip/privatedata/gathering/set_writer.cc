@@ -93,7 +93,7 @@ void SetWriter::Complete(std::vector<ReceivedSet> sets, Compared done) {
 
 void SetWriter::EndWaits(const std::vector<SetPlace>& places) {
   overdue_.insert(overdue_.end(), places.begin(), places.end());
-  more_to_gather_ = more_to_gather_ || !overdue_.empty() || listener_wait_.has_value();
+  more_to_gather_ = more_to_gather_ || !overdue_.empty();
   WorkIfNeeded();
 }
 
@@ -156,7 +156,6 @@ void SetWriter::Work() {
   if (parts_.chain) work->chain = parts_.chain();
   if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
   if (work->chain != nullptr) work->overdue.swap(overdue_);
-  if (work->chain != nullptr) work->listener_wait.swap(listener_wait_);
   work->removed = parts_.readers->removed();
   work->exact = parts_.readers->exact();
   work->outage = parts_.readers->outage();

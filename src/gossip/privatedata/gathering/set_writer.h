@@ -59,8 +59,6 @@ class SetWriter {
   void Complete(std::vector<ReceivedSet> sets, Compared done);
   // Records that these sets were awaited in vain, so that they are not awaited again after a restart.
   void EndWaits(const std::vector<SetPlace>& places);
-  // Passes to the next job the first block for which only listeners still wait, or kNoOutage.
-  void SetListenerWait(std::uint64_t block) { listener_wait_ = block; }
   // See CommittedStore::AcceptLoss. `done` runs once, in a later event, with success when that is durable.
   void AcceptLoss(const CollectionName& collection, std::uint64_t end, Done done);
   // The ledger has grown, or more of its blocks are judged.
@@ -137,7 +135,6 @@ class SetWriter {
   std::deque<Push> pushes_;
   std::vector<Comparison> comparisons_;
   std::vector<SetPlace> overdue_;
-  std::optional<std::uint64_t> listener_wait_;
   std::map<CollectionName, std::uint64_t> accepted_;
   std::vector<Done> acceptances_;
   std::optional<Job> job_;

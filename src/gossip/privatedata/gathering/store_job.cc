@@ -18,18 +18,16 @@ namespace {
 
 // A note is two syncs. An earlier copy that lacks less than this is completed all the same, without an alarm.
 constexpr base::Duration kNotePause = std::chrono::seconds(10);
-// After a restart, listeners go on waiting for at most so many sets whose wait was over for other clients.
+// So many records of missing sets are read at a time.
 constexpr std::size_t kMaxListedMissing = 10'000;
 
-// Lists the awaited sets from the oldest block on, which decides the shown height, and then the newest other ones.
+// Lists the awaited sets from the oldest block on, which decides the shown height.
 Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const CommittedReader& store, std::size_t max) {
-  auto newest = store.ListMissing(std::nullopt, kMaxListedMissing);
-  if (!newest || newest->size() < kMaxListedMissing) return newest;
   std::vector<std::pair<SetPlace, MissingRecord>> listed;
   for (SetPlace after{};;) {
     auto part = store.ListLaterMissing(after, kMaxListedMissing);
     if (!part) return part;
-    if (part->empty()) break;
+    if (part->empty()) return listed;
     after = part->back().first;
     for (auto& [place, record] : *part) {
       // Beyond its bound, the table of missing sets has only one record for each block.
@@ -37,9 +35,6 @@ Result<std::vector<std::pair<SetPlace, MissingRecord>>> ListResumedSets(const Co
       if (record.is_awaited && has_room) listed.emplace_back(std::move(place), std::move(record));
     }
   }
-  std::erase_if(*newest, [](const auto& set) { return set.second.is_awaited; });
-  std::ranges::move(*newest, std::back_inserter(listed));
-  return listed;
 }
 
 }  // namespace
@@ -112,7 +107,6 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   if (!*is_ready) return {};
   if (auto noticed = gatherer_.NoticeTakeOver(); !noticed) return noticed;
   if (work.garbage_is_gone) store.GarbageIsGone();
-  if (work.listener_wait) store.NoteListenerWait(*work.listener_wait);
   if (auto ended = store.EndWaits(work.overdue); !ended) return ended;
   for (const auto& [collection, end] : work.accepted) {
     Result<void> accepted = store.AcceptLoss(collection, end);
@@ -171,9 +165,6 @@ Result<void> PrivateStore::Report(StoreOutcome& outcome) {
     auto listed = ListResumedSets(store, max_missing_);
     if (!listed) return std::unexpected(listed.error());
     outcome.listed_missing = std::move(*listed);
-    const auto listener_wait = store.ReadListenerWait();
-    if (!listener_wait) return std::unexpected(listener_wait.error());
-    outcome.listener_wait = *listener_wait;
   }
   if (!store.progress()) return {};
   const GatherProgress& progress = *store.progress();

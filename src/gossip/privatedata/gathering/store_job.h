@@ -39,7 +39,6 @@ struct StoreWork {
   std::shared_ptr<RemovedSets> removed{};                           // It is null if there are no queries.
   std::vector<SetPlace> overdue{};                                  // These sets are no longer awaited.
   std::uint64_t outage = kNoOutage;                                 // See ReaderHeights::outage.
-  std::optional<std::uint64_t> listener_wait{};                     // See CommittedStore::NoteListenerWait.
   std::map<CollectionName, std::uint64_t> accepted{};               // See CommittedStore::AcceptLoss.
   std::shared_ptr<ExactIndex> exact{};                              // It is null if there are no queries.
 };
@@ -68,17 +67,15 @@ struct StoreOutcome {
   IndexGarbage index_garbage{};
   std::vector<BlockRange> garbage_ranges{};  // Content of these blocks was removed, and may be on the disk.
   std::vector<SetPlace> found{};             // These sets were missing, and no longer are.
-  // These are the newest missing sets on the disk, and the awaited ones. Only the first job, and the first after a
-  // failure, list them.
+  // These are the awaited sets on the disk. Only the first job, and the first after a failure, list them.
   std::vector<std::pair<SetPlace, MissingRecord>> listed_missing{};
   std::vector<SetPlace> partial{};  // Only a part of these received sets came, and nothing wrong.
   // Once the ledger has confirmed the store, this is the lowest block whose sets may wait for their comparison.
   std::optional<std::uint64_t> waiting_from{};
   std::vector<OvertakenSet> overtaken{};
-  std::optional<std::uint64_t> listener_wait{};  // It comes with `listed_missing`.
-  Removal removal = Removal::kNone;              // This is the most urgent cause of the garbage.
-  std::vector<SetPlace> arrived{};               // A copy of each of these `found` sets was stored.
-  bool has_accepted = false;                     // The accepted losses are durable.
+  Removal removal = Removal::kNone;  // This is the most urgent cause of the garbage.
+  std::vector<SetPlace> arrived{};   // A copy of each of these `found` sets was stored.
+  bool has_accepted = false;         // The accepted losses are durable.
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.

@@ -70,6 +70,25 @@ Result<std::uint64_t> FindUnnotedEnd(const CommittedReader& sets, const follower
   return *noted > 0 ? 0 : last_block - std::min(last_block, (*terms)->block_to_live);
 }
 
+// Visits the collection's missing sets of the blocks from `first` up to `end`, newest first, until `visit` returns
+// false.
+Result<void> VisitMissingSets(const CommittedReader& sets, const CollectionName& collection, std::uint64_t first,
+                              std::uint64_t end,
+                              const std::function<bool(const SetPlace&, const MissingRecord&)>& visit) {
+  SetPlace after{end, UINT64_MAX, {}, {}};
+  for (std::size_t size = kFirstMissingPage;; size = std::min(2 * size, kMaxMissingPage)) {
+    const auto page = sets.ListMissing(after, size);
+    if (!page) return std::unexpected(page.error());
+    for (const auto& [place, record] : *page) {
+      if (place.block < first) return {};
+      if (place.chaincode == collection.first && place.collection == collection.second && !visit(place, record))
+        return {};
+    }
+    if (page->size() < size) return {};
+    after = page->back().first;
+  }
+}
+
 }  // namespace
 
 // The store has no snapshots. In the order of these reads, a set that moves on to its next record is not overlooked.
@@ -158,20 +177,15 @@ class LackingKeys {
 
  private:
   Result<void> CheckMissingSets() {
-    SetPlace after{state_.height(), UINT64_MAX, {}, {}};
-    for (std::size_t size = kFirstMissingPage;; size = std::min(2 * size, kMaxMissingPage)) {
-      const auto page = sets_.ListMissing(after, size);
-      if (!page) return std::unexpected(page.error());
-      for (const auto& [place, record] : *page) {
-        if (place.block < first_block_) return {};
-        if (place.chaincode != collection_.first || place.collection != collection_.second) continue;
-        for (const ByteView hash : SplitHashes(record.facts.key_hashes)) {
-          if (auto checked = CheckKey(hash); !checked || is_over_) return checked;
-        }
-      }
-      if (page->size() < size) return {};
-      after = page->back().first;
-    }
+    Result<void> checked;
+    const auto walked = VisitMissingSets(sets_, collection_, first_block_, state_.height(),
+                                         [&](const SetPlace&, const MissingRecord& record) {
+                                           for (const ByteView hash : SplitHashes(record.facts.key_hashes)) {
+                                             if (checked = CheckKey(hash); !checked || is_over_) return false;
+                                           }
+                                           return true;
+                                         });
+    return walked ? checked : walked;
   }
 
   // Later keys count too, because a policy gives a key of an unseen block a later version.
@@ -308,6 +322,22 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::Ju
   if (!refusing) return std::unexpected(refusing.error());
   loss.is_accepted = !*refusing;
   return loss;
+}
+
+Result<UnacceptedSets> CountUnacceptedSets(const CommittedReader& sets, const CollectionName& collection,
+                                           std::uint64_t height) {
+  const auto use = sets.ReadUse(collection);
+  const auto accepted_end = use ? FindAcceptedEnd(sets, collection) : std::unexpected(use.error());
+  if (!accepted_end) return std::unexpected(accepted_end.error());
+  UnacceptedSets found;
+  if (use->missing == 0) return found;
+  const auto walked =
+      VisitMissingSets(sets, collection, *accepted_end, height, [&](const SetPlace& place, const MissingRecord&) {
+        if (found.count++ == 0) found.last_block = place.block;
+        return true;
+      });
+  if (!walked) return std::unexpected(walked.error());
+  return found;
 }
 
 Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const CollectionName& collection) {

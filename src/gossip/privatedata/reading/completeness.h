@@ -54,6 +54,15 @@ struct CollectionLoss {
 base::Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
                                        const CollectionName& collection, bool checks_unseen);
 
+// These missing sets of a collection are not accepted. They can stop listeners although they have no live key.
+struct UnacceptedSets {
+  std::uint64_t count = 0;
+  std::uint64_t last_block = 0;
+};
+// Counts those of the blocks below `height`. It reads all records of missing sets since the acceptance.
+base::Result<UnacceptedSets> CountUnacceptedSets(const CommittedReader& sets, const CollectionName& collection,
+                                                 std::uint64_t height);
+
 // Returns the block below which the collection's losses count as accepted.
 base::Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const CollectionName& collection);
 

@@ -1,12 +1,17 @@
 #include "privatedata/reading/visible_sets.h"
 
 #include <algorithm>
-#include <limits>
 #include <optional>
 #include <utility>
 
+#include "ledger/transaction_codes.h"
+#include "privatedata/reading/completeness.h"
 #include "privatedata/sets/collection_policy.h"
 #include "privatedata/sets/collection_rights.h"
+#include "privatedata/sets/committed_sets.h"
+#include "privatedata/store/query_guard.h"
+#include "validation/parsed_block.h"
+#include "validation/validation_code.h"
 
 namespace grapevine::privatedata {
 
@@ -35,6 +40,37 @@ class Visibility {
     return selected;
   }
 
+  // Fails with kUnavailable if the block lacks a valid transaction's set that the listener could still get. Call it
+  // before the sets are read, because a missing set may arrive at any time.
+  Result<void> CheckNothingMissing(std::uint64_t block) {
+    if (reader_.guard() == nullptr) return {};
+    const auto progress = reader_.ReadProgress();
+    const auto missing = progress ? reader_.MissingIn(block) : std::unexpected(progress.error());
+    if (!missing) return std::unexpected(missing.error());
+    // The store has no records of the sets that it lacks of a block that it has yet to look at.
+    const bool is_unseen = block >= progress->older && block < progress->older_end;
+    if (missing->empty() && (!is_unseen || chain_.IsPublic(block))) return {};
+    auto bytes = chain_.Read(block);
+    const auto parsed = bytes ? validation::ParsedBlock::Parse(std::move(*bytes)) : std::unexpected(bytes.error());
+    if (!parsed) return std::unexpected(parsed.error());
+    const base::ByteView codes = ledger::TransactionCodes(parsed->view).value_or("");
+    for (std::size_t i = 0; i < codes.size(); ++i) {
+      if (static_cast<validation::Code>(codes[i]) != validation::Code::kValid) continue;
+      for (const CommittedSet& set : FindCommittedSets(parsed->transactions[i])) {
+        const SetPlace place{block, i, std::string(set.chaincode), std::string(set.collection)};
+        const bool is_missing = std::ranges::find(*missing, place) != missing->end();
+        const auto is_due = is_missing || (is_unseen && !set.key_hashes.empty()) ? IsDue(place, is_missing) : false;
+        if (!is_due) return std::unexpected(is_due.error());
+        if (!*is_due) continue;
+        return base::Fail(base::ErrorCode::kUnavailable,
+                          "this peer lacks private data of collection '{}' from block {}, transaction {}: start a peer "
+                          "that has it, or run `grapevine privatedata accept-loss`",
+                          place.collection, block, parsed->transactions[i].id);
+      }
+    }
+    return {};
+  }
+
  private:
   struct Known {
     std::optional<std::uint64_t> block;
@@ -60,6 +96,23 @@ class Visibility {
     return known.is_visible;
   }
 
+  // Returns whether the set is absent, the listener may see it and this peer may fetch it, and it has neither expired
+  // nor been accepted as lost.
+  Result<bool> IsDue(const SetPlace& place, bool is_missing) {
+    if (auto is_visible = IsVisible(place); !is_visible || !*is_visible) return is_visible;
+    const auto rights = RightsFinder(chain_).Find(CollectionOf(place), place.block);
+    const auto accepted_end = rights ? FindAcceptedEnd(reader_, CollectionOf(place)) : std::unexpected(rights.error());
+    if (!accepted_end) return std::unexpected(accepted_end.error());
+    if (place.block < *accepted_end || !rights->IsMember(reader_.guard()->organization) ||
+        HasExpired(place.block, rights->block_to_live, chain_.height())) {
+      return false;
+    }
+    if (is_missing) return true;
+    const auto held = reader_.Read(place);
+    if (!held) return std::unexpected(held.error());
+    return !held->has_value();
+  }
+
   const CommittedReader& reader_;
   follower::JudgedState& chain_;
   const IsMemberBy& is_member_;
@@ -67,7 +120,7 @@ class Visibility {
 };
 
 // Reads the sets of a run's blocks in one scan. Returns none if that fails, or if the first block needs more than the
-// scan: during an outage, and while sets are lost.
+// scan: during an outage, and if it may lack sets.
 std::vector<HeldSets> ScanRun(const CommittedReader& reader, std::uint64_t first, std::uint64_t end,
                               std::size_t max_bytes) {
   const auto is_whole = [&] {
@@ -75,6 +128,11 @@ std::vector<HeldSets> ScanRun(const CommittedReader& reader, std::uint64_t first
     return progress && progress->lost_to <= first && reader.CheckNothingLost(first);
   };
   while (end > first && reader.IsInOutage(end - 1)) --end;
+  const auto seen = reader.ReadProgress();
+  const auto missing = reader.ListLaterMissing({std::max<std::uint64_t>(first, 1) - 1, 0, {}, {}}, 1);
+  if (!seen || !missing) return {};
+  if (seen->older < seen->older_end && first < seen->older_end) end = std::clamp(seen->older, first, end);
+  if (!missing->empty()) end = std::clamp(missing->front().first.block, first, end);
   if (end == first || !is_whole()) return {};
   std::vector<HeldSets> blocks;
   std::size_t bytes = 0;
@@ -103,9 +161,11 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
   collection->set_rwset(std::move(rwset));
 }
 
-Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, follower::JudgedState& chain, std::uint64_t block,
-                                    const IsMemberBy& is_member) {
+Result<TransactionSets> ReadVisibleSets(const CommittedReader& reader, follower::JudgedState& chain,
+                                        std::uint64_t block, const IsMemberBy& is_member) {
   if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
+  Visibility visibility(reader, chain, is_member);
+  if (auto whole = visibility.CheckNothingMissing(block); !whole) return std::unexpected(whole.error());
   HeldSets held;
   const auto visited = reader.ForEachHeld(
       block, block + 1, [&](const SetPlace& place, base::ByteView rwset) { return held.emplace(place, rwset).second; });
@@ -113,26 +173,11 @@ Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, follower::Jud
   auto all = visited ? reader.ReadExpiredInOutage(block) : std::unexpected(visited.error());
   if (!all) return std::unexpected(all.error());
   all->merge(held);
-  auto transactions = Visibility(reader, chain, is_member).Select(std::move(*all));
+  auto transactions = visibility.Select(std::move(*all));
   if (!transactions) return std::unexpected(transactions.error());
   // Another thread may have recovered the store since the first check.
   if (auto whole = reader.CheckNothingLost(block); !whole) return std::unexpected(whole.error());
-  VisibleSets sets{.transactions = std::move(*transactions)};
-
-  std::optional<SetPlace> last = SetPlace{
-      .block = block + 1, .transaction = std::numeric_limits<std::uint64_t>::max(), .chaincode = {}, .collection = {}};
-  constexpr std::size_t kPart = 100;
-  for (bool more = true; more;) {
-    const auto missing = reader.ListMissing(last, kPart);
-    if (!missing) return std::unexpected(missing.error());
-    more = missing->size() == kPart;
-    for (const auto& [place, record] : *missing) {
-      more = more && place.block == block;
-      if (place.block == block) sets.missing_since = std::max(sets.missing_since, record.since);
-      last = place;
-    }
-  }
-  return sets;
+  return transactions;
 }
 
 Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, follower::JudgedState& chain,
@@ -143,9 +188,7 @@ Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reade
   Visibility visibility(reader, chain, is_member);
   const auto sets_of = [&](std::uint64_t block) -> Result<TransactionSets> {
     if (!scanned.empty()) return visibility.Select(std::move(scanned[block - first]));
-    auto sets = ReadVisibleSets(reader, chain, block, is_member);
-    if (!sets) return std::unexpected(sets.error());
-    return std::move(sets->transactions);
+    return ReadVisibleSets(reader, chain, block, is_member);
   };
   std::vector<TransactionSets> run;
   for (std::size_t bytes = 0; first + run.size() < end && (run.empty() || bytes < max_bytes);) {

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.h"
 #include "base/result.h"
 #include "follower/judged_state.h"
 #include "ledger/rwset/rwset.pb.h"
@@ -22,18 +21,15 @@ void AddSet(const SetPlace& place, std::string rwset, ::rwset::TxPvtReadWriteSet
 // Maps the index of a transaction to its serialised rwset.TxPvtReadWriteSet.
 using TransactionSets = std::map<std::uint64_t, std::string>;
 
-struct VisibleSets {
-  TransactionSets transactions;
-  base::WallTime missing_since{};  // the newest set of the block that is missing; 0: none is
-};
-
 // Whether the reader satisfies a member policy, a serialised common.SignaturePolicyEnvelope.
 using IsMemberBy = std::function<bool(const std::string& policy)>;
 
 // Collections that let only members read are left out for others; an organisation's own collections always are. One
 // job; blocks on the disk. The block must be below PrivateData::gathered_to, or its sets may be another chain's.
-base::Result<VisibleSets> ReadVisibleSets(const CommittedReader& reader, follower::JudgedState& chain,
-                                          std::uint64_t block, const IsMemberBy& is_member);
+// Fails with kUnavailable if the block lacks a valid transaction's set that the reader may see and this peer may fetch,
+// unless that set has expired or its loss is accepted.
+base::Result<TransactionSets> ReadVisibleSets(const CommittedReader& reader, follower::JudgedState& chain,
+                                              std::uint64_t block, const IsMemberBy& is_member);
 // Reads likewise the first blocks of the range that ends before `end`: at least one, and no further ones once their
 // sets have `max_bytes`.
 base::Result<std::vector<TransactionSets>> ReadVisibleRun(const CommittedReader& reader, follower::JudgedState& chain,

@@ -35,7 +35,7 @@ inline constexpr char kRemovedKind = 'z';    // collection -> height: states bel
 inline constexpr char kProofKind = 'e';      // place, hash of a key -> hash of its value in the snapshot
 
 inline constexpr char kSnapshotKeyKind = 'f';    // Only releases up to 0.7 write and read these records.
-inline constexpr char kListenerKind = 'l';       // -> the first block for which only listeners still wait
+inline constexpr char kListenerKind = 'l';       // Only releases up to 0.7 write and read this record.
 inline constexpr char kEarlierSetKind = 'a';     // place, id of an earlier ledger -> private read-write set
 inline constexpr char kEarlierLedgerKind = 'b';  // id -> EarlierLedger
 inline constexpr char kGapKind = 'y';            // a letter, collection -> see committed_gaps.cc

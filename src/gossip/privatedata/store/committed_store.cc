@@ -466,16 +466,6 @@ Result<void> CommittedStore::EndWaits(const std::vector<SetPlace>& places) {
   return places.empty() ? Result<void>() : Write();
 }
 
-void CommittedStore::NoteListenerWait(std::uint64_t block) { batch_.Put(Key(kListenerKind, {}), VersionKey(block, 0)); }
-
-Result<std::uint64_t> CommittedStore::ReadListenerWait() const {
-  const auto stored = index_->Get(Key(kListenerKind, {}));
-  if (!stored) return std::unexpected(stored.error());
-  ByteView value = *stored ? ByteView(**stored) : ByteView();
-  const auto version = TakeVersion(value);
-  return version ? version->first : kNoOutage;
-}
-
 void CommittedStore::Describe(const SetPlace& place, const SetFacts& facts) {
   for (const ByteView hash : SplitHashes(facts.key_hashes)) batch_.Put(Key(kKeyKind, NamedKey(place, hash)), {});
   if (facts.expires_with == 0) return;

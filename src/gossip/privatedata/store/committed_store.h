@@ -293,11 +293,8 @@ class CommittedStore : public CommittedReader {
   void Describe(const SetPlace& place, const SetFacts& facts);
   // Clears MissingRecord::is_awaited of the sets that are still missing, and writes.
   base::Result<void> EndWaits(const std::vector<SetPlace>& places);
-  // These keep, across a restart, the first block for which only listeners still wait, or kNoOutage.
-  void NoteListenerWait(std::uint64_t block);
-  base::Result<std::uint64_t> ReadListenerWait() const;
-  // Lets queries answer without the collection's missing values of blocks below `end`. The sets stay missing, and are
-  // still asked for. A lower `end` than the stored one changes nothing.
+  // Lets queries and listeners go on without the collection's missing values of blocks below `end`. The sets stay
+  // missing, and are still asked for. A lower `end` than the stored one changes nothing.
   base::Result<void> AcceptLoss(const CollectionName& collection, std::uint64_t end);
   // Withdraws every acceptance. Call it when the store has lost data, since nobody has accepted that.
   base::Result<void> ForgetAcceptedLosses();

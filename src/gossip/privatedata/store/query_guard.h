@@ -1,7 +1,6 @@
 // What the queries of one channel share to decide whether an incomplete collection answers (reading/completeness.h).
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -10,7 +9,6 @@
 
 #include "base/worker_shared.h"
 #include "privatedata/sets/set_keys.h"
-#include "privatedata/store/reader_heights.h"
 
 namespace grapevine::privatedata {
 
@@ -29,8 +27,6 @@ struct QueryGuard {
   // These two are set before there are readers.
   bool accepts_every_loss = false;
   std::string organization;
-  // Listeners wait for this block. A query must see the present value, because it may have waited since its call began.
-  std::atomic<std::uint64_t> first_wait = kNoOutage;
   base::WorkerShared<std::map<CollectionName, QueryVerdict>> verdicts;
 };
 

@@ -41,7 +41,6 @@ std::bitset<MissingTable::kGroups> MissingTable::GroupsOf(const Record& record) 
   groups[kFetched] = IsInFetch(&record);
   groups[kAwaited] = record.wait == Wait::kBlock;
   groups[record.is_fleeting ? kFleeting : kLasting] = record.wait <= Wait::kListeners;
-  groups[kLate] = record.wait == Wait::kLateListeners;
   groups[kBeyond] = record.wait == Wait::kStandIn && IsInAttempt(record);
   groups[kFirst] = record.is_first;
   groups[kUnread] = record.request == Request::kUnread;
@@ -88,16 +87,9 @@ void MissingTable::Update(const StoreOutcome& outcome, base::SteadyTime now) {
   for (std::size_t i = 0; const MissingSet& set : outcome.gathered.missing) {
     Add(set, i++ < outcome.gathered.new_missing, /*is_described=*/true);
   }
-  listener_wait_ = outcome.listener_wait.value_or(listener_wait_);
   for (const auto& [place, record] : outcome.listed_missing) {
     // The wait begins anew, because a peer that is down or cannot store fetches nothing.
     if (record.is_awaited) Add(DescribeMissing(place, record, {}), /*is_new=*/true, /*is_described=*/false);
-    if (IsInFetch(Find(place)) || place.block < listener_wait_) continue;
-    Entry& entry = records_.try_emplace(place, Entry{{DescribeMissing(place, record, {})}}).first->second;
-    entry.wait = Wait::kLateListeners;
-    File(entry);
-    if (now >= next_turn_) next_turn_ = now + patience_;
-    actions_.listener_wait = listener_wait_;
   }
   for (const OvertakenSet& set : outcome.overtaken) Overtake(set);
   for (const SetPlace& place : outcome.arrived) {
@@ -110,7 +102,7 @@ void MissingTable::Update(const StoreOutcome& outcome, base::SteadyTime now) {
 // A set that is not `is_described` lacks its collection's members.
 void MissingTable::Add(const MissingSet& set, bool is_new, bool is_described) {
   Entry* entry = FindEntry(set.place);
-  const bool has_wait = IsInFetch(entry) || (!is_new && entry != nullptr && entry->wait == Wait::kLateListeners);
+  const bool has_wait = IsInFetch(entry);
   const bool has_room = (is_new ? Count(kLasting) + Count(kFleeting) : Count(kFetched)) < limits_.max_missing;
   if (!has_wait && !has_room) {
     actions_.owes_round = true;
@@ -149,8 +141,7 @@ void MissingTable::MakeDue(Entry& entry, bool is_first) {
 
 void MissingTable::Overtake(const OvertakenSet& set) {
   const Record* record = Find(set.place);
-  if (record == nullptr || record->wait > Wait::kLateListeners || !record->leaves_gap) return;
-  if (overtaken_blocks_.size() < limits_.max_missing) overtaken_blocks_.insert(set.place.block);
+  if (!IsInFetch(record) || !record->leaves_gap) return;
   std::uint64_t first = set.place.block;
   std::uint64_t end = set.whole_at;
   for (auto gap = gaps_.upper_bound(first); gap != gaps_.end() && gap->second < end; gap = gaps_.erase(gap)) {
@@ -236,7 +227,7 @@ void MissingTable::Received(const SetPlace& place, base::SteadyTime now) {
 
 bool MissingTable::NeedsReached(const SetPlace& place) const {
   const Record* const record = Find(place);
-  return record != nullptr && (record->wait == Wait::kLateListeners || !record->set.is_valid);
+  return record != nullptr && !record->set.is_valid;
 }
 
 // Retries go before later sets, because data of later blocks does not restart their timeouts. So that lost sets cannot
@@ -271,10 +262,9 @@ bool MissingTable::EndAttempt(Entry& entry, std::size_t asked_peers) {
     holders.Add(entry.set);
     return Reaches(holders);
   };
+  if (!IsInFetch(&entry)) return false;
   const Wait before = entry.wait;
-  if (!IsInFetch(&entry)) {
-    if (entry.wait == Wait::kLateListeners && were_all_asked()) entry.wait = Wait::kOver;
-  } else if (!entry.set.is_valid) {
+  if (!entry.set.is_valid) {
     if (config_.skips_invalid_transactions || were_all_asked()) EndWait(entry);
   } else if (config_.waits_one_round || entry.set.place.chaincode == validation::kLifecycleNamespace) {
     // Chaincodes run by the hashes of approvals, so only the queries of administrators need their values.
@@ -314,7 +304,6 @@ void MissingTable::EndFleeting(base::SteadyTime now) {
 
 void MissingTable::Advance(base::SteadyTime now) {
   now_ = now;
-  if (Count(kLate) > 0 && now >= next_turn_) GiveUpLateBlock();
   while (!timeouts_.empty() && timeouts_.begin()->first + patience_ <= now) {
     actions_.has_changed = true;
     const std::uint64_t block = timeouts_.begin()->second;
@@ -332,36 +321,20 @@ void MissingTable::Advance(base::SteadyTime now) {
   }
 }
 
-// Listeners go on waiting for a block unless no earlier one waits and all members were asked.
 void MissingTable::EndFetch(std::uint64_t block) {
   const Fetch fetch = fetches_.extract(block).mapped();
   timeouts_.erase({fetch.renewed, block});
   EndedFetch& ended = actions_.ended.emplace_back(EndedFetch{block, now_ - fetch.since, fetch.found});
-  const bool is_late = FirstBlock(kLasting, block) == block && (Count(kLate) > 0 || !Reaches(fetch.holders));
-  const bool has_room = Count(kLate) < limits_.max_missing;
   for (Entry* const entry : OfBlock(kFetched, block)) {
     ended.missing.push_back(entry->set);
     EndWait(*entry);
-    entry->wait = is_late && has_room && entry->groups[kLasting] ? Wait::kLateListeners : Wait::kOver;
+    entry->wait = Wait::kOver;
     if (entry->request == Request::kDue) {
       actions_.owes_round = actions_.owes_round || entry->is_first;
       entry->request = Request::kIdle;
     }
     File(*entry);
   }
-  if (is_late && now_ >= next_turn_) GiveUpLateBlock();
-}
-
-void MissingTable::GiveUpLateBlock() {
-  const std::uint64_t block =
-      std::min(FirstBlock(kLate), overtaken_blocks_.empty() ? kNoOutage : *overtaken_blocks_.begin());
-  overtaken_blocks_.erase(block);
-  for (Entry* const entry : OfBlock(kLate, block)) {
-    entry->wait = Wait::kOver;
-    File(*entry);
-  }
-  next_turn_ = now_ + patience_;
-  actions_.has_changed = true;
 }
 
 // ---- Actions
@@ -381,7 +354,6 @@ MissingTable::Actions MissingTable::Take() {
     if (Count(kResting + is_urgent) > 0) actions_.deadline = std::min(actions_.deadline, rests_[is_urgent].ends);
   }
   if (!timeouts_.empty()) actions_.deadline = std::min(actions_.deadline, timeouts_.begin()->first + patience_);
-  if (Count(kLate) > 0) actions_.deadline = std::min(actions_.deadline, next_turn_);
   if (read_to_ && FirstBlock(kUnread, read_to_->block) == kNoOutage) Read({}, now_);
   FindOldestWait();
   return std::exchange(actions_, {});
@@ -389,16 +361,12 @@ MissingTable::Actions MissingTable::Take() {
 
 // A gap is forgotten once no block before its end waits.
 void MissingTable::FindOldestWait() {
-  const std::uint64_t late = FirstBlock(kLate);
-  if (std::exchange(listener_wait_, late) != late) actions_.listener_wait = late;
-  const std::uint64_t oldest = std::min(late, FirstBlock(kLasting));
+  const std::uint64_t oldest = FirstBlock(kLasting);
   gaps_.erase(gaps_.begin(), gaps_.upper_bound(std::min(oldest, FirstBlock(kAwaited))));
   const std::uint64_t first_gap = gaps_.empty() ? kNoOutage : gaps_.begin()->second;
-  overtaken_blocks_.erase(overtaken_blocks_.begin(), overtaken_blocks_.lower_bound(first_gap));
   const auto fetch = fetches_.find(oldest);
   const base::Duration age = fetch == fetches_.end() ? patience_ : now_ - fetch->second.since;
-  actions_.first_wait = std::min(oldest, first_gap);
-  FindOutage(actions_.first_wait, oldest == kNoOutage ? base::Duration::zero() : age);
+  FindOutage(std::min(oldest, first_gap), oldest == kNoOutage ? base::Duration::zero() : age);
 }
 
 void MissingTable::FindOutage(std::uint64_t oldest, base::Duration age) {
@@ -421,8 +389,7 @@ bool MissingTable::IsUrgent(const SetPlace& place) const {
 }
 
 bool MissingTable::IsPending(std::uint64_t block) const {
-  return FirstBlock(kLasting, block) == block || FirstBlock(kFleeting, block) == block ||
-         FirstBlock(kLate, block) == block;
+  return FirstBlock(kLasting, block) == block || FirstBlock(kFleeting, block) == block;
 }
 
 const SetPlace* MissingTable::FindAwaited(const state::Version& first, const state::Version& last,

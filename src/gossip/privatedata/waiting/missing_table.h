@@ -39,7 +39,7 @@ struct Holders {
 // because on a busy channel their gaps would never end.
 //
 // An outage is a long wait. Fabric's peer stands still at its block, so nothing expires there. This peer keeps in
-// memory what later blocks expire: listeners still get these sets, and a query fails instead of lacking their rows.
+// memory what later blocks expire: listeners still get these sets.
 class MissingTable {
  public:
   static constexpr base::SteadyTime kNever = base::SteadyTime::max();
@@ -51,12 +51,11 @@ class MissingTable {
 
   // Says who waits for a set. A set belongs to its block's fetch in the first three states.
   enum class Wait : std::uint8_t {
-    kBlock,          // The set is awaited: its block is not shown, and listeners wait too.
-    kListeners,      // Only listeners of private data wait.
-    kNobody,         // No application waits, but the set is retried until the timeout.
-    kLateListeners,  // The timeout has passed, and listeners wait on for a holder that is unreachable.
-    kStandIn,        // The set is beyond max_missing, so a record without a chaincode waits for its whole block.
-    kOver,           // The record lasts only for one attempt.
+    kBlock,      // The set is awaited: its block is not shown, and listeners wait too.
+    kListeners,  // Only listeners of private data wait.
+    kNobody,     // No application waits, but the set is retried until the timeout.
+    kStandIn,    // The set is beyond max_missing, so a record without a chaincode waits for its whole block.
+    kOver,       // The record lasts only for one attempt.
   };
   enum class Request : std::uint8_t {
     kUnread,   // Only the store can describe the set. A stand-in stays in this state.
@@ -82,16 +81,14 @@ class MissingTable {
     std::vector<MissingSet> missing{};
   };
   struct Actions {
-    std::vector<MissingSet> ask{};                 // Report each of these to NotFound or Received.
-    std::vector<SetPlace> overdue{};               // The store must not await these again after a restart.
-    std::vector<EndedFetch> ended{};               // These fetches are complete, or have timed out.
-    std::vector<std::uint64_t> reconciled{};       // A set of each of these blocks has come after its fetch.
-    bool has_changed = false;                      // A wait or a first attempt may have ended.
-    bool owes_round = false;                       // A set was left out before any peer was asked for it.
-    base::SteadyTime deadline = kNever;            // Call Advance then.
-    std::optional<std::uint64_t> listener_wait{};  // Late listeners now wait at another block, or at kNoOutage.
-    std::uint64_t outage = kNoOutage;              // The present outage has begun at this block.
-    std::uint64_t first_wait = kNoOutage;          // Listeners now wait for this block, and Fabric's peer would too.
+    std::vector<MissingSet> ask{};            // Report each of these to NotFound or Received.
+    std::vector<SetPlace> overdue{};          // The store must not await these again after a restart.
+    std::vector<EndedFetch> ended{};          // These fetches are complete, or have timed out.
+    std::vector<std::uint64_t> reconciled{};  // A set of each of these blocks has come after its fetch.
+    bool has_changed = false;                 // A wait or a first attempt may have ended.
+    bool owes_round = false;                  // A set was left out before any peer was asked for it.
+    base::SteadyTime deadline = kNever;       // Call Advance then.
+    std::uint64_t outage = kNoOutage;         // The present outage has begun at this block.
   };
 
   MissingTable(base::Duration patience, const StoreConfig& config, const PrivateDataLimits& limits)
@@ -135,7 +132,7 @@ class MissingTable {
   // Returns how many sets are due or asked.
   std::size_t busy() const { return Busy(false) + Busy(true); }
   bool may_ask() const { return config_.reconciles || config_.pull_time > base::Duration::zero(); }
-  bool has_waits() const { return Count(kFetched) + Count(kLate) > 0; }
+  bool has_waits() const { return Count(kFetched) > 0; }
 
  private:
   friend struct MissingTableCheck;  // Tests derive all indexes again from the records.
@@ -144,9 +141,8 @@ class MissingTable {
   enum Group : std::uint8_t {
     kFetched,   // These sets belong to the fetch of their block.
     kAwaited,   // Their block is not shown.
-    kLasting,   // Listeners wait for them within the fetch, and they are not fleeting.
-    kFleeting,  // Listeners wait for them within the fetch, but only briefly.
-    kLate,      // Listeners wait for them after the fetch.
+    kLasting,   // Listeners wait for them, and they are not fleeting.
+    kFleeting,  // Listeners wait for them, but only briefly.
     kBeyond,    // A stand-in waits for them.
     kFirst,     // They are in their first attempt.
     kUnread,
@@ -195,7 +191,6 @@ class MissingTable {
   base::Duration RestTime(bool is_urgent) const;
   void EndWait(Entry& entry);
   void EndFetch(std::uint64_t block);
-  void GiveUpLateBlock();
   bool Reaches(const Holders& holders) const;
   void FindOldestWait();
   void FindOutage(std::uint64_t oldest, base::Duration age);
@@ -217,11 +212,6 @@ class MissingTable {
   std::set<std::pair<base::SteadyTime, std::uint64_t>> timeouts_;
   std::map<std::uint64_t, base::SteadyTime> arrivals_;  // Later blocks have later times.
   std::map<std::uint64_t, std::uint64_t> gaps_;  // The height that ends a gap maps to its first block. None overlap.
-  // Late listeners give up one block per timeout, as Fabric's peer does. That peer would also spend a timeout on each
-  // block whose set was removed during its wait, so these blocks keep their turn while their gap lasts.
-  std::set<std::uint64_t> overtaken_blocks_;
-  base::SteadyTime next_turn_ = base::SteadyTime::min();
-  std::uint64_t listener_wait_ = kNoOutage;  // The store has this block, or gets it with its next job.
   std::uint64_t oldest_wait_ = kNoOutage;
   base::SteadyTime outage_from_ = kNever;  // The wait at that block becomes an outage then.
   std::deque<std::pair<std::uint64_t, base::SteadyTime>> past_outages_;  // Each has its block and its end.

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "privatedata/store/query_guard.h"
 #include "privatedata/waiting/missing_table.h"
 #include "privatedata/waiting/rounds.h"
 
@@ -40,9 +39,6 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
       limits_(limits),
       table_(std::make_unique<MissingTable>(parts_.patience, config, limits)),
       rounds_(std::make_unique<Rounds>()),
-      listener_gauge_(environment_.metrics.GetGauge(
-          "grapevine_private_listener_wait_block",
-          "The shown block at which listeners for private data still wait, or 0", {{"channel", channel}})),
       fetch_durations_(environment_.metrics.GetTimeHistogram(
           "gossip_privdata_fetch_duration", "Seconds to fetch the missing private data of a block from peers",
           {{"channel", channel}})),
@@ -59,7 +55,7 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
   if (config_.reconciles && rounds_->Start(Now())) LookLater();  // Sets may be missing since an earlier start.
 }
 
-SetCollector::~SetCollector() { listener_gauge_.Set(0); }
+SetCollector::~SetCollector() = default;
 
 // If a wait has ended without its data, this calls the writer, and an observer that may destroy this object.
 void SetCollector::Act() {
@@ -77,12 +73,7 @@ void SetCollector::Act() {
         channel_, std::exchange(reconciled_, 0), reconciled_blocks_->first, reconciled_blocks_->last);
     reconciled_blocks_.reset();
   }
-  if (const auto block = actions.listener_wait) {
-    parts_.writer.SetListenerWait(*block);
-    listener_gauge_.Set(*block == kNoOutage ? 0 : static_cast<std::int64_t>(*block));
-  }
   parts_.readers->SetOutage(actions.outage);
-  parts_.readers->guard().first_wait = actions.first_wait;
   if (actions.owes_round) rounds_->Owe();
   if (!actions.ask.empty()) requester_.Ask(std::move(actions.ask));
   if (actions.deadline == MissingTable::kNever) timer_.Reset();
@@ -94,9 +85,8 @@ void SetCollector::Act() {
       Act();
     });
   }
-  // This also stores the listeners' wait, for which a quiet channel has no other job.
-  if (actions.has_changed || actions.listener_wait) parts_.writer.EndWaits(actions.overdue);
   if (!actions.has_changed) return;
+  parts_.writer.EndWaits(actions.overdue);
   const auto changed = parts_.changed;
   changed();
 }

@@ -69,7 +69,6 @@ class SetCollector {
   PrivateDataLimits limits_;
   std::unique_ptr<MissingTable> table_;
   std::unique_ptr<Rounds> rounds_;
-  base::Gauge& listener_gauge_;
   base::Histogram& fetch_durations_;
   base::Histogram& list_durations_;
   base::Histogram& round_durations_;
