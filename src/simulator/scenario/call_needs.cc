@@ -36,7 +36,7 @@ bool CallNeeds::MustHold(const std::string& peer, const std::string& key, const 
 }
 
 bool CallNeeds::HasPrivateValues(const ClientCall& call, std::uint64_t shown) const {
-  bool has_all = true;
+  bool has_all = !call.operation.is_range() || !history_.MayHaveLostValue(call.peer, call.ended);
   for (std::uint64_t height = shown; has_all && height <= model_.HeightAt(call.ended); ++height) {
     model_.Execute(call.operation, height, [&](const std::string& key, const LedgerModel::Change& change) {
       has_all = has_all && MustHold(call.peer, key, change, {call.started, call.ended});
@@ -98,7 +98,7 @@ std::optional<base::Duration> CallNeeds::TimeLimit(const ClientCall& call, std::
   if (call.method == kCommitStatus || call.method == kSubmit) {
     return orderers >= history_.orderer_quorum ? std::optional(limit) : std::nullopt;
   }
-  if (call.operation.is_private() && !call.operation.is_range() && !HasPrivateValues(call, shown)) return std::nullopt;
+  if (call.operation.is_private() && !HasPrivateValues(call, shown)) return std::nullopt;
   if (call.method == kEndorse && !HasEndorsers(call, &CallNeeds::Serves)) return std::nullopt;
   // The first endorser executes before the others, and a repeated proposal after the abandoned one. If their results
   // differ, each may catch up and execute again.

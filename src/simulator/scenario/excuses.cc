@@ -364,9 +364,8 @@ Excuse Excuses::ForPrivateCall(const ClientCall& call, std::uint64_t shown) cons
       }
       if (receivers < history_.acknowledgements) return kAcknowledgementIsMissing;
     }
-    // A range fails where a read does if the previous value has expired. Fabric's answers, at an older height.
-    const bool may_be_expired = history_.block_to_live > 0 && call.status.message.contains("this peer lacks a value");
-    if (call.operation.is_range() && !may_be_expired) continue;
+    // A range fails wherever a read of any key of the collection does. Fabric's gives a wrong answer instead.
+    if (call.operation.is_range() && history_.MayHaveLostValue(executor, call.ended)) return kValueIsGivenUp;
     for (std::uint64_t height = shown; !excuse && height <= model_.HeightAt(call.ended); ++height) {
       model_.Execute(call.operation, height, [&](const std::string& key, const LedgerModel::Change& change) {
         if (!excuse) excuse = ForMissingValue(executor, key, change, call.period());

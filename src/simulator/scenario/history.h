@@ -131,6 +131,12 @@ struct ClientHistory {
     return std::ranges::count(members, organization) > 0 && blocks[AdmissionOf(organization)].time <= time;
   }
 
+  // Returns whether the collection may have a key whose value no peer has, and this peer has given up waiting.
+  bool MayHaveLostValue(const std::string& peer, base::Duration time) const {
+    const base::Duration threshold = peers.at(peer).pull_retry_threshold;
+    return std::ranges::any_of(lost_values, [&](base::Duration lost) { return lost + threshold <= time; });
+  }
+
   bool is_strict = false;
   std::map<std::string, Peer> peers;
   std::map<std::string, std::string> organizations;  // by the name of each machine; empty for an orderer

@@ -70,11 +70,9 @@ class HistoryCheck {
     if (call.method == Method::kCommitStatus) return CheckStatus(call);
     const bool is_passed_on = excuses_.ForAnotherPeersAnswer(call).has_value();
     const bool is_private_answer = is_passed_on && call.method == Method::kEvaluate && call.operation.is_private();
-    if (is_private_answer && !history_.is_strict) return;
     if (!is_private_answer) CheckExecutors(call);
     for (std::uint64_t height = model_.HeightAt(call.ended); height > 0; --height) {
-      if (!(is_private_answer && IsFromNonMember(call) ? MatchesAtNonMember(call, height) : Matches(call, height)))
-        continue;
+      if (!Matches(call, height)) continue;
       if (height < shown && !is_passed_on)
         Report("staleReads", call, fmt::format("height {}, after {} was shown", height, shown));
       return;
@@ -83,41 +81,9 @@ class HistoryCheck {
            fmt::format("it fits no height; {} gives {}", shown, model_.Execute(call.operation, shown)));
   }
 
-  bool IsFromNonMember(const ClientCall& call) const {
-    return !history_.IsMember(history_.organizations.at(call.executors.front()), call.ended);
-  }
-
-  // A peer outside the collection answers a range without any row, as Fabric's does. It can read only absent keys.
-  bool MatchesAtNonMember(const ClientCall& call, std::uint64_t height) const {
-    const std::string nothing = model_.Execute(call.operation, 0);
-    return call.result == nothing && (call.operation.is_range() || model_.Execute(call.operation, height) == nothing);
-  }
-
-  bool MayLack(const ClientCall& call, const std::string& key, const LedgerModel::Change& change) const {
-    const std::string& peer = call.executors.front();
-    return excuses_.ForMissingValue(peer, key, change, call.period()) ||
-           (!history_.is_strict && !needs_.MustHold(peer, key, change, call.period()));
-  }
-
-  // If its peer could not get a key's newest value, a private range has a previous one, as Fabric's has. It omits the
-  // key only if the peer may lack those too.
   bool Matches(const ClientCall& call, std::uint64_t height) const {
-    if (call.method == Method::kHeight) return call.height == height;
-    std::string result = call.result;
-    const auto sees = [&](const std::string& key, const LedgerModel::Change& change) {
-      const std::string row = RowText(key, change.value);
-      if (!call.operation.is_range() || !IsPrivateKey(key) || !MayLack(call, key, change)) return true;
-      bool has_previous = false;
-      for (const LedgerModel::Change* previous : model_.PreviousValues(key, change, height)) {
-        const std::string outdated = RowText(key, previous->value);
-        if (result.contains(outdated)) result.replace(result.find(outdated), outdated.size(), row);
-        const bool is_removed = model_.IsRemoved(key, *previous, model_.HeightAt(call.ended));
-        has_previous = has_previous || (!is_removed && !MayLack(call, key, *previous));
-      }
-      return has_previous || result.contains(row);
-    };
-    const std::string expected = model_.Execute(call.operation, height, sees);
-    return result == expected;
+    return call.method == Method::kHeight ? call.height == height
+                                          : call.result == model_.Execute(call.operation, height);
   }
 
   // The first endorser executes before the others, and a repeated proposal after the abandoned one.

@@ -86,20 +86,6 @@ bool LedgerModel::IsRemoved(const std::string& key, const Change& change, std::u
   });
 }
 
-std::vector<const LedgerModel::Change*> LedgerModel::PreviousValues(const std::string& key, const Change& change,
-                                                                    std::uint64_t height) const {
-  std::vector<const Change*> previous;
-  for (const Change& earlier : ChangesOf(key)) {
-    if (earlier.origin == change.origin) break;
-    if (earlier.value.empty()) {
-      previous.clear();
-    } else if (history_.block_to_live == 0 || earlier.version.block + history_.block_to_live + 1 >= height) {
-      previous.push_back(&earlier);
-    }
-  }
-  return previous;
-}
-
 bool LedgerModel::RemovesPrivateData(std::uint64_t first, std::uint64_t end) const {
   const auto is_between = [&](std::uint64_t block) { return block >= first && block < end; };
   return std::ranges::any_of(transactions_, [&](const Transaction& transaction) {

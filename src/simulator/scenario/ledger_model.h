@@ -47,8 +47,6 @@ class LedgerModel {
   bool IsRemoved(const std::string& key, const Change& change, std::uint64_t height) const;
   // Returns whether a block from `first` to below `end` purges a private key, or lets a private write expire.
   bool RemovesPrivateData(std::uint64_t first, std::uint64_t end) const;
-  // Returns the values that a key had before `change` and since its last removal, without those expired at `height`.
-  std::vector<const Change*> PreviousValues(const std::string& key, const Change& change, std::uint64_t height) const;
   // Returns the ClientCall::result of an operation after `height` blocks.
   std::string Execute(const Operation& operation, std::uint64_t height, const Filter& sees = {}) const;
   // Returns the number of blocks that existed at `time`.

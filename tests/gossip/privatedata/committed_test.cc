@@ -176,7 +176,7 @@ TEST_F(CommittedTest, AnExpiredSetIsNotServedThoughItsValueIsRenewed) {
     EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)).size(), served);
     EXPECT_EQ(TransferTo(*member_, 1).size(), served);
     const auto visible = ReadVisibleSets(reader, *meaning_->View(chain_.size()), 1, [](const auto&) { return true; });
-    EXPECT_EQ(visible.value().transactions.size(), served);
+    EXPECT_EQ(visible.value().size(), served);
   }
 }
 
@@ -200,7 +200,7 @@ TEST_F(CommittedTest, ApplicationsSeeWhatCollectionsLetThemRead) {
     const auto chain = meaning_->View(2);
     const auto sets = ReadVisibleSets(reader, *chain, block, [&](const std::string&) { return is_member; });
     std::set<std::uint64_t> transactions;
-    for (const auto& [index, set] : sets->transactions) transactions.insert(index);
+    for (const auto& [index, set] : *sets) transactions.insert(index);
     return transactions;
   };
   EXPECT_EQ(read(1, true), std::set<std::uint64_t>{1});

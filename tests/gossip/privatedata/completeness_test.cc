@@ -2,6 +2,7 @@
 #include "privatedata/reading/completeness.h"
 
 #include "base/damage_mark.h"
+#include "privatedata/reading/visible_sets.h"
 #include "privatedata/store/query_guard.h"
 #include "privatedata/store_world.h"
 
@@ -14,7 +15,6 @@ class CompletenessTest : public OpenStoreWorld {
 
   void NewProcess() {
     reader_ = CommittedReader(index_, "mychannel", std::make_shared<ReaderHeights>());
-    reader_.guard()->rule = IncompleteQueries::kRefuse;
     reader_.guard()->organization = testing::kOrg1;
   }
   // Returns "answers", or the block that the refusal names.
@@ -62,21 +62,85 @@ TEST_F(CompletenessTest, OnlyALiveKeyWithoutItsValueRefuses) {
   EXPECT_EQ(Verdict(), "answers");
 }
 
-TEST_F(CompletenessTest, InAnOutageOnlyTheBlocksOfWaitingListenersRefuse) {
-  Commit("given up", {{"a", "1"}});
-  Commit("awaited", {{"b", "1"}});
+TEST_F(CompletenessTest, ARefusalNamesTheTransactionAndTheRemediesUnlessEveryLossIsAccepted) {
+  Commit("lost", {{"a", "1"}});
   Settle();
-  reader_.guard()->rule = IncompleteQueries::kRefuseInOutage;
+  EXPECT_THAT(ErrorOf(CheckQueryMayAnswer(reader_, *chain_.View(2), name_)),
+              ::testing::ContainsRegex("transaction lost,.*start a peer.*write the key again.*accept-loss"));
+  EXPECT_EQ(FindIncomplete(reader_, *chain_.View(2), {{"other", "other"}, name_}).value(), std::set{name_});
+  reader_.guard()->accepts_every_loss = true;
   EXPECT_EQ(CountReads("answers"), 0);
-  reader_.guard()->first_wait = 2;
-  EXPECT_EQ(Verdict(), "block 2");
-  Receive(2, {{"b", "1"}});
+  EXPECT_TRUE(Loss().is_accepted);
+}
+
+TEST_F(CompletenessTest, ASetWithTheCommittedHashIsMissingIfItLacksAValueOfItsTransaction) {
+  for (const Writes& signed_set : {Writes{{"a", "1"}}, Writes{{"a", "1"}, {"b", "another value"}}}) {
+    const std::string id = std::to_string(chain_.height());
+    const Writes hashed{{"a", "1"}, {"b", id}};
+    std::string transaction = testing::PrivateTransaction(id, {{kCollection, hashed}});
+    const std::string hash = Hash(testing::WriteSet(hashed));
+    transaction.replace(transaction.find(hash), hash.size(), Hash(testing::WriteSet(signed_set)));
+    for (const auto& write : hashed) SetKey(write.key, write.value, chain_.height());
+    Push(id, signed_set);
+    chain_.AddUnsigned({transaction});
+    Settle();
+    EXPECT_EQ(Verdict(), "block " + id);
+    Receive(chain_.height() - 1, signed_set);
+    Settle();
+    EXPECT_EQ(Verdict(), "block " + id);
+  }
+}
+
+TEST_F(CompletenessTest, AListenerStopsAtAValidTransactionsSetUntilItArrivesExpiresOrIsAccepted) {
+  const auto passes = [&](std::uint64_t block) {
+    const auto run = ReadVisibleRun(reader_, *chain_.View(chain_.height()), block, block + 1, 1000,
+                                    [](const std::string&) { return true; });
+    EXPECT_TRUE(run || run.error().code == base::ErrorCode::kUnavailable);
+    return run.has_value();
+  };
+  Define(10);
+  for (const char* id : {"arrives", "accepted", "expires"}) Commit(id, {{"a", id}});
+  chain_.AddUnsigned({testing::PrivateTransaction("invalid", {{kCollection, {{"b", "1"}}}})}, {0});
+  PushAndCommit("held", {{"a", "last"}});
   Settle();
   EXPECT_EQ(Verdict(), "answers");
-  reader_.guard()->first_wait = 1;
-  EXPECT_EQ(Verdict(), "block 1");
-  reader_.guard()->rule = IncompleteQueries::kAnswer;
-  EXPECT_EQ(CountReads("answers"), 0);
+  EXPECT_TRUE(!passes(1) && !passes(2) && !passes(3) && passes(4) && passes(5));
+  EXPECT_EQ(CountUnacceptedSets(reader_, name_, 4).value().last_block, 3U);
+  Receive(1, {{"a", "arrives"}});
+  Settle();
+  EXPECT_TRUE(passes(1) && !passes(2));
+  Accept(3);
+  EXPECT_TRUE(passes(2) && !passes(3));
+  EXPECT_EQ(CountUnacceptedSets(reader_, name_, 4).value().count, 1U);
+  AddEmptyBlocks(9);
+  EXPECT_TRUE(passes(3));
+}
+
+TEST_F(CompletenessTest, AListenerStopsAtASetThatTheStoreHasYetToLookForButNotAtAForeignOne) {
+  Define(0, "Org2MSP");
+  Commit("before", {{"a", "1"}});
+  Settle();
+  const auto read = [&] {
+    return ReadVisibleRun(reader_, *chain_.View(chain_.height()), 0, 2, 1000, [](const std::string&) { return true; });
+  };
+  EXPECT_EQ(read().value().size(), 2U);
+  AddEmptyBlocks(1);
+  Define(0);
+  Edit([](CommittedStore& store) { store.SetProgress({.next = 3, .older = 0, .older_end = 3}); });
+  EXPECT_EQ(read().value().size(), 1U);
+}
+
+TEST_F(CompletenessTest, AnUpgradeWithdrawsOnlyWhatATakeOverByRelease07MayHaveAccepted) {
+  const auto accepted_after_upgrade = [&](std::uint64_t end, bool is_of_07) {
+    std::erase_if(index_.records, [](const auto& record) { return record.first.starts_with(Prefix(kGapKind)); });
+    Accept(end);
+    if (is_of_07) index_.records.at(Prefix(kGapKind) + 'a' + CollectionKey(name_)) = VersionKey(end, 0);
+    Edit([](CommittedStore& store) { EXPECT_TRUE(store.ForgetTakeOverAcceptances(5)); });
+    return reader_.ReadAcceptedEnd(name_).value();
+  };
+  EXPECT_EQ(accepted_after_upgrade(5, true), 0U);
+  EXPECT_EQ(accepted_after_upgrade(6, true), 6U);
+  EXPECT_EQ(accepted_after_upgrade(5, false), 5U);
 }
 
 TEST_F(CompletenessTest, AnAcceptedLossAnswersButStaysAGap) {
@@ -157,9 +221,6 @@ TEST_F(CompletenessTest, ARenewedKeyRefusesAlthoughAnEarlierReleaseLeftNoRecordO
   SetKey("a", "1", 5);  // A policy has renewed the key.
   std::erase_if(index_.records, [](const auto& record) { return record.first.starts_with(Prefix(kGapKind)); });
   ASSERT_EQ(Gaps().missing_sets, 0U);
-  reader_.guard()->rule = IncompleteQueries::kRefuseInOutage;
-  reader_.guard()->first_wait = 2;
-  EXPECT_EQ(Verdict(), "answers");
   NewProcess();
   EXPECT_EQ(Verdict(), "block 5");
   EXPECT_EQ(Loss().keys, 1U);
@@ -180,13 +241,13 @@ TEST_F(CompletenessTest, ALaterPolicyDoesNotEndTheAcceptanceOfAKey) {
   Settle();
   SetKey("a", "1", 3);  // A policy has given the key a later version.
   EXPECT_EQ(Verdict(), "block 3");
-  EXPECT_TRUE(Loss().refuses_queries && !Loss().is_accepted);
+  EXPECT_FALSE(Loss().is_accepted);
   Accept(2);
   for (const bool restarts : {false, true}) {
     if (restarts) NewProcess();
     EXPECT_EQ(Verdict(), "answers");
     const CollectionLoss loss = Loss();
-    EXPECT_EQ(std::tuple(loss.last_block, loss.is_accepted, loss.refuses_queries), std::tuple(3U, true, false));
+    EXPECT_EQ(std::tuple(loss.last_block, loss.is_accepted), std::tuple(3U, true));
   }
 }
 

@@ -155,28 +155,6 @@ std::vector<const Entry*> Model::Needed(std::size_t peer, const Set& set) const 
   return needed;
 }
 
-// Returns the values that a key has had since its last deletion and the snapshot, newest first, without expired ones.
-std::vector<const Entry*> Model::ValuesOf(char key, const Extent& ledger) const {
-  std::vector<const Entry*> values;
-  const std::vector<Block>& chain = chains_[ledger.network];
-  const std::uint64_t first = std::max<std::uint64_t>(ledger.first, 1);
-  if (chain[first - 1].state.contains(key)) values.push_back(chain[first - 1].state.at(key).value);
-  for (std::uint64_t block = first; block < ledger.height; ++block) {
-    for (const Transaction& transaction : chain[block].transactions) {
-      for (const Set* set : transaction.sets) {
-        const auto entry = std::ranges::find(set->entries, key, &Entry::key);
-        if (!transaction.is_valid || entry == set->entries.end() || (*entry)->action == Action::kSetPolicy) continue;
-        values.insert(values.begin(), *entry);
-        if ((*entry)->action != Action::kPut) values.clear();
-      }
-    }
-  }
-  std::erase_if(values, [&](const Entry* entry) {
-    return HasExpiredAt(*entry->set, std::max(entry->set->block, entry->renewed), ledger.height);
-  });
-  return values;
-}
-
 // ---- What the peers were given
 
 bool Model::IsUpToDate(std::size_t peer) const {
@@ -258,8 +236,8 @@ std::string Model::CheckAlways(std::size_t peer, const Observation& seen) const 
     return Broken("1, a chaincode reads a value that is not current", peer, {key});
   }
   for (const auto& [key, value] : seen.rows) {
-    if (std::ranges::count(ValuesOf(key, ledger), value, &Entry::value) > 0) continue;
-    return Broken("6, a range has a value that is gone or was never valid", peer, {key});
+    if (state.contains(key) && state.at(key).value->value == value) continue;
+    return Broken("6, a range has a value that is not current", peer, {key});
   }
   return CheckStrict(peer, seen.strict);
 }
@@ -269,13 +247,13 @@ std::string Model::CheckStrict(std::size_t peer, const StrictRanges& ranges) con
   const Block& last = chains_[ledger.network][ledger.height - 1];
   for (const auto& [collection, range] : ranges) {
     for (const auto& [key, value] : range.rows) {
-      if (std::ranges::count(ValuesOf(key, ledger), value, &Entry::value) > 0) continue;
-      return Broken("6, a range has a value that is gone or was never valid", peer, {key});
+      if (last.state.contains(key) && last.state.at(key).value->value == value) continue;
+      return Broken("6, a range has a value that is not current", peer, {key});
     }
+    const bool is_member = (last.members >> peer & 1) != 0;
     const Entry* lacking = nullptr;
     for (const auto& [name, key] : last.state) {
-      const bool is_needed = (last.members >> peer & 1) != 0 && key.version->block >= range.accepted_end;
-      if (is_needed && CollectionOf(name) == collection && !HasValue(range.rows, *key.value)) lacking = key.value;
+      if (CollectionOf(name) == collection && !(is_member && HasValue(range.rows, *key.value))) lacking = key.value;
     }
     if (range.is_refused && lacking == nullptr) return Broken("7, a complete collection is refused", peer, collection);
     if (!range.is_refused && lacking != nullptr) return Broken("7, a range hides a gap", peer, NameOf(*lacking));
@@ -283,14 +261,16 @@ std::string Model::CheckStrict(std::size_t peer, const StrictRanges& ranges) con
   return {};
 }
 
-// A former member cannot know what has become of a key.
-std::string Model::CheckRows(std::size_t peer, const Observation& seen) const {
-  const Extent& ledger = peers[peer].folder.ledger;
-  if ((chains_[ledger.network].back().members >> peer & 1) == 0) return {};
-  for (const char key : kKeys) {
-    for (const Entry* entry : ValuesOf(key, ledger)) {
-      if (HasValue(seen.rows, *entry)) break;
-      if (HasEntry(seen.to_peers, *entry)) return Broken("6, a range lacks the last held value", peer, NameOf(*entry));
+std::string Model::CheckListeners(std::size_t peer, const Observation& seen) const {
+  for (const std::uint64_t block : seen.given_blocks) {
+    for (const Transaction& transaction : chains_[peers[peer].folder.ledger.network][block].transactions) {
+      for (const Set* set : transaction.sets) {
+        if (!transaction.is_valid || !IsEntitled(peer, *set)) continue;
+        for (const Entry* entry : Needed(peer, *set)) {
+          if (entry->action != Action::kPut || HasEntry(seen.to_listeners, *entry)) continue;
+          return Broken("8, a listener passes a missing value", peer, NameOf(*entry));
+        }
+      }
     }
   }
   return {};
@@ -424,7 +404,7 @@ std::string Model::CheckSettled(const Observations& seen) {
       if (auto broken = CheckArrival(peer, set, seen); !broken.empty()) return broken;
     }
     if (auto broken = CheckArrivalWithPolicy(peer, seen); !broken.empty()) return broken;
-    if (auto broken = CheckRows(peer, seen[peer]); !broken.empty()) return broken;
+    if (auto broken = CheckListeners(peer, seen[peer]); !broken.empty()) return broken;
     if (auto broken = CheckMissing(peer, seen[peer]); !broken.empty()) return broken;
   }
   for (std::size_t peer = 0; peer < kPeers; ++peer) {

@@ -1,4 +1,4 @@
-// The specification of stored private data. From the chain, and from what each peer was given, it derives seven
+// The specification of stored private data. From the chain, and from what each peer was given, it derives eight
 // promises:
 //
 // 1. A value that the peer gives out is proved by this ledger's chain.
@@ -6,8 +6,9 @@
 // 3. An only copy survives everything but its purge, its expiry, and a command that says it deletes.
 // 4. What the peer has deleted leaves the disk.
 // 5. What the peer reports as missing is what is missing.
-// 6. A range has the last value that the peer holds of each key, unless that was deleted, purged or has expired.
-// 7. A member that refuses incomplete queries answers a range exactly if it has the value of every live key.
+// 6. A range has only current values. If every loss is accepted, it has all that the peer holds.
+// 7. A member answers a range exactly if it has the value of every live key, and another peer only if there is no key.
+// 8. A listener gets no block without a value of a valid transaction that the peer may still fetch.
 //
 // It uses no code of the peer.
 #pragma once
@@ -104,11 +105,10 @@ struct PeerModel {
   bool may_be_behind = false;  // The peer has not run since a power cut, so its store may lack the last blocks.
 };
 
-// What a range over one collection gives at a peer that refuses incomplete queries.
+// What a range over one collection gives to a client of a member.
 struct StrictRange {
   bool is_refused = false;
-  std::map<char, std::string> rows{};  // After a refusal, these are the rows that it would have given just before.
-  std::uint64_t accepted_end = 0;      // A take-over accepts the losses of the blocks below it.
+  std::map<char, std::string> rows{};  // After a refusal, these are the rows that it gives if every loss is accepted.
 };
 using StrictRanges = std::map<std::string, StrictRange>;
 
@@ -117,7 +117,8 @@ struct Observation {
   std::map<Place, std::string> to_peers;
   std::map<Place, std::string> to_listeners;
   std::map<char, std::string> reads;
-  std::map<char, std::string> rows;  // These come from range queries.
+  std::map<char, std::string> rows;      // Like `to_listeners`, these come from a peer that accepts every loss.
+  std::set<std::uint64_t> given_blocks;  // Listeners get these blocks although no loss is accepted.
   StrictRanges strict;
   std::set<Place> missing;
   std::uint64_t missing_count = 0;
@@ -155,8 +156,7 @@ class Model {
   bool IsEntitled(std::size_t peer, const Set& set) const;
   bool IsUpToDate(std::size_t peer) const;
   std::vector<const Entry*> Needed(std::size_t peer, const Set& set) const;
-  std::vector<const Entry*> ValuesOf(char key, const Extent& ledger) const;
-  std::string CheckRows(std::size_t peer, const Observation& seen) const;
+  std::string CheckListeners(std::size_t peer, const Observation& seen) const;
   std::string CheckProved(std::size_t peer, const Place& place, std::string rest) const;
   std::string CheckRemoved(std::size_t peer, const Entry& entry, const Observation& seen) const;
   std::string CheckKept(std::size_t peer, const Entry& entry, const Observation& seen) const;

@@ -117,30 +117,34 @@ inline void ObserveWire(channel::GossipService& asker, const comm::RemotePeer& p
   if (!wait([&] { return is_answered; })) seen.error = "a request for private data gets no answer";
 }
 
+// Returns the result of `read` at a peer that accepts every loss.
+auto AcceptingEveryLoss(const privatedata::PrivateData& data, const auto& read) {
+  data.reader().guard()->accepts_every_loss = true;
+  auto result = read();
+  data.reader().guard()->accepts_every_loss = false;
+  return result;
+}
+
+inline base::Result<void> ListRows(const privatedata::HeldState& state, const char* collection,
+                                   std::map<char, std::string>& rows) {
+  return state.ScanPrivate(testing::kChaincode, collection, "a", "", [&](base::ByteView key, base::ByteView value) {
+    rows[key[0]] += value;
+    return true;
+  });
+}
+
 // Leaves out the collections whose ranges fail for another cause, such as a recovery.
 inline StrictRanges ObserveStrictRanges(const privatedata::PrivateData& data, const follower::JudgedBlocks& blocks) {
   if (data.gathered_to() < blocks.height()) return {};  // The endorser lets no query begin yet.
   const privatedata::HeldState state(blocks, data.reader());
-  const auto list = [&](const char* collection, privatedata::IncompleteQueries rule,
-                        std::map<char, std::string>& rows) {
-    const auto before = std::exchange(data.reader().guard()->rule, rule);
-    auto scanned =
-        state.ScanPrivate(testing::kChaincode, collection, "a", "", [&](base::ByteView key, base::ByteView value) {
-          rows[key[0]] += value;
-          return true;
-        });
-    data.reader().guard()->rule = before;
-    return scanned;
-  };
   StrictRanges ranges;
   for (const char* collection : {"brief", "plain"}) {
-    std::map<char, std::string> lax;
-    StrictRange range{.accepted_end = data.reader().ReadAcceptedEnd({testing::kChaincode, collection}).value_or(0)};
-    if (!list(collection, privatedata::IncompleteQueries::kAnswer, lax)) continue;
-    const auto listed = list(collection, privatedata::IncompleteQueries::kRefuse, range.rows);
-    range.is_refused = !listed;
-    if (range.is_refused) range.rows = std::move(lax);
-    if (listed || listed.error().message.contains("could lack rows")) ranges[collection] = std::move(range);
+    std::map<char, std::string> held;
+    if (!AcceptingEveryLoss(data, [&] { return ListRows(state, collection, held); })) continue;
+    StrictRange& range = ranges[collection];
+    range.is_refused = !state.CheckPrivateQuery(testing::kChaincode, collection, Organizations()[0]) ||
+                       !ListRows(state, collection, range.rows);
+    if (range.is_refused) range.rows = std::move(held);
   }
   return ranges;
 }
@@ -163,16 +167,17 @@ inline void ObserveReads(const privatedata::PrivateData& data, const follower::J
       seen.reads[key] = (*read)->value;
   }
   for (const char* collection : {"brief", "plain"}) {
-    succeeds(state.ScanPrivate(testing::kChaincode, collection, "a", "", [&](base::ByteView key, base::ByteView value) {
-      seen.rows[key[0]] += value;
-      return true;
-    }));
+    succeeds(AcceptingEveryLoss(data, [&] { return ListRows(state, collection, seen.rows); }));
   }
   seen.strict = ObserveStrictRanges(data, blocks);
   for (std::uint64_t block = state.first_block(); block < state.height(); ++block) {
-    const auto visible = ReadVisibleSets(data.reader(), state, block, [](const std::string&) { return true; });
+    const auto read = [&] {
+      return ReadVisibleSets(data.reader(), state, block, [](const std::string&) { return true; });
+    };
+    if (read()) seen.given_blocks.insert(block);
+    const auto visible = AcceptingEveryLoss(data, read);
     if (!succeeds(visible)) continue;
-    for (const auto& [index, bytes] : visible->transactions) {
+    for (const auto& [index, bytes] : *visible) {
       ::rwset::TxPvtReadWriteSet sets;
       sets.ParseFromString(bytes);
       for (const auto& set : sets.ns_pvt_rwset(0).collection_pvt_rwset()) {

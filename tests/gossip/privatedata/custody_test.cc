@@ -410,7 +410,7 @@ TEST(CustodyTest, AValueWithALaterPolicyArrivesAfterASnapshot) {
   }
 }
 
-TEST(CustodyTest, RangesHavePreviousValues) {
+TEST(CustodyTest, RangesHaveNoPreviousValues) {
   for (const char* sequence : {
            "write 0 +a+b+c+x; invalid 0 +a+d; lose 0 +a-b!c+d+x; lose 0 +a+b+c; check; blocks 0 2",
            "write 0 +a+b; write 0 ~a-b; snapshot 0; join-snapshot 0; lose 0 +a+b",
@@ -437,6 +437,9 @@ TEST(CustodyTest, StrictRangesHideNoGap) {
            "write 0 +a; lose 0 +b; invalid 0 +b; write 0 +b; lose 0 +c; write 0 -c; lose 0 +d; lose 0 !d",
            // A new member has earlier verdicts, and the only holder is cut off.
            "members 0; write 0 +a; cut 0; members 1 1; heal 0",
+           // A take-over accepts nothing, and a former member has only some of the rows.
+           "lose 0 +a; take-over 0",
+           "write 0 +a; members 0; write 0 +b",
            // A policy lets a key outlive its missing set.
            "lose 0 +x; blocks 0 1; write 0 ~x; blocks 0 2; blocks 0 2",
        }) {

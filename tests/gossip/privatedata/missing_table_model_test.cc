@@ -128,7 +128,6 @@ class PlayedMissingSets {
       asked_.clear();
     }
     StoreOutcome outcome;
-    outcome.listener_wait = listener_wait_;
     for (const auto& [place, stored] : disk_) {
       MissingRecord& record = outcome.listed_missing.emplace_back(place, MissingRecord()).second;
       record.is_awaited = stored.is_awaited;
@@ -154,7 +153,6 @@ class PlayedMissingSets {
     EXPECT_TRUE(!table_->has_waits() || actions.deadline <= now_ + kThreshold);
     EXPECT_TRUE(actions.outage == kNoOutage || actions.deadline != MissingTable::kNever) << "the outage never ends";
     deadline_ = actions.deadline;
-    listener_wait_ = actions.listener_wait.value_or(listener_wait_);
     for (const MissingSet& set : actions.ask) {
       EXPECT_TRUE(set.hash == "hash" && !set.organizations.empty() && disk_.contains(set.place));
       asked_.insert(set.place);
@@ -196,7 +194,7 @@ class PlayedMissingSets {
       const MissingTable::Record* const record = table_->Find(place);
       if (record == nullptr) continue;
       EXPECT_TRUE(record->request != Request::kAsked || asked_.contains(place)) << "no answer will come";
-      EXPECT_TRUE(record->request != Request::kIdle || record->wait == Wait::kLateListeners);
+      EXPECT_TRUE(record->request != Request::kIdle);
       EXPECT_TRUE(record->request != Request::kResting || deadline_ <= now_ + 1s);
       asked[table_->IsUrgent(place)] += record->request == Request::kAsked ? 1 : 0;
       due[table_->IsUrgent(place)] += record->request == Request::kDue ? 1 : 0;
@@ -215,7 +213,6 @@ class PlayedMissingSets {
   base::SteadyTime now_ = base::SteadyTime() + 1h;
   base::SteadyTime deadline_ = MissingTable::kNever;
   std::uint64_t next_block_ = 1;
-  std::uint64_t listener_wait_ = kNoOutage;
   std::map<SetPlace, MissingSet> all_;
   std::map<SetPlace, Stored> disk_;
   std::map<std::uint64_t, base::SteadyTime> began_;  // No timeout of the block has begun or restarted later.

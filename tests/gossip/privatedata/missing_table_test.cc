@@ -27,8 +27,6 @@ class FetchWaitsTest : public ::testing::Test {
     const MissingTable::Actions actions = table_->Take();
     EXPECT_EQ(MissingTableCheck::Of(*table_), "");
     outage_ = actions.outage;
-    first_wait_ = actions.first_wait;
-    if (actions.listener_wait) listener_wait_ = actions.listener_wait;
     overdue_ += actions.overdue.size();
     for (const MissingSet& set : actions.ask) asked_ += std::to_string(set.place.block);
     timer_.Reset();
@@ -73,7 +71,7 @@ class FetchWaitsTest : public ::testing::Test {
     return Act();
   }
   bool IsWanted(const SetPlace& place) const {
-    return table_->Find(place) != nullptr && table_->Find(place)->wait <= MissingTable::Wait::kLateListeners;
+    return table_->Find(place) != nullptr && table_->Find(place)->wait <= MissingTable::Wait::kNobody;
   }
   static SetPlace At(std::uint64_t block, std::uint64_t transaction = 0) { return {block, transaction, "cc", "c"}; }
   static MissingSet Set(const SetPlace& place, std::uint64_t block_to_live = 0, bool is_valid = true) {
@@ -120,8 +118,6 @@ class FetchWaitsTest : public ::testing::Test {
   simulation::Host& host_ = world_.AddHost("peer");
   std::optional<MissingTable> table_;
   std::uint64_t outage_ = kNoOutage;
-  std::uint64_t first_wait_ = kNoOutage;
-  std::optional<std::uint64_t> listener_wait_;
   base::Handle timer_;
   std::string asked_;  // This has the block of each set that was asked for.
   std::size_t overdue_ = 0;
@@ -241,53 +237,21 @@ TEST_F(FetchWaitsTest, ASetThatBlocksDoNotWaitForLeavesNoGap) {
   EXPECT_EQ(ShownHeights(), "123456789");
 }
 
-TEST_F(FetchWaitsTest, ListenersGiveUpOneBlockPerThresholdAndCountRemovedOnes) {
+TEST_F(FetchWaitsTest, ListenersWaitNoLongerThanOtherApplications) {
   Miss({Set(At(1)), Set(At(2)), Set(At(3)), Set(At(4))});
-  EXPECT_FALSE(listener_wait_);
-  EXPECT_EQ(WaitsAfter(21s), "-LLL");
-  EXPECT_EQ(listener_wait_, 2U);
-  EXPECT_TRUE(IsWanted(At(2)) && table_->has_waits());
-  Remove({At(2), 9});
-  EXPECT_EQ(WaitsAfter(20s), "--LL");
-  EXPECT_EQ(outage_, 2U);
-  EXPECT_EQ(WaitsAfter(20s), "---L");
-  EXPECT_EQ(WaitsAfter(20s), "----");
-  EXPECT_EQ(timeouts_, 4);
-  EXPECT_EQ(listener_wait_, kNoOutage);
+  EXPECT_EQ(WaitsAfter(19s), "AAAA");
+  EXPECT_EQ(WaitsAfter(2s), "----");
+  EXPECT_FALSE(table_->has_waits());
 }
 
-TEST_F(FetchWaitsTest, ARestartContinuesBothKindsOfWait) {
+TEST_F(FetchWaitsTest, ARestartContinuesOnlyTheWaitsThatHadNotEnded) {
   StoreOutcome outcome;
   for (std::uint64_t block = 1; block <= 4; ++block) {
     outcome.listed_missing.emplace_back(At(block), MissingRecord()).second.is_awaited = block == 4;
   }
-  outcome.listener_wait = 2;
   Update(outcome);
-  EXPECT_EQ(outage_, 2U);
-  EXPECT_EQ(listener_wait_, 2U);
-  EXPECT_EQ(WaitsAfter(19s), "-LLA");
-  Found(At(4));
-  EXPECT_EQ(WaitsAfter(2s), "--L-");
-}
-
-TEST_F(FetchWaitsTest, AfterARestartListenersStillWaitForAnUnreachableMember) {
-  StoreOutcome outcome;
-  for (std::uint64_t block = 1; block <= 2; ++block) {
-    outcome.listed_missing.emplace_back(At(block), MissingRecord()).second.is_awaited = true;
-  }
-  Update(outcome);
-  table_->Read({Set(At(1)), Set(At(2))}, Now());
-  Act();
-  EXPECT_EQ(WaitsAfter(21s), "-L--");
-}
-
-TEST_F(FetchWaitsTest, TheFirstWaitBeginsAndEndsWithThatOfTheListeners) {
-  Miss({Set(At(1)), Set(At(2))});
-  EXPECT_EQ(first_wait_, 1U);
-  EXPECT_EQ(WaitsAfter(21s), "-L--");
-  EXPECT_EQ(first_wait_, 2U);
-  EXPECT_EQ(WaitsAfter(20s), "----");
-  EXPECT_EQ(first_wait_, kNoOutage);
+  EXPECT_EQ(WaitsAfter(19s), "---A");
+  EXPECT_EQ(WaitsAfter(2s), "----");
 }
 
 TEST_F(FetchWaitsTest, AnOutageBeginsWithALongWaitAndOutlastsIt) {

@@ -91,7 +91,7 @@ TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
   };
   ASSERT_EQ(Request({DigestOf("")}), "1");
   ASSERT_EQ(Carried(), 1U);
-  ASSERT_EQ(deliver().value().transactions.size(), 1U);
+  ASSERT_EQ(deliver().value().size(), 1U);
   chain_.ForgetTransaction("committed");
   index_.left = 0;  // The first job fails, so the store stays unconfirmed until it is repeated.
   Open({}, {.reconciles = false});
@@ -100,7 +100,7 @@ TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
   Pass(2s);
   EXPECT_EQ(Request({DigestOf("")}), "");
   EXPECT_EQ(Carried(), 0U);
-  EXPECT_TRUE(deliver().value().transactions.empty());
+  EXPECT_TRUE(deliver().value().empty());
 }
 
 TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {

@@ -402,23 +402,6 @@ TEST(SetCollectorTest, EachReconciliationReportsOnlyItsOwnBlocks) {
   }
 }
 
-TEST(SetCollectorTest, TheBlockOfLateListenersIsShownAndStored) {
-  for (const bool stops : {false, true}) {
-    CollectorWorld world({.pull_time = 5s});
-    world.meaning.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1, "Org3MSP"}, testing::kCollection));
-    world.giver(0).play = PlayedGiver::Refuse;
-    for (const char* id : {"1", "2"}) world.AddBlock(id);
-    const auto& gauge = world.Metrics().GetGauge("grapevine_private_listener_wait_block", "", {{"channel", kChannel}});
-    world.Run(6s);
-    EXPECT_EQ(gauge.value(), 2);
-    EXPECT_EQ(CommittedStore(*world.private_data, kChannel).ReadListenerWait().value(), 2U);
-    EXPECT_TRUE(world.data->reader().PinnedAt(3).IsInOutage(2));
-    stops ? world.data.reset() : world.Run(5s);
-    EXPECT_EQ(gauge.value(), 0);
-    EXPECT_EQ(CommittedStore(*world.private_data, kChannel).ReadListenerWait().value(), stops ? 2U : kNoOutage);
-  }
-}
-
 TEST(SetCollectorTest, SaysNothingOfWhatComesInTime) {
   CollectorWorld world({.pull_time = 7s});
   world.AddBlock("tx");

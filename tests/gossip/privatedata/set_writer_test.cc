@@ -71,7 +71,6 @@ TEST_F(SetWriterJobsTest, TheEndOfAWaitIsStoredWithoutANewBlockOnceThereIsAState
   EXPECT_EQ(jobs_, 1);
   EXPECT_FALSE(reader_.FindMissing(At(1)).value().value().is_awaited);
   has_state_ = false;
-  writer_->SetListenerWait(2);
   writer_->EndWaits({At(2)});
   Pass();
   EXPECT_EQ(writer_->gathered_to(), 3U);
@@ -83,7 +82,6 @@ TEST_F(SetWriterJobsTest, TheEndOfAWaitIsStoredWithoutANewBlockOnceThereIsAState
   Pass();
   EXPECT_EQ(writer_->gathered_to(), 4U);
   EXPECT_FALSE(reader_.FindMissing(At(2)).value().value().is_awaited);
-  EXPECT_EQ(CommittedStore(index_, "mychannel").ReadListenerWait().value(), 2U);
 }
 
 TEST_F(SetWriterJobsTest, AFailedJobIsReportedAndRepeated) {

@@ -76,7 +76,7 @@ class StoreReadsTest : public OpenStoreWorld {
         ReadVisibleSets(reader_.PinnedAt(chain.height()), chain, block, [](const std::string&) { return true; });
     if (!sets) return std::unexpected(sets.error());
     std::string text;
-    for (const auto& [index, bytes] : sets->transactions) {
+    for (const auto& [index, bytes] : *sets) {
       ::rwset::TxPvtReadWriteSet transaction;
       transaction.ParseFromString(bytes);
       for (const auto& part : transaction.ns_pvt_rwset()) {
@@ -218,15 +218,6 @@ TEST_F(StoreReadsTest, AListenerGetsTheDefinedCollectionsByChaincode) {
   Plant({1, 0, "supplychain", "_implicit_org_Org1MSP"}, {{"c", "1"}});
   Plant({1, 0, kChaincode, "undefined"}, {{"d", "1"}});
   ExpectNoOtherAnswer("marbles: b1 a1 supplychain: c1 ", [&] { return Events(1); });
-  Edit([](CommittedStore& store) {
-    for (std::uint64_t i = 1; i <= 102; ++i) {
-      EXPECT_TRUE(
-          store.Miss({i <= 101 ? 1U : 0U, i, "cc", "c"}, {"", "", {}, {}, base::WallTime(std::chrono::seconds(i))}));
-    }
-  });
-  const auto sets = ReadVisibleSets(reader_, *chain_.View(2), 1, [](const std::string&) { return false; });
-  EXPECT_TRUE(sets.value().missing_since == base::WallTime(101s));
-  EXPECT_EQ(reader_.ListMissing(std::nullopt, 3).value().size(), 3U);
 }
 
 TEST_F(StoreReadsTest, OnlyAnOutageGivesListenersExpiredValuesAndNeverPurgedOnes) {
@@ -477,23 +468,17 @@ TEST_F(StoreReadsTest, PruningKeepsOnlyTheEntriesThatAStateMayNeed) {
   EXPECT_EQ(Rows().value(), "a1 b2 c2 d3 ");
 }
 
-TEST_F(StoreReadsTest, OutdatedRowsAreReportedOnceOrRefusedAndAFormerMemberHasNone) {
+TEST_F(StoreReadsTest, AKeyWhoseLossIsAcceptedIsOmittedAndNeverOutdated) {
+  reader_.guard()->organization = testing::kOrg1;
   PushAndCommit("held", {{"a", "1"}, {"b", "1"}, {"c", "1"}});
-  Commit("missing", {{"a", "2"}, {"b", "2"}, {"c", "2"}});
-  Define(0, testing::kOrg2);
-  Commit("foreign", {{"c", "3"}});
+  Commit("missing", {{"a", "2"}, {"b", "2"}});
   Settle();
-  std::vector<SetPlace> reports;
-  heights_->SetOutdatedRows({.report = [&](SetPlace place) { reports.push_back(std::move(place)); }});
-  EXPECT_EQ(Rows().value(), "a1 b1 ");
-  EXPECT_TRUE(reports == std::vector{At(2)});
-  heights_->SetOutdatedRows({.are_refused = true});
   EXPECT_THAT(ErrorOf(Rows()), HasSubstr("from block 2"));
+  work_.accepted[name_] = 3;
+  Settle();
+  EXPECT_EQ(Rows().value(), "c1 ");
 
-  const follower::JudgedBlocks blocks(ledger_->reader(), verdicts_, 4);
-  query::Effort effort;
-  EXPECT_TRUE(PreviousValues(reader_, blocks, {"_lifecycle", "c"}).FindRow("a", {2, 0}, {nullptr, name_, 0}, effort));
-  const HeldState without_store(blocks);
+  const HeldState without_store(follower::JudgedBlocks(ledger_->reader(), verdicts_, 4));
   EXPECT_FALSE(without_store.ReadPrivate(kChaincode, kCollection, "a").value() ||
                without_store.OpenPrivate(kChaincode, kCollection, {}).value());
   EXPECT_TRUE(without_store.ScanPrivate(kChaincode, kCollection, "", "", nullptr));

@@ -66,14 +66,12 @@ TEST_F(StoreRulesTest, OnlyAValidSetThatThePeerHasNotCommittedBeforeIsAwaited) {
     EXPECT_EQ(set.is_valid, set.tx_id != "invalid");
     EXPECT_EQ(IsAwaited(set.place), set.place == At(2) || set.place == At(3, 1)) << set.tx_id;
   }
-  EXPECT_EQ(outcome_.listener_wait, kNoOutage);
 
   work_.overdue = {At(2), At(9)};
-  work_.listener_wait = 2;
   SettleDespiteEachFault();
   work_ = {};
   Restart();
-  EXPECT_EQ(Job().listener_wait, 2U);
+  EXPECT_EQ(Job().listed_missing.size(), 1U);
   EXPECT_TRUE(!IsAwaited(At(2)) && IsAwaited(At(3, 1)));
   EXPECT_EQ(Records(kMissingKind), 4U);
 }
@@ -283,7 +281,6 @@ TEST_F(StoreRulesTest, ASnapshotNamesOnlyTheLiveSetsOfTheOrganisation) {
   Settle();
   EXPECT_EQ(Held(At(1)), "a1 ");
   EXPECT_EQ(Records(kProofKind), 0U);
-  EXPECT_EQ(Records(kSnapshotKeyKind), 3U);
 }
 
 TEST_F(StoreRulesTest, PurgesAndExpiryReachSetsFromBeforeTheSnapshot) {

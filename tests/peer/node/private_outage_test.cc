@@ -21,6 +21,15 @@ struct OutageNode : PrivateDataNode {
     return pushes;
   }
   Call Listen(std::uint64_t block) { return Deliver(services::kPrivateBlocks, block, own.users[1], /*count=*/2); }
+  static bool IsUnavailable(const std::string& response) {
+    return response == wire::FieldWriter().Integer(1, ::common::SERVICE_UNAVAILABLE).Take();
+  }
+  void AcceptLoss() {
+    bool is_accepted = false;
+    channel().private_data()->AcceptLoss({testing::kChaincode, collection}, height(),
+                                         [&](const base::Result<void>& done) { is_accepted = done.has_value(); });
+    ASSERT_TRUE(RunUntil([&] { return is_accepted; }));
+  }
   std::uint64_t Metric(const std::string& name) {
     return static_cast<std::uint64_t>(host.metrics().Snapshot().at(name + "{channel=\"" + kChannel + "\"}"));
   }
@@ -99,98 +108,56 @@ TEST(PrivateOutage, ALifetimeWithinTheMarginDelaysItsBlockBriefly) {
   EXPECT_FALSE(listener().messages.empty());
 }
 
-TEST(PrivateOutage, OutdatedRowsAreCountedOrRefused) {
-  for (const bool refuses : {false, true}) {
-    OutageNode node(testing::kCollection, {.refuses_outdated_rows = refuses});
-    node.Write({{"a", "0"}, {"b", "0"}, {"zz", "0"}});
-    node.Order({{"new", "1"}, {"zz", "1"}});
-    node.RunFor(61s);
-    EXPECT_EQ(node.Ask({"range"}), "2 rows") << "the range ends before zz";
-    const auto pushes = node.Rewrite(2);
-    node.RunFor(61s);
-    EXPECT_EQ(node.Ask({"range"}), refuses ? "refused" : "2 rows");
-    node.Push(pushes.back());
-    EXPECT_EQ(node.Ask({"range"}), "2 rows");
-    EXPECT_EQ(node.Metric("grapevine_private_outdated_queries"), refuses ? 0U : 1U);
-  }
-}
-
-TEST(PrivateOutage, AnIncompleteCollectionIsRefusedForAsLongAsItsRuleSays) {
-  using enum privatedata::IncompleteQueries;
-  for (const auto rule : {kAnswer, kRefuseInOutage, kRefuse}) {
-    OutageNode node(testing::kCollection, {.incomplete_queries = rule});
-    node.Write({{"a", "0"}});
-    node.Order({{"b", "1"}});
-    node.Order({{"c", "1"}});
-    node.RunFor(2s);
-    EXPECT_EQ(node.Ask({"range"}), "1 rows") << "the state before the missing data is complete";
-    node.RunFor(61s);
-    EXPECT_EQ(node.Ask({"range"}), rule == kAnswer ? "1 rows" : "refused");
-    EXPECT_EQ(node.Ask({"read:a", "in:brief", "range"}), "0, 0 rows");
-    node.Rejoin();
-    node.RunFor(2s);
-    EXPECT_EQ(node.Ask({"range"}), rule == kAnswer ? "1 rows" : "refused");
-    node.RunFor(61s);
-    EXPECT_EQ(node.Ask({"range"}), rule == kRefuse ? "refused" : "1 rows");
-    bool is_accepted = false;
-    node.channel().private_data()->AcceptLoss({testing::kChaincode, testing::kCollection}, node.height(),
-                                              [&](const base::Result<void>& done) { is_accepted = done.has_value(); });
-    ASSERT_TRUE(node.RunUntil([&] { return is_accepted; }));
-    EXPECT_EQ(node.Ask({"range"}), "1 rows");
-  }
-}
-
-TEST(PrivateOutage, AListFailsWhileFabricWouldStillHaveAnExpiredRow) {
-  OutageNode node("brief");
-  node.Write({{"a", "expires"}, {"b", "0"}});
-  node.Rewrite(6);
-  node.RunFor(100s);
-  ASSERT_FALSE(node.channel().is_held_for_private_data());
-  EXPECT_FALSE(node.IsStored("expires"));
+TEST(PrivateOutage, AnIncompleteCollectionIsRefusedAndNamedUntilItsLossIsAccepted) {
+  OutageNode node(testing::kCollection);
+  node.Write({{"a", "0"}, {"b", "0"}});
+  node.Order({{"b", "1"}});
+  node.RunFor(30s);
+  EXPECT_EQ(node.Ask({"range"}), "2 rows") << "the state before the missing data is complete";
+  EXPECT_EQ(node.channel().status().private_data_trouble, "");
+  node.RunFor(31s);
   EXPECT_EQ(node.Ask({"range"}), "refused");
-  node.RunFor(300s);
-  EXPECT_EQ(node.Ask({"range"}), "0 rows");
+  EXPECT_EQ(node.Ask({"read:a", "in:brief", "range"}), "0, 0 rows");
+  node.Rejoin();
+  node.RunFor(600s);
+  EXPECT_EQ(node.Ask({"range"}), "refused");
+  EXPECT_TRUE(node.channel().status().private_data_trouble.contains(testing::kCollection));
+  node.AcceptLoss();
+  EXPECT_EQ(node.Ask({"range"}), "1 rows");
+  node.RunFor(2 * IncompleteCollections::kCheckInterval);
+  EXPECT_EQ(node.channel().status().private_data_trouble, "");
 }
 
-TEST(PrivateOutage, ARenewedValueIsThePreviousOneUntilItExpires) {
-  OutageNode node("brief", {.pull_time = 0s});
-  node.Write({{"a", "0"}});
-  node.AddBlocks(2);
-  node.Write({}, {"a"});
-  node.AddBlocks(1);
-  node.Order({{"a", "1"}});
-  node.RunFor(6s);
-  EXPECT_EQ(node.Ask({"range", "read:a"}), "1 rows, error");
-  node.AddBlocks(2);
-  EXPECT_EQ(node.Ask({"range", "read:a"}), "0 rows, error");
+TEST(PrivateOutage, APeerThatAcceptsEveryLossOmitsTheKeyAndPassesTheBlock) {
+  OutageNode node(testing::kCollection, {.accepts_every_loss = true});
+  node.Write({{"a", "0"}, {"b", "0"}});
+  node.Order({{"b", "1"}});
+  const auto listener = node.Listen(node.height() - 1);
+  node.RunFor(80s);
+  EXPECT_EQ(node.Ask({"range"}), "1 rows");
+  EXPECT_FALSE(OutageNode::IsUnavailable(listener().messages.at(0)));
+  EXPECT_EQ(node.channel().status().private_data_trouble, "");
 }
 
-TEST(PrivateOutage, OnlyListenersWaitForASecondTimeout) {
+TEST(PrivateOutage, AListenersStreamEndsBeforeABlockThatLacksItsSet) {
   OutageNode node(testing::kCollection);
   const auto pushes = node.Rewrite(2);
-  const auto listener = node.Listen(node.height() - 2);
-  node.RunFor(100s);
-  EXPECT_FALSE(node.channel().is_held_for_private_data());
-  EXPECT_EQ(listener().messages.size(), 1U);
-  node.Push(pushes.back());
-  EXPECT_TRUE(listener().messages.at(1).contains(pushes.back().rwset.ToString()));
-}
-
-TEST(PrivateOutage, TheWaitOfListenersOutlastsARestartAndCountsPurgedBlocks) {
-  OutageNode node(testing::kCollection);
-  node.Order({{"purged", "1"}});
-  const std::uint64_t block = node.height();
-  const auto late = node.Order({{"a", "late value"}});
-  node.Purge("purged");
-  node.RunFor(70s);
-  node.Rejoin();
-  const auto listener = node.Listen(block);
+  const std::uint64_t block = node.height() - 2;
+  const auto first = node.Listen(block);
   node.RunFor(50s);
-  EXPECT_FALSE(node.channel().is_held_for_private_data());
-  EXPECT_EQ(node.Metric("grapevine_private_listener_wait_block"), block);
-  node.Push(late);
-  EXPECT_TRUE(listener().messages.at(0).contains("late value"));
-  EXPECT_EQ(node.Metric("grapevine_private_listener_wait_block"), 0U);
+  EXPECT_TRUE(first().messages.empty());
+  node.RunFor(20s);
+  ASSERT_EQ(first().messages.size(), 1U);
+  EXPECT_TRUE(OutageNode::IsUnavailable(first().messages[0]));
+  node.Push(pushes.front());
+  const auto second = node.Listen(block);
+  node.RunFor(1s);
+  EXPECT_TRUE(second().messages.at(0).contains(pushes.front().rwset.ToString()));
+  EXPECT_TRUE(OutageNode::IsUnavailable(second().messages.at(1)));
+  node.AcceptLoss();
+  const auto third = node.Listen(block);
+  node.RunFor(1s);
+  EXPECT_FALSE(OutageNode::IsUnavailable(third().messages.at(1)));
 }
 
 TEST(PrivateOutage, AListenerGetsWhatExpiredWhileItWaitedButNothingPurged) {

@@ -194,7 +194,7 @@ class DamageWorld : public ::testing::Test {
       is_pending = is_pending || data.IsPending(block);
       if (data.gathered_to() < state.height() || data.IsPending(block)) continue;
       const auto sets = privatedata::ReadVisibleSets(data.reader(), state, block, [](const auto&) { return true; });
-      note(fmt::format("sets {}", block), sets, [](auto all) { return all.transactions[0] + all.transactions[1]; });
+      note(fmt::format("sets {}", block), sets, [](auto all) { return all[0] + all[1]; });
     }
     const auto value = [](const auto& found) { return found ? found->value : "none"; };
     for (std::size_t i = 0; i < ids_.size(); ++i) {
