@@ -132,16 +132,6 @@ tests:
         eval_time: 5m
         exp_samples: [{labels: '{alertname="GrapevineBlocksWaitForPrivateData", instance="bad"}', value: 1}]
 
-  - name: Outdated private answers now, and long ago
-    interval: 1m
-    input_series:
-      - {series: 'grapevine_private_outdated_queries{instance="bad", channel="a"}', values: 0x15 1x5}
-      - {series: 'grapevine_private_outdated_queries{instance="good", channel="a"}', values: 0 1x20}
-    promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples: [{labels: '{alertname="GrapevinePrivateAnswersOutdated", instance="bad"}', value: 1}]
-
   - name: A channel that does not serve for changing reasons, and one that has caught up
     interval: 1m
     input_series:

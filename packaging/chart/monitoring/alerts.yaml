@@ -102,19 +102,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks more private data of {{ $labels.channel }} than an hour ago."
       - alert: GrapevineBlocksWaitForPrivateData
-        # Applications do not see what was validated 15 seconds ago, or listeners still wait for an older block.
-        expr: grapevine_shown_height < grapevine_judged_height offset 15s and grapevine_shown_height < grapevine_judged_height or grapevine_private_listener_wait_block > 0
+        # Applications do not see what was validated 15 seconds ago.
+        expr: grapevine_shown_height < grapevine_judged_height offset 15s and grapevine_shown_height < grapevine_judged_height
         for: 15s
         labels: {severity: warning}
         annotations:
           summary: "The applications of {{ $labels.instance }} see the blocks of {{ $labels.channel }} late, because private data does not arrive."
           description: "`grapevine privatedata status` names the data, and `grapevine peers` the peers that are reachable."
-      - alert: GrapevinePrivateAnswersOutdated
-        expr: increase(grapevine_private_outdated_queries[10m]) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} has answered private queries of {{ $labels.channel }} with outdated values."
-          description: "`grapevine privatedata status` shows what is missing."
       - alert: GrapevineDiskFillsUp
         expr: grapevine_disk_free_bytes < 0.1 * grapevine_disk_size_bytes or predict_linear(grapevine_disk_free_bytes[6h], 86400) < 0 and grapevine_disk_free_bytes < 0.5 * grapevine_disk_size_bytes
         for: 15m

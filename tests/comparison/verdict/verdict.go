@@ -62,10 +62,6 @@ func Goals(rows []Row) []Goal {
 func wrongAnswers(rows []Row) (breaches []string) {
 	for _, row := range rows {
 		skipped := map[string]bool{}
-		if row.Fault.Kind == plan.LongPartition {
-			// Fabric lists previous values too, but only if one of the few blocks that it gives up on has a private transfer.
-			skipped[history.StalePrivateList], skipped[history.MixedPrivateList] = true, true
-		}
 		for _, mistake := range row.Sides[0].Mistakes {
 			hasKind := func(f history.Figures) bool {
 				return slices.ContainsFunc(f.Mistakes, func(other history.Mistake) bool { return other.Kind == mistake.Kind })

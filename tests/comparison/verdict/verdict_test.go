@@ -61,14 +61,10 @@ func TestFaultsAreSummedByKind(t *testing.T) {
 	}
 }
 
-func TestOnlyLongPartitionsExcusePreviousValues(t *testing.T) {
+func TestALongPartitionDoesNotExcusePreviousValues(t *testing.T) {
 	previous := sides{{Mistakes: []history.Mistake{{Kind: history.MixedPrivateList}}}, {}}
-	short := sides{{Mistakes: []history.Mistake{{Kind: "short private list"}}}, {}}
-	if missedGoals(row(plan.LongPartition, previous)) != nil {
-		t.Error("previous values are not excused")
-	}
-	if missedGoals(row(plan.Partition, previous)) == nil || missedGoals(row(plan.LongPartition, short)) == nil {
-		t.Error("too much is excused")
+	if missedGoals(row(plan.LongPartition, previous)) == nil {
+		t.Error("previous values are excused")
 	}
 }
 
