@@ -285,6 +285,28 @@ TEST_F(PreparationTest, UsesNoStateOrPositionOfACopyThatWasRemoved) {
   EXPECT_TRUE(NodeHolds(kImportedSets));
 }
 
+TEST_F(PreparationTest, NamesACollectionThatWillRefuseUntilTheFabricPeerHasItsData) {
+  const auto incomplete = [&] { return PrepareTakeOver(files_, options_, {}).value().at(0).needs.value().incomplete; };
+  const auto [key, value] = LastFabricSet();
+  Change("pvtdataStore", key, std::nullopt);
+  EXPECT_EQ(incomplete().size(), 1U);
+  Change("pvtdataStore", key, value);
+  EXPECT_TRUE(incomplete().empty());
+}
+
+TEST_F(PreparationTest, TheCheckNamesTheCollectionsOfTheFabricPeersMissingSets) {
+  config::Configuration configuration;
+  configuration.shared_folder = from_;
+  configuration.data_folder = OwnPartOf(from_);
+  const auto check = [&](const char* scratch) {
+    return CheckMissingPrivateData(files_, configuration, (world_.folder / scratch).string());
+  };
+  EXPECT_TRUE(check("first").empty());
+  using namespace std::string_literals;
+  Change("pvtdataStore", "mychannel\0\x04\x07\xfc"s + "cc\0own"s, "\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\1"s);
+  EXPECT_THAT(check("second").at(0).rule, HasSubstr("1 private write sets of collection 'own' of chaincode 'cc'"));
+}
+
 TEST_F(PreparationTest, ErasesRemovedPrivateDataFromTheDisk) {
   // No transaction has this set, so it is removed as a purged one is.
   const std::string secret = "Zq7Kw2Xv9Jm4Tb6Y";

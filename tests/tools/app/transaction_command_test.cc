@@ -155,7 +155,7 @@ TEST_F(TransactionCommandTest, ShowsALossAndAcceptsIt) {
   ASSERT_TRUE(world_.AdvanceUntil([&] { return data->gathered_to() == height_; }));
   const json loss = RunJson({"privatedata", "accept-loss", "-c", "mychannel", "s", "c"});
   ASSERT_EQ(loss["state"], "incomplete");
-  const std::string last = loss["lastBlock"].dump();
+  const std::string last = std::max(loss["lastBlock"], loss["lastSetBlock"]).dump();
   EXPECT_THAT(Run({"privatedata", "accept-loss", "-c", "mychannel", "s", "c"}).out, HasSubstr("--through " + last));
   EXPECT_THAT(Run({"privatedata", "accept-loss", "-c", "mychannel", "s", "c", "--through", "46"}).err,
               HasSubstr("below the shown height"));
