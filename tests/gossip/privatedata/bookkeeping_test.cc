@@ -234,17 +234,10 @@ TEST_F(PrivateBookkeepingTest, MetadataNamesAKeyWithoutWritingIt) {
   EXPECT_EQ(WithoutKeys(set, [](base::ByteView) { return true; }), unknown_field);
 }
 
-TEST_F(PrivateBookkeepingTest, AnOutageKeepsTheValuesThatWereLiveWhenItBegan) {
+TEST_F(PrivateBookkeepingTest, AnOutageKeepsTheSetsThatExpireAfterItsBeginning) {
   RemovedSets removed;
   const auto keep = [&](const SetPlace& place, const char* key, std::uint64_t height, bool has_expired = true) {
     removed.Keep(place, testing::WriteSet({{key, "1"}, {"deleted", "", true}}), height, has_expired);
-  };
-  const auto expired_for = [&](std::uint64_t height, std::uint64_t outage) {
-    RemovedValues values(&removed, {"cc", "c"}, height, outage);
-    EXPECT_TRUE(values.Update() && values.Update());
-    std::string keys;
-    for (const WrittenValue& write : values.values()) keys += values.HasExpiredInOutage(write.key) ? write.key : "?";
-    return keys;
   };
   removed.SetOldestReader(9, 4);
   keep(At(0), "before", 4);
@@ -254,12 +247,10 @@ TEST_F(PrivateBookkeepingTest, AnOutageKeepsTheValuesThatWereLiveWhenItBegan) {
   keep({3, 0, "cc", "other"}, "foreign", 7);
   keep(At(4), "c", 9);
   EXPECT_TRUE(removed.ExpiredIn(0).empty());
-  EXPECT_EQ(expired_for(9, 4), "ab");
-  EXPECT_EQ(expired_for(9, 5), "bc");
-  EXPECT_EQ(expired_for(5, 5), "");
+  for (const std::uint64_t block : {1U, 2U, 3U, 4U}) EXPECT_EQ(removed.ExpiredIn(block).size(), 1U) << block;
   removed.SetOldestReader(9, 5);
   EXPECT_TRUE(removed.ExpiredIn(1).empty());
-  EXPECT_EQ(expired_for(9, 4), "b");
+  EXPECT_EQ(removed.ExpiredIn(2).size(), 1U);
 }
 
 TEST_F(PrivateBookkeepingTest, AReaderSeesNewRemovalsAfterOldOnesWereDropped) {

@@ -136,6 +136,10 @@ TEST_P(TakenOverSetsTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
   const std::string trusted = follower::DescribeTrustedBlocks(ledger::ParseBlock(last).value());
   ASSERT_TRUE(blocks.WriteNote(follower::kTrustedBlocksNote, trusted));
   ASSERT_TRUE(GetParam() || blocks.WriteNote(follower::kContinuedBlocksNote, "3"));
+  base::IndexBatch accepted_by_07;
+  const std::string name = CollectionKey({testing::kChaincode, testing::kCollection});
+  accepted_by_07.Put(std::string(kChannel) + '\0' + kGapKind + 'a' + name, VersionKey(3, 0));
+  ASSERT_TRUE(node_->private_data().Write(accepted_by_07, true));
   node_->Crash(simulation::CrashKind::kProcess);
   judged_ = UINT64_MAX;
   ASSERT_TRUE(node_->Restart());
@@ -144,8 +148,8 @@ TEST_P(TakenOverSetsTest, WhatAFabricPeerHasCommittedWithoutIsNotAwaited) {
   EXPECT_EQ(data.health().missing(), 2U);
   EXPECT_FALSE(data.IsAwaited(2, 3));
   EXPECT_TRUE(data.IsAwaited(3, 4));
-  EXPECT_EQ(data.reader().ReadAcceptedEnd({testing::kChaincode, testing::kCollection}), 3U)
-      << "queries answer without the older set";
+  EXPECT_EQ(data.reader().ReadAcceptedEnd({testing::kChaincode, testing::kCollection}), 0U)
+      << "a take-over accepts no loss, and withdraws what 0.7 has accepted for it";
 }
 
 // Fabric's reconciler postpones a set only if the answer has no element for it.

@@ -310,7 +310,7 @@ TEST_F(LossTest, ARestartResumesTheWaitForASetBehindManyNewerOnes) {
   StoreWork work;
   work.chain = chain_.View(chain_.height());
   const StoreOutcome outcome = store_->Do(work);
-  ASSERT_EQ(outcome.listed_missing.size(), 10'001U);
+  ASSERT_EQ(outcome.listed_missing.size(), 1U);
   EXPECT_EQ(outcome.listed_missing.front().first.block, 101U);
   work.overdue = {{101, 0, "", ""}};
   ASSERT_TRUE(store_->Do(work).health);

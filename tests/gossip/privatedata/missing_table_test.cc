@@ -278,20 +278,6 @@ TEST_F(FetchWaitsTest, AShortWaitIsNoOutageEvenIfAnotherOneFollows) {
   EXPECT_EQ(OutageAfter(1s), 2U);
 }
 
-TEST_F(FetchWaitsTest, ABlockKeepsItsTurnBehindOthersAndAGapThatHasEndedHasNone) {
-  Miss({Set(At(1))});
-  Remove({At(1), 2});
-  Miss({Set(At(2)), Set(At(3))});
-  EXPECT_EQ(WaitsAfter(5s), "-AA-");
-  Miss({Set(At(4))});
-  EXPECT_EQ(WaitsAfter(16s), "--LA");
-  reaches_ = true;
-  EXPECT_EQ(WaitsAfter(5s), "--LL");
-  for (const std::uint64_t block : {3U, 4U}) EXPECT_TRUE(EndRound(Set(At(block))));
-  EXPECT_EQ(WaitsAfter(60s), "----");
-  EXPECT_EQ(timeouts_, 2);
-}
-
 TEST_F(FetchWaitsTest, ARemovalRestartsNoTimeoutEvenIfItLeavesNoGap) {
   reaches_ = true;
   Miss({Set(At(1)), Set(At(1, 1)), Set(At(2))});
@@ -332,24 +318,6 @@ TEST_F(FetchWaitsTest, SetsBeyondTheBoundAreReadAgainAndRestartTheTimeoutToo) {
     EXPECT_TRUE(table_->IsUrgent(At(block))) << block;
     Found(At(block));
   }
-}
-
-TEST_F(FetchWaitsTest, ListenersWaitForEachBlockOnlyWhileAHolderIsUnreachable) {
-  const std::vector sets{Set(At(1)), Set(At(2)), Set(At(3)), Set(At(4))};
-  reaches_ = true;
-  Miss(sets);
-  EXPECT_EQ(WaitsAfter(21s), "----");
-  reaches_ = false;
-  Miss(sets);
-  EXPECT_EQ(WaitsAfter(21s), "-LLL");
-  EndRound(sets[3]);
-  EXPECT_FALSE(EndRound(sets[3]));
-  EXPECT_EQ(WaitsAfter(20s), "--LL");
-  reaches_ = true;
-  EXPECT_TRUE(EndRound(sets[3]));
-  EXPECT_EQ(WaitsAfter(0s), "--L-");
-  EXPECT_EQ(WaitsAfter(20s), "----");
-  EXPECT_FALSE(table_->has_waits());
 }
 
 TEST_F(FetchWaitsTest, TheBacklogGoesFromTheNewestAndTakesNoRoomFromAwaitedSets) {

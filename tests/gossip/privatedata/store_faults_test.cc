@@ -300,6 +300,8 @@ TEST_F(StoreFaultsTest, ARecordThatDoesNotDecodeIsAnError) {
 TEST_F(StoreFaultsTest, AStoreThatStaysOpenRecoversFromEachFault) {
   PushAndCommit("held", {{"a", "1"}});
   Commit("missing", {{"b", "1"}});
+  CommittedStore begun(index_, "mychannel");  // Both blocks are new to it, so the missing set is awaited.
+  ASSERT_TRUE(begun.Load() && begun.WriteProgress({.next = 1, .first_block = 0}));
   work_.chain = std::make_unique<FaultyChain>(chain_, index_);
   ExpectEachFaultReported([&] {
     PrivateStore store(index_, ledger_->reader(), "mychannel", testing::kOrg1, limits_);
@@ -352,7 +354,7 @@ TEST_F(StoreFaultsTest, WhileAChaincodeScansACollection) {
   EXPECT_EQ(state.OpenPrivate(kChaincode, kCollection, {}).value(), nullptr);
   index_.records[std::string(base::kDamageMark)] = "repaired";
   EXPECT_THAT(ErrorOf(state.OpenPrivate(kChaincode, kCollection, {})), ::testing::HasSubstr("recovering"));
-  EXPECT_TRUE(state.OpenPrivate("_lifecycle", kCollection, {}));
+  EXPECT_FALSE(state.OpenPrivate("_lifecycle", kCollection, {}));
   index_.is_open = false;
   EXPECT_THAT(ErrorOf(state.OpenPrivate(kChaincode, kCollection, {})), ::testing::HasSubstr("being opened"));
   EXPECT_THAT(ErrorOf(state.ReadPrivate(kChaincode, kCollection, "a")), ::testing::HasSubstr("being opened"));

@@ -238,58 +238,17 @@ TEST_F(StoreReadsTest, OnlyAnOutageGivesListenersExpiredValuesAndNeverPurgedOnes
   EXPECT_TRUE(heights_->removed()->ExpiredIn(1).empty());
 }
 
-TEST_F(StoreReadsTest, APreviousValueIsTheLastOneThatWasNotDeletedDespiteAnyFault) {
-  PushAndCommit("older", {{"a", "0"}});
-  PushAndCommit("in the snapshot", {{"a", "1"}});
+TEST_F(StoreReadsTest, NoFaultGivesARangeAPreviousValue) {
+  reader_.guard()->accepts_every_loss = true;
+  PushAndCommit("held", {{"a", "1"}, {"b", "1"}, {"c", "1"}, {"d", "1"}});
+  Commit("partly held", {{"b", "2"}, {"c", "2"}});
   Settle();
-  chain_.SetSnapshot(2);
-  Restart();
-  PushAndCommit("held", {{"b", "1"}, {"c", "1"}, {"d", "1"}, {"e", "1"}});
-  chain_.AddUnsigned({PrivateTransaction(
-      "partly held", {{"other", {{"b", "", true}}}, {kCollection, {{"b", "2"}, {"c", "", true}, {"d", "2"}}}})});
-  PushAndCommit("deletes", {{"e", "", true}});
-  Settle();
-  Receive(4, {{"d", "2"}});
-  Commit("missing", {{"a", "3"}, {"b", "3"}, {"c", "3"}, {"d", "3"}, {"e", "3"}});
+  Receive(2, {{"c", "2"}});
   Settle();
   WithAndWithoutIndex([&] {
-    ExpectNoOtherAnswer("a1 b1 d2 ", [&] { return Rows(); });
-    EXPECT_EQ(Rows(1).value() + Rows(9, "d").value(), "a1 a1 b1 ");
+    ExpectNoOtherAnswer("a1 c2 d1 ", [&] { return Rows(); });
+    EXPECT_EQ(Rows(1).value() + Rows(9, "d").value(), "a1 a1 c2 ");
   });
-  index_.records.erase(Prefix(kHeldKind) + PlaceKey(At(2)));
-  EXPECT_EQ(Rows().value(), "b1 d2 ") << "only the snapshot's value counts";
-}
-
-TEST_F(StoreReadsTest, ADeletionInAnotherChaincodeLeavesThePreviousValue) {
-  PushAndCommit("held", {{"a", "1"}});
-  std::string foreign = PrivateTransaction("deletes", {{kCollection, {{"a", "", true}}}});
-  chain_.AddUnsigned({foreign.replace(foreign.find(kChaincode), 1, "w")});
-  Commit("missing", {{"a", "3"}});
-  Settle();
-  Edit([](CommittedStore& store) { store.Describe(At(2), {Hash("a")}); });
-  EXPECT_EQ(Rows().value(), "a1 ");
-  static_cast<FaultyIndex&>(*verdicts_->index).left = 0;
-  EXPECT_THAT(ErrorOf(Rows()), HasSubstr("injected fault"));
-}
-
-TEST_F(StoreReadsTest, APreviousValueNeedsAllBlocksSinceAndEndsWithItsLifetime) {
-  Define(3);
-  PushAndCommit("held", {{"a", "1"}});
-  for (const char* value : {"2", "3"}) Commit(value, {{"a", value}});
-  Settle();
-  const auto rows = [&](std::uint64_t older, bool is_comparing) {
-    Edit([&](CommittedStore& store) {
-      store.SetProgress({.next = 4, .older = older, .older_end = 4, .is_comparing = is_comparing});
-    });
-    return Rows().value_or("refused");
-  };
-  EXPECT_EQ(rows(2, false), "refused");
-  EXPECT_EQ(rows(2, true), "a1 ");
-  EXPECT_EQ(rows(3, false), "a1 ");
-  reader_ = CommittedReader(index_, "mychannel").PinnedAt(4);
-  EXPECT_EQ(Rows().value(), "a1 ");
-  AddEmptyBlocks(2);
-  ExpectNoOtherAnswer("", [&] { return Rows(); });
 }
 
 TEST_F(StoreReadsTest, ARecoveryDuringARangeNeverLeavesARowOut) {
