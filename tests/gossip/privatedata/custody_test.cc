@@ -185,7 +185,7 @@ class SimulatedPeers final : public Driver {
     peer.data = std::make_unique<privatedata::PrivateData>(
         peer.member.host().environment(),
         privatedata::PrivateDataParts{peer.member.gossip(), peer.crypto, *peer.ledger, peer.indexes.back(), {}, chain},
-        kChannel, privatedata::StoreConfig{.pull_time = 2s},
+        kChannel, privatedata::StoreConfig{.pull_time = 2s, .erase_expired_within = 1min},
         privatedata::PrivateDataLimits{.max_gathered_blocks = 3, .max_snapshot_keys = 3});
     Validate(peer);
   }

@@ -16,7 +16,7 @@ class FetchWaitsTest : public ::testing::Test {
  protected:
   FetchWaitsTest() { Start(); }
 
-  void Start(const StoreConfig& config = {}, const PrivateDataLimits& limits = {}) {
+  void Start(const StoreConfig& config = {.pull_margin_blocks = 10}, const PrivateDataLimits& limits = {}) {
     table_.emplace(20s, config, limits);
     overdue_ = 0;
     Act();
@@ -131,7 +131,7 @@ TEST_F(FetchWaitsTest, TheKindOfASetDecidesWhichWaitsARoundEnds) {
     const char* name;
     MissingSet set;
     const char* waits;  // The letters show the start, and the rounds that ask no member, one member and all members.
-    StoreConfig config{};
+    StoreConfig config{.pull_margin_blocks = 10};
   } cases[] = {
       {"lasting", Set(At(1)), "AAAA"},
       {"beyond the margin", Set(At(1), 11), "AAAA"},

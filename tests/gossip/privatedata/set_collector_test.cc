@@ -443,7 +443,7 @@ TEST(SetCollectorTest, WithoutReconciliationItAsksForNewBlocksOnly) {
 
 // What was removed leaves the disk once, and not at each start again.
 TEST(SetCollectorTest, ForgetsWhatHasLeftTheDisk) {
-  CollectorWorld world;
+  CollectorWorld world({.erase_expired_within = 1min});
   world.meaning.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection, 1));
   world.AddBlock("tx");
   ASSERT_TRUE(world.RunUntil([&] { return world.Use().held == 1; }, 1min));
