@@ -364,7 +364,8 @@ Excuse Excuses::ForPrivateCall(const ClientCall& call, std::uint64_t shown) cons
       }
       if (receivers < history_.acknowledgements) return kAcknowledgementIsMissing;
     }
-    // A range fails wherever a read of any key of the collection does. Fabric's gives a wrong answer instead.
+    // A range is refused wherever a read of any key of the collection fails. Fabric's gives a wrong answer instead.
+    if (call.operation.is_range() && call.status.code != base::StatusCode::kUnavailable) continue;
     if (call.operation.is_range() && history_.MayHaveLostValue(executor, call.ended)) return kValueIsGivenUp;
     for (std::uint64_t height = shown; !excuse && height <= model_.HeightAt(call.ended); ++height) {
       model_.Execute(call.operation, height, [&](const std::string& key, const LedgerModel::Change& change) {

@@ -69,8 +69,7 @@ class HistoryCheck {
     if (!call.status.ok() || call.method == Method::kSubmit) return;
     if (call.method == Method::kCommitStatus) return CheckStatus(call);
     const bool is_passed_on = excuses_.ForAnotherPeersAnswer(call).has_value();
-    const bool is_private_answer = is_passed_on && call.method == Method::kEvaluate && call.operation.is_private();
-    if (!is_private_answer) CheckExecutors(call);
+    if (!is_passed_on || call.method != Method::kEvaluate || !call.operation.is_private()) CheckExecutors(call);
     for (std::uint64_t height = model_.HeightAt(call.ended); height > 0; --height) {
       if (!Matches(call, height)) continue;
       if (height < shown && !is_passed_on)

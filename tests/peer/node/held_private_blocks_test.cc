@@ -87,7 +87,7 @@ class HeldPrivateBlocksTest : public ::testing::Test {
     const auto [waited, value] = Answer();
     EXPECT_GE(waited, 5s);
     EXPECT_LT(waited, 5100ms);
-    EXPECT_EQ(value, "");
+    EXPECT_EQ(value, "an error");
   }
   bool RunUntil(const std::function<bool()>& reached) { return world_.scheduler().RunUntil(reached, 1min); }
 

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "endorsement/refused_query.h"
 #include "node/serving_node.h"
 
 namespace grapevine::node {
@@ -69,7 +70,7 @@ TEST(LatePrivateData, ARestartBeginsTheWaitAnewUnlessTheThresholdHasEndedIt) {
   EXPECT_TRUE(node.HasAnswer(listener));
   EXPECT_FALSE(node.HasValue(listener));
   EXPECT_TRUE(node.HasAnswer(status));
-  EXPECT_EQ(node.Range(), "0 rows") << "as at a Fabric peer that has committed without the data";
+  EXPECT_TRUE(endorsement::IsRefusedQuery(node.Range()));
   node.Rejoin();
   const auto late_listener = node.Listen(node.block);
   node.RunFor(1s);

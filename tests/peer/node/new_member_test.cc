@@ -1,5 +1,4 @@
 // A peer whose validation is behind gives old private data to a new member, unless that membership may have ended.
-// A peer outside a collection refuses queries.
 #include <gtest/gtest.h>
 
 #include "node/private_data_node.h"
@@ -8,35 +7,16 @@
 namespace grapevine::node {
 namespace {
 
-void DefineMembers(PrivateDataNode& node, std::uint64_t members) {
-  testnet::Invocation definition = testnet::CommitDefinition(testing::kChaincode, {}, custody::CollectionsOf(members));
-  definition.results = custody::DefinitionResults(members);
-  node.Store(node.blocks.Invoke({definition}));
-  node.RunFor(100ms);
-}
-
-TEST(PeerOutsideACollection, RefusesUnlessNeitherItNorTheCallerHasEverBeenAMember) {
-  PrivateDataNode node("plain");
-  const auto ask_as_second = [&](const std::string& collection) {
-    const auto call =
-        node.Propose(testing::kChaincode, {"in:" + collection, "range"}, node.network.organizations()[1].users[0]);
-    node.RunFor(100ms);
-    return PrivateDataNode::ResultOf(call);
-  };
-  DefineMembers(node, 0b10);
-  EXPECT_EQ(ask_as_second("plain"), "0 rows") << "the collection is empty";
-  node.Order({{"key", "value"}});
-  node.RunFor(100ms);
-  EXPECT_EQ(ask_as_second("plain"), "refused");
-  EXPECT_EQ(node.Ask({"range"}), "0 rows");
-  DefineMembers(node, 0b11);
-  DefineMembers(node, 0b10);
-  EXPECT_EQ(node.Ask({"range"}), "refused");
-}
-
 TEST(NewCollectionMember, IsServedUntilAStoredBlockMayChangeTheCollection) {
   PrivateDataNode node("plain");
-  DefineMembers(node, 0b01);
+  const auto define = [&](std::uint64_t members) {
+    testnet::Invocation definition =
+        testnet::CommitDefinition(testing::kChaincode, {}, custody::CollectionsOf(members));
+    definition.results = custody::DefinitionResults(members);
+    node.Store(node.blocks.Invoke({definition}));
+    node.RunFor(100ms);
+  };
+  define(0b01);
   wire::PrivateDataDigest digest = testing::DigestOf("", node.height(), 0);
   digest.collection = node.collection;
   node.Write({{"key", "value"}});
@@ -48,11 +28,11 @@ TEST(NewCollectionMember, IsServedUntilAStoredBlockMayChangeTheCollection) {
     return !std::exchange(member.sets, {}).empty();
   };
   EXPECT_FALSE(is_served());
-  DefineMembers(node, 0b11);
+  define(0b11);
   node.HoldValidation();
   node.AddBlocks(2);
   EXPECT_TRUE(is_served());
-  DefineMembers(node, 0b01);
+  define(0b01);
   EXPECT_FALSE(is_served());
   node.Rejoin(/*rebuilds_to=*/node.height() - 1);
   EXPECT_FALSE(is_served());

@@ -30,7 +30,7 @@ TEST(WholeStates, TheWaitsOfManyBlocksOverlap) {
   EXPECT_EQ(node.Ask({"range", "read:key"}), "1 rows, old");
   node.RunFor(11s);
   EXPECT_EQ(node.channel().follower()->shown_height(), node.height());
-  EXPECT_EQ(node.Ask({"range", "read:key"}), "1 rows, error");
+  EXPECT_EQ(node.Ask({"range", "read:key"}), "refused");
 }
 
 TEST(WholeStates, AWaitingPeerGivesTheDataOfLaterBlocks) {
@@ -105,8 +105,9 @@ TEST(WholeStates, AChangeOfCollectionsThatRevokesNothingWaitsLikeAnyBlock) {
 }
 
 // Stores an approved definition whose collection only these organisations may read.
-void DefineReaders(PrivateDataNode& node, const std::string& name, const std::vector<std::string>& readers) {
-  const std::string collections = testing::ConfigsFor(readers, testing::kCollection, 0, /*member_only_read=*/true);
+void DefineReaders(PrivateDataNode& node, const std::string& name, const std::vector<std::string>& readers,
+                   bool member_only_read = true) {
+  const std::string collections = testing::ConfigsFor(readers, node.collection, 0, member_only_read);
   node.Approve(name, collections);
   testnet::Invocation invocation = testnet::CommitDefinition(name, {}, collections);
   testnet::Results results;  // It reads nothing, so that it can replace an earlier definition.
@@ -146,6 +147,26 @@ TEST(ChangedCollections, OnlyACallThatTouchesOneWaitsAndItUsesTheNewDefinition) 
     EXPECT_EQ(node.ResultOf(waiting), is_member ? "secret, 1 rows" : "error, error");
     EXPECT_EQ(node.ResultOf(slow), is_member ? "secret" : "error");
   }
+}
+
+TEST(ChangedCollections, AnOutsiderRefusesAQueryUnlessNeitherItNorTheCallerHasEverBeenAMember) {
+  PrivateDataNode node("club");
+  const auto admit = [&](const std::vector<std::string>& members) {
+    DefineReaders(node, testing::kChaincode, members, /*member_only_read=*/false);
+  };
+  const auto ask_as_second = [&] { return node.ResultOf(BeginAsSecondOrganization(node, {"in:club", "range"})); };
+  admit({"Org2MSP"});
+  EXPECT_EQ(ask_as_second(), "0 rows") << "the collection is empty";
+  node.Order({{"key", "value"}});
+  node.RunFor(1s);
+  EXPECT_EQ(ask_as_second(), "refused");
+  EXPECT_EQ(node.Ask({"range"}), "0 rows");
+  admit({"Org3MSP"});
+  EXPECT_EQ(ask_as_second(), "refused") << "the caller is a former member";
+  EXPECT_EQ(node.Ask({"range"}), "0 rows");
+  admit({"Org1MSP"});
+  admit({"Org3MSP"});
+  EXPECT_EQ(node.Ask({"range"}), "refused") << "the peer is a former member";
 }
 
 TEST(ChangedCollections, ACalledChaincodeDoesNotServeARemovedMember) {
@@ -262,8 +283,8 @@ TEST(PrivateReadWait, WithoutAThresholdALostValueDelaysReadsOnceAndBriefly) {
   node.Order({{"lost", "2"}});
   const auto read = node.Begin({"range", "read:lost"});
   node.RunFor(1s);
-  EXPECT_EQ(node.ResultOf(read), "1 rows, error");
-  EXPECT_EQ(node.Ask({"range", "read:lost"}), "1 rows, error");
+  EXPECT_EQ(node.ResultOf(read), "refused");
+  EXPECT_EQ(node.Ask({"read:old", "read:lost"}), "1, error");
 }
 
 TEST(PrivateReadWait, ReadsWaitAfterAnEarlyRestartUntilTheThreshold) {
@@ -274,7 +295,7 @@ TEST(PrivateReadWait, ReadsWaitAfterAnEarlyRestartUntilTheThreshold) {
   node.RunFor(4s);
   EXPECT_EQ(node.ResultOf(read), "waits");
   node.RunFor(2s);
-  EXPECT_EQ(node.ResultOf(read), "error, 0 rows");
+  EXPECT_EQ(node.ResultOf(read), "refused");
 }
 
 TEST(PrivateReadWait, TheWaitEndsWhenTheLateValueExpires) {

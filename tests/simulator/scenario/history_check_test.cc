@@ -118,17 +118,18 @@ TEST_F(HistoryCheckTest, ThePurgeOfAnAbsentKeyConflictsWithALaterReadInItsBlock)
   EXPECT_EQ(Broken(), "");
 }
 
-TEST_F(HistoryCheckTest, APrivateRowMayBeAbsentOnlyIfItsEndorserIsFaulty) {
-  ListPrivate("p0=-7;", "p0=-7;");
+TEST_F(HistoryCheckTest, APrivateRangeMayFailOnlyIfItsEndorserIsFaultyAndNeverLacksARow) {
+  ClientCall& list = ListPrivate("p0=-7;", "p0=-7;");
+  Refuse(list);
   Break("c");
-  EXPECT_EQ(Broken(), "wrongAnswers;");
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
   Break("b");
   EXPECT_EQ(Broken(), "");
-  Refuse(ListPrivate("", ""));
-  EXPECT_EQ(Broken(), "unprovokedFailures;");
+  list.status = {};
+  EXPECT_EQ(Broken(), "wrongAnswers;");
 }
 
-TEST_F(HistoryCheckTest, AMissingPrivateValueIsReplacedByThePreviousOne) {
+TEST_F(HistoryCheckTest, NoFaultExcusesThePreviousValueOfAPrivateKey) {
   const std::string writes =
       DescribeWrites({{"p0", crypto::Sha256("-8").ToString()}, {"p1", crypto::Sha256("8").ToString()}});
   ClientCall& later = Add(Method::kEndorse, 29s, {Function::kTransfer, "p0", "p1", 1}, writes);
@@ -137,10 +138,7 @@ TEST_F(HistoryCheckTest, AMissingPrivateValueIsReplacedByThePreviousOne) {
   history_.blocks.push_back({30s, {"later"}});
   history_.listeners["A"].events.push_back({"a", 35s, 3, "later"});
   ListPrivate("p0=-7;p1=8;", "p0=-7;p1=8;");
-  EXPECT_EQ(Broken(), "wrongAnswers;");
   history_.faults.push_back({"b", 30s, 100s, false});
-  EXPECT_EQ(Broken(), "");
-  ListPrivate("p1=8;", "p1=8;");
   EXPECT_EQ(Broken(), "wrongAnswers;");
 }
 
@@ -235,12 +233,15 @@ TEST_F(StrictHistoryTest, AnEvaluationAtARunningPeerMustSucceed) {
   EXPECT_EQ(Broken(), "unprovokedFailures;");
 }
 
-TEST_F(StrictHistoryTest, APrivateRowMayBeAbsentOnlyFromTheThresholdUntilItsHolderIsBack) {
+TEST_F(StrictHistoryTest, APrivateRangeMayBeRefusedOnlyFromTheThresholdUntilItsHolderIsBack) {
   Disturb(Effect::kApart, "b", "a");
   ClientCall& list = ListPrivate("p0=-7;", "p0=-7;");
   for (const base::Duration time : {79s, 81s, 141s}) {
-    list.started = list.ended = time;
-    EXPECT_EQ(Broken(), time == 81s ? "" : "wrongAnswers;");
+    list.dialled = list.started = list.ended = time;
+    list.status = {};
+    EXPECT_EQ(Broken(), "wrongAnswers;");
+    list.status.code = base::StatusCode::kUnavailable;
+    EXPECT_EQ(Broken(), time == 81s ? "" : "unprovokedFailures;");
   }
 }
 
@@ -348,9 +349,8 @@ TEST_F(StrictHistoryTest, AnotherPeersPrivateAnswerIsChecked) {
   list.executors = {"b"};
   EXPECT_EQ(Broken(), "");
   list.executors = {"c"};
+  list.result = "p1=7; and p1=7;";
   EXPECT_EQ(Broken(), "wrongAnswers;");
-  list.result = " and ";
-  EXPECT_EQ(Broken(), "");
   list.executors = {"b"};
   list.result = "p0=-7; and p0=-7;";
   EXPECT_EQ(Broken(), "wrongAnswers;");
