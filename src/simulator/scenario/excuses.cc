@@ -260,6 +260,10 @@ bool Excuses::CanExecute(const std::string& peer, const ClientCall& call) const 
 
 // Fabric's gateway passes an endorsement on to its siblings, and an evaluation to all peers.
 bool Excuses::HasSubstitute(const ClientCall& call) const {
+  // The next peer refuses a range if it lacks a value, or is outside the collection.
+  if (call.operation.is_private() && call.operation.is_range() && call.status.code == base::StatusCode::kUnavailable) {
+    return false;
+  }
   const bool is_evaluation = call.method == ClientCall::Method::kEvaluate;
   // The next peer may lack a private value or an acknowledgement. A chaincode's own error has the code kUnknown.
   if (call.operation.is_private() && (!is_evaluation || call.status.code == base::StatusCode::kUnknown)) return false;
