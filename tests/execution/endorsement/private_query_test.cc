@@ -365,28 +365,21 @@ TEST_F(PrivateQueryTest, AnEarlierSetAnswersForAMissingOneWithTheSameValue) {
   }
 }
 
-TEST_F(PrivateQueryTest, AKeyWithAMissingValueHasItsLastValidOneOnce) {
+TEST_F(PrivateQueryTest, AKeyWithAMissingValueIsOmittedByEachKindOfQuery) {
   Fill(0, 40, "ann");
   Settle();
-  const char* const sorted = R"({"selector":{"owner":{"$gt":""}},"sort":["owner"]})";
-  const auto ask = [&] { return Ask(std::make_shared<privatedata::HeldState>(Freeze(), reader_), sorted, 100); };
-  const Rows before = ask();
-  for (int i = 0; i < 35; ++i) Commit({{"k0000", R"({"owner":"invalid"})"}}, Fate::kInvalid);
-  const Values late = {{"k0000", R"({"owner":"tom"})"}};
-  store_.Describe({height_, 0, "cc", "own"}, {.key_hashes = crypto::Sha256("k0000").ToString()});
+  const Values late = {{"k0000", R"({"owner":"ann","age":1})"}};
   Commit(late, Fate::kMissing);
   Settle();
-  for (const char* text : {"", R"({"selector":{"owner":"ann"}})", sorted})
-    EXPECT_EQ(AskBothWays(Freeze(), text, 100), 40U);
-  EXPECT_EQ(ask(), before);
-
-  const privatedata::HeldState state(Freeze(), reader_);
-  const auto cursor = state.OpenPrivate("cc", "own", {.columns = {"owner"}, .first = {}, .end = "\xff"}).value();
-  int rows = 0;
-  for (query::Effort effort; cursor->Next(effort).value();) {
-    if (++rows == 1) Hold(height_ - 1, late);
-  }
-  EXPECT_EQ(rows, 40);
+  const auto expect_rows = [&](std::size_t rows) {
+    for (const char* text :
+         {"", R"({"selector":{"owner":"ann"}})", R"({"selector":{"owner":{"$gt":""}},"sort":["owner"]})"})
+      EXPECT_EQ(AskBothWays(Freeze(), text, 100), rows) << text;
+  };
+  expect_rows(39);
+  Hold(height_ - 1, late);
+  Settle();
+  expect_rows(40);
 }
 
 TEST_F(PrivateQueryTest, TenTimesTheVersionsOfAKeyWithAMissingSetCostNoMoreRecords) {
