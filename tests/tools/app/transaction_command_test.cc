@@ -151,8 +151,8 @@ TEST_F(TransactionCommandTest, ShowsWhatPrivateDataIsMissing) {
 
 TEST_F(TransactionCommandTest, ShowsALossAndAcceptsIt) {
   Follow("state");
-  const privatedata::PrivateData* data = peer_->node()->FindChannel("mychannel")->private_data();
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return data->gathered_to() == height_; }));
+  const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->shown().height == height_; }, std::chrono::minutes(2)));
   const json loss = RunJson({"privatedata", "accept-loss", "-c", "mychannel", "s", "c"});
   ASSERT_EQ(loss["state"], "incomplete");
   const std::string last = std::max(loss["lastBlock"], loss["lastSetBlock"]).dump();
