@@ -115,7 +115,7 @@ endif()
 if(TARGET couchdb_test)
   # The numbers are fixed, so that no rule begins to exclude more unnoticed.
   add_test(NAME couchdb_answers COMMAND couchdb_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/couchdb)
-  set_tests_properties(couchdb_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 686 as recorded, 57 excluded, 0 different")
+  set_tests_properties(couchdb_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 685 as recorded, 58 excluded, 0 different")
   grapevine_extended(couchdb_answers)
 endif()
 grapevine_test(ca DEPENDS ca simulation LIBRARIES OpenSSL::Crypto LABELS unit)

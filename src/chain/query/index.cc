@@ -60,41 +60,27 @@ bool IsUsable(const Index& index, const Selector& selector, const IndexWish& wis
   return WithoutRequired(selector.root(), std::move(required)).empty() && CanSort(index.columns, wish.sort, selector);
 }
 
-// CouchDB looks through a selector for $text before it uses an index. It stops at the first one, and fails at values
-// that it does not expect.
-enum class TextSearch : std::uint8_t { kNone, kFound, kFails };
-
-template <typename Elements, typename Search>
-TextSearch SearchEach(const Elements& elements, const Search& search) {
-  for (const auto& element : elements) {
-    if (const TextSearch outcome = search(element); outcome != TextSearch::kNone) return outcome;
-  }
-  return TextSearch::kNone;
-}
-
-TextSearch SearchArgument(const Value& argument) {
+// Before CouchDB uses an index, it looks through the selector's arguments, and fails at those that it does not expect.
+bool IsUnexpected(const Value& argument) {
   if (const auto* members = argument.As<Value::Object>()) {
-    if (members->size() > 1) return TextSearch::kFails;
-    return members->empty() ? TextSearch::kNone : SearchArgument(members->front().value);
+    return members->size() > 1 || (!members->empty() && IsUnexpected(members->front().value));
   }
   const auto* elements = argument.As<Value::Array>();
-  if (elements == nullptr) return TextSearch::kNone;
-  return SearchEach(*elements, [](const Value& element) {
-    const bool is_expected = element.As<std::nullptr_t>() == nullptr && element.As<Value::Array>() == nullptr;
-    return is_expected ? SearchArgument(element) : TextSearch::kFails;
-  });
+  return elements != nullptr && std::ranges::any_of(*elements, [](const Value& element) {
+           return element.As<std::nullptr_t>() != nullptr || element.As<Value::Array>() != nullptr ||
+                  IsUnexpected(element);
+         });
 }
 
-TextSearch SearchForText(const Condition& condition) {
-  if (condition.op == Operator::kText) return TextSearch::kFound;
-  return condition.children.empty() ? SearchArgument(condition.argument)
-                                    : SearchEach(condition.children, SearchForText);
+bool HasUnexpectedArgument(const Condition& condition) {
+  return condition.children.empty() ? IsUnexpected(condition.argument)
+                                    : std::ranges::any_of(condition.children, HasUnexpectedArgument);
 }
 
 }  // namespace
 
 Result<void> CheckBesideIndexes(const Selector& selector) {
-  if (SearchForText(selector.root()) != TextSearch::kFails) return {};
+  if (!HasUnexpectedArgument(selector.root())) return {};
   return RefuseAsFault(
       "function_clause: with an index CouchDB cannot compare with an object of several members, nor with a list that "
       "holds null or an array: name the fields one by one, or use $or");
@@ -110,7 +96,6 @@ bool IsConstant(const Condition& condition, const FieldPath& field) {
 std::vector<const Index*> UsableIndexes(std::span<const Index> indexes, const Selector& selector,
                                         const IndexWish& wish) {
   std::vector<const Index*> usable;
-  if (SearchForText(selector.root()) == TextSearch::kFound) return usable;
   for (const Index& index : indexes) {
     if (wish.Admits(index) && IsUsable(index, selector, wish)) usable.push_back(&index);
   }

@@ -37,10 +37,6 @@ class Matcher {
         return condition.children.empty() || std::ranges::any_of(condition.children, matches);
       case Operator::kNot:
         return !Matches(condition.children[0], value);
-      case Operator::kNever:
-        return Fail();
-      case Operator::kText:
-        return true;
       default:
         return MatchesField(condition, value);
     }

@@ -23,7 +23,6 @@ enum class Operator : std::uint8_t {
   kAnd,
   kOr,
   kNot,
-  kNever,  // makes the condition on elements that contains it false, whatever else it says
   // These test the field.
   kLess,
   kAtMost,
@@ -43,7 +42,6 @@ enum class Operator : std::uint8_t {
   kAnyElement,
   kAllElements,
   kAnyName,
-  kText,  // holds for all documents, as in a CouchDB without a text index
 };
 
 struct Condition {

@@ -118,12 +118,12 @@ class SelectorParser {
     if (name == "$and") return ParseList(member, field, is_negated ? Operator::kOr : Operator::kAnd, is_negated);
     if (name == "$or") return ParseList(member, field, is_negated ? Operator::kAnd : Operator::kOr, is_negated);
     if (name == "$nor") {
-      // CouchDB cannot evaluate it there.
-      if (is_for_elements_) return ParseList(member, field, Operator::kNever, is_negated);
+      if (is_for_elements_) {
+        return Refuse("not_supported", "Unsupported operator: $nor in a condition on elements: use $not with $or");
+      }
       return ParseList(member, field, is_negated ? Operator::kOr : Operator::kAnd, !is_negated);
     }
     if (name == "$not") return ParseNot(value, field, is_negated);
-    if (name == "$text") return ParseText(value, field, is_negated);
     if (name.starts_with('$')) return ParseOperator(name, value, field, is_negated);
     if (name.empty() && field.empty() && !is_for_elements_) return Parse(value, field, is_negated);
     auto inner = ParseField(name);
@@ -141,15 +141,6 @@ class SelectorParser {
     Condition opposite{.op = Operator::kNot};
     opposite.children.push_back(std::move(*child));
     return opposite;
-  }
-
-  static Result<Condition> ParseText(const Value& text, const FieldPath& field, bool is_negated) {
-    if (text.As<std::string>() == nullptr && text.As<Number>() == nullptr && text.As<bool>() == nullptr) {
-      return RefuseArgument("$text", text);
-    }
-    if (!field.empty()) return Refuse("bad_field", "$text is about whole documents, not about a field");
-    if (is_negated) return Refuse("bad_arg", "Bad argument for operator $not: $text");
-    return Condition{.op = Operator::kText};
   }
 
   Result<Condition> ParseList(const Member& member, const FieldPath& field, Operator op, bool is_negated) const {
@@ -180,7 +171,8 @@ class SelectorParser {
       condition.is_inverted = is_negated && known.op == known.opposite;
       return Complete(std::move(condition), argument);
     }
-    constexpr std::array<ByteView, 5> kUnsupported = {"$where", "$geoWithin", "$geoIntersects", "$near", "$nearSphere"};
+    constexpr std::array<ByteView, 6> kUnsupported = {"$text",          "$where", "$geoWithin",
+                                                      "$geoIntersects", "$near",  "$nearSphere"};
     for (const ByteView unsupported : kUnsupported) {
       if (unsupported == name) return Refuse("not_supported", "Unsupported operator: {}", name);
     }
@@ -213,7 +205,7 @@ class SelectorParser {
   Effort& memory_;
 };
 
-bool IsOfConditions(Operator op) { return op <= Operator::kNever; }
+bool IsOfConditions(Operator op) { return op <= Operator::kNot; }
 
 }  // namespace
 
@@ -230,7 +222,7 @@ Result<Selector> Selector::Parse(const Value& text) {
   selector.root_ = std::move(*root);
   if (IsOfConditions(selector.root_.op)) {
     selector.is_void_ = selector.root_.children.empty();
-  } else if (selector.root_.field.empty() && selector.root_.op != Operator::kText) {
+  } else if (selector.root_.field.empty()) {
     return Refuse("invalid_selector", "One or more conditions is missing a field name.");
   }
   return selector;

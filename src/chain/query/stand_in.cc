@@ -20,7 +20,6 @@ bool RequiresField(const Condition& condition, const FieldPath& field) {
     case Operator::kOr:
       return !condition.children.empty() && std::ranges::all_of(condition.children, requires_it);
     case Operator::kNot:
-    case Operator::kText:
       return false;
     case Operator::kExists:
       return condition.field == field && *condition.argument.As<bool>();

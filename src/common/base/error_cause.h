@@ -12,6 +12,8 @@ enum class ErrorCause {
   kNoAdministrator,   // An MSP's configuration makes no identity an administrator.
   kSilentServer,      // A dial was neither answered nor refused.
   kBrokenConnection,  // A server has answered, and then the connection broke.
+  kQueryLimit,        // A chaincode's query has more rows than the peer's limit.
+  kShortHistory,      // A key's history may go on before the snapshot from which the peer joined.
 };
 
 inline std::unexpected<Error> WithCause(ErrorCause cause, std::unexpected<Error> failure) {

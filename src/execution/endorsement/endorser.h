@@ -43,23 +43,21 @@ struct EnabledSystemChaincodes {
 struct EndorserConfig {
   // A proposal's timestamp may differ from this peer's clock by at most this much. Zero disables the check.
   base::Duration time_window = std::chrono::minutes(15);
-  // This limits the rows of a query. It affects the signed result, so all endorsers of a channel should use the same
-  // value.
+  // A proposal fails if its chaincode reads more rows of a query. All endorsers of a channel should use the same value.
   std::size_t total_query_limit = 100'000;
   // This is the kind of state database that the channel's peers use. It decides which queries are supported.
   state::StateDatabase database = state::StateDatabase::kLevelDb;
   ImplicitCollections implicit_collections;
   bool refuses_expired = true;  // whether proposals of clients with expired certificates are refused
-  // These two settings of a Fabric peer with CouchDB affect its answers: the number of rows that it fetches at a time,
-  // and the size of its cache (docs/develop/rich-queries.md).
-  std::size_t internal_query_limit = 1000;
+  // The size of the cache of a Fabric peer with CouchDB affects its answers (docs/develop/rich-queries.md).
   std::size_t cache_bytes = std::size_t{64} << 20;
   // This limits an answer to a chaincode, because its stream accepts no larger message.
   std::size_t max_answer_bytes = std::size_t{100} << 20;
   ExecutionObserver* observer = nullptr;  // borrowed; only a development network has one
   EnabledSystemChaincodes system_chaincodes{};
-  bool answers_history = true;   // whether chaincodes and `_state` may read the history of a key
-  std::size_t max_searches = 4;  // jobs of rich queries that run at a time
+  bool answers_history = true;           // whether chaincodes and `_state` may read the history of a key
+  bool accepts_short_histories = false;  // whether a chaincode's history may end at the peer's snapshot
+  std::size_t max_searches = 4;          // jobs of rich queries that run at a time
 };
 
 // The components that the endorser uses. The references are borrowed and must outlive it.

@@ -58,7 +58,6 @@ struct EndorserContext {
   Endorser::IndexSource index_source{};
   mutable std::map<std::string, base::LogLimit> scan_warnings{};           // by chaincode
   mutable std::unordered_map<std::string_view, ProposalRun*> executing{};  // by transaction id, which the run owns
-  mutable std::map<std::string, base::LogLimit> cut_warnings{};            // by chaincode
 
   follower::JudgedChannel* Find(const std::string& channel) const {
     const auto found = channels.find(channel);
@@ -98,6 +97,7 @@ struct Scope {
   std::uint64_t collections_height =
       0;  // follower::JudgedChannel::collections_height of all chaincodes when the scope began
   std::optional<CollectionChange> missed_change;  // The proposal must be executed again after this change.
+  std::optional<base::Error> short_query;  // The proposal fails with this error, even if its chaincode ignores it.
 
   // Returns the call for which the transaction runs; null if there is none. Call it on the executor.
   std::shared_ptr<AdmittedCall> FindCall() const { return caller != nullptr ? caller->FindCall() : call.lock(); }

@@ -37,7 +37,7 @@ struct Execution {
   std::string error{};                // empty if the peer has endorsed
 
   std::vector<std::string> missing_index{};  // the fields by which a rich query has sorted without an index
-  std::size_t reached_query_limit = 0;       // the total limit of rows, if a query has ended at it
+  std::size_t reached_query_limit = 0;       // the total limit of rows, if a query has failed at it
 };
 
 // One executor, the endorser's.

@@ -25,8 +25,6 @@ namespace {
 
 // The log names a chaincode whose queries have no index at most once in this time.
 constexpr base::Duration kScanWarningInterval = std::chrono::minutes(1);
-// The log names a chaincode whose queries end at the limit at most once in this time.
-constexpr base::Duration kCutWarningInterval = std::chrono::minutes(1);
 
 // Adds a request to the record, and returns a responder that adds the answer, too.
 chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, const std::string& chaincode,
@@ -41,28 +39,6 @@ chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, co
     record->exchanges[position].answer = answer;
     respond(std::move(answer));
   };
-}
-
-// Tells the operator of queries that the limit has ended, because the answers do not tell the chaincode. Reading on to
-// see whether rows are missing would change the signed result.
-void ReportCutQueries(const EndorserContext& context, const Scope& scope, StateRequests& requests) {
-  const std::uint32_t count = requests.TakeCutQueries();
-  if (count == 0) return;
-  const std::size_t rows = context.config.total_query_limit;
-  if (scope.record != nullptr) scope.record->reached_query_limit = rows;
-  const std::string& channel = scope.config->channel_id();
-  const std::string& chaincode = requests.chaincode();
-  context.environment.metrics
-      .GetCounter("grapevine_queries_cut", "Queries that ended at the limit of rows",
-                  {{"channel", channel}, {"chaincode", chaincode}})
-      .Add(count);
-  const auto limit = context.cut_warnings.try_emplace(chaincode, context.environment.executor, 1U, kCutWarningInterval);
-  if (!limit.first->second.Allow()) return;
-  context.environment.log.Warn(
-      "a query of chaincode {} in channel {} has ended at the {} rows of ledger.state.totalQueryLimit, and any further "
-      "rows are missing without an error: read fewer rows, or raise the limit on all peers "
-      "(docs/operate/query-limit.md)",
-      chaincode, channel, rows);
 }
 
 std::size_t CostOfRequest(const Request& request) {
@@ -157,9 +133,17 @@ class RequestAnswer {
     if (!answer) RefuseQuery(answer.error());
     request_ = {};
     context_.values.Update(std::exchange(requests_->forms(), {}));
-    ReportCutQueries(context_, *scope_, *requests_);
+    if (!answer) NoteShortQuery(answer.error());
     auto respond = std::move(respond_);  // may destroy this object
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
+  }
+
+  void NoteShortQuery(const base::Error& error) const {
+    const QueryRefusal refusal = RefusalOf(error);
+    std::optional<base::Error>& noted = scope_->root().short_query;
+    if (refusal > (noted ? RefusalOf(*noted) : QueryRefusal::kNone)) noted = error;
+    if (refusal == QueryRefusal::kOverLimit && scope_->record != nullptr)
+      scope_->record->reached_query_limit = context_.config.total_query_limit;
   }
 
   // An observer gives its own warning about a scan.
@@ -314,7 +298,6 @@ base::Handle Invocation::AnswerInTurn(const Request& request, chaincode::Respond
   if (scope_->jobs.is_idle() && requests_->IsQuick(request)) {
     auto answer = requests_->Answer(request);  // never in parts
     ChargeAnswer(*scope_, answer);
-    ReportCutQueries(context_, *scope_, *requests_);
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     return {};
   }

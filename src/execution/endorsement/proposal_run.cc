@@ -18,6 +18,7 @@
 #include "endorsement/unchanged_definition.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::endorsement {
 
@@ -397,6 +398,11 @@ void ProposalRun::Ended(Result<Message> message) {
     call->Charge(StepCost::Of(0, bytes));
     call->AddMemory(bytes * AdmittedCall::kResultCopies);
   }
+  if (scope_->short_query) {
+    refusal_ = RefusalOf(*scope_->short_query);
+    LogFailure(context_.environment.log, signed_proposal_, scope_->short_query->message);
+    return Respond(ErrorResponse(scope_->short_query->message));
+  }
   if (IsRefusedQuery(scope_->unavailable)) {
     LogFailure(context_.environment.log, signed_proposal_, scope_->unavailable);
     return Respond(ErrorResponse(scope_->unavailable));
@@ -513,7 +519,10 @@ void ProposalRun::Finish() {
 void ProposalRun::Finished(Endorsement endorsement) {
   if (status_ >= kFirstInternalFailure) {
     Report(ErrorInResponse(outcome_.response));
-    return End({.status = {}, .response = std::move(endorsement.answer).Complete({})});
+    const base::Bytes answer = std::move(endorsement.answer).Complete({});
+    if (refusal_ == QueryRefusal::kNone) return End({.status = {}, .response = answer});
+    const std::string field = wire::FieldWriter().Integer(kRefusalField, std::to_underlying(refusal_)).Take();
+    return End({.status = {}, .response = base::Bytes(answer.ToString() + field)});
   }
   if (is_evaluation_ || (context_.executes() && context_.parts.signing_workers == nullptr)) {
     return Distribute(std::move(endorsement));

@@ -14,6 +14,7 @@
 #include "endorsement/invocation.h"
 #include "endorsement/package_call.h"
 #include "endorsement/proposal.h"
+#include "endorsement/refused_query.h"
 #include "peer/endorser.pb.h"
 
 namespace grapevine::endorsement {
@@ -136,8 +137,9 @@ class ProposalRun {
   std::unique_ptr<Invocation> invocation_;
   std::unique_ptr<PackageCall> package_call_;
   Outcome outcome_;
-  int status_ = 0;                     // the response's status
-  std::shared_ptr<Execution> record_;  // null unless it is observed
+  int status_ = 0;                              // the response's status
+  QueryRefusal refusal_ = QueryRefusal::kNone;  // for kRefusalField
+  std::shared_ptr<Execution> record_;           // null unless it is observed
   std::move_only_function<void(std::shared_ptr<const Execution>)> report_;
   base::Observers<> repeats_;  // They are told when the transaction id is free.
   base::Handle id_claim_;

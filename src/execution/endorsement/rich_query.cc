@@ -49,7 +49,7 @@ class RichRows final : public RowSource {
         query_(std::move(query)),
         find_(std::move(find)),
         max_(max),
-        max_ranked_(max + find_.skip() * (max / query_.rows_at_a_time + 1)),
+        max_ranked_(max + find_.skip()),
         to_skip_(find_.skip()) {}
 
   // Opens the best source of the rows behind find_.after(). Call it first.
@@ -107,6 +107,8 @@ class RichRows final : public RowSource {
     last_ = std::move(row.place);
     return given_.written();
   }
+
+  Result<bool> HasMore() override { return !rows_.empty(); }
 
   Result<std::string> Bookmark() override {
     if (last_) return query::WriteBookmark(*last_);
@@ -344,12 +346,9 @@ class RichRows final : public RowSource {
 
   bool IsSkipped(const Place& place) {
     if (source_.collection != nullptr) last_found_ = place;
-    if (to_skip_ > 0) {
-      --to_skip_;
-      return true;
-    }
-    if (++found_ % query_.rows_at_a_time == 0) to_skip_ = find_.skip();
-    return false;
+    if (to_skip_ == 0) return false;
+    --to_skip_;
+    return true;
   }
 
   Simulation& simulation_;
@@ -376,7 +375,6 @@ class RichRows final : public RowSource {
   std::optional<Ranked> first_of_group_;
   std::deque<Row> rows_;  // found, and not given out yet
   std::uint64_t to_skip_;
-  std::uint64_t found_ = 0;
   std::optional<Place> last_;  // the last row given out
   wire::FieldWriter given_;    // its encoding
 };
@@ -386,7 +384,7 @@ class RichRows final : public RowSource {
 Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const RichQuery& query, std::size_t max) {
   auto find = query::Find::Parse(query.text, query.bookmark, query.indexes);
   if (!find) return std::unexpected(find.error());
-  if (!find->is_by_key() && find->skip() > kMaxSkippedRows / (max / query.rows_at_a_time + 1)) {
+  if (!find->is_by_key() && find->skip() > kMaxSkippedRows) {
     return Fail(ErrorCode::kInvalid, "a query with \"sort\" cannot skip {} rows: use bookmarks", find->skip());
   }
   auto rows = std::make_unique<RichRows>(simulation, query, std::move(*find), max);

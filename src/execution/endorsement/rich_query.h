@@ -47,8 +47,6 @@ struct RichQuery {
   std::string bookmark;    // where the page begins, unless it is empty
   // The indexes of the chaincode's package. They decide the order of the rows. Used within the call only.
   std::span<const query::Index> indexes = {};
-  // Fabric's peers ask CouchDB for so many rows at a time, and each time the query's "skip" counts anew.
-  std::size_t rows_at_a_time = 1000;
   std::size_t max_sorted_bytes = kMaxSortedBytes;
   std::shared_ptr<QueryReport> report = nullptr;  // optional
   // Whenever Prepare returns false, this optional text is a bookmark behind the last document that was read. It is

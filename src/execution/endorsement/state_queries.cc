@@ -6,10 +6,14 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_cause.h"
+#include "chaincode/definition.h"
+#include "endorsement/refused_query.h"
 #include "follower/private_cursor.h"
 #include "ledger/varint.h"
 #include "query/find.h"
 #include "query/value.h"
+#include "validation/chaincode_definitions.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::endorsement {
@@ -71,6 +75,11 @@ class PublicRange final : public RowSource {
     const StoredRow& row = rows_[given_++];
     if (record_ != nullptr) record_->Add(KeyOf(row), row.version);
     return BytesOf(row);
+  }
+
+  Result<bool> HasMore() override {
+    if (auto read = Read(); !read) return std::unexpected(read.error());
+    return rows_left() > 0;
   }
 
   // Rows that are recorded have to be hashed.
@@ -207,10 +216,31 @@ class PrivateRange final : public RowSource {
   std::string given_;  // the row that Next has returned
 };
 
+// A snapshot forgets deleted keys, so any key of a chaincode that it defines may have earlier changes. The key that
+// lists a definition is written only by the first one, and that of `lscc` by each upgrade.
+Result<void> CheckHasWholeHistory(const follower::JudgedState& state, const std::string& name) {
+  if (state.first_block() == 0) return {};
+  const auto legacy = state.Get(validation::kLegacyNamespace, name);
+  if (!legacy) return std::unexpected(legacy.error());
+  const auto listed = state.Get(validation::kLifecycleNamespace, std::string(chaincode::kDefinitionPrefix) + name);
+  if (!listed) return std::unexpected(listed.error());
+  if (!*legacy && *listed && (*listed)->version.block >= state.first_block()) return {};
+  return base::WithCause(base::ErrorCause::kShortHistory,
+                         Fail(ErrorCode::kNotFound,
+                              "this peer has joined from a snapshot, and lacks the history before block {}: ask a peer "
+                              "that has all blocks, or set grapevine.acceptShortHistories",
+                              state.first_block()));
+}
+
 class History final : public RowSource {
  public:
-  History(const follower::JudgedState& state, std::string chaincode, std::string key, std::size_t max)
-      : state_(state), chaincode_(std::move(chaincode)), key_(std::move(key)), max_(max) {}
+  History(const follower::JudgedState& state, std::string chaincode, std::string key, std::size_t max,
+          bool accepts_short)
+      : state_(state),
+        chaincode_(std::move(chaincode)),
+        key_(std::move(key)),
+        max_(max),
+        accepts_short_(accepts_short) {}
 
   Result<std::optional<ByteView>> Next() override {
     if (rows_.empty() && read_ == listed_ && listed_ < max_) {
@@ -226,6 +256,9 @@ class History final : public RowSource {
       if (!changes) return std::unexpected(changes.error());
       for (const validation::KeyChange& change : *changes) rows_.push_back(Describe(change));
       read_ += changes->size();
+    }
+    if (rows_.empty() && !accepts_short_) {
+      if (auto whole = CheckHasWholeHistory(state_, chaincode_); !whole) return std::unexpected(whole.error());
     }
     if (rows_.empty()) return std::nullopt;
     given_ = std::move(rows_.front());
@@ -251,6 +284,7 @@ class History final : public RowSource {
   const std::string chaincode_;
   const std::string key_;
   const std::size_t max_;
+  const bool accepts_short_;
   std::size_t listed_ = 0;  // how many versions were asked for
   std::vector<state::Version> versions_;
   std::size_t read_ = 0;  // how many of them were read
@@ -275,8 +309,8 @@ std::unique_ptr<RowSource> PrivateRangeOf(const follower::JudgedState& state, St
 }
 
 std::unique_ptr<RowSource> HistoryOf(const follower::JudgedState& state, const std::string& chaincode,
-                                     const std::string& key, std::size_t max) {
-  return std::make_unique<History>(state, chaincode, key, max);
+                                     const std::string& key, std::size_t max, bool accepts_short) {
+  return std::make_unique<History>(state, chaincode, key, max, accepts_short);
 }
 
 // ---- Answers
@@ -292,8 +326,8 @@ Result<QueryAnswer> StateQueries::Open(std::unique_ptr<RowSource> rows) {
 }
 
 Result<QueryAnswer> StateQueries::OpenPage(std::unique_ptr<RowSource> rows, std::int32_t size) {
-  const std::size_t limit = size > 0 ? std::min(total_limit_, static_cast<std::size_t>(size)) : total_limit_;
-  return Add({.rows = std::move(rows), .limit = limit, .is_page = true, .has_own_limit = std::cmp_equal(size, limit)});
+  const std::size_t limit = std::min(total_limit_, RowsNeeded(size));
+  return Add({.rows = std::move(rows), .limit = limit, .is_page = true, .has_own_limit = FitsLimit(size)});
 }
 
 Result<QueryAnswer> StateQueries::Add(Query query) {
@@ -309,7 +343,7 @@ Result<QueryAnswer> StateQueries::Next(const std::string& id) {
 
 bool StateQueries::HasNextInMemory(const std::string& id) const {
   const auto found = queries_.find(id);
-  return found != queries_.end() && found->second.rows->HasInMemory(kRowsOfAnswer);
+  return found != queries_.end() && !found->second.failure && found->second.rows->HasInMemory(kRowsOfAnswer);
 }
 
 std::string StateQueries::Close(const std::string& id) {
@@ -322,13 +356,18 @@ std::string StateQueries::Close(const std::string& id) {
 Result<QueryAnswer> StateQueries::Answer(const std::string& id) {
   current_ = id;
   Query& query = queries_.at(id);
-  const auto filled = Fill(query);
+  const Result<bool> filled = query.failure ? std::unexpected(*query.failure) : Fill(query);
+  // A chaincode that stops within the rows so far misses none, so only a request for further rows fails.
+  if (!filled && RefusalOf(filled.error()) != QueryRefusal::kNone && !query.is_page && query.count > 0) {
+    query.failure = filled.error();
+    query.count = 0;
+    return std::exchange(query.answer, {}).Integer(2, 1).Bytes(3, id).Take();
+  }
   if (!filled) {
     queries_.erase(id);
     return std::unexpected(filled.error());
   }
   if (!*filled) return std::nullopt;
-  if (!query.ahead && !query.has_own_limit && query.taken == total_limit_) ++cut_queries_;
   if (!query.ahead) return LastAnswer(id, std::move(queries_.extract(id).mapped()));
   std::string answer = std::exchange(query.answer, {}).Integer(2, 1).Bytes(3, id).Take();
   query.count = 0;
@@ -350,7 +389,7 @@ Result<bool> StateQueries::Fill(Query& query) const {
     if (!is_prepared || !*is_prepared) return is_prepared;
     const auto row = query.rows->Next();
     if (!row) return std::unexpected(row.error());
-    if (!*row) break;
+    if (!*row) return true;
     ++query.taken;
     if (!query.is_page && query.count == kRowsOfAnswer) {
       query.ahead.emplace(**row);
@@ -360,7 +399,20 @@ Result<bool> StateQueries::Fill(Query& query) const {
       query.Add(**row);
     }
   }
-  return true;
+  return query.ahead || query.has_own_limit ? true : CheckLimit(query);
+}
+
+Result<bool> StateQueries::CheckLimit(Query& query) const {
+  const auto is_prepared = query.rows->Prepare();
+  if (!is_prepared || !*is_prepared) return is_prepared;
+  const auto has_more = query.rows->HasMore();
+  if (!has_more) return has_more;
+  if (!*has_more) return true;
+  return base::WithCause(base::ErrorCause::kQueryLimit,
+                         Fail(ErrorCode::kExhausted,
+                              "the query has more than the {} rows of ledger.state.totalQueryLimit: read fewer rows at "
+                              "a time, or raise that limit on all endorsers",
+                              total_limit_));
 }
 
 Result<QueryAnswer> StateQueries::LastAnswer(const std::string& id, Query query) {

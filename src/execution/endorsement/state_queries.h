@@ -1,7 +1,7 @@
 // Queries of one chaincode whose rows it fetches in several answers. Internal to the library.
 //
 // How far a range is read is part of what all endorsers sign: rows are taken one ahead, a hundred to an answer, and up
-// to a limit without any sign that some are missing (docs/protocol/endorsement.md#range-queries).
+// to a limit (docs/protocol/endorsement.md#range-queries). A query that would lack rows fails instead of ending.
 #pragma once
 
 #include <cstddef>
@@ -30,6 +30,12 @@ class RowSource {
   // Returns the next row as the chaincode gets it, or nothing after the last one. Prepare must be called first. The row
   // is valid until the next call of any function here.
   virtual base::Result<std::optional<base::ByteView>> Next() = 0;
+  // Returns whether there is another row, without recording it. Prepare must be called first, and Next not afterwards.
+  virtual base::Result<bool> HasMore() {
+    const auto row = Next();
+    if (!row) return std::unexpected(row.error());
+    return row->has_value();
+  }
   // Returns whether Next can be called so often without the disk, and at no cost beyond copying the rows.
   virtual bool HasInMemory(std::size_t /*rows*/) const { return false; }
   // Where the next page begins; empty if there is no further row.
@@ -55,9 +61,10 @@ std::unique_ptr<RowSource> RangeOf(Simulation& simulation, state::StateDatabase 
 std::unique_ptr<RowSource> PrivateRangeOf(const follower::JudgedState& state, state::StateDatabase database,
                                           const std::string& chaincode, const std::string& collection,
                                           const std::string& start, const std::string& end, std::size_t max);
-// What became of a key, newest first.
+// What became of a key, newest first. Unless `accepts_short` is set, reading behind the oldest change fails with the
+// cause kShortHistory if the chaincode is older than the snapshot from which the peer joined.
 std::unique_ptr<RowSource> HistoryOf(const follower::JudgedState& state, const std::string& chaincode,
-                                     const std::string& key, std::size_t max);
+                                     const std::string& key, std::size_t max, bool accepts_short);
 
 // A serialised protos.QueryResponse. Nothing: a part of the work for it is done, and StateQueries::Continue does the
 // next.
@@ -69,8 +76,9 @@ std::unexpected<base::Error> AnswerTooLarge(std::size_t max_bytes);
 // One thread at a time.
 class StateQueries {
  public:
-  // `total_limit` bounds the rows of each query; all endorsers of a channel should have the same. A query ends with an
-  // error as soon as the rows of one answer pass `max_answer_bytes`.
+  // A query with more than `total_limit` rows fails with the cause kQueryLimit: a page at once, and any other query
+  // when the chaincode asks for the further rows. A query also fails as soon as the rows of one answer pass
+  // `max_answer_bytes`.
   StateQueries(std::size_t total_limit, std::size_t max_answer_bytes)
       : total_limit_(total_limit), max_answer_bytes_(max_answer_bytes) {}
 
@@ -90,10 +98,10 @@ class StateQueries {
   // No error if there is no such query.
   std::string Close(const std::string& id);
 
-  std::size_t total_limit() const { return total_limit_; }
-  // Returns how many queries have ended at `total_limit` rows since the last call. A full page of the size that the
-  // chaincode asked for does not count.
-  std::uint32_t TakeCutQueries() { return std::exchange(cut_queries_, 0); }
+  // Returns how many rows a source must be able to give. The row behind the limit shows that there are too many.
+  std::size_t RowsNeeded(std::int32_t page_size = 0) const {
+    return FitsLimit(page_size) ? static_cast<std::size_t>(page_size) : total_limit_ + 1;
+  }
 
  private:
   static constexpr std::size_t kRowsOfAnswer = 100;
@@ -104,23 +112,26 @@ class StateQueries {
     bool is_page = false;
     bool has_own_limit = false;  // The chaincode has asked for `limit` rows.
     std::size_t taken = 0;
-    wire::FieldWriter answer{};          // the next protos.QueryResponse, so far with its rows only
-    std::size_t count = 0;               // their number
-    std::size_t bytes = 0;               // their size
-    std::optional<std::string> ahead{};  // the first row of the answer after it
+    wire::FieldWriter answer{};            // the next protos.QueryResponse, so far with its rows only
+    std::size_t count = 0;                 // their number
+    std::size_t bytes = 0;                 // their size
+    std::optional<std::string> ahead{};    // the first row of the answer after it
+    std::optional<base::Error> failure{};  // The next request gets this error.
 
     void Add(base::ByteView row);
   };
+  bool FitsLimit(std::int32_t page_size) const { return page_size > 0 && std::cmp_less_equal(page_size, total_limit_); }
   base::Result<QueryAnswer> Add(Query query);
   base::Result<QueryAnswer> Answer(const std::string& id);
   // Rows for the next answer. True: there are enough, or all.
   base::Result<bool> Fill(Query& query) const;
+  // Fails if a row follows those of the limit. False: looking for it takes another job.
+  base::Result<bool> CheckLimit(Query& query) const;
   // Builds the last answer of a query.
   static base::Result<QueryAnswer> LastAnswer(const std::string& id, Query query);
 
   const std::size_t total_limit_;
   const std::size_t max_answer_bytes_;
-  std::uint32_t cut_queries_ = 0;
   std::uint64_t last_id_ = 0;
   std::string current_;  // the query that is being answered
   std::map<std::string, Query> queries_;

@@ -243,7 +243,7 @@ Result<QueryAnswer> StateRequests::GetRange(const protos::GetStateByRange& reque
     if (auto begun = simulation_->BeginPrivateQuery(); !begun) return std::unexpected(begun.error());
     if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
     return queries_.Open(PrivateRangeOf(simulation_->state(), config_.database, caller_.chaincode, request.collection(),
-                                        request.start_key(), request.end_key(), queries_.total_limit()));
+                                        request.start_key(), request.end_key(), queries_.RowsNeeded()));
   }
   if (page->page_size() == 0 && page->bookmark().empty()) {
     return queries_.Open(
@@ -279,8 +279,6 @@ Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& 
   if (!has_couchdb()) {
     return Fail(ErrorCode::kDenied, "ExecuteQuery{} not supported for leveldb", is_paged ? "WithMetadata" : "");
   }
-  std::size_t max = queries_.total_limit();
-  if (is_paged && page->page_size() > 0) max = std::min(max, static_cast<std::size_t>(page->page_size()));
   has_searched_ = true;
   auto rows = RichQueryOf(*simulation_,
                           {.chaincode = caller_.chaincode,
@@ -288,16 +286,16 @@ Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& 
                            .text = request.query(),
                            .bookmark = is_paged ? page->bookmark() : std::string(),
                            .indexes = IndexesOf(request.collection()),
-                           .rows_at_a_time = config_.internal_query_limit,
                            .report = report},
-                          max);
+                          queries_.RowsNeeded(is_paged ? page->page_size() : 0));
   if (!rows) return std::unexpected(rows.error());
   return is_paged ? queries_.OpenPage(std::move(*rows), page->page_size()) : queries_.Open(std::move(*rows));
 }
 
 Result<QueryAnswer> StateRequests::GetHistory(const protos::GetHistoryForKey& request) {
   if (auto enabled = CheckHistoryEnabled(config_); !enabled) return std::unexpected(enabled.error());
-  return queries_.Open(HistoryOf(simulation_->state(), caller_.chaincode, request.key(), queries_.total_limit()));
+  return queries_.Open(HistoryOf(simulation_->state(), caller_.chaincode, request.key(), queries_.RowsNeeded(),
+                                 config_.accepts_short_histories));
 }
 
 // ---- Writing

@@ -63,7 +63,6 @@ class StateRequests {
   bool IsQuick(const chaincode::Request& request) const;
   // What the peer's cache says about the keys of the next request, and afterwards what has changed.
   CachedForms& forms() { return forms_; }
-  std::uint32_t TakeCutQueries() { return queries_.TakeCutQueries(); }
   // Returns the set that last wrote a private key, if the last request has failed because that key's value is not here.
   // Such a request may be repeated.
   std::optional<NeededSets> TakeMissedSet() { return std::exchange(missed_set_, std::nullopt); }

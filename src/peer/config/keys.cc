@@ -422,12 +422,9 @@ constexpr ConfigKey kKeys[] = {
     {"chaincode.runtimeParams.maxSizeGetMultipleKeys", kUnlessPositive, "chaincode",
      &At<&C::chaincode, &H::max_read_batch>, "keys in one message; since 3.1"},
     {"ledger.state.totalQueryLimit", kUnlessPositive, "chaincode", &At<&C::chaincode, &H::total_query_limit>,
-     "maximum of rows that a chaincode's query returns; it affects what endorsers sign, so all peers of a channel "
-     "should have the same value"},
-    {"ledger.state.couchDBConfig.internalQueryLimit", kUnlessPositive, "chaincode",
-     &At<&C::chaincode, &H::internal_query_limit>,
-     "with CouchDB: a query's skip is applied again after this many rows; set it as on the Fabric peers of the "
-     "channel"},
+     "a call fails if its chaincode reads more rows of a query; all peers of a channel should have the same value"},
+    {"grapevine.acceptShortHistories", kRaw, "chaincode", &At<&C::chaincode, &H::accepts_short_histories>,
+     "after a join from a snapshot, a chaincode's history of a key ends there, as in Fabric, instead of failing"},
     {"ledger.state.couchDBConfig.cacheSize", kWhenAbsent, "chaincode", &At<&C::chaincode, &H::cache_megabytes>,
      "with CouchDB: megabytes of values that GetState may give as they were written, 0 for none; set it as on the "
      "Fabric peers of the channel"},
@@ -566,8 +563,7 @@ constexpr NotApplicablePart kNotApplicable[] = {
     {"ledger.pvtdataStore.collElgProcMaxDbBatchSize", "private data has a store of its own"},
     {"ledger.pvtdataStore.deprioritizedDataReconcilerInterval", "all missing private data is asked for alike"},
     {"ledger.pvtdataStore.purgeInterval", "private data is purged with each block"},
-    {"ledger.state.couchDBConfig",
-     "the world state is kept in LevelDB; only cacheSize and internalQueryLimit are read"},
+    {"ledger.state.couchDBConfig", "the world state is kept in LevelDB; only cacheSize is read"},
     {"peer.adminService", "Fabric has had none since 2.0"},
     {"peer.client", "concerns Fabric's command line only"},
     {"peer.events", "applications get blocks at peer.listenAddress, as from Fabric since 1.3"},

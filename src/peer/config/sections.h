@@ -128,7 +128,7 @@ struct ChaincodeConfig {
   base::Duration startup_timeout = 5min;
   std::uint64_t total_query_limit = 100'000;  // rows of a query
   // Fabric's peers fetch so many rows from CouchDB at a time, and have a cache of this size for its values.
-  std::uint64_t internal_query_limit = 1000;
+  bool accepts_short_histories = false;
   std::uint64_t cache_megabytes = 64;
   bool use_write_batch = false;
   std::uint64_t max_write_batch = 1000;

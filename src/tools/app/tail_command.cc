@@ -100,11 +100,17 @@ class Tail {
       position = *remembered;
     }
     if (!position && options_.from == "newest") return FeedPosition{.block = std::max(first + 1, height) - 1};
-    if (!position && (options_.from.empty() || options_.from == "oldest")) return FeedPosition{.block = first};
+    if (!position && (options_.from.empty() || options_.from == "oldest")) position = FeedPosition();
     if (!position) {
       const auto typed = ParseFeedPosition(options_.from);
       if (!typed) return typed;
       position = *typed;
+    }
+    if (position->block < first) {
+      return Fail(ErrorCode::kNotFound,
+                  "block {0} is not here: the ledger begins with block {1}. Read at a peer that has all blocks, or go "
+                  "without the earlier transactions with --from {1}",
+                  position->block, first);
     }
     if (position->block <= height) return *position;
     return Fail(ErrorCode::kNotFound,
@@ -180,8 +186,9 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
   const auto options = std::make_shared<TailOptions>();
   AddTargetOptions(*tail, options->target);
   AddChannelOption(*tail, options->target);
-  tail->add_option("--from", options->from,
-                   "Where to begin: BLOCK, BLOCK:TRANSACTION, oldest or newest (default: oldest, also if it is empty)")
+  tail->add_option(
+          "--from", options->from,
+          "Where to begin: BLOCK, BLOCK:TRANSACTION, oldest (block 0) or newest (default: oldest, also if it is empty)")
       ->type_name("POSITION");
   tail->add_option("--resume", options->resume,
                    "File that records the position, to resume from there; --from applies only until it exists")

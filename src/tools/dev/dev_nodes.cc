@@ -32,10 +32,12 @@ constexpr base::Duration kDebuggingTimeout = std::chrono::hours(24);
 // A test may fake its clock, and a stream that is kept repeats its old request. base::WallTime holds no wider window.
 constexpr base::Duration kDevTimeWindow = std::chrono::years(200);
 
-// Returns the only variable that reaches the peers.
+// Returns the only variables that reach the peers.
 auto PeerVariables() {
   auto variables = runtime::ReadProcessEnvironment();
-  std::erase_if(variables, [](const auto& variable) { return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT"; });
+  std::erase_if(variables, [](const auto& variable) {
+    return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT" && variable.first != "CORE_GRAPEVINE_ACCEPTSHORTHISTORIES";
+  });
   return variables;
 }
 

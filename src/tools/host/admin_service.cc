@@ -22,6 +22,7 @@
 #include "host/state_report.h"
 #include "host/transaction_report.h"
 #include "msp/block.h"
+#include "node/channels/channel_set.h"
 #include "node/settings/config_channel.h"
 #include "rpc/server.h"
 #include "services/queries/direct_query.h"
@@ -204,19 +205,23 @@ void AdminService::GetInfo(const CallPtr& call) {
   });
 }
 
-runtime::Peer::Joined AdminService::AnswerJoined(const CallPtr& call) {
-  return lifetime_.Guard([this, call](Result<std::string> joined) {
+runtime::Peer::Joined AdminService::AnswerJoined(const CallPtr& call, bool is_snapshot) {
+  return lifetime_.Guard([this, call, is_snapshot](Result<std::string> joined) {
     if (!joined) return Refuse(*call, joined.error());
     json answer = {{"channel", *joined}, {"height", peer_.FindLedger(*joined)->height()}};
-    if (const std::string notice = DescribeAbsence(peer_, *joined); !notice.empty()) answer["notice"] = notice;
+    std::string notice = DescribeAbsence(peer_, *joined);
+    if (notice.empty() && is_snapshot) notice = node::kShortHistoryNotice;
+    if (!notice.empty()) answer["notice"] = notice;
     Answer(*call, answer);
   });
 }
 
-void AdminService::Join(const CallPtr& call) { peer_.JoinChannel(call->request(), AnswerJoined(call)); }
+void AdminService::Join(const CallPtr& call) {
+  peer_.JoinChannel(call->request(), AnswerJoined(call, /*is_snapshot=*/false));
+}
 
 void AdminService::JoinBySnapshot(const CallPtr& call) {
-  peer_.JoinBySnapshot(TextOf(*call, "folder"), AnswerJoined(call));
+  peer_.JoinBySnapshot(TextOf(*call, "folder"), AnswerJoined(call, /*is_snapshot=*/true));
 }
 
 void AdminService::Leave(const CallPtr& call) {

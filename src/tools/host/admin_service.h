@@ -50,7 +50,7 @@ class AdminService {
   void GetInfo(const CallPtr& call);
   void Join(const CallPtr& call);
   void JoinBySnapshot(const CallPtr& call);
-  runtime::Peer::Joined AnswerJoined(const CallPtr& call);
+  runtime::Peer::Joined AnswerJoined(const CallPtr& call, bool is_snapshot);
   void Leave(const CallPtr& call);
   void DismissDispute(const CallPtr& call);
   void Fetch(const CallPtr& call);

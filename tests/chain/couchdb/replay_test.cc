@@ -8,6 +8,7 @@
 #include <string>
 
 #include "couchdb/answers/chaincodes.h"
+#include "endorsement/refused_query.h"
 #include "support/paths.h"
 
 namespace grapevine::couchdb_answers {
@@ -68,6 +69,39 @@ TEST(CouchDbQueries, ThePublicIndexesOfThePackageAreStored) {
   peer.Commit({peer.Endorse(RunPassThrough, {"put", "x", R"({"a":2})", "y", R"({"a":1})", "z", R"({"b":1})"})});
   EXPECT_THAT(peer.KeysOfIndex({"a"}), ElementsAre("y", "x"));
   EXPECT_ANY_THROW(peer.KeysOfIndex({"b"}));
+}
+
+TEST(CouchDbQueries, AQueryOverTheLimitFailsTheCallEvenIfTheChaincodeIgnoresTheError) {
+  Peer peer({.name = "cc", .collections = {{.name = "own"}}}, {.total_query_limit = 2, .implicit_collections = {}});
+  const Chaincode write = [](Stub& stub, const Arguments& keys) {
+    for (const char* const collection : {"", "own"}) stub.Put(keys.at(0), "{}", collection);
+    stub.Put("0", keys.at(0));
+    return std::string();
+  };
+  const Chaincode count = [](Stub& stub, const Arguments& arguments) {
+    const std::string& kind = arguments.at(0);
+    try {
+      if (kind == "history") return std::to_string(stub.History("0").size());
+      const Page page{.size = kind.ends_with("page") ? 1000 : 0, .bookmark = {}};
+      const std::string collection = kind.ends_with("private") ? "own" : "";
+      return std::to_string(kind.starts_with("range")
+                                ? stub.Range("a", "z", page, collection).rows.size()
+                                : stub.Query(R"({"selector":{"_id":{"$gte":"a"}}})", page, collection).rows.size());
+    } catch (const ChaincodeError&) {
+      return std::string("0");
+    }
+  };
+  const Arguments kinds = {"range", "range page", "range private", "query", "query page", "query private", "history"};
+  for (const char* const key : {"a", "b"}) peer.Commit({peer.Endorse(write, {key})});
+  for (const std::string& kind : kinds) EXPECT_EQ(peer.Endorse(count, {kind}).payload, "2") << kind;
+  peer.Commit({peer.Endorse(write, {"c"})});
+  for (const std::string& kind : kinds) {
+    const Endorsed endorsed = peer.Endorse(count, {kind});
+    EXPECT_EQ(endorsed.status, 500) << kind;
+    EXPECT_THAT(endorsed.message, HasSubstr("the 2 rows of ledger.state.totalQueryLimit")) << kind;
+    EXPECT_EQ(endorsed.refusal, std::to_underlying(endorsement::QueryRefusal::kOverLimit)) << kind;
+    EXPECT_NE(endorsed.results, "") << "Fabric's gateway asks another peer after an error without a payload";
+  }
 }
 
 TEST(CouchDbQueries, AnswersEndWhenTheyPassWhatChaincodesTake) {

@@ -13,6 +13,16 @@
 namespace grapevine::query {
 namespace {
 
+// CouchDB cannot evaluate $nor in a condition on elements, and takes that condition for false. Grapevine refuses it.
+bool HasNorOnElements(const nlohmann::json& text, bool is_on_elements = false) {
+  if (!text.is_structured()) return false;
+  for (const auto& [name, value] : text.items()) {
+    if (is_on_elements && name == "$nor") return true;
+    if (HasNorOnElements(value, is_on_elements || (name.starts_with('$') && name.ends_with("Match")))) return true;
+  }
+  return false;
+}
+
 // One character for each document: 1 matches, 0 does not, x fails.
 std::string AnswerTo(const std::string& selector, const std::vector<Value>& documents) {
   static const Collator collator;
@@ -34,7 +44,9 @@ TEST(Selector, MatchesAsInCouchDb) {
   ASSERT_GT(recorded.at("queries").size(), 500U);
   for (const auto& query : recorded.at("queries")) {
     const std::string selector = query.at("selector").dump();
-    EXPECT_EQ(AnswerTo(selector, documents), query.at("answer").get<std::string>()) << selector;
+    const std::string expected =
+        HasNorOnElements(query.at("selector")) ? "refused" : query.at("answer").get<std::string>();
+    EXPECT_EQ(AnswerTo(selector, documents), expected) << selector;
   }
 }
 

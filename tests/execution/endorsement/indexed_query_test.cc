@@ -107,14 +107,9 @@ class IndexedQueryTest : public ::testing::Test {
     const auto state = std::make_shared<CountedState>(frozen, uses_indexes);
     Simulation simulation(state, "tx");
     IndexedAnswer answer;
-    auto rows = RichQueryOf(simulation,
-                            {.chaincode = "cc",
-                             .collection = {},
-                             .text = text,
-                             .bookmark = bookmark,
-                             .indexes = indexes_,
-                             .rows_at_a_time = 4},
-                            max);
+    auto rows = RichQueryOf(
+        simulation, {.chaincode = "cc", .collection = {}, .text = text, .bookmark = bookmark, .indexes = indexes_},
+        max);
     if (!rows) answer.rows.push_back(rows.error().message);
     while (rows && answer.rows.size() < max) {
       const auto is_prepared = (*rows)->Prepare();

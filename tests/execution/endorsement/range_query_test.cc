@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "endorsement/given_state.h"
+#include "endorsement/refused_query.h"
 #include "endorsement/state_queries.h"
 #include "ledger/varint.h"
 #include "state/read_write_set.h"
@@ -18,6 +19,22 @@ namespace {
 using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::Le;
+
+// Reads as a chaincode does, and returns the number of rows and the refusal that has ended them.
+std::string ReadToItsEnd(StateQueries& queries, std::unique_ptr<RowSource> rows) {
+  int count = 0;
+  auto answer = queries.Open(std::move(rows));
+  while (answer) {
+    protos::QueryResponse response;
+    EXPECT_TRUE(response.ParseFromString(answer->value_or("")));
+    count += response.results_size();
+    if (*answer && !response.has_more()) return fmt::format("{} rows", count);
+    answer = *answer ? queries.Next(response.id()) : queries.Continue();
+  }
+  const QueryRefusal refusal = RefusalOf(answer.error());
+  if (refusal == QueryRefusal::kNone) return answer.error().message;
+  return fmt::format("{} rows, {}", count, refusal == QueryRefusal::kOverLimit ? "over the limit" : "short");
+}
 
 class RangeQueryTest : public ::testing::Test {
  protected:
@@ -71,17 +88,36 @@ TEST_F(RangeQueryTest, IsReadFurtherAheadTheLongerTheChaincodeReads) {
   EXPECT_FALSE(queries_.HasNextInMemory("no such query"));
 }
 
-TEST_F(RangeQueryTest, OnlyAQueryThatEndsAtTheTotalLimitIsNoted) {
+TEST_F(RangeQueryTest, FailsOnlyTheRequestForRowsBehindTheLimit) {
+  for (const std::size_t limit : {5U, 100U, 101U, 200U, 250U}) {
+    for (const std::size_t keys : {limit - 1, limit, limit + 1, 3 * limit}) {
+      SCOPED_TRACE(fmt::format("{} keys, limit {}", keys, limit));
+      Fill(keys);
+      state_->private_values.clear();
+      for (const auto& [key, stored] : state_->values) state_->private_values[key] = stored.value;
+      StateQueries limited(limit, std::size_t{1} << 20);
+      const std::string expected =
+          keys > limit ? fmt::format("{} rows, over the limit", limit) : fmt::format("{} rows", keys);
+      EXPECT_EQ(ReadToItsEnd(limited, RangeOf(simulation_, state::StateDatabase::kLevelDb, "cc", "", "")), expected);
+      EXPECT_EQ(ReadToItsEnd(limited, PrivateRangeOf(*state_, state::StateDatabase::kLevelDb, "cc", "own", "", "",
+                                                     limited.RowsNeeded())),
+                expected);
+    }
+  }
+}
+
+TEST_F(RangeQueryTest, APageFailsOnlyIfTheLimitWouldEndIt) {
   Fill(9);
   StateQueries limited(5, std::size_t{1} << 20);
-  const auto from = [&](std::size_t key) {
-    return RangeOf(simulation_, state::StateDatabase::kLevelDb, "cc", KeyAt(key), "");
+  const auto page = [&](std::size_t first, std::int32_t size) {
+    const auto answer =
+        limited.OpenPage(RangeOf(simulation_, state::StateDatabase::kLevelDb, "cc", KeyAt(first), "", size), size);
+    return answer ? QueryRefusal::kNone : RefusalOf(answer.error());
   };
-  ASSERT_TRUE(limited.Open(from(5)) && limited.OpenPage(from(0), 3) && limited.OpenPage(from(0), 5));
-  EXPECT_EQ(limited.TakeCutQueries(), 0U);
-  ASSERT_TRUE(limited.Open(from(0)) && limited.OpenPage(from(0), 6));
-  EXPECT_EQ(limited.TakeCutQueries(), 2U);
-  EXPECT_EQ(limited.TakeCutQueries(), 0U);
+  EXPECT_EQ(page(0, 5), QueryRefusal::kNone);
+  EXPECT_EQ(page(4, 1000), QueryRefusal::kNone);
+  EXPECT_EQ(page(3, 6), QueryRefusal::kOverLimit);
+  EXPECT_EQ(page(3, 0), QueryRefusal::kOverLimit);
 }
 
 TEST_F(RangeQueryTest, GivesEachRowOnceWhereverTheRangeEnds) {
@@ -115,11 +151,12 @@ TEST_F(RangeQueryTest, RecordsOnlyTheRowsOfItsAnswersAndTheNextOne) {
   EXPECT_FALSE(range.exhausted);
 }
 
-// Its key has 1000 versions.
+// Its key has a version in each block from `first` to 1000.
 struct LongHistoryState final : follower::testing::EmptyState {
   base::Result<std::vector<state::Version>> VersionsOf(base::ByteView, base::ByteView, std::size_t max) const override {
     std::vector<state::Version> versions;
-    for (std::uint64_t block = 1000; block > 0 && versions.size() < max; --block) versions.push_back({block, 0});
+    for (std::uint64_t block = 1000; block > 0 && block >= first && versions.size() < max; --block)
+      versions.push_back({block, 0});
     listed += versions.size();
     return versions;
   }
@@ -131,17 +168,57 @@ struct LongHistoryState final : follower::testing::EmptyState {
     return changes;
   }
 
+  std::uint64_t first_block() const override { return first; }
+  void Define(const std::string& name_space, const std::string& key, std::uint64_t block) {
+    state::BlockChanges changes;
+    changes.updates[name_space].keys[key] = {{block, 0}, "definition", {}};
+    memory.Apply(changes);
+  }
+
+  std::uint64_t first = 0;
   mutable std::size_t listed = 0;
 };
 
 TEST(HistoryQuery, ListsVersionsInProportionToItsRows) {
   const LongHistoryState state;
-  const auto rows = HistoryOf(state, "cc", "key", 100'000);
+  const auto rows = HistoryOf(state, "cc", "key", 100'000, /*accepts_short=*/false);
   for (std::size_t row = 0; row < 1000; ++row) {
     ASSERT_EQ(ledger::BytesField(rows->Next().value().value(), 1), std::to_string(1000 - row));
     ASSERT_LE(state.listed, 101 + 4 * row);
   }
   EXPECT_FALSE(rows->Next().value());
+}
+
+std::string ReadWholeHistory(const LongHistoryState& state, std::size_t limit = 5000, bool accepts_short = false) {
+  StateQueries queries(limit, std::size_t{1} << 20);
+  return ReadToItsEnd(queries, HistoryOf(state, "cc", "key", queries.RowsNeeded(), accepts_short));
+}
+
+TEST(HistoryQuery, FailsBehindTheLimit) {
+  EXPECT_EQ(ReadWholeHistory({}, 1000), "1000 rows");
+  EXPECT_EQ(ReadWholeHistory({}, 999), "999 rows, over the limit");
+}
+
+TEST(HistoryQuery, FailsAtASnapshotAfterTheRowsThatThePeerHas) {
+  LongHistoryState state;
+  state.Define("_lifecycle", "namespaces/metadata/cc", 7);
+  for (const std::size_t rows : {0U, 1U, 100U, 101U, 250U}) {
+    state.first = 1001 - rows;
+    EXPECT_EQ(ReadWholeHistory(state), fmt::format("{} rows, short", rows));
+    EXPECT_EQ(ReadWholeHistory(state, 5000, /*accepts_short=*/true), fmt::format("{} rows", rows));
+  }
+  EXPECT_EQ(ReadWholeHistory(state, 250), "250 rows, short");
+}
+
+TEST(HistoryQuery, IsWholeIfTheChaincodeWasFirstDefinedAfterTheSnapshot) {
+  LongHistoryState state;
+  state.first = 991;
+  state.Define("_lifecycle", "namespaces/metadata/cc", 990);
+  EXPECT_EQ(ReadWholeHistory(state), "10 rows, short");
+  state.Define("_lifecycle", "namespaces/metadata/cc", 991);
+  EXPECT_EQ(ReadWholeHistory(state), "10 rows");
+  state.Define("lscc", "cc", 7);
+  EXPECT_EQ(ReadWholeHistory(state), "10 rows, short");
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ class RichQueryTest : public ::testing::Test {
   // Answers of one query, until there are no more. `page`: at most so many rows of it, and only one answer.
   std::vector<std::string> Ask(RichQuery query, std::int32_t page = 0) {
     query.chaincode = "cc";
-    auto rows = RichQueryOf(simulation_, query, page > 0 ? static_cast<std::size_t>(page) : kTotalLimit);
+    auto rows = RichQueryOf(simulation_, query, queries_.RowsNeeded(page));
     if (!rows) return {rows.error().message};
     std::vector<std::string> found;
     auto answer = page > 0 ? queries_.OpenPage(std::move(*rows), page) : queries_.Open(std::move(*rows));
@@ -216,23 +216,32 @@ TEST_F(RichQueryTest, SaysWithBookmarksWhatCouchDbSays) {
 }
 
 TEST_F(RichQueryTest, ManyRowsComeInSeveralAnswersUpToTheLimit) {
-  for (std::size_t i = 0; i < kTotalLimit + 10; ++i) Put(std::to_string(100'000 + i), "{}");
-  const auto rows = Ask(R"({"selector":{}})");
-  ASSERT_EQ(rows.size(), kTotalLimit);
-  EXPECT_TRUE(std::ranges::is_sorted(rows));
-  // A Fabric peer asks CouchDB for a thousand at a time, and repeats what is to be skipped.
-  const auto skipped = Ask(R"({"selector":{},"skip":2})");
-  EXPECT_EQ(skipped[0], "100002 {}");
-  EXPECT_EQ(skipped[999], "101001 {}");
-  EXPECT_EQ(skipped[1000], "101004 {}");
-  EXPECT_EQ(Ask(R"({"selector":{},"skip":2,"sort":["_id"]})"), skipped);
-  EXPECT_EQ(Ask({.chaincode = {},
-                 .collection = {},
-                 .text = R"({"selector":{},"skip":2})",
-                 .bookmark = {},
-                 .rows_at_a_time = 2},
-                3),
-            (Rows{"100002 {}", "100003 {}", "100006 {}"}));
+  for (std::size_t i = 0; i <= kTotalLimit; ++i) Put(std::to_string(100'000 + i), R"({"x":1})");
+  for (const std::string query : {R"({"selector":{})", R"({"selector":{},"sort":["x"])"}) {
+    const auto rows = Ask(query + "}");
+    ASSERT_EQ(rows.size(), kTotalLimit + 1) << query;
+    EXPECT_TRUE(std::ranges::is_sorted(rows));
+    EXPECT_THAT(rows.back(), HasSubstr("more than the 5000 rows of ledger.state.totalQueryLimit"));
+    EXPECT_EQ(KeysRead().size(), kTotalLimit) << "the row behind the limit is not recorded";
+  }
+}
+
+TEST_F(RichQueryTest, SkipsOnce) {
+  Rows expected;
+  for (std::size_t i = 0; i < kTotalLimit + 2; ++i) {
+    Put(std::to_string(100'000 + i), R"({"x":1})");
+    if (i >= 2) expected.push_back(std::to_string(100'000 + i) + R"( {"x":1})");
+  }
+  EXPECT_EQ(Ask(R"({"selector":{},"skip":2})"), expected);
+  EXPECT_EQ(Ask(R"({"selector":{},"skip":2,"sort":["x"]})"), expected);
+}
+
+TEST_F(RichQueryTest, RefusesOperatorsThatAreNotImplemented) {
+  Put("a", R"({"x":[1]})");
+  EXPECT_THAT(Ask(R"({"selector":{"$text":"b"}})"), ElementsAre(HasSubstr("Unsupported operator: $text")));
+  EXPECT_THAT(Ask(R"({"selector":{"x":{"$elemMatch":{"$nor":[{"$eq":2}]}}}})"),
+              ElementsAre(HasSubstr("use $not with $or")));
+  EXPECT_EQ(Ask(R"({"selector":{"x":{"$elemMatch":{"$not":{"$or":[{"$eq":2}]}}}}})"), Rows{R"(a {"x":[1]})"});
 }
 
 TEST_F(RichQueryTest, ALongSearchGivesWayToOthers) {
@@ -284,8 +293,8 @@ TEST_F(RichQueryTest, BoundsTheBytesThatASortRemembers) {
 }
 
 TEST_F(RichQueryTest, RefusesWhatCannotBeRemembered) {
-  EXPECT_EQ(Ask(R"({"selector":{},"sort":["x"],"skip":900000})"),
-            Rows{"a query with \"sort\" cannot skip 900000 rows: use bookmarks"});
+  EXPECT_EQ(Ask(R"({"selector":{},"sort":["x"],"skip":1000001})"),
+            Rows{"a query with \"sort\" cannot skip 1000001 rows: use bookmarks"});
 }
 
 }  // namespace

@@ -188,7 +188,7 @@ const std::set<std::string> kOthers = {
     "ledger.snapshots.rootDir",
     "ledger.state.stateDatabase",
     "ledger.state.couchDBConfig.cacheSize",
-    "ledger.state.couchDBConfig.internalQueryLimit",
+    "grapevine.acceptShortHistories",
     "chaincode.mode",
     "chaincode.system._lifecycle",
     "chaincode.system.cscc",

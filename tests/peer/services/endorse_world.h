@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "endorsement/refused_query.h"
 #include "peer/endorser.pb.h"
 #include "services/defined_chaincodes.h"
 #include "services/gateway_world.h"
@@ -34,6 +35,7 @@ struct GivenAnswers {
   int status = 200;
   std::string message{};   // of the response
   base::Status failure{};  // instead of a response
+  endorsement::QueryRefusal refusal{};
   bool is_silent = false;
   bool signs = true;
   std::vector<std::string> asked{};  // the proposals
@@ -42,6 +44,12 @@ struct GivenAnswers {
     payload.clear();
     status = 500;
     message = "chaincode is not installed";
+  }
+
+  void Refuse(endorsement::QueryRefusal kind) {
+    refusal = kind;
+    status = 500;
+    message = "refused by " + name;
   }
 
   base::UnaryResult Answer() const {
@@ -55,7 +63,9 @@ struct GivenAnswers {
       response.mutable_endorsement()->set_endorser(name);
       *response.mutable_interest() = interest;
     }
-    return {.status = {}, .response = base::Bytes(response.SerializeAsString())};
+    const std::string field =
+        wire::FieldWriter().Integer(endorsement::kRefusalField, std::to_underlying(refusal)).Take();
+    return {.status = {}, .response = base::Bytes(response.SerializeAsString() + field)};
   }
 };
 

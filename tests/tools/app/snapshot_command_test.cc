@@ -19,6 +19,7 @@ namespace fs = std::filesystem;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::StartsWith;
 
 std::map<std::string, std::string> FilesOf(const fs::path& folder) {
   std::map<std::string, std::string> files;
@@ -133,7 +134,9 @@ TEST_F(SnapshotCommandTest, JoinsByFabricsSnapshot) {
   Read("state");
   Start("peer");
   const Outcome joined = Join(chain_ / "snapshot");
-  EXPECT_EQ(joined.out, "joined channel mychannel: height 46\n") << joined.err;
+  EXPECT_THAT(joined.out, AllOf(StartsWith("joined channel mychannel: height 46\nnote: "),
+                                HasSubstr("grapevine.acceptShortHistories")))
+      << joined.err;
   const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; }));
   EXPECT_EQ(Run({"state", "get", "-c", "mychannel", "s", "a"}).out, "value    5\nversion  block 9, transaction 0\n");
@@ -149,7 +152,7 @@ TEST_F(SnapshotCommandTest, JoinsByFabricsSnapshot) {
   Start("peer");
   EXPECT_THAT(Run({"channel", "list"}).out, HasSubstr("mychannel"));
   EXPECT_EQ(Run({"channel", "leave", "-c", "mychannel"}).status, 0);
-  EXPECT_EQ(Join(chain_ / "snapshot").out, "joined channel mychannel: height 46\n");
+  EXPECT_THAT(Join(chain_ / "snapshot").out, StartsWith("joined channel mychannel: height 46\n"));
   EXPECT_EQ(Run({"channel", "leave", "-c", "mychannel"}).status, 0);
   Read("random");
   EXPECT_THAT(Join(chain_ / "snapshot").err, HasSubstr("does not begin with this snapshot"));
@@ -163,7 +166,7 @@ TEST_F(SnapshotCommandTest, GoesOnBehindAPeersSnapshot) {
   const fs::path middle = world_.folder / "middle";
   EXPECT_EQ(Run({"snapshot", "-c", "mychannel", "--out", middle.string()}).status, 0);
   Start("second");
-  EXPECT_EQ(Join(middle).out, "joined channel mychannel: height 20\n");
+  EXPECT_THAT(Join(middle).out, StartsWith("joined channel mychannel: height 20\n"));
   fs::remove_all(middle);
   Offer(20, height_);
   const fs::path last = world_.folder / "last";
@@ -171,6 +174,16 @@ TEST_F(SnapshotCommandTest, GoesOnBehindAPeersSnapshot) {
   EXPECT_TRUE(FilesOf(last) == FilesOf(chain_ / "snapshot"));
   EXPECT_THAT(Run({"tx", IdOf(5, 0)}).err, HasSubstr("no transaction"));
   EXPECT_EQ(RunJson({"state", "get", "-c", "mychannel", "s", "a", "--history"})["historyComplete"], false);
+
+  const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->shown().height == height_; }, std::chrono::minutes(5)));
+  // The failed command must leave no position that overrides --from.
+  const std::string position = world_.folder / "position";
+  const Outcome refused = Run({"channel", "tail", "-c", "mychannel", "--no-wait", "--resume", position});
+  EXPECT_EQ(refused.status, 1);
+  EXPECT_THAT(refused.err, HasSubstr("with --from 20"));
+  EXPECT_THAT(Run({"channel", "tail", "-c", "mychannel", "--no-wait", "--resume", position, "--from", "20"}).out,
+              HasSubstr(IdOf(20, 0)));
 }
 
 TEST_F(SnapshotCommandTest, LeavesNothingOfASnapshotThatIsNotWhole) {

@@ -272,7 +272,11 @@ void ChannelSet::JoinBySnapshot(std::string folder, Joined done) {
       .Run(base::WorkKind::kDisk, host_->CopySnapshot(std::move(folder), Running()),
            lifetime_.Guard([this, done = std::move(done)](Result<ChannelHost::Draft> draft) mutable {
              if (!draft) return done(std::unexpected(std::move(draft.error())));
-             OpenToJoin(draft->channel, std::move(draft->finish), std::move(done));
+             OpenToJoin(draft->channel, std::move(draft->finish),
+                        [log = log_, done = std::move(done)](Result<std::string> joined) mutable {
+                          if (joined) log.With("channel", *joined).Info("channel {}: {}", *joined, kShortHistoryNotice);
+                          done(std::move(joined));
+                        });
            }))
       .Detach();
 }

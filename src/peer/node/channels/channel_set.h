@@ -18,6 +18,11 @@
 
 namespace grapevine::node {
 
+// A join from a snapshot tells the operator this.
+inline constexpr char kShortHistoryNotice[] =
+    "the peer lacks the earlier blocks, so the histories of the snapshot's chaincodes fail here, unless "
+    "grapevine.acceptShortHistories is set (docs/operate/snapshots.md)";
+
 // The functions of runtime::Peer with similar names end here, and describe the errors. Use it on one executor.
 // Destroying it suppresses every `done`.
 class ChannelSet {

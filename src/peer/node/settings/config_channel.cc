@@ -63,7 +63,7 @@ ChaincodeSupportConfig ToChaincodeSupportConfig(const config::Configuration& con
                                         .state = system.state};
   config.endorsing.answers_history = configuration.history_enabled;
   config.endorsing.total_query_limit = keys.total_query_limit;
-  config.endorsing.internal_query_limit = keys.internal_query_limit;
+  config.endorsing.accepts_short_histories = keys.accepts_short_histories;
   config.endorsing.cache_bytes = std::min<std::uint64_t>(keys.cache_megabytes, 1U << 30) << 20;
   if (configuration.validation.state_database == "CouchDB") config.endorsing.database = state::StateDatabase::kCouchDb;
   const auto peers_of = [](std::uint64_t count) {

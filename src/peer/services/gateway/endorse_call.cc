@@ -22,6 +22,7 @@ namespace grapevine::services {
 using base::Result;
 using base::StatusCode;
 using endorsement::LoggedProposal;
+using endorsement::QueryRefusal;
 
 namespace {
 
@@ -260,12 +261,16 @@ void EndorseCall::GiveUpSilentEndorsers() {
 }
 
 void EndorseCall::Continue() {
+  // A Fabric peer would endorse a result with the rows up to its limit.
+  if (const PeerFailure* const refused = is_within_limit_ ? nullptr : FindRefusedQuery(failures_);
+      refused != nullptr && refused->refusal == QueryRefusal::kOverLimit) {
+    return call_.Finish(ResultOfRefusal(*refused, failures_));
+  }
   if (has_mismatch_) GiveUpSilentEndorsers();
   if (plan_->team().empty()) RetryConnectingEndorsers();
   if (plan_->team().empty()) {
     if (const PeerFailure* const refused = was_rejected_here_ ? nullptr : FindRefusedQuery(failures_)) {
-      return call_.Finish(
-          {.status = WithDetails(StatusCode::kUnavailable, refused->status.message, failures_), .response = {}});
+      return call_.Finish(ResultOfRefusal(*refused, failures_));
     }
     if (refusal_) return Fail(refusal_->code, refusal_->message);
     return Fail(StatusCode::kAborted, is_first() ? "failed to endorse transaction, see attached details for more info"
@@ -339,6 +344,7 @@ void EndorseCall::Record(std::size_t endorser, bool is_same) {
   if (base::Status failure = Check(peer, answer, is_same); failure.ok()) {
     endorsements_[AddressOf(peer)] = *answer.endorsement;
     plan_->Endorsed(endorser);
+    is_within_limit_ = is_within_limit_ || IsGrapevine(peer);
   } else {
     // The own endorser has logged its failure, and Check a mismatch.
     if (!peer.is_self && !answer.endorsement) {
@@ -346,11 +352,11 @@ void EndorseCall::Record(std::size_t endorser, bool is_same) {
                  LoggedProposal{request_.signed_proposal}, endorsement::ShortenForLog(failure.message));
     }
     const bool is_new = failed_.insert(AddressOf(peer)).second;
-    if (is_new || !answer.is_connecting) failures_.push_back(FailureOf(peer, std::move(failure)));
+    if (is_new || !answer.is_connecting) failures_.push_back(FailureOf(peer, std::move(failure), answer.refusal));
     if (answer.is_connecting) connecting_.insert(AddressOf(peer));
     plan_->Failed(endorser);
     // No other result would contradict the empty one of a peer outside the collection.
-    if (!is_first() || !endorsement::IsRefusedQuery(answer.status.message)) return;
+    if (!is_first() || answer.refusal == QueryRefusal::kNone) return;
     for (std::size_t i = 0; i < endorsers_.size(); ++i) {
       if (endorsers_[i].member->organization != peer.organization) plan_->Failed(i);
     }

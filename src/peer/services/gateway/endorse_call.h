@@ -85,6 +85,7 @@ class EndorseCall final : public GatewayTask {
   bool has_awaited_members_ = false;
   bool was_rejected_here_ = false;               // This peer or its chaincode has rejected the proposal.
   bool has_mismatch_ = false;                    // An endorser that is not behind has had another result.
+  bool is_within_limit_ = false;                 // A Grapevine peer has endorsed, so no query was cut.
   std::optional<std::uint64_t> current_height_;  // the channel's when the call began
   std::shared_ptr<const ChannelPeers> members_;
   std::vector<RankedPeer> endorsers_;    // by index, as the plan has them

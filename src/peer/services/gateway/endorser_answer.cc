@@ -6,12 +6,14 @@
 
 #include "base/error_cause.h"
 #include "endorsement/refused_query.h"
+#include "ledger/varint.h"
 #include "wire/field_writer.h"
 #include "wire/in_place.h"
 
 namespace grapevine::services {
 
 using base::StatusCode;
+using endorsement::QueryRefusal;
 
 namespace {
 
@@ -22,6 +24,13 @@ constexpr int kInternalFailure = 500;
 
 EndorserAnswer Failure(StatusCode code, std::string reason, bool is_final = false) {
   return {.status = {.code = code, .message = std::move(reason), .details = {}}, .is_final = is_final};
+}
+
+// Clients try again after UNAVAILABLE, which helps only with private data.
+EndorserAnswer RefusedAnswer(QueryRefusal refusal, std::string reason) {
+  const StatusCode code =
+      refusal == QueryRefusal::kPrivateData ? StatusCode::kUnavailable : StatusCode::kFailedPrecondition;
+  return {.status = {.code = code, .message = std::move(reason), .details = {}}, .refusal = refusal};
 }
 
 // This peer has not looked at the proposal.
@@ -52,7 +61,11 @@ EndorserAnswer Understand(const base::Result<base::UnaryResult>& answer, bool is
   const auto status = static_cast<std::int32_t>(response.integers[1]);
   if (status >= kFirstSuccess && status < kFirstFailure) return understood;
   const std::string text(response.bytes[2]);
-  if (text.starts_with(endorsement::kRefusedQuery)) return Failure(StatusCode::kUnavailable, text);
+  if (text.starts_with(endorsement::kRefusedQuery)) return RefusedAnswer(QueryRefusal::kPrivateData, text);
+  const std::uint64_t field = ledger::VarintField(understood.message, endorsement::kRefusalField);
+  for (const QueryRefusal refusal : {QueryRefusal::kShortHistory, QueryRefusal::kOverLimit}) {
+    if (field == std::to_underlying(refusal)) return RefusedAnswer(refusal, text);
+  }
   // A response without payload did not come from a chaincode.
   if (status == kInternalFailure && understood.payload.empty()) return Failure(StatusCode::kAborted, text);
   return Failure(StatusCode::kUnknown, fmt::format("chaincode response {}, {}", status, text), true);

@@ -17,6 +17,7 @@ struct EndorserAnswer {
   base::Status status;
   bool is_final = false;       // a failure that other endorsers would repeat
   bool is_connecting = false;  // The endorser has not answered the dial yet, so it has not seen the proposal.
+  endorsement::QueryRefusal refusal = endorsement::QueryRefusal::kNone;
 
   // A success has the serialised protos.ProposalResponse, and its fields, which lie in it.
   base::Bytes message{};

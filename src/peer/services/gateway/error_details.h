@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "endorsement/refused_query.h"
 #include "services/members.h"
 
 namespace grapevine::services {
@@ -14,9 +15,10 @@ struct PeerFailure {
   std::string address;
   std::string organization;  // MSP id
   base::Status status;       // its answer, or why there was none
+  endorsement::QueryRefusal refusal = endorsement::QueryRefusal::kNone;
 };
-inline PeerFailure FailureOf(const Member& peer, base::Status status) {
-  return {.address = peer.endpoint, .organization = peer.organization, .status = std::move(status)};
+inline PeerFailure FailureOf(const Member& peer, base::Status status, endorsement::QueryRefusal refusal = {}) {
+  return {.address = peer.endpoint, .organization = peer.organization, .status = std::move(status), .refusal = refusal};
 }
 
 // Returns a status with a gateway.ErrorDetail for each failure, each followed by the details that the peer gave itself.

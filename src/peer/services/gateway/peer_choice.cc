@@ -60,12 +60,14 @@ bool HasChaincode(const Member& member, const std::string& chaincode) {
   return std::ranges::find(member.chaincodes, chaincode, &wire::Chaincode::name) != member.chaincodes.end();
 }
 
-// A Fabric peer need not name any chaincode: then its gateway asks those of other organisations.
-bool TakesCalls(const Member& member) {
-  return !member.is_self && std::ranges::none_of(member.chaincodes, [](const wire::Chaincode& chaincode) {
-    return chaincode.metadata.view() == kPassesCallsOn;
-  });
+bool IsGrapevine(const Member& member) {
+  return member.is_self || std::ranges::any_of(member.chaincodes, [](const wire::Chaincode& chaincode) {
+           return chaincode.metadata.view() == kPassesCallsOn;
+         });
 }
+
+// A Fabric peer need not name any chaincode: then its gateway asks those of other organisations.
+bool TakesCalls(const Member& member) { return !IsGrapevine(member); }
 
 std::shared_ptr<const ChannelPeers> ListPeers(GatewayContext& context, GatewayChannel& channel,
                                               const std::string& chaincode) {

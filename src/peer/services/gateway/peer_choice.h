@@ -12,6 +12,8 @@ namespace grapevine::services {
 
 // Whether it executes the chaincode, and so answers /protos.Endorser/ProcessProposal itself.
 bool HasChaincode(const Member& member, const std::string& chaincode);
+// Returns whether it is this peer, or advertises the metadata that only Grapevine's peers have.
+bool IsGrapevine(const Member& member);
 // Whether its gateway takes whole calls. Those of Fabric's peers do, and ask endorsers only. Other nodes are asked as
 // endorsers, never by their gateways: so no call comes back to where it has been.
 bool TakesCalls(const Member& member);

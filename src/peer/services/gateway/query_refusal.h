@@ -1,4 +1,4 @@
-// Finds a refused query of private data among the failures of a call.
+// Finds a refused query among the failures of a call.
 #pragma once
 
 #include <algorithm>
@@ -9,11 +9,15 @@
 
 namespace grapevine::services {
 
-// Returns the first such failure, or null. The client must then get UNAVAILABLE, so that it tries again.
+// Returns the failure with the greatest refusal, or null if there is none.
 inline const PeerFailure* FindRefusedQuery(const std::vector<PeerFailure>& failures) {
-  const auto found = std::ranges::find_if(
-      failures, [](const PeerFailure& failure) { return endorsement::IsRefusedQuery(failure.status.message); });
-  return found == failures.end() ? nullptr : &*found;
+  const auto found = std::ranges::max_element(failures, {}, &PeerFailure::refusal);
+  return found == failures.end() || found->refusal == endorsement::QueryRefusal::kNone ? nullptr : &*found;
+}
+
+// Returns the end of a call that no peer has answered after `refused`, which is one of `failures`.
+inline base::UnaryResult ResultOfRefusal(const PeerFailure& refused, const std::vector<PeerFailure>& failures) {
+  return {.status = WithDetails(refused.status.code, refused.status.message, failures), .response = {}};
 }
 
 }  // namespace grapevine::services

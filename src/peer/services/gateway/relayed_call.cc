@@ -21,6 +21,7 @@
 namespace grapevine::services {
 
 using base::StatusCode;
+using endorsement::QueryRefusal;
 
 namespace {
 
@@ -228,8 +229,9 @@ void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) 
   if (answer.status.ok() || answer.is_final || (endorser.is_self && IsAnsweredHereOnly(request_.chaincode))) {
     return call_.Finish(EvaluationResult(std::move(answer), FailureOf(endorser, {})));
   }
-  if (MayConcernCollection(endorser, answer.status)) only_organization_ = endorser.organization;
-  TryNext(endorser, std::move(answer.status));
+  if (answer.refusal != QueryRefusal::kNone || MayConcernCollection(endorser, answer.status))
+    only_organization_ = endorser.organization;
+  TryNext(endorser, std::move(answer.status), answer.refusal);
 }
 
 void RelayedCall::AskNext() {
@@ -277,7 +279,8 @@ void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
   if (answer && method_.is_query && endorsement::IsRefusedQuery(answer->status.message)) {
     // That gateway has chosen another peer, so its own endorser is still worth asking.
     only_organization_ = peers_.back().member->organization;
-    return TryNext(*peers_.back().member, Unreachable({base::ErrorCode::kUnavailable, answer->status.message}));
+    return TryNext(*peers_.back().member, Unreachable({base::ErrorCode::kUnavailable, answer->status.message}),
+                   QueryRefusal::kPrivateData);
   }
   if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));
   if (answer && answer->status.code == StatusCode::kUnavailable && !refusal_) refusal_ = answer->status;
@@ -286,15 +289,15 @@ void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
   TryNext(peer, answer ? std::move(answer->status) : Unreachable(answer.error()));
 }
 
-void RelayedCall::TryNext(const Member& failed, base::Status failure) {
-  failures_.push_back(FailureOf(failed, std::move(failure)));
-  AskNext();
+void RelayedCall::TryNext(const Member& failed, base::Status failure, QueryRefusal refusal) {
+  failures_.push_back(FailureOf(failed, std::move(failure), refusal));
+  // A Fabric peer would answer with the rows up to its limit.
+  refusal == QueryRefusal::kOverLimit ? GiveUp() : AskNext();
 }
 
 void RelayedCall::GiveUp() {
   if (const PeerFailure* const refused = FindRefusedQuery(failures_)) {
-    return call_.Finish(
-        {.status = WithDetails(StatusCode::kUnavailable, refused->status.message, failures_), .response = {}});
+    return call_.Finish(ResultOfRefusal(*refused, failures_));
   }
   if (refusal_) return call_.Finish({.status = std::move(*refusal_), .response = {}});
   const bool nobody = failures_.empty() || is_guess_;

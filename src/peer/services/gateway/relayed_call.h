@@ -93,7 +93,7 @@ class RelayedCall final : public GatewayTask {
   void AskNext();
   void AskGateway();
   void TakeGatewaysAnswer(PeerConnections::Answer answer);
-  void TryNext(const Member& failed, base::Status failure);
+  void TryNext(const Member& failed, base::Status failure, endorsement::QueryRefusal refusal = {});
   void GiveUp();
 
   GatewayContext& context_;

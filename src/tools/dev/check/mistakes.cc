@@ -183,10 +183,10 @@ std::optional<Finding> FindQueryWithoutIndex(const Execution& execution) {
 std::optional<Finding> FindCutQuery(const Execution& execution) {
   if (execution.reached_query_limit == 0) return {};
   const std::string brief = fmt::format("reached the limit of {} rows in a query", execution.reached_query_limit);
-  return Finding{
-      FindingKind::kCutQuery, brief,
-      "it " + brief +
-          ": peers leave out any further rows without an error (ledger.state.totalQueryLimit). Read in pages"};
+  return Finding{FindingKind::kCutQuery, brief,
+                 "it " + brief +
+                     ": Grapevine fails the call, and Fabric leaves out the further rows "
+                     "(ledger.state.totalQueryLimit). Read in pages"};
 }
 
 }  // namespace grapevine::app::check

@@ -96,6 +96,9 @@ std::string FirstDifference(const Answer& recorded, const Answer& own) {
 
 std::string ExclusionOf(const Arguments& arguments, const Answer& recorded, const Answer& own) {
   if (IsRefusedAlike(recorded, own)) return "the words of a refusal";
+  const auto searches_text = [](const std::string& argument) { return argument.contains("\"$text\""); };
+  if (std::ranges::any_of(arguments, searches_text) && own.message.ends_with("Unsupported operator: $text"))
+    return "$text";
   if (!own.message.empty()) return {};
   if (recorded.message.contains("Error:no_usable_index")) return "a sort without an index";
   if (recorded.message.contains("Bad argument for operator $regex")) return "newer syntax in $regex";

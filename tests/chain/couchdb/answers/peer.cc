@@ -8,9 +8,11 @@
 #include "chaincode/archives.h"
 #include "common/common.pb.h"
 #include "endorsement/recorded_channel.h"
+#include "endorsement/refused_query.h"
 #include "follower/index_cursor.h"
 #include "follower/snapshot_writer.h"
 #include "ledger/rwset/rwset.pb.h"
+#include "ledger/varint.h"
 #include "msp/msp_folder.h"
 #include "node/applications/channel_indexes.h"
 #include "peer/collection.pb.h"
@@ -181,7 +183,8 @@ class Peer::Impl {
             .message = response.response().message(),
             .payload = response.response().payload(),
             .results = wire::Decode<protos::ChaincodeAction>(payload.extension()).value().results(),
-            .private_sets = std::exchange(sets_.serialized, {})};
+            .private_sets = std::exchange(sets_.serialized, {}),
+            .refusal = ledger::VarintField(result->response, endorsement::kRefusalField)};
   }
 
   void Commit(const std::string& name, const std::vector<Endorsed>& transactions, std::uint64_t block) {

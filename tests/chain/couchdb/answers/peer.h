@@ -29,8 +29,9 @@ struct Endorsed {
   int status = 0;
   std::string message;
   std::string payload;
-  std::string results;       // serialised rwset.TxReadWriteSet
-  std::string private_sets;  // serialised rwset.TxPvtReadWriteSet
+  std::string results;        // serialised rwset.TxReadWriteSet
+  std::string private_sets;   // serialised rwset.TxPvtReadWriteSet
+  std::uint64_t refusal = 0;  // endorsement::kRefusalField
 };
 
 // Throws if the node does not do what every peer would.
