@@ -9,6 +9,7 @@
 #include "follower/collection_changes.h"
 #include "follower/index_writer.h"
 #include "follower/judged_channel.h"
+#include "follower/new_ledger_note.h"
 #include "follower/rebuild_check.h"
 #include "follower/shown_limit.h"
 
@@ -51,6 +52,7 @@ struct Follower::OpenedState {
   std::shared_ptr<const OpenState> frozen;
   UndoLog* log = nullptr;
   std::uint64_t limit = kNoShownLimit;
+  bool is_restored = false;
 };
 
 void Follower::Open() {
@@ -58,6 +60,8 @@ void Follower::Open() {
       base::WorkKind::kDisk,
       [folder = &folder_, blocks = ledger_.reader(), height = ledger_.height(), channel = channel_,
        database = config_.database, stop = stop_.get_token(), relative = relative_]() -> Result<OpenedState> {
+        const auto note = blocks.ReadNote(kNewLedgerNote);
+        if (!note) return base::Fail(base::ErrorCode::kIo, "{}", note.error().message);
         RestoringFolder restoring(*folder, blocks);
         auto builder = StateBuilder::Open(restoring, blocks, height, channel, database, stop, relative);
         if (!builder) return std::unexpected(builder.error());
@@ -67,13 +71,14 @@ void Follower::Open() {
         }
         auto frozen = (*builder)->Freeze();
         return OpenedState{std::move(*builder), std::move(frozen), restoring.log(),
-                           is_passed ? kNoShownLimit : restoring.limit()};
+                           is_passed ? kNoShownLimit : restoring.limit(), *note == kRestoredLedger};
       },
       [this](Result<OpenedState> opened) { Opened(std::move(opened)); });
 }
 
 void Follower::Opened(Result<OpenedState> opened) {
   if (!opened) return Failed(opened.error());
+  has_restored_note_ = opened->is_restored;
   builder_ = std::move(opened->builder);
   state_ = builder_->state();
   undo_log_ = {state_, opened->log};

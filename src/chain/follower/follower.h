@@ -116,6 +116,12 @@ class Follower {
     return heights_.validated() < heights_.former() && state_of_work_ != FollowerState::kStopped;
   }
 
+  // Returns whether the ledger comes from a backup and has not caught up, so that applications may have seen blocks
+  // that it lacks. It is false until the state is open.
+  bool is_restored() const { return has_restored_note_ && !has_caught_up_; }
+  // Reports that the chain's end is shown. The observers of growth run in a later event.
+  void EndRestore();
+
   // Lets applications see validated blocks only once `is_awaited` is false for them, or at `wait_end`. Validation
   // goes on meanwhile. Call it in the event that constructs the follower; `end` is excluded.
   using IsAwaited = std::function<bool(std::uint64_t first, std::uint64_t end)>;
@@ -248,6 +254,8 @@ class Follower {
   std::shared_ptr<UndoLog> undo_log_;  // Only job_ uses it. It keeps the state open.
   base::SteadyTime next_limit_{};      // No limit is written before this time.
   base::Handle limit_retry_;
+  bool has_restored_note_ = false;
+  bool has_caught_up_ = false;
   base::Lifetime lifetime_;
 };
 

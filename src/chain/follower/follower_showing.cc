@@ -20,6 +20,11 @@ void Follower::AwaitedChanged() {
   if (Show()) observers_.Tell();
 }
 
+void Follower::EndRestore() {
+  has_caught_up_ = true;
+  environment_.executor.Post(lifetime_.Guard([this] { observers_.Tell(); }));
+}
+
 // Returns whether applications see more blocks than before.
 bool Follower::Show() {
   const std::uint64_t before = heights_.shown();

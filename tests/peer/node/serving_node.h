@@ -225,6 +225,10 @@ class ServingNode {
     EXPECT_TRUE(RunUntil([&] { return channel().follower()->height() == rebuilds_to.value_or(height()); }));
   }
 
+  void WriteLedgerNote(const std::string& name, base::ByteView text) {
+    EXPECT_TRUE(ledger_->reader().WriteNote(name, text));
+  }
+
   // Stores the block, and returns the ids of its transactions.
   std::vector<std::string> Store(const std::string& block) {
     const std::uint64_t number = height();
@@ -356,6 +360,7 @@ class ServingNode {
   simulation::World world{1};
   simulation::Host& host = world.AddHost("node");
   simulation::SimulatedDisk private_disk;  // has only the store of private data
+  delivery::OrdererSources orderers;       // They apply from the next Rejoin on.
 
  private:
   msp::LocalMsp LocalMspOf(const testnet::Organization& organization, const testnet::Member& member) const {
@@ -368,7 +373,7 @@ class ServingNode {
     crypto_.SetChannel(kChannel, config_);
     channel::JoinMessage join = MakeJoinMessage(*config_);
     join.anchor_peers.clear();
-    return {.join = std::move(join), .orderers = {}, .config = config_};
+    return {.join = std::move(join), .orderers = orderers, .config = config_};
   }
   void Join() {
     EXPECT_TRUE(node_->JoinChannel({.name = kChannel,

@@ -61,6 +61,14 @@ TEST_F(ServingRuleTest, ANewLedgerServesOnlyAtTheEndThatTheChainHasByThen) {
   EXPECT_EQ(queries_, 2);
 }
 
+TEST_F(ServingRuleTest, ARestoredLedgerWithoutOrderersRecoversButDelaysNoOtherChannel) {
+  facts_.is_restored = true;
+  LoseOrderers();
+  EXPECT_EQ(After(1min), "recovering");
+  EXPECT_THAT(status_.reason, ::testing::HasSubstr("no orderer or serving peer has told the chain's height"));
+  EXPECT_TRUE(status_.is_stuck);
+}
+
 TEST_F(ServingRuleTest, ARefusedPeerLeavesServiceOnlyBehindASibling) {
   ASSERT_EQ(After(5s), "serving");
   LoseOrderers();

@@ -449,7 +449,7 @@ TEST_F(BackupTest, ARestoreGoesOnAfterAKillAtAnyStep) {
     files_.changes_left = changes;
     has_finished = DataFolder::Open(files_, to_).has_value();
     ASSERT_TRUE(DataFolder::Open(world_.files, to_)) << changes;
-    EXPECT_EQ(WholeFile(ledger_ / "grapevine_new"), "1") << changes;
+    EXPECT_EQ(WholeFile(ledger_ / "grapevine_new"), "2") << changes;
   }
 }
 

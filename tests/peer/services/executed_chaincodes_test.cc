@@ -79,7 +79,7 @@ TEST(ExecutedChaincodes, AChannelThatIsStillBeingOpenedIsNotUnknown) {
   const base::UnaryResult answer =
       world.Send({.channel = "opening", .chaincode = "_lifecycle", .arguments = {"QueryChaincodeDefinitions", ""}});
   EXPECT_EQ(answer.status.code, base::StatusCode::kUnavailable);
-  EXPECT_THAT(answer.status.message, ::testing::HasSubstr("nothing of channel 'opening' is validated here yet"));
+  EXPECT_THAT(answer.status.message, ::testing::HasSubstr("channel 'opening' is not served here yet"));
   EXPECT_EQ(world.Ask({.channel = "other", .chaincode = "basic", .arguments = {"put"}}).response().message(),
             "channel 'other' not found");
 }

@@ -58,7 +58,7 @@ void ApplicationServices::OfferDiscovery(const services::Members* everybody) {
 void ApplicationServices::Grown(const std::string& channel) {
   Offered& offered = channels_.at(channel);
   if (offered.judged && !offered.judged->Refresh()) Remove(channel, offered);
-  if (!offered.judged && offered.follower.height() > 0) Add(channel, offered);
+  if (!offered.judged && offered.follower.height() > 0 && !offered.follower.is_restored()) Add(channel, offered);
 }
 
 void ApplicationServices::Add(const std::string& channel, Offered& offered) {

@@ -10,7 +10,7 @@
 #include "channel/marks.h"
 #include "channel/withdrawal.h"
 #include "delivery/height_query.h"
-#include "node/serving/new_ledger_note.h"
+#include "follower/new_ledger_note.h"
 #include "node/serving/unseen_organizations.h"
 
 namespace grapevine::node {
@@ -27,7 +27,7 @@ ChannelServing::ChannelServing(ChannelContext context)
       context_.setup.ledger.height() <= std::max<std::uint64_t>(context_.setup.ledger.first_block(), 1);
   ledger_note_ = context_.setup.ledger.Maintain<bool>(
       [has_just_joined](ledger::BlockStore& store) -> base::Result<bool> {
-        return ReadOrWriteNewLedgerNote(store.reader(), has_just_joined);
+        return follower::ReadOrWriteNewLedgerNote(store.reader(), has_just_joined);
       },
       [this, has_just_joined](const base::Result<bool>& is_new) { is_new_ledger_ = is_new.value_or(has_just_joined); });
 }
@@ -68,6 +68,12 @@ void ChannelServing::CheckAdmission() {
       });
 }
 
+// A program that offers the blocks itself has no orderer to ask.
+bool ChannelServing::ShowsChainsEnd() const {
+  return context_.FindBlockSources().empty() ||
+         (heights_.has_stored_end() && follower_->shown().height >= heights_.end());
+}
+
 ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const PeerHeights& peers) const {
   const ChaincodeSupport* const support =
       context_.parts.services != nullptr ? context_.parts.services->chaincodes() : nullptr;
@@ -80,6 +86,7 @@ ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const Peer
                      .is_new_ledger = is_new_ledger_.value_or(true) && !context_.FindBlockSources().empty(),
                      .awaits_private_data = follower_ && follower_->shown().height < follower_->height(),
                      .knows_chaincodes = support == nullptr || support->Find(context_.setup.name) != nullptr};
+  facts.is_restored = follower_ && follower_->is_restored();
   // Blocks after the chain's end do not count, because under load some set is always being fetched.
   facts.fetches_private_data = facts.is_new_ledger && follower_ && private_data_ &&
                                private_data_->HasUnasked(std::min(follower_->shown().height, heights_.end()));
@@ -102,6 +109,7 @@ void ChannelServing::Update(const std::string& peer_fault, const PeerHeights& pe
     const std::uint64_t validated = std::max(follower_->shown_height(), follower_->height());
     heights_.Update(context_.setup.ledger.height(), validated, peers);
     heights_.UpdateRefusal(is_refused, context_.setup.ledger.height(), peers);
+    if (follower_->is_restored() && ShowsChainsEnd()) follower_->EndRestore();
   }
   const ServingFacts facts = FindFacts(peer_fault, peers);
   const ServingStatus before = std::exchange(status_, rule_.Update(context_.environment.executor.Now(), facts));
@@ -111,7 +119,7 @@ void ChannelServing::Update(const std::string& peer_fault, const PeerHeights& pe
   if (rule_.has_served() && is_new_ledger_.value_or(false)) {
     is_new_ledger_ = false;
     ledger_note_ = context_.setup.ledger.Maintain<void>(
-        [](ledger::BlockStore& store) { return ClearNewLedgerNote(store.reader()); },
+        [](ledger::BlockStore& store) { return follower::ClearNewLedgerNote(store.reader()); },
         [this](const base::Result<void>& written) { is_new_ledger_ = !written; });
   }
   const bool is_first = before.state != ServingState::kServing && before.reason.empty();

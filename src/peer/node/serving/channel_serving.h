@@ -44,6 +44,7 @@ class ChannelServing {
  private:
   base::Handle AskOrderers(std::function<void(base::Result<std::uint64_t>)> done) const;
   void CheckAdmission();
+  bool ShowsChainsEnd() const;
   ServingFacts FindFacts(const std::string& peer_fault, const PeerHeights& peers) const;
 
   ChannelContext context_;

@@ -36,6 +36,11 @@ ServingStatus ServingRule::Update(base::SteadyTime now, const ServingFacts& fact
 ServingStatus ServingRule::FindState(base::SteadyTime now, const ServingFacts& facts) const {
   const ChannelProgress& progress = facts.progress;
   if (facts.refusal) return {*facts.refusal, progress.trouble.empty() ? DescribeHeights(facts) : progress.trouble};
+  if (facts.is_restored) {
+    return {ServingState::kRecovering,
+            fmt::format("it was restored from a backup, and answers at the chain's end (docs/operate/backup.md): {}",
+                        heights_.end() > 0 ? DescribeHeights(facts) : DescribeUnknownEnd())};
+  }
   if (!facts.peer_fault.empty()) return {ServingState::kPeerFault, facts.peer_fault};
   // A starting channel advances through old blocks, whose configuration may not have its organisation yet.
   const bool is_on_its_way = !has_served_ && !IsStuck(now);
@@ -70,10 +75,7 @@ ServingStatus ServingRule::FindStartingState(base::SteadyTime now, const Serving
     return {ServingState::kCatchingUp, "it is not known yet whether others have more blocks"};
   }
   if (validated < end) return {ServingState::kConnecting, DescribeHeights(facts)};
-  if (needs_end && !heights_.has_stored_end()) {
-    return {ServingState::kConnecting, fmt::format("no orderer or serving peer has told the chain's height{}{}",
-                                                   heights_.failure().empty() ? "" : "; ", heights_.failure())};
-  }
+  if (needs_end && !heights_.has_stored_end()) return {ServingState::kConnecting, DescribeUnknownEnd()};
   if (!facts.unknown_organizations.empty() && now - current_since_ < kOrganizationsWait) {
     return {ServingState::kConnecting, fmt::format("no peer of {} is known yet", facts.unknown_organizations)};
   }
@@ -85,6 +87,11 @@ ServingStatus ServingRule::FindStartingState(base::SteadyTime now, const Serving
 
 bool ServingRule::IsSettled(base::SteadyTime now, const ServingFacts& facts) const {
   return now - started_ >= (facts.progress.is_compared ? config_.settling_compared : config_.settling);
+}
+
+std::string ServingRule::DescribeUnknownEnd() const {
+  return fmt::format("no orderer or serving peer has told the chain's height{}{}",
+                     heights_.failure().empty() ? "" : "; ", heights_.failure());
 }
 
 std::string ServingRule::DescribeHeights(const ServingFacts& facts) const {

@@ -25,6 +25,7 @@ struct ServingFacts {
   ChannelProgress progress{};
   std::uint64_t stored = 0;
   bool is_new_ledger = false;         // The ledger has not served since its join or its restore.
+  bool is_restored = false;           // The ledger has not caught up since its restore.
   bool awaits_private_data = false;   // The next block waits for its private data.
   bool fetches_private_data = false;  // A new ledger has not asked the reachable peers for all that is missing.
   bool knows_chaincodes = true;
@@ -55,6 +56,7 @@ class ServingRule {
   bool IsSettled(base::SteadyTime now, const ServingFacts& facts) const;
   bool IsStuck(base::SteadyTime now) const { return now - advanced_ >= config_.stuck_after; }
   std::string DescribeHeights(const ServingFacts& facts) const;
+  std::string DescribeUnknownEnd() const;
 
   ListingConfig config_;
   const ChainHeights& heights_;

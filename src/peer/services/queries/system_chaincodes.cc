@@ -145,7 +145,8 @@ void SystemChaincodes::RemoveChannel(const std::string& name) {
 std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& channel) const {
   if (control_ == nullptr || channels_.contains(channel)) return std::nullopt;
   if (!std::ranges::binary_search(control_->Channels(), channel)) return std::nullopt;
-  return fmt::format("nothing of channel '{}' is validated here yet: try again, or ask another peer", channel);
+  return fmt::format(
+      "channel '{}' is not served here yet: try again, or ask another peer; `grapevine node status` says why", channel);
 }
 
 // The checks come in the order in which Fabric's peers make them.

@@ -5,10 +5,10 @@
 #include <system_error>
 #include <vector>
 
+#include "follower/new_ledger_note.h"
 #include "ledger/block_files.h"
 #include "ledger/chain_start.h"
 #include "ledger/sealed_files.h"
-#include "node/serving/new_ledger_note.h"
 #include "os/copy_file.h"
 #include "storage/backup/backup_draft.h"
 #include "storage/data_folder.h"
@@ -70,8 +70,9 @@ Result<void> RestoreLedgers(base::FileSystem& files, const std::string& data, bo
     const std::string folder = ChainsFolder(data) + "/" + channel;
     const auto numbers = ledger::ListPresentBlockFiles(files, folder);
     if (!IsChannelName(channel) || !numbers) continue;  // Opening the channel reports a folder that cannot be read.
-    // Applications have seen later blocks, so the ledger is ready only at the chain's end, like a new one.
-    auto done = is_pending ? ledger::WriteFileOnce(files, folder, node::kNewLedgerNote, "1") : Result<void>();
+    // Applications have seen later blocks, so they get no answer from this ledger before the chain's end.
+    auto done = is_pending ? ledger::WriteFileOnce(files, folder, follower::kNewLedgerNote, follower::kRestoredLedger)
+                           : Result<void>();
     if (!done) return done;
     if (numbers->empty()) continue;
     // Other generations of a backup may be hard links to its files, and a peer appends to the last block file.
