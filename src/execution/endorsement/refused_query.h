@@ -14,6 +14,7 @@ namespace grapevine::endorsement {
 // A client is told the greatest refusal of its call. The numbers are sent to other peers.
 enum class QueryRefusal : std::uint8_t {
   kNone = 0,
+  kUnvouched = 1,     // A gateway has discarded an answer that may lack private data.
   kShortHistory = 2,  // A peer with all blocks can answer.
   kPrivateData = 3,   // A peer with the whole collection can answer.
   kOverLimit = 4,     // No other peer may answer.

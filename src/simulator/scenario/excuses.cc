@@ -258,16 +258,17 @@ bool Excuses::CanExecute(const std::string& peer, const ClientCall& call) const 
          Reaches(call.peer, peer, call.period());
 }
 
-// Fabric's gateway passes an endorsement on to its siblings, and an evaluation to all peers.
+// The gateway passes a public evaluation on to all peers, and other calls only to its siblings.
 bool Excuses::HasSubstitute(const ClientCall& call) const {
   const bool is_evaluation = call.method == ClientCall::Method::kEvaluate;
   // The next peer may lack a private value or an acknowledgement. A chaincode's own error has the code kUnknown.
   if (call.operation.is_private() && (!is_evaluation || call.status.code == base::StatusCode::kUnknown)) return false;
+  const bool may_leave = is_evaluation && !call.operation.is_private();
   bool is_found = false;
   // A slow execution begins again at the next peer.
   bool may_wait = call.operation.busy() > 0s || MayHang(call.peer, ClientHistory::kHostilePeers, call.period());
   for (const auto& [other, troubles] : troubles_) {
-    if (!is_evaluation && history_.organizations.at(other) != call.organization) continue;
+    if (!may_leave && history_.organizations.at(other) != call.organization) continue;
     is_found = is_found || CanExecute(other, call);
     may_wait = may_wait || !Reaches(call.peer, other, call.period());
   }

@@ -210,8 +210,8 @@ TEST(GatewayAlone, AnEvaluationThatThisPeerRefusesStaysInTheOrganisation) {
   world.members.members.back().chaincodes.clear();
   EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest())->code(), StatusCode::kUnavailable);
   EXPECT_THAT(fabric.asked, IsEmpty()) << "without the chaincode it would ask another organisation";
-  world.AddFabricPeer("able", world.chain.height());
-  EXPECT_THAT(world.Ask("Evaluate", world.ProposalRequest())->messages(), ElementsAre("answer of able"));
+  const OtherEndorser able(world.AddFabricPeer("able", world.chain.height()).host);
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of able");
 }
 
 TEST(GatewayAlone, ASiblingsRefusalKeepsAnEvaluationInTheOrganisationIfItConcernsPrivateData) {
@@ -264,15 +264,6 @@ TEST(GatewayAlone, AnotherOrganisationsRefusedQueryDoesNotGoToAThirdOne) {
     EXPECT_EQ(call->code(), StatusCode::kUnavailable) << method;
     EXPECT_THAT(call->end()->details, ::testing::Not(HasSubstr(stranger.host.name()))) << method;
   }
-}
-
-TEST(GatewayAlone, ARefusedQueryIsNotPassedToTheGatewayOfAFabricSibling) {
-  EndorseWorld world;
-  RefuseQueries(world.own.answers);
-  FabricPeer& fabric = world.AddFabricPeer("fabric", world.chain.height());
-  OtherEndorser endorser(fabric.host);
-  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of fabric");
-  EXPECT_THAT(fabric.asked, IsEmpty());
 }
 
 TEST(GatewayAlone, NamedOrganisationsAnswerForSystemChaincodes) {
@@ -372,9 +363,12 @@ TEST(GatewayAlone, APeerThatHasNotAnnouncedItselfStillEndorses) {
 
 TEST(GatewayAlone, TheHighestOfSeveralSiblingsThatAreAheadEvaluates) {
   EndorseWorld world;
-  for (const std::uint64_t height : {4U, 5U, 9U, 6U}) world.AddFabricPeer("at" + std::to_string(height), height);
+  for (const std::uint64_t height : {4U, 5U, 9U, 6U}) {
+    world.others.push_back(
+        std::make_unique<OtherEndorser>(world.AddFabricPeer("at" + std::to_string(height), height).host));
+  }
   const std::string request = world.ProposalRequest();
-  for (int i = 0; i < 5; ++i) EXPECT_THAT(world.Ask("Evaluate", request)->messages(), ElementsAre("answer of at9"));
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(ResultOf(*world.Ask("Evaluate", request)), "result of at9");
 }
 
 }  // namespace

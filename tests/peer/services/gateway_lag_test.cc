@@ -96,6 +96,7 @@ TEST(GatewayLag, OnlyACurrentSiblingAnswersAQueryThatWasRefusedHere) {
   for (const char* method : {"Evaluate", "Endorse"}) {
     SCOPED_TRACE(method);
     LaggingEndorserWorld world(/*is_sibling=*/true);
+    world.members.members.back().chaincodes.push_back(LifecycleOfNode());
     world.own.answers.status = 500;
     world.own.answers.message = std::string(endorsement::kRefusedQuery) + "collection 'prices'";
     const std::string request = world.EndorseRequest({"Org1MSP"});
@@ -180,20 +181,21 @@ struct CutOffGatewayWorld : EndorseWorld {
     sibling.answer = [this](std::unique_ptr<base::UnaryCall> call) {
       ::gateway::CommitStatusResponse status;
       status.set_block_number(block);
-      const bool is_status = sibling.asked.back() == "CommitStatus";
-      call->Respond({.status = {}, .response = base::Bytes(is_status ? status.SerializeAsString() : "new value")});
+      call->Respond({.status = {}, .response = base::Bytes(status.SerializeAsString())});
     };
   }
 
   std::uint64_t block = chain.height();
   FabricPeer& sibling = AddFabricPeer("fabric", block);
+  OtherEndorser endorser{sibling.host};
 };
 
 TEST(GatewayLag, TheSiblingThatSubmitsGivesTheStatusAndLaterReadsAreAsNew) {
   CutOffGatewayWorld world;
   const auto status = world.Ask("CommitStatus", world.StatusRequest("t"));
   EXPECT_EQ(status->Parsed<::gateway::CommitStatusResponse>().block_number(), world.block);
-  EXPECT_THAT(world.Ask("Evaluate", world.ProposalRequest())->messages(), ElementsAre("new value"));
+  EXPECT_THAT(world.Ask("Evaluate", world.ProposalRequest())->messages(),
+              ElementsAre(::testing::HasSubstr("result of fabric")));
 
   world.sibling.host.Crash(simulation::CrashKind::kProcess);
   world.AddFabricPeer("cut-off", world.block).answer =
@@ -314,8 +316,9 @@ TEST(GatewayLag, APeerThatKnowsThatItIsCutOffDelaysNoFurtherCall) {
   CutOffGatewayWorld world;
   world.Ask("CommitStatus", world.StatusRequest("t"));
   EXPECT_EQ(world.CallFor(100ms, "CommitStatus", world.StatusRequest("u"))->code(), StatusCode::kOk);
-  EXPECT_THAT(world.CallFor(100ms, "Evaluate", world.ProposalRequest())->messages(), ElementsAre("new value"));
-  EXPECT_THAT(world.sibling.asked, ElementsAre("Submit", "CommitStatus", "CommitStatus", "Evaluate"));
+  EXPECT_THAT(world.CallFor(100ms, "Evaluate", world.ProposalRequest())->messages(),
+              ElementsAre(::testing::HasSubstr("result of fabric")));
+  EXPECT_THAT(world.sibling.asked, ElementsAre("Submit", "CommitStatus", "CommitStatus"));
 }
 
 TEST(GatewayLag, ACutOffPeerExecutesOnceWhenItHasTheReportedBlock) {

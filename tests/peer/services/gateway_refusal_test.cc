@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "services/endorse_world.h"
+#include "testnet/results.h"
 
 namespace grapevine::services {
 namespace {
@@ -13,6 +14,14 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
+// Returns the payload of a transaction that has used a collection.
+std::string PrivatePayload(bool writes = false) {
+  testnet::Results results;
+  results["_lifecycle"].reads["namespaces/fields/basic/Collections"] = std::nullopt;
+  if (writes) results["basic"].writes["key"] = "value";
+  return GivenAnswers::PayloadOf(testnet::Encode(results));
+}
+
 // Any one organisation's endorsement is enough. Other peers run Fabric, unless AddGrapevine adds them.
 struct RefusalWorld : EndorseWorld {
   RefusalWorld() { DefineChaincode(chain, "basic", 1, SignedByMembersOf({"Org1MSP", "Org2MSP"})); }
@@ -22,6 +31,11 @@ struct RefusalWorld : EndorseWorld {
     members.members.back().chaincodes.push_back(LifecycleOfNode());
     return added;
   }
+  void UseCollection(bool writes = false) {
+    own.answers.payload = PrivatePayload(writes);
+    for (const auto& other : others) other->answers.payload = own.answers.payload;
+  }
+  void LackChaincodeHere() { members.members[0].chaincodes = {LifecycleOfNode()}; }
   // Returns the result, or the message of the failure.
   std::string Evaluate(const std::vector<std::string>& organizations = {}) {
     const auto call = Ask("Evaluate", EndorseRequest(organizations));
@@ -68,6 +82,71 @@ TEST(GatewayRefusal, AShortHistoryGoesToASiblingButToNoOtherOrganisation) {
   sibling.answers.Refuse(QueryRefusal::kShortHistory);
   world.ExpectFailure(StatusCode::kFailedPrecondition, "refused by own");
   EXPECT_THAT(other.answers.asked, IsEmpty());
+}
+
+TEST(GatewayRefusal, AFabricSiblingThatIsAheadAnswersOnlyPublicCalls) {
+  RefusalWorld world;
+  OtherEndorser& sibling = world.AddEndorser(0, 1);
+  ++world.members.members.back().height;
+  EXPECT_EQ(world.Evaluate(), "result of peer1.org1");
+  EXPECT_THAT(world.own.answers.asked, IsEmpty());
+  world.UseCollection(/*writes=*/true);
+  EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
+  world.UseCollection();
+  EXPECT_EQ(world.Evaluate(), "result of own");
+  EXPECT_EQ(world.Evaluate({"Org1MSP"}), "result of own");
+  EXPECT_THAT(world.Endorse(), ElementsAre("own"));
+  EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("own"));
+  sibling.answers.status = 500;
+  EXPECT_EQ(world.Evaluate(), "result of own") << "a chaincode may report a missing row as its error";
+}
+
+TEST(GatewayRefusal, ARefusedPrivateQueryGoesToNoFabricSibling) {
+  RefusalWorld world;
+  const OtherEndorser& sibling = world.AddEndorser(0, 1);
+  world.UseCollection();
+  world.own.answers.status = 500;
+  world.own.answers.message = std::string(endorsement::kRefusedQuery) + "collection 'prices'";
+  world.ExpectFailure(StatusCode::kUnavailable, "collection 'prices'");
+  EXPECT_THAT(sibling.answers.asked, IsEmpty());
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({"Org1MSP"}))->code(), StatusCode::kUnavailable);
+}
+
+TEST(GatewayRefusal, AFabricSiblingsPrivateAnswerPassesIfNoGrapevinePeerRunsTheChaincode) {
+  RefusalWorld world;
+  world.LackChaincodeHere();
+  world.AddEndorser(1, 0);
+  OtherEndorser& sibling = world.AddEndorser(0, 1);
+  world.UseCollection();
+  EXPECT_EQ(world.Evaluate(), "result of peer1.org1");
+  sibling.answers.failure = {.code = StatusCode::kUnknown, .message = "access denied", .details = {}};
+  EXPECT_EQ(world.Ask("Evaluate", world.EndorseRequest())->code(), StatusCode::kFailedPrecondition);
+}
+
+TEST(GatewayRefusal, AnotherOrganisationsPrivateAnswerPassesOnlyIfTheClientNamesIt) {
+  RefusalWorld world;
+  world.LackChaincodeHere();
+  const OtherEndorser& first = world.AddGrapevine(1, 0);
+  const OtherEndorser& second = world.AddGrapevine(1, 1);
+  EXPECT_THAT(world.Evaluate(), HasSubstr("result of peer"));
+  world.UseCollection();
+  world.ExpectFailure(StatusCode::kUnavailable, "name a member of the collection");
+  EXPECT_EQ(first.answers.asked.size() + second.answers.asked.size(), 3U) << "each call asks one peer";
+  EXPECT_THAT(world.Evaluate({"Org2MSP"}), HasSubstr("result of peer"));
+  EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org2MSP"})), ::testing::SizeIs(1));
+
+  const FabricPeer& bare = world.AddFabricPeer("bare", 9);
+  world.members.members.back().chaincodes.clear();
+  EXPECT_THAT(world.Evaluate(), HasSubstr("name a member of the collection"));
+  EXPECT_THAT(bare.asked, IsEmpty()) << "its gateway would ask the other organisation";
+}
+
+TEST(GatewayRefusal, OtherOrganisationsConfirmAPrivateAnswerForThePolicy) {
+  RefusalWorld world;
+  DefineChaincode(world.chain, "basic", 1, SignedByMembersOf({"Org1MSP", "Org2MSP"}, 2));
+  world.AddEndorser(1, 0);
+  world.UseCollection();
+  EXPECT_THAT(world.Endorse(), ::testing::UnorderedElementsAre("own", "peer0.org2"));
 }
 
 }  // namespace

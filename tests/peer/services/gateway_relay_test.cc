@@ -23,6 +23,7 @@ TEST(GatewayRelay, TheBestPeerFirst) {
   world.members.members.back().chaincodes[0].name = "marbles";
   world.AddFabricPeer("behind", 3);
   world.AddFabricPeer("elsewhere", 9, 1);
+  world.members.members.back().chaincodes.clear();
   world.AddFabricPeer("node", 9);
   world.members.members.back().chaincodes = {LifecycleOfNode()};
   world.AddFabricPeer("bare", 9);
@@ -334,6 +335,7 @@ TEST(GatewayRelay, ASiblingWithoutAGatewayIsReportedAsUnavailable) {
   world.AddFabricPeer("old", 9).answer =
       Failing({.code = StatusCode::kUnimplemented, .message = "unknown service", .details = {}});
   world.AddFabricPeer("elsewhere", 9, 1);
+  world.members.members.back().chaincodes.clear();
   world.AddFabricPeer("without-endpoint", 9);
   world.members.members.back().endpoint.clear();
   const auto call = world.Ask("Evaluate", world.ProposalRequest());

@@ -139,6 +139,15 @@ blocks: {count: 20, size: 100 B}
 events: [{at: 5s, lag: org1, by: 2s, for: 15s}])");
 }
 
+TEST(ScenarioApplications, NoOtherOrganizationAnswersPrivateCallsWhileTheChaincodeIsDown) {
+  const Outcome outcome = ExpectGuarantees(R"(
+organizations: {org1: 1, org2: 1}
+applications: {calls: [privateTransfer, privateList], for: 20s, slow: 0%, hasty: 0%}
+events: [{at: 8s, crashChaincode: org1, for: 6s}])");
+  const auto is_discarded = [](const auto& call) { return call.text.contains("is discarded"); };
+  EXPECT_TRUE(std::ranges::any_of(outcome.failed_calls, is_discarded));
+}
+
 TEST(ScenarioApplications, AKeyLevelPolicyProlongsAPrivateValue) {
   ExpectGuarantees(R"(
 organizations: {org1: 1}

@@ -14,6 +14,7 @@
 #include "services/gateway/payload_difference.h"
 #include "services/gateway/peer_choice.h"
 #include "services/gateway/prepared_transaction.h"
+#include "services/gateway/private_answers.h"
 #include "services/gateway/query_refusal.h"
 #include "services/gateway/relayed_call.h"
 
@@ -337,8 +338,10 @@ void EndorseCall::CompareLaggingAnswers() {
 }
 
 void EndorseCall::Record(std::size_t endorser, bool is_same) {
-  const EndorserAnswer answer = std::move(*asked_.extract(endorser).mapped().answer);
+  EndorserAnswer answer = std::move(*asked_.extract(endorser).mapped().answer);
   const Member& peer = *endorsers_[endorser].member;
+  // The endorsers that a policy adds must have the first one's result.
+  if (config_ == nullptr && answer.status.ok()) DiscardIfUnvouched(answer, peer, *members_, request_);
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
   if (answer.is_final && peer.is_self) was_rejected_here_ = true;
   if (base::Status failure = Check(peer, answer, is_same); failure.ok()) {
@@ -347,18 +350,21 @@ void EndorseCall::Record(std::size_t endorser, bool is_same) {
     is_within_limit_ = is_within_limit_ || IsGrapevine(peer);
   } else {
     // The own endorser has logged its failure, and Check a mismatch.
-    if (!peer.is_self && !answer.endorsement) {
+    if (!peer.is_self && !answer.endorsement && answer.refusal != QueryRefusal::kUnvouched) {
       Log().Warn("{} of {} has not endorsed {}: {}", peer.endpoint, peer.organization,
                  LoggedProposal{request_.signed_proposal}, endorsement::ShortenForLog(failure.message));
     }
-    const bool is_new = failed_.insert(AddressOf(peer)).second;
+    // The policy may still need a peer whose answer was discarded.
+    const bool is_new = answer.refusal == QueryRefusal::kUnvouched || failed_.insert(AddressOf(peer)).second;
     if (is_new || !answer.is_connecting) failures_.push_back(FailureOf(peer, std::move(failure), answer.refusal));
     if (answer.is_connecting) connecting_.insert(AddressOf(peer));
     plan_->Failed(endorser);
     // No other result would contradict the empty one of a peer outside the collection.
     if (!is_first() || answer.refusal == QueryRefusal::kNone) return;
     for (std::size_t i = 0; i < endorsers_.size(); ++i) {
-      if (endorsers_[i].member->organization != peer.organization) plan_->Failed(i);
+      const Member& other = *endorsers_[i].member;
+      const bool is_useless = ConcernsPrivateData(answer.refusal) && !CanVouchFor(other, *members_, request_);
+      if (other.organization != peer.organization || is_useless) plan_->Failed(i);
     }
   }
 }

@@ -45,7 +45,11 @@ EndorserAnswer Understand(const base::Result<base::UnaryResult>& answer, bool is
     return failure;
   }
   if (const base::Status& status = answer->status; !status.ok()) {
-    if (!is_own || IsBusy(status.code)) return Failure(StatusCode::kUnavailable, status.message);
+    if (!is_own || IsBusy(status.code)) {
+      EndorserAnswer failure = Failure(StatusCode::kUnavailable, status.message);
+      failure.is_rejected = status.code == StatusCode::kUnknown;
+      return failure;
+    }
     if (status.code == StatusCode::kUnimplemented) return Failure(status.code, status.message);
     return Failure(StatusCode::kFailedPrecondition, status.message, true);
   }
@@ -68,7 +72,10 @@ EndorserAnswer Understand(const base::Result<base::UnaryResult>& answer, bool is
   }
   // A response without payload did not come from a chaincode.
   if (status == kInternalFailure && understood.payload.empty()) return Failure(StatusCode::kAborted, text);
-  return Failure(StatusCode::kUnknown, fmt::format("chaincode response {}, {}", status, text), true);
+  understood.status = {
+      .code = StatusCode::kUnknown, .message = fmt::format("chaincode response {}, {}", status, text), .details = {}};
+  understood.is_final = true;
+  return understood;
 }
 
 base::UnaryResult EvaluationResult(EndorserAnswer answer, PeerFailure endorser) {

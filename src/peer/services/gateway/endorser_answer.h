@@ -17,9 +17,10 @@ struct EndorserAnswer {
   base::Status status;
   bool is_final = false;       // a failure that other endorsers would repeat
   bool is_connecting = false;  // The endorser has not answered the dial yet, so it has not seen the proposal.
+  bool is_rejected = false;    // Another peer's checks have rejected the proposal or its client.
   endorsement::QueryRefusal refusal = endorsement::QueryRefusal::kNone;
 
-  // A success has the serialised protos.ProposalResponse, and its fields, which lie in it.
+  // A chaincode's answer has the serialised protos.ProposalResponse, and its fields, which lie in it.
   base::Bytes message{};
   base::ByteView response{};
   base::ByteView payload{};

@@ -15,6 +15,7 @@
 #include "endorsement/system_chaincode.h"
 #include "msp/consenters.h"
 #include "services/gateway/peer_choice.h"
+#include "services/gateway/private_answers.h"
 #include "services/gateway/query_refusal.h"
 #include "validation/system_chaincodes.h"
 
@@ -113,6 +114,10 @@ void RelayedCall::ChoosePeers() {
       validation::FindSystemName(request_.chaincode).answered_by == validation::AnsweredBy::kEveryPeer;
   const std::string chaincode = is_shared ? "" : request_.chaincode;
   members_ = ListPeers(context_, *channel_, chaincode);
+  checks_answers_ = method_.is_query && std::ranges::any_of(members_->others, [this](const RankedPeer& peer) {
+                      return peer.has_chaincode && MayAsk(peer.member->organization) &&
+                             !CanVouchFor(*peer.member, *members_, request_);
+                    });
   peers_ = FindPeers(1);
   if (method_.is_query) {
     const bool has_it = RunsChaincode(members_->self, request_.chaincode) && MayAsk(own);
@@ -132,12 +137,13 @@ std::vector<RankedPeer> RelayedCall::FindPeers(std::size_t max) const {
     for (auto peer = peers.begin(); peer != peers.end() && found.size() < max; ++peer) {
       const bool executes =
           method_.is_query && (peer->has_chaincode || is_named_system) && MayAsk(peer->member->organization);
-      if (IsOwn(*peer) == is_own && (executes || (is_own && peer->takes_calls))) found.push_back(*peer);
+      if (IsOwn(*peer) == is_own && (executes || (is_own && peer->takes_calls && !checks_answers_)))
+        found.push_back(*peer);
     }
   };
   if (!is_named_system) choose(members_->Of(context_.identity.msp->id()), /*is_own=*/true);
   // A gateway of the own organisation asks the peers of others itself.
-  if (method_.is_query && std::ranges::none_of(found, &RankedPeer::takes_calls)) {
+  if (method_.is_query && (checks_answers_ || std::ranges::none_of(found, &RankedPeer::takes_calls))) {
     choose(members_->others, /*is_own=*/false);
   }
   return found;
@@ -226,6 +232,12 @@ void RelayedCall::AskEndorser(const Member& endorser) {
 
 void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) {
   if (answer.status.code == StatusCode::kUnimplemented) return AskNext();
+  DiscardIfUnvouched(answer, endorser, *members_, request_);
+  // The client gets the status that this Fabric sibling's own gateway gives.
+  if (answer.is_rejected && TakesCalls(endorser) && endorser.organization == context_.identity.msp->id()) {
+    answer.status.code = StatusCode::kFailedPrecondition;
+    answer.is_final = true;
+  }
   if (answer.status.ok() || answer.is_final || (endorser.is_self && IsAnsweredHereOnly(request_.chaincode))) {
     return call_.Finish(EvaluationResult(std::move(answer), FailureOf(endorser, {})));
   }
@@ -245,14 +257,15 @@ void RelayedCall::AskNext() {
   }
   if (!only_organization_.empty()) {
     std::erase_if(peers_, [this](const RankedPeer& peer) {
-      return peer.member->organization != only_organization_ || !RunsChaincode(peer, request_.chaincode);
+      return peer.member->organization != only_organization_ || !RunsChaincode(peer, request_.chaincode) ||
+             (is_private_ && !CanVouchFor(*peer.member, *members_, request_));
     });
   }
   if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
   if (may_answer_ && method_.is_query && IsBestHere()) return AskHere();
   if (method_.has_proposal) call_.KeepMemory(0);
   // A sibling's gateway could go on to another organisation, or back to the peer that has refused.
-  const bool needs_endorser = method_.is_query && FindRefusedQuery(failures_) != nullptr;
+  const bool needs_endorser = checks_answers_ || FindRefusedQuery(failures_) != nullptr;
   if (peers_.back().takes_calls && IsOwn(peers_.back()) && !needs_endorser) return AskGateway();
   const Member& endorser = *peers_.back().member;
   peers_.pop_back();
@@ -291,6 +304,7 @@ void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
 
 void RelayedCall::TryNext(const Member& failed, base::Status failure, QueryRefusal refusal) {
   failures_.push_back(FailureOf(failed, std::move(failure), refusal));
+  is_private_ = is_private_ || ConcernsPrivateData(refusal);
   // A Fabric peer would answer with the rows up to its limit.
   refusal == QueryRefusal::kOverLimit ? GiveUp() : AskNext();
 }

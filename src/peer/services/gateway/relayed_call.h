@@ -106,6 +106,9 @@ class RelayedCall final : public GatewayTask {
   bool may_answer_ = false;  // this peer itself, which has not been asked yet
   // No peer has advertised the chaincode. This one is asked all the same: its definition may just have been committed.
   bool is_guess_ = false;
+  // Some peer's answer may have to be discarded. No gateway is asked then, because its answer has no read set.
+  bool checks_answers_ = false;
+  bool is_private_ = false;  // A refusal has shown that the call needs private data.
   // These are to be asked, the best last. Most calls ask none, so until AskNext only the best one is here.
   std::vector<RankedPeer> peers_;
   bool has_all_peers_ = false;
