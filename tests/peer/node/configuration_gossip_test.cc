@@ -79,15 +79,13 @@ TEST(ConfigGossipTest, EveryKeyReachesItsLibrary) {
   EXPECT_EQ(config.channel.leader_alive_threshold, 23s);
 }
 
-// The libraries' own defaults are Fabric's too, but for the send buffer, where they have the sample file's 200.
 TEST(ConfigGossipTest, DefaultsOfTheLibrariesAreThoseOfTheKeys) {
   const channel::GossipConfig config = ToGossipConfig(config::Configuration{});
   const channel::GossipConfig defaults;
   EXPECT_EQ(config.comm.dial_timeout, defaults.comm.dial_timeout);
   EXPECT_EQ(config.comm.conn_timeout, defaults.comm.conn_timeout);
   EXPECT_EQ(config.comm.receive_buffer, defaults.comm.receive_buffer);
-  EXPECT_EQ(config.comm.send_buffer, 20u);
-  EXPECT_EQ(defaults.comm.send_buffer, 200u);
+  EXPECT_EQ(config.comm.send_buffer, defaults.comm.send_buffer);
   EXPECT_EQ(config.comm.alive_expiration_timeout, defaults.comm.alive_expiration_timeout);
   EXPECT_EQ(config.comm.max_peers, defaults.comm.max_peers);
   EXPECT_EQ(config.membership.publish_cert_period, defaults.membership.publish_cert_period);

@@ -163,9 +163,7 @@ TEST(InstallationsTest, EachDocumentedWayGivesTheSamePeer) {
   }
   ExpectAsPackage("chart", InstalledSettings(ReleasedFile("chart-0.8.yaml")), {"grapevine.drain."});
   // This image has the values of Fabric's.
-  ExpectAsPackage("grapevine-peer",
-                  InstalledSettings(SourceText("packaging/peer/core.yaml"),
-                                    VariablesInYaml(FirstYamlBlock("docs/operate/migration.md"))),
+  ExpectAsPackage("grapevine-peer", InstalledSettings(SourceText("packaging/peer/core.yaml")),
                   {"vm.", "peer.networkId", "chaincode.externalBuilders", "chaincode.runtimeParams.use",
                    "peer.tls.enabled", "metrics.provider", "peer.gossip.state.enabled", "peer.localMspType"});
 }

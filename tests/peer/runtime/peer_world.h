@@ -66,6 +66,9 @@ class PeerWorld {
     options.configuration.tls.enabled = true;
     options.configuration.tls.client_auth_required = true;
     options.configuration.state.enabled = true;
+    // The tests give one peer its blocks, and it passes them on.
+    options.configuration.election.org_leader = false;
+    options.configuration.deliver.block_gossip_enabled = true;
     options.files = Files(network.organizations()[organization], member);
     options.seed = 1 + 10 * organization + index;
     return options;

@@ -82,7 +82,7 @@ TEST(GatewayAlone, TransactionsThatAnotherPeerSubmits) {
   orderer.is_silent = true;
   FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
   const auto first = world.Call("Submit", world.SubmitRequest());
-  world.world.scheduler().RunFor(std::chrono::seconds(13));
+  world.world.scheduler().RunFor(std::chrono::seconds(33));
   EXPECT_THAT(first->messages(), ElementsAre("answer of fabric"));
   EXPECT_THAT(world.Ask("Submit", world.SubmitRequest())->messages(), ElementsAre("answer of fabric"));
   EXPECT_EQ(orderer.envelopes.size(), 1U);

@@ -129,7 +129,7 @@ TEST(GatewayLoad, EnvelopesThatWaitForASilentOrdererFailWithTheFirst) {
   GivenOrderer& orderer = world.AddOrderer();
   orderer.is_silent = true;
   const LoadCalls calls = world.CallMany(10, "Submit", world.SubmitRequest(std::size_t{2} << 20));
-  world.RunFor(15s);
+  world.RunFor(35s);
   EXPECT_EQ(CountEnded(calls, StatusCode::kUnavailable), 10);
   EXPECT_EQ(orderer.envelopes.size(), 4U);
   orderer.is_silent = false;

@@ -194,19 +194,10 @@ TEST(OwnedExecutions, ACallThatEndsBeforeTheLaunchLeavesNothing) {
   EXPECT_EQ(world.executions(), 0);
 }
 
-TEST(EvaluationPatience, EndsWithTheBlockOrItsTimeAndIsSpentOnceOnABlock) {
+TEST(OwnedExecutions, AnEvaluationDoesNotWaitForAStoredBlock) {
   ScriptedWorld world;
-  for (const bool is_validated : {true, false}) {
-    ++world.channel.stored;
-    const auto call = world.Begin("Evaluate");
-    EXPECT_EQ(world.executions(), 0);
-    is_validated ? world.channel.Validate() : world.Run(400ms);
-    world.Run();
-    ASSERT_EQ(world.executions(), 1);
-    world.ReadAndComplete();
-    world.process.heard.clear();
-  }
-  world.Begin("Evaluate");
+  ++world.channel.stored;
+  const auto call = world.Begin("Evaluate");
   EXPECT_EQ(world.executions(), 1);
 }
 

@@ -25,7 +25,9 @@ class JudgingPeer : public ::testing::Test {
     admin_.reset();
     peer_.reset();
     auto options = world_.Options(0, 0, name);
-    // The recorded network is gone: nobody is looked for where it was.
+    options.configuration.relay_enabled = true;
+    // The recorded network is gone: nobody is looked for where it was, and its private data is not awaited.
+    options.configuration.private_data.pull_retry_threshold = {};
     options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
       applied.join.anchor_peers.clear();
       applied.orderers = {};
