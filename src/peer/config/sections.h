@@ -126,8 +126,8 @@ struct ChaincodeConfig {
   base::Duration execute_timeout = 30s;
   base::Duration startup_timeout = 5min;
   std::uint64_t total_query_limit = 100'000;  // rows of a query
-  // Fabric's peers fetch so many rows from CouchDB at a time, and have a cache of this size for its values.
-  bool accepts_short_histories = false;
+  bool accepts_short_histories = false;       // grapevine.acceptShortHistories
+  // Fabric's peers have a cache of this size for CouchDB's values.
   std::uint64_t cache_megabytes = 64;
   bool use_write_batch = false;
   std::uint64_t max_write_batch = 1000;
