@@ -20,7 +20,7 @@ PeerNetworkOptions ToNetworkOptions(const MixedOptions& mixed) {
     peer.channel.state.rescue = mixed.rescue && program == 'g';
     peer.channel.election.use_leader_election = mixed.leaders == kElected;
     peer.channel.election.org_leader = mixed.leaders == kAll || (mixed.leaders == kStatic && index == 0);
-    peer.channel.state.enabled = peer.channel.deliver.block_gossip_enabled = mixed.leaders != kAll;
+    peer.channel.deliver.block_gossip_enabled = peer.channel.state.enabled = mixed.leaders != kAll;
     if (mixed.adjust) mixed.adjust(index, peer);
   };
   return options;
