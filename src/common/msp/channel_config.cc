@@ -164,10 +164,13 @@ class ChannelConfigBuilder {
  public:
   static const auto& ConsentersOf(const ChannelConfig& config) { return config.consenters_; }
 
-  ChannelConfigBuilder(std::string channel_id, const ::common::Config& config, ChannelConfig::Relatives relatives)
-      : root_(config.channel_group()), relatives_(relatives) {
+  ChannelConfigBuilder(std::string channel_id, std::uint64_t block_number, std::shared_ptr<const ::common::Config> tree,
+                       ChannelConfig::Relatives relatives)
+      : root_(tree->channel_group()), relatives_(relatives) {
     config_->channel_id_ = std::move(channel_id);
-    config_->sequence_ = config.sequence();
+    config_->sequence_ = tree->sequence();
+    config_->block_number_ = block_number;
+    config_->tree_ = std::move(tree);
   }
 
   Result<ChannelConfigPtr> Build() {
@@ -370,25 +373,36 @@ class ChannelConfigBuilder {
   std::vector<std::string> application_msp_ids_;  // one for each group
 };
 
-Result<ChannelConfigPtr> ChannelConfig::FromBlock(base::ByteView serialized, Relatives relatives) {
-  const auto block = ParseBlock(serialized);
-  if (!block || !IsConfigBlock(*block)) return Fail(ErrorCode::kInvalid, "{}", DescribeNonConfigBlock(serialized));
-  const base::ByteView transaction = block->transactions.front();
-  return FromEnvelope(InspectTransaction(transaction)->channel_id, *TransactionData(transaction), relatives);
-}
+namespace {
 
-Result<ChannelConfigPtr> ChannelConfig::FromEnvelope(std::string channel_id, base::ByteView config_envelope,
-                                                     Relatives relatives) {
+Result<ChannelConfigPtr> ReadChannelConfig(std::string channel_id, std::uint64_t block_number,
+                                           base::ByteView config_envelope, ChannelConfig::Relatives relatives) {
   ::common::ConfigEnvelope envelope;
-  if (!DecodeConfigMessage(config_envelope, envelope)) {
+  if (!DecodeConfigMessage(config_envelope, envelope, UnknownFields::kKept)) {
     return Fail(ErrorCode::kInvalid, "channel '{}': not a common.ConfigEnvelope", channel_id);
   }
   if (!envelope.config().has_channel_group()) {
     return Fail(ErrorCode::kInvalid, "channel '{}': the configuration has no channel group", channel_id);
   }
-  auto config = ChannelConfigBuilder(channel_id, envelope.config(), relatives).Build();
+  auto tree = std::make_shared<const ::common::Config>(std::move(*envelope.mutable_config()));
+  auto config = ChannelConfigBuilder(channel_id, block_number, std::move(tree), relatives).Build();
   if (!config) return base::Wrap(config.error(), "configuration of channel '{}'", channel_id);
   return config;
+}
+
+}  // namespace
+
+Result<ChannelConfigPtr> ChannelConfig::FromBlock(base::ByteView serialized, Relatives relatives) {
+  const auto block = ParseBlock(serialized);
+  if (!block || !IsConfigBlock(*block)) return Fail(ErrorCode::kInvalid, "{}", DescribeNonConfigBlock(serialized));
+  const base::ByteView transaction = block->transactions.front();
+  return ReadChannelConfig(InspectTransaction(transaction)->channel_id, block->header.number,
+                           *TransactionData(transaction), relatives);
+}
+
+Result<ChannelConfigPtr> ChannelConfig::FromEnvelope(std::string channel_id, base::ByteView config_envelope,
+                                                     Relatives relatives) {
+  return ReadChannelConfig(std::move(channel_id), 0, config_envelope, relatives);
 }
 
 std::size_t CountConsenters(const ChannelConfig& config) { return ChannelConfigBuilder::ConsentersOf(config).size(); }

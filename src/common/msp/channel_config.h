@@ -17,6 +17,10 @@
 #include "msp/msp_manager.h"
 #include "msp/policy.h"
 
+namespace common {
+class Config;
+}
+
 namespace grapevine::msp {
 
 struct AnchorPeer {
@@ -67,6 +71,10 @@ class ChannelConfig {
   const std::string& channel_id() const { return channel_id_; }
   // The configuration's sequence number. A configuration with a higher one supersedes it.
   std::uint64_t sequence() const { return sequence_; }
+  // Returns the number of the block that FromBlock has read, and 0 after FromEnvelope.
+  std::uint64_t block_number() const { return block_number_; }
+  // Returns the groups, values and policies with their versions, to which the next update refers.
+  const ::common::Config& tree() const { return *tree_; }
 
   // /Channel has capability V3_0.
   bool has_bft_rules() const { return channel_capabilities_.contains("V3_0"); }
@@ -116,6 +124,8 @@ class ChannelConfig {
   MspManagerPtr msp_manager_;
   PolicyTreePtr policies_;
   std::map<std::string, crypto::Digest> msp_definitions_;  // by MSP id
+  std::uint64_t block_number_ = 0;
+  std::shared_ptr<const ::common::Config> tree_;
 };
 using ChannelConfigPtr = std::shared_ptr<const ChannelConfig>;
 

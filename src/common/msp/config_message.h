@@ -10,7 +10,11 @@ class Message;
 
 namespace grapevine::msp {
 
-// Returns false if `encoded` is malformed. Unknown fields are dropped. Any thread.
-bool DecodeConfigMessage(base::ByteView encoded, google::protobuf::Message& message);
+// An update carries the unknown fields of its elements into the next configuration. Unknown groups are never kept.
+enum class UnknownFields : bool { kDropped, kKept };
+
+// Returns false if `encoded` is malformed. Any thread.
+bool DecodeConfigMessage(base::ByteView encoded, google::protobuf::Message& message,
+                         UnknownFields unknown = UnknownFields::kDropped);
 
 }  // namespace grapevine::msp
