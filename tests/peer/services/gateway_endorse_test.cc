@@ -122,20 +122,41 @@ TEST(GatewayEndorse, AllEndorseTheSame) {
   EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer1.org2"));
 }
 
+std::string PayloadReadingBlock(std::uint64_t block) {
+  const std::string version = wire::FieldWriter().Integer(1, block).Take();
+  const std::string read = wire::FieldWriter().Bytes(1, "key").Bytes(2, version).Take();
+  const std::string keys = wire::FieldWriter().Bytes(1, read).Take();
+  const std::string name_space = wire::FieldWriter().Bytes(1, "basic").Bytes(2, keys).Take();
+  return GivenAnswers::PayloadOf(wire::FieldWriter().Bytes(2, name_space).Take());
+}
+
+TEST(GatewayEndorse, ASpareThatHasReadAnOlderStateIsAskedOnceMoreWhileAnEndorserIsSilent) {
+  for (const bool catches_up : {true, false}) {
+    EndorseWorld world;
+    OtherEndorser& silent = world.AddEndorser(1, 0);
+    world.own.answers.payload = silent.answers.payload = PayloadReadingBlock(5);
+    EXPECT_THAT(world.Endorse(), SizeIs(2));
+    OtherEndorser& spare = world.AddEndorser(1, 1);
+    spare.answers.payload = PayloadReadingBlock(4);
+    world.world.network().Partition({&silent.host}, /*open=*/false);
+    world.world.scheduler().RunFor(3s);
+    const auto call = world.CallFor(100ms, "Endorse", world.EndorseRequest());
+    if (catches_up) spare.answers.payload = PayloadReadingBlock(5);
+    world.world.scheduler().RunFor(3s);
+    EXPECT_THAT(spare.answers.asked, SizeIs(2));
+    ASSERT_EQ(call->end().has_value(), catches_up);
+    if (!catches_up) continue;
+    EXPECT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("own", "peer1.org2"));
+  }
+}
+
 TEST(GatewayEndorse, ASilentEndorserIsAwaitedIfItsSpareHasReadAnOlderState) {
-  const auto reading_block = [](std::uint64_t block) {
-    const std::string version = wire::FieldWriter().Integer(1, block).Take();
-    const std::string read = wire::FieldWriter().Bytes(1, "key").Bytes(2, version).Take();
-    const std::string keys = wire::FieldWriter().Bytes(1, read).Take();
-    const std::string name_space = wire::FieldWriter().Bytes(1, "basic").Bytes(2, keys).Take();
-    return GivenAnswers::PayloadOf(wire::FieldWriter().Bytes(2, name_space).Take());
-  };
   for (const std::uint64_t spares_block : {4U, 6U}) {
     EndorseWorld world;
     OtherEndorser& silent = world.AddEndorser(1, 0);
-    world.own.answers.payload = silent.answers.payload = reading_block(5);
+    world.own.answers.payload = silent.answers.payload = PayloadReadingBlock(5);
     EXPECT_THAT(world.Endorse(), SizeIs(2));
-    world.AddEndorser(1, 1).answers.payload = reading_block(spares_block);
+    world.AddEndorser(1, 1).answers.payload = PayloadReadingBlock(spares_block);
     world.world.network().Partition({&silent.host}, /*open=*/false);
     world.world.scheduler().RunFor(3s);
     const auto call = world.CallFor(1s, "Endorse", world.EndorseRequest());

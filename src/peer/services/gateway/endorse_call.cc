@@ -30,6 +30,8 @@ namespace {
 // A call to a peer that has just started waits so long for gossip to show the other organisations.
 constexpr base::Duration kMaxWaitForMembers = std::chrono::seconds(8);
 constexpr base::Duration kMembersInterval = std::chrono::milliseconds(250);
+// A call that waits for a silent peer looks this often whether an outdated endorser has caught up.
+constexpr base::Duration kCatchUpInterval = std::chrono::milliseconds(500);
 // A worker assembles a larger transaction. Copying a smaller one costs less than handing it over.
 constexpr std::size_t kMaxAssembledOnExecutor = std::size_t{128} << 10;
 
@@ -240,15 +242,16 @@ void EndorseCall::RetryConnectingEndorsers() {
   plan_->Retry(again);
 }
 
+bool EndorseCall::IsSilent(std::size_t endorser) const {
+  const Member& peer = *endorsers_[endorser].member;
+  return !peer.is_self && !endorsements_.contains(AddressOf(peer)) && context_.peers.IsAvoided(AddressOf(peer));
+}
+
 // A mismatch usually means that a block has changed the call's keys, so a silent peer that comes back would not match
 // either. The client's retry succeeds sooner. The result of a peer that is behind does not count as such a mismatch.
 void EndorseCall::GiveUpSilentEndorsers() {
-  const auto is_silent = [this](std::size_t endorser) {
-    const Member& peer = *endorsers_[endorser].member;
-    return !peer.is_self && !endorsements_.contains(AddressOf(peer)) && context_.peers.IsAvoided(AddressOf(peer));
-  };
   for (;;) {
-    const auto silent = std::ranges::find_if(plan_->team(), is_silent);
+    const auto silent = std::ranges::find_if(plan_->team(), [this](std::size_t i) { return IsSilent(i); });
     if (silent == plan_->team().end()) return;
     const std::size_t endorser = *silent;
     const Member& peer = *endorsers_[endorser].member;
@@ -259,6 +262,18 @@ void EndorseCall::GiveUpSilentEndorsers() {
     }
     plan_->Failed(endorser);
   }
+}
+
+// A follower whose leader has fallen silent lacks blocks until it has taken over. It is then the leader's only spare.
+void EndorseCall::AskOutdatedEndorsers() {
+  if (outdated_.empty()) return;
+  pending_ = context_.environment.executor.After(kCatchUpInterval, [this] {
+    const bool is_stuck = std::ranges::any_of(plan_->team(), [this](std::size_t i) { return IsSilent(i); });
+    for (std::size_t i = 0; is_stuck && i < endorsers_.size(); ++i) {
+      if (outdated_.contains(AddressOf(*endorsers_[i].member)) && !asked_.contains(i)) Ask(i, /*may_lag=*/false);
+    }
+    AskOutdatedEndorsers();
+  });
 }
 
 void EndorseCall::Continue() {
@@ -291,6 +306,7 @@ void EndorseCall::Continue() {
     const bool is_compared = context_.config.observer == nullptr && (!first_.payload.empty() || AwaitsCurrentAnswer());
     Ask(endorser, is_compared && !peer.is_self && channel_.IsBehind(peer));
   }
+  AskOutdatedEndorsers();
   if (std::ranges::none_of(asked_, [this](const auto& asked) { return endorsers_[asked.first].member->is_self; })) {
     // The awaited answers and the response each have the payload too, and nothing can hold them back.
     call_.KeepMemory(first_.message.size() + first_.payload.size() * (asked_.size() + 1));
@@ -304,7 +320,9 @@ void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
   const bool follows_refusal =
       FindRefusedQuery(failures_) != nullptr && (first_.payload.empty() || !request_.organizations.empty());
   if (follows_refusal) may_lag = false;
-  const Lag alone = follows_refusal || (was_rejected_here_ && first_.payload.empty()) ? Lag::kRefuse : Lag::kWait;
+  const bool must_catch_up = follows_refusal || (was_rejected_here_ && first_.payload.empty()) ||
+                             outdated_.contains(AddressOf(*endorsers_[endorser].member));
+  const Lag alone = must_catch_up ? Lag::kRefuse : Lag::kWait;
   auto pending = std::make_unique<EndorserQuestion>(
       context_, channel_, *endorsers_[endorser].member, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
       [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted(),
@@ -340,6 +358,10 @@ void EndorseCall::CompareLaggingAnswers() {
 void EndorseCall::Record(std::size_t endorser, bool is_same) {
   EndorserAnswer answer = std::move(*asked_.extract(endorser).mapped().answer);
   const Member& peer = *endorsers_[endorser].member;
+  if (outdated_.contains(AddressOf(peer)) && answer.status.code == StatusCode::kUnavailable && !answer.is_rejected) {
+    return;  // It has not caught up yet.
+  }
+  outdated_.erase(AddressOf(peer));
   // The endorsers that a policy adds must have the first one's result.
   if (config_ == nullptr && answer.status.ok()) DiscardIfUnvouched(answer, peer, *members_, request_);
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
@@ -381,7 +403,11 @@ base::Status EndorseCall::Check(const Member& peer, const EndorserAnswer& answer
   } else if (!is_same) {
     Log().Warn("ProposalResponsePayloads do not match between {} and {} for {}: {}", first_endorser_, peer.endpoint,
                LoggedProposal{request_.signed_proposal}, LoggedDifference{first_.payload, answer.payload});
-    has_mismatch_ = has_mismatch_ || !HasReadOlderState(first_.payload, answer.payload);
+    if (!HasReadOlderState(first_.payload, answer.payload)) {
+      has_mismatch_ = true;
+    } else if (!failed_.contains(AddressOf(peer))) {  // It executes the proposal once more at most.
+      outdated_.insert(AddressOf(peer));
+    }
     return fail("ProposalResponsePayloads do not match");
   }
   return {};

@@ -25,7 +25,8 @@ namespace grapevine::services {
 //
 // All endorsers must have the same result, so a client reads its own writes if one of them is current. The others are
 // asked at once. One that may lag and has another result is asked again when it has caught up. After any other
-// mismatch, the call waits for no peer that is known to be silent.
+// mismatch, the call waits for no peer that is known to be silent, unless the result has read an older state. Then it
+// waits for the silent peer and for that endorser to catch up, whichever comes first.
 class EndorseCall final : public GatewayTask {
  public:
   // The channel has members and a state; `queries` of the context is not null.
@@ -55,7 +56,9 @@ class EndorseCall final : public GatewayTask {
   void FindOthers(bool is_guess = false);
   void GoOnWithoutPlan(const std::string& reason);
   void RetryConnectingEndorsers();
+  bool IsSilent(std::size_t endorser) const;
   void GiveUpSilentEndorsers();
+  void AskOutdatedEndorsers();
   // Asks the endorsers that are still missing, or ends the call.
   void Continue();
   void Ask(std::size_t endorser, bool may_lag);
@@ -97,6 +100,7 @@ class EndorseCall final : public GatewayTask {
   std::map<PeerAddress, std::string> endorsements_;  // These are copies, so that the answers can go.
   std::set<PeerAddress> failed_;
   std::set<PeerAddress> connecting_;  // These have failed only because they have not answered a dial yet.
+  std::set<PeerAddress> outdated_;    // These have failed only because they have read an older state.
   std::vector<PeerFailure> failures_;
   std::optional<base::Status> refusal_;  // see Guess
   base::Handle pending_;

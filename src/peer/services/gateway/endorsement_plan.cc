@@ -32,6 +32,10 @@ EndorsementPlan::Endorsers EndorsementPlan::Ask() {
   return asked;
 }
 
+void EndorsementPlan::Endorsed(Endorser endorser) {
+  if (std::exchange(standings_[endorser], Standing::kEndorsed) == Standing::kFailed) ChooseTeam();
+}
+
 void EndorsementPlan::Failed(Endorser endorser) {
   standings_[endorser] = Standing::kFailed;
   if (std::ranges::find(team_, endorser) != team_.end()) ChooseTeam();

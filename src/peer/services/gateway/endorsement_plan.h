@@ -35,7 +35,7 @@ class EndorsementPlan {
   bool is_complete() const;
   // Returns the endorsers to ask next, and marks them as asked.
   Endorsers Ask();
-  void Endorsed(Endorser endorser) { standings_[endorser] = Standing::kEndorsed; }
+  void Endorsed(Endorser endorser);
   void Failed(Endorser endorser);
   // Lets endorsers that have failed be chosen again.
   void Retry(const Endorsers& endorsers);
