@@ -1,14 +1,20 @@
 #include "client/collections_file.h"
 
+#include <algorithm>
+#include <array>
+#include <cctype>
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
 #include "base/ascii.h"
 #include "chaincode/json_members.h"
 #include "client/policy_text.h"
+#include "client/printable.h"
 #include "client/user_json.h"
+#include "config/edit_distance.h"
 #include "peer/collection.pb.h"
 
 namespace grapevine::app {
@@ -19,6 +25,51 @@ using base::Result;
 using nlohmann::ordered_json;
 
 namespace {
+
+struct CollectionKey {
+  std::string_view name;
+  bool is_in_endorsement_policy = false;
+  std::string_view protocol_name = name;  // The protocol's messages have another word for some keys.
+};
+constexpr std::array<CollectionKey, 10> kCollectionKeys = {{
+    {"name"},
+    {"policy", false, "memberOrgsPolicy"},
+    {"requiredPeerCount"},
+    {"maxPeerCount", false, "maximumPeerCount"},
+    {"blockToLive"},
+    {"memberOnlyRead"},
+    {"memberOnlyWrite"},
+    {"endorsementPolicy"},
+    {"signaturePolicy", true},
+    {"channelConfigPolicy", true, "channelConfigPolicyReference"},
+}};
+
+// Returns how many letters differ. The same letters in another order, as in memberReadOnly, count as one difference.
+std::size_t DistanceFromKey(std::string written, const CollectionKey& key) {
+  std::erase_if(written, [](unsigned char c) { return std::isalnum(c) == 0; });
+  const std::size_t distance =
+      std::min(config::EditDistance(written, key.name), config::EditDistance(written, key.protocol_name));
+  return distance > 1 && std::ranges::is_permutation(base::ToLower(written), base::ToLower(key.name)) ? 1 : distance;
+}
+
+// Refuses a key that is misspelt or misplaced, because ignoring it would drop a protection that cannot always be added
+// later. Keys that resemble no known one, such as comments, are ignored as in Fabric.
+Result<void> CheckCollectionKeys(const ordered_json& object, bool is_endorsement_policy) {
+  if (!object.is_object()) return {};
+  for (const auto& member : object.items()) {
+    const std::string& written = member.key();
+    const auto distance = [&](const CollectionKey& key) { return DistanceFromKey(written, key); };
+    const CollectionKey& nearest = *std::ranges::min_element(kCollectionKeys, {}, distance);
+    if (distance(nearest) > nearest.name.size() / 3) continue;
+    const bool is_in_place = nearest.is_in_endorsement_policy == is_endorsement_policy;
+    if (is_in_place && base::ToLower(written) == base::ToLower(nearest.name)) continue;
+    const char* const place =
+        nearest.is_in_endorsement_policy ? " inside endorsementPolicy" : " outside endorsementPolicy";
+    return Fail(ErrorCode::kInvalid, "the key '{}' would have no effect: write {}{}, or remove it", Printable(written),
+                nearest.name, is_in_place ? "" : place);
+  }
+  return {};
+}
 
 // Reads the members of one object, and keeps the first complaint.
 class MemberReader {
@@ -61,6 +112,7 @@ class MemberReader {
 
 Result<void> ReadEndorsementPolicy(const ordered_json& described, protos::StaticCollectionConfig& collection) {
   if (described.is_null()) return {};
+  if (auto checked = CheckCollectionKeys(described, true); !checked) return checked;
   MemberReader members(described);
   const std::string signature = members.Read("signaturePolicy", std::string());
   const std::string reference = members.Read("channelConfigPolicy", std::string());
@@ -79,6 +131,7 @@ Result<void> ReadEndorsementPolicy(const ordered_json& described, protos::Static
 Result<void> ReadCollection(const ordered_json& described, protos::StaticCollectionConfig& collection) {
   MemberReader members(described);
   collection.set_name(members.Read("name", std::string()));
+  if (auto checked = CheckCollectionKeys(described, false); !checked) return checked;
   collection.set_required_peer_count(members.Read("requiredPeerCount", 0));
   collection.set_maximum_peer_count(members.Read("maxPeerCount", 1));
   collection.set_block_to_live(members.Read("blockToLive", std::uint64_t{0}));

@@ -8,7 +8,8 @@
 namespace grapevine::app {
 
 // Turns the JSON of such a file, however an editor has saved it, into a serialised protos.CollectionConfigPackage.
-// Names of members count in any case, as in Go. kInvalid names the collection and the member that is wrong.
+// Names of members count in any case, as in Go. kInvalid names the collection and the member that is wrong, or
+// whose name only resembles a known one.
 base::Result<std::string> ParseCollections(std::string text);
 
 }  // namespace grapevine::app

@@ -105,6 +105,29 @@ TEST(CollectionsFile, IsReadAsGoReadsJson) {
             with(""));
 }
 
+TEST(CollectionsFile, RefusesAKeyThatResemblesAKnownOne) {
+  const auto complaint = [](const std::string& members) {
+    return CollectionsComplaint(R"js([{"name": "a", "policy": "OR('A.member')", )js" + members + "}]");
+  };
+  for (const auto& [written, meant] : {std::pair("member_only_read", "memberOnlyRead"),
+                                       {"membersOnlyRead", "memberOnlyRead"},
+                                       {"memberReadOnly", "memberOnlyRead"},
+                                       {"memberOnlyWrite ", "memberOnlyWrite"},
+                                       {"blocks-to-live", "blockToLive"},
+                                       {"maximum_peer_count", "maxPeerCount"},
+                                       {"requiredPeers", "requiredPeerCount"},
+                                       {"endorsmentPolicy", "endorsementPolicy"},
+                                       {"signaturePolicy", "signaturePolicy inside endorsementPolicy"}}) {
+    EXPECT_THAT(complaint(fmt::format(R"("{}": 1)", written)),
+                HasSubstr(fmt::format("('a'): the key '{}' would have no effect: write {},", written, meant)));
+  }
+  EXPECT_THAT(complaint(R"("endorsementPolicy": {"channel_config_policy_reference": "/Channel/Application/Admins"})"),
+              HasSubstr("write channelConfigPolicy,"));
+  EXPECT_THAT(complaint(R"("endorsementPolicy": {"blockToLive": 3})"), HasSubstr("outside endorsementPolicy"));
+  EXPECT_TRUE(ParseCollections(R"js([{"name": "a", "policy": "OR('A.member')", "MEMBERONLYREAD": true, "_comment": "",
+                                     "//": "", "description": "", "note": "", "indexes": [], "members": []}])js"));
+}
+
 TEST(CollectionsFile, NamesWhatIsWrong) {
   EXPECT_THAT(CollectionsComplaint("[\n{,}]"), HasSubstr("line 2"));
   EXPECT_THAT(CollectionsComplaint("{}"), HasSubstr("a list"));
