@@ -14,6 +14,7 @@
 #include "msp/msp_config.pb.h"
 #include "msp/pem.h"
 #include "msp/pem_problem.h"
+#include "msp/revocation_list.h"
 #include "msp/serialized_identity.h"
 
 namespace grapevine::msp {
@@ -35,6 +36,9 @@ const std::map<std::string, std::string>& FilesOf(const MspFolder& folder, const
   const auto it = folder.find(name);
   return it == folder.end() ? kNone : it->second;
 }
+
+// File managers, editors and version control leave such files.
+bool IsHiddenMspFile(const std::string& name) { return name.starts_with('.'); }
 
 // Removes empty parts and "." from a path, and ".." as far as there is a part to go back from.
 std::string CleanPath(std::string_view path) {
@@ -71,17 +75,43 @@ std::string Reasons(const MspFolder& folder, const std::string& subfolder) {
   return reasons.empty() ? "" : fmt::format(" ({})", fmt::join(reasons, "; "));
 }
 
-// Refuses PEM that is only saved in the wrong way. Skipping such a revocation list would admit revoked certificates.
-// The search for the private key explains the files of the keystore.
+// Refuses PEM that is only saved in the wrong way. Keys and revocation lists have checks of their own.
 Result<void> CheckPemEncodings(const MspFolder& folder) {
   for (const auto& [subfolder, files] : folder) {
-    if (subfolder == "keystore") continue;
+    if (subfolder == "keystore" || subfolder == "crls") continue;
     for (const auto& [name, content] : files) {
       const std::string problem = DescribeMisencodedPem(content);
       if (!problem.empty()) return Fail(ErrorCode::kInvalid, "{}: {}", CleanPath(subfolder + "/" + name), problem);
     }
   }
   return {};
+}
+
+// Returns the revocation lists of a file: one in DER, or any number in PEM, beside which there may be certificates.
+Result<std::vector<std::string>> SplitRevocationLists(const std::string& content) {
+  constexpr std::string_view kBegin = "-----BEGIN ";
+  if (const std::string problem = DescribeMisencodedPem(content); !problem.empty()) {
+    return Fail(ErrorCode::kInvalid, "{}", problem);
+  }
+  std::vector<std::string> lists;
+  for (std::size_t begin = content.find(kBegin); begin != std::string::npos;) {
+    // DecodePem passes over a broken block, so it gets one at a time.
+    const std::size_t next = content.find(kBegin, begin + 1);
+    const base::ByteView text = base::ByteView(content).substr(begin, next - begin);
+    const auto block = DecodePem(text);
+    if (!block) return Fail(ErrorCode::kInvalid, "{}", DescribeNonPem(text));
+    if (block->type != "CERTIFICATE") lists.push_back(block->content);
+    begin = next;
+  }
+  if (lists.empty()) lists.push_back(content);
+  for (const std::string& der : lists) {
+    const auto list = RevocationList::Parse(der);
+    if (!list) return Fail(ErrorCode::kInvalid, "it is not a complete certificate revocation list in PEM or DER");
+    if (!list->authority_key_identifier()) {
+      return Fail(ErrorCode::kInvalid, "the list has no Authority Key Identifier, which Fabric requires");
+    }
+  }
+  return lists;
 }
 
 class FolderReader {
@@ -97,7 +127,7 @@ class FolderReader {
     }
     CopyCertificates("intermediatecerts", *config_.mutable_intermediate_certs());
     CopyCertificates("admincerts", *config_.mutable_admins());
-    CopyPem("crls", *config_.mutable_revocation_list());
+    if (auto copied = CopyRevocationLists(); !copied) return std::unexpected(copied.error());
     CopyCertificates("tlscacerts", *config_.mutable_tls_root_certs());
     if (!config_.tls_root_certs().empty()) {
       CopyCertificates("tlsintermediatecerts", *config_.mutable_tls_intermediate_certs());
@@ -110,24 +140,32 @@ class FolderReader {
   std::vector<std::string>& warnings() { return warnings_; }
 
  private:
-  template <typename Field>
-  void CopyPem(const std::string& subfolder, Field& field) {
-    for (const auto& [name, content] : FilesOf(folder_, subfolder)) {
-      if (DecodePem(content)) {
-        field.Add(std::string(content));
-      } else if (!name.starts_with('.')) {  // file managers and version control leave such files
-        warnings_.push_back(fmt::format("{}/{}: skipped, {}", subfolder, name, DescribeNonPem(content)));
+  // Skipping a list would admit revoked certificates.
+  Result<void> CopyRevocationLists() {
+    for (const auto& [name, content] : FilesOf(folder_, "crls")) {
+      auto lists = SplitRevocationLists(content);
+      if (!lists && IsHiddenMspFile(name)) continue;
+      if (!lists) {
+        return Fail(ErrorCode::kInvalid, "crls/{}: {}; correct the file, or remove it if it is no revocation list",
+                    name, lists.error().message);
       }
+      for (std::string& list : *lists) config_.add_revocation_list(std::move(list));
     }
+    return {};
   }
 
-  // Copies like CopyPem, but reports PEM that is no certificate, while the file's name is still known.
+  // Reports PEM that is no certificate, while the file's name is still known.
   template <typename Field>
   void CopyCertificates(const std::string& subfolder, Field& field) {
-    CopyPem(subfolder, field);
     for (const auto& [name, content] : FilesOf(folder_, subfolder)) {
       const auto block = DecodePem(content);
-      if (!block) continue;
+      if (!block) {
+        if (!IsHiddenMspFile(name)) {
+          warnings_.push_back(fmt::format("{}/{}: skipped, {}", subfolder, name, DescribeNonPem(content)));
+        }
+        continue;
+      }
+      field.Add(std::string(content));
       const auto certificate = Certificate::FromDer(block->content);
       if (!certificate && !broken_) {
         broken_ = base::Error{certificate.error().code, fmt::format("{}/{}: {}; correct or remove the file", subfolder,

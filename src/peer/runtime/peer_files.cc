@@ -114,8 +114,12 @@ class Reader {
     for (UnreadFile& file : unread_keys) unread.push_back({kKeys, std::move(file.path), std::move(file.reason)});
   }
 
-  // An error only where nothing else is there to take its place.
+  // It is an error only if no other file can take its place, which none can for a revocation list.
   void ReportUnread(const UnreadFile& file) {
+    if (file.subfolder == "crls" && !std::filesystem::path(file.path).filename().string().starts_with('.')) {
+      return Error("peer.mspConfigPath", configuration_.msp_folder, file.reason,
+                   "let the user of this process read the file, or remove it if it is no revocation list");
+    }
     const bool is_needed = file.subfolder == "cacerts" || file.subfolder == "signcerts" || file.subfolder == kKeys;
     if (is_needed && reading_.files.msp[file.subfolder].empty()) {
       return Error("peer.mspConfigPath", configuration_.msp_folder, file.reason,

@@ -50,6 +50,17 @@ void ReadNamedFiles(const fs::path& folder, msp::MspFolder& content, std::vector
   }
 }
 
+// A link that leads nowhere stands for a revocation list that cannot be read.
+void AddBrokenLinks(const fs::path& folder, std::vector<UnreadFile>& unread) {
+  std::vector<std::string> paths = ListFolder(folder).value_or(std::vector<std::string>());
+  paths.push_back(folder);
+  for (const std::string& path : paths) {
+    std::error_code error;
+    if (!fs::is_symlink(path, error) || fs::status(path, error).type() != fs::file_type::not_found) continue;
+    unread.push_back({folder.filename(), path, fmt::format("the link '{}' leads to no file", path)});
+  }
+}
+
 }  // namespace
 
 base::Result<std::string> ReadFile(const std::string& path, const std::string& purpose) {
@@ -116,6 +127,7 @@ base::Result<msp::MspFolder> ReadMspFolder(const std::string& folder, std::vecto
     if (!files) return std::unexpected(files.error());
     content[std::string(name)] = std::move(*files);
   }
+  AddBrokenLinks(fs::path(folder) / "crls", passed_over);
   if (auto text = ReadTextIfFile(fs::path(folder) / kMspConfigFile)) {
     if (!*text) return std::unexpected(text->error());
     content[""][kMspConfigFile] = std::move(**text);

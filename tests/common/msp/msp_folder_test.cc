@@ -10,6 +10,7 @@
 
 #include "msp/certificate_maker.h"
 #include "msp/fixture_network.h"
+#include "msp/pem.h"
 #include "msp/serialized_identity.h"
 #include "support/fixtures.h"
 
@@ -189,6 +190,36 @@ TEST(MspFolder, ARevocationListThatIsSavedInAnotherWayIsNotSkipped) {
   file = "\xff\xfe";
   for (const char c : list) file += {c, '\0'};
   EXPECT_THAT(Error(folder), HasSubstr("crls/a.pem: it begins with a byte-order mark"));
+}
+
+TEST(MspFolder, EveryRevocationListCountsOrIsRefused) {
+  const TestIdentity root = MakeRoot(CaSpec("root"));
+  CertificateSpec spec;
+  spec.serial = 7;
+  const TestIdentity user = Issue(root, spec);
+  spec.serial = 8;
+  const MspFolder base = {{"cacerts", {{"ca.pem", root.pem()}}}, {"admincerts", {{"a.pem", Issue(root, spec).pem()}}}};
+  const auto outcome = [&](const std::string& name, const std::string& content) -> std::string {
+    MspFolder folder = base;
+    folder["crls"][name] = content;
+    const auto loaded = LoadMsp(folder, "Org1MSP", MspVersion::kV1_4_3);
+    if (!loaded) return loaded.error().message;
+    return Value(loaded->msp->Deserialize(user.pem()))->validation() ? "admitted" : "revoked";
+  };
+  const std::string list = MakeRevocationList(root, root, {7});
+  const std::string other = MakeRevocationList(root, root, {9});
+  const std::string der = DecodePem(list)->content;
+  EXPECT_EQ(outcome("a", other), "admitted");
+  for (const std::string& content : {list, der, other + list, "text\n" + root.pem() + list}) {
+    EXPECT_EQ(outcome("a", content), "revoked");
+    EXPECT_EQ(outcome(".a", content), "revoked");
+  }
+  const std::string cut = list.substr(0, list.size() / 2);
+  for (const std::string& content : {cut, other + cut, cut + "\n" + other, der.substr(0, der.size() - 1), root.pem(),
+                                     std::string(), MakeRevocationList(root, root, {7}, false)}) {
+    EXPECT_THAT(outcome("a", content), ::testing::StartsWith("crls/a: "));
+    EXPECT_EQ(outcome(".a", content), "admitted");
+  }
 }
 
 TEST(MspFolder, ConfigFileNamesOrganizationalUnits) {
