@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,7 +28,20 @@ struct TickedTransaction {
   std::uint8_t code = 0;
   std::string line;  // without its end; empty if it is not shown
   std::string reason{};
+  std::set<std::size_t> purged_keys{};
 };
+
+std::set<std::size_t> FindPurgedDigests(const state::ReadWriteSet& results) {
+  std::set<std::size_t> keys;
+  for (const state::NamespaceSet& space : results.namespaces) {
+    for (const state::CollectionSet& collection : space.collections) {
+      for (const state::KeyWrite& write : collection.writes) {
+        if (write.is_purge) keys.insert(PrivateKeyDigest(space.name, collection.name, write.key));
+      }
+    }
+  }
+  return keys;
+}
 
 std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, std::uint64_t number,
                                           TransactionTicker::Shown shown) {
@@ -41,8 +55,9 @@ std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, 
   for (std::size_t i = 0; i < std::min(view->transactions.size(), codes.size()); ++i) {
     const auto code = static_cast<std::uint8_t>(codes[i]);
     ticked.push_back({.id = ledger::TransactionId(view->transactions[i]), .code = code, .line = {}});
-    if (code == 0 && shown == TransactionTicker::Shown::kInvalid) continue;
     const validation::Transaction transaction = validation::ParseTransaction(view->transactions[i]);
+    if (code == 0 && transaction.results) ticked.back().purged_keys = FindPurgedDigests(*transaction.results);
+    if (code == 0 && shown == TransactionTicker::Shown::kInvalid) continue;
     const std::string call = transaction.chaincode
                                  ? fmt::format("{} {}", transaction.chaincode->name, FunctionOf(transaction))
                                  : "configuration";
@@ -63,7 +78,12 @@ std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, 
 
 TransactionTicker::TransactionTicker(std::function<follower::Follower*()> find, const std::string& channel,
                                      CallLog& calls, std::ostream& terminal, Shown shown, std::string prefix)
-    : find_(std::move(find)), calls_(calls), terminal_(terminal), shown_(shown), prefix_(std::move(prefix)) {
+    : find_(std::move(find)),
+      channel_(channel),
+      calls_(calls),
+      terminal_(terminal),
+      shown_(shown),
+      prefix_(std::move(prefix)) {
   follower::Follower* const follower = find_();
   if (follower == nullptr) return;
   next_ = follower->height();
@@ -85,9 +105,10 @@ void TransactionTicker::Read() {
       [number, shown = shown_](const follower::JudgedBlocks& blocks) { return ReadTicked(blocks, number, shown); },
       [this, number](const std::vector<TickedTransaction>& ticked) {
         std::string lines;
-        for (const auto& [id, code, line, reason] : ticked) {
+        for (const auto& [id, code, line, reason, purged_keys] : ticked) {
           const std::string more = calls_.Committed(id, number, code, !line.empty(), reason);
           if (!line.empty()) lines += prefix_ + line + more + '\n';
+          if (!purged_keys.empty()) calls_.Purged(channel_, purged_keys);
         }
         terminal_ << lines << std::flush;
         is_reading_ = false;

@@ -31,6 +31,7 @@ class TransactionTicker {
   void Read();
 
   const std::function<follower::Follower*()> find_;
+  const std::string channel_;
   CallLog& calls_;
   std::ostream& terminal_;
   const Shown shown_;

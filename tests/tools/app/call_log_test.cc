@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "crypto/hash.h"
 #include "dev/calls/likely_cause.h"
 #include "dev/calls/shown_text.h"
 #include "simulation/scheduler.h"
@@ -199,6 +200,32 @@ TEST_F(CallLogTest, TheDetailsHaveTheRowsOfQueriesAndNoTransientValue) {
   EXPECT_EQ(Details(0)["writes"].dump(), R"([{"key":"x","place":"shop, collection prices","text":"deleted"}])");
   EXPECT_EQ(Details(0)["transient"][0], "price");
   EXPECT_THAT(log_.Describe(0), ::testing::Not(HasSubstr("secret")));
+}
+
+TEST_F(CallLogTest, APurgeRemovesTheValueAndTheTransientData) {
+  const auto storing = [](const std::string& key) {
+    Ran ran{.exchanges = {Ask(Request::PUT_STATE, key)}, .payload = key};
+    ran.exchanges[0].request.set_payload(Fields().Bytes(1, key).Bytes(2, "4711").Bytes(3, "prices").Take());
+    ran.outcome.response.set_payload("4711");
+    return ran;
+  };
+  const std::set<std::size_t> keys = {PrivateKeyDigest("shop", "prices", crypto::Sha256("k").ToString())};
+  Execute("one", "1", {.error = "4711 is too much"});  // It is no longer among the newest at the purge.
+  Execute("one", "2", storing("k"), "4711");
+  Execute("one", "3", {.exchanges = {Ask(Request::GET_STATE, "k", "prices", "4711")}, .payload = "p"});
+  Execute("one", "4", storing("other"));
+  log_.Purged("another channel", keys);
+  for (std::uint64_t number = 0; number < 4; ++number) EXPECT_THAT(log_.Describe(number), HasSubstr("4711"));
+  log_.Purged("ch", keys);
+  for (std::uint64_t number = 0; number < 3; ++number) {
+    auto details = Details(number);
+    details.erase("id");
+    EXPECT_THAT(details.dump(), ::testing::Not(HasSubstr("4711")));
+    EXPECT_EQ(details["purged"], true);
+    EXPECT_EQ(log_.FindProposal(number), nullptr);
+  }
+  EXPECT_THAT(log_.Describe(3), HasSubstr("4711"));
+  EXPECT_NE(log_.FindProposal(3), nullptr);
 }
 
 TEST_F(CallLogTest, TheLogIsBoundedAndListsWhatHasChanged) {

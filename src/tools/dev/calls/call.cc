@@ -9,6 +9,7 @@
 #include <set>
 
 #include "base/utc_time.h"
+#include "crypto/hash.h"
 #include "dev/calls/effects.h"
 #include "dev/calls/shown_text.h"
 #include "services/nested_fields.h"
@@ -25,6 +26,7 @@ constexpr std::size_t kBriefReads = 4;
 constexpr std::size_t kBriefBytes = 80;
 constexpr std::size_t kDetailRows = 100;  // of arguments, reads and writes each
 constexpr std::size_t kDetailBytes = 2000;
+constexpr std::size_t kMaxNotedPrivateKeys = 100;  // of one call
 
 std::string BriefReads(const endorsement::Execution& execution) {
   const Effects effects = EffectsOf(execution);
@@ -98,7 +100,47 @@ void DropDetails(LoggedCall& call) {
   call.are_details_dropped = true;
 }
 
-void SetInput(LoggedCall& call, const protos::ChaincodeInput& input) {
+std::size_t PrivateKeyDigest(base::ByteView chaincode, base::ByteView collection, base::ByteView key_hash) {
+  return std::hash<std::string>()(fmt::format("{}/{}/{}", chaincode, collection, key_hash));
+}
+
+void NotePrivateKeys(LoggedCall& call, const endorsement::Execution& execution) {
+  const Effects effects = EffectsOf(execution);
+  call.has_unknown_keys = call.has_unknown_keys || execution.is_cut;
+  for (const auto* const accesses : {&effects.reads, &effects.writes}) {
+    for (const LedgerAccess& access : *accesses) {
+      if (access.collection.empty()) continue;
+      if (accesses == &effects.writes && execution.error.empty()) call.has_stored_private_data = true;
+      if (call.private_keys.size() == kMaxNotedPrivateKeys) call.has_unknown_keys = true;
+      if (call.has_unknown_keys) return;
+      call.private_keys.insert(
+          PrivateKeyDigest(access.chaincode, access.collection, crypto::Sha256(access.key).ToString()));
+    }
+  }
+}
+
+bool MayShowValueOf(const LoggedCall& call, const std::set<std::size_t>& keys) {
+  return call.has_unknown_keys || (call.has_transient_data && !call.has_stored_private_data) ||
+         std::ranges::any_of(call.private_keys, [&](std::size_t key) { return keys.contains(key); });
+}
+
+void PurgeDetails(LoggedCall& call) {
+  DropDetails(call);
+  call.is_purged = true;
+  call.response.clear();
+  call.arguments.clear();
+  call.argument_count = 0;
+  call.panic.clear();
+  call.warnings.clear();
+  call.differences = call.checked = {};
+  // The error of a call in a block is only its validation code.
+  if (!call.block && !call.error.empty()) call.error = "the error's text was removed by a purge";
+}
+
+void SetInput(LoggedCall& call, const endorsement::Proposal& proposal) {
+  // The path leads through SignedProposal, Proposal and ChaincodeProposalPayload.
+  call.has_transient_data = !services::Follow(proposal.bytes, {{1}, {2}, {2}}).value_or("").empty();
+  const protos::ChaincodeInput& input = proposal.input;
   if (input.args().empty()) return;
   call.function = ShownValue(input.args(0), kBriefBytes);
   call.argument_count = static_cast<std::size_t>(input.args_size()) - 1;
@@ -161,6 +203,7 @@ json CallDetails(const LoggedCall& call) {
   json details = CallSummary(call);
   for (const char* list : {"transient", "reads", "writes"}) details[list] = json::array();
   if (call.are_details_dropped) details["detailsDropped"] = true;
+  if (call.is_purged) details["purged"] = true;
   if (!call.response.empty()) details["response"] = call.response;
   for (const LoggedCall::Attempt& attempt : call.attempts) {
     if (!attempt.output.empty() && (attempt.peer == call.peer || !details.contains("output")))

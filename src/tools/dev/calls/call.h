@@ -6,6 +6,7 @@
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -72,13 +73,29 @@ struct LoggedCall {
   std::size_t bytes = 0;
   bool are_details_dropped = false;
   std::string response{};  // It is set when the details are dropped.
+
+  // These outlast the details, so that a purge finds the calls that may show its value.
+  std::set<std::size_t> private_keys{};  // the PrivateKeyDigest of each one that was read or written
+  bool has_unknown_keys = false;         // It used more keys than are recorded.
+  bool has_transient_data = false;
+  bool has_stored_private_data = false;  // A peer has endorsed private writes.
+  bool is_purged = false;
 };
+
+// Identifies a key of a collection by the SHA-256 that blocks have of it.
+std::size_t PrivateKeyDigest(base::ByteView chaincode, base::ByteView collection, base::ByteView key_hash);
+// Records which private keys an execution has used.
+void NotePrivateKeys(LoggedCall& call, const endorsement::Execution& execution);
+// Returns whether the call has used one of these keys, or has transient data whose key is unknown, as after a failure.
+bool MayShowValueOf(const LoggedCall& call, const std::set<std::size_t>& keys);
+// Removes everything that can quote a private value or transient data.
+void PurgeDetails(LoggedCall& call);
 
 // Frees the proposal, the execution and the output.
 void DropDetails(LoggedCall& call);
 
 // Takes the function and the arguments from a proposal.
-void SetInput(LoggedCall& call, const protos::ChaincodeInput& input);
+void SetInput(LoggedCall& call, const endorsement::Proposal& proposal);
 
 // Returns "ab12cd34  basic CreateAsset".
 std::string CallTitle(const LoggedCall& call);
@@ -92,8 +109,8 @@ const char* KindName(CallKind kind);
 // "notable".
 nlohmann::json CallSummary(const LoggedCall& call);
 // Adds longer "arguments", "transient" (names), "reads" and "writes": [{"place", "key", "text"}], "response", "event",
-// "output", "queries": [{"index", "scan", "documentsRead"}], and "leftOut" (a number of rows) or "detailsDropped" if
-// they apply.
+// "output", "queries": [{"index", "scan", "documentsRead"}], and "leftOut" (a number of rows),
+// "detailsDropped" or "purged" if they apply.
 nlohmann::json CallDetails(const LoggedCall& call);
 
 }  // namespace grapevine::app

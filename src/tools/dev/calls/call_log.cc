@@ -86,7 +86,7 @@ CallLog::CallPtr CallLog::Add(CallKind kind, const base::Bytes& signed_proposal)
       .creator = NameOfCreator(target.creator),
   });
   if (auto proposal = endorsement::ParseProposal(signed_proposal)) {
-    SetInput(*call, proposal->input);
+    SetInput(*call, *proposal);
     call->proposal = std::make_shared<const endorsement::Proposal>(std::move(*proposal));
   }
   calls_.push_back(call);
@@ -140,7 +140,7 @@ const std::string& CallLog::NameOfCreator(base::ByteView identity) {
 
 void CallLog::Keep(LoggedCall& call, const std::string& peer, std::shared_ptr<const Execution> execution) {
   call.peer = peer;
-  call.execution = std::move(execution);
+  if (!call.is_purged) call.execution = std::move(execution);
   Recount(call);
 }
 
@@ -192,6 +192,7 @@ void CallLog::Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr
   LoggedCall::Attempt& ended = call->attempts[attempt];
   ended.has_succeeded = execution->error.empty();
   call->duration = executor_.Now() - call->began;
+  NotePrivateKeys(*call, *execution);
   Touch(*call);
   for (const Observer& observer : observers_) {
     if (observer.first_executed && call->peer.empty()) observer.first_executed(*call, *execution);
@@ -297,6 +298,19 @@ std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::ui
   return (remedy.empty() ? "" : "; " + remedy) + (call == nullptr ? "" : "  " + CallBrief(*call));
 }
 
+void CallLog::Purged(const std::string& channel, const std::set<std::size_t>& keys) {
+  const auto purge = [&](const CallPtr& call) {
+    if (call->channel != channel || !MayShowValueOf(*call, keys)) return;
+    // A call that has not ended yet comes after the purge, unless it has already used the key.
+    if (call->state == CallState::kRunning && call->private_keys.empty()) return;
+    PurgeDetails(*call);
+    Recount(*call);
+    Touch(*call);
+  };
+  std::ranges::for_each(calls_, purge);
+  for (const auto& [number, call] : notable_) purge(call);
+}
+
 void CallLog::SetHeight(const std::string& channel, std::uint64_t height) {
   const auto undo = [&](const CallPtr& call) {
     if (call->channel != channel || !call->block || *call->block < height) return;
@@ -323,7 +337,9 @@ void CallLog::AddOutput(const std::string& peer, std::string_view label, std::st
   bool is_taken = false;
   for (const CallPtr& call : calls_ | std::views::reverse | std::views::take(kCallsWithOutput)) {
     const auto attempt = std::ranges::find(call->attempts, peer, &LoggedCall::Attempt::peer);
-    if (attempt == call->attempts.end() || !fmt::format("{}_", label).starts_with(call->chaincode + "_")) continue;
+    if (call->is_purged || attempt == call->attempts.end() ||
+        !fmt::format("{}_", label).starts_with(call->chaincode + "_"))
+      continue;
     const bool is_recent =
         !std::exchange(is_taken, true) && executor_.Now() < call->began + call->duration + kOutputDelay;
     if (attempt->has_succeeded.has_value() && !is_recent) continue;
@@ -413,7 +429,7 @@ void CallLog::Tell(const LoggedCall& call, const std::string& outcome, const std
 
 void CallLog::Explain(std::string_view id, const Differences& differences) {
   const CallPtr call = Find(id);
-  if (call == nullptr || !call->checked.cause.empty()) return;
+  if (call == nullptr || call->is_purged || !call->checked.cause.empty()) return;
   call->checked = differences;
   Touch(*call);
 }

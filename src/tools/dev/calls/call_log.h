@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <ostream>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -82,6 +83,9 @@ class CallLog {
   // `reason` replaces the code's general one.
   std::string Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown,
                         std::string_view reason = {});
+  // Reports that a valid transaction has purged the keys with these PrivateKeyDigests. The channel's calls that may
+  // show their values keep only who called which function, and the outcome.
+  void Purged(const std::string& channel, const std::set<std::size_t>& keys);
   // Reports that a channel has only `height` blocks, as after a restore.
   void SetHeight(const std::string& channel, std::uint64_t height);
   // Writes a warning about a transaction into its row and, if `is_shown`, to the terminal. `text` is printable.

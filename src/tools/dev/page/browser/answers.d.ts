@@ -177,6 +177,7 @@ interface Call extends CallRow {
   queries?: QueryPlan[];
   leftOut?: number;
   detailsDropped?: boolean;
+  purged?: boolean;
 }
 
 /** peer/services/queries/direct_query.h explains these two. */

@@ -57,7 +57,8 @@ export function callDetails(visit, [call, transaction], result) {
     ['Event', call.event && code(call.event)],
     // The network has escaped the colours and the tabs.
     ['Output', call.output && make('pre', {}, call.output.replace(/\\u001b\[[\d;]*m/g, '').replace(/^\\t/gm, '  '))],
-    ['Left out', (call.leftOut ?? 0) > 0 && counted(call.leftOut ?? 0, 'more row'), call.detailsDropped && 'the details, which are kept for newer calls only'],
+    ['Left out', (call.leftOut ?? 0) > 0 && counted(call.leftOut ?? 0, 'more row'),
+      call.detailsDropped && (call.purged ? 'the details, which a purge of private data has removed' : 'the details, which are kept for newer calls only')],
     ['Called by', `${call.creator}, as a ${call.kind}`],
     ['Executed by', ...call.peers],
     ['Time', `${timeText(call.time)}, for ${Math.round(call.milliseconds)} ms`],
