@@ -77,13 +77,18 @@ chaincodes: [{name: store, channel: trade, path: ${JSON.stringify(process.env.ST
     assertFails(network.try('dev', 'reset'), /--fresh/);
   });
 
-  await t.test("a test's network does not hide the project's, and a change from elsewhere names the project", async (inner) => {
+  await t.test("a test's network does not hide the project's, and another project cannot change it unnamed", async (inner) => {
     const other = newFolder();
     const tested = new Network(inner, ['--folder', other, '--run', 'command -v grapevine; read -r line'], { cwd });
     await tested.says(/\/path\/grapevine\n/);
     assert.equal(JSON.parse(succeed(['dev', 'env', '--json'], { cwd: fs.mkdtempSync(`${cwd}/inner`) })).GRAPEVINE_DEV, network.folder);
     await tested.stop();
-    assert.ok(grapevine(['dev', 'hold'], { cwd: other }).stderr.includes(network.folder));
+    for (const command of ['dev hold', 'dev stop', 'dev save x', 'dev restore x', 'dev user add x', 'state load store -',
+      'channel leave -c trade', 'chaincode deploy store=127.0.0.1:1 --yes']) {
+      assertFails(grapevine(command.split(' '), { cwd: other }), /is another project's: .*--folder /);
+    }
+    assert.equal(grapevine(['state', 'list', 'store'], { cwd: other }).status, 0);
+    assert.equal(grapevine(['dev', 'hold', '--folder', network.folder], { cwd: other }).status, 0);
     assert.equal(load({ held: 1 }).status, 0);
     assert.equal(grapevine(['dev', 'release'], { cwd }).stderr, '');
   });

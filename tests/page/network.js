@@ -16,8 +16,8 @@ async function startNetwork(grapevine, folder, plan, args = []) {
     for (const stream of [child.stdout, child.stderr]) stream.on('data', take);
     closed.then(() => reject(new Error(`the network has ended:\n${output}`)));
   });
-  // The commands have neither options nor variables that name the network: it is the only one.
-  const run = (...words) => execFileSync(grapevine, words, { env, cwd: '/', encoding: 'utf8', stdio: 'pipe', maxBuffer: Infinity });
+  // The commands have neither options nor variables that name the network: they run in its folder.
+  const run = (...words) => execFileSync(grapevine, words, { env, cwd: folder, encoding: 'utf8', stdio: 'pipe', maxBuffer: Infinity });
   return {
     page: /http:\/\/127\.0\.0\.\d:\d+/.exec(output)[0],
     run,

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "app/peer_choice.h"
 #include "app/subcommands.h"
 #include "client/printable.h"
 #include "host/admin_protocol.h"
@@ -49,6 +50,7 @@ Result<json> OrderJoin(ChannelOptions options) {
 }
 
 Result<void> Join(const ChannelOptions& options, std::ostream& out) {
+  if (auto own = CheckOwnPeer(options.target); !own) return own;
   return PrintAnswer(options.target, OrderJoin(options), out, [&](const json& joined) {
     fmt::print(out, "joined channel {}: height {}\n", joined.value("channel", ""), joined.value("height", 0));
     if (joined.contains("notice")) fmt::print(out, "note: {}\n", Printable(joined.value("notice", "")));
@@ -95,12 +97,14 @@ Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
 }
 
 Result<void> Leave(const ChannelOptions& options, std::ostream& out) {
+  if (auto own = CheckOwnPeer(options.target); !own) return own;
   return PrintAnswer(options.target, CallNode(options.target, kAdminLeave, ForChannel(options)), out, [&](const json&) {
     fmt::print(out, "left channel {}; its ledger stays on the disk\n", options.target.channel);
   });
 }
 
 Result<void> DismissDispute(const ChannelOptions& options, std::ostream& out) {
+  if (auto own = CheckOwnPeer(options.target); !own) return own;
   return PrintAnswer(options.target, CallNode(options.target, kAdminDismissDispute, ForChannel(options)), out,
                      [&](const json& answer) {
                        fmt::print(out, "channel {} {}\n", options.target.channel,

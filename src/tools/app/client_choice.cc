@@ -213,6 +213,7 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   if (has_profile_id && !variables.msp_id.empty() && variables.msp_id != given->msp_id) variables.msp_folder.clear();
   if (!arguments.connection_profile.empty()) variables.server_name.clear();
   if (!names_network && arguments.config.empty()) FillIn(chosen.profile, variables);
+  chosen.has_named_peer = !chosen.profile.address.empty();
   const bool needs_tls = chosen.profile.address.starts_with("grpcs://");
   const bool is_plain = chosen.profile.address.starts_with("grpc://");
   if (needs_tls || is_plain) chosen.profile.address.erase(0, chosen.profile.address.find("//") + 2);

@@ -26,8 +26,9 @@ void AddProfileOptions(CLI::App& command, ClientArguments& client);
 
 struct ChosenClient {
   ClientProfile profile;
-  std::string channel;       // of a development network; else empty
-  std::string admin_socket;  // empty unless the peer is known to be a node on this machine
+  std::string channel;          // of a development network; else empty
+  std::string admin_socket;     // empty unless the peer is known to be a node on this machine
+  bool has_named_peer = false;  // An option, a connection profile or a variable has given the peer's address.
 };
 
 // Each setting comes from the first of these that has it: the options; a connection profile; the variables of Fabric's

@@ -47,6 +47,7 @@ Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out)
 
 Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, const std::string& request,
                             const CommandContext& context) {
+  if (auto own = CheckOwnNetwork(arguments.options.wishes.folder); !own) return own;
   NameGuessedNetwork(arguments.options.wishes.folder, context.err);
   const auto answer = CallRunningNetwork(arguments.options.wishes.folder, method, request);
   if (!answer) return std::unexpected(answer.error());

@@ -75,10 +75,12 @@ Result<void> ListDevNetworks(const DevControlOptions& options, std::ostream& out
       peers.push_back({{"name", peer.name}, {"mspId", peer.msp_id}, {"address", plan.Address(peer.port)}});
     }
     const DevNode& first = plan.PeerFor("", plan.channels.front());
-    const std::string page = plan.Page(first) + ReadPlainFile(network.layout.page_query(), "the token").value_or("");
+    const std::string query = ReadPlainFile(network.layout.page_query(), "the token").value_or("");
+    const std::string page = plan.Page(first) + (plan.is_exposed() ? query : "");
     list.push_back({{"folder", network.layout.root},
                     {"pid", network.process > 0 ? json(network.process) : json()},
                     {"page", page},
+                    {"token", query.substr(query.find('=') + 1)},
                     {"channels", channels},
                     {"chaincodes", chaincodes},
                     {"peers", peers}});
@@ -124,7 +126,10 @@ DevControlOptions& OnDevChange(CLI::App& command, CommandContext& context,
                                NetworkStage stage = NetworkStage::kReady) {
   const auto options = std::make_shared<DevControlOptions>();
   context.OnRun(command, [&context, options, run, stage] {
-    if (!options->is_for_all) NameGuessedNetwork(options->folder, context.err, stage);
+    if (!options->is_for_all) {
+      if (auto own = CheckOwnNetwork(options->folder, stage); !own) return own;
+      NameGuessedNetwork(options->folder, context.err, stage);
+    }
     return run(*options, context.out);
   });
   return *options;
@@ -133,8 +138,7 @@ DevControlOptions& OnDevChange(CLI::App& command, CommandContext& context,
 }  // namespace
 
 CLI::Option* AddDevFolderOption(CLI::App& command, std::string& folder) {
-  return command
-      .add_option("--folder", folder, "Folder of the network (default: $GRAPEVINE_DEV, or the only one that runs)")
+  return command.add_option("--folder", folder, "Folder of the network (default: $GRAPEVINE_DEV, or this project's)")
       ->type_name("FOLDER");
 }
 

@@ -82,4 +82,9 @@ Result<ChosenPeer> ChoosePeer(const NodeTarget& target) {
   return ChosenPeer{.socket = configured->socket};
 }
 
+Result<void> CheckOwnPeer(const NodeTarget& target) {
+  const auto peer = ChoosePeer(target);
+  return peer && !peer->planned_channels.empty() ? CheckOwnNetwork(target.folder) : Result<void>();
+}
+
 }  // namespace grapevine::app

@@ -212,6 +212,7 @@ Result<void> LoadStateFile(const StateOptions& options, CommandContext& context)
   if (auto allowed = RequireDevPeer(options, source, "`state load`"); !allowed) return allowed;
   const auto target = source.WithChannel();
   if (!target) return std::unexpected(target.error());
+  if (auto own = CheckOwnNetwork(target->folder); !own) return own;
   NameGuessedNetwork(target->folder, context.err);
   const json head = {
       {"channel", target->channel}, {"chaincode", target->chaincode}, {"collection", options.collection}};

@@ -43,6 +43,12 @@ Refusable<void> AuthenticateBySecret(Call& call) {
       base::ToLower(header).starts_with(kScheme) ? base::DecodeBase64(header.substr(kScheme.size())) : std::nullopt;
   if (!pair || !pair->contains(':')) return Unauthenticated("an enrolment needs an id and its secret");
   const std::string id = pair->substr(0, pair->find(':'));
+  if (call.request.is_from_other_user && base::ToLower(pair->substr(id.size() + 1)) == base::ToLower(id) + "pw") {
+    return Unauthenticated(
+        "the secret of '{}' is well known, so only the user who has started the network may use it; give the identity "
+        "another secret",
+        id);
+  }
   const Identity* const identity = call.registry.Find(id);
   if (identity == nullptr) return Unauthenticated("'{}' is not registered", id);
   Logins logins = call.registry.LoginsOf(id);

@@ -40,6 +40,7 @@ struct Request {
   std::string target;  // path and query as they were sent, which is what a token signs
   std::string authorization = {};
   std::string body = {};
+  bool is_from_other_user = false;  // Such a client cannot enrol with a well-known secret: the id, followed by "pw".
 };
 
 struct Answer {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "dev/control/socket_owner.h"
 #include "dev/dev_files.h"
 #include "dev/plan_corrections.h"
 #include "dev/planned_identities.h"
@@ -165,12 +166,14 @@ base::HttpResponse DevAuthorities::Answer(const DevOrganization& organization, c
     Report(organization, "cannot answer: " + authority.error().message);
     return {.status = 500, .headers = {{"Content-Type", "text/plain"}}, .body = authority.error().message + "\n"};
   }
+  const bool is_from_other_user = !world_.plan.is_exposed() && !IsOwnerOrRoot(request.client, request.server);
   const auto header = request.headers.find("authorization");
   ca::Answer answer = (*authority)
                           ->Handle({.method = request.method,
                                     .target = request.target,
                                     .authorization = header == request.headers.end() ? "" : header->second,
-                                    .body = request.body},
+                                    .body = request.body,
+                                    .is_from_other_user = is_from_other_user},
                                    world_.waiter.loop().WallNow());
   if (!answer.notice.empty()) Report(organization, answer.notice);
   const std::string correction = CorrectAuthority(organization, answer.unknown_ca, answer.unknown_affiliation);

@@ -36,7 +36,7 @@ struct DevLayout {
   std::string own() const { return root + "/grapevine-dev"; }
   std::string plan_file() const { return own() + "/network.json"; }
   std::string builds() const { return own() + "/builds.json"; }
-  // The file holds "?token=...", and exists only if the web UI needs a token.
+  // The file holds "?token=..." with the token of the web UI.
   std::string page_query() const { return own() + "/page-query"; }
   // A new chain begins with an empty folder here.
   std::string nodes() const { return own() + "/nodes"; }

@@ -105,12 +105,8 @@ runtime::PeerHost DevNodes::HostOf(DevLog& log) const {
 }
 
 Result<void> DevNodes::Start() {
-  std::error_code ignored;
-  std::filesystem::remove(world_.layout.page_query(), ignored);
-  if (world_.plan.is_exposed()) {
-    page_token_ = MakePageToken();
-    if (auto put = PutFile(world_.layout.page_query(), "?token=" + page_token_, kSecretFile); !put) return put;
-  }
+  page_token_ = MakePageToken();
+  if (auto put = PutFile(world_.layout.page_query(), "?token=" + page_token_, kSecretFile); !put) return put;
   auto log = OpenLog(world_.plan.orderer().name, "orderer", nullptr);
   if (!log) return std::unexpected(log.error());
   orderer_log_ = std::move(*log);
@@ -208,14 +204,17 @@ void DevNodes::AddPage(std::size_t index, runtime::OperationsOptions& options, r
     }
     return peers;
   };
+  const bool is_exposed = world_.plan.is_exposed();
+  const PageAccess access{.token = page_token_, .is_exposed = is_exposed, .admits_owner = !is_exposed};
   AddLedgerPage({.world = world_,
                  .calls = calls_,
                  .peers = list_peers,
                  .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
-                 .token = page_token_},
+                 .access = access},
                 options, sources);
-  PageRoutes(world_.waiter.loop(), sources.routes, {.token = page_token_, .is_exposed = !page_token_.empty()})
-      .AddImmediate("builds", [this](const base::HttpRequest&) { return PageResponse(options_.gate.Describe()); });
+  PageRoutes(world_.waiter.loop(), sources.routes, access).AddImmediate("builds", [this](const base::HttpRequest&) {
+    return PageResponse(options_.gate.Describe());
+  });
 }
 
 // The peers join all channels at once, so that one contact with an anchor peer serves them all.

@@ -121,7 +121,7 @@ class DevNodes {
                     return CorrectCall(world_.plan, error, call.channel, call.chaincode);
                   }}};
   std::map<std::string, std::vector<std::size_t>> planned_;  // the peers of each channel
-  std::string page_token_;                                   // empty while the web UI listens only on loopback
+  std::string page_token_;
   std::set<std::string> told_absences_;
   bool shows_warnings_ = false;  // nodes that come and go warn of each other for no reason
   bool is_broken_ = false;

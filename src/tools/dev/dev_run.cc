@@ -38,8 +38,9 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
              plan.channels.size() > 1
                  ? "The network is ready"
                  : fmt::format("Channel {} is ready at height {}", first.name, network.nodes().height(first.name)));
-  row("web UI",
-      plan.Page(plan.PeerFor("", first)) + ReadPlainFile(layout.page_query(), "the token").value_or("") + "\n");
+  // On loopback the owner needs no token, which other users could read in the browser's command line.
+  const std::string query = plan.is_exposed() ? ReadPlainFile(layout.page_query(), "the token").value_or("") : "";
+  row("web UI", plan.Page(plan.PeerFor("", first)) + query + "\n");
   for (const DevNode& peer : plan.peers) node_row(peer.msp_id, peer.port, peer.name);
   node_row("orderer", plan.orderer().port, plan.orderer().name);
   for (const DevOrganization& organization : plan.organizations) {

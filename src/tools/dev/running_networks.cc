@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "base/escaping.h"
 #include "client/printable.h"
 #include "dev/dev_files.h"
 #include "dev/dev_protocol.h"
@@ -216,7 +217,7 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
   const std::string wanted = FullPath(folder.empty() ? "." : folder);
   const auto depth = [&](const RunningNetwork& network) {
     const auto above = [&](const std::string& path) {
-      return (wanted + "/").starts_with(path + "/") ? path.size() : 0;
+      return !path.empty() && (wanted + "/").starts_with(path == "/" ? path : path + "/") ? path.size() : 0;
     };
     return std::max(above(network.layout.root), above(network.origin));
   };
@@ -231,6 +232,7 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
                 folder.empty() ? "" : " in '" + wanted + "'");
   }
   RunningNetwork& nearest = *std::ranges::max_element(running, {}, nearness);
+  nearest.is_foreign = folder.empty() && depth(nearest) == 0;
   nearest.is_guessed = folder.empty() && (depth(nearest) == 0 || nearest.runs_command ||
                                           std::ranges::count(running, depth(nearest), depth) > 1);
   if (!nearest.is_ready && stage == NetworkStage::kReady) {
@@ -243,6 +245,16 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
     folders.push_back(one.layout.root + (one.origin.empty() ? "" : " (started in " + one.origin + ")"));
   return Fail(ErrorCode::kInvalid, "several development networks run; name one with --folder or GRAPEVINE_DEV: {}",
               fmt::join(folders, ", "));
+}
+
+Result<void> CheckOwnNetwork(const std::string& folder, NetworkStage stage) {
+  const auto network = FindRunningNetwork(folder, stage);
+  if (!network || !network->is_foreign) return {};
+  return Fail(ErrorCode::kDenied,
+              "no development network runs for this folder, and the one of '{}' is another project's: start one with "
+              "`grapevine dev`, or name that one with --folder {}",
+              Printable(network->origin.empty() ? network->layout.root : network->origin),
+              Printable(base::QuoteForShell(network->layout.root)));
 }
 
 void NameGuessedNetwork(const std::string& folder, std::ostream& err, NetworkStage stage) {

@@ -51,6 +51,7 @@ struct RunningNetwork {
   bool is_ready = true;       // if not, the plan is empty, and the network can only be stopped
   bool runs_command = false;  // It was started with --run, as the networks of tests are.
   bool is_guessed = false;    // FindRunningNetwork has chosen it, although the user may mean another one.
+  bool is_foreign = false;    // It is guessed, and was neither started nor has its folder in or above the working one.
   std::string origin{};       // the working folder in which it was started, if it tells that
 };
 
@@ -69,7 +70,11 @@ base::Result<std::vector<RunningNetwork>> ListRunningNetworks(NetworkStage stage
 // own commands have GRAPEVINE_DEV. kNotFound if there is none, kInvalid if there are several to choose from.
 base::Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage = NetworkStage::kReady);
 
-// Writes a line with the project of that network, if it is guessed. Commands call this before they change a network.
+// Fails with kDenied if that network belongs to another project. Commands call this before they change or stop one.
+// They find the network again, and report the errors of that search.
+base::Result<void> CheckOwnNetwork(const std::string& folder, NetworkStage stage = NetworkStage::kReady);
+
+// Writes a line with the project of that network, if it is guessed.
 void NameGuessedNetwork(const std::string& folder, std::ostream& err, NetworkStage stage = NetworkStage::kReady);
 
 // Makes a call of dev_protocol.h at the network that FindRunningNetwork finds, and returns the answer.

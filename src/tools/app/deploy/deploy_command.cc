@@ -118,7 +118,11 @@ Result<DeployPeers> ChooseDeployPeers(const DeployOptions& options, const Deploy
       {first->profile}, request.channel.empty() ? first->channel : request.channel, !first->channel.empty()};
   std::vector<std::string> addresses = options.addresses;
   const bool takes_all = addresses.empty() && client.peer.empty();
-  if (peers.is_development && !options.is_dry_run) NameGuessedNetwork(client.folder, err);
+  if (peers.is_development && !options.is_dry_run) {
+    const auto own = first->has_named_peer ? Result<void>() : CheckOwnNetwork(client.folder);
+    if (!own) return std::unexpected(own.error());
+    NameGuessedNetwork(client.folder, err);
+  }
   if (takes_all && !client.connection_profile.empty()) {
     for (const std::string& name : ListOwnProfilePeers(client.connection_profile)) {
       client.peer = name;

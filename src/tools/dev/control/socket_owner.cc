@@ -6,6 +6,7 @@
 #include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cstdint>
 #include <utility>
@@ -24,11 +25,11 @@ struct NetlinkMessage {
 };
 
 // Sets the address and the port in network byte order.
-bool ReadSocketEnd(const base::Endpoint& endpoint, std::uint32_t& address, std::uint16_t& port) {
+bool ReadSocketEnd(const base::Endpoint& endpoint, int family, std::uint32_t* address, std::uint16_t& port) {
   const auto parts = rpc::SplitEndpoint(endpoint);
   if (!parts) return false;
   port = htons(base::ParseNumber<std::uint16_t>(parts->port).value_or(0));
-  return inet_pton(AF_INET, parts->host.c_str(), &address) == 1;
+  return inet_pton(family, parts->host.c_str(), address) == 1;
 }
 
 }  // namespace
@@ -38,12 +39,14 @@ std::optional<uid_t> FindSocketOwner(const base::Endpoint& client, const base::E
   request.header.nlmsg_len = sizeof(request);
   request.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
   request.header.nlmsg_flags = NLM_F_REQUEST;
-  request.body.sdiag_family = AF_INET;  // This also finds an IPv6 socket with a mapped address, as Java's are.
+  // AF_INET also finds an IPv6 socket with a mapped address, as Java's are.
+  const std::uint8_t family = client.starts_with('[') ? AF_INET6 : AF_INET;
+  request.body.sdiag_family = family;
   request.body.sdiag_protocol = IPPROTO_TCP;
   inet_diag_sockid& id = request.body.id;
   id.idiag_cookie[0] = id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
-  if (!ReadSocketEnd(client, id.idiag_src[0], id.idiag_sport)) return std::nullopt;
-  if (!ReadSocketEnd(server, id.idiag_dst[0], id.idiag_dport)) return std::nullopt;
+  if (!ReadSocketEnd(client, family, id.idiag_src, id.idiag_sport)) return std::nullopt;
+  if (!ReadSocketEnd(server, family, id.idiag_dst, id.idiag_dport)) return std::nullopt;
 
   const rpc::Socket kernel(socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG));
   if (!kernel.is_open() || send(kernel.descriptor(), &request, sizeof(request), 0) < 0) return std::nullopt;
@@ -53,6 +56,11 @@ std::optional<uid_t> FindSocketOwner(const base::Endpoint& client, const base::E
   if (answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY || answer.body.idiag_state != TCP_ESTABLISHED)
     return std::nullopt;
   return answer.body.idiag_uid;
+}
+
+bool IsOwnerOrRoot(const base::Endpoint& client, const base::Endpoint& server) {
+  const std::optional<uid_t> user = FindSocketOwner(client, server);
+  return user == geteuid() || user == uid_t{0};
 }
 
 }  // namespace grapevine::app

@@ -9,8 +9,11 @@
 
 namespace grapevine::app {
 
-// Returns the user whose socket is connected from `client` to `server`, both numeric IPv4 addresses with ports. Returns
+// Returns the user whose socket is connected from `client` to `server`, both numeric addresses with ports. Returns
 // nothing if that socket is closed or in another network namespace, or if the kernel does not tell. It does not block.
 std::optional<uid_t> FindSocketOwner(const base::Endpoint& client, const base::Endpoint& server);
+
+// Returns whether that user is the one of this process, or root, as which port forwarders often run.
+bool IsOwnerOrRoot(const base::Endpoint& client, const base::Endpoint& server);
 
 }  // namespace grapevine::app

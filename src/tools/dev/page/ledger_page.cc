@@ -32,8 +32,6 @@ using nlohmann::json;
 
 namespace {
 
-PageAccess AccessOf(const LedgerPageSources& page) { return {.token = page.token, .is_exposed = !page.token.empty()}; }
-
 // Returns null unless the peer validates the channel's blocks.
 node::ChannelPeer* FindBrowsedChannel(const BrowsedPeer& one, const std::string& channel) {
   node::ChannelPeer* const joined = one.peer->node() == nullptr ? nullptr : one.peer->node()->FindChannel(channel);
@@ -131,7 +129,7 @@ base::Handle AnswerNewest(const LedgerPageSources& page, const HttpRequest& requ
     node::ChannelPeer* const joined = FindBrowsedChannel(page.peers().front(), channel);
     if (follower == nullptr && joined != nullptr) follower = joined->follower();
   }
-  if (follower == nullptr || !AccessOf(page).Check(request)) {
+  if (follower == nullptr || !page.access.Check(request)) {
     respond(PageResponse("null"));
     return {};
   }
@@ -283,11 +281,11 @@ void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& o
   options.limits.max_body_bytes = config::FindAccessRule(config::Listener::kDevPage, "/ledger/")->max_request_bytes;
   options.limits.connection_time = PeerClient::kCallTimeout;
   const auto page = std::make_shared<const LedgerPageSources>(std::move(page_sources));
-  PageRoutes routes(page->world.waiter.loop(), sources.routes, AccessOf(*page));
-  GuardLogSpec(page->world, AccessOf(*page), sources);
+  PageRoutes routes(page->world.waiter.loop(), sources.routes, page->access);
+  GuardLogSpec(page->world, page->access, sources);
   routes.AddHtml("/network", view::Page(), view::PagePolicy());
   // The operations endpoint serves this route on loopback, as on any peer.
-  if (!page->token.empty()) {
+  if (page->access.is_exposed) {
     routes.AddImmediate("/network.json", [network = sources.network](const HttpRequest& request) {
       return PageResponse(network ? network(EntryOrEmpty(request.arguments, "since")) : "null");
     });

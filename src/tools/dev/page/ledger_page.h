@@ -34,7 +34,7 @@ struct LedgerPageSources {
   std::function<std::vector<BrowsedPeer>()> peers;
   // Differs from that of every earlier page at the same address, whose chains may have been other ones.
   std::string generation{};
-  std::string token{};  // empty if the endpoint listens only on loopback
+  PageAccess access{};
 };
 
 // Ledgers are read by the peers' workers, and only while a page asks.

@@ -28,7 +28,8 @@ base::Result<PageCall> ParsePageCall(const std::string& body) {
   } catch (const json::exception& error) {
     return Fail(ErrorCode::kInvalid, "the call cannot be read: {}", error.what());
   }
-  // Every local user can reach the page, and ProposalGuard would take its calls for those of the network's owner.
+  // Other users can reach the page with its token, and ProposalGuard would take its calls for those of the network's
+  // owner.
   if (call.request.chaincode == validation::kLifecycleNamespace) {
     return Fail(ErrorCode::kDenied, "the web UI does not call _lifecycle: use `peer lifecycle chaincode`");
   }

@@ -9,6 +9,7 @@
 #include "base/ascii.h"
 #include "client/printable.h"
 #include "crypto/hash.h"
+#include "dev/control/socket_owner.h"
 #include "dev/dev_authorities.h"
 #include "dev/page/browser_parts.h"
 #include "http/host_name.h"
@@ -107,7 +108,13 @@ base::Result<void> PageAccess::Check(const HttpRequest& request) const {
     return Fail(ErrorCode::kDenied, "this is not served to pages of another origin");
   }
   // The time of a comparison of hashes tells nothing about the token.
-  if (token.empty() || crypto::Sha256(EntryOrEmpty(request.arguments, "token")) == crypto::Sha256(token)) return {};
+  if (!token.empty() && crypto::Sha256(EntryOrEmpty(request.arguments, "token")) == crypto::Sha256(token)) return {};
+  if (admits_owner) {
+    if (IsOwnerOrRoot(request.client, request.server)) return {};
+    return Fail(ErrorCode::kDenied,
+                "this connection is not from the user who has started the network: add ?token=... to the address; "
+                "`grapevine dev list --json` shows that user the token");
+  }
   return Fail(ErrorCode::kDenied,
               "the token is missing or outdated: use the ?token=... of the address that the command has printed");
 }

@@ -16,10 +16,11 @@ using PageRoute = runtime::HttpServer::Handler;
 using RespondToPage = runtime::HttpServer::Respond;
 
 struct PageAccess {
-  std::string token{};      // Unless it is empty, each request for data needs it as the argument "token".
-  bool is_exposed = false;  // The server may have any name, so only the token protects it.
+  std::string token{};        // A request for data needs it as the argument "token".
+  bool is_exposed = false;    // The server may have any name, so only the token protects it.
+  bool admits_owner = false;  // Connections from this process's user and from root need no token.
 
-  // Fails with kDenied if another site or a client without the token asks.
+  // Fails with kDenied if another site asks, or a client lacks the token that it needs.
   base::Result<void> Check(const base::HttpRequest& request) const;
 };
 
