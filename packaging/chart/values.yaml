@@ -115,6 +115,7 @@ chaincodes: []
 #    packageId: basic_1.0:9ff02d...  # only if your own package has another label, or you install it by hand
 #    podSecurityContext: {}          # With a packageId, the image's user is kept unless this has a key.
 #    replicas: 1                     # with one, draining its node interrupts the chaincode for all peers
+#    networkPolicy: true             # Only this release's peers reach its pods; your own NetworkPolicy can add others.
 #    env: []
 #    resources: {requests: {cpu: 100m}}  # the default, unless there is a packageId
 # An entry also takes command, args, envFrom, securityContext, volumes, volumeMounts, podLabels, podAnnotations,

@@ -70,6 +70,8 @@ lacks() { # lacks VALUES TEXT
   objects=$(render "$1") || fail "$1 gets: $objects"
   [[ $objects != *"$2"* ]] || fail "with $1, the objects have: $2"
 }
+has "$basic" 'kind: NetworkPolicy' '        matchLabels: {"app.kubernetes.io/instance":"org1","app.kubernetes.io/name":"grapevine"}'
+lacks "$basic,chaincodes[0].networkPolicy=false" NetworkPolicy
 lacks 'hostAliases[0].ip=127.0.0.1' hostnames
 lacks monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.alertScope=all 'job="org1-peers"'
 has 'peerServiceType=NodePort,peers[1].nodePort=30051,gateway.type=LoadBalancer,gateway.loadBalancerSourceRanges[0]=192.0.2.0/24' \

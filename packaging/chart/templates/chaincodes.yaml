@@ -56,6 +56,23 @@ spec:
           readinessProbe:
             tcpSocket: {port: chaincode}
             periodSeconds: 2
+{{- /* A chaincode serves every client that connects to it as if that were a peer. */}}
+{{- if dig "networkPolicy" true . }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}
+  labels: {{ toJson $labels }}
+spec:
+  podSelector:
+    matchLabels: {{ toJson $selector }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {{ include "grapevine.selector" $ | fromYaml | toJson }}
+{{- end }}
 {{- if gt (int .replicas) 1 }}
 ---
 apiVersion: policy/v1
