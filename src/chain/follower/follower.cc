@@ -7,6 +7,7 @@
 
 #include "base/backoff.h"
 #include "follower/collection_changes.h"
+#include "follower/dispute_note.h"
 #include "follower/index_writer.h"
 #include "follower/judged_channel.h"
 #include "follower/new_ledger_note.h"
@@ -53,6 +54,7 @@ struct Follower::OpenedState {
   UndoLog* log = nullptr;
   std::uint64_t limit = kNoShownLimit;
   bool is_restored = false;
+  std::uint64_t first_disputed = 0;  // 0 if no dispute is stored
 };
 
 void Follower::Open() {
@@ -62,6 +64,8 @@ void Follower::Open() {
        database = config_.database, stop = stop_.get_token(), relative = relative_]() -> Result<OpenedState> {
         const auto note = blocks.ReadNote(kNewLedgerNote);
         if (!note) return base::Fail(base::ErrorCode::kIo, "{}", note.error().message);
+        const auto dispute = blocks.ReadNote(kDisputeNote);
+        if (!dispute) return base::Fail(base::ErrorCode::kIo, "{}", dispute.error().message);
         RestoringFolder restoring(*folder, blocks);
         auto builder = StateBuilder::Open(restoring, blocks, height, channel, database, stop, relative);
         if (!builder) return std::unexpected(builder.error());
@@ -70,8 +74,9 @@ void Follower::Open() {
           return std::unexpected(cleared.error());
         }
         auto frozen = (*builder)->Freeze();
-        return OpenedState{std::move(*builder), std::move(frozen), restoring.log(),
-                           is_passed ? kNoShownLimit : restoring.limit(), *note == kRestoredLedger};
+        return OpenedState{std::move(*builder),      std::move(frozen),
+                           restoring.log(),          is_passed ? kNoShownLimit : restoring.limit(),
+                           *note == kRestoredLedger, base::ParseNumber<std::uint64_t>(*dispute).value_or(0)};
       },
       [this](Result<OpenedState> opened) { Opened(std::move(opened)); });
 }
@@ -79,6 +84,14 @@ void Follower::Open() {
 void Follower::Opened(Result<OpenedState> opened) {
   if (!opened) return Failed(opened.error());
   has_restored_note_ = opened->is_restored;
+  if (opened->first_disputed > 0 && dispute_.empty()) {
+    SetDispute(fmt::format("this peer was outvoted about block {} before its restart, and refuses applications until a "
+                           "peer of another organisation confirms that block, or `grapevine channel dismiss-dispute` "
+                           "is run: see docs/operate/disputes.md#recovering-from-a-difference",
+                           opened->first_disputed),
+               opened->first_disputed);
+    environment_.log.Error("channel {}: {}", channel_, dispute_);
+  }
   builder_ = std::move(opened->builder);
   state_ = builder_->state();
   undo_log_ = {state_, opened->log};

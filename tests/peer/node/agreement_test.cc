@@ -70,10 +70,27 @@ class AgreementTest : public statetransfer::TransferWorld {
         play(request);
       };
     }
+    index_ = disk_.OpenIndex("index").value();
+    ledger_ =
+        ledger::Ledger::Open(LoggingEnvironment(), disk_, *index_, {"chains/mychannel", kChannel, {}, {}}).value();
+    Follow();
+  }
+  base::Environment LoggingEnvironment() {
     base::Environment environment = node_->host().environment();
     environment.log = base::Logger(&warnings_, "gossip");
-    index_ = disk_.OpenIndex("index").value();
-    ledger_ = ledger::Ledger::Open(environment, disk_, *index_, {"chains/mychannel", kChannel, {}, {}}).value();
+    return environment;
+  }
+  // Starts validation and the check on what the disk has, and returns when the state is open.
+  void Restart() {
+    RunFor(1s);
+    agreement_.reset();
+    follower_.reset();
+    RunFor(1s);
+    Follow();
+    ASSERT_TRUE(RunUntil([&] { return follower_->height() > 0; }, 60s));
+  }
+  void Follow() {
+    const base::Environment environment = LoggingEnvironment();
     follower_ =
         std::make_unique<follower::Follower>(environment, *ledger_, folder_, kChannel, follower::FollowerConfig());
     agreement_ = std::make_unique<AgreementCheck>(environment, node_->gossip(), *follower_, kChannel, config_);
@@ -416,6 +433,35 @@ TEST_F(AgreementTest, TheOperatorDismissesOneDisputeAndTheAlarmStays) {
   EXPECT_EQ(Gauge("grapevine_state_differing_peers"), 2);
   play = ForkedAt(15);
   EXPECT_TRUE(RunUntil([&] { return follower_->first_disputed() == 15; }, 2 * config_.recheck_interval));
+}
+
+TEST_F(AgreementTest, ADisputeOutlastsARestartUntilAnotherOrganisationConfirmsTheBlock) {
+  Server::Play play = Disagree;
+  const auto others = [&](const Server::Request& request) { play(request); };
+  Start({others, others, SayTheTruth}, "231");
+  GrowFirst(11);
+  ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 5min));
+  play = [](const Server::Request&) {};
+  Restart();
+  EXPECT_EQ(follower_->first_disputed(), 10U);
+  EXPECT_THAT(follower_->status().reason, HasSubstr("outvoted about block 10 before its restart"));
+  EXPECT_FALSE(RunUntil([&] { return !IsDisputed(); }, 5min));
+  EXPECT_EQ(Gauge("grapevine_state_disputed"), 1);
+  play = SayTheTruth;
+  EXPECT_TRUE(RunUntil([&] { return !IsDisputed(); }, 2 * config_.recheck_interval));
+  Restart();
+  EXPECT_FALSE(IsDisputed());
+}
+
+TEST_F(AgreementTest, TheOperatorDismissesADisputeFromBeforeARestart) {
+  StartMajority(Disagree);
+  GrowFirst(11);
+  ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
+  Restart();
+  EXPECT_TRUE(agreement_->DismissDispute());
+  ExpectOnlyAnAlarm();
+  Restart();
+  EXPECT_FALSE(IsDisputed());
 }
 
 TEST_F(AgreementTest, OnePeerOfAnotherOrganisationOnlyRaisesATrouble) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/inspection.h"
+#include "follower/dispute_note.h"
 #include "node/agreement/agreement_votes.h"
 #include "node/agreement/peer_comparison.h"
 #include "statetransfer/nonces.h"
@@ -57,7 +58,10 @@ class AgreementCheck::Rounds {
   void AskNext();
   void Compared(ComparedPeer& peer, ComparisonOutcome outcome, const PeerResults& before);
   void EndRound();
+  std::uint64_t RememberedBlock() const;
+  bool IsSettled(std::uint64_t block) const;
   void ApplyVote();
+  void WriteDisputeNote();
 
   base::Environment environment_;
   channel::GossipService& gossip_;
@@ -76,6 +80,8 @@ class AgreementCheck::Rounds {
   std::string trouble_;
   std::uint64_t confirmed_block_ = 0;  // the block of the last round in which a peer confirmed this one
   base::SteadyTime confirmed_at_{};
+  std::uint64_t noted_block_ = UINT64_MAX;  // what the dispute's note on the disk says; UINT64_MAX: no dispute
+  bool is_writing_note_ = false;
 
   // The following describe the current round, or the last one.
   std::uint64_t block_ = 0;
@@ -90,6 +96,7 @@ class AgreementCheck::Rounds {
   base::Handle answers_;
   base::Handle growth_;
   base::Handle heights_;
+  base::Handle note_;
 };
 
 AgreementCheck::Rounds::Rounds(base::Environment environment, channel::GossipService& gossip,
@@ -135,13 +142,13 @@ std::uint64_t AgreementCheck::Rounds::NewestBlock() const {
 }
 
 void AgreementCheck::Rounds::Grown() {
-  // Blocks from before a restart are compared at once, because a dispute is not stored and must be found again.
+  // Blocks from before a restart are compared at once, because a stored dispute may be over.
   if (NewestBlock() != block_) Schedule(block_ == 0 ? base::Duration::zero() : config_.delay);
 }
 
 // Asks a peer that has just reached the block, unless the block is confirmed and no peer differs.
 void AgreementCheck::Rounds::PeerHasGrown(const wire::PkiId& peer, std::uint64_t height) {
-  if (block_ == confirmed_block_ && vote_.state == AgreementState::kAgreed) return;
+  if (block_ == confirmed_block_ && vote_.state == AgreementState::kAgreed && RememberedBlock() == 0) return;
   if (height <= block_ || NewestBlock() != block_) return;
   const auto known = peers_.find(peer);
   if (known == peers_.end() || known->second.last_question.block != block_) Schedule(base::Duration::zero());
@@ -164,7 +171,7 @@ void AgreementCheck::Rounds::BeginRound(std::uint64_t block) {
   GRAPEVINE_INVARIANT(!comparison_ && environment_.executor.Now() >= not_before_);
   due_.reset();
   const base::Duration left = confirmed_at_ + config_.recheck_interval - environment_.executor.Now();
-  const bool is_routine = confirmed_block_ > 0 && vote_.state == AgreementState::kAgreed;
+  const bool is_routine = confirmed_block_ > 0 && vote_.state == AgreementState::kAgreed && RememberedBlock() == 0;
   if (is_routine && left > base::Duration::zero() && is_busy_ && is_busy_()) {
     not_before_ = environment_.executor.Now() + left;
     return Schedule(config_.delay);
@@ -208,7 +215,8 @@ bool AgreementCheck::Rounds::IsDue(const ComparedPeer& peer, std::uint64_t diffe
 
 void AgreementCheck::Rounds::AskNext() {
   UpdatePeers();
-  const std::uint64_t differing = CountAgreementVotes(peers_, gossip_.organization(), dismissed_).difference.block;
+  std::uint64_t differing = CountAgreementVotes(peers_, gossip_.organization(), dismissed_).difference.block;
+  if (differing == 0) differing = RememberedBlock();
   std::vector<ComparedPeer*> due;
   for (auto& [id, peer] : peers_) {
     if (IsDue(peer, differing)) due.push_back(&peer);
@@ -270,15 +278,31 @@ void AgreementCheck::Rounds::EndRound() {
 
 // ---- Alarms and disputes
 
+// Returns the block of a dispute that the follower has read from the note, and that no vote has replaced; else 0.
+std::uint64_t AgreementCheck::Rounds::RememberedBlock() const {
+  const bool is_remembered = follower_.first_disputed() != UINT64_MAX && vote_.state != AgreementState::kDisputed;
+  return is_remembered ? follower_.first_disputed() : 0;
+}
+
+// A peer of the own organisation does not settle a remembered dispute, because it often has the same wrong setting.
+bool AgreementCheck::Rounds::IsSettled(std::uint64_t block) const {
+  const auto confirms = [&](const auto& peer) {
+    return peer.second.address.organization != gossip_.organization() && peer.second.results.Confirms(block);
+  };
+  const auto is_unasked = [&](const auto& peer) { return peer.second.IsUnasked(block); };
+  return dismissed_.contains(block) ||
+         (std::ranges::any_of(peers_, confirms) && std::ranges::none_of(peers_, is_unasked));
+}
+
 void AgreementCheck::Rounds::ApplyVote() {
   const AgreementState before = vote_.state;
+  const std::uint64_t remembered = RememberedBlock();
+  if (remembered != 0) noted_block_ = remembered;
   vote_ = CountAgreementVotes(peers_, gossip_.organization(), dismissed_);
   const std::string difference = DescribeStateDifference(vote_.dissenter, vote_.difference);
   const auto explain = [&](const char* consequence) {
     return fmt::format("{}; {}: see docs/operate/disputes.md#recovering-from-a-difference", difference, consequence);
   };
-  trouble_ = vote_.state == AgreementState::kAlarm ? explain("this peer goes on serving") : "";
-  disputed_.Set(vote_.state == AgreementState::kDisputed ? 1 : 0);
   differing_peers_.Set(
       std::ranges::count_if(peers_, [](const auto& peer) { return peer.second.results.difference.has_value(); }));
   GRAPEVINE_INVARIANT((vote_.state == AgreementState::kAgreed) == (differing_peers_.value() == 0));
@@ -291,19 +315,44 @@ void AgreementCheck::Rounds::ApplyVote() {
     const std::string dispute = explain("this peer is outvoted, and refuses applications");
     follower_.SetDispute(dispute, vote_.difference.block);
     if (before != AgreementState::kDisputed) environment_.log.Error("channel {}: {}", channel_, dispute);
-  } else if (before == AgreementState::kDisputed) {
+  } else if (before == AgreementState::kDisputed || (remembered != 0 && IsSettled(remembered))) {
     base::MarkRecovery("dispute-ended");
     follower_.SetDispute({});
     environment_.log.Info("channel {}: the dispute is over, and this peer serves again", channel_);
   }
+  const bool serves = follower_.first_disputed() == UINT64_MAX;
+  trouble_ = serves && vote_.state == AgreementState::kAlarm ? explain("this peer goes on serving") : "";
+  disputed_.Set(serves ? 0 : 1);
+  WriteDisputeNote();
+}
+
+// One write runs at a time. After a failure, the next round tries again.
+void AgreementCheck::Rounds::WriteDisputeNote() {
+  const std::uint64_t block = follower_.first_disputed();
+  if (is_writing_note_ || block == noted_block_) return;
+  is_writing_note_ = true;
+  note_ = environment_.workers.Run(
+      base::WorkKind::kDisk,
+      [blocks = follower_.ledger().reader(), block] {
+        return blocks.WriteNote(follower::kDisputeNote, block == UINT64_MAX ? "" : std::to_string(block));
+      },
+      [this, block](const base::Result<void>& written) {
+        is_writing_note_ = false;
+        if (!written) {
+          return environment_.log.Warn("channel {}: {} is not written: {}", channel_, follower::kDisputeNote,
+                                       written.error().message);
+        }
+        noted_block_ = block;
+        WriteDisputeNote();
+      });
 }
 
 bool AgreementCheck::Rounds::DismissDispute() {
-  if (vote_.state != AgreementState::kDisputed) return false;
-  while (vote_.state == AgreementState::kDisputed) {
-    environment_.log.Warn("channel {}: the operator dismisses the dispute about block {}", channel_,
-                          vote_.difference.block);
-    dismissed_.insert(vote_.difference.block);
+  if (follower_.first_disputed() == UINT64_MAX) return false;
+  while (follower_.first_disputed() != UINT64_MAX) {
+    const std::uint64_t block = follower_.first_disputed();
+    environment_.log.Warn("channel {}: the operator dismisses the dispute about block {}", channel_, block);
+    dismissed_.insert(block);
     ApplyVote();
   }
   return true;

@@ -42,7 +42,8 @@ struct Agreement {
 // asks the next peer in turn for the newest block, and further peers if that one differs or cannot tell.
 //
 // Any difference raises an alarm. While other organisations outvote this peer, the channel is in dispute: the peer
-// refuses applications from that block on (Follower::SetDispute). The check changes nothing on the disk.
+// refuses applications from that block on (Follower::SetDispute). A note beside the blocks keeps the dispute after a
+// restart, until a peer of another organisation confirms that block.
 // docs/operate/disputes.md#agreement-with-other-peers has the rules.
 class AgreementCheck {
  public:
