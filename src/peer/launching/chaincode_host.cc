@@ -184,7 +184,9 @@ Result<void> ChaincodeHost::Listen() {
                      .organization = configuration_.organization,
                      .authority = {},
                      .folder = BuildersFolderOf(configuration_)};
-  if (configuration_.tls.enabled && !is_development()) {
+  // Containers get their settings from the peer, but a builder of a network without TLS may ignore the certificates.
+  const bool serves_only_containers = ChaincodeListenAddress(configuration_).empty();
+  if (serves_only_containers || (configuration_.tls.enabled && !is_development())) {
     auto authority = LaunchAuthority::Make(environment_.executor.WallNow());
     if (!authority) return std::unexpected(authority.error());
     setup.authority = std::move(*authority);
@@ -200,7 +202,7 @@ Result<void> ChaincodeHost::Listen() {
   setup.address = named->ends_with(":0") ? HostPart(*named) + PortPart(server_->address()) : *named;
   registrations_ = std::make_unique<chaincode::Registrations>(environment_, *server_);
   environment_.log.Info("chaincodes that builders start connect to {}", setup.address);
-  if (!configuration_.tls.enabled && !is_development() && !IsThisMachineOnly(wanted)) {
+  if (setup.authority == nullptr && !is_development() && !IsThisMachineOnly(wanted)) {
     environment_.log.Warn(
         "without peer.tls any program that reaches {} can register in the place of a chaincode that is being started: "
         "enable TLS, or set peer.chaincodeListenAddress to 127.0.0.1{}",

@@ -258,6 +258,16 @@ TEST_F(DockerTest, WhatAnotherPeerHasLeftIsTakenOverAndTheContainerLivesAsLongAs
   EXPECT_TRUE(NoContainerIsLeft());
 }
 
+TEST_F(DockerTest, AContainerRegistersWithItsCertificateAlthoughThePeerHasNoTls) {
+  configuration_.tls.enabled = false;
+  docker_.images = {Image()};
+  Start();
+  EXPECT_EQ(Install(), id_);
+  StartContainer();
+  ASSERT_THAT(docker_.containers.at(name_).settings["Env"].dump(), HasSubstr("CORE_PEER_TLS_ENABLED=true"));
+  Register();
+}
+
 TEST_F(DockerTest, LeftoversAreListedAgainUntilDockerGivesTheList) {
   docker_.containers["build-peer0-crashed"] = {.settings = {{"Labels", {}}}};
   docker_.faults["GET /containers/json"] = {.status = 500, .body = R"({"message": "starting"})"};
