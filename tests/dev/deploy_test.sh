@@ -148,5 +148,13 @@ echo "const marker = '-----BEGIN PRIVATE KEY-----';" > lib/a.js
 expect 0 'secrets: .env.local;.*"changes": \[\]' jar=. --dry-run --json
 mkdir vendor
 printf '{"privateKey": "-----BEGIN PRIVATE KEY-----\\r\\n%064d"}' 0 | tee admin.id > vendor/test.id
-expect 1 'needs confirmation.*a private key in admin.id;' jar=.
-expect 0 '"changes": \[[^]]*a private key in admin.id;' jar=. --dry-run --json
+expect 1 'a private key in admin.id; list' jar=. --yes
+mkdir -p grapevine-dev organizations/peerOrganizations
+cp admin.id grapevine-dev && cp admin.id organizations/peerOrganizations
+grapevine peer lifecycle chaincode package ../keys.tgz --path . --lang java --label jar
+expect 1 'a private key in admin.id; pack it again' jar=../keys.tgz --yes
+expect 0 'dry run' jar=../keys.tgz --allow-key admin.id --dry-run
+echo '!/admin.id' > .grapevineignore
+expect 0 '"changes": \[\]' jar=. --dry-run --json
+rm .grapevineignore && mkdir .grapevineignore
+expect 1 'the ignore file' jar=. --dry-run

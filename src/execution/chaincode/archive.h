@@ -1,4 +1,4 @@
-// Gzipped tar archives in memory. Internal to the library. Pure functions, any thread.
+// Gzipped tar archives in memory. Pure functions, any thread.
 #pragma once
 
 #include <cstddef>

@@ -31,6 +31,16 @@ bool HasFieldsInOrder(const nlohmann::json& index) {
          });
 }
 
+// Returns whether `grapevine dev` keeps its chain or its private keys in this folder.
+bool IsDevNetworkFolder(const std::filesystem::path& path) {
+  const std::string name = path.filename();
+  if (name == "grapevine-dev") return true;
+  const bool has_keys = name == "peerOrganizations" || name == "ordererOrganizations" || name == "fabric-ca";
+  const std::filesystem::path root = (has_keys ? path.parent_path() : path).parent_path();
+  std::error_code unknown;
+  return (has_keys || name == "channel-artifacts") && std::filesystem::is_directory(root / "grapevine-dev", unknown);
+}
+
 // Gets a file and its name in the archive, or the reason why an entry cannot be packed. An error ends the walk.
 using VisitSource =
     std::function<Result<void>(const Result<std::filesystem::directory_entry>&, const std::string& name)>;
@@ -48,7 +58,7 @@ Result<void> WalkSourceFolder(const SourceLayout& layout, const std::filesystem:
     const bool is_folder = entry->is_directory(unknown);
     const bool begins_metadata = entry->path() == layout.metadata;
     if (is_metadata ? name.starts_with('.') : !begins_metadata && layout.is_left_out(name, is_folder)) continue;
-    if (entry->path() == skipped) continue;
+    if (entry->path() == skipped || (is_folder && IsDevNetworkFolder(entry->path()))) continue;
     if (!is_metadata && !begins_metadata && layout.is_ignored && layout.is_ignored(entry->path(), is_folder)) continue;
     Result<void> done;
     if (is_folder && !entry->is_symlink(unknown)) {

@@ -49,7 +49,8 @@ struct SourceSurvey {
 // errors.
 SourceSurvey SurveySourceFiles(const SourceLayout& layout, const std::filesystem::path& skipped);
 
-// Adds what is below the folder to `files`. A link to a file counts as that file; other links are errors.
+// Adds what is below the folder to `files`, except the folders of a development network. A link to a file counts as
+// that file; other links are errors.
 base::Result<void> AddSourceFiles(const SourceLayout& layout, PackedFiles& files);
 
 // Gives each folder an entry of its own, so that it belongs to the user that builds a chaincode in Go.

@@ -9,6 +9,7 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 
 #include "app/client_choice.h"
 #include "app/deploy/deployment.h"
@@ -38,6 +39,7 @@ struct DeployOptions {
   std::string chaincode;  // NAME[@CHANNEL]=PATH, or PATH
   std::optional<std::string> policy;
   std::optional<std::string> collections;
+  std::set<std::string> allowed_keys;
   DeploymentWish wish;  // the options that need no parsing
   bool is_confirmed = false;
   bool waits = false;
@@ -298,12 +300,6 @@ struct DeploySession {
     wish.package_id = package.id;
     auto first = deployment.Plan(wish);
     if (!first) return std::unexpected(first.error());
-    const bool spreads_package = first->approves || !first->installs_at.empty();
-    if (!package.private_keys.empty()) {
-      (spreads_package ? first->changes : first->notes)
-          .push_back(fmt::format("the package has a private key in {}; list what is not needed in .grapevineignore",
-                                 package.private_keys));
-    }
     PrintPlan(*first, package);
     Result<DeploymentPlan> left = first;
     if (!options.is_dry_run) {
@@ -342,7 +338,7 @@ Result<void> RunDeploy(const DeployOptions& options, CommandContext& context) {
   // A wrong identity or address is told before a build that may take minutes.
   const auto deployment = Deployment::Connect(waiter, workers, peers->profiles, peers->channel, say);
   if (!deployment) return std::unexpected(deployment.error());
-  const auto package = MakeDeployedPackage(request->wish.name, request->source, waiter, say);
+  const auto package = MakeDeployedPackage(request->wish.name, request->source, options.allowed_keys, waiter, say);
   if (!package) return std::unexpected(package.error());
   return DeploySession{options, *request, *peers, **deployment, say, context}.Deploy(*package);
 }
@@ -373,6 +369,9 @@ void AddDeployCommand(CLI::App& chaincode, CommandContext& context) {
       ->type_name("NUMBER");
   command.add_flag("--ignore-other-approvals", options->wish.ignores_other_approvals,
                    "Approve although another organisation has approved a different definition");
+  command.add_option("--allow-key", options->allowed_keys, "A file in the package whose private key may be installed")
+      ->type_name("FILE")
+      ->allow_extra_args(false);
   command.add_flag("-y,--yes", options->is_confirmed, "Confirm changes without a question");
   command.add_flag("--wait", options->waits, "Wait for the other organisations' approvals");
   command.add_flag("--dry-run", options->is_dry_run, "Only print the missing steps");

@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <filesystem>
 #include <nlohmann/json.hpp>
@@ -13,10 +12,12 @@
 #include <utility>
 #include <vector>
 
+#include "app/deploy/packed_keys.h"
 #include "app/peer/go_tool.h"
 #include "app/temporary_folder.h"
 #include "base/ascii.h"
 #include "chaincode/package.h"
+#include "client/printable.h"
 #include "client/source_files.h"
 #include "dev/check/package_check.h"
 #include "dev/dev_files.h"
@@ -36,9 +37,6 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kMaxNamedFiles = 10;
-// A key in PEM has a line of Base64 this long, this close to its marker. Code that only names the marker has none.
-constexpr std::size_t kMinKeyLine = 40;
-constexpr std::size_t kMaxKeyHeaderBytes = 200;
 
 // How one chaincode's folder goes into a package.
 struct PackingRecipe {
@@ -182,18 +180,6 @@ bool IsSecretsFile(const std::filesystem::path& path) {
   });
 }
 
-bool HasPemPrivateKey(std::string_view content) {
-  constexpr std::string_view kMarker = "PRIVATE KEY-----";
-  for (std::size_t at = 0; (at = content.find(kMarker, at)) != std::string_view::npos; at += kMarker.size()) {
-    std::size_t run = 0;
-    for (const char c : content.substr(at, kMaxKeyHeaderBytes + kMinKeyLine)) {
-      run = std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '+' || c == '/' || c == '\\' ? run + 1 : 0;
-      if (run == kMinKeyLine) return true;
-    }
-  }
-  return false;
-}
-
 std::string NameSomeFiles(const std::set<std::string>& files) {
   std::vector<std::string> named(files.begin(), files.end());
   if (named.size() > kMaxNamedFiles) {
@@ -235,6 +221,8 @@ class PackingFilter {
     if (is_folder) ReadRules(path);
     return false;
   }
+
+  bool IsBroughtBack(const std::filesystem::path& file) const { return !not_brought_back_.Excludes(file, false); }
 
   void NameOmissions(const SayLine& say) const {
     if (!ignored_.empty()) say("The package leaves out what is ignored: " + NameSomeFiles(ignored_));
@@ -290,29 +278,25 @@ class PackingFilter {
   std::optional<base::Error> failure_;
 };
 
-// `private_keys` gets the names of the packed files that have one.
-Result<PackedFiles> CollectUnignoredFiles(const PackingRecipe& recipe, const SayLine& say, std::string& private_keys) {
+// `allowed_keys` gets the packed files that a !PATTERN in .grapevineignore names.
+Result<PackedFiles> CollectUnignoredFiles(const PackingRecipe& recipe, const SayLine& say,
+                                          std::set<std::string>& allowed_keys) {
   PackingFilter filter(recipe);
   SourceLayout layout = recipe.layout;
   layout.is_ignored = [&](const std::filesystem::path& path, bool is_folder) {
+    if (!is_folder && filter.IsBroughtBack(path)) allowed_keys.insert(path.lexically_relative(layout.folder));
     return filter.LeavesOut(path, is_folder);
   };
   PackedFiles files;
   if (auto added = AddSourceFiles(layout, files); !added) return std::unexpected(added.error());
   if (const auto& failure = filter.failure()) return std::unexpected(*failure);
   filter.NameOmissions(say);
-  std::set<std::string> keys;
-  for (const auto& [name, content] : files) {
-    if (name.contains("/vendor/") || name.contains("/node_modules/") || !HasPemPrivateKey(content)) continue;
-    keys.insert(name.starts_with(layout.prefix) ? name.substr(layout.prefix.size()) : name);
-  }
-  private_keys = NameSomeFiles(keys);
   if (recipe.type == "golang") AddFolderEntries(files);
   return files;
 }
 
 Result<std::string> PackSourceFolder(const std::string& name, const std::string& folder, Waiter& waiter,
-                                     const SayLine& say, std::string& private_keys) {
+                                     const SayLine& say, std::set<std::string>& allowed_keys) {
   const auto language = FindSourceLanguage(folder);
   if (!language) return language;
   const auto output = TemporaryFolder::Make("deploy");
@@ -325,7 +309,7 @@ Result<std::string> PackSourceFolder(const std::string& name, const std::string&
   for (const std::string& problem : check::ReadBuildProblems(chaincode, "stale-output")) say("Warning: " + problem);
   const auto recipe = ChoosePackingRecipe(*language, folder);
   if (!recipe) return std::unexpected(recipe.error());
-  auto files = CollectUnignoredFiles(*recipe, say, private_keys);
+  auto files = CollectUnignoredFiles(*recipe, say, allowed_keys);
   if (!files) return std::unexpected(files.error());
   auto code = PackArchive(*files, kCodeOwner);
   if (!code) return code;
@@ -343,22 +327,28 @@ bool IsServiceAddress(const std::string& source) {
          !std::filesystem::exists(source, ignored);
 }
 
-Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::string& source, Waiter& waiter,
-                                            const SayLine& say) {
+Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::string& source,
+                                            std::set<std::string> allowed_keys, Waiter& waiter, const SayLine& say) {
   std::error_code ignored;
   const bool is_service = IsServiceAddress(source);
-  std::string private_keys;
-  auto bytes = is_service ? runtime::MakeServicePackage(name, source)
-               : std::filesystem::is_directory(source, ignored)
-                   ? PackSourceFolder(name, FullPath(source), waiter, say, private_keys)
-                   : ReadPlainFile(source, "the package");
+  const bool is_folder = std::filesystem::is_directory(source, ignored);
+  auto bytes = is_service  ? runtime::MakeServicePackage(name, source)
+               : is_folder ? PackSourceFolder(name, FullPath(source), waiter, say, allowed_keys)
+                           : ReadPlainFile(source, "the package");
   if (!bytes) return std::unexpected(bytes.error());
   const auto parsed = chaincode::ParsePackage(*bytes);
   if (!parsed) {
     return base::Wrap(parsed.error(), "'{}' is neither a chaincode's folder nor a package", source);
   }
-  return DeployedPackage{
-      .id = parsed->id, .bytes = std::move(*bytes), .is_service = is_service, .private_keys = std::move(private_keys)};
+  auto keys = FindPackedKeys(*parsed);
+  if (!keys) return base::Wrap(keys.error(), "code.tar.gz of '{}'", source);
+  std::erase_if(*keys, [&](const std::string& file) { return allowed_keys.contains(file); });
+  if (!keys->empty()) {
+    return Fail(ErrorCode::kInvalid, "the package has a private key in {}; {}", Printable(NameSomeFiles(*keys)),
+                is_folder ? "list each such file in .grapevineignore, as `!FILE` if the chaincode needs it"
+                          : "pack it again without them, or name each one that the chaincode needs with --allow-key");
+  }
+  return DeployedPackage{.id = parsed->id, .bytes = std::move(*bytes), .is_service = is_service};
 }
 
 }  // namespace grapevine::app

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 
 #include "client/waiter.h"
@@ -14,8 +15,7 @@ using SayLine = std::function<void(const std::string& line)>;
 struct DeployedPackage {
   std::string id;
   std::string bytes;
-  bool is_service = false;     // It names the address of a service, which the user has to start.
-  std::string private_keys{};  // names the packed files of a folder that have one, for the user
+  bool is_service = false;  // It names the address of a service, which the user has to start.
 };
 
 // Tells whether `source` has the form HOST:PORT, and is no file or folder.
@@ -24,8 +24,10 @@ bool IsServiceAddress(const std::string& source);
 // `source` is a folder of a chaincode in Go, Java, JavaScript or TypeScript, a package, or the address of a service.
 // A project for Node.js is built first, in its folder and as `grapevine dev` does, because peers compile nothing of it.
 // A folder is packed without secrets and what ignore files exclude, so equal sources give equal bytes.
-// Blocks on the disk and on the build. kInvalid names what would keep peers from building or starting the chaincode.
-base::Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::string& source, Waiter& waiter,
+// Blocks on the disk and on the build. kInvalid names what would keep peers from building or starting the chaincode,
+// and each private key that neither `allowed_keys` nor a folder's .grapevineignore names.
+base::Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::string& source,
+                                                  std::set<std::string> allowed_keys, Waiter& waiter,
                                                   const SayLine& say);
 
 }  // namespace grapevine::app

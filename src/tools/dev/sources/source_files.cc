@@ -51,7 +51,9 @@ bool IsOwnOutput(const struct stat& file) {
 }
 
 base::Result<std::string> ReadIgnoreFile(const std::string& path) {
-  std::string text = encoding::DecodeText(ReadPlainFile(path, "patterns").value_or(""));
+  const auto read = encoding::DecodeFile(ReadPlainFile(path, "the ignore file"));
+  if (!read && read.error().code != base::ErrorCode::kNotFound) return read;
+  std::string text = read.value_or("");
   if (!base::HasOnlyCarriageReturns(text)) return text;
   return base::Fail(base::ErrorCode::kInvalid, "'{}': {}", path, base::kOnlyCarriageReturns);
 }

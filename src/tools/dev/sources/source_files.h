@@ -22,8 +22,8 @@ inline constexpr std::size_t kMaxSourceFiles = 1'000'000;  // folders count, too
 // A larger file counts as changed whenever it is written.
 inline constexpr std::size_t kMaxComparedBytes = std::size_t{8} << 20;
 
-// Returns the text of an ignore file, which is empty if there is none, or kInvalid for its line ends. Blocks on the
-// disk.
+// Returns the text of an ignore file, which is empty if there is none, and fails if it cannot be read or its lines
+// end with CR alone. Blocks on the disk.
 base::Result<std::string> ReadIgnoreFile(const std::string& path);
 // Returns the texts of a folder's .gitignore and .grapevineignore, with a line feed between them. Blocks on the disk.
 std::string ReadIgnoreFiles(const std::string& folder);
