@@ -87,6 +87,10 @@ situation 0 'an expired TLS certificate' '
   printf "%s\n" "[ca]" database=issued serial=serial policy=names "[names]" CN=supplied > ca.conf; touch issued
   openssl ca -batch -notext -config ca.conf -name ca -md sha256 -rand_serial -outdir . -in request -out tls/server.crt \
     -cert "$organization"/tlsca/*.pem -keyfile "$organization/tlsca/priv_sk" -startdate 20200101000000Z -enddate 20200102000000Z'
+situation 1 'a link to a revocation list that is missing' 'mkdir msp/crls; ln -s nowhere msp/crls/a.crl'
+situation 0 'hidden files beside revocation lists' 'mkdir msp/crls; touch msp/crls/.gitkeep; ln -s nowhere msp/crls/.#a'
+situation 1 'a revocation list that ends early' 'mkdir msp/crls; echo "-----BEGIN X509 CRL-----" > msp/crls/a.crl'
+grep -q crls/a.crl "$work/check"
 situation 1 'an empty MSP folder' 'rm -r msp/*'
 situation 1 'an RSA identity' '
   openssl genpkey -algorithm rsa -out msp/keystore/priv_sk
@@ -153,6 +157,8 @@ serves 22
 renewed "$work/new.crt" 0x23
 renewal "$taken" 'cat "$work/new.crt" > tls/server.crt'
 serves 23
+renewal "$refused" 'mkdir msp/crls; echo "-----BEGIN X509 CRL-----" > msp/crls/a.crl'
+files_not_in_use yes
 stop_node
 
 [ "$failures" = 0 ] || { echo "$failures situations have failed" >&2; exit 1; }

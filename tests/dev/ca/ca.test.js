@@ -1,6 +1,7 @@
 // What docs/develop/certificate-authority.md promises, with Fabric's libraries for applications that enrol their users.
 'use strict';
 const assert = require('node:assert/strict');
+const { spawnSync } = require('node:child_process');
 const { once } = require('node:events');
 const fs = require('node:fs');
 const net = require('node:net');
@@ -178,3 +179,23 @@ test("a CA's port that is taken does not stop the network", async (t) => {
   assert.match(second.output, new RegExp(`port ${port} is taken, so the CA of Org1MSP is at ${urlOf(second).port}`));
   await new Application(second).enroll('admin', 'adminpw');
 });
+
+// Only root can run a client as another user.
+if (process.getuid() === 0) {
+  test('another user needs the token for the web UI, and a secret that is not well known for the CA', async (t) => {
+    const network = await Network.start(t, ['--orgs', '1']);
+    const application = new Application(network);
+    await application.enroll('admin', 'adminpw');
+    const secret = await application.register('ann');
+    const [{ page, token }] = JSON.parse(network.run('dev', 'list', '--json'));
+    const { port } = new URL(application.profile.certificateAuthorities['ca.org1.example.com'].url);
+    const ask = (uid, ...args) => spawnSync('curl', ['-sk', '--noproxy', '*', '-o', '/dev/null', '-w', '%{http_code}', ...args], { uid, cwd: '/', encoding: 'utf8' }).stdout;
+    const other = 65534;
+    const overview = `${page}ledger/overview.json`;
+    assert.deepEqual([ask(0, overview), ask(other, overview), ask(other, `${overview}?token=${token}`)], ['200', '403', '200']);
+    // The request has no body, so a client that is admitted gets 400.
+    const enrol = (uid, login) => ask(uid, '-X', 'POST', '-u', login, `https://127.0.0.1:${port}/enroll`);
+    assert.deepEqual([enrol(0, 'admin:adminpw'), enrol(other, 'admin:adminpw'), enrol(other, `ann:${secret}`)], ['400', '401', '400']);
+    await network.says(/the secret of 'admin' is well known/);
+  });
+}
