@@ -52,6 +52,14 @@ base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks)
   return codes ? HeightOfTrustNote(blocks, *codes, DescribeTrustedCodes) : std::unexpected(codes.error());
 }
 
+base::Result<std::optional<std::uint64_t>> ReadNotedTrust(base::FileSystem& files, const std::string& path) {
+  const auto file = files.OpenForRead(path);
+  if (!file && file.error().code == base::ErrorCode::kNotFound) return 0;
+  const auto text = file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error());
+  if (!text) return std::unexpected(text.error());
+  return base::ParseNumber<std::uint64_t>(text->substr(0, text->find(' ')));
+}
+
 base::Result<void> RenewTrustedBlocks(const ledger::BlockReader& blocks, const ledger::BlockCopies& copies) {
   const auto lock = blocks.sharing().rewriting.Hold();
   const auto height = ReadTrustedHeight(blocks);

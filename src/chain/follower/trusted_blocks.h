@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
@@ -30,6 +31,10 @@ std::string DescribeTrustedBlocks(const ledger::BlockView& last);
 // Returns the height below which the blocks are trusted. It is 0 without the first file, and if the ledger no longer
 // has the block that either record describes. Fails with kIo, or with kCorrupt if the index is damaged.
 base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks);
+
+// Returns the height that the first file at `path` states, without comparing it with the blocks. It is 0 without that
+// file, and nothing if the file has no number.
+base::Result<std::optional<std::uint64_t>> ReadNotedTrust(base::FileSystem& files, const std::string& path);
 
 // Writes each record again that does not describe the last trusted block. Call it with the checked `copies` before they
 // replace damaged blocks.

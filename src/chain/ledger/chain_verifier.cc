@@ -18,7 +18,7 @@ using base::Result;
 class ChainVerifier {
  public:
   ChainVerifier(base::FileSystem& files, const std::string& folder, const ChainVerifierConfig& config)
-      : files_(files), folder_(folder), config_(config) {}
+      : files_(files), folder_(folder), config_(config), channel_config_(config.first_config) {}
 
   Result<ChainReport> Run() {
     const auto numbers = ListBlockFiles(files_, folder_);
@@ -85,7 +85,9 @@ class ChainVerifier {
     const std::string serialized = SerializeBlock(block);
     bool genuine = number == 0;
     if (number != 0 && channel_config_ != nullptr) {
-      const auto verified = msp::VerifyBlock(*channel_config_, number, serialized, signers_);
+      const auto verified = is_config && number < config_.trusted_height
+                                ? msp::VerifyBlockAttestation(*channel_config_, serialized, signers_)
+                                : msp::VerifyBlock(*channel_config_, number, serialized, signers_);
       genuine = verified.has_value();
       if (verified) {
         ++report_.verified_signatures;
@@ -94,7 +96,7 @@ class ChainVerifier {
       }
     }
     if (is_config) {
-      // A chain that begins after a snapshot has no configuration yet: the first one found is the trust anchor.
+      // Without the configuration of a snapshot, the first one found is the trust anchor.
       TakeConfig(number, serialized, genuine || channel_config_ == nullptr);
     } else if (number == 0) {
       Problem("block 0 is not a configuration block: there is nothing to verify signatures with");

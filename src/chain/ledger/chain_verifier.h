@@ -11,6 +11,7 @@
 #include "base/files.h"
 #include "base/result.h"
 #include "ledger/block_files.h"
+#include "msp/channel_config.h"
 
 namespace grapevine::ledger {
 
@@ -20,6 +21,10 @@ struct ChainVerifierConfig {
   // The report ends after so many problems.
   std::size_t max_problems = 100;
   BlockFilesLimits limits;
+  // This is the configuration of the snapshot that precedes the first block, if there is one.
+  msp::ChannelConfigPtr first_config{};
+  // A Fabric peer has checked the configuration updates below this height, under the rules of its release.
+  std::uint64_t trusted_height = 0;
 };
 
 struct ChainProblem {
@@ -40,8 +45,8 @@ struct ChainReport {
   std::uint64_t height = 0;  // number of the last block + 1
   std::string current_hash;  // raw
   std::vector<std::uint64_t> config_blocks;
-  // Blocks whose orderer signatures were verified: all but block 0, the trust anchor. Fewer if no configuration block
-  // is here for them, as after a snapshot.
+  // Blocks whose orderer signatures were verified: all but block 0, the trust anchor. Fewer if no configuration is
+  // here for them, as after a Fabric peer's snapshot.
   std::uint64_t verified_signatures = 0;
   // A record that was being written or was interrupted; not damage: the next start of the node cuts it off.
   std::uint64_t incomplete_bytes = 0;
@@ -50,8 +55,8 @@ struct ChainReport {
 };
 
 // Checks framing, numbers, previous hashes, data hashes, the configuration block that each block names, and the
-// orderers' signatures under the configuration in force; block 0 is the trust anchor. An error means that the folder or
-// a file cannot be read; damage is in the report. Blocks on the disk; call it off the executor.
+// orderers' signatures and each update under the configuration in force; block 0 is the trust anchor. An error means
+// that the folder or a file cannot be read; damage is in the report. Blocks on the disk; call it off the executor.
 base::Result<ChainReport> VerifyChain(base::FileSystem& files, const std::string& folder,
                                       const ChainVerifierConfig& config = {});
 

@@ -6,6 +6,7 @@
 
 #include "common/common.pb.h"
 #include "msp/block.h"
+#include "msp/config_update.h"
 #include "msp/idemix/member.h"
 #include "msp/policy.h"
 #include "msp/serialized_identity.h"
@@ -32,6 +33,10 @@ base::Result<void> CheckTransactionsAreWellFormed(const BlockView& block) {
   for (std::size_t i = 0; i < block.transactions.size(); ++i) {
     if (auto checked = CheckTransactionIsWellFormed(block.transactions[i]); !checked) {
       return base::Wrap(checked.error(), "transaction {} of the block", i);
+    }
+    // Validation would apply it, while the block does not count as a configuration block.
+    if (const auto info = InspectTransaction(block.transactions[i]); info && info->type == ::common::CONFIG) {
+      return Fail(ErrorCode::kInvalid, "transaction {} is a configuration, which must be alone in its block", i);
     }
   }
   return {};
@@ -174,7 +179,9 @@ base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number
     return Fail(ErrorCode::kInvalid, "block {}: data hash is {}, but its data has {}", number,
                 base::ToHex(block.header.data_hash), data_hash.ToHex());
   }
-  return CheckSignatures(block, config, signers);
+  if (auto is_signed = CheckSignatures(block, config, signers); !is_signed) return is_signed;
+  if (first->type != ::common::CONFIG || number <= config.block_number()) return {};
+  return CheckConfigTransaction(config, block.transactions.front());
 }
 
 base::Result<void> VerifyBlockAttestation(const ChannelConfig& config, base::ByteView serialized) {

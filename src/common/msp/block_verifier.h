@@ -29,7 +29,8 @@ class BlockSigners {
 };
 
 // `block` is a serialised common.Block that is claimed to be number `number` of the channel of `config`. kInvalid:
-// malformed or inconsistent; kDenied: not signed as the policy asks.
+// malformed or inconsistent; kDenied: not signed as the policy asks. A configuration block after that of `config` must
+// also pass CheckConfigTransaction, which has its own errors.
 base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number, base::ByteView block);
 base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number, base::ByteView block,
                                BlockSigners& signers);

@@ -10,6 +10,7 @@
 #include "msp/block_problem.h"
 #include "msp/certificate_fields.h"
 #include "msp/config_message.h"
+#include "msp/config_values.h"
 #include "msp/consenters.h"
 #include "msp/default_policies.h"
 #include "msp/msp_config.pb.h"
@@ -66,6 +67,7 @@ constexpr KnownValue kOrdererOrganizationValues[] = {
     {kMspKey, Decodes<::msp::MSPConfig>},
     {kEndpointsKey, Decodes<::common::OrdererAddresses>},
 };
+constexpr KnownValue kConsortiumOrganizationValues[] = {{kMspKey, Decodes<::msp::MSPConfig>}};
 constexpr KnownValue kApplicationValues[] = {
     {"ACLs", Decodes<::protos::ACLs>},
     {kCapabilitiesKey, Decodes<::common::Capabilities>},
@@ -130,8 +132,8 @@ MspVersion VersionFor(const std::set<std::string>& capabilities) {
   return capabilities.contains("V1_1") ? MspVersion::kV1_1 : MspVersion::kV1_0;
 }
 
-// V1_4_2 and later.
-bool AllowsEndpointsOfOrganizations(const std::set<std::string>& capabilities) {
+// Returns whether the channel has the capability V1_4_2 or a later one.
+bool HasVersion142(const std::set<std::string>& capabilities) {
   return std::ranges::any_of(std::initializer_list<const char*>{"V1_4_2", "V1_4_3", "V2_0", "V3_0"},
                              [&](const char* name) { return capabilities.contains(name); });
 }
@@ -180,6 +182,9 @@ class ChannelConfigBuilder {
     }
     if (const auto* group = Child("Orderer"); group != nullptr) {
       if (auto read = ReadOrderer(*group); !read) return std::unexpected(read.error());
+    }
+    if (const auto* group = Child("Consortiums"); group != nullptr) {
+      if (auto read = ReadConsortiums(*group); !read) return std::unexpected(read.error());
     }
     if (auto made = MakeMspManager(); !made) return std::unexpected(made.error());
     CollectTlsAuthorities();
@@ -268,11 +273,24 @@ class ChannelConfigBuilder {
       const auto msp_id = ReadOrganization(group_path, *group, kOrdererOrganizationValues);
       if (!msp_id) return std::unexpected(msp_id.error());
       const auto endpoints = ValueOf<::common::OrdererAddresses>(*group, kEndpointsKey);
-      if (group->values().contains(kEndpointsKey) && !AllowsEndpointsOfOrganizations(config_->channel_capabilities_)) {
+      if (group->values().contains(kEndpointsKey) && !HasVersion142(config_->channel_capabilities_)) {
         return Fail(ErrorCode::kInvalid, "{}: value 'Endpoints' needs channel capability V1_4_2 or later", group_path);
       }
       config_->orderer_organizations_[name] = {
           *msp_id, {endpoints.addresses().begin(), endpoints.addresses().end()}, {}};
+    }
+    return {};
+  }
+
+  // Only a system channel has consortiums. Their members sign its updates.
+  Result<void> ReadConsortiums(const ConfigGroup& consortiums) {
+    for (const auto& [consortium, members] : Sorted(consortiums.groups())) {
+      for (const auto& [name, group] : Sorted(members->groups())) {
+        const std::string path = fmt::format("/Channel/Consortiums/{}/{}", consortium, name);
+        if (auto read = ReadOrganization(path, *group, kConsortiumOrganizationValues); !read) {
+          return std::unexpected(read.error());
+        }
+      }
     }
     return {};
   }
@@ -403,6 +421,26 @@ Result<ChannelConfigPtr> ChannelConfig::FromBlock(base::ByteView serialized, Rel
 Result<ChannelConfigPtr> ChannelConfig::FromEnvelope(std::string channel_id, base::ByteView config_envelope,
                                                      Relatives relatives) {
   return ReadChannelConfig(std::move(channel_id), 0, config_envelope, relatives);
+}
+
+bool KnowsCapabilitiesOf(const ConfigGroup& channel) {
+  const auto application = channel.groups().find("Application");
+  return std::ranges::includes(kKnownChannelCapabilities, CapabilitiesOf(channel)) &&
+         (application == channel.groups().end() ||
+          std::ranges::includes(kKnownApplicationCapabilities, CapabilitiesOf(application->second)));
+}
+
+bool AllowsMigration(const ConfigGroup& channel) { return HasVersion142(CapabilitiesOf(channel)); }
+
+std::string ConsensusTypeOf(const ConfigGroup& orderer) {
+  return ValueOf<::orderer::ConsensusType>(orderer, "ConsensusType").type();
+}
+
+std::string MspIdOfGroup(const ConfigGroup& organization) {
+  ::msp::FabricMSPConfig definition;
+  std::string issuer_key;
+  const bool decodes = DecodeMspDefinition(ValueOf<::msp::MSPConfig>(organization, kMspKey), definition, issuer_key);
+  return decodes ? definition.name() : std::string();
 }
 
 std::size_t CountConsenters(const ChannelConfig& config) { return ChannelConfigBuilder::ConsentersOf(config).size(); }

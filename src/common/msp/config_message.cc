@@ -17,6 +17,8 @@ using google::protobuf::FieldDescriptor;
 
 // Only groups nest without end, and Fabric refuses groups below an organisation, which is at depth 8 at most.
 constexpr int kMaxConfigDepth = 64;
+// Members of deeper groups are dropped. A valid update may have them, as long as they do not appear in its result.
+constexpr int kMaxMemberDepth = kMaxConfigDepth - 4;
 
 // Writes the fields again, in the shortest encoding. Configurations have no fixed-size or packed numbers.
 std::optional<std::string> PlainEncoding(base::ByteView encoded, const Descriptor& type, UnknownFields unknown,
@@ -28,6 +30,7 @@ std::optional<std::string> PlainEncoding(base::ByteView encoded, const Descripto
     const wire::Field& field = reader.field();
     const FieldDescriptor* const known = type.FindFieldByNumber(static_cast<int>(field.number));
     if (known == nullptr && unknown == UnknownFields::kDropped) continue;
+    if (known != nullptr && known->is_map() && depth > kMaxMemberDepth) continue;
     if (field.type == wire::WireType::kVarint) {
       // A zero must be written too, because it replaces an earlier value.
       std::string number = wire::FieldWriter().Integer(field.number, field.integer == 0 ? 1 : field.integer).Take();

@@ -10,12 +10,14 @@
 #include <set>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "base/inspection.h"
 #include "channel/config_update.h"
 #include "channel/gossip_service.h"
 #include "channel/withdrawal.h"
 #include "election/leader_election.h"
 #include "embedding/config_fetch.h"
+#include "ledger/block_sink.h"
 #include "msp/block_verifier.h"
 #include "msp/serialized_identity.h"
 #include "os/read_file.h"
@@ -45,7 +47,13 @@ bool HaveSameState(const channel::ChannelMember& a, const channel::ChannelMember
   return HaveSamePeer(a, b) && a.timestamp == b.timestamp;
 }
 
-class AssembledMember final : public GossipMember {
+// Returns whether the orderers have signed a configuration block whose predecessor is not in force here.
+bool FollowsMissedConfig(const base::Result<void>& verified) {
+  return !verified && verified.error().cause == base::ErrorCause::kRefusedUpdate &&
+         verified.error().code == base::ErrorCode::kUnavailable;
+}
+
+class AssembledMember final : public GossipMember, private ledger::BlockSink {
  public:
   AssembledMember(base::IoLoop& loop, base::Workers& workers, GossipMemberOptions options)
       : options_(std::move(options)),
@@ -82,6 +90,18 @@ class AssembledMember final : public GossipMember {
   const gossip::Peer& self() const override { return gossip_->Self(); }
 
  private:
+  // These implement ledger::BlockSink, through which gossip verifies blocks. The member puts nothing in order.
+  std::uint64_t next() const override { return 0; }
+  std::uint64_t limit() const override { return UINT64_MAX; }
+  std::size_t pending_bytes() const override { return 0; }
+  base::Handle Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin /*origin*/, Verdict done) override {
+    return crypto_->VerifyBlock(channel_, number, std::move(block),
+                                [this, number, done = std::move(done)](const base::Result<void>& verified) mutable {
+                                  if (FollowsMissedConfig(verified)) Want(number);
+                                  done(verified);
+                                });
+  }
+
   base::Result<void> LoadIdentity() {
     const std::string folder = options_.peer_folder + "/msp";
     const auto files = runtime::ReadMspFolder(folder);
@@ -206,12 +226,40 @@ class AssembledMember final : public GossipMember {
     if (has_left_ || named <= config_number_) return;
     if (block.is_config()) {
       if (const auto applied = Configure(block); !applied) Leave(applied.error());
-    } else if (!fetch_ || fetch_->number() < named) {
-      environment_.log.Warn("channel {}: fetching the missed configuration block {}", channel_, named);
-      fetch_ = std::make_unique<ConfigFetch>(environment_, *gossip_, channel_, named, [this](const msp::Block& answer) {
-        if (Verify(answer)) FollowConfig(answer);
-      });
+    } else {
+      Want(named);
     }
+  }
+
+  void Want(std::uint64_t number) {
+    if (has_left_ || number <= config_number_) return;
+    wanted_.insert(number);
+    FetchLowestWanted();
+  }
+
+  void FetchLowestWanted() {
+    wanted_.erase(wanted_.begin(), wanted_.upper_bound(config_number_));
+    if (wanted_.empty()) return fetch_.reset();
+    const std::uint64_t number = *wanted_.begin();
+    if (fetch_ && fetch_->number() == number) return;
+    environment_.log.Warn("channel {}: fetching block {}, because a configuration was missed", channel_, number);
+    fetch_ = std::make_unique<ConfigFetch>(environment_, *gossip_, channel_, number,
+                                           [this, number](const msp::Block& answer) { Fetched(number, answer); });
+  }
+
+  // Each update is checked against its predecessor, which the block before it names.
+  void Fetched(std::uint64_t number, const msp::Block& block) {
+    const auto verified = msp::VerifyBlock(*config_, number, block.bytes().view());
+    if (verified && block.is_config()) return FollowConfig(block);
+    if (!verified && !FollowsMissedConfig(verified)) {
+      return environment_.log.Warn("channel {}: block {} is refused: {}", channel_, number, verified.error().message);
+    }
+    const std::uint64_t earlier = verified ? msp::LastConfigIndex(*block.view()).value_or(0) : number - 1;
+    if (verified) wanted_.erase(number);
+    if (earlier > config_number_ && earlier < number) return Want(earlier);
+    environment_.log.Warn("channel {}: a configuration near block {} does not follow from an update", channel_, number);
+    wanted_.clear();
+    fetch_.reset();
   }
 
   base::Result<void> Configure(const msp::Block& block) {
@@ -229,11 +277,13 @@ class AssembledMember final : public GossipMember {
     };
     if (auto trusted = channel::TrustConfig(channel_, *config, set_authorities, crypto_.get()); !trusted)
       return trusted;
-    channel::ReconfigureGossip(*gossip_, channel_, channel::JoinMessageOf(**config));
+    const channel::JoinMessage join = channel::JoinMessageOf(**config);
+    if (config_ == nullptr) gossip_->JoinChannel(channel_, join, static_cast<ledger::BlockSink&>(*this));
+    channel::ReconfigureGossip(*gossip_, channel_, join);
     GRAPEVINE_INVARIANT(config_ == nullptr || block.view()->header.number > config_number_);
     config_ = *config;
     config_number_ = block.view()->header.number;
-    if (fetch_ && fetch_->number() <= config_number_) fetch_.reset();
+    FetchLowestWanted();
     return {};
   }
 
@@ -303,7 +353,8 @@ class AssembledMember final : public GossipMember {
   std::uint64_t config_number_ = 0;
   std::shared_ptr<const rpc::TlsTrust> trust_;
   bool has_left_ = false;
-  std::set<std::uint64_t> seen_;  // Gossip forgets the blocks of a quiet channel, and may then get them again.
+  std::set<std::uint64_t> seen_;    // Gossip forgets the blocks of a quiet channel, and may then get them again.
+  std::set<std::uint64_t> wanted_;  // missed configuration blocks, and blocks that name them
   wire::PkiId declared_;
   wire::PkiId reported_leader_;
   std::vector<channel::ChannelMember> reported_members_;

@@ -17,7 +17,7 @@ namespace grapevine::ordering {
 // The rules are immutable and shared, and any thread may use them.
 struct ChannelRules {
   ::common::Config tree;
-  msp::ChannelConfigPtr config;  // lacks the application's capabilities, which concern only peers
+  msp::ChannelConfigPtr config;  // Even its tree lacks the application's capabilities, which concern only peers.
   BatchSize batch_size;
   bool checks_expiry = false;           // whether the certificates of senders may not have expired
   std::vector<std::string> consenters;  // the TLS server certificate of each, as PEM

@@ -1,4 +1,4 @@
-// The rules for the names of channels and of the elements of a configuration. The functions are pure.
+// The rules for the names of channels. The function is pure.
 #pragma once
 
 #include <string_view>
@@ -9,7 +9,5 @@ namespace grapevine::ordering {
 
 // A channel's name matches [a-z][a-z0-9.-]* and has at most 249 characters. The error is kInvalid.
 base::Result<void> CheckChannelName(std::string_view name);
-// The name of a group, value or policy matches [a-zA-Z0-9.-]+, has at most 249 characters and is neither . nor ..
-base::Result<void> CheckElementName(std::string_view name);
 
 }  // namespace grapevine::ordering

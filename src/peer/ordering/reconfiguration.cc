@@ -4,11 +4,10 @@
 #include <utility>
 
 #include "msp/block.h"
-#include "msp/msp_config.pb.h"
+#include "msp/config_update.h"
 #include "orderer/configuration.pb.h"
 #include "ordering/access.h"
 #include "ordering/config_tree.h"
-#include "ordering/config_update.h"
 #include "ordering/decode.h"
 #include "ordering/raft_metadata.h"
 
@@ -20,36 +19,7 @@ using base::Result;
 
 namespace {
 
-std::string MspIdOf(const ::common::ConfigGroup& organization) {
-  ::msp::FabricMSPConfig definition;
-  return Decode(ValueOf<::msp::MSPConfig>(organization, "MSP").config(), definition) ? definition.name() : "";
-}
-
-Result<void> CheckMspIdsStay(const char* kind, const ::common::ConfigGroup& before,
-                             const ::common::ConfigGroup& after) {
-  for (const auto& [name, organization] : before.groups()) {
-    if (!after.groups().contains(name)) continue;
-    const std::string old_id = MspIdOf(organization);
-    const std::string new_id = MspIdOf(ChildOf(after, name));
-    if (old_id == new_id) continue;
-    return Fail(ErrorCode::kInvalid, "{} org {} attempted to change MSP ID from {} to {}", kind, name, old_id, new_id);
-  }
-  return {};
-}
-
-// Checks what may never change from one configuration to the next.
-Result<void> CheckSuccession(const ChannelRules& current, const ChannelRules& next) {
-  const ::common::ConfigGroup& before = current.tree.channel_group();
-  const ::common::ConfigGroup& after = next.tree.channel_group();
-  if (!after.groups().contains(kApplicationGroup)) {
-    return Fail(ErrorCode::kInvalid, "current config has application section, but new config does not");
-  }
-  if (after.groups().contains("Consortiums")) {
-    return Fail(ErrorCode::kInvalid, "current config has no consortiums section, but new config does");
-  }
-  for (const auto& [kind, group] : {std::pair("orderer", kOrdererGroup), std::pair("application", kApplicationGroup)}) {
-    if (auto stay = CheckMspIdsStay(kind, ChildOf(before, group), ChildOf(after, group)); !stay) return stay;
-  }
+Result<void> CheckNoMigration(const ChannelRules& current, const ChannelRules& next) {
   if (current.config->consensus_type() != next.config->consensus_type()) {
     return Fail(ErrorCode::kInvalid,
                 "attempted to change consensus type from {} to {}, but this orderer is one node for development and "
@@ -103,11 +73,14 @@ Result<ChannelRulesPtr> NextRules(const ChannelRules& current, const Message& me
   if (!Decode(envelope.config_update(), update)) {
     return Fail(ErrorCode::kInvalid, "error authorizing update: error unmarshalling ConfigUpdate: {}", kMalformed);
   }
-  auto tree = ApplyUpdate(current, envelope, update);
-  if (!tree) return base::Wrap(tree.error(), "error authorizing update");
-  auto next = MakeRules(message.channel, std::move(*tree), &current);
+  ::common::Config tree;
+  const auto missing = msp::ApplyUpdate(*current.config, current.tree, envelope, update, tree);
+  const auto authorized = missing ? msp::CheckSigned(*missing) : std::unexpected(missing.error());
+  if (!authorized) return base::Wrap(authorized.error(), "error authorizing update");
+  auto next = MakeRules(message.channel, std::move(tree), &current);
   if (!next) return next;
-  auto usable = CheckSuccession(current, **next);
+  auto usable = CheckNoMigration(current, **next);
+  if (usable) usable = msp::CheckSuccession(current.tree, (*next)->tree);
   if (usable) usable = CheckConsensusMetadata(current, **next, now);
   if (usable) usable = CheckMaySignBlocks(**next, orderer);
   if (!usable) return std::unexpected(usable.error());

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "follower/snapshot_reader.h"
+#include "follower/stored_configs.h"
 
 namespace grapevine::runtime {
 
@@ -25,7 +26,10 @@ Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string
   auto ledger = data.OpenLedger(name, std::move(start), stop_asked);
   if (!ledger) return std::unexpected(ledger.error());
   StoredChannel stored{.ledger = std::move(*ledger), .snapshot_config = {}};
-  if (stored.ledger.config_block) return stored;
+  if (stored.ledger.config_block) {
+    const auto checked = follower::CheckStoredConfigs(stored.ledger, data.FindSnapshot(name));
+    return checked ? Result<StoredChannel>(std::move(stored)) : std::unexpected(checked.error());
+  }
   // A join may find the world state of an earlier ledger.
   const auto snapshot = joins_by_block ? data.FindSnapshot(name) : data.FindNeededSnapshot(name);
   if (!snapshot) return std::unexpected(snapshot.error());

@@ -68,6 +68,47 @@ std::string GenesisEnvelope(const std::string& channel, const common::Config& co
   return MakeEnvelope(header, anonymous, Encode(envelope), nullptr);
 }
 
+// One group in the configuration before an update, in the one after it, and in the update's two sets.
+struct UpdatedGroup {
+  const common::ConfigGroup* before;  // null if the group is new
+  common::ConfigGroup* after;
+  common::ConfigGroup* read;  // null if the group is new
+  common::ConfigGroup* write;
+};
+
+// A group gets or loses a member by a new version, which lists all its members.
+void RaiseGroupVersion(const UpdatedGroup& group) {
+  if (group.before == nullptr) return;
+  group.after->set_version(group.before->version() + 1);
+  group.write->set_version(group.after->version());
+  group.write->set_mod_policy(group.after->mod_policy());
+  const auto list = [](const auto& members, auto& read, auto& write) {
+    for (const auto& [name, member] : members) {
+      read[name].set_version(member.version());
+      if (!write.contains(name)) write[name].set_version(member.version());
+    }
+  };
+  list(group.before->groups(), *group.read->mutable_groups(), *group.write->mutable_groups());
+  list(group.before->values(), *group.read->mutable_values(), *group.write->mutable_values());
+  list(group.before->policies(), *group.read->mutable_policies(), *group.write->mutable_policies());
+}
+
+UpdatedGroup EnterGroup(const UpdatedGroup& parent, const std::string& name) {
+  UpdatedGroup child{nullptr, &(*parent.after->mutable_groups())[name], nullptr,
+                     &(*parent.write->mutable_groups())[name]};
+  if (parent.before != nullptr && parent.before->groups().contains(name)) {
+    child.before = &parent.before->groups().at(name);
+    child.read = &(*parent.read->mutable_groups())[name];
+    child.read->set_version(child.before->version());
+    child.write->set_version(child.after->version());
+  } else {
+    RaiseGroupVersion(parent);
+    child.after->set_mod_policy("Admins");
+    child.write->set_mod_policy("Admins");
+  }
+  return child;
+}
+
 }  // namespace
 
 struct BlockMaker::State {
@@ -98,8 +139,8 @@ struct BlockMaker::State {
   std::string Finish(const std::vector<std::string>& envelopes);
   void MakeGenesis();
   std::string MakeEndorserTransaction(Invocation invocation, std::size_t endorsements, std::size_t index) const;
-  void Apply(const ConfigChange& change, common::ConfigUpdate& update);
-  std::string MakeUpdate(const std::vector<ConfigChange>& changes);
+  void Apply(const ConfigChange& change, const common::ConfigGroup& before, common::ConfigUpdate& update);
+  std::string MakeUpdate(const std::vector<ConfigChange>& changes, const std::vector<const Member*>& signers);
 };
 
 // Builds slot 0: the block's signatures, and the number of the last configuration block.
@@ -177,35 +218,39 @@ std::string BlockMaker::State::MakeEndorserTransaction(Invocation invocation, st
 
 // Changes the configuration, and names the change in the update: what it relies on in the read set, what it writes in
 // the write set, each group with the version that it has.
-void BlockMaker::State::Apply(const ConfigChange& change, common::ConfigUpdate& update) {
-  common::ConfigGroup* group = config.mutable_channel_group();
-  common::ConfigGroup* read = update.mutable_read_set();
-  common::ConfigGroup* write = update.mutable_write_set();
-  read->set_version(group->version());
-  write->set_version(group->version());
-  for (const std::string& name : change.group) {
-    group = &(*group->mutable_groups())[name];
-    read = &(*read->mutable_groups())[name];
-    write = &(*write->mutable_groups())[name];
-    read->set_version(group->version());
-    write->set_version(group->version());
+void BlockMaker::State::Apply(const ConfigChange& change, const common::ConfigGroup& before,
+                              common::ConfigUpdate& update) {
+  UpdatedGroup group{&before, config.mutable_channel_group(), update.mutable_read_set(), update.mutable_write_set()};
+  group.read->set_version(before.version());
+  group.write->set_version(group.after->version());
+  const std::size_t depth = change.group.size() - (change.key.empty() ? 1 : 0);
+  for (std::size_t i = 0; i < depth; ++i) group = EnterGroup(group, change.group[i]);
+  if (change.key.empty()) {
+    RaiseGroupVersion(group);
+    group.after->mutable_groups()->erase(change.group.back());
+    group.write->mutable_groups()->erase(change.group.back());
+    return;
   }
-  common::ConfigValue& value = (*group->mutable_values())[change.key];
-  value.set_version(value.version() + 1);
+  const bool is_new = group.before == nullptr || !group.before->values().contains(change.key);
+  if (is_new) RaiseGroupVersion(group);
+  common::ConfigValue& value = (*group.after->mutable_values())[change.key];
+  value.set_version(is_new ? 0 : group.before->values().at(change.key).version() + 1);
   value.set_value(change.value);
   value.set_mod_policy("Admins");
-  (*write->mutable_values())[change.key] = value;
+  (*group.write->mutable_values())[change.key] = value;
 }
 
-// An envelope of type CONFIG_UPDATE, signed by the admins of all organisations.
-std::string BlockMaker::State::MakeUpdate(const std::vector<ConfigChange>& changes) {
+// Returns an envelope of type CONFIG_UPDATE.
+std::string BlockMaker::State::MakeUpdate(const std::vector<ConfigChange>& changes,
+                                          const std::vector<const Member*>& signers) {
   common::ConfigUpdate update;
   update.set_channel_id(options.name);
-  for (const ConfigChange& change : changes) Apply(change, update);
+  const common::ConfigGroup before = config.channel_group();
+  for (const ConfigChange& change : changes) Apply(change, before, update);
   common::ConfigUpdateEnvelope envelope;
   envelope.set_config_update(Encode(update));
   const std::string label = fmt::format("{} update {}", options.name, height);
-  for (const Member* admin : Admins()) {
+  for (const Member* admin : signers) {
     common::ConfigSignature& signature = *envelope.add_signatures();
     signature.set_signature_header(Encode(MakeSignatureHeader(network, *admin, label + " " + admin->name)));
     signature.set_signature(admin->key.Sign(signature.signature_header() + envelope.config_update()));
@@ -247,9 +292,14 @@ std::string BlockMaker::Next(const BlockShape& shape) {
 }
 
 std::string BlockMaker::NextConfig(const std::vector<ConfigChange>& changes) {
+  return NextConfig(changes, state_->Admins());
+}
+
+std::string BlockMaker::NextConfig(const std::vector<ConfigChange>& changes,
+                                   const std::vector<const Member*>& signers) {
   State& state = *state_;
   common::ConfigEnvelope envelope;
-  state.last_update = state.MakeUpdate(changes);
+  state.last_update = state.MakeUpdate(changes, signers);
   envelope.mutable_last_update()->ParseFromString(state.last_update);
   state.config.set_sequence(state.config.sequence() + 1);
   *envelope.mutable_config() = state.config;

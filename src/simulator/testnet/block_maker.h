@@ -21,7 +21,7 @@ struct BlockShape {
   std::size_t endorsements = 1;    // per transaction, by peers of different organisations
 };
 
-// One value of the configuration, replaced.
+// Sets one value of the configuration. Without a key, it removes the group instead.
 struct ConfigChange {
   std::vector<std::string> group;  // below /Channel: {"Application", "Org1MSP"}
   std::string key;                 // "AnchorPeers"
@@ -50,6 +50,8 @@ class BlockMaker {
   std::string Next(const BlockShape& shape = {});
   // A configuration block whose update is signed by all admins. An unknown group or key is added.
   std::string NextConfig(const std::vector<ConfigChange>& changes);
+  // Works like the above, but these members sign the update. The orderer signs the block whether or not they suffice.
+  std::string NextConfig(const std::vector<ConfigChange>& changes, const std::vector<const Member*>& signers);
   // What administrators submitted to get the newest configuration block: a serialised common.Envelope of type
   // CONFIG_UPDATE. A real ordering service whose configuration is that of the block before accepts it.
   const std::string& last_update() const;

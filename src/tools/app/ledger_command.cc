@@ -16,11 +16,13 @@
 #include "app/subcommands.h"
 #include "base/bytes.h"
 #include "client/printable.h"
+#include "follower/stored_configs.h"
 #include "ledger/chain_verifier.h"
 #include "ledger/sealed_files.h"
 #include "os/folder_owner.h"
 #include "os/posix_files.h"
 #include "os/read_file.h"
+#include "storage/snapshot_ledger.h"
 #include "storage/takeover/shared_folder.h"
 
 namespace grapevine::app {
@@ -204,10 +206,11 @@ int ExamineChannels(const LedgerOptions& options, std::ostream& out, std::ostrea
   return status;
 }
 
-// Checks every record; with `verify` also each hash and orderer signature, from block 0 as trust anchor.
+// Checks every record; with `verify` also each hash, orderer signature and configuration update.
 int CheckLedger(const LedgerOptions& options, bool verify, std::ostream& out, std::ostream& err) {
   return ExamineChannels(options, out, err, [&](auto& files, const std::string& folder) -> base::Result<CheckedChain> {
-    auto report = ledger::VerifyChain(files, folder, {.verify = verify, .max_problems = 100, .limits = {}});
+    auto report = verify ? follower::VerifyStoredChain(files, folder, runtime::SnapshotFolderOf(folder))
+                         : ledger::VerifyChain(files, folder, {.verify = false, .limits = {}});
     if (!report) return std::unexpected(report.error());
     return CheckedChain{std::move(*report), verify};
   });
@@ -276,7 +279,7 @@ void AddLedgerCommand(CLI::App& app, CommandContext& context) {
     command->callback(
         [&context, options, verify] { context.status = CheckLedger(*options, verify, context.out, context.err); });
   };
-  add("verify", "Check every record, hash and orderer signature, from block 0 on", /*verify=*/true);
+  add("verify", "Check every record, hash, orderer signature and configuration update", /*verify=*/true);
   add("info", "Show height, sizes and configuration blocks", /*verify=*/false);
   AddAudit(*ledger, context);
   AddUnpack(*ledger, context);

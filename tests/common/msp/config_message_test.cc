@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "common/configtx.pb.h"
@@ -26,15 +27,21 @@ TEST(ConfigMessage, HasItsLastNumberEvenIfThatIsZero) {
   EXPECT_EQ(policy.rule(), ::common::ImplicitMetaPolicy::ANY);
 }
 
-TEST(ConfigMessage, IsRefusedIfMalformedOrNestedWithoutEnd) {
+TEST(ConfigMessage, IsRefusedIfMalformed) {
   ::common::ImplicitMetaPolicy policy;
   EXPECT_FALSE(DecodeConfigMessage("\x0a\x01\xff", policy)) << "not UTF-8";
   EXPECT_FALSE(DecodeConfigMessage("\x0a\x02x", policy)) << "cut";
+}
+
+TEST(ConfigMessage, LosesTheGroupsThatAreNestedTooDeeply) {
   std::string nested;
-  ::common::ConfigGroup group;
   for (int depth = 1; depth <= 100; ++depth) {
     nested = wire::FieldWriter().Element(2, wire::FieldWriter().Element(2, nested).Take()).Take();
-    EXPECT_EQ(DecodeConfigMessage(nested, group), depth <= 32) << depth;
+    ::common::ConfigGroup root;
+    ASSERT_TRUE(DecodeConfigMessage(nested, root)) << depth;
+    int kept = 0;
+    for (const auto* group = &root; !group->groups().empty(); group = &group->groups().at("")) ++kept;
+    EXPECT_EQ(kept, std::min(depth, 31));
   }
 }
 

@@ -44,7 +44,7 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
           organization().ca.issuer, {client().serial, organization().nodes[0].serial}, network.config().not_before);
       change.value = testnet::MspValue(organization(), {list});
     } else if (GetParam() == AccessChange::kRemovedOrganisation) {
-      change.value = testnet::MspValue(testnet::MakeOrganization({}, {.domain = "other.test", .msp_id = "OtherMSP"}));
+      change.key.clear();
     } else if (GetParam() == AccessChange::kTightenedAcl) {
       protos::ACLs acls;
       for (const Service& service : Services()) {
@@ -53,6 +53,8 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
       change = {.group = {"Application"}, .key = "ACLs", .value = acls.SerializeAsString()};
     } else {
       change.value = testnet::MspValue(renewed_);
+      Store(blocks.NextConfig({change}, {&network.organizations()[3].admin(), &renewed_.admin()}));
+      return;
     }
     Store(blocks.NextConfig({change}));
   }

@@ -67,13 +67,16 @@ class RecordedNode : public OrderingWorld {
 }
 
 // Nonces, timestamps and signatures differ from run to run, and so do the hashes behind a configuration block.
-void ExpectAsRecorded(RecordedNode& node, std::uint64_t number, const msp::ChannelConfig& config) {
+void ExpectAsRecorded(RecordedNode& node, std::uint64_t number, const std::string& config_block) {
   SCOPED_TRACE(fmt::format("block {}", number));
   const std::string made = node.Block(number);
   const std::string recorded = RecordedBlock(number);
   const msp::BlockView ours = msp::ParseBlock(made).value();
   const msp::BlockView theirs = msp::ParseBlock(recorded).value();
-  const auto genuine = msp::VerifyBlock(config, number, made);
+  // While the application has a capability that no peer knows, only the orderer's signature can be checked.
+  const auto config = msp::ChannelConfig::FromBlock(config_block);
+  const auto genuine = config ? msp::VerifyBlock(**config, number, made)
+                              : msp::VerifyBlockAttestation(*RulesOfBlock(config_block).value()->config, made);
   EXPECT_TRUE(genuine) << genuine.error().message;
   EXPECT_EQ(msp::LastConfigIndex(ours), msp::LastConfigIndex(theirs));
   ASSERT_EQ(ours.metadata.size(), theirs.metadata.size());
@@ -136,8 +139,8 @@ TEST_P(RecordedBroadcast, IsAnsweredAndOrderedAsByFabric) {
   }
   ASSERT_EQ(node.height(), height + recorded.at("blocks").size());
   if (node.height() == height) return;
-  const ChannelRulesPtr rules = RulesOfBlock(RecordedBlock(recorded.at("config_block"))).value();
-  for (std::uint64_t number = height; number < node.height(); ++number) ExpectAsRecorded(node, number, *rules->config);
+  const std::string in_force = RecordedBlock(recorded.at("config_block"));
+  for (std::uint64_t number = height; number < node.height(); ++number) ExpectAsRecorded(node, number, in_force);
 }
 
 INSTANTIATE_TEST_SUITE_P(Case, RecordedBroadcast, ::testing::Range(1, 74), ::testing::PrintToStringParamName());

@@ -109,6 +109,32 @@ TEST_F(GossipMemberTest, FetchesAMissedConfiguration) {
   EXPECT_THAT(late.blocks, ElementsAre(2));
 }
 
+TEST_F(GossipMemberTest, FetchesEachMissedConfigurationBeforeTheOneThatItGets) {
+  auto options = world_.Options(0, 0, "peer");
+  options.configuration.deliver.block_gossip_enabled = false;
+  const auto peer = world_.Start(options);
+  ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  const Watched& late = Start(Options(1, {peer->endpoint()}));
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return late.members == 1; }));
+  const std::string same = testnet::MspValue(organization_);
+  const std::vector blocks = {NextMsp(same), NextMsp(same), world_.blocks.Next(), NextMsp(same)};
+  for (std::size_t i = 0; i < blocks.size(); ++i) world_.Offer(*peer, i + 1, blocks[i]);
+  ASSERT_TRUE(world_.Reaches(*peer, 5));
+  const base::Bytes fifth(NextMsp(same));
+  ASSERT_FALSE(world_.AdvanceUntil([&] { return late.members == 0; }, std::chrono::seconds(10)));
+  ASSERT_FALSE(late.member->Publish(fifth));
+  ASSERT_TRUE(peer->node()->gossip().GossipBlock("mychannel", 4, base::Bytes(blocks[3])));
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return late.member->Publish(fifth).has_value(); }));
+}
+
+TEST_F(GossipMemberTest, RefusesAnUpdateThatNoAdministratorHasSigned) {
+  const Watched& alone = Start(Options(0));
+  const auto refused = alone.member->Publish(
+      base::Bytes(world_.blocks.NextConfig({{{"Application", "Org1MSP"}, "AnchorPeers", ""}}, {})));
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().message, HasSubstr("AnchorPeers not satisfied"));
+}
+
 TEST_F(GossipMemberTest, ReportsTheHeightAndTheChaincodesOfAPeer) {
   const auto peer = world_.Start(world_.Options(0, 0, "peer"));
   ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
@@ -139,7 +165,8 @@ TEST_F(GossipMemberTest, NamesTheRightMspIdIfItGetsAnotherOrganisations) {
 
 TEST_F(GossipMemberTest, LeavesTheChannelIfItCannotApplyAConfiguration) {
   const Watched& alone = Start(Options(0));
-  ASSERT_TRUE(alone.member->Publish(base::Bytes(NextMsp("no MSP"))));
+  const std::string unknown("\n\x08\n\x04V9_0\x12\x00", 10);
+  ASSERT_TRUE(alone.member->Publish(base::Bytes(world_.blocks.NextConfig({{{}, "Capabilities", unknown}}))));
   EXPECT_TRUE(world_.Await([&] { return alone.has_left; }));
   EXPECT_FALSE(alone.member->Publish(base::Bytes(world_.blocks.Next())));
 }

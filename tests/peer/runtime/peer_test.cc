@@ -300,7 +300,8 @@ TEST_F(PeerTest, TrustsNobodyThroughAChannelThatItLeft) {
   for (const testnet::Network* now : {&others, &world_.network}) {
     const std::string msp = testnet::MspValue(now->organizations()[1]);
     const std::uint64_t number = world_.blocks.height();
-    world_.Offer(*peer, number, world_.blocks.NextConfig({{{"Application", "Org2MSP"}, "MSP", msp}}));
+    const std::vector admins = {&others.organizations()[1].admin(), &world_.network.organizations()[1].admin()};
+    world_.Offer(*peer, number, world_.blocks.NextConfig({{{"Application", "Org2MSP"}, "MSP", msp}}, admins));
     ASSERT_TRUE(world_.Reaches(*peer, world_.blocks.height()));
     EXPECT_EQ(is_let_in(), now == &world_.network);
     EXPECT_EQ(is_known(), now == &world_.network);

@@ -120,8 +120,9 @@ TEST_F(SnapshotCommandTest, ABackupHasTheSnapshotOfAJoin) {
   fs::copy(folder, world_.folder / "without-blocks", fs::copy_options::recursive);
   Offer(5, 7);
   EXPECT_EQ(RunJson({"backup", folder})["channels"][0]["height"], 7);
-  EXPECT_THAT(Run({"backup", "--verify", folder}).out,
-              HasSubstr("not checked: channel mychannel: the orderers' signatures of blocks 5 to 6,"));
+  const auto verified = Run({"backup", "--verify", folder});
+  EXPECT_EQ(verified.status, 0) << verified.err;
+  EXPECT_THAT(verified.out, ::testing::Not(HasSubstr("the orderers' signatures")));
   EXPECT_THAT(Run({"backup", world_.folder / "before"}).err,
               HasSubstr("before its rejoin at block 5, which the peer lacks: keep this backup"));
   Start("without-blocks");

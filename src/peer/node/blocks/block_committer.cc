@@ -3,12 +3,22 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "base/inspection.h"
 
 namespace grapevine::node {
 
 using base::ErrorCode;
 using ledger::BlockOrigin;
+
+namespace {
+
+// A block that is kept under this epoch is verified again.
+constexpr std::uint64_t kNoEpoch = UINT64_MAX;
+
+bool IsRefusedUpdate(const base::Error& error) { return error.cause == base::ErrorCause::kRefusedUpdate; }
+
+}  // namespace
 
 BlockCommitter::BlockCommitter(base::Environment environment, msp::MessageCrypto& crypto, ledger::Ledger& ledger,
                                BlockCommitterConfig config, Observers observers)
@@ -64,7 +74,9 @@ base::Handle BlockCommitter::VerifyAtOnce(std::uint64_t number, msp::Block block
         if (auto callback = std::exchange(*offer, nullptr))
           // Gossip must have the block before Observers::refused can report it.
           callback(result);
-        if (result && !alive.expired()) KeepVerified(number, held, epoch);
+        if (alive.expired()) return;
+        // Gossip does not pass on an update that fails, but it may follow a configuration that is not in force yet.
+        if (result || IsRefusedUpdate(result.error())) KeepVerified(number, held, result ? epoch : kNoEpoch);
       });
   return base::Handle([offer = std::move(offer)] { *offer = nullptr; });
 }
@@ -156,7 +168,7 @@ void BlockCommitter::Verified(std::uint64_t number, std::uint64_t epoch, const b
   candidate.verifying = false;
   if (result) {
     candidate.verified_under = epoch;
-  } else if (number == next_ && epoch == epoch_) {
+  } else if (number == next_ && epoch == epoch_ && !configuration_) {
     Refuse(result.error());
   } else {
     base::MarkRecovery("block-verified-again");
@@ -182,6 +194,7 @@ void BlockCommitter::Take(const Candidate& candidate) {
   const auto origin = candidate.origin;
   last_hash_ = candidate.block.hash();
   if (candidate.block.is_config()) configuration_ = number;
+  if (last_refusal_ && IsRefusedUpdate(*last_refusal_)) last_refusal_.reset();
   // Every source of this number is told of success, whichever copy it offered.
   auto taken = std::move(pending_.extract(number).mapped());
   for (Candidate& copy : taken) {
@@ -204,9 +217,10 @@ void BlockCommitter::Refuse(const base::Error& error) {
   buffered_.Set(static_cast<std::int64_t>(pending_.size()));
   base::MarkRecovery("block-refused");
   invalid_.Add();
-  last_refusal_ = base::Wrap(error, "block {} of channel {} refused", next_, config_.channel).error();
-  environment_.log.Warn("{}", last_refusal_->message);
-  Resolve(refused, std::unexpected(base::Error{ErrorCode::kInvalid, last_refusal_->message}));
+  const base::Error refusal = base::Wrap(error, "block {} of channel {} refused", next_, config_.channel).error();
+  if (!last_refusal_ || !IsRefusedUpdate(*last_refusal_) || IsRefusedUpdate(refusal)) last_refusal_ = refusal;
+  environment_.log.Warn("{}", refusal.message);
+  Resolve(refused, std::unexpected(base::Error{ErrorCode::kInvalid, refusal.message}));
   if (refused.origin == BlockOrigin::kGossip && observers_.refused) observers_.refused(next_);
 }
 

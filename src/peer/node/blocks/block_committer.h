@@ -81,7 +81,8 @@ class BlockCommitter final : public ledger::BlockSink {
 
   // Returns an error while verified blocks cannot be stored.
   const base::Result<void>& health() const { return ledger_.health(); }
-  // Returns which block was last rejected, and why. Another source may still offer a valid copy of it.
+  // Returns which block was last rejected, and why. Another source may still offer a valid copy of it. A refusal with
+  // the cause kRefusedUpdate stays here for as long as the chain has no other block with that number.
   const std::optional<base::Error>& last_refusal() const { return last_refusal_; }
 
  private:

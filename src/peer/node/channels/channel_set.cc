@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "base/error_cause.h"
 #include "base/inspection.h"
 #include "base/work_queue.h"
 #include "msp/block.h"
@@ -439,6 +440,7 @@ void ChannelSet::Stop(const std::string& name, const base::Error& reason) {
                                                host_->LedgerFolder(name));
   const char* const condition = reason.code == ErrorCode::kIo ? "if the error does not pass, " : "";
   base::Error error{reason.code, fmt::format("{}; {}{}", reason.message, condition, remedy)};
+  if (reason.cause == base::ErrorCause::kRefusedUpdate) error = reason;  // It names its own remedy.
   if (!stopped_.contains(name) || stopped_.at(name).message != error.message) {
     log_.With("channel", name).Error("channel {} is stopped: {}", name, error.message);
   }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "node/serving/chain_heights.h"
 
 namespace grapevine::node {
@@ -183,6 +184,11 @@ void BlockSupply::UpdateFollowerDelivery() {
 
 // Explains why no blocks can arrive, if waiting will not help. Orderers or peers that are merely down do not count.
 std::string BlockSupply::FindObstacle(bool is_supplied) const {
+  if (const auto& refusal = committer_.last_refusal(); refusal && refusal->cause == base::ErrorCause::kRefusedUpdate) {
+    return refusal->message +
+           "; the orderers have signed this block, so have their operators examine it; the peer serves at its height "
+           "until it gets a valid one";
+  }
   if (is_supplied && !is_refused()) return {};
   const std::string& organization = context_.parts.gossip.Self().organization;
   const channel::Channel* channel = context_.FindChannel();

@@ -11,8 +11,8 @@
 
 #include "follower/shown_limit.h"
 #include "follower/snapshot_reader.h"
+#include "follower/stored_configs.h"
 #include "follower/trusted_blocks.h"
-#include "ledger/chain_verifier.h"
 #include "ledger/sealed_files.h"
 #include "os/posix_files.h"
 #include "storage/backup/block_backup.h"
@@ -259,7 +259,8 @@ Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& fo
   for (const auto& [name, channel] : backup->contents().channels) {
     if (!problems.empty() || channel.height == 0) continue;
     progress(LedgerPathOf(name), bytes);
-    const auto chain = ledger::VerifyChain(files, backup->Path(LedgerPathOf(name)));
+    const std::string blocks = backup->Path(LedgerPathOf(name));
+    const auto chain = follower::VerifyStoredChain(files, blocks, SnapshotFolderOf(blocks));
     if (!chain) return std::unexpected(chain.error());
     for (const ledger::ChainProblem& problem : chain->problems)
       problems.push_back(problem.file + ": " + problem.message);

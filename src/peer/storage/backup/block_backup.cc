@@ -62,15 +62,6 @@ Result<std::optional<ChainPlace>> FindPlaceInFile(base::FileSystem& files, const
   return place;
 }
 
-// Returns the height in the note of the trusted blocks: 0 if there is no note, and nothing if it is damaged.
-Result<std::optional<std::uint64_t>> ReadNotedTrust(base::FileSystem& files, const std::string& path) {
-  const auto file = files.OpenForRead(path);
-  if (!file && file.error().code == ErrorCode::kNotFound) return 0;
-  const auto text = file ? (*file)->ReadAt(0, SIZE_MAX) : std::unexpected(file.error());
-  if (!text) return std::unexpected(text.error());
-  return base::ParseNumber<std::uint64_t>(text->substr(0, text->find(' ')));
-}
-
 class BlockBackup {
  public:
   BlockBackup(BackupDraft& draft, const std::string& channel)
@@ -116,8 +107,8 @@ class BlockBackup {
       return lost ? CopyTrust() : lost;
     }
     // The note vouches for the codes in the blocks beside it, so it is replaced only together with them.
-    const auto trust = ReadNotedTrust(files_, source_ + "/" + follower::kTrustedBlocksNote);
-    const auto kept_trust = ReadNotedTrust(files_, draft_.previous().Path(trust_path()));
+    const auto trust = follower::ReadNotedTrust(files_, source_ + "/" + follower::kTrustedBlocksNote);
+    const auto kept_trust = follower::ReadNotedTrust(files_, draft_.previous().Path(trust_path()));
     if (!trust || !kept_trust) return std::unexpected((trust ? kept_trust : trust).error());
     const std::vector<std::string> paths = BackupPathsWith(previous, path_ + "/blockfile_");
     if (place_.height != kept.first_block || (*trust && *trust != *kept_trust) ||

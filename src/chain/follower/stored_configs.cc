@@ -1,0 +1,107 @@
+#include "follower/stored_configs.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "follower/snapshot_reader.h"
+#include "follower/trusted_blocks.h"
+#include "ledger/block.h"
+#include "ledger/chain_start.h"
+#include "msp/config_update.h"
+
+namespace grapevine::follower {
+
+using base::ErrorCode;
+using base::Result;
+
+namespace {
+
+// A configuration, and the block that has it. The block is no configuration block if the snapshot has it.
+struct EarlierConfig {
+  msp::ChannelConfigPtr config;
+  msp::Block block;
+};
+
+// Returns the configuration that was in force before block `number`. It is null if the ledger begins without one.
+Result<EarlierConfig> ReadConfigBefore(std::uint64_t number, const ledger::BlockStore& store,
+                                       const std::optional<SnapshotSource>& snapshot,
+                                       msp::ChannelConfig::Relatives relatives) {
+  if (number > store.first_block()) {
+    const auto previous = store.reader().Read(number - 1);
+    const auto view = previous ? ledger::ParseBlock(*previous) : std::unexpected(previous.error());
+    const auto named = view ? ledger::LastConfigNumber(*view) : std::unexpected(view.error());
+    if (!named) return std::unexpected(named.error());
+    if (*named >= store.first_block()) {
+      auto block = store.reader().Read(*named);
+      auto config = block ? msp::ChannelConfig::FromBlock(*block, relatives) : std::unexpected(block.error());
+      if (!config) return std::unexpected(config.error());
+      return EarlierConfig{std::move(*config), std::move(*block)};
+    }
+  }
+  if (!snapshot) return EarlierConfig{};
+  auto config = ReadSnapshotConfig(*snapshot, store.channel());
+  if (!config) return std::unexpected(config.error());
+  return EarlierConfig{std::move(*config), {}};
+}
+
+base::Error DescribeStoredRefusal(const ledger::BlockStore& store, std::uint64_t number, const base::Error& rule) {
+  const std::string remedy = number > store.first_block()
+                                 ? fmt::format("run `grapevine node rollback -c {} -b {}`", store.channel(), number - 1)
+                                 : fmt::format("run `grapevine node unjoin -c {}` and join again", store.channel());
+  return {ErrorCode::kDenied,
+          fmt::format("an earlier release stored configuration block {}, which Fabric's peers refuse: {}; private data "
+                      "may have been disclosed, and commit statuses from that block on cannot be trusted; nothing is "
+                      "deleted: stop the peer, back it up, and {}",
+                      number, rule.message, remedy),
+          rule.cause};
+}
+
+}  // namespace
+
+Result<void> CheckStoredConfigs(const ledger::OpenedLedger& ledger, const std::optional<SnapshotSource>& snapshot) {
+  if (!ledger.config_block) return {};
+  const ledger::BlockStore& store = *ledger.store;
+  const auto trusted_height = ReadTrustedHeight(store.reader());
+  if (!trusted_height) return std::unexpected(trusted_height.error());
+  const std::string noted = store.reader().ReadNote(kCheckedConfigNote).value_or("");
+  const msp::Block newest(ledger.config_block->block);
+  Result<void> outcome;
+  bool has_news = false;
+  msp::ChannelConfigPtr relative;
+  for (msp::Block block = newest; block.is_config() && base::ToHex(block.hash()) != noted;) {
+    const std::uint64_t number = block.view()->header.number;
+    if (number == 0 || number < *trusted_height) break;
+    auto before = ReadConfigBefore(number, store, snapshot, {&relative, relative == nullptr ? 0U : 1U});
+    if (!before) return outcome;
+    if (before->config == nullptr) break;
+    const auto checked = msp::CheckConfigTransaction(*before->config, block.view()->transactions.front());
+    if (!checked) outcome = std::unexpected(DescribeStoredRefusal(store, number, checked.error()));
+    has_news = true;
+    relative = std::move(before->config);
+    block = std::move(before->block);
+  }
+  // A full disk must not prevent the start.
+  if (outcome && has_news) static_cast<void>(store.reader().WriteNote(kCheckedConfigNote, base::ToHex(newest.hash())));
+  return outcome;
+}
+
+Result<ledger::ChainReport> VerifyStoredChain(base::FileSystem& files, const std::string& folder,
+                                              const std::string& snapshot_folder) {
+  ledger::ChainVerifierConfig config;
+  const auto trusted_height = ReadNotedTrust(files, folder + "/" + kTrustedBlocksNote);
+  if (!trusted_height) return std::unexpected(trusted_height.error());
+  config.trusted_height = trusted_height->value_or(0);
+  const auto start = ledger::ReadChainStart(files, folder);
+  if (!start) return std::unexpected(start.error());
+  const SnapshotSource snapshot{.files = &files, .folder = snapshot_folder};
+  const auto info = ReadSnapshotInfo(snapshot);
+  if (!info && info.error().code != ErrorCode::kNotFound) return std::unexpected(info.error());
+  if (info && info->last_block + 1 == start->first_block) {
+    auto first = ReadSnapshotConfig(snapshot, info->channel);
+    if (!first) return std::unexpected(first.error());
+    config.first_config = std::move(*first);
+  }
+  return ledger::VerifyChain(files, folder, config);
+}
+
+}  // namespace grapevine::follower

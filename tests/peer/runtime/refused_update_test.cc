@@ -1,0 +1,150 @@
+// A configuration block that only an orderer has signed takes effect neither when it arrives nor from the ledger.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <string>
+
+#include "follower/stored_configs.h"
+#include "follower/trusted_blocks.h"
+#include "ledger/block.h"
+#include "ordering/signing.h"
+#include "peer_world.h"
+#include "runtime/operations_peer.h"
+
+namespace grapevine::runtime {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class RefusedUpdateTest : public ::testing::Test {
+ protected:
+  RefusedUpdateTest() { EXPECT_TRUE(world_.Join(*peer_, world_.blocks.genesis())); }
+
+  std::unique_ptr<RealPeer> Start() { return world_.Start(world_.Options(0, 0, "first")); }
+  void Restart() {
+    peer_.reset();
+    peer_ = Start();
+  }
+  static std::string ValidUpdate(testnet::BlockMaker& blocks) {
+    return blocks.NextConfig({{{"Orderer"}, "BatchSize", testnet::BatchSizeValue(20)}});
+  }
+  // The orderer gives an organisation another CA.
+  std::string ForgedUpdate(testnet::BlockMaker& blocks) const {
+    const testnet::Network others({.seed = 2});
+    return blocks.NextConfig({{{"Application", "Org2MSP"}, "MSP", testnet::MspValue(others.organizations()[1])}},
+                             {&world_.network.orderer_organization().nodes.front()});
+  }
+  base::Result<void> Offer(std::uint64_t number, const std::string& block, ledger::BlockOrigin origin) {
+    std::optional<base::Result<void>> verdict;
+    const base::Handle offer =
+        peer_->node()
+            ->FindChannel("mychannel")
+            ->blocks()
+            .Offer(number, base::Bytes(block), origin, [&](base::Result<void> result) { verdict = std::move(result); });
+    EXPECT_TRUE(world_.Await([&] { return verdict.has_value(); }));
+    return verdict.value();
+  }
+  // Stores blocks without any check of their updates, as releases up to 0.7 did, and stops the peer.
+  void StoreUnchecked(const std::vector<std::string>& blocks) {
+    const std::uint64_t height = peer_->FindLedger("mychannel")->height() + blocks.size();
+    for (const std::string& block : blocks) {
+      peer_->FindLedger("mychannel")->Commit(base::Bytes(block), [](const auto&) {}).Detach();
+    }
+    ASSERT_TRUE(world_.Reaches(*peer_, height));
+    peer_.reset();
+  }
+  std::string Troubles() {
+    std::string all;
+    for (const FailedCheck& trouble : CheckHealth(*peer_)) all += trouble.reason + "\n";
+    return all;
+  }
+  std::uint64_t Sequence() const { return peer_->FindConfig("mychannel")->sequence(); }
+  ledger::ChainReport Verify() { return follower::VerifyStoredChain(world_.files, folder_, folder_ + "/none").value(); }
+
+  test::PeerWorld world_;
+  testnet::BlockMaker forger_{world_.network, world_.UnreachableChannel()};
+  std::unique_ptr<RealPeer> peer_ = Start();
+  const std::string folder_ = world_.folder / "first/ledgersData/chains/chains/mychannel";
+};
+
+TEST_F(RefusedUpdateTest, ThePeerStaysAtItsHeightAndSaysWhyUntilAValidBlockComes) {
+  for (const auto origin : {ledger::BlockOrigin::kGossip, ledger::BlockOrigin::kOrderer}) {
+    const std::uint64_t number = world_.blocks.height();
+    testnet::BlockMaker forger(world_.network, world_.UnreachableChannel());
+    while (forger.height() < number) ValidUpdate(forger);
+    EXPECT_FALSE(Offer(number, ForgedUpdate(forger), origin));
+    ASSERT_TRUE(world_.Await([&] { return Troubles().contains("refused"); }));
+    EXPECT_FALSE(Offer(number, "no block", ledger::BlockOrigin::kStateTransfer));
+    EXPECT_THAT(Troubles(), AllOf(HasSubstr(fmt::format("block {} of channel mychannel refused", number)),
+                                  HasSubstr("/Channel/Application/Org2MSP/MSP not satisfied"),
+                                  HasSubstr("/Channel/Application/Org2MSP/Admins")));
+    EXPECT_EQ(peer_->FindLedger("mychannel")->height(), number);
+    EXPECT_EQ(Sequence(), number - 1);
+
+    EXPECT_TRUE(Offer(number, ValidUpdate(world_.blocks), origin));
+    ASSERT_TRUE(world_.Reaches(*peer_, number + 1));
+    EXPECT_THAT(Troubles(), Not(HasSubstr("refused")));
+  }
+}
+
+TEST_F(RefusedUpdateTest, AnUpdateThatOvertakesItsPredecessorWaitsForItsTurn) {
+  const std::string first = ValidUpdate(world_.blocks);
+  EXPECT_FALSE(Offer(2, ValidUpdate(world_.blocks), ledger::BlockOrigin::kGossip)) << "it must not be passed on yet";
+  EXPECT_THAT(Troubles(), Not(HasSubstr("refused")));
+  world_.Offer(*peer_, 3, ValidUpdate(world_.blocks));
+  world_.Offer(*peer_, 1, first);
+  ASSERT_TRUE(world_.Reaches(*peer_, 4));
+  EXPECT_EQ(Sequence(), 3U);
+  EXPECT_FALSE(peer_->node()->FindChannel("mychannel")->last_refusal());
+}
+
+TEST_F(RefusedUpdateTest, AStoredOneStopsItsChannelAndNothingIsDeleted) {
+  StoreUnchecked({ValidUpdate(forger_), forger_.Next(), ForgedUpdate(forger_), ValidUpdate(forger_), forger_.Next()});
+  for (int start = 0; start < 2; ++start) {
+    Restart();
+    EXPECT_EQ(peer_->FindConfig("mychannel"), nullptr);
+    EXPECT_THAT(Troubles(), AllOf(HasSubstr("configuration block 3"), HasSubstr("Org2MSP/MSP not satisfied"),
+                                  HasSubstr("private data may have been disclosed"),
+                                  HasSubstr("`grapevine node rollback -c mychannel -b 2`")));
+  }
+  const ledger::ChainReport report = Verify();
+  EXPECT_EQ(report.height, 6U);
+  ASSERT_FALSE(report.problems.empty());
+  EXPECT_THAT(report.problems[0].message, HasSubstr("block 3 is not genuine: invalid configuration update"));
+}
+
+TEST_F(RefusedUpdateTest, TheUpdatesThatAFabricPeerHasCheckedAreNotCheckedAgain) {
+  const std::string forged = ForgedUpdate(forger_);
+  peer_->FindLedger("mychannel")->Commit(base::Bytes(forged), [](const auto&) {}).Detach();
+  ASSERT_TRUE(world_.Reaches(*peer_, 2));
+  const ledger::BlockReader blocks = peer_->FindLedger("mychannel")->reader();
+  const base::Bytes stored = blocks.Read(1).value();
+  ASSERT_TRUE(blocks.WriteNote(follower::kTrustedBlocksNote,
+                               follower::DescribeTrustedBlocks(ledger::ParseBlock(stored).value())));
+  StoreUnchecked({ValidUpdate(forger_)});
+  Restart();
+  EXPECT_EQ(Sequence(), 2U);
+  EXPECT_THAT(Verify().problems, ::testing::IsEmpty());
+}
+
+TEST_F(RefusedUpdateTest, ABlockThatNamesAnEarlierConfigurationDoesNotBringItBack) {
+  const msp::Block update(base::Bytes(ValidUpdate(world_.blocks)));
+  const msp::Block next(base::Bytes(world_.blocks.Next()));
+  const testnet::Member& orderer = world_.network.orderer_organization().nodes.front();
+  const ordering::SigningIdentity signer{.serialized = orderer.SerializedIdentity(), .sign = [&](base::ByteView text) {
+                                           return base::Bytes(orderer.key.Sign(text));
+                                         }};
+  const auto misleading = ordering::MakeBlock({.number = 2, .previous_hash = update.hash(), .last_config = 0},
+                                              next.view()->transactions, signer, "nonce");
+  world_.Offer(*peer_, 1, update.bytes().ToString());
+  world_.Offer(*peer_, 2, misleading.value().ToString());
+  ASSERT_TRUE(world_.Reaches(*peer_, 3));
+  Restart();
+  EXPECT_EQ(Sequence(), 1U);
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
