@@ -7,6 +7,7 @@
 
 #include "common/common.pb.h"
 #include "ledger/transaction_codes.h"
+#include "msp/config_update.h"
 #include "validation/ambiguous_hash.h"
 #include "validation/endorsement_judge.h"
 #include "validation/legacy_judge.h"
@@ -163,6 +164,9 @@ Result<void> ChainJudge::ValidateTransaction(Step& step, std::size_t index) {
     return {};
   }
   if (transaction.type == ::common::CONFIG) {
+    if (const auto follows = msp::CheckNextConfig(*position_.config, transaction.data); !follows) {
+      return Fail(ErrorCode::kInvalid, "{}", follows.error().message);
+    }
     auto config = NextConfiguration(transaction);
     if (!config) return std::unexpected(config.error());
     step.next_config = std::move(*config);
@@ -175,8 +179,8 @@ Result<void> ChainJudge::ValidateTransaction(Step& step, std::size_t index) {
   return {};
 }
 
-// Parses the configuration in a CONFIG transaction. Whether the update was authorised is not checked here: the orderers
-// that signed the block have done that.
+// Parses the configuration in a CONFIG transaction, without checking its update. Replay relies on the Fabric peer for
+// that, whose release may have accepted certificates that today's rules refuse.
 Result<msp::ChannelConfigPtr> ChainJudge::NextConfiguration(const Transaction& transaction) const {
   auto config =
       msp::ChannelConfig::FromEnvelope(position_.config->channel_id(), transaction.data, {&position_.config, 1});
@@ -192,7 +196,10 @@ Result<Code> ChainJudge::ValidateEndorserTransaction(Step& step, std::size_t ind
   const Transaction& transaction = step.prepared.block.transactions[index];
   const auto known = find_id_(transaction.id, position_.height);
   if (!known) return std::unexpected(known.error());
-  if (*known) return Code::kDuplicateId;
+  if (*known) {
+    step.endorsements.NoteDuplicate(index);
+    return Code::kDuplicateId;
+  }
   if (transaction.form != Code::kValid) return transaction.form;
   if (rules_ < Rules::kV2_0) return step.legacy.Judge(index);
   const ByteView invoked = transaction.chaincode->name;

@@ -146,6 +146,7 @@ Result<bool> EndorsementJudge::HasNewPolicy(const Question& question, ByteView c
   bool changed = false;
   for (const std::size_t writer : writers->second) {
     if (writer >= question.transaction) break;
+    if (duplicates_.contains(writer)) continue;
     const auto answer = answers_[writer].find(question.name_space);
     if (answer == answers_[writer].end()) {
       return Fail(ErrorCode::kInvalid,

@@ -30,6 +30,8 @@ class EndorsementJudge {
   // ascending order: a key's policy depends on earlier transactions. kInvalid: the protocol does not define the answer.
   base::Result<bool> MayWrite(std::size_t transaction, base::ByteView name_space, const ChaincodeDefinition& definition,
                               const msp::PolicyPtr& policy);
+  // Reports that the transaction repeats the id of an earlier block, so that it changes no key's policy.
+  void NoteDuplicate(std::size_t transaction) { duplicates_.insert(transaction); }
   // Returns the reason of each refusal since the last call, in order.
   std::vector<PolicyFailure> TakeFailures() { return std::exchange(failures_, {}); }
 
@@ -54,6 +56,7 @@ class EndorsementJudge {
   const state::StateReader& state_;
   PolicyResolver& policies_;
   std::map<Key, std::vector<std::size_t>> metadata_writes_;  // by whom, ascending
+  std::set<std::size_t> duplicates_;
   // The namespaces that were asked for in each transaction, with the answer.
   std::vector<std::map<base::ByteView, bool>> answers_;
   // The first transactions on whose writes later ones cannot depend, because nobody can tell them.

@@ -13,6 +13,7 @@
 #include "client/printable.h"
 #include "host/required_signers.h"
 #include "host/transaction_report.h"
+#include "ledger/transaction_codes.h"
 #include "validation/chain_judge.h"
 
 namespace grapevine::app {
@@ -165,8 +166,13 @@ Result<PolicyFailure> PolicyExplainer::FindFailure(state::Version place) {
   for (const std::size_t index : chosen) {
     if (block_->signers[index].creator == nullptr) block_->CheckSignatures(checker_, index, index + 1);
   }
-  // A transaction whose id was a duplicate would not have got this code.
-  const auto has_id = [](ByteView /*id*/, std::uint64_t /*height*/) { return false; };
+  // An earlier block has an id exactly if its first transaction in this block is a duplicate.
+  const auto has_id = [&block = block_->block](ByteView id, std::uint64_t /*height*/) {
+    const auto first = std::ranges::find(block.transactions, id, &validation::Transaction::id);
+    const auto index = static_cast<std::size_t>(first - block.transactions.begin());
+    const ByteView codes = ledger::TransactionCodes(block.view).value_or("");
+    return index < codes.size() && codes[index] == static_cast<char>(validation::Code::kDuplicateId);
+  };
   validation::ChainJudge judge(state_, state::StateDatabase::kLevelDb, has_id, {place.block, {}, config_});
   auto failures = judge.FindPolicyFailures(*block_, chosen);
   if (!failures) return std::unexpected(failures.error());

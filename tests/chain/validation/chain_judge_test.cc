@@ -169,5 +169,22 @@ TEST_F(ChainJudgeTest, RefusesTransactionIdsOfEarlierBlocks) {
   EXPECT_THAT(Codes({once}), ElementsAre(9));
 }
 
+TEST_F(ChainJudgeTest, ARepeatedTransactionChangesNoPolicy) {
+  const std::string repeated = channel_.Make(Good().Write("k").SetPolicy("k", AnyMemberOf({"Org1MSP"})));
+  EXPECT_THAT(Codes({repeated}), ElementsAre(0));
+  Draft stranger;
+  stranger.chaincode = "any";
+  stranger.EndorsedBy(channel_.peer(1)).Write("k");
+  EXPECT_THAT(Codes({repeated, channel_.Make(Good().Write("k")), channel_.Make(stranger)}), ElementsAre(9, 0, 10));
+}
+
+TEST_F(ChainJudgeTest, StopsAtAnUpdateThatNoAdministratorHasSigned) {
+  const testnet::Network network({});
+  testnet::BlockMaker blocks(network, testnet::LoopbackChannel(network, 7000));
+  const std::string block = blocks.NextConfig({{{"Orderer"}, "BatchSize", testnet::BatchSizeValue(5)}}, {});
+  EXPECT_THAT(Undefined({std::string(msp::ParseBlock(block)->transactions.front())}),
+              HasSubstr("/Channel/Orderer/BatchSize not satisfied"));
+}
+
 }  // namespace
 }  // namespace grapevine::validation::testing

@@ -190,6 +190,26 @@ TEST_F(RelayNodeTest, FollowsTheConfigurationOfItsChannel) {
   EXPECT_EQ(first.envelopes.size(), 2U);
 }
 
+TEST_F(RelayNodeTest, DoesNotOrderAStoredTransactionAgain) {
+  services::GivenOrderer orderer(orderer_host_);
+  Join();
+  const std::string block = blocks_.Next();
+  const auto submit = [&](const std::string& envelope) {
+    services::Sender sender(Peer().Open(services::kBroadcast, {}));
+    sender.stream().Send(base::Bytes(envelope));
+    world_.scheduler().RunFor(1s);
+    return sender.heard().at(0);
+  };
+  std::string transaction(msp::ParseBlock(block)->transactions.front());
+  EXPECT_EQ(submit(transaction), "SUCCESS");
+  EXPECT_EQ(orderer.envelopes.size(), 1U);
+  Commit(block);
+  EXPECT_EQ(submit(transaction), "SUCCESS");
+  transaction.back() ^= 1;
+  EXPECT_THAT(submit(transaction), ::testing::StartsWith("FORBIDDEN"));
+  EXPECT_EQ(orderer.envelopes.size(), 1U);
+}
+
 TEST_F(RelayNodeTest, ServesOnWhenItComesBackAtOnce) {
   Join();
   node_->LeaveChannel("mychannel");

@@ -76,6 +76,30 @@ TEST(GatewayAlone, AnOrdererHasTheBroadcastTimeoutToAnswer) {
 }
 
 // A Fabric peer reaches the ordering service, this one does not: one client waits for it, the next ones do not.
+TEST(GatewayAlone, ACommittedTransactionOfAWriterIsNotOrderedAgain) {
+  EndorseWorld world;
+  GivenOrderer& orderer = world.AddOrderer();
+  world.AddTransactions({{.id = "valid"}, {.id = "invalid", .code = 11}});
+  const auto submit = [&](const std::string& id, const testnet::Member& signer, const char* channel = "mychannel") {
+    common::ChannelHeader header = testnet::MakeChannelHeader(common::ENDORSER_TRANSACTION, channel, {});
+    header.set_tx_id(id);
+    ::gateway::SubmitRequest request;
+    request.set_channel_id("mychannel");
+    request.mutable_prepared_transaction()->ParseFromString(
+        testnet::MakeEnvelope(header, testnet::MakeSignatureHeader(world.network, signer, id), "data", &signer));
+    return world.Ask("Submit", request.SerializeAsString())->code();
+  };
+  EXPECT_EQ(submit("valid", world.user), StatusCode::kOk);
+  EXPECT_EQ(submit("invalid", world.user), StatusCode::kOk);
+  EXPECT_THAT(orderer.envelopes, IsEmpty());
+
+  orderer.status = common::FORBIDDEN;
+  EXPECT_EQ(submit("new", world.user), StatusCode::kAborted);
+  EXPECT_EQ(submit("valid", world.user, "other"), StatusCode::kAborted);
+  EXPECT_EQ(submit("valid", world.network.peer(0, 1)), StatusCode::kAborted) << "a peer is no writer";
+  EXPECT_EQ(orderer.envelopes.size(), 3U);
+}
+
 TEST(GatewayAlone, TransactionsThatAnotherPeerSubmits) {
   EndorseWorld world;
   GivenOrderer& orderer = world.AddOrderer();

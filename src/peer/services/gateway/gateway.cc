@@ -19,6 +19,7 @@
 #include "services/gateway/peer_trust.h"
 #include "services/gateway/refusal_pace.h"
 #include "services/gateway/relayed_call.h"
+#include "services/gateway/submit_call.h"
 
 namespace grapevine::services {
 
@@ -59,7 +60,7 @@ class Gateway::Impl {
       if (!Enter(call, context_.submissions)) return;
       call.Admit(MakeAdmitted(call.request().size(), PathOf(call.client(), {}, call.stream().peer()),
                               AdmittedCall::Kind::kSubmit),
-                 [this, &call] { Relay(call, kRelayedSubmit); });
+                 [this, &call] { call.Run(std::make_unique<SubmitCall>(context_, call)); });
     });
     Serve("/gateway.Gateway/CommitStatus", [this](GatewayCall& call) {
       if (Enter(call, context_.waiting)) call.Run(std::make_unique<CommitStatus>(context_, call));

@@ -9,9 +9,11 @@
 #include "delivery/client_name.h"
 #include "endorsement/access.h"
 #include "endorsement/proposal_form.h"
+#include "ledger/ledger.h"
 #include "msp/consenters.h"
 #include "orderer/ab.pb.h"
 #include "services/nested_fields.h"
+#include "services/relay/repeated_id.h"
 #include "services/relay/submission.h"
 #include "wire/field_reader.h"
 #include "wire/in_place.h"
@@ -100,11 +102,30 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
         [this, name](const Result<base::WallTime>& allowed) {
           check_.Reset();
           if (!allowed) return Answer(common::FORBIDDEN, allowed.error().message);
-          Submit(name);
+          LookUpId(name);
+        });
+  }
+
+  void LookUpId(const std::string& name) {
+    const auto channel = service_.channels_.find(name);
+    const ledger::Ledger* const ledger =
+        channel != service_.channels_.end() ? channel->second->stored_blocks() : nullptr;
+    std::string id = RepeatableIdOf(envelope_, name);
+    if (ledger == nullptr || id.empty()) return Submit(name);
+    lookup_limit_ = service_.environment_.executor.After(kMaxIdLookup, [this, name] { Submit(name); });
+    check_ = service_.environment_.workers.Run(
+        base::WorkKind::kDisk,
+        [blocks = ledger->reader(), height = ledger->height(), id = std::move(id)] {
+          return blocks.FindTransaction(id, height).has_value();
+        },
+        [this, name](bool is_stored) {
+          lookup_limit_.Reset();
+          is_stored ? Answer(common::SUCCESS, {}) : Submit(name);
         });
   }
 
   void Submit(const std::string& name) {
+    check_.Reset();
     const auto channel = service_.channels_.find(name);
     if (channel == service_.channels_.end())
       return Answer(common::SERVICE_UNAVAILABLE, "this peer is leaving the channel");
@@ -152,6 +173,7 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
   std::unique_ptr<base::Stream> stream_;
   base::Bytes envelope_;  // waits for its answer; empty: none does
   base::Handle check_;
+  base::Handle lookup_limit_;
   std::optional<Submission> submission_;
   bool half_closed_ = false;
   bool finished_ = false;

@@ -29,9 +29,10 @@ struct OrdererBroadcastConfig {
 };
 
 // Serves the method from construction to destruction: an envelope whose signer satisfies /Channel/Writers goes to the
-// real orderers as it is, and their answer goes back. FORBIDDEN for others; SERVICE_UNAVAILABLE for whatever another
-// orderer may do better: an unknown channel, or orderers that this node does not reach. As from an orderer, any other
-// answer than SUCCESS ends the stream. One executor.
+// real orderers as it is, and their answer goes back. A transaction whose id is in the ledger gets SUCCESS and is not
+// sent. FORBIDDEN for others; SERVICE_UNAVAILABLE for whatever another orderer may do better: an unknown channel, or
+// orderers that this node does not reach. As from an orderer, any other answer than SUCCESS ends the stream. One
+// executor.
 class OrdererBroadcast {
  public:
   // `server` and `dialer` are borrowed and must outlive it.
