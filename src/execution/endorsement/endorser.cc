@@ -65,10 +65,10 @@ void Endorser::Leave(const std::string& channel) {
 }
 
 base::Handle Endorser::Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
-  return Start(std::move(signed_proposal), /*is_evaluation=*/false, {}, std::move(done));
+  return Start(std::move(signed_proposal), Purpose::kEndorsement, {}, std::move(done));
 }
 
-base::Handle Endorser::Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
+base::Handle Endorser::Start(base::Bytes signed_proposal, Purpose purpose, std::weak_ptr<AdmittedCall> call,
                              std::move_only_function<void(base::UnaryResult)> done,
                              std::function<bool()> is_cancelled) {
   const std::uint64_t id = next_id_++;
@@ -77,7 +77,7 @@ base::Handle Endorser::Start(base::Bytes signed_proposal, bool is_evaluation, st
                                              const auto over = runs_.extract(id);
                                              done(std::move(result));
                                            });
-  run->Start(is_evaluation, std::move(call), std::move(is_cancelled));
+  run->Start(purpose, std::move(call), std::move(is_cancelled));
   runs_.emplace_hint(runs_.end(), id, std::move(run));
   return base::Handle(lifetime_.Guard([this, id] {
     const auto left = runs_.find(id);

@@ -17,6 +17,7 @@
 #include "endorsement/collections.h"
 #include "endorsement/package_indexes.h"
 #include "endorsement/private_set_sink.h"
+#include "endorsement/purpose.h"
 #include "endorsement/system_chaincode.h"
 #include "follower/judged_channel.h"
 #include "msp/message_crypto.h"
@@ -113,10 +114,9 @@ class Endorser {
   // /protos.Endorser/ProcessProposal. Destroying the handle suppresses it.
   base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
-  // Works like Process, in the turns that the peer's admission control gives to `call`, which may be empty. The answer
-  // to an evaluation may lack the endorsement, and its payload must not be used. A caller that is not told when its
-  // client leaves passes `is_cancelled`, which is used while the handle lives.
-  base::Handle Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
+  // Works like Process, in the turns that the peer's admission control gives to `call`, which may be empty. A caller
+  // that is not told when its client leaves passes `is_cancelled`, which is used while the handle lives.
+  base::Handle Start(base::Bytes signed_proposal, Purpose purpose, std::weak_ptr<AdmittedCall> call,
                      std::move_only_function<void(base::UnaryResult)> done, std::function<bool()> is_cancelled = {});
 
   // Returns the indexes of the package that runs a chaincode, for queries that no chaincode makes. The result is null

@@ -1,5 +1,7 @@
 #include "endorsement/proposal_log.h"
 
+#include <algorithm>
+
 #include "endorsement/proposal.h"
 #include "endorsement/system_chaincode.h"
 #include "msp/certificate.h"
@@ -37,6 +39,15 @@ std::string ShortenForLog(std::string_view text, std::size_t max_bytes) {
   return fmt::format("{}... ({} bytes)", text.substr(0, max_bytes), text.size());
 }
 
+std::string ErrorForLog(const base::Logger& log, std::string_view error) {
+  // Endorsers and gateways, also Fabric's, put one of these texts before the chaincode's.
+  const std::size_t begin = std::min(error.find("transaction returned with failure"), error.find("chaincode response"));
+  const std::size_t separator = error.find_first_of(":,", begin);
+  if (separator == std::string_view::npos || log.Enabled(base::LogLevel::kDebug)) return ShortenForLog(error);
+  const std::size_t end = std::min(separator + 2, error.size());
+  return fmt::format("{}a message of {} bytes", ShortenForLog(error.substr(0, end)), error.size() - end);
+}
+
 std::string DescribeProposal(base::ByteView signed_proposal) {
   const ProposalTarget target = TargetOf(signed_proposal);
   return fmt::format("proposal [{}] for chaincode '{}' in channel '{}' by {}",
@@ -56,8 +67,8 @@ void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::st
 }
 
 void LogFailure(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason) {
-  WithProposal(log.Renamed(kEndorserLogger), signed_proposal)
-      .Warn("failed to endorse {}: {}", LoggedProposal{signed_proposal}, ShortenForLog(reason));
+  const base::Logger endorser = WithProposal(log.Renamed(kEndorserLogger), signed_proposal);
+  endorser.Warn("failed to endorse {}: {}", LoggedProposal{signed_proposal}, ErrorForLog(endorser, reason));
 }
 
 void LogChaincodeError(const base::Logger& log, base::ByteView signed_proposal, int status, std::string_view message) {

@@ -34,6 +34,10 @@ void LogFailure(const base::Logger& log, base::ByteView signed_proposal, std::st
 // The chaincode has answered with an error status, which is part of its normal work.
 void LogChaincodeError(const base::Logger& log, base::ByteView signed_proposal, int status, std::string_view message);
 
+// Shortens an error for a line of `log`. Chaincodes often quote private data in their errors, so the part that a
+// chaincode wrote is left out unless that logger writes debug lines.
+std::string ErrorForLog(const base::Logger& log, std::string_view error);
+
 // Cuts a text that a remote party wrote to a length that suits a log line.
 std::string ShortenForLog(std::string_view text, std::size_t max_bytes = 1000);
 

@@ -85,7 +85,7 @@ void ProposalRun::ReportDeparture() {
 
 // ---- Checks
 
-void ProposalRun::Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call, std::function<bool()> is_cancelled) {
+void ProposalRun::Start(Purpose purpose, std::weak_ptr<AdmittedCall> call, std::function<bool()> is_cancelled) {
   call_ = std::move(call);
   is_cancelled_ = std::move(is_cancelled);
   const ProposalTarget target = TargetOf(signed_proposal_);
@@ -94,7 +94,8 @@ void ProposalRun::Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call, st
     record_ = std::make_shared<Execution>();
     report_ = context_.config.observer->Begin(signed_proposal_);
   }
-  is_evaluation_ = is_evaluation && record_ == nullptr;
+  purpose_ = purpose;
+  is_evaluation_ = purpose == Purpose::kEvaluation && record_ == nullptr;
   const auto admitted = call_.lock();
   if (admitted == nullptr || admitted->TakeFirstTurn()) return Check(target);
   pending_ = admitted->AwaitTurn([this] { Check(TargetOf(signed_proposal_)); });
@@ -456,7 +457,7 @@ void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
 // ---- The answer
 
 void ProposalRun::Respond(protos::Response response) {
-  // Writes still need their checks, and private ones are distributed as on Fabric's peers.
+  // Writes still need their checks.
   const bool only_reads = scope_ == nullptr || (scope_->jobs.is_idle() && !scope_->simulation->has_writes());
   if (is_evaluation_ && only_reads && config_ != nullptr && response.status() < kFirstFailure) {
     if (!CheckPlugin()) return;
@@ -544,6 +545,10 @@ void ProposalRun::Finished(Endorsement endorsement) {
 
 void ProposalRun::Distribute(Endorsement endorsement) {
   if (endorsement.private_sets.empty()) return Endorse(std::move(endorsement));
+  if (purpose_ != Purpose::kEndorsement) {
+    endorsement.signature = base::Bytes();  // No client may submit a transaction whose private data no peer has.
+    return Endorse(std::move(endorsement));
+  }
   for (DistributedSet& set : endorsement.private_sets) {
     set.client = proposal_->request.identity.ToString();
     set.client_organization = proposal_->creator->msp_id();

@@ -31,8 +31,8 @@ class ProposalRun {
         answer_(std::move(answer)) {}
   ~ProposalRun();
 
-  // Call it once. An evaluation records no reads and signs nothing, unless the endorser has an observer.
-  void Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call, std::function<bool()> is_cancelled);
+  // Call it once. A local evaluation records no reads and signs nothing, unless the endorser has an observer.
+  void Start(Purpose purpose, std::weak_ptr<AdmittedCall> call, std::function<bool()> is_cancelled);
   // Says that the caller has left. If a chaincode has the proposal, it returns true, and `ended` replaces `answer`.
   bool Detach(std::move_only_function<void(base::UnaryResult)> ended);
   // Whether it needs the channel.
@@ -118,7 +118,8 @@ class ProposalRun {
   std::shared_ptr<AdmittedCall> kept_call_;  // It holds the client's share after Detach.
   std::function<bool()> is_cancelled_;
   bool is_detached_ = false;
-  bool is_evaluation_ = false;
+  Purpose purpose_ = Purpose::kEndorsement;
+  bool is_evaluation_ = false;  // Only the response is needed.
   bool is_successful_ = false;
   bool has_awaited_change_ = false;  // The chaincode runs for the second time.
   // These are follower::JudgedChannel::collections_height before the state was opened.

@@ -136,8 +136,12 @@ Result<SimulationResults> Simulation::Finish() const {
   // Validators that meet such a policy stop for good.
   for (const auto& [key, policy] : new_policies_) {
     if (auto decoded = wire::Decode<::common::SignaturePolicyEnvelope>(policy); !decoded) {
-      return Fail(ErrorCode::kInvalid, "the endorsement policy that {} sets for the key '{}' does not decode: {}",
-                  std::get<0>(key), std::get<2>(key), decoded.error().message);
+      const auto& [chaincode, collection, name] = key;
+      // The error is logged, so it must not name a private key.
+      const std::string subject =
+          collection.empty() ? fmt::format("the key '{}'", name) : fmt::format("a key of collection '{}'", collection);
+      return Fail(ErrorCode::kInvalid, "the endorsement policy that {} sets for {} does not decode: {}", chaincode,
+                  subject, decoded.error().message);
     }
   }
   ReadWriteSetBuilder::Sets sets = sets_.Build();

@@ -55,8 +55,8 @@ class CallLine {
     if (std::exchange(is_written_, true)) return;
     const std::string code = SpellCodeAsGo(status.code);
     if (!status.ok()) {
-      log_ = log_.With("error",
-                       fmt::format("rpc error: code = {} desc = {}", code, endorsement::ShortenForLog(status.message)));
+      log_ = log_.With(
+          "error", fmt::format("rpc error: code = {} desc = {}", code, endorsement::ErrorForLog(log_, status.message)));
     }
     log_.With("grpc.code", code)
         .With("grpc.call_duration", base::Duration(executor_.Now() - since_))

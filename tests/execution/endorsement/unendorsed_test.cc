@@ -99,7 +99,14 @@ TEST(Unendorsed, TheTextOfAChaincodesErrorIsLoggedOnlyAtDebug) {
   };
   EXPECT_THAT(line_for("basic"), ::testing::EndsWith("with status 500: a message of 10 bytes"));
   EXPECT_THAT(line_for("qscc"), ::testing::EndsWith(": PRICE-4711"));
+  const base::Logger log(&sink, "peer");
+  LogFailure(log, {}, "error in simulation: transaction returned with failure: PRICE-4711");
+  EXPECT_THAT(sink.last, ::testing::EndsWith("returned with failure: a message of 10 bytes"));
+  const std::string remote = "evaluate: chaincode response 500, PRICE: 4711";
+  EXPECT_EQ(ErrorForLog(log, remote), "evaluate: chaincode response 500, a message of 11 bytes");
+  EXPECT_EQ(ErrorForLog(log, "no route: 7051"), "no route: 7051");
   sink.lowest = base::LogLevel::kDebug;
+  EXPECT_EQ(ErrorForLog(log, remote), remote);
   EXPECT_THAT(line_for("basic"), ::testing::EndsWith(": PRICE-4711"));
 }
 

@@ -484,7 +484,8 @@ TEST(GatewayEndorse, TheLogNamesEndorsersThatFailAndWhyThereAreNone) {
   other.answers.status = 500;
   other.answers.message = "the asset is gone";
   EXPECT_THAT(world.Endorse(), IsEmpty());
-  EXPECT_THAT(world.log.With("of Org2MSP has not endorsed"), ElementsAre(HasSubstr("the asset is gone")));
+  EXPECT_THAT(world.log.With("of Org2MSP has not endorsed"),
+              ElementsAre(HasSubstr("response 500, a message of 17 bytes")));
 }
 
 TEST(GatewayEndorse, APolicyThatNobodyCanSatisfyIsExplained) {

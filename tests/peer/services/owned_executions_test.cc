@@ -75,8 +75,9 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
   }
   base::Handle Distribute(const std::string&, const std::string&, std::uint64_t,
                           std::vector<endorsement::DistributedSet>,
-                          std::move_only_function<void(base::Result<void>)>) override {
-    return {};
+                          std::move_only_function<void(base::Result<void>)> done) override {
+    ++distributions;
+    return peer.executor().After({}, [done = std::move(done)]() mutable { done({}); });
   }
 
   void Run(base::Duration time = 100ms) { world.scheduler().RunFor(time); }
@@ -87,8 +88,8 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
     auto call = std::make_unique<OpenCall>();
     call->pending = connection->Unary(
         (is_direct ? "/protos.Endorser/" : "/gateway.Gateway/") + method,
-        base::Bytes(is_direct ? request.proposed_transaction().SerializeAsString() : request.SerializeAsString()), {},
-        [&kept = call->result](base::UnaryResult result) { kept = std::move(result); });
+        base::Bytes(is_direct ? request.proposed_transaction().SerializeAsString() : request.SerializeAsString()),
+        {.metadata = headers}, [&kept = call->result](base::UnaryResult result) { kept = std::move(result); });
     Run();
     return call;
   }
@@ -114,6 +115,8 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
   std::int64_t memory() { return peer.metrics().GetGauge("grapevine_admission_memory_bytes", "").value(); }
 
   base::Duration launch_time{};
+  base::Metadata headers;
+  int distributions = 0;
   chaincode::testing::GivenChaincode process{peer.executor()};
   simulation::SimulatedDisk disk;
   chaincode::Chaincodes chaincodes{peer.environment(), *this};
@@ -132,6 +135,29 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
                                  {.time_window = {}, .implicit_collections = {}}};
   ProposalService service{peer.environment(), peer.server(), identity, {.admission = &admission}, &endorser};
 };
+
+TEST(OwnedExecutions, AnEvaluationNeitherStoresNorSignsPrivateWrites) {
+  ScriptedWorld world;
+  const auto write = [&](const std::string& method) {
+    const auto call = world.Begin(method);
+    world.Say(chaincode::Message::PUT_STATE,
+              wire::FieldWriter().Bytes(1, "key").Bytes(2, "secret").Bytes(3, "_implicit_org_Org1MSP").Take());
+    world.Say(chaincode::Message::COMPLETED, wire::FieldWriter().Integer(1, 200).Bytes(3, "written").Take());
+    EXPECT_THAT(call->result.response.ToString(), ::testing::HasSubstr("written")) << call->result.status.message;
+    return call->result.response.ToString();
+  };
+  const auto is_signed = [&] {
+    protos::ProposalResponse answer;
+    EXPECT_TRUE(answer.ParseFromString(write("ProcessProposal")) && !answer.payload().empty());
+    return !answer.endorsement().signature().empty();
+  };
+  EXPECT_TRUE(is_signed());
+  EXPECT_EQ(world.distributions, 1);
+  write("Evaluate");
+  world.headers = {{endorsement::kEvaluationHeader, "1"}};
+  EXPECT_FALSE(is_signed());
+  EXPECT_EQ(world.distributions, 1);
+}
 
 TEST(OwnedExecutions, AnExecutionOutlivesItsCallAndARepeatIsThenExecutedAnew) {
   ScriptedWorld world;

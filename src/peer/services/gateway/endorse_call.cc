@@ -374,7 +374,7 @@ void EndorseCall::Record(std::size_t endorser, bool is_same) {
     // The own endorser has logged its failure, and Check a mismatch.
     if (!peer.is_self && !answer.endorsement && answer.refusal != QueryRefusal::kUnvouched) {
       Log().Warn("{} of {} has not endorsed {}: {}", peer.endpoint, peer.organization,
-                 LoggedProposal{request_.signed_proposal}, endorsement::ShortenForLog(failure.message));
+                 LoggedProposal{request_.signed_proposal}, endorsement::ErrorForLog(Log(), failure.message));
     }
     // The policy may still need a peer whose answer was discarded.
     const bool is_new = answer.refusal == QueryRefusal::kUnvouched || failed_.insert(AddressOf(peer)).second;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "endorsement/admission.h"
+#include "endorsement/purpose.h"
 
 namespace grapevine::services {
 
@@ -20,11 +21,12 @@ EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& chan
   }
   base::Executor& executor = context.environment.executor;
   const base::Duration limit = context.config.endorsement_timeout;
+  PeerConnections::Request request{
+      .method = "/protos.Endorser/ProcessProposal", .message = signed_proposal, .deadline = executor.Now() + limit};
+  if (need == Need::kResponse) request.headers.emplace_back(endorsement::kEvaluationHeader, "1");
   other_.emplace(
-      context, channel, endorser,
-      PeerConnections::Request{
-          .method = "/protos.Endorser/ProcessProposal", .message = signed_proposal, .deadline = executor.Now() + limit},
-      [this](const PeerConnections::Answer& answer) { End(answer); }, lag);
+      context, channel, endorser, std::move(request), [this](const PeerConnections::Answer& answer) { End(answer); },
+      lag);
   timeout_ = executor.After(limit, [this, limit] {
     End(base::Fail(base::ErrorCode::kTimeout, "it has not answered within {} ms",
                    std::chrono::duration_cast<std::chrono::milliseconds>(limit).count()));

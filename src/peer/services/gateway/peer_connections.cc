@@ -29,6 +29,7 @@ class PeerConnections::Peer {
   base::Handle Call(Request request, std::move_only_function<void(Answer)> done) {
     CheckAgain();
     base::CallOptions options;
+    options.metadata = std::move(request.headers);
     if (request.deadline) options.timeout = std::max(*request.deadline - executor().Now(), base::Duration(1));
     return channel_.Ask(request.method, std::move(request.message), std::move(options),
                         [this, done = std::move(done)](Answer answer) mutable {

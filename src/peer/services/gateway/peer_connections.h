@@ -49,6 +49,7 @@ class PeerConnections {
     std::string method;
     base::Bytes message;
     std::optional<base::SteadyTime> deadline{};
+    base::Metadata headers{};
   };
   // What the peer has answered; an error if it could not be reached or went away.
   using Answer = base::Result<base::UnaryResult>;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "delivery/client_name.h"
@@ -13,7 +14,14 @@
 
 namespace grapevine::services {
 
+using endorsement::Purpose;
+
 namespace {
+
+Purpose PurposeOf(const base::UnaryCall& call) {
+  const auto marks_evaluation = [](const auto& header) { return header.first == endorsement::kEvaluationHeader; };
+  return std::ranges::any_of(call.metadata(), marks_evaluation) ? Purpose::kRemoteEvaluation : Purpose::kEndorsement;
+}
 
 base::UnaryResult RefusalWith(base::StatusCode code, std::string message) {
   return {.status = {.code = code, .message = std::move(message), .details = {}}, .response = {}};
@@ -87,17 +95,18 @@ void ProposalService::Begin(std::uint64_t id) {
     if (over.mapped().admitted != nullptr) over.mapped().admitted->Answered(0);
     over.mapped().call->Respond(std::move(result));
   };
-  running.answer = Start(running.call->request(), /*is_evaluation=*/false, running.admitted, respond,
+  running.answer = Start(running.call->request(), PurposeOf(*running.call), running.admitted, respond,
                          [&running] { return running.call->is_cancelled(); });
 }
 
 base::Handle ProposalService::Ask(base::Bytes signed_proposal, bool is_evaluation,
                                   const std::weak_ptr<endorsement::AdmittedCall>& call,
                                   std::move_only_function<void(base::UnaryResult)> done) {
-  return Start(std::move(signed_proposal), is_evaluation, call, std::move(done), nullptr);
+  const Purpose purpose = is_evaluation ? Purpose::kEvaluation : Purpose::kEndorsement;
+  return Start(std::move(signed_proposal), purpose, call, std::move(done), nullptr);
 }
 
-base::Handle ProposalService::Start(base::Bytes signed_proposal, bool is_evaluation,
+base::Handle ProposalService::Start(base::Bytes signed_proposal, Purpose purpose,
                                     const std::weak_ptr<endorsement::AdmittedCall>& call,
                                     std::move_only_function<void(base::UnaryResult)> done,
                                     std::function<bool()> is_cancelled) {
@@ -108,7 +117,7 @@ base::Handle ProposalService::Start(base::Bytes signed_proposal, bool is_evaluat
   } else if (auto why = system_.DescribeUnready(std::string(endorsement::ChannelOf(signed_proposal)))) {
     refusal = RefusalWith(base::StatusCode::kUnavailable, std::move(*why));
   } else {
-    return endorser_.Start(std::move(signed_proposal), is_evaluation, call, std::move(done), std::move(is_cancelled));
+    return endorser_.Start(std::move(signed_proposal), purpose, call, std::move(done), std::move(is_cancelled));
   }
   endorsement::LogRefusal(log_, signed_proposal, refusal.status.message);
   return executor_.After(

@@ -78,7 +78,7 @@ class ProposalService final : public LocalQueries {
 
   void Serve(std::unique_ptr<base::UnaryCall> call);
   void Begin(std::uint64_t id);
-  base::Handle Start(base::Bytes signed_proposal, bool is_evaluation,
+  base::Handle Start(base::Bytes signed_proposal, endorsement::Purpose purpose,
                      const std::weak_ptr<endorsement::AdmittedCall>& call,
                      std::move_only_function<void(base::UnaryResult)> done, std::function<bool()> is_cancelled);
 
