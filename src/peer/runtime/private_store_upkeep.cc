@@ -28,22 +28,42 @@ bool HasSetAsideFiles(const OnDemandIndex& store) {
 }
 
 // Returns whether the channel has compared the store with its blocks since this damage, and has all its sets.
-bool LacksNoPrivateData(base::KeyValueIndex& index, const std::string& channel, const std::string& mark) {
-  privatedata::CommittedStore store(index, channel);
-  if (!store.Load() || !store.progress() || store.progress()->damage != mark || store.progress()->lost_to > 0)
-    return false;
+bool LacksNoPrivateData(const privatedata::CommittedStore& store, const std::string& mark) {
+  if (!store.progress() || store.progress()->damage != mark || store.progress()->lost_to > 0) return false;
   return std::ranges::all_of(store.uses(), [](const auto& use) { return use.second.missing == 0; });
 }
 
-// Returns whether the files are gone, which the operator may also have seen to.
-bool RemoveReplacedFiles(DataFolder& data, const std::vector<std::string>& relayed, const std::string& mark) {
-  OnDemandIndex& store = data.private_data();
-  if (!HasSetAsideFiles(store)) return true;
+// Removals from before the damage count too, because nothing tells whether they had left the old files.
+bool HasPurgedOrExpired(const base::KeyValueIndex& index, const std::string& channel,
+                        const privatedata::CommittedStore& store) {
+  bool has_removed = std::ranges::any_of(store.uses(), [&](const auto& use) {
+    return use.second.purged + use.second.expired > 0 || store.ReadUnrecordedEnd(use.first, 0).value_or(0) > 0;
+  });
+  // Only this record shows the expiry of a part of a set.
+  const auto scanned = index.Scan(channel + '\0' + privatedata::kRemovedKind, [&](base::ByteView, base::ByteView) {
+    has_removed = true;
+    return false;
+  });
+  return scanned && has_removed;
+}
+
+// Returns whether the files are gone, which the operator may also have seen to. The store `is_sound` if no search for
+// damage is under way.
+bool RemoveReplacedFiles(DataFolder& data, const std::vector<std::string>& relayed, const std::string& mark,
+                         bool is_sound) {
+  OnDemandIndex& index = data.private_data();
+  if (!HasSetAsideFiles(index)) return true;
   const auto channels = data.Channels();
-  const auto is_complete = [&](const std::string& channel) {
-    return std::ranges::count(relayed, channel) > 0 || LacksNoPrivateData(store, channel, mark);
-  };
-  return store.IsOpen() && channels && std::ranges::all_of(*channels, is_complete) && store.RemoveSetAside(mark);
+  if (!index.IsOpen() || !channels) return false;
+  bool is_replaced = is_sound;
+  for (const std::string& channel : *channels) {
+    privatedata::CommittedStore store(index, channel);
+    const bool is_loaded = store.Load().has_value();
+    if (is_loaded && HasPurgedOrExpired(index, channel, store)) return index.RemoveSetAside(mark).has_value();
+    if (std::ranges::count(relayed, channel) == 0 && !(is_loaded && LacksNoPrivateData(store, mark)))
+      is_replaced = false;
+  }
+  return is_replaced && index.RemoveSetAside(mark);
 }
 
 }  // namespace
@@ -113,11 +133,10 @@ void PrivateStoreUpkeep::Retry(const base::Error& error) {
 void PrivateStoreUpkeep::ReleaseSetAside() {
   if (!has_set_aside_) return release_.Reset();
   release_ = environment_.executor.After(kUpkeepPause, [this] {
-    if (is_checking_) return ReleaseSetAside();
     release_ = environment_.workers.Run(
         base::WorkKind::kDisk,
-        [data = &parts_.data, relayed = parts_.relayed_channels(), mark = mark_] {
-          return RemoveReplacedFiles(*data, relayed, mark);
+        [data = &parts_.data, relayed = parts_.relayed_channels(), mark = mark_, is_sound = !is_checking_] {
+          return RemoveReplacedFiles(*data, relayed, mark, is_sound);
         },
         [this](bool is_removed) {
           has_set_aside_ = !is_removed;
@@ -134,9 +153,8 @@ std::vector<std::string> PrivateStoreUpkeep::troubles() const {
   if (failures_ > 0) troubles.push_back(failure_);
   if (has_set_aside_) {
     troubles.push_back(fmt::format(
-        "'{}' has damaged files, which may hold purged or expired values; the peer removes them once no channel lacks "
-        "private data (see `grapevine privatedata status`); all intact records were copied, so you may remove that "
-        "folder sooner",
+        "'{}' has damaged files; the peer removes them once no channel lacks private data (see `grapevine privatedata "
+        "status`), or at a purge or expiry; all intact records were copied, so you may remove that folder sooner",
         store.set_aside_folder()));
   }
   return troubles;

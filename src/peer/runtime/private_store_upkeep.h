@@ -1,7 +1,8 @@
 // Looks after the private store that all channels share (docs/operate/private-data.md).
 //
 // It reads the whole store at the start, after an error and with each scrub, and repeats that until it succeeds; damage
-// is recovered on the way. It removes the files that a recovery has set aside once no channel lacks anything.
+// is recovered on the way. It removes the files that a recovery has set aside once no channel lacks anything,
+// or a channel has purged or expired values.
 #pragma once
 
 #include <cstdint>

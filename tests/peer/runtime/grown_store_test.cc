@@ -132,7 +132,7 @@ TEST_F(GrownStoreTest, RandomFaultsOfStateAndIndex) {
   Sweep({folder_ / "ledgersData/stateLeveldb/mychannel", folder_ / "ledgersData/chains/index"}, 2);
 }
 
-TEST_F(GrownStoreTest, ReadErrorsAndDamagedFilesAreNamedWhileTheyLast) {
+TEST_F(GrownStoreTest, ReadErrorsAreNamedAndDamagedFilesGoBecauseOfPurges) {
   Restore();
   {
     const test::ReadErrors errors(store_);
@@ -152,11 +152,9 @@ TEST_F(GrownStoreTest, ReadErrorsAndDamagedFilesAreNamedWhileTheyLast) {
     Start();
     Pass(kRecovery);
     EXPECT_EQ(FindLostSets().size(), 1U);
-    EXPECT_THAT(Troubles(), HasSubstr(store_ / "damaged"));
+    EXPECT_FALSE(fs::exists(store_ / "damaged"));
+    EXPECT_THAT(Troubles(), ::testing::Not(HasSubstr(store_ / "damaged")));
   }
-  EXPECT_GT(fs::remove_all(store_ / "damaged"), 1U);
-  Pass(kRecovery);
-  EXPECT_THAT(Troubles(), ::testing::Not(HasSubstr(store_ / "damaged")));
 }
 
 }  // namespace
