@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "ledger/block.h"
 #include "ledger/block_store.h"
 #include "ledger/chain_start.h"
@@ -92,6 +93,9 @@ class ChainVerifier {
       if (verified) {
         ++report_.verified_signatures;
       } else {
+        if (report_.problems.empty()) {
+          report_.has_refused_update = verified.error().cause == base::ErrorCause::kRefusedUpdate;
+        }
         Problem(fmt::format("block {} is not genuine: {}", number, verified.error().message));
       }
     }

@@ -52,6 +52,8 @@ struct ChainReport {
   std::uint64_t incomplete_bytes = 0;
   bool unvalidated = false;  // stored by a node that does not validate transactions
   std::vector<ChainProblem> problems;
+  // The first problem is no damage: the orderers have signed a configuration whose update is invalid.
+  bool has_refused_update = false;
 };
 
 // Checks framing, numbers, previous hashes, data hashes, the configuration block that each block names, and the

@@ -112,7 +112,7 @@ TEST_F(RefusedUpdateTest, AStoredOneStopsItsChannelAndNothingIsDeleted) {
   }
   const ledger::ChainReport report = Verify();
   EXPECT_EQ(report.height, 6U);
-  ASSERT_FALSE(report.problems.empty());
+  ASSERT_TRUE(report.has_refused_update);
   EXPECT_THAT(report.problems[0].message, HasSubstr("block 3 is not genuine: invalid configuration update"));
 }
 

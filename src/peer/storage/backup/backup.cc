@@ -262,6 +262,11 @@ Result<BackupReport> VerifyBackup(base::FileSystem& files, const std::string& fo
     const std::string blocks = backup->Path(LedgerPathOf(name));
     const auto chain = follower::VerifyStoredChain(files, blocks, SnapshotFolderOf(blocks));
     if (!chain) return std::unexpected(chain.error());
+    if (chain->has_refused_update) {
+      return Fail(ErrorCode::kDenied,
+                  "channel {}: {}; the peer has stored this block, so keep the backup (docs/operate/recovery.md)", name,
+                  chain->problems.front().message);
+    }
     for (const ledger::ChainProblem& problem : chain->problems)
       problems.push_back(problem.file + ": " + problem.message);
     NoteUncheckedSignatures(name, *chain, report);
