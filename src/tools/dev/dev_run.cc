@@ -38,7 +38,7 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
              plan.channels.size() > 1
                  ? "The network is ready"
                  : fmt::format("Channel {} is ready at height {}", first.name, network.nodes().height(first.name)));
-  // On loopback the owner needs no token, which other users could read in the browser's command line.
+  // The owner needs no token on loopback, and other users could read one in the browser's command line.
   const std::string query = plan.is_exposed() ? ReadPlainFile(layout.page_query(), "the token").value_or("") : "";
   row("web UI", plan.Page(plan.PeerFor("", first)) + query + "\n");
   for (const DevNode& peer : plan.peers) node_row(peer.msp_id, peer.port, peer.name);
