@@ -107,6 +107,11 @@ Result<ledger::BlockRun> JudgedBlocks::ReadRun(std::uint64_t first, std::uint64_
   return run;
 }
 
+Result<ledger::BlockHashes> JudgedBlocks::ReadHashes(std::uint64_t number) const {
+  if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
+  return blocks_.ReadHashes(number);
+}
+
 Result<Bytes> JudgedBlocks::ReadByHash(base::ByteView header_hash) const {
   const auto block = blocks_.ReadByHash(header_hash);
   return block ? Fill(*block) : block;

@@ -71,6 +71,7 @@ class JudgedBlocks : public JudgedState {
   base::Result<std::shared_ptr<const JudgedState>> Freeze() const override;
   base::Result<base::Bytes> Read(std::uint64_t number) const override;
   base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const override;
+  base::Result<ledger::BlockHashes> ReadHashes(std::uint64_t number) const override;
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const override;
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const override;
   base::Result<base::Bytes> ReadEnvelope(const ledger::TransactionLocation& location) const override {

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "follower/snapshot_info.h"
+#include "ledger/block.h"
 #include "ledger/block_index.h"
 #include "ledger/block_run.h"
 #include "state/state_reader.h"
@@ -68,6 +69,10 @@ class JudgedState : public state::StateReader {
   // Reads a run of validated blocks as BlockReader::ReadRun does, with their codes and commit hashes. Unless a derived
   // class has a faster way, it calls Read for each.
   virtual base::Result<ledger::BlockRun> ReadRun(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
+  // Reads the hashes of a validated block, with the errors of Read. A derived class may do without the block.
+  virtual base::Result<ledger::BlockHashes> ReadHashes(std::uint64_t number) const {
+    return ledger::HashesOf(Read(number));
+  }
   // Finds the first transaction with this id, or fails with kNotFound if no validated block has it.
   virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const = 0;
   // Works like FindTransaction, but the result has this peer's validation code. The errors are those of

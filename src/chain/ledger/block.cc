@@ -125,6 +125,12 @@ void AppendRecord(std::string& out, const BlockView& block) {
   for (const ByteView item : block.metadata) AppendPrefixed(out, item);
 }
 
+base::Result<BlockHashes> HashesOf(const base::Result<base::Bytes>& block) {
+  const auto view = block ? ParseBlock(*block) : std::unexpected(block.error());
+  if (!view) return std::unexpected(view.error());
+  return BlockHashes{view->header.Hash().ToString(), std::string(view->header.previous_hash)};
+}
+
 DecodedBody DecodeBody(ByteView body) {
   DecodedBody decoded;
   ByteReader reader(body);

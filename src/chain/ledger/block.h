@@ -19,6 +19,14 @@ using msp::BlockView;
 using msp::IsConfigBlock;
 using msp::ParseBlock;
 
+// These are the header hashes of a block and of the one before it.
+struct BlockHashes {
+  std::string own;
+  std::string previous;
+};
+// Takes them from a serialised common.Block, or passes the error on.
+base::Result<BlockHashes> HashesOf(const base::Result<base::Bytes>& block);
+
 // Slot of the metadata.
 inline constexpr std::size_t kTransactionsFilterSlot = 2;
 

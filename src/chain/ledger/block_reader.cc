@@ -18,6 +18,7 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kMaxNoteBytes = 4096;
+constexpr std::size_t kRecordHeaderBytes = 128;  // These hold a record's length, its number and two hashes.
 constexpr base::ByteView kDamageText = "is damaged on this peer's disk";
 
 }  // namespace
@@ -99,6 +100,24 @@ Result<Bytes> BlockReader::ReadTransaction(std::uint64_t block, std::uint64_t in
     if (index < whole.transactions.size()) envelope = Bytes(std::string(whole.transactions[index]));
   });
   return read ? envelope : std::unexpected(read.error());
+}
+
+// The record's checksum covers the whole block, so the header is checked by finding its hash in the index.
+Result<BlockHashes> BlockReader::ReadHashes(std::uint64_t number) const {
+  const auto entry = FindEntry(number);
+  if (!entry) return std::unexpected(entry.error());
+  const RecordLocation at = entry->location;
+  const auto file = OpenSettledBlockFile(*files_, BlockFilePath(folder_, at.file));
+  const std::string beginning = file ? (*file)->ReadAt(at.offset, kRecordHeaderBytes).value_or("") : "";
+  ByteReader record(beginning);
+  if (const DecodedBody body = DecodeBody(record.Varint() ? record.rest() : ""); body.has_hashes) {
+    const auto& header = body.block.header;
+    std::string hash = header.Hash().ToString();
+    if (header.number == number && index_.FindBlock(hash).value_or(std::nullopt) == at) {
+      return BlockHashes{std::move(hash), std::string(header.previous_hash)};
+    }
+  }
+  return HashesOf(Read(number));  // Reading the whole block records any damage.
 }
 
 Result<std::string> BlockReader::ReadNote(const std::string& name) const {

@@ -58,6 +58,8 @@ class BlockReader {
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id, std::uint64_t height) const;
   // Reads one serialised common.Envelope without the rest of its block. The errors are those of Read.
   base::Result<base::Bytes> ReadTransaction(std::uint64_t block, std::uint64_t index) const;
+  // Reads the hashes of a block without its transactions. The errors are those of Read.
+  base::Result<BlockHashes> ReadHashes(std::uint64_t number) const;
   // Returns where the transaction is, or kNotFound if no block below `height` has it.
   base::Result<TransactionLocation> FindTransaction(base::ByteView id, std::uint64_t height) const;
   // Calls BlockIndex::ScanTransactionIds.

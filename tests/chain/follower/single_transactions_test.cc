@@ -72,6 +72,28 @@ TEST_F(SingleTransactions, AHistoryNeedsNoWholeBlock) {
   EXPECT_TRUE(blocks.ReadChanges("s", "a", versions));
 }
 
+TEST_F(SingleTransactions, TheHashesOfABlockNeedOnlyItsHeaderAndAreNeverWrong) {
+  const JudgedBlocks blocks = world_.follower->blocks();
+  const std::uint64_t last = blocks.height() - 1;
+  const auto header = ledger::ParseBlock(world_.golden->blocks().back()).value().header;
+  const std::string path = "chains/mychannel/blockfile_000000";
+  const std::string file = world_.disk.OpenForRead(path).value()->ReadAt(0, 1 << 30).value();
+  const auto replace_file = [&](const std::string& content) {
+    ASSERT_TRUE(ledger::WriteFileOnce(world_.disk, "chains/mychannel", "blockfile_000000", content));
+  };
+  std::string damaged = file;
+  damaged[file.size() - 100] ^= 1;
+  replace_file(damaged);
+  ASSERT_FALSE(blocks.Read(last));
+  EXPECT_EQ(blocks.ReadHashes(last).value().own, header.Hash().view());
+  EXPECT_EQ(blocks.ReadHashes(last).value().previous, header.previous_hash);
+  damaged = file;
+  damaged[file.rfind(header.previous_hash)] ^= 1;
+  replace_file(damaged);
+  EXPECT_EQ(blocks.ReadHashes(last).error().code, base::ErrorCode::kCorrupt);
+  EXPECT_EQ(blocks.ReadHashes(last + 1).error().code, base::ErrorCode::kNotFound);
+}
+
 TEST_F(SingleTransactions, TheBlockIsReadIfThePlaceOfATransactionIsWrong) {
   const JudgedBlocks blocks = world_.follower->blocks();
   const auto versions = blocks.VersionsOf("s", "a", 1).value();

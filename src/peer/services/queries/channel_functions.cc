@@ -73,10 +73,9 @@ Result<std::string> GetChainInfo(const ChannelQuestion& question) {
       last != nullptr && state.height() == state.first_block()) {
     info.Bytes(2, last->last_block_hash).Bytes(3, last->previous_block_hash);
   } else {
-    const auto newest = state.Read(state.height() - 1);
-    const auto block = newest ? ledger::ParseBlock(*newest) : std::unexpected(newest.error());
-    if (!block) return std::unexpected(block.error());
-    info.Bytes(2, block->header.Hash().view()).Bytes(3, block->header.previous_hash);
+    const auto newest = state.ReadHashes(state.height() - 1);
+    if (!newest) return std::unexpected(newest.error());
+    info.Bytes(2, newest->own).Bytes(3, newest->previous);
   }
   // common.BootstrappingSnapshotInfo: the last block that the snapshot stands for.
   if (state.first_block() > 0) info.Element(4, wire::FieldWriter().Integer(1, state.first_block() - 1).Take());
