@@ -1,6 +1,8 @@
 #include "endorsement/definition_check.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <set>
 
 #include "common/policies.pb.h"
@@ -155,16 +157,18 @@ Result<void> CheckCollectionsStay(const protos::CollectionConfigPackage& propose
   if (proposed.config().empty()) {
     return Fail(ErrorCode::kInvalid, "the proposed collection config does not contain previously defined collections");
   }
+  std::map<ByteView, std::uint64_t> lifetimes;
+  for (const protos::CollectionConfig& config : proposed.config()) {
+    lifetimes.try_emplace(config.static_collection_config().name(), config.static_collection_config().block_to_live());
+  }
   for (const protos::CollectionConfig& config : committed.config()) {
     const StaticCollectionConfig& old = config.static_collection_config();
-    const auto now = std::ranges::find_if(proposed.config(), [&](const protos::CollectionConfig& other) {
-      return other.static_collection_config().name() == old.name();
-    });
-    if (now == proposed.config().end()) {
+    const auto now = lifetimes.find(old.name());
+    if (now == lifetimes.end()) {
       return Fail(ErrorCode::kInvalid, "existing collection [{}] missing in the proposed collection configuration",
                   old.name());
     }
-    if (now->static_collection_config().block_to_live() != old.block_to_live()) {
+    if (now->second != old.block_to_live()) {
       return Fail(ErrorCode::kInvalid, "the BlockToLive in an existing collection [{}] modified. Existing value [{}]",
                   old.name(), old.block_to_live());
     }

@@ -47,9 +47,11 @@ Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint6
       if (!earlier) return std::unexpected(earlier.error());
       const auto later = chain.CollectionsFor(chaincode, block + 1);
       if (!later) return std::unexpected(later.error());
-      for (const std::string& name : CollectionNames(*earlier)) {
-        const auto before = FindCollection(*earlier, name);
-        const auto after = FindCollection(*later, name);
+      CollectionTable earlier_table(*earlier);
+      CollectionTable later_table(*later);
+      for (const std::string& name : earlier_table.Names()) {
+        const auto& before = earlier_table.Find(name);
+        const auto& after = later_table.Find(name);
         if (before && !before->IsMember(organization) && after && after->IsMember(organization)) return true;
       }
     }

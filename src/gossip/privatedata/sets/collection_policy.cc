@@ -58,6 +58,22 @@ Result<std::string> PolicyOf(const ::protos::StaticCollectionConfig& config) {
   return policy;
 }
 
+Result<CollectionTerms> TermsOfConfig(const ::protos::StaticCollectionConfig& config) {
+  auto policy = PolicyOf(config);
+  if (!policy) return std::unexpected(policy.error());
+  CollectionTerms terms{.member_policy = std::move(*policy),
+                        .organizations = {},
+                        .block_to_live = config.block_to_live(),
+                        .member_only_read = config.member_only_read(),
+                        .required_peers = static_cast<std::size_t>(std::max(config.required_peer_count(), 0)),
+                        .max_peers = static_cast<std::size_t>(std::max(config.maximum_peer_count(), 0))};
+  for (const auto& principal : config.member_orgs_policy().signature_policy().identities()) {
+    std::string organization = OrganizationOf(principal);
+    if (!organization.empty() && !terms.IsMember(organization)) terms.organizations.push_back(std::move(organization));
+  }
+  return terms;
+}
+
 }  // namespace
 
 Result<std::string> MemberPolicy(base::ByteView collection_configs, base::ByteView collection) {
@@ -86,19 +102,7 @@ bool CollectionTerms::IsMember(const std::string& organization) const {
 
 Result<CollectionTerms> ReadCollection(base::ByteView collection_configs, base::ByteView collection) {
   const auto config = FindConfig(collection_configs, collection);
-  auto policy = config ? PolicyOf(*config) : std::unexpected(config.error());
-  if (!policy) return std::unexpected(policy.error());
-  CollectionTerms terms{.member_policy = std::move(*policy),
-                        .organizations = {},
-                        .block_to_live = config->block_to_live(),
-                        .member_only_read = config->member_only_read(),
-                        .required_peers = static_cast<std::size_t>(std::max(config->required_peer_count(), 0)),
-                        .max_peers = static_cast<std::size_t>(std::max(config->maximum_peer_count(), 0))};
-  for (const auto& principal : config->member_orgs_policy().signature_policy().identities()) {
-    std::string organization = OrganizationOf(principal);
-    if (!organization.empty() && !terms.IsMember(organization)) terms.organizations.push_back(std::move(organization));
-  }
-  return terms;
+  return config ? TermsOfConfig(*config) : std::unexpected(config.error());
 }
 
 std::optional<CollectionTerms> FindCollection(base::ByteView collection_configs, base::ByteView collection) {
@@ -111,14 +115,33 @@ std::optional<CollectionTerms> FindCollection(base::ByteView collection_configs,
   return std::move(*terms);
 }
 
-std::vector<std::string> CollectionNames(base::ByteView collection_configs) {
-  ::protos::CollectionConfigPackage package;
-  package.ParseFromArray(collection_configs.data(), static_cast<int>(collection_configs.size()));
+CollectionTable::CollectionTable(base::ByteView collection_configs) {
+  const auto package = std::make_shared<::protos::CollectionConfigPackage>();
+  if (!package->ParseFromArray(collection_configs.data(), static_cast<int>(collection_configs.size())))
+    package->Clear();
+  for (const ::protos::CollectionConfig& config : package->config()) {
+    configs_.try_emplace(config.static_collection_config().name(), &config.static_collection_config());
+  }
+  package_ = package;
+}
+
+std::vector<std::string> CollectionTable::Names() const {
   std::vector<std::string> names;
-  for (const ::protos::CollectionConfig& config : package.config()) {
+  for (const ::protos::CollectionConfig& config : package_->config()) {
     names.push_back(config.static_collection_config().name());
   }
   return names;
+}
+
+const std::optional<CollectionTerms>& CollectionTable::Find(const std::string& collection) {
+  const auto [known, is_new] = terms_.try_emplace(collection);
+  if (!is_new) return known->second;
+  if (collection.starts_with(validation::kImplicitCollectionPrefix)) {
+    known->second = FindCollection({}, collection);
+  } else if (const auto config = configs_.find(collection); config != configs_.end()) {
+    if (auto terms = TermsOfConfig(*config->second)) known->second = std::move(*terms);
+  }
+  return known->second;
 }
 
 }  // namespace grapevine::privatedata

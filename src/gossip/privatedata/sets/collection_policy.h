@@ -3,12 +3,19 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
+
+namespace protos {
+class CollectionConfigPackage;
+class StaticCollectionConfig;
+}  // namespace protos
 
 namespace grapevine::privatedata {
 
@@ -39,7 +46,21 @@ base::Result<CollectionTerms> ReadCollection(base::ByteView collection_configs, 
 // its name. Returns nothing if there is no such collection, or its members cannot be determined.
 std::optional<CollectionTerms> FindCollection(base::ByteView collection_configs, base::ByteView collection);
 
-// Returns the names of all collections in the package.
-std::vector<std::string> CollectionNames(base::ByteView collection_configs);
+// Decodes a serialised protos.CollectionConfigPackage once, for a caller that asks for many of its collections. A
+// package that does not decode has none. Use it on one thread at a time.
+class CollectionTable {
+ public:
+  explicit CollectionTable(base::ByteView collection_configs);
+
+  // Returns the names in the order of the package.
+  std::vector<std::string> Names() const;
+  // Answers as FindCollection does. The result is valid as long as this object.
+  const std::optional<CollectionTerms>& Find(const std::string& collection);
+
+ private:
+  std::shared_ptr<const protos::CollectionConfigPackage> package_;
+  std::map<base::ByteView, const protos::StaticCollectionConfig*> configs_;  // These point into the package.
+  std::map<std::string, std::optional<CollectionTerms>> terms_;
+};
 
 }  // namespace grapevine::privatedata

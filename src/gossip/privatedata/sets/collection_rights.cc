@@ -17,13 +17,6 @@ std::uint64_t CollectionRights::ExpiresWith(std::uint64_t block) const {
   return stays ? 0 : block + block_to_live + 1;
 }
 
-const std::optional<CollectionTerms>& RightsFinder::TermsIn(const std::string& package, const CollectionName& name) {
-  std::vector<Known>& known = known_[name];
-  const auto found = std::ranges::find(known, package, &Known::package);
-  if (found != known.end()) return found->terms;
-  return known.emplace_back(Known{package, FindCollection(package, name.second)}).terms;
-}
-
 base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, std::uint64_t block) {
   CollectionRights rights;
   for (const std::uint64_t time : {block, std::numeric_limits<std::uint64_t>::max()}) {
@@ -31,7 +24,7 @@ base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, st
     if (std::min(time, stored_height_) > chain_.height()) continue;
     const auto package = chain_.CollectionsFor(name.first, time);
     if (!package) return std::unexpected(package.error());
-    const auto& terms = TermsIn(*package, name);
+    const auto& terms = tables_.try_emplace(*package, *package).first->second.Find(name.second);
     if (!terms || std::ranges::find(rights.policies, terms->member_policy) != rights.policies.end()) continue;
     rights.policies.push_back(terms->member_policy);
     rights.block_to_live = terms->block_to_live;
@@ -51,7 +44,7 @@ base::Result<std::vector<CollectionName>> ListCollections(const follower::Judged
   for (const std::string& chaincode : *chaincodes) {
     const auto package = chain.CollectionsFor(chaincode, UINT64_MAX);
     if (!package) return std::unexpected(package.error());
-    for (std::string& name : CollectionNames(*package)) collections.emplace_back(chaincode, std::move(name));
+    for (std::string& name : CollectionTable(*package).Names()) collections.emplace_back(chaincode, std::move(name));
     collections.emplace_back(chaincode, std::string(validation::kImplicitCollectionPrefix) + organization);
   }
   return collections;

@@ -42,15 +42,9 @@ class RightsFinder {
   base::Result<CollectionRights> Find(const CollectionName& name, std::uint64_t block);
 
  private:
-  struct Known {
-    std::string package;
-    std::optional<CollectionTerms> terms;
-  };
-  const std::optional<CollectionTerms>& TermsIn(const std::string& package, const CollectionName& name);
-
   follower::JudgedState& chain_;
   std::uint64_t stored_height_;
-  std::map<CollectionName, std::vector<Known>> known_;
+  std::map<std::string, CollectionTable> tables_;  // The keys are the serialised packages.
 };
 
 // Lists the collections that are defined now, and the organisation's implicit collection of each chaincode.
