@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace grapevine::app {
@@ -45,25 +46,28 @@ void IgnoreRules::Add(const std::string& folder, std::string_view text) {
     if (line.ends_with('\r')) line.pop_back();
     while (line.ends_with(' ') && !line.ends_with("\\ ")) line.pop_back();
     if (line.starts_with('#')) continue;
-    Rule rule{.folder = folder + "/", .is_negated = line.starts_with('!'), .is_for_folders = line.ends_with('/')};
+    Rule rule{.number = count_++, .is_negated = line.starts_with('!'), .is_for_folders = line.ends_with('/')};
     if (rule.is_for_folders) line.pop_back();
     if (rule.is_negated) line.erase(0, 1);
     rule.is_anchored = line.contains('/');
     rule.parts = PartsBetween(line, '/');
-    if (!rule.parts.empty()) rules_.push_back(std::move(rule));
+    if (!rule.parts.empty()) rules_[folder + "/"].push_back(std::move(rule));
   }
 }
 
 bool IgnoreRules::Excludes(const std::string& path, bool is_folder) const {
   const char* const name = path.c_str() + (path.rfind('/') + 1);
-  for (auto rule = rules_.rbegin(); rule != rules_.rend(); ++rule) {
-    if ((rule->is_for_folders && !is_folder) || !path.starts_with(rule->folder)) continue;
-    if (fnmatch(rule->parts.back().c_str(), name, 0) != 0) continue;
-    if (!rule->is_anchored || MatchesNames(rule->parts, PartsBetween(path.substr(rule->folder.size()), '/'))) {
-      return !rule->is_negated;
+  const Rule* last = nullptr;
+  for (std::size_t slash = path.find('/'); slash != std::string::npos; slash = path.find('/', slash + 1)) {
+    const auto of_folder = rules_.find(std::string_view(path).substr(0, slash + 1));
+    if (of_folder == rules_.end()) continue;
+    for (const Rule& rule : of_folder->second | std::views::reverse) {
+      if (last != nullptr && rule.number < last->number) break;
+      if ((rule.is_for_folders && !is_folder) || fnmatch(rule.parts.back().c_str(), name, 0) != 0) continue;
+      if (!rule.is_anchored || MatchesNames(rule.parts, PartsBetween(path.substr(slash + 1), '/'))) last = &rule;
     }
   }
-  return false;
+  return last != nullptr && !last->is_negated;
 }
 
 }  // namespace grapevine::app

@@ -1,6 +1,9 @@
 // Patterns in the format of .gitignore. Pure functions.
 #pragma once
 
+#include <cstddef>
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,14 +23,15 @@ class IgnoreRules {
 
  private:
   struct Rule {
-    std::string folder;  // ends with a slash
+    std::size_t number = 0;  // A rule overrides those with lower numbers.
     std::vector<std::string> parts{};
     bool is_anchored = false;  // if not, it has one part, which matches a name at any depth
     bool is_negated = false;
     bool is_for_folders = false;
   };
 
-  std::vector<Rule> rules_;
+  std::map<std::string, std::vector<Rule>, std::less<>> rules_;  // The keys are folders, which end with a slash.
+  std::size_t count_ = 0;
 };
 
 }  // namespace grapevine::app
