@@ -61,7 +61,7 @@ struct LedgerQuestion {
   std::string chaincode{};
   std::string collection{};
   std::string key{};    // arrives in the form of TypedKey, as do `start` and `text`
-  std::string start{};  // in a collection: a hash in hexadecimal
+  std::string start{};  // in a collection: "key:" and a key, or a hash in hexadecimal
   std::string text{};
   bool only_invalid = false;  // only=invalid
   bool only_events = false;   // only=events
@@ -89,8 +89,8 @@ base::Result<nlohmann::json> ViewNewestTransactions(const BrowsedLedger& ledger)
 
 // Lists the chaincodes, and the collections of `chaincode` or else of the first one.
 base::Result<nlohmann::json> ViewChaincodes(const BrowsedLedger& ledger, const LedgerQuestion& question);
-// Lists the keys of `chaincode` or its `collection` that contain `text`, from `start` on. The keys of a collection are
-// in the order of their hashes.
+// Lists the keys of `chaincode` or its `collection` that contain `text`, from `start` on. If the peer lacks values of a
+// collection, its keys are in the order of their hashes.
 base::Result<nlohmann::json> ViewKeys(const BrowsedLedger& ledger, const LedgerQuestion& question);
 // Shows `key` with its value, and its changes from `from` on.
 base::Result<nlohmann::json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question);

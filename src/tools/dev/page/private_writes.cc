@@ -15,7 +15,7 @@ std::string HashText(ByteView hash) {
   return "hash " + base::ToHex(hash.substr(0, kShownHashBytes)) + "...";
 }
 
-PrivateWrites::Writes PrivateWrites::ParseWrites(ByteView set) {
+PrivateWrites::Writes PrivateWrites::ParseWrites(ByteView set) const {
   // These are fields of kvrwset.KVRWSet. A KVWrite and a KVMetadataWrite both begin with their key.
   constexpr std::uint32_t kWritesField = 3;
   constexpr std::uint32_t kMetadataWritesField = 4;
@@ -29,6 +29,7 @@ PrivateWrites::Writes PrivateWrites::ParseWrites(ByteView set) {
       if (parts.field().IsBytes(1)) key = parts.field().bytes;
       if (parts.field().IsBytes(3)) value = parts.field().bytes;
     }
+    if (only_key_ && key != *only_key_) continue;
     Write& write = writes[crypto::Sha256(key).ToString()];
     write.key = key;
     if (has_value) write.value = value;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <tuple>
+#include <utility>
 
 #include "dev/page/ledger_views.h"
 
@@ -19,7 +20,9 @@ class PrivateWrites {
     std::optional<std::string> value;  // nothing: only the key's policy was written; empty: the key was deleted
   };
 
-  explicit PrivateWrites(const BrowsedLedger& ledger) : ledger_(ledger) {}
+  // With `only_key`, no other key is found, and the other keys of a set are neither hashed nor copied.
+  explicit PrivateWrites(const BrowsedLedger& ledger, std::optional<std::string> only_key = std::nullopt)
+      : ledger_(ledger), only_key_(std::move(only_key)) {}
 
   // Returns what the transaction at `place` wrote to the key, or null if the peer does not hold that. The result is
   // valid as long as this object.
@@ -29,15 +32,20 @@ class PrivateWrites {
   std::optional<std::string> FindCurrent(base::ByteView chaincode, base::ByteView collection, base::ByteView key_hash,
                                          const state::StoredValue& hashed);
 
+  // Tells whether Find needs no further read for this place.
+  bool HasRead(const std::string& chaincode, const std::string& collection, const state::Version& place) const {
+    return sets_.contains({chaincode, collection, place});
+  }
   // Tells whether the job has read as much as it may.
   bool is_exhausted() const { return read_bytes_ >= ledger_.bounds.private_read_bytes; }
 
  private:
   using Writes = std::map<std::string, Write, std::less<>>;  // by the hash of the key
 
-  static Writes ParseWrites(base::ByteView set);
+  Writes ParseWrites(base::ByteView set) const;
 
   const BrowsedLedger& ledger_;
+  const std::optional<std::string> only_key_;
   std::map<std::tuple<std::string, std::string, state::Version>, Writes> sets_;
   std::size_t read_bytes_ = 0;
 };

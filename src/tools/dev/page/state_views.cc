@@ -1,5 +1,6 @@
 // The views of chaincodes and their keys, and the search.
 #include <algorithm>
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -13,6 +14,9 @@
 #include "dev/page/private_writes.h"
 #include "dev/page/transaction_describer.h"
 #include "host/transaction_decoder.h"
+#include "privatedata/reading/committed_values.h"
+#include "privatedata/sets/collection_policy.h"
+#include "privatedata/store/query_guard.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/key_change.h"
 
@@ -27,6 +31,8 @@ using nlohmann::json;
 namespace {
 
 constexpr char kNotHeld[] = "(this peer holds only its hash)";
+// The start of a page of a collection is this and a key, or else a hash.
+constexpr ByteView kHeldKeyMark = "key:";
 
 // Returns the collections that the chaincode defines, and the implicit ones that have keys.
 std::vector<std::string> BrowsedCollections(const BrowsedLedger& ledger, const std::string& chaincode) {
@@ -63,8 +69,12 @@ std::string StartBetween(ByteView last, ByteView next, const LedgerViewBounds& b
   return TypedKey(next.substr(0, next.size() - rest.size()));
 }
 
-Result<json> ListPublicKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
-  const LedgerViewBounds& bounds = ledger.bounds;
+using VisitStoredKey = std::function<bool(ByteView key, const state::StoredValue& stored)>;
+using ScanStoredKeys = std::function<Result<void>(ByteView start, ByteView end, const VisitStoredKey& visit)>;
+
+// Lists keys in their order, from `start` on. `listed` gets the key of each row.
+Result<json> ListKeysInOrder(const LedgerViewBounds& bounds, const LedgerQuestion& question, ByteView start,
+                             const ScanStoredKeys& scan, std::vector<std::string>& listed) {
   json answer = {{"rows", json::array()}};
   json& rows = answer["rows"];
   std::size_t examined = 0;
@@ -81,24 +91,60 @@ Result<json> ListPublicKeys(const BrowsedLedger& ledger, const LedgerQuestion& q
     read_bytes += key.size() + stored.value.size();
     if (!key.contains(question.text)) return true;
     rows.push_back(KeyRow(LinkToKey(key, bounds), ShownValue(stored.value, bounds.row_value_bytes), stored.version));
+    listed.emplace_back(key);
     return true;
   };
   // Composite keys begin with a zero byte.
   const ByteView first_plain = question.has_plain_first ? "\x01" : "";
-  const bool is_in_composite = !question.start.empty() && question.start < first_plain;
+  const bool is_in_composite = !start.empty() && start < first_plain;
   Result<void> scanned;
-  if (!is_in_composite)
-    scanned = ledger.blocks.Scan(question.chaincode, std::max<ByteView>(question.start, first_plain), {}, visit);
+  if (!is_in_composite) scanned = scan(std::max(start, first_plain), {}, visit);
   if (scanned && question.has_plain_first && !answer.contains("next"))
-    scanned = ledger.blocks.Scan(question.chaincode, is_in_composite ? question.start : "", first_plain, visit);
+    scanned = scan(is_in_composite ? start : "", first_plain, visit);
   if (!scanned) return std::unexpected(scanned.error());
   return answer;
 }
 
-Result<json> ListPrivateKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+Result<json> ListPublicKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  const auto scan = [&](ByteView start, ByteView end, const VisitStoredKey& visit) {
+    return ledger.blocks.Scan(question.chaincode, start, end, visit);
+  };
+  std::vector<std::string> listed;
+  return ListKeysInOrder(ledger.bounds, question, question.start, scan, listed);
+}
+
+// Lists a collection through the index of its keys. It fails unless the peer is a member that lacks no value.
+Result<json> ListHeldKeys(const BrowsedLedger& ledger, const LedgerQuestion& question, ByteView first) {
+  const auto not_held = Fail(ErrorCode::kNotFound, "this peer holds only the hashes: go back to the first page");
+  if (ledger.local() == nullptr || !ledger.private_sets || ledger.private_sets->guard() == nullptr) return not_held;
+  const auto held = privatedata::HeldState(*ledger.local(), ledger.private_sets).Freeze();
+  const auto package = held ? (*held)->CollectionsFor(question.chaincode, UINT64_MAX) : std::unexpected(held.error());
+  if (!package) return std::unexpected(package.error());
+  const auto terms = privatedata::FindCollection(*package, question.collection);
+  if (!terms || !terms->IsMember(ledger.private_sets->guard()->organization)) return not_held;
+  const auto scan = [&](ByteView start, ByteView end, const VisitStoredKey& visit) {
+    return (*held)->ScanPrivate(question.chaincode, question.collection, start, end, [&](ByteView key, ByteView value) {
+      return visit(key, {.version = {}, .value = std::string(value), .metadata = {}});
+    });
+  };
+  std::vector<std::string> listed;
+  auto answer = ListKeysInOrder(ledger.bounds, question, first, scan, listed);
+  if (!answer) return answer;
+  // The versions are read afterwards, because a scan must not use the state.
+  for (std::size_t i = 0; i < listed.size(); ++i) {
+    const auto hashed = (*held)->KeyOf(question.chaincode, question.collection, crypto::Sha256(listed[i]).view());
+    if (!hashed) return std::unexpected(hashed.error());
+    if (*hashed) (*answer)["rows"][i]["version"] = PlaceText({(*hashed)->block, (*hashed)->transaction});
+  }
+  if (answer->contains("next")) (*answer)["next"] = std::string(kHeldKeyMark) + answer->value("next", "");
+  return answer;
+}
+
+Result<json> ListHashedKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
   const LedgerViewBounds& bounds = ledger.bounds;
   const auto start = base::FromHex(question.start);
-  if (!start) return Fail(ErrorCode::kInvalid, "in a collection 'start' must be a hash in hexadecimal");
+  if (!start)
+    return Fail(ErrorCode::kInvalid, "in a collection 'start' must be 'key:' and a key, or a hash in hexadecimal");
   // The names of the keys are read afterwards, because a scan must not use the state.
   const std::size_t wanted = question.text.empty() ? bounds.rows : bounds.examined_keys / 10;
   std::vector<std::pair<std::string, state::StoredValue>> hashes;
@@ -112,7 +158,9 @@ Result<json> ListPrivateKeys(const BrowsedLedger& ledger, const LedgerQuestion& 
   PrivateWrites writes(ledger);
   for (std::size_t i = 0; i < hashes.size(); ++i) {
     const auto& [key_hash, hashed] = hashes[i];
-    if (i == wanted || answer["rows"].size() >= bounds.rows || writes.is_exhausted()) {
+    const bool is_too_dear =
+        writes.is_exhausted() && !writes.HasRead(question.chaincode, question.collection, hashed.version);
+    if (i == wanted || answer["rows"].size() >= bounds.rows || is_too_dear) {
       answer["next"] = base::ToHex(key_hash);
       break;
     }
@@ -123,6 +171,15 @@ Result<json> ListPrivateKeys(const BrowsedLedger& ledger, const LedgerQuestion& 
                                     value ? ShownValue(*value, bounds.row_value_bytes) : kNotHeld, hashed.version));
   }
   return answer;
+}
+
+Result<json> ListPrivateKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  const ByteView start = question.start;
+  if (start.starts_with(kHeldKeyMark)) return ListHeldKeys(ledger, question, start.substr(kHeldKeyMark.size()));
+  if (start.empty()) {
+    if (auto held = ListHeldKeys(ledger, question, {})) return held;
+  }
+  return ListHashedKeys(ledger, question);
 }
 
 // Returns the places of a key's changes, more than a page has rows. A public key has the newest first. The store of
@@ -210,7 +267,7 @@ Result<void> SearchKeys(const BrowsedLedger& ledger, const std::string& chaincod
     const auto hashed = ledger.blocks.Get(state::HashedNamespace(chaincode, collection), key_hash);
     if (!hashed) return std::unexpected(hashed.error());
     if (!*hashed) continue;
-    const auto value = PrivateWrites(ledger).FindCurrent(chaincode, collection, key_hash, **hashed);
+    const auto value = PrivateWrites(ledger, text).FindCurrent(chaincode, collection, key_hash, **hashed);
     add(text, value ? ShownValue(*value, bounds.row_value_bytes) : kNotHeld, (*hashed)->version)["collection"] =
         collection;
   }
@@ -269,7 +326,7 @@ Result<json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question
                     ? ledger.blocks.Get(state::HashedNamespace(question.chaincode, question.collection), key_hash)
                     : ledger.blocks.Get(question.chaincode, question.key);
   if (!stored) return std::unexpected(stored.error());
-  PrivateWrites writes(ledger);
+  PrivateWrites writes(ledger, question.key);
   auto answer = ListKeyChanges(ledger, question, key_hash, writes);
   // A peer may offer keys without their history.
   if (!answer && ledger.local() == nullptr)

@@ -76,7 +76,7 @@ export async function showKeys(visit) {
       rows.length === 0 && isComplete && note((part.next ?? start) !== undefined ? 'No key was found in the part that was searched.' : text === undefined ? 'There are no keys.' : `No key contains '${text}'.`)]);
     visit.fill('pages', [part.next, isComplete], () => (!isComplete ? [span('muted', 'Searching\u2026')] : [
       ...visit.pageLinks('start', part.next, ['First', 'Next'], {chaincode, key: undefined, changes: undefined}),
-      collection !== undefined && (part.next ?? start) !== undefined && span('muted', 'Private keys are divided into pages by their hashes.')]));
+      collection !== undefined && /^[0-9a-f]+$/.test(String(part.next ?? start)) && span('muted', 'Private keys are divided into pages by their hashes.')]));
   };
   const show = (/** @type {string} */ shown) => visit.attempt('detail', () => showKey(visit, chaincode, shown));
   const [{rows}] = await Promise.all([visit.list('keys', {chaincode, collection, text, start, first: 'plain'}, showList), key !== undefined && show(key)]);
