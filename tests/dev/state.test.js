@@ -69,6 +69,27 @@ chaincodes: [{name: store, channel: trade, path: ${JSON.stringify(process.env.ST
     assert.deepEqual(list(), before);
   });
 
+  await t.test('a large file is checked whole, and loaded in several blocks', () => {
+    const values = Object.fromEntries(Array.from({ length: 100001 }, (_, i) => [`n${i}`, i === 100000 ? 'last' : null]));
+    const { block } = JSON.parse(load({ n0: 'first' }, ['--json']).stdout);
+    assertFails(load({ ...values, bad: { _id: 1 } }), /entry 100002/);
+    assert.equal(JSON.parse(load(values, ['--json']).stdout).block, block + 2);
+    assert.deepEqual(valuesOf(list('n')), { n100000: 'last' });
+  });
+
+  await t.test("the web UI lists a member's private keys in their order, and the hashes elsewhere", async () => {
+    const keys = Array.from({ length: 60 }, (_, i) => `k${i + 10}`);
+    const { block } = JSON.parse(load(Object.fromEntries(keys.map((key) => [key, 'x'.repeat(20000)])), ['--collection', 'offers', '--json']).stdout);
+    const ask = async (peer, start = '') => {
+      const query = new URLSearchParams({ channel: 'trade', chaincode: 'store', collection: 'offers', peer, start });
+      return (await fetch(new URL(`ledger/keys.json?${query}`, /http:\S+/.exec(network.output)[0]), { headers: { connection: 'close' } })).json();
+    };
+    const first = await ask('peer0.two.test');
+    const rows = [...first.rows, ...(await ask('peer0.two.test', first.next)).rows];
+    assert.deepEqual(rows.map(({ key, version }) => [key, version]), keys.map((key) => [key, `${block}.0`]));
+    assert.equal((await ask('peer0.one.test')).rows.filter(({ key }) => key.startsWith('hash ')).length, 50);
+  });
+
   await t.test('a command explains a mistake', () => {
     assert.match(network.try('chaincode', 'query', 'store', 'put', 'a', 'b').stderr, /^Warning: .*not stored/);
     assertFails(network.try('chaincode', 'invoke', 'store', 'getpvt', 'none', 'a'), /remedy: define the collection/);

@@ -64,6 +64,8 @@ class Chain final : public delivery::BlockChain {
 
   // Says whether the channel is in maintenance, in which peers get no blocks.
   bool in_maintenance() const { return rules_->config->in_maintenance(); }
+  // Returns the greatest Message::size that the channel takes.
+  std::size_t max_message_bytes() const { return rules_->batch_size.absolute_max_bytes; }
   // Returns the number of the newest configuration block.
   std::uint64_t last_config() const { return ledger_.config_block()->number; }
 

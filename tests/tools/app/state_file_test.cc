@@ -11,8 +11,6 @@
 namespace grapevine::app {
 namespace {
 
-using StateFileEntries = std::vector<StateFileEntry>;
-
 TEST(StateFileTest, ValuesKeepTheirDigitsAndOrderInEveryEncoding) {
   const std::string text =
       "{\"a\": {\"z\": [123456789012345678901234567890, 1.10, -0, 0, {}],\r\n \"keys\": [\"[\\n\", null]},\r\n"

@@ -118,9 +118,10 @@ Result<std::string> ControlSocket::Restore(const std::string& name) {
 Result<std::string> ControlSocket::LoadState(const std::string& request) {
   const std::size_t line_end = request.find('\n');
   const auto text = TextsOfRequest(request.substr(0, line_end));
-  const auto file = ParseStateFile(request.substr(line_end + 1), text("collection"));
+  auto file = ParseStateFile(request.substr(line_end + 1), text("collection"));
   if (!file) return std::unexpected(file.error());
-  auto loaded = LoadDevState(network_.world(), network_.nodes(), text("channel"), text("chaincode"), file->entries);
+  auto loaded =
+      LoadDevState(network_.world(), network_.nodes(), text("channel"), text("chaincode"), std::move(file->entries));
   if (!loaded) return std::unexpected(loaded.error());
   if (!file->warning.empty()) {
     (*loaded)["warning"] = file->warning;

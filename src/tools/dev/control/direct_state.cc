@@ -33,6 +33,8 @@ using nlohmann::json;
 namespace {
 
 constexpr base::Duration kLoadStepTimeout = std::chrono::minutes(5);
+// All peers of the process write a block at the same time, and each needs some 250 bytes for an entry.
+constexpr std::size_t kMaxLoadedTogether = 100'000;
 constexpr std::size_t kLoadNonceBytes = 24;
 // The terminal and the web UI show this in the place of a function.
 constexpr char kLoadFunction[] = "grapevine:LoadState";
@@ -105,19 +107,17 @@ Result<node::ChannelPeer*> FindServingChannel(const DevNodes& nodes, std::size_t
   return Fail(ErrorCode::kUnavailable, "a peer no longer serves channel {}", channel);
 }
 
-// Collects and checks the writes of one load, and then commits them.
+// Collects and checks the transactions of one load, and then commits them.
 class StateLoad {
  public:
-  StateLoad(const DevWorld& world, DevNodes& nodes, StateOwner owner)
-      : world_(world),
-        nodes_(nodes),
-        owner_(std::move(owner)),
-        client_(world.keys.organizations.at(world.plan.peers[owner_.peers.front()].msp_id).admin()) {
-    creator_.set_creator(client_.SerializedIdentity().ToString());
-    creator_.set_nonce(DeviceRandomBytes(kLoadNonceBytes));
-  }
+  struct Transaction {
+    std::string id;
+    ordering::Message message;
+    std::vector<endorsement::PrivateSet> private_sets;
+  };
 
-  std::string id() const { return testnet::MakeTransactionId(creator_.nonce(), creator_.creator()); }
+  StateLoad(const DevWorld& world, DevNodes& nodes, StateOwner owner)
+      : world_(world), nodes_(nodes), owner_(std::move(owner)) {}
 
   Result<void> Add(const StateFileEntry& entry) {
     if (world_.plan.has_couchdb_rules) {
@@ -136,73 +136,95 @@ class StateLoad {
     return {};
   }
 
-  // Returns the number of the block.
-  Result<std::uint64_t> Commit() {
-    auto sets = writes_.Build();
-    for (const endorsement::PrivateSet& set : sets.private_sets) {
-      if (auto kept = GiveToMembers(set); !kept) return base::Wrap(kept.error(), "collection {}", set.collection);
+  // Signs the entries that were added since the last call. It fails if they are too large for the orderer.
+  Result<Transaction> Seal() {
+    auto sets = std::exchange(writes_, {}).Build();
+    const testnet::Member& client =
+        world_.keys.organizations.at(world_.plan.peers[owner_.peers.front()].msp_id).admin();
+    common::SignatureHeader creator;
+    creator.set_creator(client.SerializedIdentity().ToString());
+    creator.set_nonce(DeviceRandomBytes(kLoadNonceBytes));
+    testnet::TransactionRequest request{
+        .channel = owner_.channel,
+        .time = world_.waiter.loop().WallNow(),
+        .client = &client,
+        .endorsers = {},
+        .nonce_label = {},
+        .invocation = {
+            .chaincode = owner_.chaincode, .arguments = {kLoadFunction}, .results = std::move(sets.results)}};
+    for (const std::size_t i : owner_.peers) request.endorsers.push_back(&world_.keys.Of(world_.plan.peers[i]));
+    auto message = ordering::ParseMessage(testnet::MakeTransaction(creator, request));
+    if (!message) return Fail(ErrorCode::kInternal, "{}", message.error().info);
+    const auto chain = FindChain();
+    if (!chain) return std::unexpected(chain.error());
+    if (message->size() > (*chain)->max_message_bytes()) {
+      return Fail(ErrorCode::kInvalid,
+                  "a transaction would have {} bytes, and the channel's AbsoluteMaxBytes is {}; divide the file",
+                  message->size(), (*chain)->max_message_bytes());
     }
-    if (auto ordered = Order(std::move(sets.results)); !ordered) return std::unexpected(ordered.error());
+    return Transaction{testnet::MakeTransactionId(creator.nonce(), creator.creator()), std::move(*message),
+                       std::move(sets.private_sets)};
+  }
+
+  // Returns the number of the block.
+  Result<std::uint64_t> Commit(Transaction transaction) {
+    const std::string& id = transaction.id;
+    for (endorsement::PrivateSet& set : transaction.private_sets) {
+      if (auto kept = GiveToMembers(id, set); !kept) return base::Wrap(kept.error(), "collection {}", set.collection);
+    }
+    if (auto ordered = Order(std::move(transaction.message)); !ordered) return std::unexpected(ordered.error());
     if (auto committed = AwaitCommits(world_, nodes_, kLoadStepTimeout); !committed)
-      return base::Wrap(committed.error(), "transaction {} is ordered", id());
+      return base::Wrap(committed.error(), "transaction {} is ordered", id);
     const auto joined = FindServingChannel(nodes_, owner_.peers.front(), owner_.channel);
     if (!joined) return std::unexpected(joined.error());
-    const follower::JudgedBlocks blocks = (*joined)->follower()->blocks();
-    const auto place = blocks.FindValidated(id());
-    const auto block = place ? BrowsedBlock::Read(blocks, place->block) : std::unexpected(place.error());
-    if (!block) return base::Wrap(block.error(), "transaction {} is ordered", id());
-    const std::uint8_t code = block->code(place->index);
+    const auto place = (*joined)->follower()->blocks().FindValidated(id);
+    if (!place) return base::Wrap(place.error(), "transaction {} is ordered", id);
+    const auto code = static_cast<std::uint8_t>(place->validation_code);
     if (code == 0) return place->block;
-    return Fail(ErrorCode::kInvalid, "transaction {} is invalid although all peers have signed it, {}: {}", id(),
+    return Fail(ErrorCode::kInvalid, "transaction {} is invalid although all peers have signed it, {}: {}", id,
                 validation::CodeName(code), validation::DescribeOutcome(code));
   }
 
  private:
-  Result<void> GiveToMembers(const endorsement::PrivateSet& set) {
+  // The orderer can leave the channel whenever the loop runs, so the result must not be kept.
+  Result<ordering::Chain*> FindChain() const {
+    if (ordering::Chain* const chain = nodes_.orderer()->FindChain(owner_.channel)) return chain;
+    return Fail(ErrorCode::kUnavailable, "the orderer has left channel {}", owner_.channel);
+  }
+
+  // Moves the values out of `set`.
+  Result<void> GiveToMembers(const std::string& id, endorsement::PrivateSet& set) {
     const CollectionHolders& holders = holders_.at(set.collection);
-    const privatedata::EndorsedSet endorsed{set.chaincode, set.collection, base::Bytes(set.rwset),
+    const privatedata::EndorsedSet endorsed{set.chaincode, set.collection, base::Bytes(std::move(set.rwset)),
                                             base::Bytes(holders.config)};
     for (const std::size_t i : holders.peers) {
       const auto joined = FindServingChannel(nodes_, i, owner_.channel);
       if (!joined) return std::unexpected(joined.error());
       const auto keep = [&](auto done) {
-        return (*joined)->private_data()->Distribute(id(), nodes_.height(owner_.channel), {endorsed}, std::move(done));
+        return (*joined)->private_data()->Distribute(id, nodes_.height(owner_.channel), {endorsed}, std::move(done));
       };
       if (auto kept = world_.waiter.For<void>(keep, kLoadStepTimeout, world_.plan.peers[i].name); !kept) return kept;
     }
     return {};
   }
 
-  Result<void> Order(std::string results) {
-    testnet::TransactionRequest request{
-        .channel = owner_.channel,
-        .time = world_.waiter.loop().WallNow(),
-        .client = &client_,
-        .endorsers = {},
-        .nonce_label = {},
-        .invocation = {.chaincode = owner_.chaincode, .arguments = {kLoadFunction}, .results = std::move(results)}};
-    for (const std::size_t i : owner_.peers) request.endorsers.push_back(&world_.keys.Of(world_.plan.peers[i]));
-    auto message = ordering::ParseMessage(testnet::MakeTransaction(creator_, request));
-    if (!message) return Fail(ErrorCode::kInternal, "{}", message.error().info);
-    ordering::Chain* const chain = nodes_.orderer()->FindChain(owner_.channel);
-    if (chain == nullptr) return Fail(ErrorCode::kUnavailable, "the orderer has left channel {}", owner_.channel);
+  Result<void> Order(ordering::Message message) {
+    const auto chain = FindChain();
+    if (!chain) return std::unexpected(chain.error());
     const base::Handle hurry = nodes_.Hurry();
     const auto order = [&](auto done) {
-      chain->Order(std::move(*message), std::move(done));
+      (*chain)->Order(std::move(message), std::move(done));
       return base::Handle();
     };
     const auto answer = world_.waiter.For<ordering::Answer>(order, kLoadStepTimeout, "the orderer");
     if (!answer) return std::unexpected(answer.error());
     if (answer->ok()) return {};
-    return Fail(ErrorCode::kInvalid, "the orderer refuses the transaction: {}{}", answer->info,
-                answer->info.contains("bytes") ? "; divide the file" : "");
+    return Fail(ErrorCode::kInvalid, "the orderer refuses the transaction: {}", answer->info);
   }
 
   const DevWorld& world_;
   DevNodes& nodes_;
   const StateOwner owner_;
-  const testnet::Member& client_;
-  common::SignatureHeader creator_;
   endorsement::ReadWriteSetBuilder writes_;
   std::map<std::string, CollectionHolders> holders_;
 };
@@ -240,22 +262,31 @@ Result<json> ScanPrivateKeys(const follower::JudgedState& held, const KeysQuesti
 }  // namespace
 
 Result<json> LoadDevState(const DevWorld& world, DevNodes& nodes, const std::string& channel,
-                          const std::string& chaincode, const std::vector<StateFileEntry>& entries) {
+                          const std::string& chaincode, StateFileEntries entries) {
   auto owner = FindStateOwner(world, nodes, channel, chaincode);
   if (!owner) return std::unexpected(owner.error());
   StateLoad load(world, nodes, std::move(*owner));
+  const std::size_t count = entries.size();
   std::size_t deleted = 0;
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    if (auto added = load.Add(entries[i]); !added)
-      return base::Wrap(added.error(), "{}", NameStateEntry(i, entries[i].key));
-    if (entries[i].value.empty()) ++deleted;
+  std::vector<StateLoad::Transaction> transactions;
+  for (std::size_t i = 0; i < count; ++i) {
+    if (auto added = load.Add(entries.front()); !added)
+      return base::Wrap(added.error(), "{}", NameStateEntry(i, entries.front().key));
+    if (entries.front().value.empty()) ++deleted;
+    entries.pop_front();
+    if (!entries.empty() && (i + 1) % kMaxLoadedTogether != 0) continue;
+    auto sealed = load.Seal();
+    if (!sealed) return std::unexpected(sealed.error());
+    transactions.push_back(std::move(*sealed));
   }
-  json answer = {{"written", entries.size() - deleted}, {"deleted", deleted}};
-  if (entries.empty()) return answer;
-  const auto block = load.Commit();
-  if (!block) return std::unexpected(block.error());
-  answer["id"] = load.id();
-  answer["block"] = *block;
+  json answer = {{"written", count - deleted}, {"deleted", deleted}};
+  for (std::size_t i = 0; i < transactions.size(); ++i) {
+    answer["id"] = transactions[i].id;
+    const auto block = load.Commit(std::move(transactions[i]));
+    if (!block && i == 0) return std::unexpected(block.error());
+    if (!block) return base::Wrap(block.error(), "after {} entries were loaded", i * kMaxLoadedTogether);
+    answer["block"] = *block;
+  }
   return answer;
 }
 

@@ -4,7 +4,6 @@
 
 #include <nlohmann/json_fwd.hpp>
 #include <string>
-#include <vector>
 
 #include "dev/control/state_file.h"
 #include "dev/dev_nodes.h"
@@ -13,10 +12,11 @@
 
 namespace grapevine::app {
 
-// Commits the entries in one transaction, which is signed with the keys of all peers of the channel, and returns
-// {"written", "deleted", "id", "block"}. Without entries there is no transaction. An error names the faulty entry.
+// Commits the entries in transactions of at most 100,000, which are signed with the keys of all peers of the channel.
+// All are checked before a peer or the orderer gets anything, and an error names the faulty entry. Returns {"written",
+// "deleted", "id", "block"}, with the last transaction and its block. Without entries there is no transaction.
 base::Result<nlohmann::json> LoadDevState(const DevWorld& world, DevNodes& nodes, const std::string& channel,
-                                          const std::string& chaincode, const std::vector<StateFileEntry>& entries);
+                                          const std::string& chaincode, StateFileEntries entries);
 
 // Answers as DescribeKeys, with the values of a collection that a member's peer holds. `organization` may be empty.
 base::Result<nlohmann::json> DescribePrivateKeys(const DevWorld& world, const DevNodes& nodes,

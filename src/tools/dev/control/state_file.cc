@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <nlohmann/json.hpp>
-#include <unordered_set>
+#include <numeric>
+#include <optional>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "base/ascii.h"
 #include "base/base64.h"
@@ -27,14 +30,15 @@ struct StateFileMember {
   std::string text;  // This is the content of a string, or else JSON without blanks.
   bool is_string = false;
 };
-using StateFileObject = std::vector<StateFileMember>;
+using StateFileObject = std::deque<StateFileMember>;
+using ListedStateEntry = std::vector<StateFileMember>;
 
 // Splits a file into the members of its object, and those of the objects in its list "keys". Their values become text
 // at once, because a parsed value would round large numbers and reorder its members.
 class StateFileSplitter final : public nlohmann::json_sax<nlohmann::json> {
  public:
   StateFileObject top;
-  std::vector<StateFileObject> listed;
+  std::deque<ListedStateEntry> listed;
   bool has_list = false;
   std::string error;
 
@@ -48,7 +52,7 @@ class StateFileSplitter final : public nlohmann::json_sax<nlohmann::json> {
   bool string(std::string& text) override { return depth_ > 0 ? Add(CompactJson(text)) : Add(text, true); }
   bool key(std::string& name) override {
     if (depth_ > 0) return Add(CompactJson(name) + ':');
-    members().push_back({.name = name, .text = {}});
+    (place_ == Place::kEntry ? listed.back().emplace_back() : top.emplace_back()).name = name;
     return true;
   }
   bool start_object(std::size_t /*size*/) override {
@@ -77,7 +81,7 @@ class StateFileSplitter final : public nlohmann::json_sax<nlohmann::json> {
  private:
   enum class Place : std::uint8_t { kOutside, kTop, kList, kEntry };
 
-  StateFileObject& members() { return place_ == Place::kEntry ? listed.back() : top; }
+  StateFileMember& last_member() { return place_ == Place::kEntry ? listed.back().back() : top.back(); }
   bool MoveTo(Place place) {
     place_ = place;
     return true;
@@ -88,7 +92,7 @@ class StateFileSplitter final : public nlohmann::json_sax<nlohmann::json> {
   }
   bool Close(char bracket) {
     --depth_;
-    members().back().text += bracket;
+    last_member().text += bracket;
     return true;
   }
   bool Add(const std::string& token, bool is_string = false) {
@@ -96,7 +100,7 @@ class StateFileSplitter final : public nlohmann::json_sax<nlohmann::json> {
     if (place_ == Place::kList)
       error = fmt::format(R"(entry {} of "keys" must be an object with "key" and "value")", listed.size() + 1);
     if (!error.empty()) return false;
-    StateFileMember& member = members().back();
+    StateFileMember& member = last_member();
     if (!member.text.empty() && !std::string_view("{[:").contains(member.text.back())) member.text += ',';
     member.text += token;
     member.is_string = is_string;
@@ -113,7 +117,7 @@ Result<void> TakeStateValue(StateFileMember& member, StateFileEntry& entry) {
   return {};
 }
 
-Result<void> ReadListedEntry(StateFileObject& members, StateFileEntry& entry) {
+Result<void> ReadListedEntry(ListedStateEntry& members, StateFileEntry& entry) {
   std::vector<StateFileMember*> values;
   for (const StateFileMember& member : members) {
     if (member.name == "key") entry.key = member.text;
@@ -200,7 +204,7 @@ Result<std::string> ConvertToList(StateFileSplitter& file) {
                            {"collection", "value", "valueBase64", "block", "transaction", "height", "policy", "history",
                             "historyComplete", "snapshotBlock"})) {
     if (has("policy")) warning = "the key's endorsement policy is not loaded";
-    StateFileObject& entry = file.listed.emplace_back();
+    ListedStateEntry& entry = file.listed.emplace_back();
     if (FindStateMember(file.top, "exists")->text == "false") entry.push_back({"value", "null"});
     for (StateFileMember& member : file.top) {
       if (member.name == "collection") {
@@ -215,6 +219,20 @@ Result<std::string> ConvertToList(StateFileSplitter& file) {
   file.top = std::move(top);
   file.has_list = true;
   return warning;
+}
+
+// Returns the index of the first entry whose key an earlier one has.
+std::optional<std::size_t> FindRepeatedEntry(const StateFileEntries& entries) {
+  const auto key_of = [&](std::size_t i) { return std::tie(entries[i].key, entries[i].collection); };
+  std::vector<std::size_t> order(entries.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::sort(order,
+                    [&](std::size_t a, std::size_t b) { return std::pair(key_of(a), a) < std::pair(key_of(b), b); });
+  std::optional<std::size_t> first;
+  for (std::size_t i = 1; i < order.size(); ++i) {
+    if (key_of(order[i - 1]) == key_of(order[i])) first = std::min(first.value_or(order[i]), order[i]);
+  }
+  return first;
 }
 
 }  // namespace
@@ -232,20 +250,23 @@ Result<StateFile> ParseStateFile(std::string text, const std::string& collection
     return Fail(ErrorCode::kInvalid, "{}{}", file.error,
                 base::Trim(text).starts_with('{') ? "" : "; the commands of `state` print such a file with --json");
   }
+  std::string().swap(text);
   auto warning = ConvertToList(file);
   if (!warning) return std::unexpected(warning.error());
   const auto own_collection = file.has_list ? ReadListHead(file.top) : std::string();
   if (!own_collection) return std::unexpected(own_collection.error());
-  std::vector<StateFileEntry> entries(file.has_list ? file.listed.size() : file.top.size(),
-                                      {.collection = collection.empty() ? *own_collection : collection});
-  std::unordered_set<std::string> seen(entries.size());
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    StateFileEntry& entry = entries[i];
-    Result<void> read = file.has_list ? ReadListedEntry(file.listed[i], entry) : ReadPlainEntry(file.top[i], entry);
+  StateFileEntries entries;
+  while (file.has_list ? !file.listed.empty() : !file.top.empty()) {
+    StateFileEntry& entry = entries.emplace_back(StateFileEntry{collection.empty() ? *own_collection : collection});
+    Result<void> read =
+        file.has_list ? ReadListedEntry(file.listed.front(), entry) : ReadPlainEntry(file.top.front(), entry);
     if (read && entry.key.empty()) read = Fail(ErrorCode::kInvalid, "it needs a key that is not empty");
-    if (read && !seen.insert(entry.collection + '\0' + entry.key).second)
-      read = Fail(ErrorCode::kInvalid, "an earlier entry has the same key: remove one of them");
-    if (!read) return base::Wrap(read.error(), "{}", NameStateEntry(i, entry.key));
+    if (!read) return base::Wrap(read.error(), "{}", NameStateEntry(entries.size() - 1, entry.key));
+    file.has_list ? file.listed.pop_front() : file.top.pop_front();
+  }
+  if (const auto repeated = FindRepeatedEntry(entries)) {
+    return Fail(ErrorCode::kInvalid, "{}: an earlier entry has the same key: remove one of them",
+                NameStateEntry(*repeated, entries[*repeated].key));
   }
   return StateFile{std::move(entries), std::move(*warning)};
 }

@@ -2,15 +2,15 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/result.h"
 
 namespace grapevine::app {
 
-// A file becomes one transaction, and must fit into a gRPC message of 100 MB.
+// A file can become one transaction, which must fit into a gRPC message of 100 MB.
 inline constexpr std::size_t kMaxStateFileBytes = std::size_t{64} << 20;
 
 struct StateFileEntry {
@@ -21,8 +21,11 @@ struct StateFileEntry {
   friend bool operator==(const StateFileEntry&, const StateFileEntry&) = default;
 };
 
+// Each stage of a load takes entries off the front, which frees their memory.
+using StateFileEntries = std::deque<StateFileEntry>;
+
 struct StateFile {
-  std::vector<StateFileEntry> entries{};
+  StateFileEntries entries{};
   std::string warning{};  // It says what the file lacks, or what of it is not loaded.
 };
 
