@@ -93,7 +93,15 @@ func (ask stub) change(kind pb.ChaincodeMessage_Type, keys span) {
 
 type chaincode struct{ packageID string }
 
-func (c chaincode) Connect(stream pb.Chaincode_ConnectServer) error {
+// A chaincodeStream is the chaincode's end of a stream, whichever side has opened it.
+type chaincodeStream interface {
+	Send(*pb.ChaincodeMessage) error
+	Recv() (*pb.ChaincodeMessage, error)
+}
+
+func (c chaincode) Connect(stream pb.Chaincode_ConnectServer) error { return c.serve(stream) }
+
+func (c chaincode) serve(stream chaincodeStream) error {
 	var sending sync.Mutex
 	send := func(message *pb.ChaincodeMessage) {
 		sending.Lock()

@@ -7,12 +7,13 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 )
 
 var (
-	seed      = flag.Uint64("seed", 1, "draws the sample")
+	seed      = flag.Uint64("seed", 1, "draws the sample, or the inputs of --growth")
 	only      = flag.String("only", "", "runs only the rows whose names contain this `text`")
 	plan      = flag.Bool("plan", false, "prints the rows instead of running them")
 	grow      = flag.Bool("tenfold", false, "also runs each named row at ten times the size, as a sample does")
@@ -22,6 +23,9 @@ var (
 	profiles  = flag.String("perf", "", "records GRAPEVINE's measured work with perf, into this `folder`")
 	jobs      = flag.Int("jobs", 8, "keeps so many networks at a time, of which one computes")
 	firstPort = flag.Int("ports", 23000, fmt.Sprint("gives each job ", portsOfANetwork, " ports from here on"))
+
+	onlyGrowth = flag.Bool("growth", false, "runs the commands and HTTP routes at their usual size and at ten times that, instead of rows")
+	usualShare = flag.Float64("size", 1, "multiplies the sizes of --growth")
 )
 
 func usage() {
@@ -92,6 +96,10 @@ func runLines(lines []*line, program string) {
 
 func benchmark() {
 	require(flag.NArg() > 0 && *jobs > 0, "name a program, and at least one job; see --help")
+	if *onlyGrowth {
+		benchmarkGrowth(must(filepath.Abs(must(exec.LookPath(flag.Arg(0))))))
+		return
+	}
 	lines := chooseLines(flag.Args()[1:])
 	require(len(lines) > 0, "no row contains %q; --plan lists them", *only)
 	if *plan {
