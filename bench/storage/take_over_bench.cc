@@ -137,7 +137,7 @@ std::string MakeRecord(const Plan& plan, Tip& tip) {
     value.resize(kValueBytes);
     const Signer& client = plan.clients[(number * kBlockTransactions + i) % plan.clients.size()];
     transactions.push_back(MakeWrite(plan, client, key, value));
-    updates[plan.chaincode].keys[key] = {{number, i}, value, ""};
+    updates[plan.chaincode].keys.Set(key, {{number, i}, value, ""});
   }
   const std::string codes(transactions.size(), '\0');
   const std::string commit_hash =

@@ -46,14 +46,13 @@ std::set<std::pair<std::string, std::string>> GrantsOfCollections(base::ByteView
 bool RevokesCollectionAccess(const state::UpdateBatch& updates, const state::StateReader& earlier) {
   const auto definitions = updates.find(validation::kLifecycleNamespace);
   if (definitions == updates.end()) return false;
-  return std::ranges::any_of(definitions->second.keys, [&](const auto& write) {
-    if (!write.first.ends_with("/Collections")) return false;
-    const auto old = earlier.Get(validation::kLifecycleNamespace, write.first);
+  return std::ranges::any_of(definitions->second.keys.All(), [&](const state::ChangedKey& write) {
+    if (!write.key.ends_with("/Collections")) return false;
+    const auto old = earlier.Get(validation::kLifecycleNamespace, write.key);
     if (!old) return true;
-    if (*old)
-      return !std::ranges::includes(GrantsOfCollections(write.second.value), GrantsOfCollections((*old)->value));
+    if (*old) return !std::ranges::includes(GrantsOfCollections(write.value), GrantsOfCollections((*old)->value));
     // A first definition may replace collections of the legacy lifecycle.
-    const std::string path(write.first.substr(0, write.first.rfind('/')));
+    const std::string path(write.key.substr(0, write.key.rfind('/')));
     const auto legacy = earlier.Get("lscc", path.substr(path.rfind('/') + 1) + "~collection");
     return !legacy || legacy->has_value();
   });

@@ -5,6 +5,7 @@
 #include "common/common.pb.h"
 #include "ledger/transaction_codes.h"
 #include "state/earlier_blocks.h"
+#include "state/transaction_writes.h"
 #include "validation/parsed_block.h"
 #include "validation/validation_code.h"
 
@@ -35,11 +36,7 @@ Result<state::BlockChanges> RecordedChangesOf(base::Bytes serialized) {
     const validation::Transaction& transaction = block->transactions[i];
     const bool is_valid = (*codes)[i] == static_cast<char>(validation::Code::kValid);
     if (!is_valid || transaction.type != ::common::ENDORSER_TRANSACTION || !transaction.results) continue;
-    for (const state::NamespaceSet& part : transaction.results->namespaces) {
-      for (const state::KeyWrite& write : part.writes) {
-        changes.history.push_back({std::string(part.name), std::string(write.key), i});
-      }
-    }
+    state::AddHistory(*transaction.results, i, changes.history);
   }
   return changes;
 }

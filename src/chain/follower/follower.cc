@@ -176,7 +176,7 @@ void Follower::JudgeNext() {
           if (block.prepare) block.prepared = block.prepare();
         }
         keep();
-        return builder->Judge(blocks, [&] { executor.Post(std::move(validated)); }, steps_from);
+        return builder->Judge(std::move(blocks), [&] { executor.Post(std::move(validated)); }, steps_from);
       },
       [this, since = environment_.executor.Now()](StateBuilder::Outcome outcome) {
         Judged(std::move(outcome), since);

@@ -71,7 +71,9 @@ std::map<ByteView, ByteView> LastValuesOf(std::span<const state::BlockChanges> b
   for (const state::BlockChanges& block : blocks) {
     const auto changes = block.updates.find(chaincode);
     if (changes == block.updates.end()) continue;
-    for (const auto& [key, change] : changes->second.keys) values.insert_or_assign(values.end(), key, change.value);
+    for (const state::ChangedKey& change : changes->second.keys.All()) {
+      values.insert_or_assign(values.end(), change.key, change.value);
+    }
   }
   return values;
 }

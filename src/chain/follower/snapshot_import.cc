@@ -87,9 +87,9 @@ class SnapshotImport {
 
   Result<void> ReadPublicState() {
     return ReadSnapshotState(snapshot_, kPublicStatePair,
-                             [&](const std::string& name_space, ByteView key, state::StoredValue value) {
+                             [&](const std::string& name_space, ByteView key, const state::StoredValue& value) {
                                const std::size_t size = key.size() + value.value.size() + value.metadata.size();
-                               part_.values[name_space].keys[std::string(key)] = std::move(value);
+                               part_.values[name_space].keys.Set(key, value);
                                return Added(size);
                              });
   }
@@ -100,7 +100,7 @@ class SnapshotImport {
     validation::ChaincodeDefinitions definitions(store_, info_.database, /*legacy_only=*/false);
     return ReadSnapshotState(
         snapshot_, kHashedStatePair,
-        [&](const std::string& name_space, ByteView key, state::StoredValue value) -> Result<void> {
+        [&](const std::string& name_space, ByteView key, const state::StoredValue& value) -> Result<void> {
           const std::size_t mark = name_space.find(kHashedNamespaceMark);
           if (mark == std::string::npos) {
             return Fail(ErrorCode::kCorrupt, "the snapshot in '{}' has hashes of '{}', which is no collection",
@@ -115,7 +115,7 @@ class SnapshotImport {
             part_.expiring.emplace_back(written_in + *lives + 1,
                                         state::ExpiringKey{chaincode, collection, std::string(key), written_in});
           }
-          part_.values[chaincode].collections[collection][std::string(key)] = std::move(value);
+          part_.values[chaincode].collections[collection].Set(key, value);
           return Added(2 * key.size());
         });
   }

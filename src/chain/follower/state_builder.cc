@@ -223,6 +223,7 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
       trusted_height_(trusted_height),
       has_indexes_(database == state::StateDatabase::kCouchDb) {
   state_->public_from = chain_.height;
+  chain_.definitions = std::make_shared<const DefinitionsVersion>();
 }
 
 Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t height) const {
@@ -256,7 +257,7 @@ std::shared_ptr<const OpenState> StateBuilder::Freeze() const {
   return snapshot ? std::make_shared<const OpenState>(state_, std::move(*snapshot)) : nullptr;
 }
 
-StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, base::Task judged_all,
+StateBuilder::Outcome StateBuilder::Judge(std::vector<NextBlock> blocks, base::Task judged_all,
                                           std::uint64_t steps_from) {
   Outcome outcome{.chain = chain_, .transactions = {}, .error = {}};
   std::vector<state::BlockChanges> changes;
@@ -274,6 +275,8 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
     NoteIdemixProblem(block, outcome.idemix_problems);
     NotePolicyFailures(block.number, judge_.policy_failures(), outcome.policy_failures);
     if (judge_.position().config != outcome.chain.config) outcome.chain.config_number = block.number;
+    if (validation::ChangesDefinitions(judged->updates))
+      outcome.chain.definitions = std::make_shared<const DefinitionsVersion>();
     outcome.chain.config = judge_.position().config;
     outcome.chain.height = judge_.position().height;
     outcome.blocks.push_back({block.number, judged->codes.size(), judged->commit_hash});
@@ -283,6 +286,7 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
     outcome.steps.back() = {outcome.chain, nullptr, state_->public_from};
   }
   judged_all();
+  blocks.clear();  // The write needs most memory, and nothing of the blocks.
   std::uint64_t next = chain_.height;
   for (FrozenChain& step : outcome.steps) {
     const auto part = std::span(changes).subspan(next - chain_.height, step.height - next);

@@ -30,11 +30,16 @@ struct TransactionKind {
   friend auto operator<=>(const TransactionKind&, const TransactionKind&) = default;
 };
 
+// Stands for the chaincode definitions and approvals of a world state. Another object replaces it when a block changes
+// them, and when the state is opened. So whatever was read from them holds while the pointer stays the same.
+struct DefinitionsVersion {};
+
 // Where a chain stands whose blocks below `height` are judged and durable in the world state.
 struct JudgedChain {
   std::uint64_t height = 0;
   msp::ChannelConfigPtr config;  // in force; null before block 0
   std::uint64_t config_number = 0;
+  std::shared_ptr<const DefinitionsVersion> definitions{};
 };
 
 // A chain with its world state, which later blocks do not change.
@@ -75,7 +80,7 @@ class StateBuilder {
   };
   // The next blocks of the chain. They are durable together; `judged` runs before they are written.
   // From block `steps_from` on, the outcome has a step before each block that touches a collection.
-  Outcome Judge(const std::vector<NextBlock>& blocks, base::Task judged = [] {}, std::uint64_t steps_from = UINT64_MAX);
+  Outcome Judge(std::vector<NextBlock> blocks, base::Task judged = [] {}, std::uint64_t steps_from = UINT64_MAX);
   // Returns a snapshot of the state, or null if the database gives none.
   std::shared_ptr<const OpenState> Freeze() const;
 

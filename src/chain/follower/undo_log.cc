@@ -122,13 +122,12 @@ Result<void> UndoLog::Save() {
   return {};
 }
 
-void UndoLog::Track(const base::IndexBatch& batch) {
-  Entry entry{.name = std::string(state::kUndoKind), .height = height_, .keys = {}, .before = nullptr};
-  if (height_ >= keep_from_) entry.before = index_->TakeSnapshot().value_or(nullptr);
-  for (const auto& [key, value] : batch.changes) {
+void UndoLog::Track(const base::IndexChanges& changes, std::unique_ptr<base::KeyValueIndex> before) {
+  Entry entry{.name = std::string(state::kUndoKind), .height = height_, .keys = {}, .before = std::move(before)};
+  changes([&](ByteView key, std::optional<ByteView> value) {
     if (key == state::kSavepointKey && value) height_ = HeightOfSavepoint(*value);
     if (entry.before != nullptr) AppendUndoPart(entry.keys, key);
-  }
+  });
   // The writes of query indexes need no record while there is no block to undo.
   if (entry.before == nullptr || (entries_.empty() && entry.height == height_)) return Forget(UINT64_MAX);
   for (const std::uint64_t number : {entry.height, height_, writes_++}) state::AppendNumber(entry.name, number);
@@ -139,13 +138,27 @@ void UndoLog::Track(const base::IndexBatch& batch) {
 }
 
 Result<void> UndoLog::Write(const base::IndexBatch& batch, bool sync) {
-  Track(batch);
-  const bool has_record = saves_ && !entries_.empty();
-  if (!has_record && obsolete_.empty()) return Checked(index_->Write(batch, sync));
-  base::IndexBatch whole = batch;
-  for (const std::string& name : obsolete_) whole.Delete(name);
-  auto written = has_record ? AddRecord(entries_.back(), whole) : Result<void>();
-  if (written) written = index_->Write(whole, sync);
+  return WriteEach([&](const base::VisitChange& visit) { batch.ForEach(visit); }, sync);
+}
+
+Result<void> UndoLog::WriteEach(const base::IndexChanges& changes, bool sync) {
+  auto before = height_ >= keep_from_ ? index_->TakeSnapshot().value_or(nullptr) : nullptr;
+  const auto is_saved = [](const Entry& entry) { return entry.before == nullptr; };
+  if (!saves_ && obsolete_.empty() && std::ranges::none_of(entries_, is_saved)) {
+    // This write neither adds nor removes a record, so its keys are copied after the database has freed its own copy.
+    auto written = index_->WriteEach(changes, sync);
+    Track(changes, std::move(before));
+    return Checked(written);
+  }
+  Track(changes, std::move(before));
+  base::IndexBatch records;
+  for (const std::string& name : obsolete_) records.Delete(name);
+  const auto whole = [&](const base::VisitChange& visit) {
+    changes(visit);
+    records.ForEach(visit);
+  };
+  auto written = saves_ && !entries_.empty() ? AddRecord(entries_.back(), records) : Result<void>();
+  if (written) written = index_->WriteEach(whole, sync);
   if (written) obsolete_.clear();
   return Checked(written);
 }

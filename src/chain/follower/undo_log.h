@@ -35,6 +35,7 @@ class UndoLog final : public base::KeyValueIndex {
   base::Result<void> Save();
 
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) override;
+  base::Result<void> WriteEach(const base::IndexChanges& changes, bool sync) override;
 
   using Visit = std::function<bool(base::ByteView key, base::ByteView value)>;
   bool IsOpen() const override { return index_->IsOpen(); }
@@ -64,7 +65,7 @@ class UndoLog final : public base::KeyValueIndex {
     std::unique_ptr<base::KeyValueIndex> before;
   };
 
-  void Track(const base::IndexBatch& batch);
+  void Track(const base::IndexChanges& changes, std::unique_ptr<base::KeyValueIndex> before);
   base::Result<void> AddRecord(Entry& entry, base::IndexBatch& batch);
   void Forget(std::uint64_t below);
   base::Result<void> Checked(base::Result<void> result);

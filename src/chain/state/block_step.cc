@@ -20,14 +20,6 @@ ReadWriteSet ConfigurationSet(ByteView configuration) {
   return set;
 }
 
-void AddHistory(const ReadWriteSet& set, std::uint64_t transaction, BlockChanges& changes) {
-  for (const NamespaceSet& part : set.namespaces) {
-    for (const KeyWrite& write : part.writes) {
-      changes.history.push_back({std::string(part.name), std::string(write.key), transaction});
-    }
-  }
-}
-
 Result<std::uint8_t> CheckAgainstState(const ReadWriteSet& set, const StateReader& state, StateDatabase database,
                                        const UpdateBatch& updates) {
   if (database == StateDatabase::kCouchDb && !SuitsCouchDb(set)) return kInvalidWriteSet;
@@ -45,7 +37,7 @@ Result<void> JudgeTransaction(const CheckedBlock& block, const Version& version,
   if (!checked) return std::unexpected(checked.error());
   code = static_cast<char>(*checked);
   if (*checked != kValid) return {};
-  if (!is_configuration) AddHistory(set, version.transaction, changes);
+  if (!is_configuration) AddHistory(set, version.transaction, changes.history);
   return AddWrites(set, version, state, changes.updates);
 }
 
@@ -54,7 +46,7 @@ Result<void> AddExpired(const StateReader& state, BlockChanges& changes) {
   auto expiring = state.ExpiringAt(changes.number);
   if (!expiring) return std::unexpected(expiring.error());
   for (ExpiringKey& key : *expiring) {
-    if (FindChange(changes.updates, key.chaincode, key.collection, key.key_hash) != nullptr) continue;
+    if (FindChange(changes.updates, key.chaincode, key.collection, key.key_hash)) continue;
     const auto value = state.Get(HashedNamespace(key.chaincode, key.collection), key.key_hash);
     if (!value) return std::unexpected(value.error());
     if (*value && (*value)->version.block == key.written_in) changes.expired.push_back(std::move(key));
@@ -68,10 +60,10 @@ Result<void> ScheduleExpiry(const BlockToLive& block_to_live, BlockChanges& chan
       const auto lives = block_to_live(chaincode, collection);
       if (!lives) return std::unexpected(lives.error());
       if (*lives == 0 || *lives >= std::numeric_limits<std::uint64_t>::max() - changes.number) continue;
-      for (const auto& [key, change] : keys) {
-        if (IsDeletion(change)) continue;
+      for (const ChangedKey& change : keys.All()) {
+        if (change.is_deletion()) continue;
         changes.expiring.emplace_back(changes.number + *lives + 1,
-                                      ExpiringKey{chaincode, collection, key, changes.number});
+                                      ExpiringKey{chaincode, collection, std::string(change.key), changes.number});
       }
     }
   }

@@ -7,24 +7,25 @@ base::Result<void> ScanChanged(const StateReader& state, const KeyChanges* chang
                                const std::function<bool(base::ByteView key, const StoredValue&)>& visit) {
   if (!end.empty() && end <= start) return {};
   if (changes == nullptr) return state.Scan(name_space, start, end, visit);
-  auto next = changes->lower_bound(start);
-  const auto last = end.empty() ? changes->end() : changes->lower_bound(end);
+  auto changed = changes->From(start);
+  auto next = changed.begin();
+  const auto has_next = [&] { return next != changed.end() && (end.empty() || (*next).key < end); };
   bool stopped = false;
-  const auto show = [&](base::ByteView key, const StoredValue& value) {
-    stopped = !IsDeletion(value) && !visit(key, value);
+  const auto show_next = [&] {
+    const ChangedKey change = *next++;
+    stopped = !change.is_deletion() && !visit(change.key, change.Stored());
     return !stopped;
   };
   auto scanned = state.Scan(name_space, start, end, [&](base::ByteView key, const StoredValue& committed) {
-    for (; next != last && next->first < key; ++next) {
-      if (!show(next->first, next->second)) return false;
+    while (has_next() && (*next).key < key) {
+      if (!show_next()) return false;
     }
-    if (next == last || next->first != key) return show(key, committed);
-    const StoredValue& changed = next->second;
-    ++next;
-    return show(key, changed);
+    if (has_next() && (*next).key == key) return show_next();
+    stopped = !visit(key, committed);
+    return !stopped;
   });
   if (!scanned) return scanned;
-  for (; !stopped && next != last; ++next) show(next->first, next->second);
+  while (!stopped && has_next()) show_next();
   return {};
 }
 

@@ -16,13 +16,13 @@ struct Heading {
 
 void HashChanges(const KeyChanges& changes, Heading& heading, crypto::Hasher& hasher) {
   wire::FieldWriter before;  // It has the fields before the value, which is hashed in place.
-  for (const auto& [key, change] : changes) {
+  for (const ChangedKey& change : changes.All()) {
     std::string version;
     ledger::AppendOrderPreserving(version, change.version.block);
     ledger::AppendOrderPreserving(version, change.version.transaction);
     before.Clear();
-    before.Bytes(1, heading.name_space).Bytes(2, heading.collection).Bytes(3, key);
-    before.Integer(4, IsDeletion(change) ? 1 : 0);
+    before.Bytes(1, heading.name_space).Bytes(2, heading.collection).Bytes(3, change.key);
+    before.Integer(4, change.is_deletion() ? 1 : 0);
     if (!change.value.empty()) before.Header(5, change.value.size());
     const std::string after = wire::FieldWriter().Header(6, version.size()).Raw(version).Take();
     const std::size_t size = before.written().size() + change.value.size() + after.size();

@@ -1,5 +1,7 @@
 #include "state/memory_state.h"
 
+#include <utility>
+
 #include "state/changed_scan.h"
 #include "state/metadata_namespaces.h"
 
@@ -21,34 +23,27 @@ const StateReader& kEmptyState = kNoBlocks;
 
 }  // namespace
 
-void MemoryState::Set(KeyChanges& keys, const std::string& key, const StoredValue& change) {
-  if (IsDeletion(change) && committed_ == nullptr) {
-    keys.erase(key);
-  } else {
-    keys.insert_or_assign(key, change);
-  }
-}
-
 void MemoryState::Apply(const BlockChanges& block) {
   AddNamespacesWithMetadata(block.updates, with_metadata_);
   for (const auto& [name_space, changes] : block.updates) {
-    for (const auto& [key, change] : changes.keys) Set(namespaces_[name_space], key, change);
+    if (!changes.keys.empty()) namespaces_[name_space].Merge(changes.keys);
     for (const auto& [collection, hashed] : changes.collections) {
-      KeyChanges& keys = namespaces_[HashedNamespace(name_space, collection)];
-      for (const auto& [key, change] : hashed) Set(keys, key, change);
+      namespaces_[HashedNamespace(name_space, collection)].Merge(hashed);
     }
   }
+  std::map<std::string, KeyChanges> expired;
   for (const ExpiringKey& key : block.expired) {
-    Set(namespaces_[HashedNamespace(key.chaincode, key.collection)], key.key_hash, {});
+    expired[HashedNamespace(key.chaincode, key.collection)].Set({.key = key.key_hash});
   }
+  for (auto& [name_space, keys] : expired) namespaces_[name_space].Merge(std::move(keys));
   for (const auto& [last_block, key] : block.expiring) expiring_[last_block].push_back(key);
   expiring_.erase(expiring_.begin(), expiring_.upper_bound(block.number));
 }
 
 base::Result<std::optional<StoredValue>> MemoryState::Get(base::ByteView name_space, base::ByteView key) const {
   if (const auto found = namespaces_.find(name_space); found != namespaces_.end()) {
-    if (const auto value = found->second.find(key); value != found->second.end()) {
-      return IsDeletion(value->second) ? std::nullopt : std::optional(value->second);
+    if (const auto change = found->second.Find(key)) {
+      return change->is_deletion() ? std::nullopt : std::optional(change->Stored());
     }
   }
   if (committed_ == nullptr) return std::nullopt;

@@ -29,12 +29,10 @@ class MemoryState final : public StateReader {
   base::Result<std::vector<ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
   base::Result<bool> MayHaveMetadata(base::ByteView name_space) const override;
 
-  // What was applied, by namespace; deletions only if there is a state below.
+  // What was applied, by namespace, with the deletions.
   const std::map<std::string, KeyChanges, std::less<>>& namespaces() const { return namespaces_; }
 
  private:
-  void Set(KeyChanges& keys, const std::string& key, const StoredValue& change);
-
   const StateReader* committed_ = nullptr;
   std::map<std::string, KeyChanges, std::less<>> namespaces_;
   std::set<std::string, std::less<>> with_metadata_;  // namespaces to which metadata was applied

@@ -10,7 +10,7 @@ namespace grapevine::state {
 
 void AddNamespacesWithMetadata(const UpdateBatch& updates, Namespaces& namespaces) {
   const auto have_metadata = [](const KeyChanges& keys) {
-    return std::ranges::any_of(keys, [](const auto& change) { return !change.second.metadata.empty(); });
+    return std::ranges::any_of(keys.All(), [](const ChangedKey& change) { return !change.metadata.empty(); });
   };
   for (const auto& [chaincode, changes] : updates) {
     if (have_metadata(changes.keys)) namespaces.insert(chaincode);

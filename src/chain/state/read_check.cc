@@ -123,7 +123,7 @@ class ReadChecker {
     const std::string hashed = collection ? HashedNamespace(name_space, *collection) : std::string();
     const bool is_written = !collection || !collection->empty();
     for (const KeyRead& read : reads) {
-      if (is_written && FindChange(batch_, name_space, collection.value_or(""), read.key) != nullptr) return false;
+      if (is_written && FindChange(batch_, name_space, collection.value_or(""), read.key)) return false;
       const auto committed = state_.Get(collection ? ByteView(hashed) : name_space, read.key);
       if (!committed) return std::unexpected(committed.error());
       const auto version = *committed ? std::optional((*committed)->version) : std::nullopt;
@@ -167,8 +167,8 @@ class ReadChecker {
 
   Result<std::optional<StoredValue>> Latest(const KeyChanges* changes, ByteView name_space, ByteView key) const {
     if (changes != nullptr) {
-      if (const auto change = changes->find(key); change != changes->end()) {
-        return IsDeletion(change->second) ? std::nullopt : std::optional(change->second);
+      if (const auto change = changes->Find(key)) {
+        return change->is_deletion() ? std::nullopt : std::optional(change->Stored());
       }
     }
     return state_.Get(name_space, key);

@@ -1,8 +1,12 @@
 #include "state/remembered_state.h"
 
+#include <cstddef>
 #include <utility>
 
 namespace grapevine::state {
+
+// Further keys of a namespace are read again, because each would take far more memory here than in its block.
+constexpr std::size_t kMaxRememberedKeys = 50'000;
 
 base::Result<std::optional<StoredValue>> RememberedState::Get(base::ByteView name_space, base::ByteView key) const {
   auto of_name_space = values_.find(name_space);
@@ -10,7 +14,7 @@ base::Result<std::optional<StoredValue>> RememberedState::Get(base::ByteView nam
   Values& values = of_name_space->second;
   if (const auto known = values.find(key); known != values.end()) return known->second;
   auto value = committed_.Get(name_space, key);
-  if (value) values.emplace(key, *value);
+  if (value && values.size() < kMaxRememberedKeys) values.emplace(key, *value);
   return value;
 }
 

@@ -60,15 +60,14 @@ std::optional<std::string> TakeNamespace(ByteView& full_key) {
   return TakeName(full_key);
 }
 
-std::string EncodeValue(const StoredValue& value) {
-  std::string encoded;
+void EncodeValueInto(const ChangedKey& value, std::string& encoded) {
+  encoded.clear();
   encoded.reserve(value.value.size() + value.metadata.size() + 16);
   ledger::AppendVarint(encoded, value.version.block);
   ledger::AppendVarint(encoded, value.version.transaction);
   ledger::AppendVarint(encoded, value.metadata.size());
   encoded += value.metadata;
   encoded += value.value;
-  return encoded;
 }
 
 std::optional<StoredValue> DecodeValue(ByteView encoded) {

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "state/key_changes.h"
 #include "state/state_reader.h"
 
 namespace grapevine::state {
@@ -24,7 +25,8 @@ inline constexpr base::ByteView kDataKind = "d";
 std::string DataPrefix(base::ByteView name_space);
 // Takes the prefix off such a key.
 std::optional<std::string> TakeNamespace(base::ByteView& full_key);
-std::string EncodeValue(const StoredValue& value);
+// Replaces the content of `encoded`, whose memory is used again.
+void EncodeValueInto(const ChangedKey& value, std::string& encoded);
 std::optional<StoredValue> DecodeValue(base::ByteView encoded);
 // Decodes into `value`, whose memory is used again. Returns false if `encoded` is damaged.
 bool DecodeValueInto(base::ByteView encoded, StoredValue& value);

@@ -59,47 +59,48 @@ std::optional<Savepoint> DecodeSavepoint(ByteView encoded) {
   return Savepoint{*block, std::string(*block_hash), std::string(*commit_hash)};
 }
 
-void AddKeys(const std::string& name_space, const KeyChanges& changes, base::IndexBatch& batch) {
-  const std::string prefix = DataPrefix(name_space);
-  for (const auto& [key, change] : changes) {
-    if (IsDeletion(change)) {
-      batch.Delete(prefix + key);
-    } else {
-      batch.Put(prefix + key, EncodeValue(change));
-    }
+void VisitKeys(const std::string& name_space, const KeyChanges& changes, const base::VisitChange& visit) {
+  std::string key = DataPrefix(name_space);
+  const std::size_t prefix_bytes = key.size();
+  std::string value;
+  for (const ChangedKey& change : changes.All()) {
+    key.resize(prefix_bytes);
+    key += change.key;
+    EncodeValueInto(change, value);
+    visit(key, change.is_deletion() ? std::nullopt : std::optional<ByteView>(value));
   }
 }
 
-void AddUpdates(const UpdateBatch& updates, base::IndexBatch& batch) {
+void VisitUpdates(const UpdateBatch& updates, const base::VisitChange& visit) {
   for (const auto& [chaincode, changes] : updates) {
-    if (!changes.keys.empty()) AddKeys(chaincode, changes.keys, batch);
+    VisitKeys(chaincode, changes.keys, visit);
     for (const auto& [collection, keys] : changes.collections) {
-      AddKeys(HashedNamespace(chaincode, collection), keys, batch);
+      VisitKeys(HashedNamespace(chaincode, collection), keys, visit);
     }
   }
 }
 
-void AddExpiring(std::uint64_t last_block, const ExpiringKey& key, base::IndexBatch& batch) {
+void VisitExpiring(std::uint64_t last_block, const ExpiringKey& key, const base::VisitChange& visit) {
   std::string written_in;
   AppendNumber(written_in, key.written_in);
-  batch.Put(ExpiryKey(last_block, key), std::move(written_in));
+  visit(ExpiryKey(last_block, key), written_in);
 }
 
 // `savepoint` is the last block of the batch. Keys that expire up to that block need no entry in the expiry schedule.
-void AddBlock(const BlockChanges& block, std::uint64_t savepoint, base::IndexBatch& batch) {
-  AddUpdates(block.updates, batch);
+void VisitBlock(const BlockChanges& block, std::uint64_t savepoint, const base::VisitChange& visit) {
+  VisitUpdates(block.updates, visit);
   for (const ExpiringKey& key : block.expired) {
-    batch.Delete(DataPrefix(HashedNamespace(key.chaincode, key.collection)) + key.key_hash);
+    visit(DataPrefix(HashedNamespace(key.chaincode, key.collection)) + key.key_hash, std::nullopt);
   }
   for (const auto& [last_block, key] : block.expiring) {
-    if (last_block > savepoint) AddExpiring(last_block, key, batch);
+    if (last_block > savepoint) VisitExpiring(last_block, key, visit);
   }
-  for (const HistoryEntry& entry : block.history) {
-    std::string key = HistoryPrefix(entry.name_space, entry.key);
-    AppendHistoryVersion(key, {block.number, entry.transaction});
-    batch.Put(std::move(key), {});
-  }
-  batch.Put(BlockKey(block.number), EncodeValidationResults(block));
+  block.history.ForEach([&](ByteView name_space, ByteView written, std::uint64_t transaction) {
+    std::string key = HistoryPrefix(name_space, written);
+    AppendHistoryVersion(key, {block.number, transaction});
+    visit(key, ByteView(""));
+  });
+  visit(BlockKey(block.number), EncodeValidationResults(block));
 }
 
 // Records which namespaces of a snapshot have key metadata. The store's height is 0 during the import; `height` is its
@@ -156,7 +157,6 @@ Result<void> StateStore::Write(std::span<const BlockChanges> blocks, bool sync, 
       return Fail(ErrorCode::kInternal, "block {} comes where the world state needs block {}", block.number, next);
     }
     ++next;
-    AddBlock(block, blocks.back().number, batch);
     if (*with_metadata) AddNamespacesWithMetadata(block.updates, **with_metadata);
     const auto done = index_.Scan(ExpiryPrefix(block.number), [&](ByteView key, ByteView) {
       batch.Delete(std::string(key));
@@ -167,30 +167,38 @@ Result<void> StateStore::Write(std::span<const BlockChanges> blocks, bool sync, 
   if (*with_metadata) PutNamespacesWithMetadata(**with_metadata, next, batch);
   batch.Put(std::string(kSavepointKey),
             EncodeSavepoint({blocks.back().number, blocks.back().block_hash, blocks.back().commit_hash}));
-  return index_.Write(batch, sync);
+  const auto changes = [&](const base::VisitChange& visit) {
+    for (const BlockChanges& block : blocks) VisitBlock(block, blocks.back().number, visit);
+    batch.ForEach(visit);
+  };
+  return index_.WriteEach(changes, sync);
 }
 
 Result<void> StateStore::AddSnapshot(const SnapshotPart& part) {
   // The store must not open until it is complete.
   base::IndexBatch batch;
   batch.Delete(std::string(kFormatKey));
-  AddUpdates(part.values, batch);
   if (auto noted = NoteSnapshotMetadata(index_, part.values, 0, batch); !noted) return noted;
-  for (const auto& [last_block, key] : part.expiring) AddExpiring(last_block, key, batch);
   for (const std::string& id : part.transaction_ids) batch.Put(SnapshotIdKey(id), {});
   for (const CollectionPackage& package : part.collections) {
     std::string key = CollectionsPrefix(package.chaincode);
     AppendNumber(key, ~package.block);
     batch.Put(std::move(key), package.content);
   }
-  return index_.Write(batch, false);
+  const auto changes = [&](const base::VisitChange& visit) {
+    VisitUpdates(part.values, visit);
+    for (const auto& [last_block, key] : part.expiring) VisitExpiring(last_block, key, visit);
+    batch.ForEach(visit);
+  };
+  return index_.WriteEach(changes, false);
 }
 
 Result<void> AddEarlierBlock(base::KeyValueIndex& index, const BlockChanges& block) {
-  base::IndexBatch batch;
-  batch.Delete(std::string(kFormatKey));
-  AddBlock(block, block.number, batch);
-  return index.Write(batch, false);
+  const auto changes = [&](const base::VisitChange& visit) {
+    visit(kFormatKey, std::nullopt);
+    VisitBlock(block, block.number, visit);
+  };
+  return index.WriteEach(changes, false);
 }
 
 Result<void> StateStore::FinishSnapshot(const Savepoint& savepoint) {

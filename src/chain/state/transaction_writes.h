@@ -3,6 +3,7 @@
 // Pure functions, any thread.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -17,6 +18,9 @@ namespace grapevine::state {
 // `state` is that before the block. kInvalid: the protocol does not define the outcome; the batch is then of no use.
 base::Result<void> AddWrites(const ReadWriteSet& set, const Version& version, const StateReader& state,
                              UpdateBatch& batch);
+
+// Adds the public writes of the valid transaction with this index.
+void AddHistory(const ReadWriteSet& set, std::uint64_t transaction, BlockHistory& history);
 
 // What a valid transaction does to the value of a key.
 struct ValueChange {

@@ -4,19 +4,16 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
+#include "state/key_changes.h"
 #include "state/state_reader.h"
 
 namespace grapevine::state {
-
-// Key -> what it is now. An empty value means that the key is deleted.
-using KeyChanges = std::map<std::string, StoredValue, std::less<>>;
-
-inline bool IsDeletion(const StoredValue& change) { return change.value.empty(); }
 
 struct NamespaceChanges {
   KeyChanges keys;
@@ -26,17 +23,28 @@ struct NamespaceChanges {
 // One entry per key: the last transaction that touched it.
 using UpdateBatch = std::map<std::string, NamespaceChanges, std::less<>>;
 
-// Null if the batch does not touch the key. `collection` is empty for public keys.
-const StoredValue* FindChange(const UpdateBatch& batch, base::ByteView name_space, base::ByteView collection,
-                              base::ByteView key);
+// Returns nothing if the batch does not touch the key. `collection` is empty for public keys.
+std::optional<ChangedKey> FindChange(const UpdateBatch& batch, base::ByteView name_space, base::ByteView collection,
+                                     base::ByteView key);
 
-// A write or deletion of a public key by a valid transaction.
-struct HistoryEntry {
-  std::string name_space;
-  std::string key;
-  std::uint64_t transaction = 0;  // its index in the block
+// Lists the writes and deletions of public keys by the valid transactions of a block. It owns copies of the keys.
+class BlockHistory {
+ public:
+  using Visit = std::function<void(base::ByteView name_space, base::ByteView key, std::uint64_t transaction)>;
 
-  friend auto operator<=>(const HistoryEntry&, const HistoryEntry&) = default;
+  // `transaction` is the index in the block.
+  void Add(base::ByteView name_space, base::ByteView key, std::uint64_t transaction);
+  void ForEach(const Visit& visit) const;
+  bool empty() const { return runs_.empty(); }
+
+ private:
+  struct Run {
+    std::string name_space;
+    std::uint64_t transaction = 0;
+    std::string keys{};  // Each follows its length.
+  };
+
+  std::vector<Run> runs_;
 };
 
 // Everything that applying a block does to the state.
@@ -48,7 +56,7 @@ struct BlockChanges {
   UpdateBatch updates;
   std::vector<ExpiringKey> expired;                             // deleted beside the updates
   std::vector<std::pair<std::uint64_t, ExpiringKey>> expiring;  // and the block with which each one's life ends
-  std::vector<HistoryEntry> history;
+  BlockHistory history;
 };
 
 }  // namespace grapevine::state

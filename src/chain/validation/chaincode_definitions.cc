@@ -84,6 +84,10 @@ std::optional<LegacyChaincode> ParseLegacyChaincode(ByteView entry) {
   return chaincode;
 }
 
+bool ChangesDefinitions(const state::UpdateBatch& changes) {
+  return changes.contains(kLifecycleNamespace) || changes.contains(kLegacyNamespace);
+}
+
 Result<const ChaincodeDefinition*> ChaincodeDefinitions::Find(ByteView chaincode) {
   auto known = known_.find(chaincode);
   if (known == known_.end()) {
@@ -104,7 +108,7 @@ Result<std::uint64_t> ChaincodeDefinitions::BlockToLive(ByteView chaincode, Byte
 }
 
 void ChaincodeDefinitions::Forget(const state::UpdateBatch& changes) {
-  if (changes.contains(kLifecycleNamespace) || changes.contains(kLegacyNamespace)) known_.clear();
+  if (ChangesDefinitions(changes)) known_.clear();
 }
 
 Result<std::optional<ChaincodeDefinition>> ChaincodeDefinitions::Read(ByteView chaincode) const {

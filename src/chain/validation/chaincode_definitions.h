@@ -56,6 +56,9 @@ struct ChaincodeDefinition {
   }
 };
 
+// Returns whether a block writes definitions or approvals.
+bool ChangesDefinitions(const state::UpdateBatch& changes);
+
 // The definitions after some block, read when they are asked for and remembered until they change. One thread.
 class ChaincodeDefinitions {
  public:

@@ -69,12 +69,20 @@ class FileSystem {
   virtual Result<std::unique_ptr<FolderLock>> LockFolder(const std::string& folder) = 0;
 };
 
+// Gets one change of an index, whose bytes are valid during the call. Without a value, the key is deleted.
+using VisitChange = std::function<void(ByteView key, std::optional<ByteView> value)>;
+// Passes the same changes to `visit` each time it is called. It must not use the index.
+using IndexChanges = std::function<void(const VisitChange& visit)>;
+
 // Changes of an index that take effect together.
 struct IndexBatch {
   std::vector<std::pair<std::string, std::optional<std::string>>> changes;  // key, value; no value: delete the key
 
   void Put(std::string key, std::string value) { changes.emplace_back(std::move(key), std::move(value)); }
   void Delete(std::string key) { changes.emplace_back(std::move(key), std::nullopt); }
+  void ForEach(const VisitChange& visit) const {
+    for (const auto& [key, value] : changes) visit(key, value);
+  }
 };
 
 // An ordered map of byte strings. Callable from any thread; each call sees a batch completely or not at all.
@@ -99,6 +107,12 @@ class KeyValueIndex {
   // `sync` it survives a crash once the call has succeeded, and so do all batches before it. After an error it is
   // unknown whether the batch took effect.
   virtual Result<void> Write(const IndexBatch& batch, bool sync) = 0;
+  // Works like Write, for changes that are too many to be held as a batch. An index that needs no batch overrides this.
+  virtual Result<void> WriteEach(const IndexChanges& changes, bool sync) {
+    IndexBatch batch;
+    changes([&](ByteView key, std::optional<ByteView> value) { batch.changes.emplace_back(key, value); });
+    return Write(batch, sync);
+  }
   // The content of this moment, whatever is written later: an index that refuses to be written to. Taking one costs
   // little; while it lives, what it has is kept. This index must outlive it. kUnavailable if there are no snapshots
   // here; its own calls fail with it once the index had to be opened anew.

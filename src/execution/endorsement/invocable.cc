@@ -133,6 +133,7 @@ Result<std::map<std::string, InvocableChaincode>> ListInvocable(const state::Sta
   std::map<std::string, InvocableChaincode> invocable;
   for (const auto& [name, definition] : *definitions) {
     auto package_id = FindPackage(state, config, organization, packages, name, definition);
+    if (!package_id && package_id.error().code != ErrorCode::kNotFound) return std::unexpected(package_id.error());
     if (package_id) invocable.emplace(name, Describe(std::move(*package_id), definition));
   }
   return invocable;

@@ -15,17 +15,17 @@ std::optional<std::string> EmptyRanges::EndOf(base::ByteView prefix) {
 }
 
 // A new key cuts a range short. Keeping both parts would leave a tiny range between any two new keys.
-void EmptyRanges::BeginWrite(const base::IndexBatch& batch) {
+void EmptyRanges::BeginWrite(const base::IndexChanges& changes) {
   const std::scoped_lock lock(mutex_);
   ++begun_;
   if (by_end_.empty()) return;
-  for (const auto& [key, value] : batch.changes) {
+  changes([&](base::ByteView key, std::optional<base::ByteView> value) {
     const auto found = value ? by_end_.upper_bound(key) : by_end_.end();
-    if (found == by_end_.end() || key < found->second.first) continue;
+    if (found == by_end_.end() || key < found->second.first) return;
     auto range = by_end_.extract(found);
     range.key() = key.substr(0, kMaxKeyBytes);
     if (range.mapped().first < range.key()) by_end_.insert(std::move(range));
-  }
+  });
 }
 
 void EmptyRanges::EndWrite() {

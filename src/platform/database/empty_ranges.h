@@ -28,8 +28,11 @@ class EmptyRanges {
     std::string end;  // excluded
   };
 
-  // These two calls must surround every write.
-  void BeginWrite(const base::IndexBatch& batch);
+  // BeginWrite and EndWrite must surround every write.
+  void BeginWrite(const base::IndexChanges& changes);
+  void BeginWrite(const base::IndexBatch& batch) {
+    BeginWrite([&](const base::VisitChange& visit) { batch.ForEach(visit); });
+  }
   void EndWrite();
   // Forgets all ranges. Call it if the database may have lost writes.
   void Clear();

@@ -235,14 +235,16 @@ Result<void> LevelDbIndex::OpenAfterFailure() {
 }
 
 Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
+  return WriteEach([&](const base::VisitChange& visit) { batch.ForEach(visit); }, sync);
+}
+
+Result<void> LevelDbIndex::WriteEach(const base::IndexChanges& changes, bool sync) {
   leveldb::WriteBatch writes;
-  for (const auto& [key, value] : batch.changes) {
-    if (value) {
-      writes.Put(key, *value);
-    } else {
-      writes.Delete(key);
-    }
-  }
+  std::size_t count = 0;
+  changes([&](base::ByteView key, std::optional<base::ByteView> value) {
+    value ? writes.Put(ToSlice(key), ToSlice(*value)) : writes.Delete(ToSlice(key));
+    ++count;
+  });
   leveldb::WriteOptions options;
   options.sync = sync && !ThrowawayData::is_declared();
   std::shared_lock lock(mutex_);
@@ -252,12 +254,12 @@ Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
     lock.lock();
     if (database_ == nullptr) return Closed(folder_);
   }
-  empty_ranges_->BeginWrite(batch);
+  empty_ranges_->BeginWrite(changes);
   leveldb_write_began = std::chrono::steady_clock::now();
   const leveldb::Status status = database_->Write(options, &writes);
   leveldb_write_began.reset();
   empty_ranges_->EndWrite();
-  write_buffer_->Add(writes.ApproximateSize() + kBufferBytesPerEntry * batch.changes.size());
+  write_buffer_->Add(writes.ApproximateSize() + kBufferBytesPerEntry * count);
   lock.unlock();
   if (status.ok()) {
     LevelDbWriteBuffer::EnforceBound();

@@ -64,6 +64,7 @@ class LevelDbIndex final : public base::KeyValueIndex {
   // The write after a failed one opens the database anew: LevelDB's log must not go on behind a torn record.
   // If that fails, every call tries again.
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) override;
+  base::Result<void> WriteEach(const base::IndexChanges& changes, bool sync) override;
   base::Result<std::unique_ptr<base::KeyValueIndex>> TakeSnapshot() const override;
   // Rewrites all tables that overlap the range. It also deletes the keys `first` and `end`, so neither may be in use.
   base::Result<void> Erase(base::ByteView first, base::ByteView end);

@@ -65,10 +65,9 @@ TEST_F(FollowerIndexesTest, BuildsAnIndexWhileBlocksArriveAndKeepsItAfterARestar
 
 TEST_F(FollowerIndexesTest, BlocksTakeTurnsWithThePartsOfAnIndex) {
   base::IndexBatch batch;
-  for (const char* key : {"a", "b", "c", "d"}) {
-    batch.Put(state::DataPrefix("_lifecycle") + key,
-              state::EncodeValue({.version = {}, .value = std::string(kBytesOfIndexPart, 'x'), .metadata = {}}));
-  }
+  std::string value;
+  state::EncodeValueInto({.value = std::string(kBytesOfIndexPart, 'x')}, value);
+  for (const char* key : {"a", "b", "c", "d"}) batch.Put(state::DataPrefix("_lifecycle") + key, value);
   world_.disk.OpenIndex("state").value()->Write(batch, true).value();
   world_.follower->HoldAt(kFirstBlocks);
   world_.Commit(3);

@@ -25,9 +25,9 @@ MemoryState Committed() {
   BlockChanges block;
   block.number = 5;
   NamespaceChanges& changes = block.updates["n"];
-  for (const char* key : {"a", "c", "k"}) changes.keys[key] = {{5, 0}, "old", ""};
-  changes.keys["m"] = {{5, 0}, "old", "P"};
-  changes.collections["coll"]["p"] = {{5, 0}, "old", ""};
+  for (const char* key : {"a", "c", "k"}) changes.keys.Set(key, {{5, 0}, "old", ""});
+  changes.keys.Set("m", {{5, 0}, "old", "P"});
+  changes.collections["coll"].Set("p", {{5, 0}, "old", ""});
   MemoryState state;
   state.Apply(block);
   return state;
@@ -121,10 +121,10 @@ class SetWriter {
 std::string Describe(const UpdateBatch& updates) {
   std::vector<std::string> words;
   const auto add = [&](const std::string& prefix, const KeyChanges& keys) {
-    for (const auto& [key, change] : keys) {
-      std::string word = prefix + key;
-      if (!IsDeletion(change)) word += "=" + change.value;
-      if (!change.metadata.empty()) word += "/" + change.metadata.substr(change.metadata.size() - 1);
+    for (const ChangedKey& change : keys.All()) {
+      std::string word = prefix + std::string(change.key);
+      if (!change.is_deletion()) word += "=" + std::string(change.value);
+      if (!change.metadata.empty()) word += {'/', change.metadata.back()};
       EXPECT_EQ(change.version.block, kBlock);
       words.push_back(fmt::format("{}@{}", word, change.version.transaction));
     }
@@ -250,13 +250,14 @@ class LongRange : public ::testing::Test {
   void AddRows(std::size_t count) {
     BlockChanges block;
     block.number = 6;
-    for (std::size_t i = 0; i < count; ++i) block.updates["n"].keys[fmt::format("{:06}", rows_++)] = {{6, 0}, "v", ""};
+    for (std::size_t i = 0; i < count; ++i)
+      block.updates["n"].keys.Set(fmt::format("{:06}", rows_++), {{6, 0}, "v", ""});
     state_.Apply(block);
   }
   void Change(const std::string& key, const StoredValue& value) {
     BlockChanges block;
     block.number = 7;
-    block.updates["n"].keys[key] = value;
+    block.updates["n"].keys.Set(key, value);
     state_.Apply(block);
   }
   // What an endorser records of all rows.

@@ -21,10 +21,10 @@ std::string HashOfUpdates(const UpdateBatch& updates, const std::string& codes =
 
 TEST(CommitHash, CoversCodesUpdatesAndWhatWasBefore) {
   UpdateBatch updates;
-  updates["cc"].keys["a"] = {{1, 0}, "1", "metadata does not count"};
+  updates["cc"].keys.Set("a", {{1, 0}, "1", "metadata does not count"});
   EXPECT_EQ(HashOfUpdates(updates), Hashed("01000a0f0a0263631a01612a013132030101"
                                            "00"));
-  updates["cc"].keys["a"] = {{300, 1}, "", ""};
+  updates["cc"].keys.Set("a", {{300, 1}, "", ""});
   EXPECT_EQ(HashOfUpdates(updates, "\x0b", "before"), Hashed("010b0a100a0263631a016120013205"
                                                              "02012c0101",
                                                              "before"));
@@ -32,11 +32,11 @@ TEST(CommitHash, CoversCodesUpdatesAndWhatWasBefore) {
 
 TEST(CommitHash, NamesNamespaceAndCollectionWhereTheyBegin) {
   UpdateBatch updates;
-  updates[""].keys["CHANNEL_CONFIG_ENV_BYTES"] = {{1, 0}, "left out", ""};
-  updates["a"].collections["c"]["k"] = {{1, 0}, "v", ""};
-  updates["a"].collections["c"]["l"] = {{1, 0}, "v", ""};
-  updates["B"].keys["k"] = {{1, 0}, "v", ""};
-  updates["B"].collections["c"]["k"] = {{1, 0}, "v", ""};
+  updates[""].keys.Set("CHANNEL_CONFIG_ENV_BYTES", {{1, 0}, "left out", ""});
+  updates["a"].collections["c"].Set("k", {{1, 0}, "v", ""});
+  updates["a"].collections["c"].Set("l", {{1, 0}, "v", ""});
+  updates["B"].keys.Set("k", {{1, 0}, "v", ""});
+  updates["B"].collections["c"].Set("k", {{1, 0}, "v", ""});
   EXPECT_EQ(HashOfUpdates(updates), Hashed("0100"
                                            "0a0e0a01421a016b2a01763203010100"
                                            "0a0e1201631a016b2a01763203010100"
@@ -51,7 +51,7 @@ class ConfigurationBlock : public ::testing::Test {
         number, "hash", {{.code = kValid, .results = nullptr, .configuration = "configuration"}}, previous};
     const auto changes = ApplyBlock(block, MemoryState(), StateDatabase::kCouchDb, nullptr);
     EXPECT_EQ(changes->codes, std::string(1, '\0'));
-    EXPECT_EQ(changes->updates.at("").keys.at("CHANNEL_CONFIG_ENV_BYTES").value, "configuration");
+    EXPECT_EQ(changes->updates.at("").keys.Find("CHANNEL_CONFIG_ENV_BYTES").value().value, "configuration");
     EXPECT_TRUE(changes->history.empty());
     return base::ToHex(changes->commit_hash);
   }

@@ -27,7 +27,7 @@ TEST_P(GoldenStates, ComeOutTheSame) {
   chain.ExpectFinalState(state);
   std::set<std::string> namespaces;
   for (const auto& [name, keys] : state.namespaces()) {
-    if (!keys.empty()) namespaces.insert(name);
+    if (!std::ranges::all_of(keys.All(), &ChangedKey::is_deletion)) namespaces.insert(name);
   }
   EXPECT_EQ(namespaces, chain.FinalNamespaces());
 }

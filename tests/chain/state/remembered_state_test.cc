@@ -12,7 +12,7 @@ namespace {
 // A state in which key "k" has this value.
 MemoryState StateWith(const std::string& value) {
   BlockChanges changes;
-  changes.updates["cc"].keys["k"] = {{1, 0}, value, {}};
+  changes.updates["cc"].keys.Set("k", {{1, 0}, value, {}});
   MemoryState state;
   state.Apply(changes);
   return state;
@@ -38,7 +38,7 @@ TEST(RememberedState, FindsTheFirstMetadataOfANamespaceOnceTheStateHasChanged) {
   EXPECT_FALSE(pending.MayHaveMetadata("cc").value());
 
   BlockChanges changes;
-  changes.updates["cc"].keys["k"] = {{2, 0}, "new", "policy"};
+  changes.updates["cc"].keys.Set("k", {{2, 0}, "new", "policy"});
   pending.Apply(changes);
   EXPECT_EQ(pending.MetadataOf("cc", "k").value(), "policy");
   committed.Apply(changes);

@@ -145,8 +145,8 @@ TEST_F(StateStoreTest, KeysAndNamespacesAreAnyBytes) {
   BlockChanges block = Block(0);
   for (const std::string& name_space : names) {
     for (const std::string& key : names) {
-      block.updates[name_space].keys[key] = {{0, 1}, name_space + "/" + key, "m"};
-      block.history.push_back({name_space, key, 1});
+      block.updates[name_space].keys.Set(key, {{0, 1}, name_space + "/" + key, "m"});
+      block.history.Add(name_space, key, 1);
     }
   }
   ASSERT_TRUE(store_.Write({&block, 1}, false));
@@ -172,7 +172,9 @@ TEST_F(StateStoreTest, HistoryIsNewestFirst) {
   std::vector<BlockChanges> blocks;
   for (std::uint64_t number = 0; number < 300; ++number) {
     blocks.push_back(Block(number));
-    blocks.back().history = {{"cc", "k", 2}, {"cc", "k", 300}, {"cc", "other", 1}};
+    blocks.back().history.Add("cc", "k", 2);
+    blocks.back().history.Add("cc", "k", 300);
+    blocks.back().history.Add("cc", "other", 1);
   }
   ASSERT_TRUE(store_.Write(blocks, true));
   std::vector<Version> versions;
@@ -227,7 +229,7 @@ TEST_F(StateStoreTest, SomethingElseIsNotTakenForAState) {
 TEST_F(StateStoreTest, HalfClearedStatesDoNotOpen) {
   ASSERT_TRUE(store_.Open());
   BlockChanges block = Block(0);
-  for (int i = 0; i < 25'000; ++i) block.updates["cc"].keys[std::to_string(i)] = {{0, 0}, "v", ""};
+  for (int i = 0; i < 25'000; ++i) block.updates["cc"].keys.Set(std::to_string(i), {{0, 0}, "v", ""});
   ASSERT_TRUE(store_.Write({&block, 1}, true));
   disk_.CrashAt(disk_.operations() + 3);
   ASSERT_FALSE(store_.Clear());
@@ -245,8 +247,8 @@ TEST_F(StateStoreTest, HalfClearedStatesDoNotOpen) {
 TEST_F(StateStoreTest, BeginsWithASnapshot) {
   ASSERT_TRUE(store_.Open());
   SnapshotPart part;
-  part.values["cc"].keys["k"] = {{7, 1}, "v", "m"};
-  part.values["cc"].collections["c"]["hash"] = {{6, 0}, "value hash", ""};
+  part.values["cc"].keys.Set("k", {{7, 1}, "v", "m"});
+  part.values["cc"].collections["c"].Set("hash", {{6, 0}, "value hash", ""});
   part.expiring = {{12, {"cc", "c", "hash", 6}}};
   part.transaction_ids = {"bb", "a", "c"};
   part.collections = {{"cc", 3, "old"}, {"cc", 5, "new"}, {"cc1", 4, "another"}};
@@ -280,7 +282,7 @@ TEST_F(StateStoreTest, BeginsWithASnapshot) {
   EXPECT_EQ(packages, (std::vector<CollectionPackage>{{"cc", 5, "new"}, {"cc", 3, "old"}}));
 
   BlockChanges next = Block(10);
-  next.updates["cc"].keys["k"] = {{10, 0}, "w", ""};
+  next.updates["cc"].keys.Set("k", {{10, 0}, "w", ""});
   ASSERT_TRUE(store_.Write({&next, 1}, true));
   EXPECT_EQ(store_.Get("cc", "k").value()->value, "w");
 }
@@ -289,9 +291,9 @@ TEST_F(StateStoreTest, KnowsTheNamespacesThatHaveNoMetadata) {
   ASSERT_TRUE(store_.Open());
   EXPECT_FALSE(store_.MayHaveMetadata("cc").value());
   std::vector<BlockChanges> blocks = {Block(0), Block(1), Block(2)};
-  blocks[0].updates["plain"].keys["k"] = {{0, 0}, "v", ""};
-  blocks[0].updates["cc"].keys["k"] = {{0, 0}, "v", "policy"};
-  blocks[1].updates["plain"].collections["c"]["h"] = {{1, 0}, "v", "of a hash"};
+  blocks[0].updates["plain"].keys.Set("k", {{0, 0}, "v", ""});
+  blocks[0].updates["cc"].keys.Set("k", {{0, 0}, "v", "policy"});
+  blocks[1].updates["plain"].collections["c"].Set("h", {{1, 0}, "v", "of a hash"});
   ASSERT_TRUE(store_.Write(std::span(blocks).first(2), true));
   ASSERT_TRUE(store_.Write(std::span(blocks).last(1), true));
 
@@ -307,9 +309,9 @@ TEST_F(StateStoreTest, KnowsTheNamespacesThatHaveNoMetadata) {
 TEST_F(StateStoreTest, KnowsTheNamespacesWithMetadataInASnapshot) {
   ASSERT_TRUE(store_.Open());
   SnapshotPart first;
-  first.values["cc"].keys["k"] = {{3, 0}, "v", "policy"};
+  first.values["cc"].keys.Set("k", {{3, 0}, "v", "policy"});
   SnapshotPart second;
-  second.values["plain"].keys["k"] = {{4, 0}, "v", ""};
+  second.values["plain"].keys.Set("k", {{4, 0}, "v", ""});
   ASSERT_TRUE(store_.AddSnapshot(first));
   ASSERT_TRUE(store_.AddSnapshot(second));
   ASSERT_TRUE(store_.FinishSnapshot({.block = 9, .block_hash = "hash", .commit_hash = {}}));
@@ -322,7 +324,7 @@ TEST_F(StateStoreTest, FindsMetadataThatAnEarlierReleaseHasWritten) {
   for (const bool is_missing : {true, false}) {
     ASSERT_TRUE(store_.Clear());
     std::vector<BlockChanges> blocks = {Block(0), Block(1), Block(2)};
-    blocks[1].updates["cc"].keys["k"] = {{1, 0}, "v", "policy"};
+    blocks[1].updates["cc"].keys.Set("k", {{1, 0}, "v", "policy"});
     ASSERT_TRUE(store_.Write({blocks.data(), 1}, true));
     base::IndexBatch undo;
     undo.Put(std::string(kMetadataKey), index_->Get(kMetadataKey).value().value());
@@ -348,11 +350,11 @@ TEST_F(StateStoreTest, ShowsAllKeysOfOneMoment) {
   };
   EXPECT_EQ(all(), std::vector<std::string>());
   BlockChanges block = Block(0);
-  block.updates["b"].keys["k"] = {{0, 0}, "1", ""};
-  block.updates["a1"].keys["k"] = {{0, 0}, "2", ""};
-  block.updates["a"].keys["z"] = {{0, 0}, "3", ""};
-  block.updates["a"].collections["c"]["h"] = {{0, 0}, "4", ""};
-  block.history = {{"b", "k", 0}};
+  block.updates["b"].keys.Set("k", {{0, 0}, "1", ""});
+  block.updates["a1"].keys.Set("k", {{0, 0}, "2", ""});
+  block.updates["a"].keys.Set("z", {{0, 0}, "3", ""});
+  block.updates["a"].collections["c"].Set("h", {{0, 0}, "4", ""});
+  block.history.Add("b", "k", 0);
   ASSERT_TRUE(store_.Write({&block, 1}, true));
   EXPECT_EQ(all(), (std::vector<std::string>{"a/z=3", "a$$hc/h=4", "a1/k=2", "b/k=1", "0"}));
 }
@@ -360,7 +362,7 @@ TEST_F(StateStoreTest, ShowsAllKeysOfOneMoment) {
 TEST_F(StateStoreTest, ValuesThatDoNotDecodeAreNoticed) {
   ASSERT_TRUE(store_.Open());
   BlockChanges block = Block(0);
-  block.updates["cc"].keys["k"] = {{0, 0}, "v", ""};
+  block.updates["cc"].keys.Set("k", {{0, 0}, "v", ""});
   ASSERT_TRUE(store_.Write({&block, 1}, true));
   base::IndexBatch batch;
   ASSERT_TRUE(index_->Scan("d", [&](base::ByteView key, base::ByteView) {

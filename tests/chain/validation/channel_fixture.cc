@@ -91,9 +91,9 @@ void Channel::Define(const std::string& chaincode, const std::string& policy, co
   state::BlockChanges changes;
   auto& keys = changes.updates["_lifecycle"].keys;
   const std::string fields = "namespaces/fields/" + chaincode;
-  keys["namespaces/metadata/" + chaincode] = {{}, FieldWriter().Bytes(1, "ChaincodeDefinition").Take(), {}};
-  keys[fields + "/Sequence"] = {{}, FieldWriter().Integer(1, 1).Take(), {}};
-  keys[fields + "/ValidationInfo"] = {{}, StateBytes(FieldWriter().Bytes(1, plugin).Bytes(2, policy).Take()), {}};
+  keys.Set("namespaces/metadata/" + chaincode, {{}, FieldWriter().Bytes(1, "ChaincodeDefinition").Take(), {}});
+  keys.Set(fields + "/Sequence", {{}, FieldWriter().Integer(1, 1).Take(), {}});
+  keys.Set(fields + "/ValidationInfo", {{}, StateBytes(FieldWriter().Bytes(1, plugin).Bytes(2, policy).Take()), {}});
   state_.Apply(changes);
 }
 

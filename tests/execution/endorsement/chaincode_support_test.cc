@@ -114,6 +114,42 @@ TEST(ChaincodeSupportIndexes, OnlyADefinedChaincodeKeepsItsIndexesWithoutAPackag
   EXPECT_THAT(world.log.With("is removed"), SizeIs(1));
 }
 
+TEST(ChaincodeSupportReads, DefinitionsAreReadAgainOnlyIfTheyMayHaveChanged) {
+  const RecordedFamily family(grapevine::testing::TestData() / "endorsement/public");
+  const auto& [name, chain] = *family.chains.begin();
+  SimulatedWorld world;
+  RecordedChannel channel(world, name, chain);
+  channel.CommitTo(0);
+  RecordedPeer peer(world, family, "Org1MSP", nullptr);
+  simulation::SimulatedDisk disk;
+  chaincode::InstalledPackages packages(world.environment(), disk, "packages", {}, {});
+  node::ChaincodeSupport support(
+      world.environment(), {.msp = peer.local.msp, .identity = peer.local.serialized_identity, .crypto = peer.crypto},
+      {.launcher = peer.players, .packages = packages});
+  follower::Follower& follower = channel.follower();
+  support.AddChannel(name, follower, {});
+  packages.Install(base::Bytes(family.packages.at('a')), [](const auto&) {}).Detach();
+  world.scheduler.RunFor(std::chrono::seconds(2));
+  std::size_t reads = 0;
+  const auto count_read = [&](const std::function<void()>& change) {
+    const node::ChannelNeeds* const before = support.FindNeeds(name);  // Each read replaces this object.
+    change();
+    world.scheduler.RunUntil([&] { return support.FindNeeds(name) != before; }, std::chrono::seconds(30));
+    reads += support.FindNeeds(name) != before ? 1 : 0;
+    world.scheduler.RunFor(std::chrono::seconds(30));
+    EXPECT_EQ(*support.Find(name),
+              ListInvocable(follower.blocks(), *follower.config(), "Org1MSP", *packages.list()).value());
+  };
+  for (std::size_t number = 1; number < chain.blocks.size(); ++number) {
+    count_read([&] { channel.CommitTo(number); });
+  }
+  EXPECT_LT(reads, chain.blocks.size() - 1);
+  EXPECT_FALSE(support.Find(name)->empty());
+  const std::size_t before_rebuild = reads;
+  count_read([&] { follower.Rebuild("a test"); });
+  EXPECT_EQ(reads, before_rebuild + 1);
+}
+
 TEST(ChaincodeSupportLog, TellsOfEachChaincodeOnceHoweverManyFollow) {
   const RecordedFamily family(grapevine::testing::TestData() / "endorsement/calls");
   const std::string name = family.index["channel"];

@@ -89,8 +89,8 @@ class IndexedQueryTest : public ::testing::Test {
     for (std::size_t i = 0; i < blocks.size(); ++i) {
       changes[i].number = (savepoint ? savepoint->block + 1 : 0) + i;
       for (const auto& [key, value] : blocks[i]) {
-        changes[i].updates["cc"].keys[key] = {.version = {changes[i].number, 0}, .value = value, .metadata = {}};
-        changes[i].updates["other"].keys[key] = {.version = {}, .value = R"({"a":1,"b":1})", .metadata = {}};
+        changes[i].updates["cc"].keys.Set(key, {.version = {changes[i].number, 0}, .value = value, .metadata = {}});
+        changes[i].updates["other"].keys.Set(key, {.version = {}, .value = R"({"a":1,"b":1})", .metadata = {}});
       }
     }
     if (is_earlier_release) return state_->store.Write(changes, true);

@@ -118,8 +118,9 @@ class PrivateQueryTest : public ::testing::Test {
     block[0].number = height_;
     block[0].codes = std::string(1, fate == Fate::kInvalid ? '\x0b' : '\0');
     for (const auto& [key, value] : fate == Fate::kInvalid ? Values() : values) {
-      block[0].updates["cc"].collections["own"][crypto::Sha256(key).ToString()] = {
-          .version = {height_, 0}, .value = value.empty() ? "" : crypto::Sha256(value).ToString(), .metadata = {}};
+      block[0].updates["cc"].collections["own"].Set(
+          crypto::Sha256(key).ToString(),
+          {.version = {height_, 0}, .value = value.empty() ? "" : crypto::Sha256(value).ToString(), .metadata = {}});
     }
     state_->store.Write(block, true).value();
     fate == Fate::kMissing ? Miss(values) : Hold(height_, values, expires_with);

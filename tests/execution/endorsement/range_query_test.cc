@@ -171,7 +171,7 @@ struct LongHistoryState final : follower::testing::EmptyState {
   std::uint64_t first_block() const override { return first; }
   void Define(const std::string& name_space, const std::string& key, std::uint64_t block) {
     state::BlockChanges changes;
-    changes.updates[name_space].keys[key] = {{block, 0}, "definition", {}};
+    changes.updates[name_space].keys.Set(key, {{block, 0}, "definition", {}});
     memory.Apply(changes);
   }
 

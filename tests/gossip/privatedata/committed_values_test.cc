@@ -25,8 +25,9 @@ class CommittedValuesTest : public ::testing::Test {
   // The key's newest value hashes to that of `value`, and this block has written it or its metadata last.
   void SetState(std::uint64_t block, const std::string& value) {
     state::BlockChanges changes;
-    changes.updates[kChaincode].collections[kCollection][crypto::Sha256("key").ToString()] = {
-        .version = {block, 0}, .value = crypto::Sha256(value).ToString(), .metadata = ""};
+    changes.updates[kChaincode].collections[kCollection].Set(
+        crypto::Sha256("key").ToString(),
+        {.version = {block, 0}, .value = crypto::Sha256(value).ToString(), .metadata = ""});
     state_.Apply(changes);
   }
   std::optional<KeyValue> Find() const {

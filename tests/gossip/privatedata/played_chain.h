@@ -85,8 +85,8 @@ class PlayedChain {
   // What the world state has of a collection, by hash of the key.
   void SetKey(const std::string& chaincode, const std::string& collection, const PlayedKey& key) {
     state::BlockChanges changes;
-    changes.updates[chaincode].collections[collection][key.key_hash] = {
-        {key.block, key.transaction}, key.value_hash, {}};
+    changes.updates[chaincode].collections[collection].Set(key.key_hash,
+                                                           {{key.block, key.transaction}, key.value_hash, {}});
     keys_.Apply(changes);
     chaincodes_.insert(chaincode);
   }

@@ -182,9 +182,9 @@ TEST_F(ChannelNeedsTest, PluginsOfTheCurrentDefinitionAreWarnings) {
   definition.parameters.validation.set_validation_plugin("own-vscc");
   definition.parameters.endorsement.set_endorsement_plugin("own-escc");
   state::BlockChanges changes;
-  changes.updates["lscc"].keys["basic"].value = "\n\5basic";
+  changes.updates["lscc"].keys.Set({.key = "basic", .value = "\n\5basic"});
   const auto put = [&](const std::string& key, const std::string& value) {
-    changes.updates["_lifecycle"].keys[key].value = value;
+    changes.updates["_lifecycle"].keys.Set({.key = key, .value = value});
     return base::Result<void>();
   };
   ASSERT_TRUE(

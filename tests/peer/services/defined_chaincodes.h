@@ -14,7 +14,7 @@ namespace grapevine::services {
 inline void WriteKey(JudgedChain& chain, const std::string& name_space, const std::string& key,
                      const std::string& value) {
   state::BlockChanges changes;
-  changes.updates[name_space].keys[key] = {{}, value, {}};
+  changes.updates[name_space].keys.Set(key, {{}, value, {}});
   chain.state.Apply(changes);
 }
 

@@ -128,7 +128,8 @@ TEST(Endorser, AfterASnapshot) {
   QueryWorld world;
   world.chain.beginning = 2;
   state::BlockChanges changes;
-  changes.updates[""].keys["CHANNEL_CONFIG_ENV_BYTES"] = {.version = {}, .value = "\x0a\x02\x08\x07", .metadata = {}};
+  changes.updates[""].keys.Set("CHANNEL_CONFIG_ENV_BYTES",
+                               {.version = {}, .value = "\x0a\x02\x08\x07", .metadata = {}});
   world.chain.state.Apply(changes);
   EXPECT_EQ(world.Result("cscc", {"GetChannelConfig", "mychannel"}), "\x08\x07");
   EXPECT_THAT(world.Failure("cscc", {"GetConfigBlock", "mychannel"}), HasSubstr("in the snapshot"));

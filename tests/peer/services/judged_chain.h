@@ -61,8 +61,8 @@ class JudgedChain final : public follower::JudgedChannel {
       config_ = msp::ChannelConfig::FromBlock(block).value();
       config_number_ = blocks_.size();
       state::BlockChanges changes;
-      changes.updates[""].keys[std::string(state::kConfigurationKey)] = {
-          {}, std::string(msp::TransactionData(view.transactions[0]).value()), {}};
+      changes.updates[""].keys.Set(std::string(state::kConfigurationKey),
+                                   {{}, std::string(msp::TransactionData(view.transactions[0]).value()), {}});
       state.Apply(changes);
     }
     blocks_.emplace_back(std::move(block));

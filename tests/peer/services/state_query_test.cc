@@ -22,7 +22,7 @@ using ::testing::HasSubstr;
 
 void Put(GivenState& state, const std::string& chaincode, const std::string& key, const std::string& value) {
   state::BlockChanges changes;
-  changes.updates[chaincode].keys[key] = {.version = {.block = 3, .transaction = 1}, .value = value, .metadata = {}};
+  changes.updates[chaincode].keys.Set(key, {.version = {.block = 3, .transaction = 1}, .value = value, .metadata = {}});
   state.Apply(changes);
 }
 
@@ -216,8 +216,8 @@ TEST(LifecycleQueries, WhatTheOwnOrganizationHasApproved) {
     const auto write = [&](const std::string& key, const std::string& value) {
       values[key] = value;
       state::BlockChanges changes;
-      changes.updates["_lifecycle"].collections["_implicit_org_Org1MSP"][crypto::Sha256(key).ToString()] = {
-          {}, crypto::Sha256(value).ToString(), {}};
+      changes.updates["_lifecycle"].collections["_implicit_org_Org1MSP"].Set(
+          crypto::Sha256(key).ToString(), {{}, crypto::Sha256(value).ToString(), {}});
       world.chain.state.Apply(changes);
       return base::Result<void>();
     };

@@ -125,9 +125,11 @@ std::shared_ptr<const endorsement::PackageIndexes> ChaincodeSupport::FindIndexes
 
 void ChaincodeSupport::Look(const std::string& channel) {
   Served& served = channels_.at(channel);
-  served.changed = true;
-  if (std::exchange(served.looking, true)) return;
-  served.changed = false;
+  served.changed = served.looking;
+  const Sources sources{served.follower.shown().definitions, served.follower.shown().config, packages_.list()};
+  if (served.looking || served.sources == sources) return;
+  served.looking = true;
+  served.sources.reset();
   struct Listed {
     Invocable invocable;
     ChannelPackages indexed;
@@ -135,8 +137,8 @@ void ChaincodeSupport::Look(const std::string& channel) {
   };
   served.pending = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [blocks = served.follower.shown_blocks(), config = served.follower.shown().config, organization = organization_,
-       has_indexes = served.indexes != nullptr, packages = packages_.list()]() -> Result<Listed> {
+      [blocks = served.follower.shown_blocks(), config = sources.config, organization = organization_,
+       has_indexes = served.indexes != nullptr, packages = sources.packages]() -> Result<Listed> {
         if (blocks.state() == nullptr || config == nullptr) {
           return base::Fail(ErrorCode::kUnavailable, "the world state is being built");
         }
@@ -148,9 +150,10 @@ void ChaincodeSupport::Look(const std::string& channel) {
         return Listed{std::move(*invocable), std::move(*indexed),
                       ReadChannelNeeds(*blocks.state(), config, organization)};
       },
-      [this, channel, &served](Result<Listed> listed) {
+      [this, channel, &served, sources](Result<Listed> listed) {
         if (!listed) return Found(channel, std::unexpected(listed.error()));
         if (served.indexes != nullptr) served.indexes->SetPackages(std::move(listed->indexed));
+        if (listed->needs) served.sources = sources;
         served.needs = listed->needs ? std::make_shared<ChannelNeeds>(std::move(*listed->needs)) : nullptr;
         Found(channel, std::move(listed->invocable));
       });

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -79,6 +80,14 @@ class ChaincodeSupport {
   const chaincode::Chaincodes& chaincodes() const { return chaincodes_; }
 
  private:
+  // A look finds the same chaincodes while these stay the same.
+  struct Sources {
+    std::shared_ptr<const follower::DefinitionsVersion> definitions;
+    msp::ChannelConfigPtr config;
+    std::shared_ptr<const chaincode::PackageList> packages;
+
+    friend bool operator==(const Sources&, const Sources&) = default;
+  };
   struct Served {
     const follower::Follower& follower;
     std::unique_ptr<FollowedChannel> channel;
@@ -91,6 +100,7 @@ class ChaincodeSupport {
     base::Handle pending{};
     std::shared_ptr<ChannelIndexes> indexes{};  // null: there are no rich queries
     std::shared_ptr<const ChannelNeeds> needs{};
+    std::optional<Sources> sources{};  // The last look has read these without an error.
   };
 
   void Look(const std::string& channel);

@@ -54,7 +54,9 @@ base::Result<std::string> ReadNewestFabricConfig(base::FileSystem& files, const 
 // Returns what the valid transactions of a block write to the namespaces of the two lifecycles.
 state::BlockChanges LifecycleChangesOf(const ledger::BlockView& block) {
   const auto copy = [](const std::vector<state::KeyWrite>& writes, state::KeyChanges& to) {
-    for (const state::KeyWrite& write : writes) to[std::string(write.key)].value = write.is_delete ? "" : write.value;
+    for (const state::KeyWrite& write : writes) {
+      to.Set({.key = write.key, .value = write.is_delete ? "" : write.value});
+    }
   };
   state::BlockChanges changes;
   const base::ByteView codes = ledger::TransactionCodes(block).value_or("");
