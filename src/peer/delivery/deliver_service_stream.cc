@@ -13,6 +13,9 @@ using base::ErrorCode;
 
 namespace {
 
+// The gRPC libraries of Fabric's clients take up to so much of a stream that the application does not read.
+constexpr std::uint64_t kLargestUsualWindow = std::uint64_t{1} << 20;
+
 base::Counter& Count(base::Metrics& metrics, const std::string& name, const char* help,
                      const base::Labels& labels = {}) {
   return metrics.GetCounter(name, help, labels);
@@ -211,13 +214,13 @@ void DeliverStream::HaveRead(base::Result<std::vector<base::Bytes>> responses) {
 // Whether the budgets have room for the next response. Clients at the head of the chain share one response, and always
 // go on.
 bool DeliverStream::HasRoom() {
-  const bool full = context_.budget.full() || owner_.budget.full();
-  if (!full || request_->next + 1 == request_->source.height()) return true;
+  if (request_->next + 1 == request_->source.height()) return true;
   // What it has queued itself brings it back when it is sent; others may take long.
-  if (unsent_.empty()) {
-    owner_.no_room();
-    room_ = context_.environment.executor.After(context_.config.room_retry, [this] { Continue(); });
-  }
+  if (!unsent_.empty()) return HasRoomForRun();
+  const std::size_t eighths = owner_.budget.full() ? SendBudget::kEighthsBeyondShare : SendBudget::kEighthsWithinShare;
+  if (context_.budget.IsBelow(taken_bytes_ > kLargestUsualWindow ? eighths + 1 : eighths)) return true;
+  owner_.no_room();
+  room_ = context_.environment.executor.After(context_.config.room_retry, [this] { Continue(); });
   return false;
 }
 
@@ -250,6 +253,7 @@ void DeliverStream::Send(base::Bytes message) {
 
 void DeliverStream::ForgetFirstUnsent() {
   unsent_bytes_ -= unsent_.front().size();
+  taken_bytes_ += unsent_.front().size();
   context_.budget.Remove(unsent_.front());
   owner_.budget.Remove(unsent_.front());
   unsent_.pop_front();

@@ -115,6 +115,7 @@ class DeliverStream final : public base::StreamHandler {
   bool finished_ = false;
   std::deque<base::Bytes> unsent_;
   std::size_t unsent_bytes_ = 0;
+  std::uint64_t taken_bytes_ = 0;
   base::SteadyTime last_taken_{};  // when the client last took something, or there was something to take
 };
 

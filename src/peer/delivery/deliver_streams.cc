@@ -125,7 +125,8 @@ class DeliverStreams::Impl {
     client.next_look = now + context_.config.room_retry;
     std::vector<std::uint64_t> stalled;
     for (const auto& [id, open] : streams_) {
-      const bool concerned = context_.budget.full() || &open.client->second == &client;
+      const bool concerned =
+          !context_.budget.IsBelow(SendBudget::kEighthsWithinShare) || &open.client->second == &client;
       if (concerned && open.stream->HasStalledSince(now - context_.config.stall_timeout)) stalled.push_back(id);
     }
     for (const std::uint64_t id : stalled) CutOff(id, "stalled");

@@ -11,11 +11,18 @@ namespace grapevine::delivery {
 // Counts a buffer once, however many streams share it.
 class SendBudget {
  public:
+  // These are the eighths of the budget of all clients up to which a stream may queue its only response: if its client
+  // has used up its share, and if not. A stream that is known to read has one eighth more.
+  static constexpr std::size_t kEighthsBeyondShare = 4;
+  static constexpr std::size_t kEighthsWithinShare = 7;
+
   explicit SendBudget(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
   bool full() const { return bytes_ >= max_bytes_; }
-  // Streams queue whole runs only while this holds, so that stalled readers of small blocks do not fill the budget.
+  // Streams queue more than one response only while this holds, so that stalled readers do not fill the budget.
   bool is_ample() const { return bytes_ < max_bytes_ / 4; }
+  // Returns whether less than so many eighths of it are in use.
+  bool IsBelow(std::size_t eighths) const { return bytes_ < max_bytes_ / 8 * eighths; }
   void Add(const base::Bytes& response) {
     if (++holders_[response.data()] == 1) bytes_ += response.size();
   }

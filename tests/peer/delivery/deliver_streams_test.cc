@@ -86,6 +86,7 @@ TEST(DeliverStreams, AnOrganisationWithManyCertificatesCannotKeepOthersOut) {
 TEST(DeliverStreams, WhoDoesNotReadGivesItsMemoryBack) {
   DeliverServiceConfig config;
   config.max_client_unsent_bytes = 400000;
+  config.max_total_unsent_bytes = 1600000;
   TwoClients world(config, 0);
   for (int i = 0; i < 20; ++i) world.AddBlock({std::string(100000, 'x')});
   std::vector<std::unique_ptr<Client>> deaf;
@@ -106,6 +107,40 @@ TEST(DeliverStreams, WhoDoesNotReadGivesItsMemoryBack) {
   world.world.scheduler().RunFor(60s);
   EXPECT_EQ(own->heard().size(), 21U);
   EXPECT_GT(world.Refused("stalled", "stream"), 0U);
+}
+
+std::vector<std::unique_ptr<Client>> OpenStalled(TwoClients& world, std::uint64_t count) {
+  std::vector<std::unique_ptr<Client>> stalled;
+  for (std::uint64_t i = 0; i < count; ++i) {
+    stalled.push_back(world.Open(0));
+    stalled.back()->stream().Send(world.Request(From(Specified(i), Newest())));
+  }
+  world.world.scheduler().RunFor(1s);
+  return stalled;
+}
+
+TEST(DeliverStreams, AReplayPassesStalledStreamsThatHaveUsedUpItsClientsShare) {
+  TwoClients world({.max_client_unsent_bytes = 400'000, .max_total_unsent_bytes = 1'600'000}, 0);
+  for (int i = 0; i < 20; ++i) world.AddBlock({std::string(100'000, 'x')});
+  const auto stalled = OpenStalled(world, 6);
+  const auto sound = world.Open();
+  sound->stream().Send(world.Request(From(Oldest(), Newest())));
+  world.world.scheduler().RunFor(1s);
+  EXPECT_EQ(sound->heard().size(), 21U);
+  EXPECT_EQ(world.Refused("stalled", "stream"), 0U);
+}
+
+TEST(DeliverStreams, AStreamThatIsKnownToReadPassesAnyNumberOfStalledOnes) {
+  TwoClients world({.max_client_unsent_bytes = 400'000, .max_total_unsent_bytes = 1'600'000}, 0);
+  for (int i = 0; i < 40; ++i) world.AddBlock({std::string(100'000, 'x')});
+  const auto sound = world.Open();
+  sound->stream().Send(world.Request(From(Oldest(), Specified(19))));
+  world.Settle();
+  const auto stalled = OpenStalled(world, 30);
+  sound->stream().Send(world.Request(From(Specified(20), Newest())));
+  world.world.scheduler().RunFor(1s);
+  EXPECT_EQ(sound->heard().size(), 42U);
+  EXPECT_EQ(world.Refused("stalled", "stream"), 0U);
 }
 
 // Ten readers of one buffer are no reason to stop.
