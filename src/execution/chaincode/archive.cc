@@ -84,6 +84,8 @@ Result<void> ReadArchive(base::ByteView bytes, std::size_t max_bytes,
     if (status != ARCHIVE_OK && status != ARCHIVE_WARN) return Damaged(archive.get());
     const auto visited = visit(Describe(entry), [&](std::size_t wanted) -> Result<std::string> {
       std::string content;
+      // Growing would copy a package's code. The header's size is only a claim, so the archive's own size bounds it.
+      content.reserve(std::min({wanted, static_cast<std::size_t>(archive_entry_size(entry)), 2 * bytes.size()}));
       if (auto taken = take(wanted, &content); !taken) return std::unexpected(taken.error());
       return content;
     });

@@ -19,6 +19,8 @@ using base::Result;
 
 namespace {
 
+constexpr std::size_t kMessageHeaderBytes = 48;
+
 bool IsRequest(Message::Type type) {
   switch (type) {
     case Message::GET_STATE:
@@ -57,9 +59,8 @@ std::string NameOf(Message::Type type) {
 // Returns a serialised protos.ChaincodeMessage about a transaction.
 std::string EncodeMessage(Message::Type type, base::ByteView payload, base::ByteView id, base::ByteView channel,
                           base::ByteView proposal = {}) {
-  constexpr std::size_t kHeaderBytes = 48;
   wire::FieldWriter message;
-  message.Reserve(kHeaderBytes + payload.size() + id.size() + proposal.size() + channel.size());
+  message.Reserve(kMessageHeaderBytes + payload.size() + id.size() + proposal.size() + channel.size());
   return message.Integer(1, static_cast<std::uint64_t>(type))
       .Bytes(3, payload)
       .Bytes(4, id)
@@ -70,9 +71,19 @@ std::string EncodeMessage(Message::Type type, base::ByteView payload, base::Byte
 
 }  // namespace
 
-std::string EncodeInvocation(bool is_init, base::ByteView channel, base::ByteView transaction_id, base::ByteView input,
-                             base::ByteView proposal) {
-  return EncodeMessage(is_init ? Message::INIT : Message::TRANSACTION, input, transaction_id, channel, proposal);
+std::string EncodeInvocation(bool is_init, base::ByteView channel, base::ByteView transaction_id,
+                             const google::protobuf::MessageLite& input, base::ByteView proposal) {
+  const std::size_t size = input.ByteSizeLong();
+  wire::FieldWriter head;
+  head.Reserve(kMessageHeaderBytes + size + transaction_id.size() + proposal.size() + channel.size());
+  head.Integer(1, is_init ? Message::INIT : Message::TRANSACTION);
+  if (size > 0) head.Header(3, size);
+  std::string message = head.Take();
+  input.AppendToString(&message);
+  wire::FieldWriter tags;
+  tags.Bytes(4, transaction_id).Header(5, proposal.size());
+  message.append(tags.written()).append(proposal).append(wire::FieldWriter().Bytes(7, channel).written());
+  return message;
 }
 
 Message Request::Decode() const { return wire::Decode<Message>(message).value_or(Message()); }
@@ -193,8 +204,8 @@ void ChaincodeStream::Register(base::ByteView payload) {
 base::Handle ChaincodeStream::Execute(Invocation invocation, base::Duration timeout, ServeRequest answer, Ended ended) {
   std::string message = std::move(invocation.message);
   if (message.empty()) {
-    message = EncodeInvocation(invocation.is_init, invocation.channel, invocation.transaction_id, invocation.input,
-                               invocation.proposal);
+    message = EncodeMessage(invocation.is_init ? Message::INIT : Message::TRANSACTION, invocation.input,
+                            invocation.transaction_id, invocation.channel, invocation.proposal);
   }
   const bool exists = transactions_.contains({invocation.channel, invocation.transaction_id});
   if (exists || message.size() > config_.max_message_bytes) {

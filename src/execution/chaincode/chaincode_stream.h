@@ -48,9 +48,10 @@ struct Invocation {
   std::string message{};  // If it is set, this result of EncodeInvocation replaces `input` and `proposal`.
 };
 
-// Returns the serialised protos.ChaincodeMessage that invokes a chaincode. Any thread.
-std::string EncodeInvocation(bool is_init, base::ByteView channel, base::ByteView transaction_id, base::ByteView input,
-                             base::ByteView proposal);
+// Returns the serialised protos.ChaincodeMessage that invokes a chaincode. It serialises `input`, a
+// protos.ChaincodeInput, in place, which saves a copy of the arguments. Any thread.
+std::string EncodeInvocation(bool is_init, base::ByteView channel, base::ByteView transaction_id,
+                             const google::protobuf::MessageLite& input, base::ByteView proposal);
 
 // What a chaincode asks of the peer during a transaction. Copies share the buffer; any thread.
 struct Request {

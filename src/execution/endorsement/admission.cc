@@ -1,5 +1,7 @@
 #include "endorsement/admission.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -9,6 +11,9 @@ namespace grapevine::endorsement {
 namespace {
 
 using QueueKind = base::FairQueue::Kind;
+
+// The message that invokes a chaincode has the arguments, and the proposal with them.
+constexpr std::size_t kInvocationCopies = 2;
 
 // A gateway's calls wait for other peers' endorsements. They leave memory free for those, or two peers could wait for
 // each other.
@@ -52,17 +57,21 @@ base::ClientPath MemoryPath(base::ClientPath client, std::size_t request_bytes) 
 Admission::Admission(base::Executor& executor, base::Metrics& metrics, const AdmissionConfig& config)
     : executor_(executor),
       memory_bytes_(config.memory_bytes),
+      largest_call_bytes_(config.largest_call_bytes),
       memory_(executor, CallMemoryLimits(config.memory_bytes)),
+      granted_(executor, config.memory_bytes),
       turns_(executor, TurnLimits(config.processors)),
       proofs_(executor, std::max<std::size_t>(config.processors / 2, 1)),
       memory_held_(
           metrics.GetGauge("grapevine_admission_memory_bytes", "Memory that is set aside for the calls in progress")),
       waiting_for_memory_(WaitingGauge(metrics, "memory")),
-      waiting_for_turn_(WaitingGauge(metrics, "turn")) {}
+      waiting_for_turn_(WaitingGauge(metrics, "turn")),
+      repeated_(metrics.GetCounter("grapevine_admission_repeated_executions",
+                                   "Executions that were discarded for lack of memory, to be repeated")) {}
 
 void Admission::UpdateMetrics() {
   memory_held_.Set(static_cast<std::int64_t>(memory_.held()));
-  waiting_for_memory_.Set(static_cast<std::int64_t>(memory_.waiting()));
+  waiting_for_memory_.Set(static_cast<std::int64_t>(memory_.waiting() + granted_.waiting()));
   waiting_for_turn_.Set(static_cast<std::int64_t>(turns_.waiting()));
 }
 
@@ -72,8 +81,10 @@ AdmittedCall::AdmittedCall(Admission& admission, const base::ClientPath& client,
       kind_(kind),
       memory_(admission.memory_, MemoryPath(client, request_bytes), MemoryKind(kind, request_bytes)),
       request_bytes_(request_bytes),
-      needed_(request_bytes * (kind == Kind::kSubmit ? kEnvelopeCopies : kProposalCopies)),
-      most_needed_(needed_),
+      grant_(admission.granted_, kind == Kind::kEndorsement ? CallMemory::Lane::kEndorser : CallMemory::Lane::kGateway),
+      fixed_(request_bytes * (kind == Kind::kSubmit ? kEnvelopeCopies : kProposalCopies - kInvocationCopies)),
+      invocation_(kind == Kind::kSubmit ? 0 : request_bytes * kInvocationCopies),
+      most_needed_(Needed()),
       runs_alone_(kind != Kind::kSubmit && request_bytes > admission.memory_bytes_ / 2) {
   if (kind != Kind::kSubmit) turn_.emplace(admission.turns_, client, QueueKind::kNew, TurnWeight(kind));
   ++admission_.calls_;
@@ -83,17 +94,31 @@ AdmittedCall::AdmittedCall(Admission& admission, const base::ClientPath& client,
 AdmittedCall::~AdmittedCall() {
   memory_.CancelRequest();
   memory_.Hold(0);
+  grant_.CancelWait();
   turn_.reset();
   --admission_.calls_;
   admission_.UpdateMetrics();
 }
 
-std::size_t AdmittedCall::Guess() {
-  const std::size_t usual = memory_.note() == 0 ? kFirstGuess : memory_.note();
-  return Counted(std::max(most_needed_, usual));
+std::size_t AdmittedCall::Needed() const { return fixed_ + std::max(invocation_, kept_ + passing_); }
+
+base::Result<void> AdmittedCall::CheckLimit() const {
+  if (kind_ == Kind::kSubmit || Needed() <= admission_.largest_call_bytes_) return {};
+  return base::Fail(
+      base::ErrorCode::kExhausted,
+      "the call needs {} MB of memory or more, and this peer's limit for one call is {} MB: send or read "
+      "less at a time, or raise the peer's memory limit, or grapevine.memoryMegabytes, to twice that need",
+      (Needed() >> 20) + 1, admission_.largest_call_bytes_ >> 20);
 }
 
-// A call that can share the memory counts as at most a part of it, so that it does not stop all others.
+// Nothing changes for a guess beyond the pool, except that it takes longer to fall.
+std::size_t AdmittedCall::Guess() {
+  const std::size_t usual = memory_.note() == 0 ? kFirstGuess : memory_.note();
+  return std::max(std::min(most_needed_, admission_.memory_bytes_ + 1), usual);
+}
+
+// In the order of clients, a call that can share the memory counts as at most a part of it, so that it does not stop
+// all others.
 std::size_t AdmittedCall::Counted(std::size_t bytes) const {
   return runs_alone_ ? bytes : std::min(bytes, admission_.memory_bytes_ / 4);
 }
@@ -105,19 +130,30 @@ void AdmittedCall::HoldMemory(std::size_t bytes) {
 
 bool AdmittedCall::TakeMemory() {
   if (kind_ == Kind::kSubmit) {
-    HoldMemory(needed_);
+    HoldMemory(Needed());
     return true;
   }
-  if (!memory_.Request([this] { return Guess(); })) return false;
+  return memory_.Request([this] { return Counted(runs_alone_ ? Needed() : Guess()); }) && TakeGrant();
+}
+
+// A client whose calls grow large gets their memory at once, so that they are not executed twice.
+bool AdmittedCall::TakeGrant() {
+  reserved_ = std::max(Needed(), memory_.note() > kFirstGuess ? memory_.note() : 0);
+  if (!grant_.TryHold(reserved_)) return false;
   Begin();
   return true;
 }
 
 void AdmittedCall::AwaitMemory(base::Task begin) {
-  memory_.OnGranted([this, begin = std::move(begin)]() mutable {
-    Begin();
-    begin();
-  });
+  if (memory_.is_waiting()) {
+    memory_.OnGranted(
+        [this, begin = std::move(begin)]() mutable { TakeGrant() ? begin() : AwaitMemory(std::move(begin)); });
+  } else {
+    grant_.Await(reserved_, [this, begin = std::move(begin)]() mutable {
+      Begin();
+      begin();
+    });
+  }
   admission_.UpdateMetrics();
 }
 
@@ -127,24 +163,68 @@ void AdmittedCall::Begin() {
   if (holds_guess_) {
     guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] {
       holds_guess_ = false;
-      HoldMemory(needed_);
+      HoldMemory(Needed());
+      reserved_ = 0;
+      grant_.Hold(std::min(grant_.bytes(), Needed()));
     });
   }
   admission_.UpdateMetrics();
 }
 
+void AdmittedCall::NoteGrowth() {
+  most_needed_ = std::max(most_needed_, Needed());
+  if (Needed() <= memory_.held()) return;
+  HoldMemory(Needed());
+  memory_.note() = Guess();
+}
+
+bool AdmittedCall::Grow() {
+  if (!has_begun_) return true;
+  NoteGrowth();
+  return Needed() <= admission_.largest_call_bytes_ && grant_.TryHold(std::max(Needed(), reserved_));
+}
+
+bool AdmittedCall::TakeForKept(std::size_t bytes) {
+  kept_ += bytes;
+  return Grow();
+}
+
+bool AdmittedCall::TakeForPassing(std::size_t bytes) {
+  if (bytes <= passing_) return true;
+  passing_ = bytes;
+  return Grow();
+}
+
+base::Handle AdmittedCall::AwaitMemoryAgain(base::Task begin) {
+  const std::size_t wanted = std::exchange(has_repeated_, true) ? admission_.memory_bytes_ + 1 : 2 * Needed();
+  ForgetExecution();
+  guess_timeout_.Reset();
+  holds_guess_ = false;
+  reserved_ = 0;
+  grant_.Hold(fixed_);
+  grant_.Await(wanted, [this, wanted, begin = std::move(begin)]() mutable {
+    reserved_ = wanted;
+    HoldMemory(most_needed_);
+    begin();
+  });
+  HoldMemory(fixed_);
+  admission_.repeated_.Add();
+  if (!lifetime_) lifetime_.emplace();
+  return base::Handle(lifetime_->Guard([this] { grant_.CancelWait(); }));
+}
+
 void AdmittedCall::AddMemory(std::size_t bytes) {
   if (!has_begun_) return;
-  needed_ += bytes;
-  most_needed_ = std::max(most_needed_, needed_);
-  if (needed_ <= memory_.held()) return;
-  HoldMemory(needed_);
-  memory_.note() = Guess();
+  fixed_ += bytes;
+  NoteGrowth();
+  grant_.Hold(std::max(grant_.bytes(), std::min(Needed(), grant_.bytes() + bytes)));
 }
 
 void AdmittedCall::KeepMemory(std::size_t bytes) {
   runs_alone_ = false;
-  needed_ = bytes;
+  fixed_ = bytes;
+  invocation_ = kept_ = passing_ = reserved_ = 0;
+  grant_.Park(bytes);
   if (!holds_guess_) HoldMemory(bytes);
 }
 
@@ -159,6 +239,8 @@ void AdmittedCall::Answered(std::size_t response_bytes) {
   }
   guess_timeout_.Reset();
   memory_.CancelRequest();
+  grant_.CancelWait();
+  grant_.Park(response_bytes);
   EndTurn();
   HoldMemory(response_bytes);
 }
@@ -166,8 +248,8 @@ void AdmittedCall::Answered(std::size_t response_bytes) {
 // The turn also pays for what the chaincode is likely to send, because that delays others in its stream.
 bool AdmittedCall::TakeFirstTurn() {
   if (turn_number_ > 0) return true;
-  const std::size_t beyond = memory_.note() - std::min(memory_.note(), std::max(kLeastGuess, needed_));
-  return TakeTurn(StepCost::Of(StepCost::kProposal, request_bytes_ + beyond / kResultCopies));
+  const std::size_t beyond = memory_.note() - std::min(memory_.note(), std::max(kLeastGuess, Needed()));
+  return TakeTurn(StepCost::Of(StepCost::kProposal, request_bytes_ + Counted(beyond) / kResultCopies));
 }
 
 bool AdmittedCall::TakeTurn(std::size_t cost) {

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -13,6 +14,8 @@
 #include "base/fair_queue.h"
 #include "base/handle.h"
 #include "base/metrics.h"
+#include "base/result.h"
+#include "endorsement/call_memory.h"
 #include "msp/proof_turns.h"
 
 namespace grapevine::endorsement {
@@ -22,6 +25,7 @@ struct DecodedProposal;
 struct AdmissionConfig {
   std::size_t memory_bytes = std::size_t{256} << 20;  // for the calls in progress
   std::size_t processors = 2;
+  std::size_t largest_call_bytes = std::numeric_limits<std::size_t>::max();  // A call that needs more is refused.
 };
 
 // Owns the queues that all calls of a peer share: for memory, for turns at the chaincodes, and for Idemix proofs. One
@@ -40,7 +44,9 @@ class Admission {
 
   base::Executor& executor_;
   const std::size_t memory_bytes_;
-  base::FairQueue memory_;
+  const std::size_t largest_call_bytes_;
+  base::FairQueue memory_;  // It decides by guesses which client's call begins next.
+  CallMemory granted_;      // It bounds what the calls take.
   base::FairQueue turns_;
   msp::ProofTurns proofs_;
   std::size_t calls_ = 0;
@@ -48,6 +54,7 @@ class Admission {
   base::Gauge& memory_held_;
   base::Gauge& waiting_for_memory_;
   base::Gauge& waiting_for_turn_;
+  base::Counter& repeated_;
 };
 
 // The estimated costs of a call's steps, in microseconds of the peer's and the chaincode's processors. They decide
@@ -88,20 +95,35 @@ class AdmittedCall {
   // it does not queue behind any endorsement.
   static constexpr std::size_t kSmallRequest = std::size_t{64} << 10;
   // The peer holds so many copies of a proposal, of what its chaincode sends, and of an envelope at the same time.
-  static constexpr std::size_t kProposalCopies = 8;
+  static constexpr std::size_t kProposalCopies = 4;
   static constexpr std::size_t kResultCopies = 4;
   static constexpr std::size_t kEnvelopeCopies = 2;
+  // An answer to a chaincode exists so often until it has left.
+  static constexpr std::size_t kAnswerCopies = 2;
 
   AdmittedCall(Admission& admission, const base::ClientPath& client, Kind kind, std::size_t request_bytes);
   ~AdmittedCall();
   AdmittedCall(const AdmittedCall&) = delete;
   AdmittedCall& operator=(const AdmittedCall&) = delete;
 
+  // Fails with kExhausted if the call is known to need more than the peer gives to one call.
+  base::Result<void> CheckLimit() const;
   // Asks for the memory with which the call may begin. If that returns false, call AwaitMemory.
   bool TakeMemory();
   // `begin` runs in a later event, when the call has its memory, and may destroy this object.
   void AwaitMemory(base::Task begin);
-  // Counts memory that the call has come to need.
+  // These ask for memory for an execution: for what it keeps to its end, and for a message that only passes. A
+  // chaincode cannot wait for memory, because other executions share its stream. So if they return false, drop those
+  // bytes, discard the execution, and call AwaitMemoryAgain.
+  bool TakeForKept(std::size_t bytes);
+  bool TakeForPassing(std::size_t bytes);
+  // Gives back the memory of the discarded execution, and waits for twice what that has asked for. After a second
+  // such wait the call exceeds the pool, and gets all that CheckLimit allows. `begin` runs in a later event.
+  // Destroying the handle cancels it.
+  base::Handle AwaitMemoryAgain(base::Task begin);
+  // Says that the last execution's bytes are gone.
+  void ForgetExecution() { kept_ = passing_ = 0; }
+  // Counts memory that nothing can hold back, such as another peer's answer.
   void AddMemory(std::size_t bytes);
   // Says that the call has made its copies, and needs only `bytes` while it waits for another peer or a build.
   // It keeps the rest until kLongestGuess is over, because a short wait is followed by more copies.
@@ -133,7 +155,11 @@ class AdmittedCall {
   const std::shared_ptr<const DecodedProposal>& proposal() const { return proposal_; }
 
  private:
+  std::size_t Needed() const;
   std::size_t Guess();
+  bool TakeGrant();
+  bool Grow();
+  void NoteGrowth();
   std::size_t Counted(std::size_t bytes) const;
   void Begin();
   void BeginTurn();
@@ -145,8 +171,14 @@ class AdmittedCall {
   base::FairQueue::Share memory_;
   std::optional<base::FairQueue::Share> turn_;  // a submission has none
   const std::size_t request_bytes_;
-  std::size_t needed_;
+  CallMemory::Grant grant_;
+  std::size_t fixed_;         // what it needs beside an execution
+  std::size_t invocation_;    // the message that invokes the chaincode, whose room the execution then uses
+  std::size_t kept_ = 0;      // what the execution keeps
+  std::size_t passing_ = 0;   // the execution's largest passing message
+  std::size_t reserved_ = 0;  // what it is granted at least
   std::size_t most_needed_;
+  bool has_repeated_ = false;
   bool runs_alone_;  // Its request is too large to share the memory with other proposals.
   bool holds_guess_ = false;
   bool has_begun_ = false;
@@ -155,7 +187,7 @@ class AdmittedCall {
   base::Handle place_;
   base::Handle guess_timeout_;
   base::Handle turn_timeout_;
-  std::optional<base::Lifetime> lifetime_;  // Only a call that waits for a turn needs it.
+  std::optional<base::Lifetime> lifetime_;  // Only a call that waits needs it.
   std::shared_ptr<const DecodedProposal> proposal_;
 };
 

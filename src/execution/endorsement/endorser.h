@@ -59,6 +59,7 @@ struct EndorserConfig {
   bool answers_history = true;           // whether chaincodes and `_state` may read the history of a key
   bool accepts_short_histories = false;  // whether a chaincode's history may end at the peer's snapshot
   std::size_t max_searches = 4;          // jobs of rich queries that run at a time
+  std::size_t max_reads = 0;             // jobs of other reads that run at a time; 0: as many as the workers take
 };
 
 // The components that the endorser uses. The references are borrowed and must outlive it.

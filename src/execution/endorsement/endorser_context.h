@@ -50,6 +50,7 @@ struct EndorserContext {
   mutable KnownIndexes indexes{};
   mutable ValueCache values{config.database == state::StateDatabase::kCouchDb ? config.cache_bytes : 0};
   mutable Searches searches{config.max_searches};
+  mutable Searches reads{config.max_reads};
   mutable Searches collection_scans{1};  // A collection without an index takes long to read, and tens of megabytes.
   mutable std::set<std::string> told_of_index{};  // the chaincodes whose missing index the log has named
   std::map<std::string, follower::JudgedChannel*> channels{};
@@ -98,6 +99,7 @@ struct Scope {
       0;  // follower::JudgedChannel::collections_height of all chaincodes when the scope began
   std::optional<CollectionChange> missed_change;  // The proposal must be executed again after this change.
   std::optional<base::Error> short_query;  // The proposal fails with this error, even if its chaincode ignores it.
+  bool lacks_memory = false;               // Writes or answers were dropped, so the execution must be discarded.
 
   // Returns the call for which the transaction runs; null if there is none. Call it on the executor.
   std::shared_ptr<AdmittedCall> FindCall() const { return caller != nullptr ? caller->FindCall() : call.lock(); }

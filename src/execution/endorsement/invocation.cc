@@ -53,6 +53,23 @@ void ChargeAnswer(const Scope& scope, const Result<QueryAnswer>& answer) {
   if (call != nullptr && answer) call->Charge(*answer ? StepCost::Of(0, (*answer)->size()) : StepCost::kQuery);
 }
 
+bool IsWriteRequest(Message::Type type) {
+  return type == Message::PUT_STATE || type == Message::DEL_STATE || type == Message::PURGE_PRIVATE_DATA ||
+         type == Message::PUT_STATE_METADATA || type == Message::WRITE_BATCH_STATE;
+}
+
+std::unexpected<base::Error> NoMemoryForAnswer() {
+  return base::Fail(ErrorCode::kExhausted, "the peer has no memory for the answer now, and discards this execution");
+}
+
+// Returns the answer if the call gets the memory for it.
+Result<std::string> WithinMemory(Scope& scope, Result<std::string> answer) {
+  const auto call = answer ? scope.FindCall() : nullptr;
+  if (call == nullptr || call->TakeForPassing(answer->size() * AdmittedCall::kAnswerCopies)) return answer;
+  scope.root().lacks_memory = true;
+  return NoMemoryForAnswer();
+}
+
 // Answers by as many jobs as it takes, so that those of others begin in between.
 class RequestAnswer {
  public:
@@ -111,13 +128,14 @@ class RequestAnswer {
   // Runs the job that begins to answer `request`, or without a request the next job.
   void Run(std::optional<Request> request) {
     const bool is_scan = !request && requests_->IsAboutToScan();
-    Searches& turns = is_scan ? context_.collection_scans : context_.searches;
+    Searches& turns = is_scan ? context_.collection_scans : is_search_ ? context_.searches : context_.reads;
+    const bool takes_turns = is_scan || is_search_ || (context_.config.max_reads > 0 && !IsWriteRequest(request_.type));
     auto job = [requests = requests_, request = std::move(request), report = report_] {
       return request ? requests->Answer(*request, report) : requests->Continue();
     };
     const auto done = [this](Result<QueryAnswer> answer) { Done(std::move(answer)); };
-    pending_ = is_search_ || is_scan ? turns.Run({scope_, &scope_->jobs}, std::move(job), done)
-                                     : scope_->jobs.Run(std::move(job), done);
+    pending_ =
+        takes_turns ? turns.Run({scope_, &scope_->jobs}, std::move(job), done) : scope_->jobs.Run(std::move(job), done);
   }
 
   void Done(Result<QueryAnswer> answer) {
@@ -135,7 +153,7 @@ class RequestAnswer {
     context_.values.Update(std::exchange(requests_->forms(), {}));
     if (!answer) NoteShortQuery(answer.error());
     auto respond = std::move(respond_);  // may destroy this object
-    respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
+    respond(answer ? WithinMemory(*scope_, std::move(**answer)) : std::unexpected(answer.error()));
   }
 
   void NoteShortQuery(const base::Error& error) const {
@@ -193,8 +211,7 @@ class RequestAnswer {
 }  // namespace
 
 std::string Invocation::Encode(const Proposal& proposal, base::ByteView channel, const protos::ChaincodeInput& input) {
-  return chaincode::EncodeInvocation(input.is_init(), channel, proposal.transaction_id, input.SerializeAsString(),
-                                     proposal.bytes);
+  return chaincode::EncodeInvocation(input.is_init(), channel, proposal.transaction_id, input, proposal.bytes);
 }
 
 void Invocation::Start(std::optional<InvocableChaincode> invocable, std::string message) {
@@ -276,7 +293,14 @@ void Invocation::End(Result<Message> message) {
 base::Handle Invocation::Answer(const Request& request, chaincode::Responder respond) {
   has_asked_ = true;
   const auto call = scope_->FindCall();
-  if (call != nullptr) call->AddMemory(request.payload.size() * AdmittedCall::kResultCopies);
+  bool& lacks_memory = scope_->root().lacks_memory;
+  if (call != nullptr && !call->TakeForKept(request.payload.size() * AdmittedCall::kResultCopies)) lacks_memory = true;
+  if (lacks_memory) {
+    // Writes seem to succeed, so that the chaincode shows how much memory its next execution needs.
+    if (call != nullptr) call->EndTurn();
+    respond(IsWriteRequest(request.type) ? Result<std::string>() : NoMemoryForAnswer());
+    return {};
+  }
   if (call == nullptr || call->TakeTurn(CostOfRequest(request))) return AnswerInTurn(request, std::move(respond));
   auto answer = std::make_unique<base::Handle>();
   base::Handle turn = call->AwaitTurn([this, answer = answer.get(), request, respond = std::move(respond)]() mutable {
@@ -291,14 +315,17 @@ base::Handle Invocation::Answer(const Request& request, chaincode::Responder res
 base::Handle Invocation::AnswerInTurn(const Request& request, chaincode::Responder respond) {
   if (scope_->record != nullptr) respond = RecordExchange(scope_->record, chaincode_, request, std::move(respond));
   if (request.type == Message::INVOKE_CHAINCODE) {
-    auto call = std::make_unique<ChaincodeCall>(context_, proposal_, scope_, std::move(respond));
+    auto call = std::make_unique<ChaincodeCall>(
+        context_, proposal_, scope_, [this, respond = std::move(respond)](Result<std::string> answer) mutable {
+          respond(WithinMemory(*scope_, std::move(answer)));
+        });
     call->Start(std::string(request.payload));
     return base::Handle([call = std::move(call)]() mutable { call.reset(); });
   }
   if (scope_->jobs.is_idle() && requests_->IsQuick(request)) {
     auto answer = requests_->Answer(request);  // never in parts
     ChargeAnswer(*scope_, answer);
-    respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
+    respond(answer ? WithinMemory(*scope_, std::move(**answer)) : std::unexpected(answer.error()));
     return {};
   }
   if (change_) {

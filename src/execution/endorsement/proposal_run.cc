@@ -354,7 +354,7 @@ void ProposalRun::InvokeSystemChaincode(SystemChaincode& chaincode) {
     if (response.status() == SystemChaincode::kUnimplemented)
       return Refuse(StatusCode::kUnimplemented, response.message());
     if (response.status() == SystemChaincode::kUnavailable) return Refuse(StatusCode::kUnavailable, response.message());
-    Respond(std::move(response));
+    RespondWithinMemory(std::move(response));
   });
 }
 
@@ -381,10 +381,11 @@ void ProposalRun::RunLifecycle() {
   };
   auto responded = [this](std::optional<protos::Response> response) {
     if (response) return Respond(std::move(*response));
-    // A build may take minutes, in which only the request and its decoded arguments exist.
-    if (const auto call = call_.lock()) call->KeepMemory(2 * signed_proposal_.size());
-    package_call_ =
-        std::make_unique<PackageCall>(context_, [this](protos::Response answer) { Respond(std::move(answer)); });
+    // A build may take minutes, in which other calls go on.
+    const auto call = proposal_->input.args(0) == "InstallChaincode" ? call_.lock() : nullptr;
+    if (call != nullptr) call->KeepMemory(AdmittedCall::kProposalCopies * signed_proposal_.size());
+    package_call_ = std::make_unique<PackageCall>(
+        context_, [this](protos::Response answer) { RespondWithinMemory(std::move(answer)); });
     package_call_->Start(proposal_->input.args(0), proposal_->input.args(1));
   };
   pending_ = scope_ == nullptr
@@ -397,7 +398,8 @@ void ProposalRun::Ended(Result<Message> message) {
     const std::size_t bytes = message ? message->payload().size() + message->chaincode_event().size() : 0;
     call->EndTurn();
     call->Charge(StepCost::Of(0, bytes));
-    call->AddMemory(bytes * AdmittedCall::kResultCopies);
+    if (!call->TakeForPassing(bytes * AdmittedCall::kResultCopies)) scope_->lacks_memory = true;
+    if (scope_->lacks_memory && message && IsAwaited()) return ExecuteAgainWithMemory(*call);
   }
   if (scope_->short_query) {
     refusal_ = RefusalOf(*scope_->short_query);
@@ -418,11 +420,11 @@ void ProposalRun::Ended(Result<Message> message) {
     return FailSimulation(
         fmt::format("failed to execute transaction {}: {}", proposal_->transaction_id, message.error().message));
   }
-  if (!IsAwaited()) return Refuse(StatusCode::kCancelled, kNotAwaited);
+  if (!IsAwaited() || scope_->lacks_memory) return Refuse(StatusCode::kCancelled, kNotAwaited);
   if (message->type() == Message::ERROR) {
     return FailSimulation("transaction returned with failure: " + message->payload());
   }
-  auto response = wire::Decode<protos::Response>(message->payload());
+  auto response = wire::Decode<protos::Response>(std::exchange(*message->mutable_payload(), {}));
   if (!response) {
     return FailSimulation(fmt::format("failed to unmarshal response for transaction {}: {}", proposal_->transaction_id,
                                       response.error().message));
@@ -435,15 +437,35 @@ void ProposalRun::Ended(Result<Message> message) {
   Respond(std::move(*response));
 }
 
+void ProposalRun::DiscardExecution() {
+  invocation_.reset();
+  package_call_.reset();
+  scope_.reset();
+  id_claim_.Reset();
+  if (record_ != nullptr) record_ = std::make_shared<Execution>();
+}
+
+void ProposalRun::ExecuteAgainWithMemory(AdmittedCall& call) {
+  if (const auto fits = call.CheckLimit(); !fits) return Refuse(StatusCode::kResourceExhausted, fits.error().message);
+  DiscardExecution();
+  pending_ = call.AwaitMemoryAgain([this] { Check(TargetOf(signed_proposal_)); });
+}
+
+// Only queries of system chaincodes have large results, so nothing that has had an effect is repeated.
+void ProposalRun::RespondWithinMemory(protos::Response response) {
+  const std::size_t bytes = response.payload().size();
+  const auto call = bytes > AdmittedCall::kSmallRequest ? call_.lock() : nullptr;
+  if (call == nullptr || call->TakeForPassing(bytes * AdmittedCall::kResultCopies)) return Respond(std::move(response));
+  ExecuteAgainWithMemory(*call);
+}
+
 // The frozen state lacks the new definition, and an endorsement that has read the old one would be invalid. So the
 // first execution is discarded.
 void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
   base::MarkRecovery("execution-after-new-collections");
   has_awaited_change_ = true;
-  invocation_.reset();
-  scope_.reset();
-  id_claim_.Reset();
-  if (record_ != nullptr) record_ = std::make_shared<Execution>();
+  DiscardExecution();
+  if (const auto call = call_.lock()) call->ForgetExecution();
   const auto reached = [this](const Result<void>& outcome) {
     outcome ? Check(TargetOf(signed_proposal_)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };

@@ -89,6 +89,9 @@ class ProposalRun {
   void Execute();
 
   void Ended(base::Result<chaincode::Message> message);
+  void DiscardExecution();
+  void ExecuteAgainWithMemory(AdmittedCall& call);
+  void RespondWithinMemory(protos::Response response);
   void ExecuteAgainAfter(const CollectionChange& change);
   void Respond(protos::Response response);
   void Finish();

@@ -1,4 +1,4 @@
-// Lets the rich queries of all transactions take turns, so that they leave room in the lane of queries for
+// Lets the queries of all transactions take turns, so that they leave memory and room in the lane of queries for
 // other proposals however many there are. Internal to the library.
 #pragma once
 

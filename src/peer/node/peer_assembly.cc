@@ -60,7 +60,8 @@ base::Handle PeerAssembly::Listen(AssemblyHost host) {
   admission_ = std::make_unique<endorsement::Admission>(
       environment_.executor, environment_.metrics,
       endorsement::AdmissionConfig{.memory_bytes = MemoryBudget(configuration_).calls(),
-                                   .processors = host_->processors});
+                                   .processors = host_->processors,
+                                   .largest_call_bytes = MemoryBudget(configuration_).largest_call()});
   endorse_gate_.emplace(environment_.executor, host_->server, std::set<std::string>{"/gateway.Gateway/Endorse"});
   gate_.emplace(environment_.executor, *endorse_gate_, GatedMethods());
   if (host_->wrap_server) application_server_ = host_->wrap_server(*gate_);
@@ -142,6 +143,7 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
                     .opens_ledgers = [this] { return opens_ledgers(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_->processors);
   const MemoryBudget memory(configuration);
+  more.chaincode_support.endorsing.max_reads = memory.reads();
   more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
   delivery::DeliverServiceConfig events{
       .time_window = window, .mutual_tls = mutual_tls, .max_streams = CallLimit(configuration.limits.deliver)};

@@ -54,10 +54,10 @@ TEST_F(AdmittedCallTest, OnlyOtherPeersSubmissionsAndSmallReadsPassAFullGateway)
   EXPECT_FALSE(Make(Kind::kNew)->TakeMemory());
   EXPECT_FALSE(Make(Kind::kEvaluation, AdmittedCall::kSmallRequest + 1)->TakeMemory());
   EXPECT_TRUE(Make(Kind::kEvaluation, AdmittedCall::kSmallRequest)->TakeMemory());
-  const CallPtr first = Begin(Kind::kEndorsement, kMiB);
-  EXPECT_TRUE(Make(Kind::kEndorsement, kMiB)->TakeMemory());
+  const CallPtr first = Begin(Kind::kEndorsement, 2 * kMiB);
+  EXPECT_TRUE(Make(Kind::kEndorsement, 2 * kMiB)->TakeMemory());
   const CallPtr submission = Begin(Kind::kSubmit, kMiB);
-  EXPECT_FALSE(Make(Kind::kEndorsement, kMiB)->TakeMemory()) << "submissions use the same reserve";
+  EXPECT_FALSE(Make(Kind::kEndorsement, 2 * kMiB)->TakeMemory()) << "submissions use the same reserve";
 }
 
 TEST_F(AdmittedCallTest, HoldsItsGuessThenItsNeedAndAtLastItsResponse) {

@@ -63,6 +63,17 @@ TEST(MemoryBudget, OneRequestMayTakeAQuarterOfTheContainer) {
   EXPECT_EQ(MemoryBudget(configuration).largest_request() >> 20, 64U);
 }
 
+TEST(MemoryBudget, OneCallMayTakeHalfOfTheLimitIfThereIsOne) {
+  config::Configuration configuration;
+  EXPECT_EQ(MemoryBudget(configuration).largest_call(), SIZE_MAX);
+  configuration.container_memory_bytes = std::uint64_t{4} << 30;
+  EXPECT_EQ(MemoryBudget(configuration).largest_call() >> 20, 2048U);
+  EXPECT_EQ(MemoryBudget(configuration).reads(), 0U);
+  configuration.memory_megabytes = 256;
+  EXPECT_EQ(MemoryBudget(configuration).largest_call() >> 20, 128U);
+  EXPECT_EQ(MemoryBudget(configuration).reads(), 2U);
+}
+
 TEST(MemoryBudget, ShrinksQueuesAndDatabasesOnlyInASmallContainer) {
   config::Configuration configuration;
   node::NodeConfig node;

@@ -13,10 +13,17 @@ std::size_t TotalBudget(const config::Configuration& configuration) {
   return configuration.container_memory_bytes > 0 ? std::min(wanted, configuration.container_memory_bytes) : wanted;
 }
 
+std::size_t LargestCall(const config::Configuration& configuration) {
+  if (configuration.memory_megabytes > 0) return TotalBudget(configuration) / 2;
+  return configuration.container_memory_bytes > 0 ? configuration.container_memory_bytes / 2 : SIZE_MAX;
+}
+
 }  // namespace
 
 MemoryBudget::MemoryBudget(const config::Configuration& configuration)
-    : total_(TotalBudget(configuration)), storage_megabytes_(configuration.storage_megabytes) {
+    : total_(TotalBudget(configuration)),
+      largest_call_(LargestCall(configuration)),
+      storage_megabytes_(configuration.storage_megabytes) {
   if (storage_megabytes_ == config::Configuration().storage_megabytes) {
     storage_megabytes_ = std::clamp<std::uint64_t>(total_ / 8 >> 20, 1, storage_megabytes_);
   }

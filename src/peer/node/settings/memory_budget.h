@@ -22,10 +22,16 @@ class MemoryBudget {
   std::size_t total() const { return total_; }
   // Returns the memory for large requests.
   std::size_t requests() const { return total_ / 8; }
-  // Returns the size of the largest request, which is received alone. The peer holds at least three copies of it.
+  // Returns the size of the largest request, which is received alone. An envelope exists twice, and a proposal is
+  // also checked against largest_call().
   std::size_t largest_request() const { return total_ / 4; }
   // Returns the memory for the copies, results and responses of the calls in progress.
   std::size_t calls() const { return total_ / 4; }
+  // Returns what one call may take beside those: half of the peer's limit, or anything if it has none.
+  std::size_t largest_call() const { return largest_call_; }
+  // Returns how many reads of chaincodes may run at a time, because a value's size is known only when it has been
+  // read. 0: as many as the workers take.
+  std::size_t reads() const { return total_ < kUsualBytes ? std::max<std::size_t>(total_ / kBytesPerRead, 2) : 0; }
   // Returns the bound on a queue or cache that has `usual` bytes in a budget of kUsualBytes or more.
   std::size_t Fit(std::size_t usual) const { return total_ < kUsualBytes ? std::min(usual, total_ / 16) : usual; }
   // These set the bounds on the queues of blocks and private data.
@@ -35,7 +41,10 @@ class MemoryBudget {
   std::uint64_t storage_megabytes() const { return storage_megabytes_; }
 
  private:
+  static constexpr std::size_t kBytesPerRead = std::size_t{128} << 20;
+
   std::size_t total_;
+  std::size_t largest_call_;
   std::uint64_t storage_megabytes_;
 };
 

@@ -50,7 +50,7 @@ void EndorserQuestion::CatchUp(GatewayContext& context, GatewayChannel& channel,
 
 // An answer may come just after the time is over.
 void EndorserQuestion::End(const base::Result<base::UnaryResult>& answer) {
-  if (const auto call = call_.lock(); call != nullptr && answer) call->AddMemory(answer->response.size());
+  if (const auto call = call_.lock(); call != nullptr && answer && !is_own_) call->AddMemory(answer->response.size());
   auto done = std::exchange(done_, nullptr);
   if (done != nullptr) done(Understand(answer, is_own_));
 }

@@ -27,6 +27,8 @@ GatewayCall::GatewayCall(base::Executor& executor, std::unique_ptr<base::Stream>
 void GatewayCall::Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, base::Task begin) {
   admitted_ = std::move(admitted);
   if (admitted_ == nullptr) return begin();
+  if (const auto fits = admitted_->CheckLimit(); !fits)
+    return Fail(base::StatusCode::kResourceExhausted, fits.error().message);
   admitted_->KeepPlace(std::move(place_));
   if (admitted_->TakeMemory()) return BeginInTurn(std::move(begin));
   admitted_->AwaitMemory([this, begin = std::move(begin)]() mutable { BeginInTurn(std::move(begin)); });

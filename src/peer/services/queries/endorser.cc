@@ -74,6 +74,10 @@ void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
   if (config_.admission != nullptr) {
     running.admitted = std::make_shared<endorsement::AdmittedCall>(
         *config_.admission, client, endorsement::AdmittedCall::Kind::kEndorsement, *weight);
+    if (const auto fits = running.admitted->CheckLimit(); !fits) {
+      return calls_.extract(id).mapped().call->Respond(
+          RefusalWith(base::StatusCode::kResourceExhausted, fits.error().message));
+    }
     if (!running.admitted->TakeMemory()) return running.admitted->AwaitMemory([this, id] { Begin(id); });
   }
   Begin(id);

@@ -1,0 +1,234 @@
+// Any mix of calls stays within the bound on their memory, and every call ends.
+#include "endorsement/call_memory.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <functional>
+#include <list>
+#include <memory>
+#include <vector>
+
+#include "base/random.h"
+#include "endorsement/admission.h"
+#include "simulation/scheduler.h"
+#include "support/seeds.h"
+
+namespace grapevine::endorsement {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Plays calls against the admission of two peers, and keeps its own account of the bytes that they have taken.
+class CallMix {
+ public:
+  static constexpr std::size_t kMiB = std::size_t{1} << 20;
+  static constexpr std::size_t kPool = 64 * kMiB;
+  static constexpr std::size_t kLargest = 128 * kMiB;
+
+  explicit CallMix(std::uint64_t seed) : random_(seed) {
+    for (auto& peer : peers_) {
+      peer = std::make_unique<Admission>(executor_, metrics_,
+                                         AdmissionConfig{.memory_bytes = kPool, .largest_call_bytes = kLargest});
+    }
+  }
+
+  // Calls arrive in bursts. Nothing has a deadline, so a deadlock leaves calls open.
+  void Run(int calls) {
+    for (int i = 0; i < calls; ++i) {
+      Arrive(RandomCall());
+      if (random_.Chance(1, 30)) scheduler_.RunFor(Time(3000));
+    }
+    scheduler_.RunUntil([this] { return calls_.empty(); }, 10h);
+  }
+
+  std::size_t open() const { return calls_.size(); }
+  int answered = 0;
+  int refused = 0;
+  int most_executions = 0;
+  std::size_t most_taken = 0;  // by all calls of a peer but the largest of each lane
+
+ private:
+  using Kind = AdmittedCall::Kind;
+  struct Step {
+    std::size_t bytes;
+    bool is_kept;
+  };
+  struct Plan {
+    std::size_t peer = 0;
+    Kind kind = Kind::kNew;
+    std::size_t request = 1000;
+    std::vector<Step> steps{};
+    std::size_t result = 0;
+    base::Duration build{};  // A package is built for so long.
+    base::Duration stall{};  // The client does not read for so long.
+    bool asks_other = false;
+    bool leaves = false;
+  };
+  struct Call {
+    Plan plan;
+    std::function<void()> done{};
+    std::unique_ptr<AdmittedCall> admitted{};
+    std::size_t kept = 0;
+    std::size_t passing = 0;
+    std::size_t fixed = 0;
+    int executions = 0;
+    bool is_discarded = false;
+    base::Handle pending{};
+    base::Handle departure{};
+  };
+
+  base::Duration Time(std::uint64_t most) { return std::chrono::milliseconds(random_.Below(most)); }
+  std::size_t Size() { return 1 + random_.Below(random_.Chance(1, 3) ? 36 * kMiB : kMiB); }
+
+  Plan RandomCall() {
+    Plan plan{.peer = random_.Below(2)};
+    const std::size_t bytes = Size();
+    switch (random_.Below(5)) {
+      case 0:  // a read
+        plan.kind = Kind::kEvaluation;
+        plan.steps = {{bytes * AdmittedCall::kAnswerCopies, false}, {bytes * AdmittedCall::kResultCopies, false}};
+        break;
+      case 1:  // a list
+        plan.kind = Kind::kEvaluation;
+        plan.steps.assign(10, {bytes / 10 * AdmittedCall::kAnswerCopies, false});
+        plan.steps.push_back({bytes * AdmittedCall::kResultCopies, false});
+        break;
+      case 2:  // a package
+        plan.kind = Kind::kEndorsement;
+        plan.request = bytes;
+        plan.build = 1ms + Time(60'000);
+        return plan;
+      default:  // writes, which the other peer endorses too
+        plan.steps.assign(4, {bytes / 4 * AdmittedCall::kResultCopies, true});
+        plan.asks_other = true;
+    }
+    plan.result = bytes;
+    if (random_.Chance(1, 10)) plan.stall = 30s;
+    plan.leaves = !plan.asks_other && random_.Chance(1, 10);
+    return plan;
+  }
+
+  void Arrive(const Plan& plan, std::function<void()> done = {}) {
+    Call& call = calls_.emplace_back(Call{.plan = plan, .done = std::move(done)});
+    const base::ClientPath client = {random_.Below(3), 1, random_.Below(50)};
+    call.admitted = std::make_unique<AdmittedCall>(*peers_[plan.peer], client, plan.kind, plan.request);
+    if (!call.admitted->CheckLimit()) return End(call, refused);
+    if (plan.leaves) call.departure = executor_.After(Time(2000), [this, &call] { End(call, refused); });
+    call.admitted->TakeMemory() ? Begin(call) : call.admitted->AwaitMemory([this, &call] { Begin(call); });
+  }
+
+  void Begin(Call& call) {
+    most_executions = std::max(most_executions, ++call.executions);
+    call.is_discarded = false;
+    if (call.plan.build == base::Duration::zero()) return Continue(call, 0);
+    call.fixed = call.plan.request * AdmittedCall::kProposalCopies;
+    call.admitted->KeepMemory(call.fixed);
+    Account(call.plan.peer);
+    call.pending = executor_.After(call.plan.build, [this, &call] { Answer(call); });
+  }
+
+  // The chaincode sends its next message whether or not the peer has memory for it.
+  void Continue(Call& call, std::size_t position) {
+    call.pending = executor_.After(Time(random_.Chance(1, 50) ? 5000 : 20), [this, &call, position] {
+      if (position == call.plan.steps.size()) return Executed(call);
+      const auto [bytes, is_kept] = call.plan.steps[position];
+      if (!(is_kept ? call.admitted->TakeForKept(bytes) : call.admitted->TakeForPassing(bytes))) {
+        call.is_discarded = true;
+      }
+      if (!call.is_discarded && is_kept) call.kept += bytes;
+      if (!call.is_discarded && !is_kept) call.passing = bytes;
+      Account(call.plan.peer);
+      Continue(call, call.is_discarded && !is_kept ? call.plan.steps.size() : position + 1);
+    });
+  }
+
+  void Executed(Call& call) {
+    call.kept = call.passing = 0;
+    if (call.is_discarded) {
+      if (!call.admitted->CheckLimit()) return End(call, refused);
+      call.pending = call.admitted->AwaitMemoryAgain([this, &call] { Begin(call); });
+      return;
+    }
+    if (!call.plan.asks_other) return Answer(call);
+    call.fixed = call.plan.result / 4 * 4 * 3;
+    call.admitted->KeepMemory(call.fixed);
+    Account(call.plan.peer);
+    Arrive({.peer = 1 - call.plan.peer, .kind = Kind::kEndorsement, .steps = call.plan.steps},
+           [this, &call] { Answer(call); });
+  }
+
+  void Answer(Call& call) {
+    call.fixed = call.plan.result;
+    call.admitted->Answered(call.fixed);
+    Account(call.plan.peer);
+    call.pending = executor_.After(call.plan.stall, [this, &call] { End(call, answered); });
+  }
+
+  void End(Call& call, int& count) {
+    ++count;
+    if (call.done) executor_.Post(std::move(call.done));
+    calls_.remove_if([&](const Call& other) { return &other == &call; });
+  }
+
+  void Account(std::size_t peer) {
+    std::size_t all = 0;
+    std::size_t largest[2] = {};
+    int large_executions = 0;
+    for (const Call& call : calls_) {
+      if (call.plan.peer != peer) continue;
+      const std::size_t bytes = call.fixed + call.kept + call.passing;
+      ASSERT_LE(bytes, kLargest);
+      all += bytes;
+      std::size_t& of_lane = largest[call.plan.kind == Kind::kEndorsement ? 1 : 0];
+      of_lane = std::max(of_lane, bytes);
+      if (call.kept + call.passing > kPool) ++large_executions;
+    }
+    ASSERT_LE(large_executions, 1);
+    most_taken = std::max(most_taken, all - largest[0] - largest[1]);
+  }
+
+  simulation::Scheduler scheduler_;
+  simulation::SimulatedExecutor executor_{scheduler_, 1};
+  base::Metrics metrics_;
+  base::Random random_;
+  std::unique_ptr<Admission> peers_[2];
+  std::list<Call> calls_;
+};
+
+TEST(CallMemory, AnyMixOfCallsStaysWithinTheBoundAndEnds) {
+  for (const std::uint64_t seed : grapevine::testing::Seeds(20)) {
+    SCOPED_TRACE(::testing::Message() << "GRAPEVINE_SEED=" << seed);
+    CallMix mix(seed);
+    mix.Run(300);
+    EXPECT_EQ(mix.open(), 0U);
+    EXPECT_LE(mix.most_taken, CallMix::kPool / 8 * 9);
+    EXPECT_GE(mix.most_executions, 2) << "memory was never short";
+    EXPECT_LE(mix.most_executions, 3);
+    EXPECT_GT(mix.answered, 5 * mix.refused);
+  }
+}
+
+TEST(CallMemory, SmallCallsPassLargeOnesWhichExceedThePoolInTheirOrder) {
+  constexpr std::size_t kPool = 64 * CallMemory::kSmallCall;
+  simulation::Scheduler scheduler;
+  simulation::SimulatedExecutor executor(scheduler, 1);
+  CallMemory memory(executor, kPool);
+  const auto make = [&] { return std::make_unique<CallMemory::Grant>(memory, CallMemory::Lane::kGateway); };
+  const auto stalled = make();
+  stalled->Park(kPool);
+  auto first = make();
+  ASSERT_TRUE(first->TryHold(10 * kPool));
+  const auto second = make();
+  ASSERT_FALSE(second->TryHold(kPool));
+  bool is_granted = false;
+  second->Await(kPool, [&] { is_granted = true; });
+  EXPECT_TRUE(make()->TryHold(CallMemory::kSmallCall));
+  first.reset();
+  EXPECT_FALSE(make()->TryHold(kPool)) << "a new call must not pass the one that waits";
+  scheduler.RunFor(1ms);
+  EXPECT_TRUE(is_granted);
+}
+
+}  // namespace
+}  // namespace grapevine::endorsement
