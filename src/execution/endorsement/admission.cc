@@ -198,16 +198,18 @@ bool AdmittedCall::TakeForPassing(std::size_t bytes) {
 base::Handle AdmittedCall::AwaitMemoryAgain(base::Task begin) {
   const std::size_t wanted = std::exchange(has_repeated_, true) ? admission_.memory_bytes_ + 1 : 2 * Needed();
   ForgetExecution();
-  guess_timeout_.Reset();
+  // Its share holds new calls back for a while, because they are likely to be discarded too.
+  guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] { HoldMemory(fixed_); });
   holds_guess_ = false;
   reserved_ = 0;
   grant_.Hold(fixed_);
   grant_.Await(wanted, [this, wanted, begin = std::move(begin)]() mutable {
+    guess_timeout_.Reset();
     reserved_ = wanted;
     HoldMemory(most_needed_);
     begin();
   });
-  HoldMemory(fixed_);
+  admission_.UpdateMetrics();
   admission_.repeated_.Add();
   if (!lifetime_) lifetime_.emplace();
   return base::Handle(lifetime_->Guard([this] { grant_.CancelWait(); }));

@@ -62,12 +62,18 @@ std::unexpected<base::Error> NoMemoryForAnswer() {
   return base::Fail(ErrorCode::kExhausted, "the peer has no memory for the answer now, and discards this execution");
 }
 
+// Returns false if the call does not get the memory for an answer of this size, which discards the execution.
+bool TakeMemoryForAnswer(Scope& scope, std::size_t bytes) {
+  const auto call = scope.FindCall();
+  if (call == nullptr || call->TakeForPassing(bytes * AdmittedCall::kAnswerCopies)) return true;
+  scope.root().lacks_memory = true;
+  return false;
+}
+
 // Returns the answer if the call gets the memory for it.
 Result<std::string> WithinMemory(Scope& scope, Result<std::string> answer) {
-  const auto call = answer ? scope.FindCall() : nullptr;
-  if (call == nullptr || call->TakeForPassing(answer->size() * AdmittedCall::kAnswerCopies)) return answer;
-  scope.root().lacks_memory = true;
-  return NoMemoryForAnswer();
+  if (answer && !TakeMemoryForAnswer(scope, answer->size())) return NoMemoryForAnswer();
+  return answer;
 }
 
 // Answers by as many jobs as it takes, so that those of others begin in between.
@@ -141,6 +147,10 @@ class RequestAnswer {
   void Done(Result<QueryAnswer> answer) {
     ChargeAnswer(*scope_, answer);
     if (answer && report_ != nullptr) ReportQuery(std::exchange(report_, nullptr));
+    if (answer && !TakeMemoryForAnswer(*scope_, *answer ? (*answer)->size() : requests_->queries().UnfinishedBytes())) {
+      requests_->queries().CloseAll();
+      answer = NoMemoryForAnswer();
+    }
     if (answer && !*answer) return Run(std::nullopt);
     if (auto missed = requests_->TakeMissedSet()) {
       // The value is in the key's last set, or in an earlier one if that transaction wrote only metadata.
@@ -153,7 +163,7 @@ class RequestAnswer {
     context_.values.Update(std::exchange(requests_->forms(), {}));
     if (!answer) NoteShortQuery(answer.error());
     auto respond = std::move(respond_);  // may destroy this object
-    respond(answer ? WithinMemory(*scope_, std::move(**answer)) : std::unexpected(answer.error()));
+    respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
   }
 
   void NoteShortQuery(const base::Error& error) const {

@@ -620,7 +620,9 @@ void ProposalRun::Answer(protos::Response response) {
   if (record_ != nullptr) Report(ErrorInResponse(response));
   protos::ProposalResponse answer;
   *answer.mutable_response() = std::move(response);
-  End({.status = {}, .response = base::Bytes(answer.SerializeAsString())});
+  base::Bytes serialized(answer.SerializeAsString());
+  answer = protos::ProposalResponse();  // The gateway makes the next copy within End.
+  End({.status = {}, .response = std::move(serialized)});
 }
 
 void ProposalRun::Report(const std::string& error) {

@@ -39,6 +39,8 @@ constexpr std::size_t kBytesReadAtOnce = std::size_t{4} << 20;
 constexpr std::size_t kPrivateBytesReadAtOnce = std::size_t{16} << 20;
 // A range of a collection lets other jobs begin, and can be cancelled, after so many steps: some milliseconds.
 constexpr std::uint64_t kStepsOfRangePart = 500'000;
+// An answer grows by so much in one job, so that its call can be granted the memory step by step.
+constexpr std::size_t kBytesOfAnswerPart = std::size_t{1} << 20;
 // The most that an open query sets aside for its next answer.
 constexpr std::size_t kMaxReservedBytes = std::size_t{64} << 10;
 
@@ -384,7 +386,9 @@ void StateQueries::Query::Add(ByteView row) {
 }
 
 Result<bool> StateQueries::Fill(Query& query) const {
+  const std::size_t pause_at = query.rows->HasInMemory(kRowsOfAnswer) ? SIZE_MAX : query.bytes + kBytesOfAnswerPart;
   while (query.taken < query.limit && !query.ahead) {
+    if (query.bytes >= pause_at) return false;
     const auto is_prepared = query.rows->Prepare();
     if (!is_prepared || !*is_prepared) return is_prepared;
     const auto row = query.rows->Next();

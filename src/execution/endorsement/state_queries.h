@@ -95,6 +95,12 @@ class StateQueries {
     const auto query = queries_.find(current_);
     return query != queries_.end() && query->second.rows->is_about_to_scan();
   }
+  // Returns the size that the answer has so far, if Continue is to complete it.
+  std::size_t UnfinishedBytes() const {
+    const auto query = queries_.find(current_);
+    return query == queries_.end() ? 0 : query->second.bytes;
+  }
+  void CloseAll() { queries_.clear(); }
   // No error if there is no such query.
   std::string Close(const std::string& id);
 

@@ -66,6 +66,7 @@ class StateRequests {
   // Returns the set that last wrote a private key, if the last request has failed because that key's value is not here.
   // Such a request may be repeated.
   std::optional<NeededSets> TakeMissedSet() { return std::exchange(missed_set_, std::nullopt); }
+  StateQueries& queries() { return queries_; }
   Collections& collections() { return collections_; }
 
  private:

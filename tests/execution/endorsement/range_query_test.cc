@@ -54,6 +54,8 @@ class RangeQueryTest : public ::testing::Test {
     std::vector<bool> in_memory = {false};
     auto answer = queries_.Open(RangeOf(simulation_, state::StateDatabase::kLevelDb, "cc", "", ""));
     for (;;) {
+      EXPECT_TRUE(!in_memory.back() || answer.value()) << "an answer from memory has no parts";
+      while (!answer.value()) answer = queries_.Continue();
       protos::QueryResponse response;
       EXPECT_TRUE(response.ParseFromString(answer.value().value()));
       for (const auto& row : response.results()) keys_.emplace_back(ledger::BytesField(row.content(), 2));
@@ -86,6 +88,16 @@ TEST_F(RangeQueryTest, IsReadFurtherAheadTheLongerTheChaincodeReads) {
   EXPECT_THAT(state_->scans, ElementsAre(101, 200, 400, 400));
   ExpectKeys(800);
   EXPECT_FALSE(queries_.HasNextInMemory("no such query"));
+}
+
+TEST_F(RangeQueryTest, ALargeAnswerGrowsInParts) {
+  Fill(10, 600'000);
+  EXPECT_FALSE(queries_.Open(RangeOf(simulation_, state::StateDatabase::kLevelDb, "cc", "", "")).value());
+  EXPECT_EQ(queries_.UnfinishedBytes() / 600'000, 2U);
+  EXPECT_FALSE(queries_.Continue().value());
+  EXPECT_EQ(queries_.UnfinishedBytes() / 600'000, 4U);
+  Ask(kAll);
+  ExpectKeys(10);
 }
 
 TEST_F(RangeQueryTest, FailsOnlyTheRequestForRowsBehindTheLimit) {
