@@ -42,7 +42,7 @@ class RealGossipClient final : public GossipClient {
     if (left_ == 0) return;
     --left_;
     ++running_;
-    handles_[lane] = own_.node.comm->Handshake({target_, {}}, [this, lane](base::Result<comm::ConnectionInfo> result) {
+    handles_[lane] = own_.node.comm->Handshake(target_, [this, lane](base::Result<comm::ConnectionInfo> result) {
       --running_;
       if (result) ++succeeded_;
       Begin(lane);

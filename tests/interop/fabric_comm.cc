@@ -131,8 +131,7 @@ void FabricComm::Probe() {
     std::optional<base::Result<void>> probed;
     const auto probe = node.comm().Probe(peer.remote.endpoint, [&](auto result) { probed = result; });
     std::optional<base::Result<comm::ConnectionInfo>> met;
-    const auto handshake =
-        node.comm().Handshake({peer.remote.endpoint, {}}, [&](auto result) { met = std::move(result); });
+    const auto handshake = node.comm().Handshake(peer.remote.endpoint, [&](auto result) { met = std::move(result); });
     const bool done = Wait([&] { return probed && met; });
     const bool pass = done && *probed && *met && (*met)->pki_id == peer.remote.pki_id;
     Report("3 we probe " + peer.name, pass,

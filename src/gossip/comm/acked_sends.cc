@@ -57,9 +57,8 @@ void AckedSends::Repeat(const wire::PkiId& peer, base::Duration extra) {
     const RemotePeer* const awaited = operation.FindAwaited(peer);
     if (awaited == nullptr) continue;
     const base::Duration timeout = operation.timeout + extra;
-    base::MarkRecovery("acknowledged-send-repeated");
     operation.resend(*awaited, timeout);
-    if (std::exchange(operation.is_repeated, true)) continue;
+    if (extra == base::Duration::zero() || std::exchange(operation.is_repeated, true)) continue;
     operation.timer = base::ProgressDeadline(executor_, timeout, operation.moved, [this, id = nonce] { Expire(id); });
   }
 }

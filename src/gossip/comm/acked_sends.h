@@ -39,8 +39,8 @@ class AckedSends {
   void Defer(std::uint64_t nonce, base::Duration timeout, base::Task send_others);
   // Whether an operation is waiting for an answer of the peer.
   bool IsAwaiting(const wire::PkiId& peer) const;
-  // Sends the peer all messages again that it has not answered. Their timeouts begin again, longer by `extra`, but only
-  // once for each operation.
+  // Sends the peer all messages again that it has not answered. Unless `extra` is zero, their timeouts begin again,
+  // longer by `extra`, but only once for each operation.
   void Repeat(const wire::PkiId& peer, base::Duration extra);
   // An outcome for one peer; false if nobody waits for it.
   bool Report(std::uint64_t nonce, const wire::PkiId& from, base::Result<void> outcome);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/inspection.h"
+
 namespace grapevine::comm {
 namespace {
 
@@ -11,17 +13,11 @@ namespace {
 constexpr std::size_t kMaxDraining = 256;
 // A cancellation that waits for acknowledgements is tried again after this time.
 constexpr base::Duration kPostponedCancelInterval = 100ms;
+// The third copy is for Fabric, whose clean-up of an old stream can end the new one. More copies of a message that ends
+// each stream would make its receiver dead (R7).
+constexpr std::ptrdiff_t kMaxCopiesForPeer = 3;
 
-PeerState StateOf(const PeerLink& link) {
-  return {.pki_id = link.pki_id(),
-          .endpoint = link.endpoint(),
-          .dialling = link.dialling(),
-          .outgoing = link.outgoing_open(),
-          .incoming = link.incoming_open(),
-          .queued = link.queued(),
-          .failure = link.failure(),
-          .received_bytes = link.ReceivedBytes()};
-}
+base::Error StoppedError() { return {base::ErrorCode::kCancelled, "the communication layer has stopped"}; }
 
 }  // namespace
 
@@ -54,15 +50,11 @@ Comm::~Comm() { Stop(); }
 // The order matters: first refuse new streams, then close the open ones, then end the subscriptions.
 void Comm::Stop() {
   if (std::exchange(stopped_, true)) return;
-  const base::Error stopping{base::ErrorCode::kCancelled, "the communication layer has stopped"};
   acceptor_.Stop();
-  for (auto& [endpoint, pending] : std::exchange(endpoints_, {})) {
-    for (auto& message : pending.queue.TakeAll()) DropUnsent(std::move(message), "stopped", stopping);
-  }
   for (auto& [pki_id, link] : links_) link->Close("stopped");
-  acked_sends_.FailAll(stopping);
+  acked_sends_.FailAll(StoppedError());
   postponed_cancels_.clear();
-  probes_.FailAll(stopping);
+  probes_.FailAll(StoppedError());
   demultiplexer_.Close();
   draining_.clear();
   presumed_dead_.Close();
@@ -88,39 +80,9 @@ PeerLink* Comm::LinkFor(const wire::PkiId& pki_id) {
   return links_.emplace(pki_id, std::make_unique<PeerLink>(context_, host, pki_id)).first->second.get();
 }
 
-void Comm::DropUnsent(OutgoingMessage message, const char* reason, const base::Error& error) {
-  metrics_.DroppedSend(reason);
-  if (message.options == nullptr || message.options->dropped == nullptr) return;
-  environment_.executor.Post([dropped = std::move(message.options->dropped), error]() mutable { dropped(error); });
-}
-
-void Comm::SendTo(const RemotePeer& peer, OutgoingMessage&& message) {
-  if (!peer.pki_id.has_value()) return SendToEndpoint(peer.endpoint, std::move(message));
-  SendToPeer(*peer.pki_id, peer.endpoint, std::move(message));
-}
-
 void Comm::SendToPeer(const wire::PkiId& pki_id, const base::Endpoint& endpoint, OutgoingMessage&& message) {
   if (PeerLink* link = LinkFor(pki_id)) return link->Send(std::move(message), endpoint);
-  DropUnsent(std::move(message), "too_many_peers", {base::ErrorCode::kExhausted, "too many peers are connected"});
-}
-
-void Comm::SendToEndpoint(const base::Endpoint& endpoint, OutgoingMessage&& message) {
-  auto found = endpoints_.find(endpoint);
-  if (found == endpoints_.end()) {
-    if (endpoint.empty() || links_.size() + endpoints_.size() >= config_.max_peers) {
-      return DropUnsent(std::move(message), endpoint.empty() ? "no_endpoint" : "too_many_peers",
-                        {base::ErrorCode::kInvalid, "neither PKI-ID nor endpoint, or too many peers"});
-    }
-    found = endpoints_.try_emplace(endpoint, SendQueue(config_.send_buffer, config_.send_buffer_bytes)).first;
-    found->second.dial = dialer_.Connect(endpoint, /*probe=*/false,
-                                         [this, endpoint](base::Result<std::unique_ptr<comm::Handshake>> handshake) {
-                                           Dialled(std::nullopt, endpoint, std::move(handshake));
-                                         });
-  }
-  auto displaced = found->second.queue.Push(std::move(message));
-  if (!displaced.has_value()) return;
-  metrics_.overflow.Add();
-  DropUnsent(std::move(*displaced), "queue_full", {base::ErrorCode::kExhausted, "the peer's send queue is full"});
+  Drop(context_, std::move(message), "too_many_peers", {base::ErrorCode::kExhausted, "too many peers are connected"});
 }
 
 OutgoingMessage Comm::MakeOutgoing(const wire::Envelope& envelope, MessageKind kind) {
@@ -135,7 +97,9 @@ OutgoingMessage Comm::MakeOutgoing(const wire::Envelope& envelope, MessageKind k
 void Comm::Send(const wire::Envelope& message, const std::vector<RemotePeer>& peers) {
   if (stopped_) return;
   const MessageKind kind = KindOf(message);
-  for (const RemotePeer& peer : peers) SendTo(peer, MakeOutgoing(message, kind));
+  for (const RemotePeer& peer : peers) {
+    if (peer.pki_id) SendToPeer(*peer.pki_id, peer.endpoint, MakeOutgoing(message, kind));
+  }
 }
 
 void Comm::Send(const wire::Envelope& message, const wire::PkiId& pki_id, const base::Endpoint& endpoint) {
@@ -151,6 +115,13 @@ struct Comm::Upload {
   };
   std::vector<Copy> copies;
   std::uint64_t bytes = 0;
+
+  // Returns false also if the peer's copy is deferred, or has not left yet.
+  bool MayRepeat(const wire::PkiId& peer) const {
+    const auto count = std::ranges::count(copies, peer, &Copy::peer);
+    return count > 0 && count < kMaxCopiesForPeer &&
+           std::ranges::all_of(copies, [&](const Copy& copy) { return copy.peer != peer || copy.unsent.expired(); });
+  }
 };
 
 // Returns the total bytes that were sent to the recipients while their copies were queued or being sent.
@@ -176,7 +147,7 @@ void Comm::SendAcked(const wire::Envelope& envelope, std::uint64_t nonce, base::
   auto unsent = std::make_shared<bool>();
   Upload::Copy& copy = upload.copies.emplace_back(Upload::Copy{.peer = *peer.pki_id, .unsent = unsent});
   outgoing.options->on_its_way = base::Handle([unsent = std::move(unsent)] {});
-  SendTo(peer, std::move(outgoing));
+  SendToPeer(*peer.pki_id, peer.endpoint, std::move(outgoing));
   ForEachStreamOf(copy.peer, [&](const PeerStream& stream) { copy.stream_bytes += stream.sent_bytes(); });
 }
 
@@ -190,11 +161,13 @@ base::Handle Comm::SendWithAck(const wire::Message& message, base::Duration time
   acked_sends_.Start(
       nonce, timeout, min_ack, peers, [this, upload] { return Measure(*upload); },
       [this, envelope, nonce, upload](const RemotePeer& peer, base::Duration time) {
+        if (!upload->MayRepeat(*peer.pki_id)) return;
+        base::MarkRecovery("acknowledged-send-repeated");
         SendAcked(envelope, nonce, time, peer, *upload);
       },
       std::move(done), &handle);
   if (stopped_) {
-    acked_sends_.FailAll({base::ErrorCode::kCancelled, "the communication layer has stopped"});
+    acked_sends_.FailAll(StoppedError());
     return handle;
   }
   const bool nearest_first = min_ack > 0 && envelope.encoded().size() >= kLargeMessageBytes;
@@ -243,13 +216,6 @@ base::Handle Comm::DialFor(const wire::PkiId& pki_id, const base::Endpoint& endp
                          });
 }
 
-base::Handle Comm::DialWithin(const wire::PkiId& pki_id, const base::Endpoint& endpoint, base::Duration timeout) {
-  return dialer_.ConnectWithin(endpoint, timeout,
-                               [this, pki_id, endpoint](base::Result<std::unique_ptr<comm::Handshake>> handshake) {
-                                 Dialled(pki_id, endpoint, std::move(handshake));
-                               });
-}
-
 base::Handle Comm::RedialAfterResets(std::function<base::Endpoint(const wire::PkiId&)> endpoint_of) {
   endpoint_after_reset_ = std::move(endpoint_of);
   return base::Handle(lifetime_.Guard([this] { endpoint_after_reset_ = nullptr; }));
@@ -259,57 +225,42 @@ base::Endpoint Comm::EndpointAfterReset(const wire::PkiId& pki_id) {
   return endpoint_after_reset_ == nullptr ? base::Endpoint() : endpoint_after_reset_(pki_id);
 }
 
+base::Handle Comm::CheckSilentStreams(std::function<std::optional<wire::Envelope>(const wire::PkiId&)> question_for) {
+  question_for_ = std::move(question_for);
+  return base::Handle(lifetime_.Guard([this] { question_for_ = nullptr; }));
+}
+
+std::optional<OutgoingMessage> Comm::QuestionFor(const wire::PkiId& pki_id) {
+  const auto question = question_for_ == nullptr ? std::nullopt : question_for_(pki_id);
+  if (!question) return std::nullopt;
+  return MakeOutgoing(*question, KindOf(*question));
+}
+
+void Comm::RepeatUnacknowledged(const wire::PkiId& pki_id) {
+  environment_.executor.Post(lifetime_.Guard([this, pki_id] { acked_sends_.Repeat(pki_id, base::Duration::zero()); }));
+}
+
 // A peer that answers with an unexpected PKI-ID is accepted only if it belongs to the expected peer's organisation. It
 // is then assumed to have renewed its certificate.
-base::Result<void> Comm::CheckExpected(const wire::PkiId& expected, const wire::PkiId& found) {
-  const std::string organization = context_.mapper.OrganizationOf(expected);
-  if (!organization.empty() && organization == context_.mapper.OrganizationOf(found)) return {};
-  metrics_.Handshake("initiator", "unexpected_peer");
-  return base::Fail(base::ErrorCode::kDenied, "found {} instead of {}, and not of the same organisation", found.Short(),
-                    expected.Short());
-}
-
-std::vector<OutgoingMessage> Comm::TakeHeld(const std::optional<wire::PkiId>& expected,
-                                            const base::Endpoint& endpoint) {
-  if (!expected.has_value()) return endpoints_.extract(endpoint).mapped().queue.TakeAll();
-  std::vector<OutgoingMessage> held;
-  for (auto& message : links_.at(*expected)->Abandon()) {
-    // The acknowledgement would come from the new PKI-ID, but is awaited from the old one.
-    if (message.options != nullptr && message.options->dropped != nullptr) {
-      DropUnsent(std::move(message), "identity_switch", {base::ErrorCode::kUnavailable, "the peer's PKI-ID changed"});
-    } else {
-      held.push_back(std::move(message));
-    }
-  }
-  return held;
-}
-
-void Comm::DialEnded(const std::optional<wire::PkiId>& expected, const base::Endpoint& endpoint,
-                     const base::Error& error) {
-  if (expected.has_value()) return links_.at(*expected)->DialFailed(error);
-  for (auto& message : endpoints_.extract(endpoint).mapped().queue.TakeAll()) {
-    DropUnsent(std::move(message), "unreachable", error);
-  }
-}
-
-void Comm::Dialled(const std::optional<wire::PkiId>& expected, const base::Endpoint& endpoint,
+void Comm::Dialled(const wire::PkiId& expected, const base::Endpoint& endpoint,
                    base::Result<std::unique_ptr<comm::Handshake>> handshake) {
-  if (!handshake.has_value()) return DialEnded(expected, endpoint, handshake.error());
+  PeerLink& dialled = *links_.at(expected);
+  if (!handshake.has_value()) return dialled.DialFailed(handshake.error());
   const wire::PkiId found = (*handshake)->remote()->pki_id;
-  const bool switched = expected.has_value() && *expected != found;
-  if (switched) {
-    const auto checked = CheckExpected(*expected, found);
-    if (!checked.has_value()) return DialEnded(expected, endpoint, checked.error());
-    IdentitySwitched(*expected);
+  // This is empty if the identity has been purged since it was checked.
+  const std::string organization = context_.mapper.OrganizationOf(found);
+  if (found != expected && (organization.empty() || organization != context_.mapper.OrganizationOf(expected))) {
+    metrics_.Handshake("initiator", "unexpected_peer");
+    return dialled.DialFailed(
+        {base::ErrorCode::kDenied,
+         fmt::format("found {} instead of {}, and not of the same organisation", found.Short(), expected.Short())});
   }
-  // The identity may have been purged since it was checked.
-  PeerLink* const link = context_.mapper.OrganizationOf(found).empty() ? nullptr : LinkFor(found);
-  if (link == nullptr) {
-    return DialEnded(expected, endpoint, {base::ErrorCode::kDenied, "too many peers, or the identity was purged"});
-  }
-  std::vector<OutgoingMessage> held;
-  if (switched || !expected.has_value()) held = TakeHeld(expected, endpoint);
-  link->OfferOutgoing(std::move(*handshake), endpoint, std::move(held));
+  if (found != expected) IdentitySwitched(expected);
+  PeerLink* const link = organization.empty() ? nullptr : LinkFor(found);
+  if (link == nullptr)
+    return dialled.DialFailed({base::ErrorCode::kDenied, "too many peers, or the identity was purged"});
+  link->OfferOutgoing(std::move(*handshake), endpoint,
+                      link == &dialled ? std::vector<OutgoingMessage>() : dialled.Abandon());
 }
 
 void Comm::Incoming(std::unique_ptr<OwnedStream> stream, const std::shared_ptr<const ConnectionInfo>& info) {
@@ -404,22 +355,16 @@ std::size_t Comm::DropQueuedBlocks(const wire::PkiId& pki_id, const std::string&
   return link == nullptr ? 0 : link->DropQueuedBlocks(channel, height);
 }
 
-base::Handle Comm::FailSoon(base::Task fail) {
-  return environment_.executor.After(base::Duration::zero(), lifetime_.Guard(std::move(fail)));
-}
-
 base::Handle Comm::Probe(const base::Endpoint& endpoint, PeerDialer::OnProbed done) {
-  if (!stopped_) return probes_.Probe(endpoint, std::move(done));
-  return FailSoon([done = std::move(done)]() mutable {
-    done(base::Fail(base::ErrorCode::kCancelled, "the communication layer has stopped"));
-  });
+  base::Handle probe = probes_.Probe(endpoint, std::move(done));
+  if (stopped_) probes_.FailAll(StoppedError());
+  return probe;
 }
 
-base::Handle Comm::Handshake(const RemotePeer& peer, Probes::Done done) {
-  if (!stopped_) return probes_.Handshake(peer.endpoint, peer.pki_id, std::move(done));
-  return FailSoon([done = std::move(done)]() mutable {
-    done(base::Fail(base::ErrorCode::kCancelled, "the communication layer has stopped"));
-  });
+base::Handle Comm::Handshake(const base::Endpoint& endpoint, Probes::Done done) {
+  base::Handle probe = probes_.Handshake(endpoint, std::move(done));
+  if (stopped_) probes_.FailAll(StoppedError());
+  return probe;
 }
 
 bool Comm::IsArriving(const wire::PkiId& pki_id) const {
@@ -459,14 +404,14 @@ base::Duration Comm::RoundTrip(const wire::PkiId& pki_id) const {
 
 std::vector<PeerState> Comm::Peers() const {
   std::vector<PeerState> peers;
-  for (const auto& [pki_id, link] : links_) peers.push_back(StateOf(*link));
+  for (const auto& [pki_id, link] : links_) peers.push_back(link->state());
   return peers;
 }
 
 std::optional<PeerState> Comm::Peer(const wire::PkiId& pki_id) const {
   const auto found = links_.find(pki_id);
   if (found == links_.end()) return std::nullopt;
-  return StateOf(*found->second);
+  return found->second->state();
 }
 
 }  // namespace grapevine::comm

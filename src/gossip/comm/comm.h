@@ -34,19 +34,6 @@
 
 namespace grapevine::comm {
 
-// Describes the connection to one peer, for status reports and tests.
-struct PeerState {
-  wire::PkiId pki_id;
-  // This is the endpoint that was last given for the peer. It is empty if the peer has only connected to this one.
-  base::Endpoint endpoint;
-  bool dialling = false;
-  bool outgoing = false;
-  std::size_t incoming = 0;
-  std::size_t queued = 0;
-  std::string failure{};             // why it was last presumed dead
-  std::uint64_t received_bytes = 0;  // on its open streams, including incomplete messages
-};
-
 using AcceptedMessages = Subscription<ReceivedMessagePtr>;
 
 // Each peer has one Comm, which its GossipService owns. Subscribe to incoming messages with Accept, and send with Send
@@ -65,15 +52,17 @@ class Comm : private PeerLinkHost {
   Comm(const Comm&) = delete;
   Comm& operator=(const Comm&) = delete;
 
-  // Queues the message for each peer, and dials those to which no stream is open. If a peer's queue is full, a message
-  // is dropped and counted in gossip_comm_overflow_count. A peer that cannot be reached is presumed dead.
+  // Queues the message for each peer that has a PKI-ID, and dials those to which no stream is open. If a peer's queue
+  // is full, a message is dropped and counted in gossip_comm_overflow_count. A peer that cannot be reached is presumed
+  // dead.
   void Send(const wire::Envelope& message, const std::vector<RemotePeer>& peers);
   void Send(const wire::Envelope& message, const wire::PkiId& pki_id, const base::Endpoint& endpoint);
 
   // Sends an unsigned copy of `message` with a new random nonce, and collects the peers' acknowledgements. Each peer
   // must have a PKI-ID. `done` runs once: when `min_ack` peers have acknowledged, when every peer has a result, or
   // after `timeout`. Peers without a result by then are not in its list. If `min_ack` is 0, it waits for all peers.
-  // Destroying the handle discards the results, but queued copies are still sent.
+  // Destroying the handle discards the results, but queued copies are still sent. A copy whose stream ends or falls
+  // silent is sent again on the next one, so a peer may get it up to three times.
   //
   // The timeout is extended while a large message is being sent. Such a message goes to the `min_ack` nearest peers
   // first, so that the other copies do not compete with theirs on a slow link.
@@ -85,8 +74,9 @@ class Comm : private PeerLinkHost {
   base::Handle Probe(const base::Endpoint& endpoint, std::move_only_function<void(base::Result<void>)> done);
 
   // Authenticates with the peer and closes the stream again, so that each side learns the other's identity. `done` gets
-  // the remote identity. If `peer` has a PKI-ID, finding a different one is an error.
-  base::Handle Handshake(const RemotePeer& peer, std::move_only_function<void(base::Result<ConnectionInfo>)> done);
+  // the remote identity.
+  base::Handle Handshake(const base::Endpoint& endpoint,
+                         std::move_only_function<void(base::Result<ConnectionInfo>)> done);
 
   // Subscribes to the messages that arrive from now on and match `predicate`, except acknowledgements. `name`
   // identifies the subscriber in logs. After Stop, the returned subscription has already ended.
@@ -107,6 +97,9 @@ class Comm : private PeerLinkHost {
   // soon presumed dead. `endpoint_of` returns where, or an empty endpoint for a peer that does not matter. It must not
   // call this object. There is one such function at a time.
   base::Handle RedialAfterResets(std::function<base::Endpoint(const wire::PkiId&)> endpoint_of);
+  // While the handle lives, a stream that may lead nowhere is checked (docs/protocol/connections.md#silent-streams).
+  // `question_for` returns a message that the peer must answer, if there is one. The rules of `endpoint_of` apply.
+  base::Handle CheckSilentStreams(std::function<std::optional<wire::Envelope>(const wire::PkiId&)> question_for);
 
   // Closes all streams of the peer, cancels a dial in progress, and drops the peer's queued messages.
   void CloseConn(const wire::PkiId& pki_id);
@@ -141,11 +134,6 @@ class Comm : private PeerLinkHost {
 
  private:
   struct Upload;
-  // Holds messages for an endpoint until the handshake reveals which peer is there.
-  struct PendingEndpoint {
-    SendQueue queue;
-    base::Handle dial;
-  };
 
   base::Handle DialFor(const wire::PkiId& pki_id, const base::Endpoint& endpoint) override;
   void Start(const wire::PkiId& pki_id, PeerStream& stream) override;
@@ -155,7 +143,8 @@ class Comm : private PeerLinkHost {
   void Retire(const wire::PkiId& pki_id) override;
   std::uint64_t NextStreamId() override { return next_id_++; }
   base::Endpoint EndpointAfterReset(const wire::PkiId& pki_id) override;
-  base::Handle DialWithin(const wire::PkiId& pki_id, const base::Endpoint& endpoint, base::Duration timeout) override;
+  std::optional<OutgoingMessage> QuestionFor(const wire::PkiId& pki_id) override;
+  void RepeatUnacknowledged(const wire::PkiId& pki_id) override;
 
   PeerLink* LinkFor(const wire::PkiId& pki_id);  // Finds or creates the link; returns null at CommConfig::max_peers.
   PeerLink* FindLink(const wire::PkiId& pki_id);
@@ -166,18 +155,11 @@ class Comm : private PeerLinkHost {
   std::uint64_t Measure(Upload& upload) const;
   void AcknowledgementIsOverdue(const wire::PkiId& pki_id);
   OutgoingMessage MakeOutgoing(const wire::Envelope& envelope, MessageKind kind);
-  void SendTo(const RemotePeer& peer, OutgoingMessage&& message);
   void SendToPeer(const wire::PkiId& pki_id, const base::Endpoint& endpoint, OutgoingMessage&& message);
-  void SendToEndpoint(const base::Endpoint& endpoint, OutgoingMessage&& message);
-  void DropUnsent(OutgoingMessage message, const char* reason, const base::Error& error);
-  base::Handle FailSoon(base::Task fail);
   void Answer(const wire::PkiId& pki_id, std::uint64_t stream_id, const wire::Envelope& envelope,
               base::Handle on_its_way);
-  void Dialled(const std::optional<wire::PkiId>& expected, const base::Endpoint& endpoint,
+  void Dialled(const wire::PkiId& expected, const base::Endpoint& endpoint,
                base::Result<std::unique_ptr<comm::Handshake>> handshake);
-  base::Result<void> CheckExpected(const wire::PkiId& expected, const wire::PkiId& found);
-  std::vector<OutgoingMessage> TakeHeld(const std::optional<wire::PkiId>& expected, const base::Endpoint& endpoint);
-  void DialEnded(const std::optional<wire::PkiId>& expected, const base::Endpoint& endpoint, const base::Error& error);
   void Incoming(std::unique_ptr<OwnedStream> stream, const std::shared_ptr<const ConnectionInfo>& info);
   void IdentitySwitched(const wire::PkiId& pki_id);
 
@@ -191,12 +173,12 @@ class Comm : private PeerLinkHost {
   EventSet presumed_dead_;
   EventSet identity_switch_;
   std::function<base::Endpoint(const wire::PkiId&)> endpoint_after_reset_;
+  std::function<std::optional<wire::Envelope>(const wire::PkiId&)> question_for_;
   AckedSends acked_sends_;
   std::map<wire::PkiId, base::Handle> postponed_cancels_;
   PeerDialer dialer_;
   std::map<std::uint64_t, std::unique_ptr<PeerStream>> draining_;
   Probes probes_;
-  std::map<base::Endpoint, PendingEndpoint> endpoints_;
   wire::PkiIdMap<std::unique_ptr<PeerLink>> links_;
   mutable std::vector<wire::PkiId> senders_;  // Their messages were arriving when all links were last searched.
   mutable base::SteadyTime next_survey_{};

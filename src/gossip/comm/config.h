@@ -16,8 +16,8 @@ struct CommConfig {
   std::size_t receive_buffer = 20;   // peer.gossip.recvBuffSize: messages received and not yet dispatched, per stream
   std::size_t send_buffer = 200;     // peer.gossip.sendBuffSize: messages queued per peer (as in the sample core.yaml)
   base::Duration handshake_timeout = 10s;  // fixed in Fabric: the whole stream of Comm::Handshake
-  base::Duration alive_expiration_timeout =
-      25s;  // peer.gossip.aliveExpirationTimeout: when a silent incoming stream is old
+  // peer.gossip.aliveExpirationTimeout: how long a member is dialled after its stream has fallen silent
+  base::Duration alive_expiration_timeout = 25s;
 
   // The initiator sends its handshake message within this time after the responder's, or gives up (R2).
   base::Duration commit_limit = 1s;
@@ -56,9 +56,6 @@ struct CommConfig {
   // endpoint whose last one got no connection. Its handshake waits for a place again.
   base::Duration dial_patience = 200ms;
   std::size_t max_unanswered_dials = 256;  // such dials at a time; further ones keep their places
-  // The timeout of the dial that follows a reset (Comm::RedialAfterResets). The transport tries a refusing endpoint
-  // several times in it, so a proxy may reload.
-  base::Duration reset_dial_timeout = 800ms;
 };
 
 }  // namespace grapevine::comm

@@ -27,18 +27,9 @@ CommMetrics::CommMetrics(base::Metrics& metrics)
   }
 }
 
-void CommMetrics::DroppedSend(const char* reason) {
-  metrics_
-      .GetCounter("gossip_comm_dropped_messages", "Messages not sent or not delivered",
-                  {{"direction", "sent"}, {"reason", reason}})
-      .Add();
-}
-
-void CommMetrics::DroppedReceive(const char* reason) {
-  metrics_
-      .GetCounter("gossip_comm_dropped_messages", "Messages not sent or not delivered",
-                  {{"direction", "received"}, {"reason", reason}})
-      .Add();
+void CommMetrics::Dropped(const char* direction, const char* reason) {
+  const base::Labels labels = {{"direction", direction}, {"reason", reason}};
+  metrics_.GetCounter("gossip_comm_dropped_messages", "Messages not sent or not delivered", labels).Add();
 }
 
 void CommMetrics::Handshake(const char* role, const char* result) {

@@ -38,8 +38,8 @@ class CommMetrics {
 
   // gossip_comm_dropped_messages{direction="sent" or "received", reason=...}: accepted and then not sent, or received
   // and then not delivered.
-  void DroppedSend(const char* reason);
-  void DroppedReceive(const char* reason);
+  void DroppedSend(const char* reason) { Dropped("sent", reason); }
+  void DroppedReceive(const char* reason) { Dropped("received", reason); }
   // gossip_comm_handshakes{role="initiator" or "responder", result="ok" or the reason}.
   void Handshake(const char* role, const char* result);
   // gossip_comm_stream_ends{direction="outgoing" or "incoming", reason=...}.
@@ -48,6 +48,8 @@ class CommMetrics {
   void Dial(const char* result);
 
  private:
+  void Dropped(const char* direction, const char* reason);
+
   base::Metrics& metrics_;
   std::array<base::Counter*, kMessageKinds> sent_bytes_{};
   std::array<base::Counter*, kMessageKinds> received_bytes_{};

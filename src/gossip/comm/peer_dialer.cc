@@ -25,14 +25,6 @@ base::Handle PeerDialer::Connect(base::Endpoint endpoint, bool probe, OnConnecte
   return Add(std::move(attempt));
 }
 
-base::Handle PeerDialer::ConnectWithin(base::Endpoint endpoint, base::Duration timeout, OnConnected done) {
-  Attempt attempt;
-  attempt.endpoint = std::move(endpoint);
-  attempt.dial_timeout = timeout;
-  attempt.connected = std::move(done);
-  return Add(std::move(attempt));
-}
-
 base::Handle PeerDialer::Probe(base::Endpoint endpoint, OnProbed done) {
   Attempt attempt;
   attempt.endpoint = std::move(endpoint);
@@ -96,7 +88,7 @@ void PeerDialer::StartNext() {
 void PeerDialer::Dial(std::uint64_t id) {
   Attempt& attempt = attempts_.at(id);
   attempt.pending = transport_.Dial(
-      attempt.endpoint, attempt.dial_timeout.value_or(context_.config.dial_timeout),
+      attempt.endpoint, context_.config.dial_timeout,
       [this, id](base::Result<std::unique_ptr<base::Connection>> connection) { Dialled(id, std::move(connection)); });
   if (!placed_.contains(id)) return;
   attempt.patience = context_.executor().After(context_.config.dial_patience, [this, id] {

@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <utility>
 
@@ -29,8 +28,6 @@ class PeerDialer {
   PeerDialer& operator=(const PeerDialer&) = delete;
 
   base::Handle Connect(base::Endpoint endpoint, bool probe, OnConnected done);
-  // Connects without the probe flag, and gives TCP, TLS and HTTP/2 `timeout` instead of CommConfig::dial_timeout.
-  base::Handle ConnectWithin(base::Endpoint endpoint, base::Duration timeout, OnConnected done);
   // Dial and Ping only.
   base::Handle Probe(base::Endpoint endpoint, OnProbed done);
 
@@ -41,7 +38,6 @@ class PeerDialer {
   struct Attempt {
     base::Endpoint endpoint;
     bool probe_flag = false;
-    std::optional<base::Duration> dial_timeout;
     OnConnected connected;  // one of the two
     OnProbed probed;
     std::unique_ptr<base::Connection> connection;

@@ -5,28 +5,19 @@
 
 #include "base/error_cause.h"
 #include "base/inspection.h"
+#include "base/silence.h"
 
 namespace grapevine::comm {
 namespace {
 
 // Streams of one peer that are on their way out; more are ended at once.
 constexpr std::size_t kMaxLeaving = 8;
-// TCP, TLS and HTTP/2 need three round trips, and one more is allowed for a lost packet.
-constexpr int kConnectRoundTrips = 4;
-// Ping and the handshake follow, and the other side may learn of a reset later than this one.
+// The initiator of a stream that was reset has connected again after this many round trips, or after this time if it is
+// near. Waiting for that spares the responder its dial.
 constexpr int kReturnRoundTrips = 8;
-// A peer whose connections were all reset dials a few at a time, so it needs several times as long for the last.
-constexpr int kSiblingReturnRoundTrips = 30;
-// A near initiator usually returns within this time, which spares the responder its dial.
 constexpr base::Duration kShortestRedialPause = 100ms;
-
-// Returns how long the responder of a stream that was reset waits before it dials. Peers of one organisation at one
-// site seldom have a firewall between them, so they wait less.
-base::Duration RedialPause(const CommConfig& config, base::Duration round_trip, bool is_sibling) {
-  base::Duration grace = config.dial_timeout;
-  if (is_sibling) grace = std::min(grace, kSiblingReturnRoundTrips * round_trip);
-  return std::max({grace - config.reset_dial_timeout, kReturnRoundTrips * round_trip, kShortestRedialPause});
-}
+// A dial that fails at once is repeated after this time, while the peer may still return.
+constexpr base::Duration kRedialPause = 1s;
 
 }  // namespace
 
@@ -37,6 +28,21 @@ PeerLink::PeerLink(const Context& context, PeerLinkHost& host, const wire::PkiId
       queue_(context.config.send_buffer, context.config.send_buffer_bytes) {}
 
 bool PeerLink::idle() const { return !open() && leaving_.empty() && !dialling_ && !redial_ && queue_.empty(); }
+
+PeerState PeerLink::state() const {
+  const bool is_unanswered = dialling_ && context_.executor().Now() - dial_begun_ >= context_.config.dial_patience;
+  PeerState state{.pki_id = pki_id_,
+                  .endpoint = endpoint_,
+                  .dialling = dialling_,
+                  .outgoing = out_ != nullptr,
+                  .incoming = ins_.size(),
+                  .queued = queue_.size(),
+                  .failure = failure_,
+                  .is_reset = redial_ && redial_->loss != Loss::kSilence,
+                  .is_suspect = open() ? ChooseStream()->is_silent() : redial_ || is_unanswered};
+  ForEachOpenStream([&](const PeerStream& stream) { state.received_bytes += stream.received_bytes(); });
+  return state;
+}
 
 void PeerLink::MaybeRetire() {
   if (idle()) host_.Retire(pki_id_);
@@ -54,7 +60,7 @@ void PeerLink::Send(OutgoingMessage&& message, const base::Endpoint& endpoint) {
 
 void PeerLink::Answer(OutgoingMessage&& message) {
   if (!open() && !dialling_) {
-    Drop(std::move(message), "no_stream", {base::ErrorCode::kUnavailable, "no stream of the peer is open"});
+    Drop(context_, std::move(message), "no_stream", {base::ErrorCode::kUnavailable, "no stream of the peer is open"});
     return MaybeRetire();
   }
   if (WriteAtOnce(message)) return;
@@ -76,7 +82,7 @@ void PeerLink::Expire() {
   if (queue_.NextDeadline().value_or(base::SteadyTime::max()) > context_.executor().Now()) return;
   ForEachOpenStream([this](const PeerStream& stream) { queue_.Postpone(stream.SendingUntil()); });
   for (auto& expired : queue_.Expire(context_.executor().Now())) {
-    Drop(std::move(expired), "deadline", {base::ErrorCode::kExhausted, "the peer did not read in time"});
+    Drop(context_, std::move(expired), "deadline", {base::ErrorCode::kExhausted, "the peer did not read in time"});
   }
 }
 
@@ -86,17 +92,11 @@ void PeerLink::Enqueue(OutgoingMessage message) {
   if (!displaced.has_value()) return;
   base::MarkRecovery("send-queue-overflow");
   if (displaced->options == nullptr) context_.metrics.overflow.Add();
-  Drop(std::move(*displaced), "queue_full", {base::ErrorCode::kExhausted, "the peer's send queue is full"});
-}
-
-void PeerLink::Drop(OutgoingMessage message, const char* reason, const base::Error& error) {
-  context_.metrics.DroppedSend(reason);
-  if (message.options == nullptr || message.options->dropped == nullptr) return;
-  context_.executor().Post([dropped = std::move(message.options->dropped), error]() mutable { dropped(error); });
+  Drop(context_, std::move(*displaced), "queue_full", {base::ErrorCode::kExhausted, "the peer's send queue is full"});
 }
 
 void PeerLink::DropQueue(const char* reason, const base::Error& error) {
-  for (auto& message : queue_.TakeAll()) Drop(std::move(message), reason, error);
+  for (auto& message : queue_.TakeAll()) Drop(context_, std::move(message), reason, error);
 }
 
 std::size_t PeerLink::DropQueuedBlocks(const std::string& channel, std::uint64_t height) {
@@ -119,12 +119,15 @@ PeerStream* PeerLink::Find(std::uint64_t stream_id) {
   return found == ins_.end() ? nullptr : found->get();
 }
 
-// The own one, else the newest settled one, else the newest.
-PeerStream* PeerLink::ChooseStream() {
-  if (out_ != nullptr) return out_.get();
-  const auto settled = std::find_if(ins_.rbegin(), ins_.rend(), [](const auto& s) { return s->settled(); });
-  if (settled != ins_.rend()) return settled->get();
-  return ins_.empty() ? nullptr : ins_.back().get();
+// Returns the own stream, else the newest settled one, else the newest. Silent streams come after all others.
+PeerStream* PeerLink::ChooseStream() const {
+  if (out_ != nullptr && !out_->is_silent()) return out_.get();
+  const auto rank = [](const PeerStream& stream) { return std::pair(!stream.is_silent(), stream.settled()); };
+  PeerStream* best = out_.get();
+  for (const StreamPtr& stream : ins_) {
+    if (best == nullptr || rank(*stream) >= rank(*best)) best = stream.get();
+  }
+  return best;
 }
 
 void PeerLink::Pump() {
@@ -164,7 +167,7 @@ void PeerLink::EnsureStream() {
 }
 
 void PeerLink::StartDial() {
-  dialling_ = true;
+  if (!std::exchange(dialling_, true)) dial_begun_ = context_.executor().Now();
   dial_.Reset();
   if (OwnStreamLeaving()) return;  // R6: RemoveLeaving goes on
   if (endpoint_.empty()) {
@@ -174,14 +177,12 @@ void PeerLink::StartDial() {
     return;
   }
   GRAPEVINE_INVARIANT(!open());
-  dial_ = redial_ && redial_->has_begun ? host_.DialWithin(pki_id_, endpoint_, redial_->timeout)
-                                        : host_.DialFor(pki_id_, endpoint_);
+  dial_ = host_.DialFor(pki_id_, endpoint_);
 }
 
-std::uint64_t PeerLink::ReceivedBytes() const {
-  std::uint64_t bytes = out_ != nullptr ? out_->received_bytes() : 0;
-  for (const auto& stream : ins_) bytes += stream->received_bytes();
-  return bytes;
+void PeerLink::DialAfter(base::Duration pause) {
+  dialling_ = true;
+  dial_ = context_.executor().After(pause, [this] { StartDial(); });
 }
 
 void PeerLink::CancelDial() {
@@ -191,31 +192,20 @@ void PeerLink::CancelDial() {
 }
 
 void PeerLink::DialFailed(const base::Error& error) {
-  if (redial_ && !redial_->has_begun) {  // The initiator still has time to return, so the messages wait.
-    dialling_ = false;
-    return dial_.Reset();
-  }
-  const bool was_redial = redial_.has_value();
-  const bool was_initiator = was_redial && redial_->was_initiator;
-  CancelDial();
-  if (open()) return Pump();
-  if (was_redial && error.cause == base::ErrorCause::kSilentServer) {
-    // A short silence proves nothing. A peer that had dialled this one may be behind a firewall.
-    was_initiator ? StartDial() : EnsureStream();
-    return MaybeRetire();
-  }
-  const bool has_tried_long = error.code == base::ErrorCode::kTimeout || error.code == base::ErrorCode::kUnavailable;
-  if (was_redial && !was_initiator && !has_tried_long) {
-    // An unknown name, or another server at the endpoint, must not shorten the initiator's time to return.
-    dialling_ = true;
-    dial_ = context_.executor().After(context_.config.reset_dial_timeout, [this] { StartDial(); });
-    return;
-  }
   // The peer has answered: either this node was too slow, or the connection broke.
   const bool has_answered =
       error.code == base::ErrorCode::kExhausted || error.cause == base::ErrorCause::kBrokenConnection;
   if (has_answered && RedialSoon()) return;
-  Unreachable("unreachable", error);
+  const base::Duration left = redial_ ? redial_->until - context_.executor().Now() : base::Duration::zero();
+  const bool is_silent = error.cause == base::ErrorCause::kSilentServer;
+  if (left > base::Duration::zero())
+    return DialAfter(is_silent ? base::Duration::zero() : std::min(left, kRedialPause));
+  const std::optional<Loss> loss = redial_ ? std::optional(redial_->loss) : std::nullopt;
+  CancelDial();
+  if (!is_silent || !loss || loss == Loss::kSilence) return Unreachable("unreachable", error);
+  // A short silence proves nothing. A peer that had dialled this one may be behind a firewall.
+  loss == Loss::kOutgoingReset ? StartDial() : EnsureStream();
+  MaybeRetire();
 }
 
 // The error hook: no stream is left and no connection could be had.
@@ -232,7 +222,15 @@ void PeerLink::Unreachable(const char* reason, const base::Error& error) {
 
 std::vector<OutgoingMessage> PeerLink::Abandon() {
   CancelDial();
-  auto held = queue_.TakeAll();
+  std::vector<OutgoingMessage> held;
+  for (auto& message : queue_.TakeAll()) {
+    if (message.needs_ack()) {  // The acknowledgement would come from the new PKI-ID, but is awaited from the old one.
+      Drop(context_, std::move(message), "identity_switch",
+           {base::ErrorCode::kUnavailable, "the peer's PKI-ID changed"});
+    } else {
+      held.push_back(std::move(message));
+    }
+  }
   MaybeRetire();
   return held;
 }
@@ -242,13 +240,10 @@ void PeerLink::OfferOutgoing(std::unique_ptr<Handshake> handshake, const base::E
   CancelDial();
   endpoint_ = endpoint;
   for (auto& message : held) Enqueue(std::move(message));
-  if (open()) {
-    context_.metrics.Handshake("initiator", "superseded");
-    return Pump();
-  }
-  if (OwnStreamLeaving()) {  // reached by a dial to another PKI-ID while the last own stream is still ending (R6)
+  if (open() || OwnStreamLeaving()) {  // A dial to another PKI-ID has reached this peer (R3, R6).
     context_.metrics.Handshake("initiator", "superseded");
     EnsureStream();
+    Pump();
     return MaybeRetire();
   }
   context_.metrics.Handshake("initiator", "ok");
@@ -262,6 +257,10 @@ void PeerLink::OfferOutgoing(std::unique_ptr<Handshake> handshake, const base::E
 
 void PeerLink::Accept(std::unique_ptr<OwnedStream> stream, std::shared_ptr<const ConnectionInfo> info) {
   CancelDial();  // R3: nothing of it is committed
+  // A peer dials only when it has no stream, so the older ones may lead nowhere.
+  ForEachOpenStream([now = context_.executor().Now()](PeerStream& older) {
+    older.CheckAfter(std::max(older.last_heard() + base::Silence::kLimit - now, base::Duration::zero()));
+  });
   ins_.push_back(
       std::make_unique<PeerStream>(context_, *this, host_.NextStreamId(), std::move(stream), std::move(info)));
   host_.Start(pki_id_, *ins_.back());
@@ -272,8 +271,7 @@ void PeerLink::Accept(std::unique_ptr<OwnedStream> stream, std::shared_ptr<const
   }
   GRAPEVINE_INVARIANT(ins_.size() <= context_.config.max_incoming_per_peer);
   if (!ins_.empty() && ins_.back()->half_closed()) OnStreamHalfClose(*ins_.back());
-  WatchSilence();
-  Pump();
+  LeaveSilentStreams();
 }
 
 PeerLink::StreamPtr PeerLink::Extract(PeerStream& stream) {
@@ -325,12 +323,12 @@ void PeerLink::EndStream(PeerStream& stream, const char* reason, const std::stri
 
 void PeerLink::Close(const char* reason) {
   CancelDial();
-  DropQueue(reason, {base::ErrorCode::kCancelled, "the connection to the peer was closed"});
+  const base::Error closed{base::ErrorCode::kCancelled, "the connection to the peer was closed"};
+  DropQueue(reason, closed);
   // What had been handed to a stream may still leave, and is not sent again.
   const auto silence = [&](PeerStream& stream) {
-    for (auto& message : stream.TakeUnsent()) {
-      Drop(std::move(message), reason, {base::ErrorCode::kCancelled, "the connection to the peer was closed"});
-    }
+    for (auto& message : stream.TakeUnsent()) Drop(context_, std::move(message), reason, closed);
+    stream.TakeMissingAcks();
     stream.Mute();
   };
   for (const Leaving& leaving : leaving_) silence(*leaving.stream);
@@ -351,17 +349,19 @@ void PeerLink::PutBack(PeerStream& stream) {
   std::vector<OutgoingMessage> again;
   for (auto& message : stream.TakeUnsent()) {
     if (std::exchange(message.returned, true)) {
-      Drop(std::move(message), "stream_broke_twice",
+      Drop(context_, std::move(message), "stream_broke_twice",
            {base::ErrorCode::kUnavailable, "two streams broke while sending"});
     } else if (message.stream() != 0 && message.bytes.size() >= kLargeMessageBytes) {
       // Closing the stream is the only way in which a peer can cancel a large answer.
-      Drop(std::move(message), "no_stream", {base::ErrorCode::kUnavailable, "the stream of the request has ended"});
+      Drop(context_, std::move(message), "no_stream",
+           {base::ErrorCode::kUnavailable, "the stream of the request has ended"});
     } else {
       base::MarkRecovery("message-requeued");
       again.push_back(std::move(message));
     }
   }
   queue_.PutBack(std::move(again));
+  if (stream.TakeMissingAcks()) host_.RepeatUnacknowledged(pki_id_);
 }
 
 void PeerLink::OnStreamEnd(PeerStream& stream, const base::Status& status) {
@@ -394,31 +394,29 @@ void PeerLink::AfterOutgoingEnded(bool cut_short, const base::Status& status) {
 // The initiator dials again at once. The responder first gives it time for that, because it may be the only one of the
 // two that can dial.
 void PeerLink::AfterReset(const PeerStream& stream) {
-  if (open() || host_.EndpointAfterReset(pki_id_).empty()) return;
-  const auto& config = context_.config;
-  const msp::IdentityMapper& mapper = context_.mapper;
-  const bool is_sibling = mapper.OrganizationOf(pki_id_) == mapper.OrganizationOf(mapper.own_pki_id());
-  // Another organisation's peer is often behind a proxy, which gets the whole timeout to restart.
-  const base::Duration timeout = stream.outgoing() && !is_sibling ? config.dial_timeout : config.reset_dial_timeout;
-  redial_ = Redial{.was_initiator = stream.outgoing(),
-                   .timeout = std::max(timeout, kConnectRoundTrips * stream.round_trip())};
-  if (stream.outgoing()) return BeginRedial();
-  redial_->pause =
-      context_.executor().After(RedialPause(config, stream.round_trip(), is_sibling), [this] { BeginRedial(); });
+  const base::Duration timeout = context_.config.dial_timeout;
+  if (stream.outgoing()) return AfterLoss(Loss::kOutgoingReset, base::Duration::zero(), timeout);
+  const base::Duration pause = std::max(kReturnRoundTrips * stream.round_trip(), kShortestRedialPause);
+  AfterLoss(Loss::kIncomingReset, pause, std::max(timeout, pause * 3 / 2));
 }
 
-// This replaces a dial for a message, which would try a refusing endpoint for much longer.
+// Dials a member that has no stream left after `pause`. For the time of `patience`, no failure makes it dead.
+void PeerLink::AfterLoss(Loss loss, base::Duration pause, base::Duration patience) {
+  if (open() || host_.EndpointAfterReset(pki_id_).empty()) return;
+  redial_ = Redial{.loss = loss, .until = context_.executor().Now() + patience};
+  if (pause == base::Duration::zero()) return BeginRedial();
+  redial_->pause = context_.executor().After(pause, [this] { BeginRedial(); });
+}
+
 void PeerLink::BeginRedial() {
   base::Endpoint endpoint = host_.EndpointAfterReset(pki_id_);
-  if (endpoint.empty() || !redial_) {
+  if (endpoint.empty()) {
     redial_.reset();
-    EnsureStream();
     return MaybeRetire();
   }
   base::MarkRecovery("redial-after-reset");
   endpoint_ = std::move(endpoint);
-  redial_->has_begun = true;
-  StartDial();
+  if (!dialling_) StartDial();
 }
 
 // False: it has been tried often enough.
@@ -428,9 +426,7 @@ bool PeerLink::RedialSoon() {
   base::MarkRecovery("quick-redial");
   ++quick_redials_;
   context_.metrics.quick_redials.Add();
-  dialling_ = true;
-  dial_ = context_.executor().After(
-      context_.environment.random.Between(config.quick_redial_min, config.quick_redial_max), [this] { StartDial(); });
+  DialAfter(context_.environment.random.Between(config.quick_redial_min, config.quick_redial_max));
   return true;
 }
 
@@ -470,33 +466,34 @@ void PeerLink::TrimIfBeaten() {
   Pump();
 }
 
-// An old incoming stream is closed when it is silent and a newer one has settled.
-void PeerLink::WatchSilence() {
-  if (ins_.size() < 2) return silence_.Reset();
-  const auto& config = context_.config;
-  auto next = base::SteadyTime::max();
-  for (std::size_t i = 0; i + 1 < ins_.size(); ++i) {
-    next = std::min(next, ins_[i]->last_heard() + config.alive_expiration_timeout);
-  }
-  // A silent one whose successors have not settled is looked at again when they have.
-  const auto delay = std::max<base::Duration>(next - context_.executor().Now(), config.settle_after);
-  silence_ = context_.executor().After(delay, [this] { CloseSilent(); });
+// ---- Silent streams
+
+bool PeerLink::Ask(PeerStream& stream) {
+  auto question = host_.QuestionFor(pki_id_);
+  if (!question) return false;
+  question->returned = true;  // It is of no use on another stream.
+  stream.Write(std::move(*question));
+  return true;
 }
 
-void PeerLink::CloseSilent() {
-  const auto now = context_.executor().Now();
-  for (std::size_t i = 0; i + 1 < ins_.size();) {
-    const bool silent = now - ins_[i]->last_heard() >= context_.config.alive_expiration_timeout;
-    const bool replaced = std::any_of(ins_.begin() + static_cast<std::ptrdiff_t>(i) + 1, ins_.end(),
-                                      [](const auto& s) { return s->settled(); });
-    if (silent && replaced && !ins_[i]->IsArriving()) {
-      base::MarkRecovery("silent-stream-closed");
-      EndStream(*ins_[i], "silent", "");
-    } else {
-      ++i;
-    }
+// The peer may only be frozen, or cut off for a while, so it keeps the time that it would have had on the stream. The
+// stream ends with an error, after which a peer behind a firewall dials again.
+void PeerLink::OnStreamSilent(PeerStream& stream, bool is_lost) {
+  LeaveSilentStreams();
+  if (!is_lost) return;
+  base::MarkRecovery("silent-stream-closed");
+  context_.log().Info("{} at '{}' does not answer on its stream, which is closed", pki_id_.Short(), endpoint_);
+  EndStream(stream, "silent", "no answer came on this stream");
+  AfterLoss(Loss::kSilence, base::Duration::zero(), context_.config.alive_expiration_timeout);
+  EnsureStream();
+}
+
+void PeerLink::LeaveSilentStreams() {
+  if (open() && !ChooseStream()->is_silent()) {
+    ForEachOpenStream([this](PeerStream& stream) {
+      if (stream.is_silent() && stream.TakeMissingAcks()) host_.RepeatUnacknowledged(pki_id_);
+    });
   }
-  WatchSilence();
   Pump();
 }
 

@@ -12,6 +12,7 @@
 #include "comm/context.h"
 #include "comm/handshake.h"
 #include "comm/peer_stream.h"
+#include "comm/remote_peer.h"
 #include "comm/send_queue.h"
 
 namespace grapevine::comm {
@@ -34,12 +35,11 @@ class PeerLinkHost {
   virtual void Retire(const wire::PkiId& pki_id) = 0;
   virtual std::uint64_t NextStreamId() = 0;
   // Returns where the peer is dialled after a reset. If that is empty, it is dialled only for a message.
-  virtual base::Endpoint EndpointAfterReset(const wire::PkiId& /*pki_id*/) { return {}; }
-  // Dials like DialFor, with another timeout for getting a connection.
-  virtual base::Handle DialWithin(const wire::PkiId& pki_id, const base::Endpoint& endpoint,
-                                  base::Duration /*timeout*/) {
-    return DialFor(pki_id, endpoint);
-  }
+  virtual base::Endpoint EndpointAfterReset(const wire::PkiId& pki_id) = 0;
+  // Returns a message that the peer must answer, if there is one.
+  virtual std::optional<OutgoingMessage> QuestionFor(const wire::PkiId& pki_id) = 0;
+  // Sends the peer the messages again that it has not acknowledged, in a later event.
+  virtual void RepeatUnacknowledged(const wire::PkiId& pki_id) = 0;
 };
 
 // One per PKI-ID, from the first message or stream until nothing is left. One fact, one owner: all rules about which
@@ -72,16 +72,8 @@ class PeerLink final : public PeerStreamOwner {
   // The dial found the peer under another PKI-ID: gives up the dial and the queue.
   std::vector<OutgoingMessage> Abandon();
 
-  const wire::PkiId& pki_id() const { return pki_id_; }
-  const base::Endpoint& endpoint() const { return endpoint_; }
-  bool dialling() const { return dialling_; }
-  bool outgoing_open() const { return out_ != nullptr; }
-  std::uint64_t ReceivedBytes() const;
-  std::size_t incoming_open() const { return ins_.size(); }
-  std::size_t queued() const { return queue_.size(); }
+  PeerState state() const;
   bool idle() const;
-  // Why the peer was last presumed dead.
-  const std::string& failure() const { return failure_; }
   template <typename Visit>
   void ForEachOpenStream(Visit visit) const {
     if (out_ != nullptr) visit(*out_);
@@ -90,6 +82,8 @@ class PeerLink final : public PeerStreamOwner {
 
   void OnStreamHeard(PeerStream& stream) override;
   void OnStreamAcknowledgement(const wire::Message& message) override { host_.Acknowledged(pki_id_, message); }
+  bool Ask(PeerStream& stream) override;
+  void OnStreamSilent(PeerStream& stream, bool is_lost) override;
   void OnStreamBroken(PeerStream& stream, const std::string& text) override { EndStream(stream, "undecodable", text); }
   void OnStreamRoom() override { Pump(); }
   void OnStreamHalfClose(PeerStream& stream) override;
@@ -102,11 +96,11 @@ class PeerLink final : public PeerStreamOwner {
     StreamPtr stream;
     base::Handle timer;
   };
-  // The one dial that follows the reset of the last stream (docs/protocol/connections.md#after-a-reset).
+  enum class Loss : std::uint8_t { kOutgoingReset, kIncomingReset, kSilence };
+  // The dials that follow the loss of the last stream (docs/protocol/connections.md#after-a-reset).
   struct Redial {
-    bool was_initiator = false;
-    base::Duration timeout{};
-    bool has_begun = false;
+    Loss loss = Loss::kOutgoingReset;
+    base::SteadyTime until;  // A dial that fails earlier is repeated.
     base::Handle pause{};
   };
 
@@ -116,28 +110,28 @@ class PeerLink final : public PeerStreamOwner {
   bool OwnStreamLeaving() const;
   bool WriteAtOnce(OutgoingMessage& message);
   void Enqueue(OutgoingMessage message);
-  void Drop(OutgoingMessage message, const char* reason, const base::Error& error);
   void DropQueue(const char* reason, const base::Error& error);
   void Pump();
-  PeerStream* ChooseStream();
+  PeerStream* ChooseStream() const;
   PeerStream* Find(std::uint64_t stream_id);
   void Expire();
   void ExpireLater();
   void EnsureStream();
   void StartDial();
+  void DialAfter(base::Duration pause);
   void CancelDial();
   void Unreachable(const char* reason, const base::Error& error);
   void PutBack(PeerStream& stream);
   bool RedialSoon();
   void AfterOutgoingEnded(bool cut_short, const base::Status& status);
+  void AfterLoss(Loss loss, base::Duration pause, base::Duration patience);
   void AfterReset(const PeerStream& stream);
   void BeginRedial();
   StreamPtr Extract(PeerStream& stream);
   void Leave(StreamPtr stream, base::Duration linger, base::Status status);
   void RemoveLeaving(std::uint64_t stream_id);
   void TrimIfBeaten();
-  void CloseSilent();
-  void WatchSilence();
+  void LeaveSilentStreams();
   void MaybeRetire();
 
   const Context& context_;
@@ -152,10 +146,9 @@ class PeerLink final : public PeerStreamOwner {
   std::vector<Leaving> leaving_;
   bool dialling_ = false;  // until the result is here; also while waiting for the moment to dial
   base::Handle dial_;      // the dial or the pause before it; empty while an own stream is leaving (R6)
+  base::SteadyTime dial_begun_;
   std::optional<Redial> redial_;
   base::Handle expiry_;
-  base::Handle silence_;
-  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::comm

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/inspection.h"
+#include "base/silence.h"
 
 namespace grapevine::comm {
 
@@ -36,6 +37,7 @@ void PeerStream::Start(Demultiplexer<ReceivedMessagePtr>& subscribers,
 
 void PeerStream::End(base::Task done) {
   context_.metrics.streams.Add(-1);
+  check_.reset();
   stream_.reset();
   done_ = std::move(done);
   Consumed();
@@ -60,7 +62,12 @@ base::SteadyTime PeerStream::SendingUntil() const {
 }
 
 void PeerStream::Write(OutgoingMessage&& message) {
-  GRAPEVINE_INVARIANT(HasRoom() && (!unsent_.empty() || unsent_bytes_ == 0));
+  GRAPEVINE_INVARIANT(!unsent_.empty() || unsent_bytes_ == 0);
+  bytes_after_push_ = message.needs_ack() ? 0 : bytes_after_push_ + message.bytes.size();
+  if (message.needs_ack()) {
+    ++missing_acks_;
+    CheckAfter(base::Silence::kLimit + round_trip());
+  }
   if (unsent_.empty()) BeginSending();
   unsent_bytes_ += message.bytes.size();
   (*stream_)->Send(message.bytes);
@@ -74,7 +81,17 @@ std::vector<OutgoingMessage> PeerStream::TakeUnsent() {
   return messages;
 }
 
+bool PeerStream::TakeMissingAcks() {
+  for (std::size_t i = 0; i < unsent_.size(); ++i) {
+    if (!unsent_[i].needs_ack()) continue;
+    unsent_[i].options.reset();
+    unsent_[i].returned = true;
+  }
+  return std::exchange(missing_acks_, 0) > 0;
+}
+
 void PeerStream::EndSending(base::Status status) {
+  check_.reset();
   if (outgoing()) {
     (*stream_)->HalfClose();
   } else {
@@ -85,7 +102,10 @@ void PeerStream::EndSending(base::Status status) {
 void PeerStream::OnSent(std::size_t count) {
   const std::size_t of_handshake = std::min(count, handshake_unsent_);
   handshake_unsent_ -= of_handshake;
+  const base::SteadyTime now = context_.executor().Now();
   for (std::size_t i = of_handshake; i < count && !unsent_.empty(); ++i) {
+    delivered_at_ = std::min(std::max(delivered_at_, now) + base::TransferTime(unsent_.front().bytes.size()),
+                             now + context_.config.alive_expiration_timeout);
     unsent_bytes_ -= unsent_.front().bytes.size();
     context_.metrics.SentBytes(unsent_.front().kind, unsent_.front().bytes.size());
     unsent_.pop_front();
@@ -93,6 +113,39 @@ void PeerStream::OnSent(std::size_t count) {
   }
   if (!unsent_.empty()) BeginSending();
   owner_.OnStreamRoom();
+}
+
+// ---- Silence
+
+void PeerStream::CheckAfter(base::Duration delay) {
+  if (check_ && check_->received == received_bytes() && (check_->limit || delay > base::Duration::zero())) return;
+  check_ = Check{.received = received_bytes(), .sent = sent_bytes()};
+  LookAfter(delay);
+}
+
+// A late timer means that this process has stood still, so the answer may be waiting in the socket.
+void PeerStream::LookAfter(base::Duration delay) {
+  const base::SteadyTime late = context_.executor().Now() + delay + base::Duration(base::Silence::kLimit) / 2;
+  check_->timer = context_.executor().After(delay, [this, late] { Look(context_.executor().Now() > late); });
+}
+
+void PeerStream::Look(bool is_late) {
+  if (received_bytes() != check_->received || HasWaitingMessages()) return check_.reset();
+  const base::SteadyTime now = context_.executor().Now();
+  const base::Duration distance = 2 * round_trip();
+  LookAfter(base::Silence::kLimit + distance);
+  const bool has_sent = std::exchange(check_->sent, sent_bytes()) != sent_bytes();
+  if (is_late || (has_sent && !unsent_.empty() && now - sending_since_ >= base::Silence::kLimit)) return;
+  if (!check_->limit) {
+    // The question waits behind all that was written before it, which a slow line may still be carrying.
+    check_->limit =
+        std::max(now, delivered_at_) + base::TransferTime(unsent_bytes_) + context_.config.dial_timeout + distance;
+    if (!owner_.Ask(*this)) check_.reset();
+    return;
+  }
+  check_->is_silent = true;
+  if (now < *check_->limit) LookAfter(std::min(base::Silence::kLimit, *check_->limit - now));
+  owner_.OnStreamSilent(*this, now >= *check_->limit && !IsArriving());
 }
 
 // ---- Receiving
@@ -112,6 +165,7 @@ void PeerStream::OnMessage(base::Bytes encoded) {
   context_.metrics.received.Add();
   last_heard_ = context_.executor().Now();
   has_delivered_ = true;
+  check_.reset();
   owner_.OnStreamHeard(*this);
   const std::size_t size = encoded.size();
   constexpr base::Duration kGapAfterLargeMessage = 1s;
@@ -122,6 +176,9 @@ void PeerStream::OnMessage(base::Bytes encoded) {
   const MessageKind kind = KindOf(content);
   context_.metrics.ReceivedBytes(kind, size);
   if (content.As<wire::Acknowledgement>() != nullptr) {
+    if (missing_acks_ > 0 && --missing_acks_ == 0) {
+      delivered_at_ = std::min(delivered_at_, last_heard_ + base::TransferTime(bytes_after_push_));
+    }
     owner_.OnStreamAcknowledgement(content);
     return GrantOne();
   }
@@ -199,11 +256,14 @@ void PeerStream::Next(Lane lane) {
   PublishWaiting(lane);
 }
 
+bool PeerStream::HasWaitingMessages() const {
+  return std::ranges::any_of(lanes_, [](const LaneState& lane) { return !lane.messages.empty(); });
+}
+
 // Lets the transport deliver one more message. After End, it runs End's callback once no message is left.
 void PeerStream::Consumed() {
   if (stream_ != nullptr) return GrantOne();
-  const bool is_waiting = std::ranges::any_of(lanes_, [](const LaneState& lane) { return !lane.messages.empty(); });
-  if (publishing_ || is_waiting) return;
+  if (publishing_ || HasWaitingMessages()) return;
   if (auto done = std::exchange(done_, nullptr)) done();
 }
 

@@ -25,13 +25,17 @@ namespace grapevine::comm {
 class PeerStream;
 
 // Receives the events of a PeerStream. PeerLink, which owns all streams of one peer, implements it. Every method except
-// the first two may destroy the stream.
+// the first three may destroy the stream.
 class PeerStreamOwner {
  public:
   virtual ~PeerStreamOwner() = default;
   // Reports that a message of any kind has arrived.
   virtual void OnStreamHeard(PeerStream& stream) = 0;
   virtual void OnStreamAcknowledgement(const wire::Message& message) = 0;
+  // Writes a message to the stream that the remote peer must answer. Returns false if there is none.
+  virtual bool Ask(PeerStream& stream) = 0;
+  // Reports that the answer has not come, about once a second. `is_lost` says that it cannot come any more.
+  virtual void OnStreamSilent(PeerStream& stream, bool is_lost) = 0;
   // Reports that the remote peer has sent a message that cannot be decoded.
   virtual void OnStreamBroken(PeerStream& stream, const std::string& text) = 0;
   // Reports that messages were sent, so that HasRoom may be true again.
@@ -72,6 +76,10 @@ class PeerStream final : public base::StreamHandler {
   void Write(OutgoingMessage&& message);
   // Removes and returns the messages that have not been sent yet, oldest first.
   std::vector<OutgoingMessage> TakeUnsent();
+  // Checks the stream unless a byte arrives within `delay` (docs/protocol/connections.md#silent-streams).
+  void CheckAfter(base::Duration delay);
+  // Returns whether acknowledgements are missing, and forgets them. Such messages are not put back after this.
+  bool TakeMissingAcks();
   // Discards all messages that are received from now on.
   void Mute() { muted_ = true; }
   // Half-closes an outgoing stream, or finishes an incoming one with `status`.
@@ -84,6 +92,8 @@ class PeerStream final : public base::StreamHandler {
   base::SteadyTime last_heard() const { return last_heard_; }
   // Returns whether a message has arrived since the handshake.
   bool has_delivered() const { return has_delivered_; }
+  // Returns whether the remote peer has been asked on this stream, and nothing has arrived for a second since.
+  bool is_silent() const { return check_ && check_->is_silent; }
   base::Duration age() const { return context_.executor().Now() - established_; }
   base::Duration round_trip() const { return info_->round_trip; }
   // Returns the message that is currently arriving, if it arrives fast enough to be worth waiting for.
@@ -121,6 +131,17 @@ class PeerStream final : public base::StreamHandler {
     kDestroyed,  // a predicate destroyed the stream
   };
 
+  struct Check {
+    std::uint64_t received = 0;               // received_bytes() when it began
+    std::uint64_t sent = 0;                   // sent_bytes() at the last look
+    std::optional<base::SteadyTime> limit{};  // when the answer must be here; empty until the peer is asked
+    bool is_silent = false;
+    base::Handle timer{};
+  };
+
+  void LookAfter(base::Duration delay);
+  void Look(bool is_late);
+  bool HasWaitingMessages() const;
   void BeginSending();
   void GrantOne();
   void Refuse(wire::DecodeError error);
@@ -153,6 +174,10 @@ class PeerStream final : public base::StreamHandler {
   std::size_t unsent_bytes_ = 0;
   base::SteadyTime sending_since_{};  // when the oldest message of unsent_ reached the front
   std::uint64_t sent_before_ = 0;     // sent_bytes() at that time
+  base::SteadyTime delivered_at_{};   // when all that has been sent has arrived, even at base::kLowestRate
+  std::size_t missing_acks_ = 0;
+  std::uint64_t bytes_after_push_ = 0;  // written since the last message that needs an acknowledgement
+  std::optional<Check> check_;
   base::Lifetime lifetime_;
 };
 

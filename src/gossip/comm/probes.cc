@@ -12,7 +12,6 @@ base::Handle Probes::Add(std::uint64_t id, Pending pending) {
 base::Handle Probes::Probe(const base::Endpoint& endpoint, PeerDialer::OnProbed done) {
   const std::uint64_t id = next_id_++;
   Pending pending;
-  pending.endpoint = endpoint;
   pending.done = [done = std::move(done)](base::Result<ConnectionInfo> result) mutable {
     if (result.has_value()) return done({});
     done(std::unexpected(result.error()));
@@ -24,28 +23,20 @@ base::Handle Probes::Probe(const base::Endpoint& endpoint, PeerDialer::OnProbed 
   return Add(id, std::move(pending));
 }
 
-base::Handle Probes::Handshake(const base::Endpoint& endpoint, const std::optional<wire::PkiId>& expected, Done done) {
+base::Handle Probes::Handshake(const base::Endpoint& endpoint, Done done) {
   const std::uint64_t id = next_id_++;
   Pending pending;
-  pending.endpoint = endpoint;
   pending.done = std::move(done);
-  pending.dial = dialer_.Connect(endpoint, /*probe=*/true,
-                                 [this, id, expected](base::Result<std::unique_ptr<comm::Handshake>> handshake) {
-                                   Connected(id, expected, std::move(handshake));
-                                 });
+  pending.dial = dialer_.Connect(
+      endpoint, /*probe=*/true,
+      [this, id](base::Result<std::unique_ptr<comm::Handshake>> handshake) { Connected(id, std::move(handshake)); });
   return Add(id, std::move(pending));
 }
 
-void Probes::Connected(std::uint64_t id, const std::optional<wire::PkiId>& expected,
-                       base::Result<std::unique_ptr<comm::Handshake>> handshake) {
+void Probes::Connected(std::uint64_t id, base::Result<std::unique_ptr<comm::Handshake>> handshake) {
   if (!handshake.has_value()) return Finish(id, std::unexpected(handshake.error()));
   Pending& pending = probes_.at(id);
   const auto info = (*handshake)->remote();
-  if (expected.has_value() && info->pki_id != *expected) {  // no exception for the own organisation here
-    context_.metrics.Handshake("initiator", "unexpected_peer");
-    return Finish(id, base::Fail(base::ErrorCode::kDenied, "{} is {} and not {} as expected", pending.endpoint,
-                                 info->pki_id.Short(), expected->Short()));
-  }
   context_.metrics.Handshake("initiator", "probed");
   pending.ending = std::make_unique<Ending>(*this, id, info);
   pending.ending->stream = (*handshake)->Commit();

@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 
 #include "base/transport.h"
 #include "comm/context.h"
@@ -24,7 +23,7 @@ class Probes {
   Probes& operator=(const Probes&) = delete;
 
   // Authenticates with the probe flag and waits until the responder has ended the stream: with OK it knows us.
-  base::Handle Handshake(const base::Endpoint& endpoint, const std::optional<wire::PkiId>& expected, Done done);
+  base::Handle Handshake(const base::Endpoint& endpoint, Done done);
   base::Handle Probe(const base::Endpoint& endpoint, PeerDialer::OnProbed done);
   // Ends all contacts under way with `error`.
   void FailAll(const base::Error& error);
@@ -45,14 +44,12 @@ class Probes {
     std::unique_ptr<OwnedStream> stream;
   };
   struct Pending {
-    base::Endpoint endpoint;
     Done done;
     base::Handle dial;
     std::unique_ptr<Ending> ending;
   };
 
-  void Connected(std::uint64_t id, const std::optional<wire::PkiId>& expected,
-                 base::Result<std::unique_ptr<comm::Handshake>> handshake);
+  void Connected(std::uint64_t id, base::Result<std::unique_ptr<comm::Handshake>> handshake);
   base::Handle Add(std::uint64_t id, Pending pending);
   void Finish(std::uint64_t id, base::Result<ConnectionInfo> result);
 

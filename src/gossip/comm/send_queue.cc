@@ -7,6 +7,12 @@
 
 namespace grapevine::comm {
 
+void Drop(const Context& context, OutgoingMessage message, const char* reason, const base::Error& error) {
+  context.metrics.DroppedSend(reason);
+  if (!message.needs_ack()) return;
+  context.executor().Post([dropped = std::move(message.options->dropped), error]() mutable { dropped(error); });
+}
+
 bool SendQueue::Fits(const OutgoingMessage& message) const {
   if (empty()) return true;
   const std::size_t places = message.options != nullptr ? 2 * capacity_ : capacity_;

@@ -14,6 +14,7 @@
 #include "base/handle.h"
 #include "base/result.h"
 #include "base/ring_queue.h"
+#include "comm/context.h"
 #include "comm/demultiplexer.h"
 #include "comm/depth_token.h"
 #include "comm/message_kind.h"
@@ -38,7 +39,11 @@ struct OutgoingMessage {
   std::unique_ptr<SendOptions> options;  // null: dropped when the queue is full
 
   std::uint64_t stream() const { return options == nullptr ? 0 : options->stream; }
+  bool needs_ack() const { return options != nullptr && options->dropped != nullptr; }
 };
+
+// Counts a message that will not be sent, and tells its sender in a later event if that waits for an acknowledgement.
+void Drop(const Context& context, OutgoingMessage message, const char* reason, const base::Error& error);
 
 // Liveness messages leave first, then other control messages, then transfers, each in the order of Push. When
 // `capacity` messages or `max_bytes` are queued, a liveness message takes the place of the newest other message that

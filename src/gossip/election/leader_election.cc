@@ -101,7 +101,10 @@ bool LeaderElection::OrganizationIsAlive() const {
 
 base::Handle LeaderElection::Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) {
   const gossip::Peer* found = gossip_.membership().Find(peer);
-  if (found == nullptr || found->endpoint.empty()) return {};  // There is no endpoint to probe.
+  if (found == nullptr || found->endpoint.empty()) return {};            // There is no endpoint to probe.
+  if (gossip_.comm().Peer(peer).value_or(comm::PeerState()).is_reset) {  // It is being dialled already.
+    return environment_.executor.After(base::Duration::zero(), [done = std::move(done)]() mutable { done(false); });
+  }
   // Silence is no reason to replace a Fabric leader early that would lead on (Elector::DeclarationIsOverdue).
   channel::Channel* const joined = gossip_.FindChannel(channel_);
   const bool needs_refusal =

@@ -49,11 +49,6 @@ struct MembershipConfig {
   // contacted. Zero: twenty expirations, as forgetting.
   base::Duration freshness_bound{};
 
-  // Connecting to bootstrap and anchor peers: pauses grow from min to max by half each time, with jitter, for ever.
-  // Never longer than Fabric's, which is always its reconnectInterval.
-  base::Duration connect_pause_min = 1s;
-  base::Duration connect_pause_max = 25s;
-
   std::size_t max_members = 20000;          // alive and dead; more are refused
   std::size_t max_alive_bytes = 64 * 1024;  // the largest alive message, certificate included
   std::size_t max_tombstones = 20000;       // timestamps of the forgotten; the oldest makes room

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "gossip/select_peers.h"
-#include "membership/hints.h"
+#include "membership/address_table.h"
 #include "membership/member_watch.h"
 #include "msp/serialized_identity.h"
 
@@ -72,24 +72,18 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
                                                "Messages that came before the own identity was accepted.")),
       refusals_(environment_.metrics),
       own_(environment_, parts_.crypto, config_, self_.pki_id, parts_.mapper.own_identity()),
-      roster_(
-          environment_, parts_.comm, config_, self_.organization,
-          [this](const MemberRecord& record) {
-            if (IsWanted(record)) return true;
-            if (hints_ != nullptr) hints_->AddLost(record);
-            return false;
-          },
-          [this](const wire::PkiId& pki_id) {
-            if (connector_ != nullptr) connector_->Forgotten(pki_id);
-          }),
+      roster_(environment_, parts_.comm, config_, self_.organization, std::bind_front(&Discovery::IsKept, this),
+              [this](const wire::PkiId& pki_id) { addresses_->Update(pki_id); }),
       admission_(environment_, parts_.mapper, parts_.verifier, parts_.rounds, config_, roster_, own_, refusals_),
       requester_(environment_, parts_.comm, config_, self_, own_),
       responder_(
           environment_, parts_.comm, self_, roster_, admission_, own_, refusals_,
           [this](const wire::PkiId& subject, Admission admission) { OnListedAlive(subject, admission); },
           std::bind_front(&Discovery::OnUnknownAuthor, this)),
-      reconnector_(environment_, parts_.comm, config_, roster_, requester_) {
-  changes_ = roster_.OnChange([this] { reconnector_.Update(); });
+      addresses_(std::make_unique<AddressTable>(
+          environment_, parts_.comm, config_, self_, roster_.table(),
+          std::bind_front(&Requester::Introduce, &requester_),
+          [this](const gossip::Peer& dead) { requester_.Ask({dead}, Requester::News::kFresh); })) {
   presumed_dead_ = parts_.comm.OnPresumedDead([this](const wire::PkiId& pki_id) { roster_.PresumeDead(pki_id); });
   identity_switches_ = parts_.comm.OnIdentitySwitch([this](const wire::PkiId& pki_id) { IdentitySwitched(pki_id); });
   purges_ = parts_.mapper.OnPurge([this](const msp::IdentityMapper::Entry& entry, const std::string&) {
@@ -97,8 +91,10 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
   });
   if (config_.is_scheduled) {
     watch_ = std::make_unique<MemberWatch>(config_, roster_.table());
-    hints_ = std::make_unique<Hints>(environment_, parts_.comm, config_, self_, roster_.table(),
-                                     std::bind_front(&Discovery::Introduce, this));
+    stream_checks_ = parts_.comm.CheckSilentStreams([this](const wire::PkiId& pki_id) {
+      const gossip::Peer* const member = Find(pki_id);
+      return member == nullptr ? std::nullopt : requester_.RequestFor(*member);
+    });
     redials_ = parts_.comm.RedialAfterResets([this](const wire::PkiId& pki_id) {
       const MemberRecord* const member = roster_.table().Find(pki_id);
       return member != nullptr && member->alive ? member->peer.endpoint : base::Endpoint();
@@ -136,15 +132,13 @@ void Discovery::Begin() {
   heartbeat_ = environment_.executor.After(first, [this] { SendHeartbeat(); });
   synchronization_ = parts_.rounds.Join(config_.sync_interval,
                                         [this](base::Random& random, bool quiet) { Synchronize(random, quiet); });
-  connector_ = std::make_unique<Connector>(environment_, parts_.comm, config_, self_.organization,
-                                           std::bind_front(&Discovery::Introduce, this));
   std::vector<Contact> contacts;
   for (const base::Endpoint& endpoint : config_.bootstrap) {
     if (!IsOwnEndpoint(endpoint)) {
       contacts.push_back({.endpoint = endpoint, .organization = self_.organization, .must_be_own = true});
     }
   }
-  connector_->Want(kBootstrap, contacts);
+  addresses_->Want(kBootstrap, contacts);
   for (const auto& [channel, anchors] : anchors_) WantAnchors(channel);
 }
 
@@ -152,7 +146,7 @@ void Discovery::Begin() {
 // interval tries again.
 void Discovery::SendHeartbeat() {
   heartbeat_ = environment_.executor.After(config_.alive_interval, [this] { SendHeartbeat(); });
-  if (hints_ != nullptr) hints_->Look(*connector_);
+  if (config_.is_scheduled) addresses_->FollowHints();
   if (roster_.table().alive() == 0) return;
   own_.Sign(lifetime_.Guard([this](const base::Result<wire::Envelope>& envelope) {
     if (!envelope) {
@@ -213,7 +207,7 @@ void Discovery::HandleAlive(const comm::ReceivedMessagePtr& message, const gossi
 void Discovery::OnPushedAlive(const AliveOffer& offer, Admission admission) {
   const wire::PkiId& pki_id = offer.alive->membership.pki_id;
   // It may be a replay, so do not forward it.
-  if (admission == Admission::kDoubted) return reconnector_.Contact(pki_id);
+  if (admission == Admission::kDoubted) return addresses_->ContactNow(pki_id);
   if (admission != Admission::kNews && admission != Admission::kRefreshed) return;
   const wire::PkiId& sender = offer.message->connection().pki_id;
   std::optional<base::Duration> patience;
@@ -236,9 +230,9 @@ void Discovery::OnPushedAlive(const AliveOffer& offer, Admission admission) {
 void Discovery::OnUnknownAuthor(const wire::PkiId& sender, const wire::Envelope& envelope,
                                 const wire::AliveMessage& alive) {
   const wire::Member& author = alive.membership;
-  if (hints_ == nullptr || !watch_->is_consortium() || !parts_.mapper.OrganizationOf(author.pki_id).empty()) return;
+  if (watch_ == nullptr || !watch_->is_consortium() || !parts_.mapper.OrganizationOf(author.pki_id).empty()) return;
   const bool is_own = envelope.has_secret() && parts_.mapper.OrganizationOf(sender) == self_.organization;
-  hints_->Add(sender, author.pki_id, is_own ? envelope.internal_endpoint() : author.endpoint, is_own);
+  addresses_->AddAuthor(sender, author.pki_id, is_own ? envelope.internal_endpoint() : author.endpoint, is_own);
 }
 
 // Handles an alive message that arrived in a membership request or response. Its pushed copy will be dropped as a
@@ -249,7 +243,7 @@ void Discovery::OnUnknownAuthor(const wire::PkiId& sender, const wire::Envelope&
 // exception is a peer of another organisation that has introduced itself in a consortium, since the other peers of this
 // organisation would learn of it only by chance.
 void Discovery::OnListedAlive(const wire::PkiId& subject, Admission admission) {
-  if (admission == Admission::kDoubted) return reconnector_.Contact(subject);
+  if (admission == Admission::kDoubted) return addresses_->ContactNow(subject);
   if (admission == Admission::kNews && watch_ != nullptr && watch_->is_consortium()) {
     const MemberRecord& member = *roster_.table().Find(subject);
     if (member.is_own || member.last_direct != environment_.executor.Now()) return;
@@ -296,10 +290,12 @@ bool Discovery::IsOwnEndpoint(const base::Endpoint& endpoint) const {
   return (parts.host == "127.0.0.1" || parts.host == "localhost") && parts.port == Split(config_.endpoint).port;
 }
 
-bool Discovery::IsWanted(const MemberRecord& record) const {
-  if (connector_ == nullptr) return false;
-  return (!record.peer.external_endpoint.empty() && connector_->IsWanted(record.peer.external_endpoint)) ||
-         (!record.internal_endpoint.empty() && connector_->IsWanted(record.internal_endpoint));
+// Returns whether a long silent member is a bootstrap or anchor peer. The endpoint of any other becomes a hint.
+bool Discovery::IsKept(const MemberRecord& record) {
+  const auto is_wanted = [this](const base::Endpoint& at) { return !at.empty() && addresses_->IsWanted(at); };
+  if (is_wanted(record.peer.external_endpoint) || is_wanted(record.internal_endpoint)) return true;
+  addresses_->AddLost(record);
+  return false;
 }
 
 void Discovery::SetAnchorPeers(const std::string& channel, std::vector<AnchorPeer> anchors) {
@@ -308,9 +304,10 @@ void Discovery::SetAnchorPeers(const std::string& channel, std::vector<AnchorPee
   if (anchors_[channel].empty()) anchors_.erase(channel);
 }
 
-// Tells the connector which of the channel's anchor peers to contact (docs/protocol/membership.md#anchor-peers).
+// Tells the table of addresses which of the channel's anchor peers to contact
+// (docs/protocol/membership.md#anchor-peers).
 void Discovery::WantAnchors(const std::string& channel) {
-  if (connector_ == nullptr) return;
+  if (!started_ || !accepted_) return;
   std::vector<Contact> contacts;
   for (const AnchorPeer& anchor : anchors_.at(channel)) {
     const HostPort parts = Split(anchor.endpoint);
@@ -324,20 +321,15 @@ void Discovery::WantAnchors(const std::string& channel) {
     if (!own && own_.external_endpoint().empty()) continue;  // other organisations must not learn of this peer
     contacts.push_back({.endpoint = anchor.endpoint, .organization = anchor.organization, .must_be_own = own});
   }
-  connector_->Want("channel " + channel, contacts);
+  addresses_->Want("channel " + channel, contacts);
 }
 
 std::string Discovery::FindContactFailure(const AnchorPeer& anchor) const {
   if (IsOwnEndpoint(anchor.endpoint)) return "that is this peer's own endpoint";
-  return connector_ == nullptr ? std::string() : connector_->FindFailure(anchor.endpoint, anchor.organization);
+  return addresses_->FindFailure(anchor.endpoint, anchor.organization);
 }
 
-base::Handle Discovery::Introduce(const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
-                                  std::move_only_function<void(bool)> done) {
-  if (remote.pki_id != self_.pki_id) return requester_.Introduce(remote, endpoint, std::move(done));
-  // The endpoint is this peer itself under another name.
-  return environment_.executor.After(base::Duration::zero(), [done = std::move(done)]() mutable { done(true); });
-}
+std::string Discovery::FindReconnectFailure(const wire::PkiId& pki_id) const { return addresses_->FindFailure(pki_id); }
 
 // Purges a member at whose endpoint another PKI-ID has answered. A member that is still connected, or was recently
 // heard, under its old PKI-ID is kept: it has not changed its identity, and the answer came from a different peer.

@@ -21,9 +21,7 @@
 #include "gossip/rounds.h"
 #include "membership/alive_admission.h"
 #include "membership/config.h"
-#include "membership/connector.h"
 #include "membership/own_alive.h"
-#include "membership/reconnector.h"
 #include "membership/requester.h"
 #include "membership/responder.h"
 #include "membership/roster.h"
@@ -32,7 +30,7 @@
 
 namespace grapevine::membership {
 
-class Hints;
+class AddressTable;
 class MemberWatch;
 
 // An anchor peer of a channel's configuration.
@@ -97,7 +95,7 @@ class Discovery final : public gossip::PeerView {
   // These return the last error in reaching an anchor peer that was set, or a dead member. It is empty if there is
   // none.
   std::string FindContactFailure(const AnchorPeer& anchor) const;
-  std::string FindReconnectFailure(const wire::PkiId& pki_id) const { return reconnector_.FindFailure(pki_id); }
+  std::string FindReconnectFailure(const wire::PkiId& pki_id) const;
 
   // These implement gossip::PeerView.
   const std::vector<gossip::Peer>& Alive() const override;
@@ -139,9 +137,7 @@ class Discovery final : public gossip::PeerView {
   void Synchronize(base::Random& random, bool quiet);
   void WantAnchors(const std::string& channel);
   bool IsOwnEndpoint(const base::Endpoint& endpoint) const;
-  bool IsWanted(const MemberRecord& record) const;
-  base::Handle Introduce(const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
-                         std::move_only_function<void(bool)> done);
+  bool IsKept(const MemberRecord& record);
   void IdentitySwitched(const wire::PkiId& pki_id);
 
   const base::Environment environment_;
@@ -161,18 +157,16 @@ class Discovery final : public gossip::PeerView {
   AliveAdmission admission_;
   Requester requester_;
   Responder responder_;
-  Reconnector reconnector_;
-  std::unique_ptr<Connector> connector_;  // null until this peer's identity is accepted
-  std::unique_ptr<MemberWatch> watch_;    // null unless MembershipConfig::is_scheduled is set
-  std::unique_ptr<Hints> hints_;          // null unless MembershipConfig::is_scheduled is set
+  const std::unique_ptr<AddressTable> addresses_;
+  std::unique_ptr<MemberWatch> watch_;  // null unless MembershipConfig::is_scheduled is set
   std::uint64_t tree_period_ = 0;
   base::Bytes tree_key_;  // caches the key of tree_period_, which nearly all messages need
   base::Handle own_identity_;
   base::Handle heartbeat_;
   base::Handle synchronization_;
-  base::Handle changes_;
   base::Handle presumed_dead_;
   base::Handle redials_;
+  base::Handle stream_checks_;
   base::Handle identity_switches_;
   base::Handle purges_;
   base::Lifetime lifetime_;

@@ -45,6 +45,12 @@ void Requester::Ask(const std::vector<gossip::Peer>& peers, News news, std::uint
   news == News::kFresh ? own_.Sign(std::move(send)) : own_.Current(std::move(send));
 }
 
+std::optional<wire::Envelope> Requester::RequestFor(const gossip::Peer& peer) const {
+  const Disclosure disclosure = Disclose(self_.organization, self_, peer);
+  if (disclosure == Disclosure::kNothing || !own_.latest().is_signed()) return std::nullopt;
+  return Request(disclosure == Disclosure::kEverything ? own_.latest() : own_.latest().WithoutSecret(), kRoutineNonce);
+}
+
 base::Handle Requester::Introduce(const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
                                   std::move_only_function<void(bool answered)> done) {
   const std::uint64_t nonce = environment_.random.Next();

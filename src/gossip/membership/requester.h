@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "base/environment.h"
@@ -29,6 +30,9 @@ class Requester {
   enum class News { kFresh, kYoung };
   // No answer is waited for. Peers to which not even this node may be disclosed are left out.
   void Ask(const std::vector<gossip::Peer>& peers, News news, std::uint64_t nonce = kRoutineNonce);
+
+  // Returns a request with the last alive message, unless there is none or the peer may not be told of this one.
+  std::optional<wire::Envelope> RequestFor(const gossip::Peer& peer) const;
 
   // Asks the peer that was found at `endpoint`, of which no more is known; `done` gets true when its response has come,
   // false after `response_wait`, or later for a peer that is far or is sending other data. The internal endpoint is

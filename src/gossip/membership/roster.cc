@@ -24,12 +24,12 @@ bool MayBeConnecting(const MemberRecord& member, base::SteadyTime now) {
 
 Roster::Roster(const base::Environment& environment, comm::Comm& comm, const MembershipConfig& config,
                std::string own_organization, std::function<bool(const MemberRecord&)> is_wanted,
-               std::function<void(const wire::PkiId&)> forgotten)
+               std::function<void(const wire::PkiId&)> changed)
     : environment_(environment),
       comm_(comm),
       config_(config),
       is_wanted_(std::move(is_wanted)),
-      forgotten_(std::move(forgotten)),
+      changed_(std::move(changed)),
       alive_(environment.metrics.GetGauge("gossip_membership_alive", "Members believed alive.")),
       dead_(environment.metrics.GetGauge("gossip_membership_dead", "Members believed dead and not yet forgotten.")),
       tombstones_(environment.metrics.GetGauge("gossip_membership_tombstones",
@@ -66,6 +66,7 @@ MemberTable::Change Roster::See(const Sighting& sighting) {
       environment_.log.Debug("{} at {} has to answer before it counts as alive", peer.pki_id.Short(), peer.endpoint);
       break;
   }
+  changed_(peer.pki_id);
   Changed();
   Arm(environment_.executor.Now() + config_.alive_expiration);
   return change;
@@ -73,6 +74,7 @@ MemberTable::Change Roster::See(const Sighting& sighting) {
 
 void Roster::AdoptDead(const Sighting& sighting) {
   table_.AdoptDead(sighting, environment_.executor.Now());
+  changed_(sighting.alive.membership.pki_id);
   Changed();
   Arm(environment_.executor.Now() + ForgettingTime(config_));
 }
@@ -93,6 +95,7 @@ void Roster::PresumeDead(const wire::PkiId& pki_id) {
   }
   deaths_.Add();
   comm_.CloseConn(pki_id);
+  changed_(pki_id);
   Changed();
 }
 
@@ -100,7 +103,7 @@ void Roster::Purge(const wire::PkiId& pki_id, const char* reason) {
   if (!table_.Forget(pki_id)) return;
   environment_.log.Info("forgot {}: {}", pki_id.Short(), reason);
   comm_.CloseConn(pki_id);
-  forgotten_(pki_id);
+  changed_(pki_id);
   Changed();
 }
 
@@ -149,8 +152,9 @@ void Roster::Expire() {
     environment_.log.Info("{} has been silent for too long: dead", pki_id.Short());
     deaths_.Add();
     comm_.CloseConn(pki_id);
+    changed_(pki_id);
   }
-  for (const wire::PkiId& pki_id : expired.forgotten) forgotten_(pki_id);
+  for (const wire::PkiId& pki_id : expired.forgotten) changed_(pki_id);
   if (!expired.died.empty() || !expired.forgotten.empty()) Changed();
   if (expired.next) Arm(*expired.next);
 }

@@ -26,11 +26,11 @@ inline base::Duration ForgettingTime(const MembershipConfig& config) {
 // and observers hear of it in an event of their own. One executor.
 class Roster {
  public:
-  // `is_wanted`: bootstrap and anchor peers, which are not forgotten for their silence. `forgotten` hears of everybody
-  // who is, within the event. References are borrowed.
+  // `is_wanted`: bootstrap and anchor peers, which are not forgotten for their silence. `changed` is called within
+  // the event for each member that has a new state or endpoint, or is forgotten. References are borrowed.
   Roster(const base::Environment& environment, comm::Comm& comm, const MembershipConfig& config,
          std::string own_organization, std::function<bool(const MemberRecord&)> is_wanted,
-         std::function<void(const wire::PkiId&)> forgotten);
+         std::function<void(const wire::PkiId&)> changed);
 
   const MemberTable& table() const { return table_; }
   // The time at which the alive members last changed.
@@ -56,7 +56,7 @@ class Roster {
   comm::Comm& comm_;
   const MembershipConfig& config_;
   std::function<bool(const MemberRecord&)> is_wanted_;
-  std::function<void(const wire::PkiId&)> forgotten_;
+  std::function<void(const wire::PkiId&)> changed_;
   base::Gauge& alive_;
   base::Gauge& dead_;
   base::Gauge& tombstones_;

@@ -42,18 +42,6 @@ TEST_F(CommBoundsTest, EveryMessageThatHasWaitedGivesItsCreditBack) {
   }
 }
 
-TEST_F(CommBoundsTest, MessagesToEndpointsAreBounded) {
-  Node& node = AddNode("node", kOrg1, {.send_buffer = 1, .max_peers = 1});
-  Node& other = AddNode("other");
-  node.comm->Send(Text("first"), {{"", {}}, {other.host.endpoint(), {}}, {"third:7051", {}}});
-  node.comm->Send(Text("second"), {{other.host.endpoint(), {}}});
-  RunFor(1s);
-  EXPECT_EQ(other.received, std::vector<std::string>{"first"});
-  for (const char* reason : {"no_endpoint", "too_many_peers", "queue_full"})
-    EXPECT_EQ(node.Dropped("sent", reason), 1U);
-  EXPECT_EQ(node.Count("overflow_count"), 1U);
-}
-
 TEST_F(CommBoundsTest, AnAcknowledgedSendSaysWhyItCannotLeave) {
   Node& node = AddNode("node", kOrg1, {.max_peers = 2});
   Node& other = AddNode("other");
@@ -210,13 +198,13 @@ TEST_F(CommBoundsTest, EachOutcomeOfADialIsCountedAndLeavesNothingBehind) {
   for (const base::Endpoint& endpoint : {other.host.endpoint(), AddPlayed("mute").host.endpoint()}) {
     node.handles.push_back(node.comm->Probe(endpoint, [](const auto&) {}));
   }
-  node.comm->Send(Text("text"), {other.remote(), silent.remote(), {"nowhere:7051", {}}});
+  node.comm->Send(Text("text"), {other.remote(), silent.remote(), {"nowhere:7051", wire::PkiId()}});
   RunFor(10s);
   for (const char* result : {"probed", "probe_failed", "ping_failed", "authenticated", "not_authenticated", "failed"}) {
     EXPECT_EQ(node.Count("dials", {{"result", result}}), 1U) << result;
   }
   EXPECT_EQ(node.Dropped("sent", "unreachable"), 2U);
-  EXPECT_EQ(node.Count("presumed_dead"), 1U);
+  EXPECT_EQ(node.Count("presumed_dead"), 2U);
   EXPECT_GT(other.StateOf(node.pki_id()).received_bytes, 0U);
   node.comm->CloseConn(other.pki_id());
   RunFor(5s);
@@ -225,18 +213,6 @@ TEST_F(CommBoundsTest, EachOutcomeOfADialIsCountedAndLeavesNothingBehind) {
     EXPECT_EQ(one->host.metrics().GetGauge("gossip_comm_streams", "").value(), 0);
     EXPECT_EQ(one->host.metrics().GetGauge("gossip_comm_send_queue_length", "").value(), 0);
   }
-}
-
-TEST_F(CommBoundsTest, OnlyTheSilentOneOfSeveralStreamsIsClosed) {
-  Node& node = AddNode("node");
-  PlayedPeer& peer = AddPlayed("played");
-  const std::unique_ptr<PlayedStream> streams[] = {peer.Open(node.host), peer.Open(node.host), peer.Open(node.host)};
-  RunFor(20s);
-  streams[0]->stream->Send(Text("text").encoded());
-  RunFor(10s);
-  EXPECT_TRUE(!streams[0]->ended && streams[1]->ended);
-  RunFor(20s);
-  EXPECT_TRUE(streams[0]->ended && !streams[2]->ended);
 }
 
 }  // namespace

@@ -13,7 +13,8 @@ class ContactRulesTest : public CommTest {
   std::string ErrorOfHandshake(const RemotePeer& remote, const std::function<void()>& meanwhile) {
     std::string error = "pending";
     const base::Handle handshake = node_.comm->Handshake(
-        remote, [&](const base::Result<ConnectionInfo>& found) { error = found ? "" : found.error().message; });
+        remote.endpoint,
+        [&](const base::Result<ConnectionInfo>& found) { error = found ? "" : found.error().message; });
     RunFor(100ms);
     meanwhile();
     RunFor(1s);
@@ -82,7 +83,6 @@ TEST_F(ContactRulesTest, AFailedHandshakeNamesItsCause) {
   const auto answer = [&] { peer_.accepted.back()->stream->Send(peer_.Conn(*peer_.accepted.back()->stream)); };
   EXPECT_TRUE(ErrorOfHandshake(peer_.remote(), [&] { finish("its reason"); }).ends_with(": its reason"));
   EXPECT_TRUE(ErrorOfHandshake(peer_.remote(), [&] { finish(""); }).ends_with("ended the stream"));
-  EXPECT_TRUE(ErrorOfHandshake({"peer:7051", node_.pki_id()}, answer).contains("peer:7051"));
   EXPECT_EQ(ErrorOfHandshake(peer_.remote(), answer), "pending");
   EXPECT_TRUE(peer_.accepted.back()->half_closed) << "a probe sends nothing after its handshake message";
 }
@@ -98,10 +98,9 @@ TEST_F(ContactRulesTest, AnObserverCanReadWhyAPeerIsPresumedDead) {
 
 TEST_F(ContactRulesTest, APeerBeyondTheBoundIsRefusedInBothRoles) {
   Node& full = AddNode("full", kOrg1, {.max_peers = 1});
-  peer_.Serve(true);
-  full.comm->Send(Text("x"), {{peer_.host.endpoint(), {}}, node_.remote()});
+  full.comm->Send(Text("x"), {node_.remote(), peer_.remote()});
   EXPECT_EQ(peer_.Open(full.host)->ended.value().code, base::StatusCode::kUnavailable);
-  EXPECT_EQ(full.Dropped("sent", "unreachable"), 1U);
+  EXPECT_EQ(full.Dropped("sent", "too_many_peers"), 1U);
 }
 
 TEST_F(ContactRulesTest, AnIdentityThatIsPurgedWhileItsSignatureIsCheckedGetsNoStream) {
@@ -115,7 +114,7 @@ TEST_F(ContactRulesTest, AnIdentityThatIsPurgedWhileItsSignatureIsCheckedGetsNoS
 
 TEST_F(ContactRulesTest, AStopDropsWhatWaitsAndReportsNothingMore) {
   const auto stream = peer_.Open(node_.host);
-  node_.comm->Send(Text("x"), {{"nowhere:7051", {}}});
+  node_.comm->Send(Text("x"), {{"nowhere:7051", wire::PkiId()}});
   const base::Handle sending = node_.comm->SendWithAck(*wire::DecodeMessage(TextOfSize(100'000).payload()), 3s, 1,
                                                        {AddNode("first").remote(), AddNode("second").remote()},
                                                        [](const std::vector<AckResult>&) {});
@@ -145,7 +144,7 @@ TEST_F(ContactRulesTest, HandshakesWithDistantPeersWaitForAPlace) {
   peer_.Serve(false);
   std::vector<base::Handle> probes(8);
   for (base::Handle& probe : probes)
-    probe = node_.comm->Handshake(peer_.remote(), [](const base::Result<ConnectionInfo>&) {});
+    probe = node_.comm->Handshake(peer_.host.endpoint(), [](const base::Result<ConnectionInfo>&) {});
   RunFor(2s);
   EXPECT_EQ(peer_.accepted.size(), 4U);
 }
@@ -154,7 +153,7 @@ TEST_F(ContactRulesTest, AMessageOvertakesProbingHandshakes) {
   peer_.Serve(false);
   std::vector<base::Handle> probes(12);
   for (base::Handle& probe : probes)
-    probe = node_.comm->Handshake(peer_.remote(), [](const base::Result<ConnectionInfo>&) {});
+    probe = node_.comm->Handshake(peer_.host.endpoint(), [](const base::Result<ConnectionInfo>&) {});
   const Node& other = AddNode("other");
   node_.comm->Send(Text("x"), {other.remote()});
   RunFor(2100ms);

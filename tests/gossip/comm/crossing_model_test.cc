@@ -84,7 +84,7 @@ class ModelledCrossing {
       : world_(seed),
         authority_(seed),
         random_(seed),
-        node_(world_.AddHost("a" + std::to_string(seed)), authority_, kOrg1, {.alive_expiration_timeout = 24h}) {
+        node_(world_.AddHost("a" + std::to_string(seed)), authority_, kOrg1, {}) {
     node_.ReceiveAll();
     other_.Serve(false);
   }

@@ -221,7 +221,9 @@ TEST_F(HandshakeTest, AnInitiatorBindsToAReplacedTlsCertificate) {
   PlayedPeer& peer = AddPlayed("peer");
   peer.Serve(/*answer=*/false);
   std::vector<base::Result<ConnectionInfo>> results;
-  const auto visit = [&] { return node.comm->Handshake(peer.remote(), [&](auto info) { results.push_back(info); }); };
+  const auto visit = [&] {
+    return node.comm->Handshake(peer.host.endpoint(), [&](auto info) { results.push_back(info); });
+  };
   const auto first = visit();
   ASSERT_TRUE(RunUntil([&] { return peer.accepted.size() == 1; }));
   const std::string old_server = crypto::Sha256(peer.accepted[0]->stream->peer().local_certificate).ToString();
@@ -393,7 +395,7 @@ TEST_F(HandshakeTest, HandshakeLeavesBothSidesWithTheOthersIdentity) {
   Node& left = AddNode("left");
   Node& right = AddNode("right", kOrg2);
   std::optional<base::Result<ConnectionInfo>> result;
-  const auto handle = left.comm->Handshake({right.host.endpoint(), {}}, [&](auto info) { result = std::move(info); });
+  const auto handle = left.comm->Handshake(right.host.endpoint(), [&](auto info) { result = std::move(info); });
   ASSERT_TRUE(RunUntil([&] { return result.has_value(); }));
   ASSERT_TRUE(result->has_value()) << result->error().message;
   EXPECT_EQ((*result)->pki_id, right.pki_id());
@@ -405,24 +407,12 @@ TEST_F(HandshakeTest, HandshakeLeavesBothSidesWithTheOthersIdentity) {
   EXPECT_TRUE(right.comm->Peers().empty());
 }
 
-TEST_F(HandshakeTest, HandshakeWithAnotherPeerThanExpectedFailsEvenInTheOwnOrganisation) {
-  Node& left = AddNode("left");
-  Node& right = AddNode("right");
-  Node& other = AddNode("other");
-  std::optional<base::Result<ConnectionInfo>> result;
-  const auto handle =
-      left.comm->Handshake({right.host.endpoint(), other.pki_id()}, [&](auto info) { result = std::move(info); });
-  ASSERT_TRUE(RunUntil([&] { return result.has_value(); }));
-  ASSERT_FALSE(result->has_value());
-  EXPECT_EQ(result->error().code, base::ErrorCode::kDenied);
-}
-
 TEST_F(HandshakeTest, HandshakeReportsARefusal) {
   Node& left = AddNode("left");
   PlayedPeer& peer = AddPlayed("peer");
   peer.Serve(true);
   std::optional<base::Result<ConnectionInfo>> result;
-  const auto handle = left.comm->Handshake(peer.remote(), [&](auto info) { result = std::move(info); });
+  const auto handle = left.comm->Handshake(peer.host.endpoint(), [&](auto info) { result = std::move(info); });
   ASSERT_TRUE(RunUntil([&] { return !peer.accepted.empty() && !peer.accepted[0]->messages.empty(); }));
   peer.accepted[0]->stream->Finish({base::StatusCode::kUnknown, "who are you", ""});
   ASSERT_TRUE(RunUntil([&] { return result.has_value(); }));
@@ -435,7 +425,7 @@ TEST_F(HandshakeTest, HandshakeIsLimitedToTenSeconds) {
   PlayedPeer& peer = AddPlayed("peer");
   peer.Serve(true);
   std::optional<base::Result<ConnectionInfo>> result;
-  const auto handle = left.comm->Handshake(peer.remote(), [&](auto info) { result = std::move(info); });
+  const auto handle = left.comm->Handshake(peer.host.endpoint(), [&](auto info) { result = std::move(info); });
   ASSERT_TRUE(RunUntil([&] { return !peer.accepted.empty(); }));
   const auto opened = world.scheduler().Now();
   ASSERT_TRUE(RunUntil([&] { return result.has_value(); }, 30s));

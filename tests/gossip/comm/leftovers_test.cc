@@ -62,7 +62,7 @@ TEST_F(LeftoversTest, AnIdentityPurgedDuringTheDialLeavesNoRecord) {
   peer.Serve(true);
   const auto purges = node.mapper->OnPurge([](const auto&, const auto&) {});
   for (int step = 0; step < 100; ++step) {  // in some step the purge comes between learning and committing
-    node.comm->Send(Text("x"), {{peer.host.endpoint(), {}}});
+    node.comm->Send(Text("x"), {peer.remote()});
     RunUntil([&] { return node.mapper->Get(peer.pki_id()).has_value(); }, 1s);
     RunFor(step * 20us);
     node.mapper->Purge(peer.pki_id());
@@ -101,12 +101,9 @@ TEST_F(LeftoversTest, NoEventIsToldAfterAnObserverHasStopped) {
 }
 
 TEST_F(LeftoversTest, ANodeThatDialsItselfLosesNothingAndForgetsItself) {
-  const RemotePeer self{node.host.endpoint(), {}};
-  node.comm->Send(Text("by endpoint"), {self});
-  RunFor(1s);
   node.comm->Send(Text("by PKI-ID"), {node.remote()});
   RunFor(60s);
-  EXPECT_EQ(node.received, (std::vector<std::string>{"by endpoint", "by PKI-ID"}));
+  EXPECT_EQ(node.received, (std::vector<std::string>{"by PKI-ID"}));
   EXPECT_TRUE(node.presumed_dead.empty());
   node.comm->CloseConn(node.pki_id());
   RunFor(10s);

@@ -140,25 +140,6 @@ TEST_F(RecordTest, AnAckIsUnsignedAndCopiesTheNonce) {
   EXPECT_EQ(message.As<wire::Acknowledgement>()->error, "refused");
 }
 
-TEST_F(RecordTest, ASilentIncomingStreamIsClosedOnceANewerOneHasSettled) {
-  PlayedPeer& peer = AddPlayed("peer");
-  auto old = peer.Open(node.host);
-  RunFor(10s);
-  auto fresh = peer.Open(node.host);
-  const auto keep_talking = [&] {
-    fresh->stream->Send(Text("here").encoded());
-    RunFor(1s);
-  };
-  for (int i = 0; i < 14; ++i) keep_talking();
-  EXPECT_FALSE(old->ended.has_value()) << "24 s of silence";
-  keep_talking();
-  keep_talking();
-  ASSERT_TRUE(old->ended.has_value()) << "25 s of silence";
-  EXPECT_TRUE(old->ended->ok());
-  EXPECT_FALSE(fresh->ended.has_value());
-  EXPECT_EQ(node.StreamEnds("incoming", "silent"), 1u);
-}
-
 TEST_F(RecordTest, AnOnlyIncomingStreamIsNeverClosedForSilence) {
   PlayedPeer& peer = AddPlayed("peer");
   auto stream = peer.Open(node.host);
@@ -272,20 +253,9 @@ TEST_F(RecordTest, R6DialsAreSingleFlight) {
   PlayedPeer& peer = AddPlayed("peer");
   peer.Serve(true);
   for (int i = 0; i < 10; ++i) node.comm->Send(Text(std::to_string(i)), {peer.remote()});
-  for (int i = 0; i < 10; ++i) node.comm->Send(Text("e" + std::to_string(i)), {{peer.host.endpoint(), {}}});
   RunFor(5s);
-  // One dial for the PKI-ID, one for the bare endpoint: whichever came second was cancelled without harm.
-  ASSERT_EQ(peer.accepted.size(), 2u);
-  Strings texts;
-  std::size_t committed = 0;
-  for (const auto& stream : peer.accepted) {
-    if (!stream->messages.empty()) ++committed;
-    const Strings more = stream->Texts();
-    texts.insert(texts.end(), more.begin(), more.end());
-  }
-  EXPECT_EQ(committed, 1u);
-  EXPECT_EQ(texts, (Strings{"0",  "1",  "2",  "3",  "4",  "5",  "6",  "7",  "8",  "9",
-                            "e0", "e1", "e2", "e3", "e4", "e5", "e6", "e7", "e8", "e9"}));
+  ASSERT_EQ(peer.accepted.size(), 1u);
+  EXPECT_EQ(peer.accepted[0]->Texts(), (Strings{"0", "1", "2", "3", "4", "5", "6", "7", "8", "9"}));
 }
 
 TEST_F(RecordTest, R7AnOwnStreamThatDiesAtOnceIsDialledAgainQuickly) {

@@ -29,7 +29,20 @@ TEST_F(RedialTest, AnotherServerAtTheEndpointLeavesTheMemberItsTimeToReturn) {
 
 TEST_F(RedialTest, AMemberThatDoesNotReturnIsDeadIfAnotherServerHasItsEndpoint) {
   ResetWithEndpoint(stranger_.host.endpoint());
-  RunFor(1s);
+  RunFor(2400ms);
+  EXPECT_TRUE(node_.presumed_dead.empty());
+  RunFor(200ms);
+  EXPECT_EQ(node_.presumed_dead, std::vector{member_.pki_id()});
+}
+
+TEST_F(RedialTest, AMemberThatRefusesIsSuspectAtOnceAndDeadAfterTheDialTimeout) {
+  member_.host.SetListening(false);
+  ResetWithEndpoint(member_.host.endpoint());
+  EXPECT_TRUE(node_.StateOf(member_.pki_id()).is_suspect);
+  EXPECT_TRUE(node_.StateOf(member_.pki_id()).is_reset);
+  RunFor(2500ms);
+  EXPECT_TRUE(node_.presumed_dead.empty());
+  RunFor(200ms);
   EXPECT_EQ(node_.presumed_dead, std::vector{member_.pki_id()});
 }
 

@@ -466,7 +466,7 @@ TEST_F(SendingTest, AWithdrawnDialMakesPlaceForTheNext) {
   PlayedPeer& silent = AddPlayed("silent");
   silent.Serve(/*answer=*/false);
   Node& other = AddNode("other");
-  base::Handle withdrawn = node.comm->Handshake({silent.host.endpoint(), std::nullopt}, [](const auto&) {});
+  base::Handle withdrawn = node.comm->Handshake(silent.host.endpoint(), [](const auto&) {});
   bool reached = false;
   const base::Handle next =
       node.comm->Probe(other.host.endpoint(), [&](const auto& result) { reached = result.has_value(); });

@@ -22,7 +22,7 @@ class StopTest : public CommTest {
 TEST_F(StopTest, DuringDial) {
   PlayedPeer& peer = AddPlayed("peer");
   peer.host.SetListening(false);
-  node.comm->Send(Text("x"), {peer.remote(), {peer.host.endpoint(), {}}});
+  node.comm->Send(Text("x"), {peer.remote()});
   RunFor(500ms);
   Destroy(node);
   EXPECT_EQ(world.network().connections(), 0u);
@@ -46,7 +46,7 @@ TEST_F(StopTest, AtEveryMomentOfAConnection) {
     Node& right = AddNode("right" + std::to_string(step));
     left.comm->Send(Text("x"), {right.remote()});
     right.comm->Send(Text("y"), {left.remote()});
-    const auto handle = left.comm->Handshake({right.host.endpoint(), {}}, [](const auto&) {});
+    const auto handle = left.comm->Handshake(right.host.endpoint(), [](const auto&) {});
     RunFor(step * 200us);
     left.comm.reset();
     RunFor(5s);
@@ -128,7 +128,7 @@ TEST_F(StopTest, StopEndsEverythingGracefullyAndTwice) {
   node.comm->Send(Text("ignored"), {peer.remote()});
   EXPECT_TRUE(node.comm->Accept("late", nullptr).at_end());
   std::optional<base::Result<ConnectionInfo>> refused;
-  const auto late = node.comm->Handshake(peer.remote(), [&](auto result) { refused = std::move(result); });
+  const auto late = node.comm->Handshake(peer.host.endpoint(), [&](auto result) { refused = std::move(result); });
   RunFor(0ns);
   EXPECT_EQ(refused->error().code, base::ErrorCode::kCancelled);
 

@@ -180,25 +180,6 @@ TEST_F(StreamRulesTest, APeerHasFewClosingStreamsAndLosesNoMessageToThatBound) {
   EXPECT_EQ(Delivered(), "123456789");
 }
 
-TEST_F(StreamRulesTest, AnOldStreamIsClosedOnlyIfItIsSilentAndHasASuccessor) {
-  for (const std::string state : {"silent", "heard", "arriving", "alone"}) {
-    Begin();
-    world.network().AddSite({&node_->host}, {.download = 10'000});
-    PlayedStream& old = Open();
-    RunFor(1s);
-    PlayedStream& second = Open();
-    RunFor(20s);
-    if (state == "heard") old.stream->Send(Text("heard").encoded());
-    if (state == "arriving") old.stream->Send(TextOfSize(200'000).encoded());
-    RunFor(2500ms);
-    if (state == "alone") second.stream.reset();
-    EXPECT_EQ(node_->comm->IsArriving(peer_->pki_id()), state == "arriving");
-    EXPECT_EQ(node_->comm->Arrivals().size(), state == "arriving" ? 1U : 0U);
-    RunFor(2s);
-    EXPECT_EQ(node_->StreamEnds("incoming", "silent"), state == "silent" ? 1U : 0U) << state;
-  }
-}
-
 TEST_F(StreamRulesTest, R5WaitsForTheEndOfATransferInEitherDirection) {
   peer_ = &AddPlayedOrdered(*node_, /*smaller=*/true);
   peer_->Serve(true);
@@ -221,11 +202,15 @@ TEST_F(StreamRulesTest, R5WaitsForTheEndOfATransferInEitherDirection) {
   EXPECT_EQ(trims_after_evidence(), 1U);
 }
 
-TEST_F(StreamRulesTest, R6HoldsForADialByEndpoint) {
-  node_->comm->Send(Text("a"), {{endpoint_, {}}});
+TEST_F(StreamRulesTest, R6HoldsForADialToAnotherPkiId) {
+  const Node& predecessor = AddNode("predecessor");
+  predecessor.comm->Send(Text("hello"), {node_->remote()});
+  node_->comm->Send(Text("a"), {peer_->remote()});
+  RunFor(100ms);
+  predecessor.comm->CloseConn(node_->pki_id());
   RunFor(100ms);
   node_->comm->CloseConn(peer_->pki_id());
-  node_->comm->Send(Text("b"), {{endpoint_, {}}});
+  node_->comm->Send(Text("b"), predecessor.pki_id(), endpoint_);
   RunFor(900ms);
   EXPECT_EQ(Delivered(), "a");
   EXPECT_TRUE(node_->StateOf(peer_->pki_id()).dialling);

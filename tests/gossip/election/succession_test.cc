@@ -166,6 +166,14 @@ TEST(LeaderSuccession, AMessageQueuedForAKilledLeaderDoesNotDelayTheStandby) {
   peers.ExpectSuccessor("0", 0s, 1s);
 }
 
+TEST(LeaderSuccession, ALateLeaderIsReplacedBeforeTheDialAfterItsResetHasFailed) {
+  Succession peers("Gg");
+  peers.Lead(15s);
+  peers.scheduler().RunFor(5s);
+  peers.leader().Crash(kKilledLeader);
+  peers.ExpectSuccessor("1", 900ms, 2s);
+}
+
 TEST(LeaderSuccession, ALateLeaderThatAnswersADialGetsTenSeconds) {
   for (const bool has_external_endpoints : {false, true}) {
     SCOPED_TRACE(has_external_endpoints);

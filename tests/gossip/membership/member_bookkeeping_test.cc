@@ -1,8 +1,8 @@
 // The member table and its users with a second kind of member, at their bounds, and while cryptography fails.
 #include <gtest/gtest.h>
 
+#include "membership/address_table.h"
 #include "membership/discovery_fixture.h"
-#include "membership/hints.h"
 #include "membership/identity_exchange.h"
 #include "membership/member_watch.h"
 
@@ -97,13 +97,12 @@ TEST_F(MemberBookkeepingTest, HintsAreBoundedAndOnlyLostMembersAreStored) {
   StoredMembers stored;
   config_.store_members = [&](const std::string& text) { stored = DecodeStoredMembers(text).value(); };
   const gossip::Peer self{node.pki_id(), "node:1", "node:1", kOrg1};
-  const Connector connector(environment, *node.comm, config_, kOrg1, nullptr);
-  Hints hints(environment, *node.comm, config_, self, table_, nullptr);
+  AddressTable hints(environment, *node.comm, config_, self, table_, nullptr, nullptr);
   const auto attempts_after_hints = [&](char author) {
-    for (const char* unusable : {"no port", "\x7f:1"}) hints.Add(IdOf('t'), IdOf(author), unusable, false);
-    for (std::size_t i = 0; i < 4 * Hints::kMaxOfSender; ++i)
-      hints.Add(IdOf('s'), IdOf(author), "x:" + std::to_string(i / 2), false);
-    hints.Look(connector);
+    for (const char* unusable : {"no port", "\x7f:1"}) hints.AddAuthor(IdOf('t'), IdOf(author), unusable, false);
+    for (std::size_t i = 0; i < 4 * AddressTable::kMaxOfSender; ++i)
+      hints.AddAuthor(IdOf('s'), IdOf(author), "x:" + std::to_string(i / 2), false);
+    hints.FollowHints();
     Run(20s);
     return node.Counter("gossip_membership_hints", {{"result", "failed"}});
   };
@@ -111,11 +110,11 @@ TEST_F(MemberBookkeepingTest, HintsAreBoundedAndOnlyLostMembersAreStored) {
   See('l');
   hints.AddLost(*table_.Find(IdOf('l')));
   table_.Forget(IdOf('l'));
-  EXPECT_EQ(attempts_after_hints('b'), Hints::kMaxOfSender + 1);
+  EXPECT_EQ(attempts_after_hints('b'), AddressTable::kMaxOfSender + 1);
   EXPECT_TRUE((stored == StoredMembers{{"a:1", false}, {"l:1", false}}));
   See('b');
-  hints.Look(connector);
-  EXPECT_EQ(attempts_after_hints('c'), 2 * Hints::kMaxOfSender + 1) << "the sender has its share back";
+  hints.FollowHints();
+  EXPECT_EQ(attempts_after_hints('c'), 2 * AddressTable::kMaxOfSender + 2) << "the sender has its share back";
 }
 
 TEST_F(MemberBookkeepingTest, AFailedVerificationIsCountedByItsCause) {
@@ -218,10 +217,10 @@ TEST_F(MemberBookkeepingTest, APeerThatHidesWhileItSignsDoesNotAnswerAnotherOrga
 TEST_F(MemberBookkeepingTest, TheMetricsFollowAMemberThroughItsLife) {
   CommNode& node = AddStranger("node").node;
   const base::Environment environment = node.host.environment();
-  int forgotten = 0;
+  int changes = 0;
   Roster roster(
       environment, *node.comm, config_, kOrg1, [](const MemberRecord&) { return false; },
-      [&](const wire::PkiId&) { ++forgotten; });
+      [&](const wire::PkiId&) { ++changes; });
   const auto metrics = [&] {
     auto all = node.host.metrics().Snapshot();
     std::string digits;
@@ -251,7 +250,7 @@ TEST_F(MemberBookkeepingTest, TheMetricsFollowAMemberThroughItsLife) {
   EXPECT_EQ(metrics(), "01022");
   Run(10min);
   EXPECT_EQ(metrics(), "00122");
-  EXPECT_EQ(forgotten, 2);
+  EXPECT_EQ(changes, 8);
 }
 
 TEST_F(MemberBookkeepingTest, HeartbeatsAreRegularOnlyWithoutAGap) {

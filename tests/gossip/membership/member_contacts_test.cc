@@ -99,6 +99,24 @@ TEST_F(MemberContactsTest, AMemberLivesWhileItsLargeMessageArrives) {
   EXPECT_TRUE(node_.IsDead(sibling_.pki_id()));
 }
 
+TEST_F(MemberContactsTest, ASilentStreamIsAskedWithARequestThatKeepsTheRulesOfDisclosure) {
+  for (const std::string name : {"own", "foreign", "hidden"}) {
+    DiscoveryNode& node = AddNode("for-" + name, kOrg1, {.external_endpoint = "outside:1", .sync_peers = 0});
+    Stranger& member = AddStranger(name, name == "own" ? kOrg1 : kOrg2);
+    Introduce(member, node, {.external = name == "hidden" ? "" : name + ":7051"});
+    Run(5s);
+    member.received.clear();
+    const base::Handle push = node.comm.SendWithAck(wire::NewMessage(wire::PullHello()), 3s, 1,
+                                                    {{name + ":7051", member.pki_id()}}, [](const auto&) {});
+    Run(1500ms);
+    const auto requests = member.Received<wire::MembershipRequest>();
+    ASSERT_EQ(requests.size(), name == "hidden" ? 0U : 1U) << name;
+    for (const auto& request : requests) {
+      EXPECT_EQ(request->message().As<wire::MembershipRequest>()->self_information.has_secret(), name == "own");
+    }
+  }
+}
+
 TEST_F(MemberContactsTest, AResponseToASiblingNamesNoForeignMember) {
   Stranger& foreign = AddStranger("foreign", kOrg2);
   Introduce(foreign, node_, {.external = "foreign:7051"});

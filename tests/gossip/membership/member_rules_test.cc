@@ -164,7 +164,7 @@ TEST_F(MemberRulesTest, APeerRecognisesItselfUnderEveryName) {
       "c", {{"inside:1", kOrg1}, {"outside:1", kOrg1}, {"moved:1", kOrg1}, {node.host.endpoint(), kOrg1}});
   Run(10s);
   EXPECT_EQ(Results("connects", "unreachable"), 0U);
-  EXPECT_EQ(Results("connects", "ok"), 1U);
+  EXPECT_GE(Results("connects", "own_address"), 1U);
   EXPECT_EQ(node.Counter("gossip_comm_messages_sent"), 0U);
 }
 

@@ -9,7 +9,7 @@
 
 #include "crypto/hash.h"
 #include "discovery_fixture.h"
-#include "membership/hints.h"
+#include "membership/address_table.h"
 #include "membership/member_watch.h"
 #include "membership/stored_members.h"
 
@@ -78,13 +78,13 @@ TEST_F(MemberScheduleTest, AForeignHeartbeatIsForwardedUnlessItsAuthorSendsItToA
 TEST_F(MemberScheduleTest, OneSenderCausesABoundedNumberOfDials) {
   DiscoveryNode& node = AddNode("node", kOrg1, {.external_endpoint = "node:7051", .alive_expiration = 5min});
   Stranger& sender = JoinConsortium(node);
-  for (std::size_t i = 0; i < 3 * Hints::kMaxOfSender; ++i) {
+  for (std::size_t i = 0; i < 3 * AddressTable::kMaxOfSender; ++i) {
     const std::string name = "nobody" + std::to_string(i);
     sender.Send(node, sender.AliveOf(authority_.Issue(kOrg2, name), {.time = {1, 1}, .external = name + ":7051"}));
     Run(200ms);
   }
   Run(1min);
-  EXPECT_EQ(HintAttempts(node), Hints::kMaxOfSender);
+  EXPECT_EQ(HintAttempts(node), AddressTable::kMaxOfSender);
 }
 
 TEST_F(MemberScheduleTest, MembersAreStoredWhenTheyChangeAndKeptWhileThePeerIsAlone) {
@@ -104,10 +104,10 @@ TEST_F(MemberScheduleTest, AStoredMemberIsGivenUpOnlyOnceAnotherOneIsAlive) {
   DiscoveryNode& node = AddNode("node", kOrg1, {.stored_members = EncodeStoredMembers({{"gone:7051", true}})});
   Run(10min);
   const std::uint64_t alone = HintAttempts(node);
-  EXPECT_GT(alone, Hints::kAttemptsAtStored);
+  EXPECT_GT(alone, AddressTable::kAttemptsAtStored);
   AddNode("other", kOrg1, {.bootstrap = {"node:7051"}});
   Run(10min);
-  EXPECT_EQ(HintAttempts(node), alone + Hints::kAttemptsAtStored);
+  EXPECT_EQ(HintAttempts(node), alone + AddressTable::kAttemptsAtStored);
 }
 
 TEST_F(MemberScheduleTest, AFabricPeersRequestGetsAFreshAliveMessageAtABoundedRate) {

@@ -262,6 +262,9 @@ TEST_F(PrivatePushingTest, APeerIsChosenLastUntilAnythingComesFromIt) {
   EXPECT_TRUE(RunUntil([&] { return !is_last(); }, 10s));
   receivers.Pushed(Id(0));
   EXPECT_FALSE(is_last());
+  giver(0).peer.Crash(simulation::CrashKind::kProcess);
+  Pass(20ms);
+  EXPECT_TRUE(is_last()) << "its stream was reset";
 }
 
 TEST_F(PrivatePushingTest, APushCountsFromAHeightThatAMemberHasAndMayFillEachBound) {

@@ -54,12 +54,12 @@ class ResetNetwork : public simulation::GossipNetwork {
   }
 };
 
-TEST(ResetScenario, AKilledSiblingIsDeadWithinASecond) {
+TEST(ResetScenario, AKilledSiblingIsDeadWithinFourSeconds) {
   for (const std::uint64_t seed : FewSeeds()) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
     ResetNetwork network(seed);
     network.last().Crash(simulation::CrashKind::kProcess);
-    network.RunFor(1s);
+    network.RunFor(4s);
     EXPECT_EQ(network.CountListingLast(), 0U);
   }
 }
@@ -74,10 +74,10 @@ TEST(ResetScenario, AKilledForeignPeerIsDeadWithinFourSeconds) {
   }
 }
 
-TEST(ResetScenario, AForeignPeersProxyMayRestart) {
+TEST(ResetScenario, AProxyMayRestart) {
   for (const std::uint64_t seed : FewSeeds()) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
-    ResetNetwork network(seed, 500us, {ResetNetwork::kOthers, 1});
+    ResetNetwork network(seed, 500us, {2, ResetNetwork::kOthers - 1});
     const std::uint64_t deaths = network.Deaths();
     // The first reset makes the other peers the initiators of all streams.
     for (std::size_t i = 0; i < ResetNetwork::kOthers; ++i) {

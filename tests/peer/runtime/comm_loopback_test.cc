@@ -195,8 +195,7 @@ TEST_F(CommLoopbackTest, ProbeHandshakeAndAcknowledgedSend) {
   std::optional<base::Result<void>> probed;
   const auto probe = left.comm->Probe(right.server->address(), [&](auto result) { probed = result; });
   std::optional<base::Result<ConnectionInfo>> met;
-  const auto handshake =
-      left.comm->Handshake({right.server->address(), {}}, [&](auto result) { met = std::move(result); });
+  const auto handshake = left.comm->Handshake(right.server->address(), [&](auto result) { met = std::move(result); });
   ASSERT_TRUE(Wait([&] { return probed.has_value() && met.has_value(); }));
   EXPECT_TRUE(probed->has_value()) << probed->error().message;
   ASSERT_TRUE(met->has_value()) << met->error().message;

@@ -53,10 +53,11 @@ std::uint64_t PushReceivers::BytesFrom(const wire::PkiId& peer) const {
 }
 
 bool PushReceivers::IsSilent(const wire::PkiId& peer) const {
+  const comm::PeerState link = comm_.Peer(peer).value_or(comm::PeerState());
+  if (link.is_suspect) return true;
   const auto found = receivers_.find(peer);
   if (found == receivers_.end() || !found->second.silence.IsSilent(executor_.Now())) return false;
-  const std::uint64_t bytes = BytesFrom(peer);
-  return bytes == 0 || bytes == found->second.received_bytes;
+  return link.received_bytes == 0 || link.received_bytes == found->second.received_bytes;
 }
 
 }  // namespace grapevine::privatedata
