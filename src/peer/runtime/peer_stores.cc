@@ -1,8 +1,10 @@
 // Connects the databases of the data folder to the supervisor of the assembled peer.
+#include <map>
 #include <mutex>
 #include <utility>
 
 #include "node/peer_assembly.h"
+#include "runtime/fabric_erasure_watch.h"
 #include "runtime/private_store_upkeep.h"
 #include "runtime/real_peer.h"
 
@@ -24,6 +26,17 @@ std::vector<std::string> RelayedChannelsOf(RealPeer& peer) {
     return follower != nullptr && follower->work_state() != follower::FollowerState::kNotJudged;
   });
   return names;
+}
+
+std::map<std::string, node::ChannelPeer*> ChannelsWithPrivateDataOf(RealPeer& peer) {
+  std::map<std::string, node::ChannelPeer*> channels;
+  for (const std::string& name : peer.running() ? peer.node()->Channels() : std::vector<std::string>()) {
+    node::ChannelPeer* const channel = peer.node()->FindChannel(name);
+    const follower::Follower* const follower = channel->follower();
+    const bool validates = follower != nullptr && follower->work_state() != follower::FollowerState::kNotJudged;
+    if (validates && channel->keeps_private_data()) channels[name] = channel;
+  }
+  return channels;
 }
 
 }  // namespace
@@ -55,7 +68,14 @@ void RealPeer::SuperviseStores() {
 }
 
 std::vector<node::FailedCheck> RealPeer::StoreTroubles() const {
-  return assembly_->stores() != nullptr ? assembly_->stores()->troubles() : std::vector<node::FailedCheck>();
+  auto failed = assembly_->stores() != nullptr ? assembly_->stores()->troubles() : std::vector<node::FailedCheck>();
+  if (fabric_erasure_ == nullptr) return failed;
+  for (const std::string& name : Channels()) {
+    for (const std::string& trouble : fabric_erasure_->TroublesOf(name)) {
+      failed.push_back({.component = "privatedata", .reason = "channel " + name + ": " + trouble});
+    }
+  }
+  return failed;
 }
 
 void RealPeer::OpenPrivateData() {
@@ -66,6 +86,14 @@ void RealPeer::OpenPrivateData() {
                                   .relayed_channels = [this] { return RelayedChannelsOf(*this); }};
   private_upkeep_ = std::make_unique<PrivateStoreUpkeep>(MakeEnvironment(), std::move(parts));
   private_upkeep_->Start(opens_in_background_);
+  if (!hooks_.erase_fabric_values) return;
+  fabric_erasure_ = std::make_unique<FabricErasureWatch>(
+      MakeEnvironment(),
+      FabricErasureWatch::Parts{.store = data_->private_data(),
+                                .organization = configuration_.organization,
+                                .erase_expired_within = configuration_.private_data.erase_expired_within,
+                                .channels = [this] { return ChannelsWithPrivateDataOf(*this); },
+                                .step = hooks_.erase_fabric_values});
 }
 
 }  // namespace grapevine::runtime

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/peer_assembly.h"
+#include "runtime/fabric_erasure_watch.h"
 #include "runtime/private_store_upkeep.h"
 #include "runtime/real_peer.h"
 
@@ -35,6 +36,7 @@ void RealPeer::Suspend() {
 void RealPeer::CloseDataFolder() {
   store_reports_.Reset();
   private_upkeep_.reset();
+  fabric_erasure_.reset();
   std::exchange(stop_, {}).request_stop();
   assembly_->CloseStores();
   workers_.Wait();

@@ -26,6 +26,7 @@
 #include "os/io_thread.h"
 #include "os/read_file.h"
 #include "rpc/io_threads.h"
+#include "runtime/fabric_erasure_watch.h"
 #include "runtime/peer_channels.h"
 #include "runtime/private_store_upkeep.h"
 #include "runtime/processor_use.h"

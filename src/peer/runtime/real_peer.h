@@ -50,8 +50,11 @@ struct NodeSetup;
 
 namespace grapevine::runtime {
 
+class FabricErasureWatch;
 class PrivateStoreUpkeep;
 class TokenWork;
+struct ErasureOutcome;
+struct ErasureSource;
 using Declarations = node::Declarations;
 using PeerReadiness = node::PeerReadiness;
 
@@ -80,6 +83,8 @@ struct RealPeerHooks : PeerHooks {
   std::function<std::unique_ptr<base::Server>(base::Server&)> application_server = {};
   // Gets the function to which the Fabric peer's stores report errors. It returns a job that tries a write to them.
   std::function<std::function<base::Result<void>()>(ReportStoreError)> fabric_stores = {};
+  // Runs on a worker, and does one step of erasing purged and expired values from the Fabric peer's stores.
+  std::function<base::Result<ErasureOutcome>(ErasureSource&)> erase_fabric_values = {};
 };
 
 // These are the PeerOptions, with the files as a value, more hooks and one more option.
@@ -195,6 +200,8 @@ class RealPeer final : public Peer {
   std::string token_trouble() const;
   // Lists the stores that cannot be written, and the damage that is not repaired yet.
   std::vector<node::FailedCheck> StoreTroubles() const;
+  // Returns null unless the data folder is open and shared with a Fabric peer.
+  const FabricErasureWatch* fabric_erasure() const { return fabric_erasure_.get(); }
   const wire::PkiId& pki_id() const { return pki_id_; }
   // Returns null unless the peer is running and executes chaincodes.
   const node::ChaincodeSupport* chaincodes() const;
@@ -263,6 +270,7 @@ class RealPeer final : public Peer {
   SnapshotStore snapshots_{host_.files, configuration_};
   TrackedWorkers workers_;  // its jobs use the data folder and the snapshots
   std::unique_ptr<PrivateStoreUpkeep> private_upkeep_;
+  std::unique_ptr<FabricErasureWatch> fabric_erasure_;
   CertificateWatch certificates_{MakeEnvironment()};
   std::unique_ptr<TokenWork> token_work_;  // null unless keys are in a token
   std::unique_ptr<node::PeerAssembly> assembly_;

@@ -31,6 +31,7 @@ void SharedFolder::Attach(RealPeerHooks& hooks) {
     stop = storage.stop;
     return index != nullptr ? index.get() : &storage.private_data;
   };
+  hooks.erase_fabric_values = [this](ErasureSource& source) { return way_back_->Erase(source); };
   hooks.fabric_stores = [this](ReportStoreError report) {
     way_back_->ReportErrorsTo(std::move(report));
     return [this] { return way_back_->Probe(); };

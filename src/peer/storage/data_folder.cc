@@ -17,6 +17,7 @@
 #include "ordering/names.h"
 #include "os/remove_folder.h"
 #include "storage/backup/restore.h"
+#include "storage/data_folder_check.h"
 #include "storage/foreign_snapshot.h"
 #include "storage/snapshot_ledger.h"
 
@@ -70,14 +71,8 @@ Result<std::unique_ptr<DataFolder>> DataFolder::Open(base::FileSystem& files, co
 
 Result<void> DataFolder::Prepare() {
   if (auto sound = RefuseMixedBackup(files_, folder_); !sound) return sound;
-  // A Fabric peer notes its channels there, and validates what it stores: neither of us can go on with the other's.
-  const auto foreign = Contains(files_, folder_ + "/ledgersData", "ledgerProvider");
-  if (!foreign) return std::unexpected(foreign.error());
-  if (*foreign) {
-    return Fail(ErrorCode::kInvalid,
-                "'{}' holds the ledgers of a Fabric peer (ledgersData/ledgerProvider): name another folder in "
-                "peer.fileSystemPath, or set grapevine.sharedDataFolder to true to go on with them",
-                folder_);
+  if (const auto obstacle = FindFabricLedgers(files_, folder_)) {
+    return Fail(ErrorCode::kInvalid, "peer.fileSystemPath '{}': {}; {}", folder_, obstacle->rule, obstacle->remedy);
   }
   for (const std::string& needed : {own_folder(), chains_folder()}) {
     if (auto made = files_.MakeFolder(needed); !made) return made;

@@ -10,9 +10,12 @@
 #include <cstring>
 #include <filesystem>
 
+#include "os/folder_draft.h"
 #include "os/folder_owner.h"
 #include "os/posix_files.h"
 #include "storage/backup/restore.h"
+#include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/take_over_check.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -68,11 +71,8 @@ std::optional<Obstacle> FindObstacle(const fs::path& folder) {
   if (auto obstacle = CheckEntry(existing, folder)) return obstacle;
   PosixFileSystem files;
   if (auto obstacle = FindMixedBackup(files, folder).value_or(std::nullopt)) return obstacle;
-  if (fs::exists(folder / "ledgersData" / "ledgerProvider", error)) {
-    return Obstacle{.rule = "it holds the ledgers of a Fabric peer (ledgersData/ledgerProvider)",
-                    .remedy = "set grapevine.sharedDataFolder to true to go on with them, or name another folder"};
-  }
   if (auto obstacle = CheckOwner(folder / "grapevine")) return obstacle;
+  if (auto obstacle = FindFabricLedgers(files, folder)) return obstacle;
   for (const char* part :
        {"grapevine", "grapevine/incarnation", "grapevine/private_data", "ledgersData", "ledgersData/stateLeveldb",
         "ledgersData/chains", "ledgersData/chains/chains", "ledgersData/chains/index"}) {
@@ -94,6 +94,31 @@ bool IsLocked(const fs::path& folder) {
 }
 
 }  // namespace
+
+// A Fabric peer lists its channels in `ledgerProvider`. Neither program can go on with the other's ledgers.
+std::optional<Obstacle> FindFabricLedgers(base::FileSystem& files, const std::string& folder) {
+  std::error_code error;
+  if (!fs::exists(folder + "/ledgersData/ledgerProvider", error)) return std::nullopt;
+  if (!fs::exists(folder + "/grapevine", error)) {
+    return Obstacle{.rule = "it holds the ledgers of a Fabric peer (ledgersData/ledgerProvider)",
+                    .remedy = "set grapevine.sharedDataFolder to true to go on with them, or name another folder"};
+  }
+  if (IsFabricPeerRunning(folder)) {
+    return Obstacle{.rule = "a Fabric peer runs in this folder, which is Grapevine's own", .remedy = "stop it"};
+  }
+  const auto scratch = FolderDraft::Make(files, fmt::format("{}/grapevine/check{}{}", folder, getpid(), kDraftEnd));
+  const auto has_channels =
+      scratch ? FabricFolder::HasChannels(files, folder, (*scratch)->path()) : std::unexpected(scratch.error());
+  if (has_channels && !*has_channels) return std::nullopt;
+  return Obstacle{.rule = has_channels
+                              ? "a Fabric peer has joined channels in this folder, which is Grapevine's own"
+                              : "a Fabric peer has run in this folder, which is Grapevine's own, and its list of "
+                                "channels cannot be read: " +
+                                    has_channels.error().message,
+                  .remedy =
+                      "move ledgersData/ledgerProvider out of it, and remove unwanted channels with `grapevine "
+                      "node unjoin`"};
+}
 
 DataFolderState CheckDataFolder(const std::string& folder) {
   return {.obstacle = FindObstacle(folder), .is_in_use = IsLocked(fs::path(folder) / "grapevine")};

@@ -4,6 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "base/files.h"
+
 namespace grapevine::runtime {
 
 struct DataFolderState {
@@ -17,5 +19,9 @@ struct DataFolderState {
 
 // `folder` need not exist: what does not is made below the first folder that does. Blocks on the disk.
 DataFolderState CheckDataFolder(const std::string& folder);
+
+// Returns why the folder cannot be a node's own, if a Fabric peer has used it. One that was started on a node's folder
+// by mistake, and has joined no channel, is no obstacle once it has stopped. Blocks on the disk.
+std::optional<DataFolderState::Obstacle> FindFabricLedgers(base::FileSystem& files, const std::string& folder);
 
 }  // namespace grapevine::runtime

@@ -116,6 +116,9 @@ void PrintChannel(const json& channel, std::ostream& out) {
   if (const auto missing = private_data.value("missing", 0ULL); missing > 0) {
     fmt::print(out, ", lacks {} sets of private data", missing);
   }
+  if (private_data.value("fabricErasurePending", false)) {
+    fmt::print(out, ", may still have purged or expired values in Fabric's stores");
+  }
   if (private_data.contains("awaited")) {
     fmt::print(out, ", waits for private data ({})", Printable(private_data.value("awaited", "")));
   }

@@ -48,10 +48,12 @@
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
 #include "storage/disk_space.h"
+#include "storage/folder_rights.h"
 #include "storage/takeover/linked_blocks.h"
 #include "storage/takeover/preparation_lock.h"
 #include "storage/takeover/restored_blocks.h"
 #include "storage/takeover/shared_folder.h"
+#include "storage/takeover/take_over_check.h"
 #include "validation/known_identities.h"
 
 namespace grapevine::app {
@@ -239,6 +241,9 @@ class NodeProcess {
     const std::string& own = configuration_.data_folder;
     if (!claim_ && file_system_.MakeFolder(own)) claim_ = runtime::ClaimDataFolder(own, log_);
     const std::string& shared = configuration_.shared_folder;
+    // A running Fabric peer keeps the folder as it is, since this start will fail.
+    const std::string& whole = shared.empty() ? own : shared;
+    if (!runtime::IsFabricPeerRunning(whole)) runtime::CloseStoresToOthers(whole, log_);
     auto done =
         runtime::CopyLinkedBlocks(file_system_, configuration_.data_folder, {.log = log_, .stop_asked = IsStopPending});
     if (done && !shared.empty())

@@ -12,6 +12,7 @@
 #include "base/utc_time.h"
 #include "host/sibling_warnings.h"
 #include "node/channels/declarations.h"
+#include "runtime/fabric_erasure_watch.h"
 #include "runtime/needs_check.h"
 #include "runtime/operations_peer.h"
 #include "validation/validation_code.h"
@@ -193,6 +194,10 @@ json DescribeChannel(runtime::RealPeer& peer, const std::string& name) {
   if (!status.agreement_trouble.empty()) warnings.push_back(status.agreement_trouble);
   AddSiblingWarnings(peer, name, status.leader, warnings);
   if (std::string supplied = channel->rescue_trouble(); !supplied.empty()) warnings.push_back(std::move(supplied));
+  if (const runtime::FabricErasureWatch* const erasure = peer.fabric_erasure()) {
+    info["privateData"]["fabricErasurePending"] = erasure->IsPending(name, *channel);
+    for (std::string& trouble : erasure->TroublesOf(name)) warnings.push_back(std::move(trouble));
+  }
   if (!warnings.empty()) info["warnings"] = std::move(warnings);
   if (std::string rollback = peer.DescribeRollback(name); !rollback.empty()) info["rollback"] = std::move(rollback);
   if (peer.chaincodes() != nullptr) info["chaincodes"] = DescribeChaincodes(*peer.chaincodes(), name);

@@ -19,7 +19,10 @@
 #include "os/read_file.h"
 #include "peer/transient_store.pb.h"
 #include "runtime/configuration_file.h"
+#include "runtime/fabric_erasure_watch.h"
 #include "runtime/peer_world.h"
+#include "storage/data_folder_check.h"
+#include "storage/folder_rights.h"
 #include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/fabric_transient_store.h"
 #include "support/paths.h"
@@ -245,6 +248,44 @@ TEST_F(SharedFolderTest, UnjoiningErasesTheChannelFromTheFabricPeersFilesOrSaysW
   std::vector<std::string> warnings;
   EXPECT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), false);
   EXPECT_THAT(warnings, ElementsAre(HasSubstr("stateLeveldb' may still have private values"), HasSubstr("CouchDB")));
+}
+
+TEST_F(SharedFolderTest, ARunningNodeTellsWhenTheFabricPeersStoresHaveNoRemovedValue) {
+  const auto shared = TakeOver().value();
+  RealPeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
+  shared->Attach(options.hooks);
+  const auto peer = world_.Start(std::move(options));
+  const auto is_pending = [&] {
+    return peer->fabric_erasure()->IsPending("mychannel", *peer->node()->FindChannel("mychannel"));
+  };
+  EXPECT_TRUE(is_pending());
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return !is_pending(); }));
+  EXPECT_THAT(peer->StoreTroubles(), ElementsAre());
+}
+
+TEST_F(SharedFolderTest, OtherUsersLoseTheirRightsToTheStoresAndTheGroupKeepsItsOwn) {
+  ASSERT_TRUE(TakeOver());
+  EXPECT_EQ(fs::status(folder_ / "transientstore").permissions() & fs::perms::others_all, fs::perms::none);
+  const std::vector<fs::path> stores{folder_ / "ledgersData", folder_ / "transientstore", OwnPartOf(folder_)};
+  for (const fs::path& store : stores) fs::permissions(store, fs::perms::all);
+  CloseStoresToOthers(folder_, base::Logger(&world_.log, "node"));
+  for (const fs::path& store : stores) {
+    EXPECT_EQ(fs::status(store).permissions(), fs::perms::owner_all | fs::perms::group_all) << store;
+  }
+}
+
+TEST_F(SharedFolderTest, AFabricPeerThatWasStartedOnTheNodesOwnFolderIsNoObstacleUnlessItHasJoinedAChannel) {
+  const fs::path own = world_.folder / "own";
+  ASSERT_TRUE(DataFolder::Open(world_.files, own));
+  const auto put = [&](const char* key) {
+    return LevelDbIndex::Open(own / "ledgersData/ledgerProvider").value()->Write({{{key, "2.0"}}}, true);
+  };
+  ASSERT_TRUE(put("f"));
+  EXPECT_FALSE(CheckDataFolder(own).obstacle);
+  EXPECT_TRUE(DataFolder::Open(world_.files, own));
+  ASSERT_TRUE(put("smychannel"));
+  EXPECT_THAT(CheckDataFolder(own).obstacle.value().remedy, HasSubstr("move ledgersData/ledgerProvider"));
+  EXPECT_THAT(DataFolder::Open(world_.files, own).error().message, HasSubstr("has joined channels"));
 }
 
 TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {

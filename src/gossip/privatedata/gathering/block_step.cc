@@ -274,16 +274,16 @@ Result<bool> BlockStep::OfferWaiting(SetUpdate& update, const SetPlace& place, b
   if (!unproved) return std::unexpected(unproved.error());
   SetAside(place, *unproved);
   bool was_committed = false;
+  // An expired set is taken too, because a policy may have renewed its values. The next expiry removes the others.
   if (const auto imported = imported_.find(place); imported != imported_.end()) {
     base::IndexBatch removal;
     job_.imported.Remove(place, removal);
     update.Discard(imported->second, std::move(removal));
     update.NotePolicies(imported->second);
-    was_committed = !is_over && !update.Offer(imported->second).is_wrong;
+    was_committed = !update.Offer(imported->second).is_wrong && !is_over;
   }
   const auto earlier = earlier_.find(place);
   if (earlier == earlier_.end()) return was_committed;
-  // An expired set is taken too, because a policy may have renewed its values. The next expiry removes the others.
   const std::uint64_t first_block = job_.chain.first_block();
   for (const EarlierSet& set : earlier->second) {
     ComparedSet compared = update.Offer(set.rwset);

@@ -13,6 +13,7 @@ namespace {
 
 // This kind of key follows kImportedKind in the store.
 constexpr char kImportPositionKind = 'j';  // -> the block at which the next import continues
+constexpr char kComparedValuesEnd = 'v';   // follows that kind -> a height, and the store's mark of damage
 constexpr std::size_t kMaxClearedSets = 10'000;
 
 }  // namespace
@@ -28,6 +29,7 @@ void ImportedSets::Remove(const SetPlace& place, base::IndexBatch& batch) const 
 Result<void> ImportedSets::Clear() const {
   base::IndexBatch batch;
   batch.Delete(prefix_ + kImportPositionKind);
+  batch.Delete(prefix_ + kImportPositionKind + kComparedValuesEnd);
   auto cleared = WalkKeys(index_, prefix_ + kImportedKind, [&](ByteView place) -> Result<void> {
     batch.Delete(prefix_ + kImportedKind + std::string(place));
     return batch.changes.size() < kMaxClearedSets ? Result<void>() : index_.Write(std::exchange(batch, {}), false);
@@ -47,6 +49,19 @@ Result<std::uint64_t> ImportedSets::Position() const {
 
 void ImportedSets::SetPosition(std::uint64_t block, base::IndexBatch& batch) const {
   batch.Put(prefix_ + kImportPositionKind, VersionKey(block, 0));
+}
+
+Result<std::uint64_t> ImportedSets::ComparedHeight(ByteView damage) const {
+  const auto value = index_.Get(prefix_ + kImportPositionKind + kComparedValuesEnd);
+  if (!value) return std::unexpected(value.error());
+  if (!*value) return 0;
+  ByteView rest = **value;
+  const auto version = TakeVersion(rest);
+  return version && rest == damage ? version->first : 0;
+}
+
+void ImportedSets::SetComparedHeight(std::uint64_t height, ByteView damage, base::IndexBatch& batch) const {
+  batch.Put(prefix_ + kImportPositionKind + kComparedValuesEnd, VersionKey(height, 0).append(damage));
 }
 
 Result<bool> ImportedSets::Has(const SetPlace& place) const {

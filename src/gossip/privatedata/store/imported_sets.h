@@ -28,12 +28,16 @@ class ImportedSets {
 
   void Add(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch) const;
   void Remove(const SetPlace& place, base::IndexBatch& batch) const;
-  // Removes all sets and the import's position, and writes that itself.
+  // Removes all sets and the import's positions, and writes that itself.
   base::Result<void> Clear() const;
 
   // Returns the block at which the next import continues: all sets of lower blocks were imported.
   base::Result<std::uint64_t> Position() const;
   void SetPosition(std::uint64_t block, base::IndexBatch& batch) const;
+  // Returns the height up to which the Fabric peer's world state was compared with the store, or 0 unless the store had
+  // this base::kDamageMark then.
+  base::Result<std::uint64_t> ComparedHeight(base::ByteView damage) const;
+  void SetComparedHeight(std::uint64_t height, base::ByteView damage, base::IndexBatch& batch) const;
 
   // Returns whether a set waits for this place.
   base::Result<bool> Has(const SetPlace& place) const;

@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <cstddef>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "database/leveldb_index.h"
 #include "privatedata/store/index_walk.h"
+#include "storage/takeover/fabric_private_format.h"
 
 namespace grapevine::runtime {
 
@@ -17,13 +16,6 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kFabricDeletionsPerWrite = 10'000;
-// A Fabric peer with CouchDB keeps the last block's changes in this database.
-constexpr const char* kFabricRedoLogs = "/ledgersData/couchdbRedoLogs";
-
-bool MayHaveFabricDatabase(const std::string& path) {
-  std::error_code error;
-  return !std::filesystem::is_empty(path, error) && error != std::errc::no_such_file_or_directory;
-}
 
 Result<void> EraseFabricKeys(const std::string& path, const std::string& channel) {
   const auto database = LevelDbIndex::Open(path, LevelDbIndex::Damage::kAsFabric);
@@ -42,7 +34,7 @@ Result<void> EraseFabricKeys(const std::string& path, const std::string& channel
 }  // namespace
 
 void EraseFabricPrivateData(const std::string& folder, const std::string& channel, std::vector<std::string>& warnings) {
-  for (const char* const name : {"/ledgersData/pvtdataStore", "/ledgersData/stateLeveldb", kFabricRedoLogs}) {
+  for (const char* const name : {kFabricSetsPath, kFabricStatePath, kFabricRedoLogsPath}) {
     if (!MayHaveFabricDatabase(folder + name)) continue;
     if (const auto erased = EraseFabricKeys(folder + name, channel); !erased) {
       warnings.push_back(fmt::format(
@@ -51,7 +43,7 @@ void EraseFabricPrivateData(const std::string& folder, const std::string& channe
           folder, name, erased.error().message));
     }
   }
-  if (MayHaveFabricDatabase(folder + kFabricRedoLogs)) {
+  if (UsesCouchDb(folder)) {
     warnings.emplace_back(
         "the Fabric peer's CouchDB may still have private values of the channel: start that peer once, which deletes "
         "them");

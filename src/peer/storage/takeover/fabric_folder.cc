@@ -17,6 +17,8 @@
 #include "ledger/block_index.h"
 #include "ledger/chain_start.h"
 #include "ledger/sealed_files.h"
+#include "ledger/transaction_codes.h"
+#include "ledger/transaction_id.h"
 #include "os/copy_file.h"
 #include "os/remove_folder.h"
 #include "privatedata/store/index_walk.h"
@@ -35,13 +37,11 @@ using base::Result;
 
 namespace {
 
-constexpr char kLedgerKind = 's';         // channel -> LedgerMetadata
-constexpr char kPrivateSetKind = '\x02';  // block, transaction, chaincode, collection -> CollectionPvtReadWriteSet
-constexpr char kLastBlockKind = '\x01';   // -> the number of the last block, as a varint
+constexpr char kLedgerKind = 's';        // channel -> LedgerMetadata
+constexpr char kLastBlockKind = '\x01';  // -> the number of the last block, as a varint
 constexpr const char* kFormatKey = "f";
 constexpr const char* kLedgersFormat = "2.0";  // releases 2.0 to 3.1 have it
 constexpr const char* kLedgersPath = "/ledgersData/ledgerProvider";
-constexpr const char* kPrivateDataPath = "/ledgersData/pvtdataStore";
 constexpr const char* kTransientPath = "/transientstore";
 constexpr const char* kBookkeeperPath = "/ledgersData/bookkeeper";
 constexpr const char* kRequestsDatabase = "/2";  // follows the channel's name in the bookkeeper's keys
@@ -94,23 +94,6 @@ Result<bool> HasMoreThanGenesisBlock(base::FileSystem& files, const std::string&
   return *size > std::max(first->record.size(), genesis_bytes);
 }
 
-std::optional<FabricPrivateSet> ParsePrivateSet(ByteView key, ByteView value) {
-  FabricPrivateSet set;
-  const auto block = ledger::TakeOrderPreserving(key);
-  const auto transaction = ledger::TakeOrderPreserving(key);
-  const std::size_t end = key.find('\0');
-  if (!block || !transaction || end == ByteView::npos) return std::nullopt;
-  set.block = *block;
-  set.transaction = *transaction;
-  set.chaincode = key.substr(0, end);
-  set.collection = key.substr(end + 1);
-  wire::FieldReader reader(value);
-  while (reader.Next()) {
-    if (reader.field().IsBytes(2)) set.rwset = reader.field().bytes;
-  }
-  return reader.malformed() ? std::nullopt : std::optional(std::move(set));
-}
-
 }  // namespace
 
 // Reads only the last file that has a complete block.
@@ -129,6 +112,39 @@ std::uint64_t HeightOfFabricBlocks(base::FileSystem& files, const std::string& f
   return ledger::ReadChainStart(files, folder).value_or(ledger::ChainStart()).first_block;
 }
 
+Result<void> VisitFabricBlocks(base::FileSystem& files, const std::string& path,
+                               const std::function<bool(const ledger::BlockView&)>& visit) {
+  auto file = files.OpenForRead(path);
+  if (!file) return std::unexpected(file.error());
+  ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes,
+                              ledger::RecordReader::kSingleBytes);
+  for (;;) {
+    const auto next = reader.Next();
+    if (!next) return std::unexpected(next.error());
+    if (next->state == ledger::ReadState::kMalformed) {
+      return Fail(ErrorCode::kCorrupt, "'{}' is damaged: {}", path, next->problem);
+    }
+    if (next->state != ledger::ReadState::kRecord || !visit(next->block)) return {};
+  }
+}
+
+Result<std::string> LastFabricTransaction(base::FileSystem& files, const std::string& folder,
+                                          const std::string& channel) {
+  const std::string blocks = folder + "/ledgersData/chains/chains/" + channel;
+  auto numbers = ledger::ListBlockFiles(files, blocks);
+  if (!numbers) return std::unexpected(numbers.error());
+  std::string id;
+  for (; !numbers->empty() && id.empty(); numbers->pop_back()) {
+    const auto read = VisitFabricBlocks(files, ledger::BlockFilePath(blocks, numbers->back()), [&](const auto& block) {
+      const std::size_t valid = ledger::TransactionCodes(block).value_or("").rfind('\0');
+      if (valid != ByteView::npos) id = ledger::TransactionId(block.transactions[valid]);
+      return true;
+    });
+    if (!read) return std::unexpected(read.error());
+  }
+  return id;
+}
+
 Result<std::unique_ptr<FabricFolder>> FabricFolder::Open(base::FileSystem& files, std::string folder,
                                                          const std::string& scratch) {
   const std::string lock_path = folder + "/ledgersData/fileLock/LOCK";
@@ -139,19 +155,19 @@ Result<std::unique_ptr<FabricFolder>> FabricFolder::Open(base::FileSystem& files
                 "its peer.fileSystemPath",
                 folder, lock_path, std::error_code(errno, std::generic_category()).message());
   }
-  std::unique_ptr<FabricFolder> opened(new FabricFolder(files, std::move(folder), lock));
+  std::unique_ptr<FabricFolder> opened(new FabricFolder(files, std::move(folder), scratch, lock));
   if (flock(lock, LOCK_SH | LOCK_NB) != 0) {
     return Fail(ErrorCode::kUnavailable, "the Fabric peer of '{}' is running: stop it first", opened->folder_);
   }
-  auto ledgers = opened->OpenCopy(kLedgersPath, scratch);
+  auto ledgers = opened->OpenCopy(kLedgersPath);
   if (!ledgers) return std::unexpected(ledgers.error());
   opened->ledgers_ = std::move(*ledgers);
-  auto private_data = opened->OpenCopy(kPrivateDataPath, scratch);
+  auto private_data = opened->OpenCopy(kFabricSetsPath);
   if (!private_data) return std::unexpected(private_data.error());
   opened->private_data_ = std::move(*private_data);
   for (auto [path, database] :
        {std::pair(kTransientPath, &opened->uncommitted_), std::pair(kBookkeeperPath, &opened->bookkeeper_)}) {
-    auto copy = opened->OpenCopy(path, scratch);
+    auto copy = opened->OpenCopy(path);
     if (!copy && copy.error().code != ErrorCode::kNotFound) return std::unexpected(copy.error());
     if (copy) *database = std::move(*copy);
   }
@@ -164,14 +180,36 @@ Result<std::unique_ptr<FabricFolder>> FabricFolder::OpenRunning(base::FileSystem
     return Fail(ErrorCode::kInvalid, "'{}' is not the data folder of a Fabric peer, or cannot be read: {}", folder,
                 listed.error().message);
   }
-  std::unique_ptr<FabricFolder> opened(new FabricFolder(files, std::move(folder), -1));
+  std::unique_ptr<FabricFolder> opened(new FabricFolder(files, std::move(folder), scratch, -1));
   for (auto [path, database] :
-       {std::pair(kLedgersPath, &opened->ledgers_), std::pair(kPrivateDataPath, &opened->private_data_)}) {
-    auto copy = opened->OpenCopy(path, scratch);
+       {std::pair(kLedgersPath, &opened->ledgers_), std::pair(kFabricSetsPath, &opened->private_data_)}) {
+    auto copy = opened->OpenCopy(path);
     if (!copy) return std::unexpected(copy.error());
     *database = std::move(*copy);
   }
   return opened;
+}
+
+Result<bool> FabricFolder::HasChannels(base::FileSystem& files, std::string folder, const std::string& scratch) {
+  const auto ledgers = FabricFolder(files, std::move(folder), scratch, -1).OpenCopy(kLedgersPath);
+  if (!ledgers) return std::unexpected(ledgers.error());
+  bool has_channels = false;
+  const auto scanned = (*ledgers)->Scan(ByteView(&kLedgerKind, 1), [&](ByteView, ByteView) {
+    has_channels = true;
+    return false;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return has_channels;
+}
+
+Result<const base::KeyValueIndex*> FabricFolder::OpenState() const {
+  if (state_ != nullptr) return state_.get();
+  const auto names = files_.List(folder_ + kFabricStatePath);
+  if (!names && names.error().code == ErrorCode::kNotFound) return nullptr;
+  auto copy = OpenCopy(kFabricStatePath);
+  if (!copy) return std::unexpected(copy.error());
+  state_ = std::move(*copy);
+  return state_.get();
 }
 
 FabricFolder::~FabricFolder() {
@@ -180,11 +218,10 @@ FabricFolder::~FabricFolder() {
 
 // A database removes a log or table only after it has extended its manifest. So the copy is whole if that has not
 // grown.
-Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::string& name,
-                                                                    const std::string& scratch) const {
+Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::string& name) const {
   constexpr int kMaxAttempts = 100;
   const std::string from = folder_ + name;
-  const std::string to = scratch + name;
+  const std::string to = scratch_ + name;
   for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
     const auto before = ManifestsOf(files_, from);
     auto copied = CopyDatabase(from, to);
@@ -281,18 +318,13 @@ std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metada
 Result<void> FabricFolder::ForEachPrivateSet(const std::string& channel,
                                              const std::function<Result<void>(const FabricPrivateSet&)>& visit,
                                              std::uint64_t first_block) const {
-  const std::string prefix = channel + '\0' + kPrivateSetKind;
+  const std::string prefix = FabricSetsPrefix(channel);
   Result<void> visited;
   std::string start = prefix;
   ledger::AppendOrderPreserving(start, first_block);
   auto scanned = private_data_->ScanFrom(prefix, start, [&](ByteView key, ByteView value) {
-    const auto set = ParsePrivateSet(key.substr(prefix.size()), value);
-    if (!set) {
-      visited = Fail(ErrorCode::kCorrupt, "'{}/ledgersData/pvtdataStore' has a record that does not decode: {}",
-                     folder_, base::ToHex(key));
-    } else {
-      visited = visit(*set);
-    }
+    const auto set = ParseFabricSet(channel, key, value);
+    visited = set ? visit(*set) : std::unexpected(set.error());
     return visited.has_value();
   });
   return scanned ? visited : scanned;
@@ -300,17 +332,14 @@ Result<void> FabricFolder::ForEachPrivateSet(const std::string& channel,
 
 Result<std::optional<std::string>> FabricFolder::FindPrivateSet(const std::string& channel,
                                                                 const privatedata::SetPlace& place) const {
-  std::string key;
-  ledger::AppendOrderPreserving(key, place.block);
-  ledger::AppendOrderPreserving(key, place.transaction);
-  key += place.chaincode + '\0' + place.collection;
-  auto value = private_data_->Get(channel + '\0' + kPrivateSetKind + key);
+  const std::string key = FabricSetKey(channel, place);
+  auto value = private_data_->Get(key);
   if (value && !*value && uncommitted_ != nullptr) {
     const ReadMirroredBlock no_blocks;
     return MirrorBatch(*uncommitted_, channel, no_blocks).Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
   }
   if (!value || !*value) return value;
-  const auto set = ParsePrivateSet(key, **value);
+  const auto set = ParseFabricSet(channel, key, **value);
   return set ? std::optional<std::string>(set->rwset) : std::nullopt;
 }
 
@@ -363,7 +392,7 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
   }
   Result<void> done = files.MakeFolder(blocks);
   if (done) done = ledger::WriteFileOnce(files, blocks, fs::path(ledger::BlockFilePath(blocks, 0)).filename(), record);
-  if (done) done = PutInto(folder + kPrivateDataPath, channel + '\0' + kLastBlockKind, std::string(1, '\0'));
+  if (done) done = PutInto(folder + kFabricSetsPath, channel + '\0' + kLastBlockKind, std::string(1, '\0'));
   if (done) done = PutInto(folder + kLedgersPath, kFormatKey, kLedgersFormat);
   if (done) done = PutInto(folder + kLedgersPath, kLedgerKind + channel, "");
   return done;

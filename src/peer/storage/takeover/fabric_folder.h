@@ -13,7 +13,9 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
+#include "ledger/block.h"
 #include "privatedata/sets/missing_set.h"
+#include "storage/takeover/fabric_private_format.h"
 #include "storage/takeover/fabric_transient_store.h"
 
 namespace grapevine::runtime {
@@ -30,15 +32,6 @@ struct FabricLedger {
   std::vector<privatedata::SetPlace> missing_sets{};  // The peer has a right to these sets, and lacks them.
 };
 
-// The private data of one collection in a committed transaction.
-struct FabricPrivateSet {
-  std::uint64_t block = 0;
-  std::uint64_t transaction = 0;  // its index in the block
-  std::string chaincode;
-  std::string collection;
-  base::ByteView rwset;  // serialised kvrwset.KVRWSet
-};
-
 // Keeps the Fabric peer from starting while it lives. All calls block on the disk; one thread.
 class FabricFolder {
  public:
@@ -50,11 +43,18 @@ class FabricFolder {
   // are of one moment. Reads fail with kIo once the peer has removed a table that they need: open the folder again.
   static base::Result<std::unique_ptr<FabricFolder>> OpenRunning(base::FileSystem& files, std::string folder,
                                                                  const std::string& scratch);
+  // Returns whether the peer has any channel, also one that it is joining or leaving. It reads only their list.
+  static base::Result<bool> HasChannels(base::FileSystem& files, std::string folder, const std::string& scratch);
   ~FabricFolder();
   FabricFolder(const FabricFolder&) = delete;
   FabricFolder& operator=(const FabricFolder&) = delete;
 
   const std::string& folder() const { return folder_; }
+  base::FileSystem& files() const { return files_; }
+  // Returns the copy of `pvtdataStore`.
+  const base::KeyValueIndex& private_store() const { return *private_data_; }
+  // Returns a copy of `stateLeveldb`, which the first call makes, or null if the peer has none.
+  base::Result<const base::KeyValueIndex*> OpenState() const;
   // Returns the names of the channels that the peer is neither joining nor leaving, sorted.
   base::Result<std::vector<std::string>> Channels() const;
   // Returns the ledgers of the channels that the peer has joined, sorted.
@@ -80,24 +80,33 @@ class FabricFolder {
   base::Result<std::vector<std::string>> CopyPackages(const std::string& to) const;
 
  private:
-  FabricFolder(base::FileSystem& files, std::string folder, int lock)
-      : files_(files), folder_(std::move(folder)), lock_(lock) {}
-  base::Result<std::unique_ptr<base::KeyValueIndex>> OpenCopy(const std::string& name,
-                                                              const std::string& scratch) const;
+  FabricFolder(base::FileSystem& files, std::string folder, std::string scratch, int lock)
+      : files_(files), folder_(std::move(folder)), scratch_(std::move(scratch)), lock_(lock) {}
+  base::Result<std::unique_ptr<base::KeyValueIndex>> OpenCopy(const std::string& name) const;
   base::Result<void> CopyDatabase(const std::string& from, const std::string& to) const;
   std::string ObstacleOf(const std::string& channel, base::ByteView metadata) const;
 
   base::FileSystem& files_;
   const std::string folder_;
+  const std::string scratch_;
   const int lock_;  // descriptor of the file that a running peer locks; negative after OpenRunning
   std::unique_ptr<base::KeyValueIndex> ledgers_;
   std::unique_ptr<base::KeyValueIndex> private_data_;
   std::unique_ptr<base::KeyValueIndex> uncommitted_;  // null: the peer has no transient store
   std::unique_ptr<base::KeyValueIndex> bookkeeper_;   // null after a reset, rollback or rebuild-dbs
+  mutable std::unique_ptr<base::KeyValueIndex> state_;
 };
 
 // Returns the height of the block files in a channel's folder, or 0 if they cannot be read. Blocks on the disk.
 std::uint64_t HeightOfFabricBlocks(base::FileSystem& files, const std::string& folder);
+// Visits the blocks of a file until `visit` returns false. The last one may be incomplete, since the peer may be
+// writing. Blocks on the disk.
+base::Result<void> VisitFabricBlocks(base::FileSystem& files, const std::string& path,
+                                     const std::function<bool(const ledger::BlockView&)>& visit);
+// Returns the id of the last valid transaction of a channel in the data folder `folder`, or an empty text if its blocks
+// have none. Blocks on the disk.
+base::Result<std::string> LastFabricTransaction(base::FileSystem& files, const std::string& folder,
+                                                const std::string& channel);
 
 // These two change the folder of a Fabric peer that does not run. They block on the disk.
 

@@ -1,5 +1,6 @@
 #include "storage/takeover/fabric_missing_data.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -32,13 +33,22 @@ std::optional<privatedata::SetPlace> ParseMissingKey(ByteView key) {
   return place;
 }
 
+std::string EncodeFabricWord(std::uint64_t number) {
+  std::string word;
+  for (std::size_t i = kFabricWordBytes; i-- > 0;) word += static_cast<char>(number >> (i * kFabricByteBits));
+  return word;
+}
+
 // A value has a bit for each transaction: the number of bits, then the bits in words, all big-endian.
+std::size_t ByteOfTransaction(std::size_t transaction) {
+  const std::size_t byte = transaction / kFabricByteBits;
+  return (byte / kFabricWordBytes + 2) * kFabricWordBytes - 1 - byte % kFabricWordBytes;
+}
+
 void AddMissingTransactions(ByteView bitmap, privatedata::SetPlace place, std::vector<privatedata::SetPlace>& sets) {
   const std::size_t words = bitmap.size() / kFabricWordBytes;
   for (std::size_t i = 0; i / kFabricByteBits / kFabricWordBytes + 1 < words; ++i) {
-    const std::size_t byte = i / kFabricByteBits;
-    const std::size_t word_end = (byte / kFabricWordBytes + 2) * kFabricWordBytes;
-    const auto bits = static_cast<std::uint8_t>(bitmap[word_end - 1 - byte % kFabricWordBytes]);
+    const auto bits = static_cast<std::uint8_t>(bitmap[ByteOfTransaction(i)]);
     if ((bits & (1U << (i % kFabricByteBits))) == 0) continue;
     place.transaction = i;
     sets.push_back(place);
@@ -60,6 +70,20 @@ base::Result<std::vector<privatedata::SetPlace>> ReadMissingSets(const base::Key
     if (!scanned) return std::unexpected(scanned.error());
   }
   return sets;
+}
+
+std::string FabricMissingKey(const std::string& channel, const privatedata::SetPlace& place) {
+  const std::string block = EncodeFabricWord(~place.block);
+  const std::size_t left_out = std::min(block.find_first_not_of('\xff'), block.size());
+  return channel + '\0' + kFabricMissingKinds[0] + static_cast<char>(left_out) + block.substr(left_out) +
+         place.chaincode + '\0' + place.collection;
+}
+
+void AddMissingTransaction(std::uint64_t transaction, std::string& bitmap) {
+  const std::size_t byte = ByteOfTransaction(transaction);
+  bitmap.resize(std::max(bitmap.size(), (byte / kFabricWordBytes + 1) * kFabricWordBytes));
+  bitmap.replace(0, kFabricWordBytes, std::max(bitmap.substr(0, kFabricWordBytes), EncodeFabricWord(transaction + 1)));
+  bitmap[byte] = static_cast<char>(static_cast<std::uint8_t>(bitmap[byte]) | 1U << (transaction % kFabricByteBits));
 }
 
 }  // namespace grapevine::runtime

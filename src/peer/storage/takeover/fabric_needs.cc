@@ -1,7 +1,6 @@
 #include "storage/takeover/fabric_needs.h"
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -11,29 +10,13 @@
 #include "ledger/transaction_codes.h"
 #include "state/memory_state.h"
 #include "storage/data_folder.h"
+#include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/fabric_snapshots.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/transaction.h"
 
 namespace grapevine::runtime {
 namespace {
-
-// Visits the blocks of a file until `visit` returns false. The last one may be incomplete, since the peer is writing.
-base::Result<void> VisitFabricBlocks(base::FileSystem& files, const std::string& path,
-                                     const std::function<bool(const ledger::BlockView&)>& visit) {
-  auto file = files.OpenForRead(path);
-  if (!file) return std::unexpected(file.error());
-  ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes,
-                              ledger::RecordReader::kSingleBytes);
-  for (;;) {
-    const auto next = reader.Next();
-    if (!next) return std::unexpected(next.error());
-    if (next->state == ledger::ReadState::kMalformed) {
-      return base::Fail(base::ErrorCode::kCorrupt, "'{}' is damaged: {}", path, next->problem);
-    }
-    if (next->state != ledger::ReadState::kRecord || !visit(next->block)) return {};
-  }
-}
 
 // Returns an empty string if the files begin after the newest configuration block.
 base::Result<std::string> ReadNewestFabricConfig(base::FileSystem& files, const std::vector<std::string>& paths) {

@@ -10,6 +10,7 @@
 #include "privatedata/store/committed_store.h"
 #include "privatedata/store/imported_sets.h"
 #include "privatedata/store/transient_store.h"
+#include "storage/takeover/fabric_values_import.h"
 #include "storage/takeover/import_step.h"
 
 namespace grapevine::runtime {
@@ -41,6 +42,7 @@ class SetImporter {
     auto done = ImportFrom(*first);
     if (done) done = ImportMissingBelow(*first);
     if (done) done = ImportUncommitted(for_each);
+    if (done) done = CompareValues();
     if (!done) return std::unexpected(done.error());
     return count_;
   }
@@ -62,15 +64,15 @@ class SetImporter {
       return Write();
     };
     const auto add = [&](const FabricPrivateSet& set) -> Result<void> {
-      if (set.block != block) {
-        auto goes_on = step.Reach(set.block, std::max(ledger_.private_height, set.block + 1) - 1);
+      if (set.place.block != block) {
+        auto goes_on = step.Reach(set.place.block, std::max(ledger_.private_height, set.place.block + 1) - 1);
         if (!goes_on || IsFull(batch_.changes.size())) {
           if (auto written = write(); !written) return written;
         }
         if (!goes_on) return goes_on;
-        block = set.block;
+        block = set.place.block;
       }
-      Add({set.block, set.transaction, set.chaincode, set.collection}, set.rwset);
+      Add(set.place, set.rwset);
       return {};
     };
     auto read = from_.ForEachPrivateSet(ledger_.channel, add, first);
@@ -123,6 +125,24 @@ class SetImporter {
     };
     auto read = for_each(add);
     return read ? write() : read;
+  }
+
+  // Each value of the Fabric peer's world state is compared once, and again after damage to the node's store.
+  Result<void> CompareValues() {
+    const auto damage = committed_.DamageMark();
+    const auto compared = damage ? imported_.ComparedHeight(*damage) : std::unexpected(damage.error());
+    if (!compared) return std::unexpected(compared.error());
+    if (*compared >= ledger_.height) return {};
+    const auto values = ImportRenewedValues(from_, ledger_, *compared, store_, control_);
+    if (!values) return std::unexpected(values.error());
+    if (*values > 0) {
+      control_.log.Info("channel {}: {} private values that have outlived their sets are taken over", ledger_.channel,
+                        *values);
+    }
+    // A channel without private data needs no store.
+    if (*values + count_ == 0 && committed_.uses().empty()) return {};
+    imported_.SetComparedHeight(ledger_.height, *damage, batch_);
+    return Write();
   }
 
   bool IsFull(std::size_t sets) const { return bytes_ >= kImportGroupBytes || sets >= kImportGroupSets; }

@@ -12,9 +12,9 @@
 namespace grapevine::runtime {
 
 // Imports the committed sets of blocks that the node has not processed, those that it knows to be missing, and the sets
-// of uncommitted transactions. Returns how many were copied. It reads no blocks, and its memory is bounded by the
-// private data of one block. After any error or a crash, the next call continues. The node must not run. Blocks on the
-// disk.
+// of uncommitted transactions. Returns how many were copied. It ends with ImportRenewedValues; until then it reads no
+// blocks, and its memory is bounded by the private data of one block. After any error or a crash, the next call
+// continues. The node must not run. Blocks on the disk.
 //
 // A channel that `is_new` here also gets the uncommitted sets that an earlier Grapevine peer has left there.
 base::Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLedger& ledger,

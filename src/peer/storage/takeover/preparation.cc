@@ -1,6 +1,6 @@
 #include "storage/takeover/preparation.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -25,6 +25,7 @@
 #include "storage/takeover/channel_copy.h"
 #include "storage/takeover/fabric_folder.h"
 #include "storage/takeover/fabric_sets_import.h"
+#include "storage/takeover/fabric_values_import.h"
 #include "storage/takeover/import_step.h"
 #include "storage/takeover/ledger_continuation.h"
 #include "storage/takeover/shared_folder.h"
@@ -142,7 +143,29 @@ class ChannelPreparer {
     if (done) done = ImportSets();
     if (done) done = GatherSets();
     if (done) done = blocks_->reader().WriteNote(kPreparedNote, height);
-    return done ? FindIncomplete() : done;
+    if (done) done = FindIncomplete();
+    return done && needs_ && !needs_->incomplete.empty() ? CheckNothingIsLeftBehind() : done;
+  }
+
+  // Fails if a collection is incomplete here although the Fabric peer may have the values.
+  Result<void> CheckNothingIsLeftBehind() {
+    const auto fabric = ReadRunningPeer(files_, options_);
+    if (!fabric) return std::unexpected(fabric.error());
+    const auto counts = CountValuesLeftBehind(*fabric->folder, channel_, {data_.private_data(), channel_},
+                                              PreparedBlocks(), needs_->incomplete);
+    if (!counts) return std::unexpected(counts.error());
+    if (counts->empty()) return {};
+    std::vector<std::string> parts;
+    for (const auto& [name, count] : *counts) {
+      needs_->incomplete.erase(name);
+      parts.push_back(fmt::format("{} of collection '{}' of chaincode '{}'", count, name.second, name.first));
+    }
+    return Fail(ErrorCode::kNotFound,
+                "live private values would be lost ({}): a policy has made them outlive their sets, and {}. Write "
+                "these keys again, or let them expire, and repeat this command",
+                fmt::join(parts, ", "),
+                UsesCouchDb(options_.from) ? "only the Fabric peer's CouchDB can still have them"
+                                           : "they could not be taken from the Fabric peer's world state");
   }
 
   follower::JudgedBlocks PreparedBlocks() const {
@@ -262,9 +285,11 @@ class ChannelPreparer {
 
   Result<void> GatherSets() {
     // A channel without private data has no store, and the node has no need to look at its old blocks first.
-    const auto position = privatedata::ImportedSets(data_.private_data(), channel_).Position();
-    if (!position) return std::unexpected(position.error());
-    if (*position == 0) return {};
+    const privatedata::ImportedSets imported(data_.private_data(), channel_);
+    const auto position = imported.Position();
+    const auto waiting = position ? imported.FindBlock(0) : std::unexpected(position.error());
+    if (!waiting) return std::unexpected(waiting.error());
+    if (*position == 0 && !*waiting) return {};
     privatedata::PrivateDataLimits limits;
     limits.max_gathered_blocks = kPreparedGroupBlocks / 4;
     privatedata::PrivateStore store(data_.private_data(), blocks_->reader(), channel_, options_.organization, limits);

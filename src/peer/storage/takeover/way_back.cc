@@ -49,13 +49,21 @@ std::unique_ptr<TransientMirror> MakeMirror(LevelDbIndex& store, const std::stri
 
 }  // namespace
 
+WayBack::WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<LevelDbIndex> store, base::Logger log)
+    : files_(files),
+      folder_(std::move(folder)),
+      store_(std::move(store)),
+      log_(std::move(log)),
+      eraser_(files, folder_, OwnPartOf(folder_) + "/grapevine", log_) {}
+
 Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const std::string& folder,
                                                std::vector<ImportedLedger> fabric_ledgers, base::Logger log) {
+  // LevelDB would make the folder readable for other users.
+  if (auto made = files.MakeFolder(TransientStoreOf(folder)); !made) return std::unexpected(made.error());
   std::string previous_opening = LastOpeningOf(TransientStoreOf(folder));
   const auto has_bad_record = HasBadLogRecord(TransientStoreOf(folder));
   auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
   if (!store && store.error().code != ErrorCode::kCorrupt) return std::unexpected(store.error());
-  if (auto synced = files.SyncFolder(folder); !synced) return std::unexpected(synced.error());
   std::unique_ptr<WayBack> way(new WayBack(files, folder, store ? std::move(*store) : nullptr, std::move(log)));
   if (store) {
     way->store_->ReportErrorsTo([self = way.get()](const base::Error& error) { self->NoteStoreError(error); });
@@ -139,6 +147,7 @@ Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource
   const auto genesis = source.read_block(0);
   if (!genesis && genesis.error().code == ErrorCode::kCancelled) return std::unexpected(genesis.error());
   if (!genesis) return fmt::format("the genesis block cannot be read ({}); join it there", genesis.error().message);
+  eraser_.Close();
   if (auto joined = JoinFabricPeer(files_, folder_, channel, *genesis); !joined) {
     if (joined.error().code == ErrorCode::kInvalid || joined.error().code == ErrorCode::kCorrupt)
       return joined.error().message;
@@ -154,6 +163,7 @@ void WayBack::ImportLeftOut(const std::string& channel, const MirrorSource& sour
   if (known == fabric_ledgers_.end()) return;
   ImportedLedger& theirs = known->second;
   if (theirs.left_out.empty() || theirs.was_here || theirs.is_leaving) return;
+  eraser_.Close();
   const auto sets = [&]() -> Result<std::uint64_t> {
     const auto scratch = FolderDraft::Make(files_, OwnPartOf(folder_) + "/grapevine/import" + kDraftEnd);
     if (!scratch) return std::unexpected(scratch.error());
@@ -210,6 +220,16 @@ Result<void> WayBack::Prepare(const std::string& channel, MirrorSource source) {
 std::unique_ptr<base::KeyValueIndex> WayBack::Wrap(const std::string& channel, MirrorSource source) {
   if (!is_mirroring()) return nullptr;
   return ChannelOf(channel).mirror->Wrap(std::move(source), [this] { return !is_mirroring(); });
+}
+
+Result<ErasureOutcome> WayBack::Erase(ErasureSource& source) {
+  const std::scoped_lock preparing(preparing_);
+  const auto known = fabric_ledgers_.find(source.channel);
+  if (known == fabric_ledgers_.end() || known->second.is_leaving) return ErasureOutcome();
+  const ImportedLedger& theirs = known->second;
+  return eraser_.Step(source, {.height = theirs.height,
+                               .end_of_sets = std::max(theirs.height, theirs.private_height),
+                               .obstacle = theirs.was_here ? "" : theirs.left_out});
 }
 
 // Returns whether there are any. The caller holds mutex_.

@@ -1,5 +1,5 @@
 // Keeps the Fabric peer's part of a shared folder ready for its next turn: it has every channel of the node, and a
-// TransientMirror of its private data.
+// TransientMirror of its private data. Its own stores lose the values that are purged or expire.
 #pragma once
 
 #include <functional>
@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "database/leveldb_index.h"
 #include "storage/data_folder.h"
+#include "storage/takeover/fabric_eraser.h"
 #include "storage/takeover/fabric_import.h"
 #include "storage/takeover/transient_mirror.h"
 
@@ -37,6 +38,8 @@ class WayBack {
   // Returns the index that the node must use for the channel's private data. It must not outlive this object. Null
   // means the node's own index.
   std::unique_ptr<base::KeyValueIndex> Wrap(const std::string& channel, MirrorSource source);
+  // Does a step of FabricEraser, unless the Fabric peer lacks the channel. Blocks on the disk.
+  base::Result<ErasureOutcome> Erase(ErasureSource& source);
   // Logs for each channel whether a Fabric peer finds everything. kIo if it does not. It writes nothing.
   base::Result<void> Report() const;
 
@@ -54,8 +57,7 @@ class WayBack {
     std::string obstacle;  // It says why the Fabric peer does not have the channel, if so.
   };
 
-  WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<LevelDbIndex> store, base::Logger log)
-      : files_(files), folder_(std::move(folder)), store_(std::move(store)), log_(std::move(log)) {}
+  WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<LevelDbIndex> store, base::Logger log);
   // A damaged transient store is left alone, so that it does not stop the node's own private data.
   bool is_mirroring() const { return store_ != nullptr && !store_->is_damaged(); }
   void NoteStoreError(const base::Error& error);
@@ -68,9 +70,10 @@ class WayBack {
   const std::unique_ptr<LevelDbIndex> store_;  // It is null if it does not open.
   const base::Logger log_;
   std::string previous_opening_;                          // Only Open sets it.
-  std::mutex preparing_;                                  // It guards fabric_ledgers_, and is locked before mutex_.
+  std::mutex preparing_;                                  // It guards the next two, and is locked before mutex_.
   std::map<std::string, ImportedLedger> fabric_ledgers_;  // The keys are channels.
-  mutable std::mutex mutex_;                              // It guards channels_.
+  FabricEraser eraser_;
+  mutable std::mutex mutex_;  // It guards channels_.
   std::map<std::string, Channel> channels_;
   bool has_skipped_records_ = false;  // Only Open sets it.
   mutable std::mutex reporting_;      // It guards the members below, and is locked last.
