@@ -18,8 +18,8 @@ struct StoreConfig {
   base::Duration pull_time = std::chrono::seconds(60);
   // reconciliationEnabled: what is missing is asked for until it is here; else only for that long, and 0 is not at all.
   bool reconciles = true;
-  // ledger.pvtdataStore.purgedKeyAuditLogging: the log names each value that a purge removes.
-  bool logs_purged_keys = true;
+  // ledger.pvtdataStore.purgedKeyAuditLogging: the log names each purged key, instead of its hash.
+  bool logs_purged_keys = false;
   // A block waits only for one short round of asking. It has no key: a development network sets it.
   bool waits_one_round = false;
   // btlPullMargin: a block waits only for one round of asking for a set whose blockToLive is at most this.

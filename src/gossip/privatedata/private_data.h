@@ -47,6 +47,9 @@ struct PrivateDataParts {
   std::weak_ptr<const void>* previous_store = nullptr;  // see SetWriterParts
   // Returns a height from which on no stored block changes a collection. If this is empty, the ledger's height counts.
   std::function<std::uint64_t()> collections_height = {};
+  // Returns whether the ledger has all blocks of the channel, as far as the peer can tell. Uncommitted sets lose their
+  // purged keys only then. If this is empty, the ledger always counts as current.
+  std::function<bool()> is_current = {};
 };
 
 // node::ChannelPeer owns it, and calls HeightChanged as blocks are validated. The endorser calls Distribute. Private
@@ -80,7 +83,8 @@ class PrivateData {
                  .organization = parts.gossip.organization(),
                  .chain = parts.chain,
                  .previous_store = parts.previous_store,
-                 .readers = readers_},
+                 .readers = readers_,
+                 .is_current = parts.is_current},
                 channel, config, limits),
         receiver_(environment_, parts.gossip, parts.crypto, parts.ledger, writer_, std::move(parts.is_undefined),
                   channel, config, limits),
@@ -168,6 +172,7 @@ class PrivateData {
   std::uint64_t gathered_to() const { return writer_.gathered_to(); }
   // Returns the state of the store, including the number of missing sets.
   const StoreHealth& health() const { return writer_.health(); }
+  Unerased unerased() const { return writer_.unerased(); }
   // Reports that the store was damaged, and now holds only what could be recovered.
   void StoreWasRepaired() { writer_.Suspect(); }
   // Sets the single observer, which runs in a later event when the stored sets, the missing sets or gathered_to() may

@@ -368,7 +368,7 @@ constexpr ConfigKey kKeys[] = {
     {"peer.gossip.pvtData.implicitCollectionDisseminationPolicy.maxPeerCount", kWhenAbsent, "private data",
      &At<&C::private_data, &P::implicit_max_peers>, "other peers of the organisation that get it at endorsement"},
     {"ledger.pvtdataStore.purgedKeyAuditLogging", kWhenAbsent, "private data",
-     &At<&C::private_data, &P::logs_purged_keys>, "the log names each key whose values a purge removes"},
+     &At<&C::private_data, &P::logs_purged_keys>, "the log names each purged key, instead of its hash"},
     // Validation.
     {"grapevine.validation.enabled", kWhenAbsent, "validation", &At<&C::validation, &V::enabled>,
      "validate transactions and keep the world state; false: only store blocks and pass them on"},

@@ -35,7 +35,7 @@ struct PrivateDataConfig {
   bool skip_pulling_invalid_transactions = false;
   std::uint64_t implicit_required_peers = 0;
   std::uint64_t implicit_max_peers = 1;
-  bool logs_purged_keys = true;               // ledger.pvtdataStore.purgedKeyAuditLogging
+  bool logs_purged_keys = false;              // ledger.pvtdataStore.purgedKeyAuditLogging
   base::Duration erase_expired_within = 1h;   // grapevine.privateData.eraseExpiredWithin
   std::string incomplete_queries = "refuse";  // grapevine.privateData.incompleteQueries
 

@@ -123,6 +123,11 @@ void ChannelPeer::OpenPrivateData() {
                                            !follower_->is_rebuilding();
                 return knows_changes ? std::max(follower_->height(), follower_->collections_height({}))
                                      : setup_.ledger.height();
+              },
+          .is_current =
+              [this] {
+                return is_supplied() && IsListed(serving().state) &&
+                       serving_->orderers_height() <= setup_.ledger.height();
               }},
       setup_.name, config_.private_data, config_.private_data_limits);
   if (!follower_) return;

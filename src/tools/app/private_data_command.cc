@@ -70,6 +70,19 @@ void PrintProgress(const json& channel, std::ostream& out) {
   }
 }
 
+void PrintErasure(const json& unerased, std::ostream& out) {
+  bool is_erased = !unerased.empty();  // An older peer does not tell.
+  for (const auto& [kind, line] :
+       {std::pair{"purged", "purged values are being erased from the disk"},
+        {"expired", "expired values wait for their erasure from the disk"},
+        {"uncommitted", "uncommitted sets may have purged keys, which they keep for an hour"}}) {
+    if (!unerased.value(kind, false)) continue;
+    fmt::print(out, "{}\n", line);
+    is_erased = false;
+  }
+  if (is_erased) fmt::print(out, "no purged or expired value waits for its erasure from the disk\n");
+}
+
 void PrintPrivateData(const json& channel, std::ostream& out) {
   const std::string name = Printable(channel.value("channel", ""));
   const std::string pushed =
@@ -88,6 +101,7 @@ void PrintPrivateData(const json& channel, std::ostream& out) {
   if (channel.value("height", std::uint64_t{0}) == 0)
     return fmt::print(out, "the store has not counted its sets yet\n");
   if (collections.empty()) return fmt::print(out, "no collection has any for this organisation\n");
+  PrintErasure(channel.value("unerased", json::object()), out);
   TextTable table = {{"CHAINCODE", "COLLECTION", "SETS", "BYTES", "MISSING", "EXPIRED", "PURGED KEYS", "STATE"}};
   for (const json& collection : collections) {
     table.push_back({collection.value("chaincode", ""), collection.value("collection", ""),

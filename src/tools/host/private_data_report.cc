@@ -29,8 +29,9 @@ std::unexpected<base::Error> PrivateStoreIsOpening() {
 }
 
 base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& store, const follower::JudgedState& state,
-                                        const privatedata::CollectionName& name, bool checks_unseen) {
-  const auto loss = privatedata::CountLoss(store, state, name, checks_unseen);
+                                        const privatedata::CollectionName& name, bool checks_unseen,
+                                        const privatedata::MissingPlaces* listed) {
+  const auto loss = privatedata::CountLoss(store, state, name, checks_unseen, listed);
   if (!loss) return std::unexpected(loss.error());
   const bool is_incomplete = loss->keys > 0 && !loss->is_accepted;
   const char* const known = loss->keys > 0 ? "accepted" : loss->is_member ? "complete" : "notMember";
@@ -40,7 +41,7 @@ base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& stor
                       {"lackingKeys", loss->keys},
                       {"refusesQueries", is_incomplete}};
   if (loss->keys > 0) description.update({{"firstBlock", loss->first_block}, {"lastBlock", loss->last_block}});
-  const auto sets = privatedata::CountUnacceptedSets(store, name, state.height());
+  const auto sets = privatedata::CountUnacceptedSets(store, name, state.height(), listed);
   if (!sets) return std::unexpected(sets.error());
   if (sets->count > 0) description.update({{"unacceptedSets", sets->count}, {"lastSetBlock", sets->last_block}});
   if (loss->accepted_end > 0) description["acceptedThrough"] = loss->accepted_end - 1;
@@ -48,7 +49,7 @@ base::Result<json> DescribeCompleteness(const privatedata::CommittedReader& stor
 }
 
 // The rest of the status helps most when something is wrong, so a collection that cannot be checked fails nothing.
-void AddCompleteness(const PrivateDataFacts& facts, json& description) {
+void AddCompleteness(const PrivateDataFacts& facts, const privatedata::MissingPlaces& listed, json& description) {
   const privatedata::QueryGuard* const guard = facts.store->guard();
   if (guard == nullptr || !facts.shown) return;
   description["incompleteQueries"] = guard->accepts_every_loss ? "answer" : "refuse";
@@ -56,8 +57,9 @@ void AddCompleteness(const PrivateDataFacts& facts, json& description) {
   if (!state) return;
   const bool checks_unseen = !description.contains("olderBlocks");  // Otherwise all collections would be read whole.
   for (json& collection : description["collections"]) {
-    auto found = DescribeCompleteness(
-        *facts.store, *state, {collection.value("chaincode", ""), collection.value("collection", "")}, checks_unseen);
+    auto found = DescribeCompleteness(*facts.store, *state,
+                                      {collection.value("chaincode", ""), collection.value("collection", "")},
+                                      checks_unseen, &listed);
     if (found) collection["completeness"] = std::move(*found);
   }
 }
@@ -73,7 +75,8 @@ PrivateDataFacts FindPrivateDataFacts(node::ChannelPeer& peer, const channel::Go
                          .collections = data.collections(),
                          .asked = {},
                          .loss = data.health().loss(),
-                         .store = data.reader()};
+                         .store = data.reader(),
+                         .unerased = data.unerased()};
   if (follower::Follower* const validator = peer.follower()) {
     facts.store = data.reader().PinnedAt(validator->shown().height);
     facts.shown = std::make_shared<const follower::JudgedBlocks>(validator->shown_blocks());
@@ -97,11 +100,13 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   const auto progress = facts.store->ReadProgress();
   if (!progress) return std::unexpected(progress.error());
   std::map<privatedata::CollectionName, MissingSets> missing;
+  privatedata::MissingPlaces listed{.progress = *progress, .places = {}};
   for (std::optional<privatedata::SetPlace> last;;) {
     const auto records = facts.store->ListMissing(last, kMissingSetsOfPage);
     if (!records) return std::unexpected(records.error());
     for (const auto& [place, record] : *records) {
       MissingSets& sets = missing[{place.chaincode, place.collection}];
+      listed.places[privatedata::CollectionOf(place)].push_back(place);
       sets.since = std::min(sets.since, record.since);
       if (sets.shown.size() >= kMaxShown) continue;
       sets.shown.push_back({{"block", place.block},
@@ -129,6 +134,8 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
                       {"height", facts.height},
                       {"pushed", {{"sets", facts.pushed.sets}, {"bytes", facts.pushed.bytes}}},
                       {"collections", std::move(collections)}};
+  const auto [purged, expired, uncommitted] = facts.unerased;
+  description["unerased"] = {{"purged", purged}, {"expired", expired}, {"uncommitted", uncommitted}};
   if (facts.loss)
     description["lost"] = {{"height", facts.loss->end}, {"since", base::FormatRfc3339(facts.loss->since)}};
   // Only the store's first job finds out whether a comparison is needed.
@@ -137,7 +144,7 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   if (progress->older < progress->older_end && (progress->is_comparing || !facts.collections.empty())) {
     description["olderBlocks"] = {{"next", progress->older}, {"end", progress->older_end}};
   }
-  AddCompleteness(facts, description);
+  AddCompleteness(facts, listed, description);
   return description;
 }
 
@@ -151,7 +158,7 @@ base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const priv
     return base::Fail(base::ErrorCode::kNotFound, "chaincode '{}' has no collection '{}' in channel {}",
                       collection.first, collection.second, facts.channel);
   }
-  return DescribeCompleteness(*facts.store, *state, collection, /*checks_unseen=*/true);
+  return DescribeCompleteness(*facts.store, *state, collection, /*checks_unseen=*/true, nullptr);
 }
 
 }  // namespace grapevine::app

@@ -24,6 +24,7 @@ struct PrivateDataFacts {
   std::optional<privatedata::StoreLoss> loss;
   std::optional<privatedata::CommittedReader> store;
   std::shared_ptr<const follower::JudgedBlocks> shown{};  // Applications read this state.
+  privatedata::Unerased unerased{};
 };
 
 // The node keeps private data of the channel.

@@ -509,9 +509,10 @@ TEST_F(PrivateQueryTest, PurgedAndExpiredKeysLeaveTheFiles) {
   EXPECT_EQ(changes.index_garbage.ranges.size(), 4U);
   simulation::World world(1);
   privatedata::Compaction compaction(world.AddHost("peer").environment(), *index_.real, "channel");
-  compaction.RemovedEntries(changes.index_garbage);
+  compaction.Add(privatedata::Removal::kOther, {}, changes.index_garbage);
   ASSERT_FALSE(changes.garbage.empty());
-  for (const privatedata::BlockRange& blocks : changes.garbage) compaction.Removed(blocks);
+  for (const privatedata::BlockRange& blocks : changes.garbage)
+    compaction.Add(privatedata::Removal::kOther, {blocks}, {});
   world.scheduler().RunFor(std::chrono::minutes(1));
   index_.real.reset();  // RocksDB's threads have then deleted the replaced files.
   EXPECT_FALSE(is_in_a_file(purged));

@@ -59,7 +59,7 @@ TEST(CompactionTest, IsTriedUntilItSucceeds) {
   GivenIndex index;
   Compaction compaction(host.environment(), index, "mychannel");
   index.refuses = true;
-  compaction.Removed({3, 3});
+  compaction.Add(Removal::kOther, {{3, 3}}, {});
   world.scheduler().RunFor(1min);
   EXPECT_FALSE(compaction.is_done());
   index.refuses = false;
@@ -74,7 +74,7 @@ TEST(CompactionTest, LeavesTheSetsBetweenDistantBlocksOfALargeStoreAlone) {
   Compaction compaction(world.AddHost("peer").environment(), index, "mychannel");
   const auto compact = [&](std::uint64_t bytes) {
     compaction.SetSize(bytes, 1000);
-    for (const std::uint64_t block : {999U, 5U, 3U, 5U}) compaction.Removed({block, block});
+    for (const std::uint64_t block : {999U, 5U, 3U, 5U}) compaction.Add(Removal::kOther, {{block, block}}, {});
     world.scheduler().RunFor(1min);
     return std::exchange(index.sets, {});
   };
@@ -88,7 +88,7 @@ TEST(CompactionTest, LeavesTheEntriesBetweenDistantKeysOfALargeIndexAlone) {
   GivenIndex index;
   Compaction compaction(world.AddHost("peer").environment(), index, "mychannel");
   compaction.SetSize(1'000'000'000, 1000);
-  for (const std::string key : {"x", "a", "c"}) compaction.RemovedEntries({.ranges = {{key, key + "0"}}});
+  for (const std::string key : {"x", "a", "c"}) compaction.Add(Removal::kOther, {}, {.ranges = {{key, key + "0"}}});
   world.scheduler().RunFor(1min);
   EXPECT_EQ(index.ranges, (std::vector<KeyRange>{{"a", "c0"}, {"x", "x0"}}));
 }
@@ -123,7 +123,8 @@ TEST(CompactionTest, ThePassesOfManyChannelsDelayNoWrite) {
   host.SetCosts({.disk = 1min});
   GivenIndex index;
   std::deque<Compaction> channels;
-  for (int i = 0; i < 20; ++i) channels.emplace_back(host.environment(), index, "mychannel").Removed({3, 3});
+  for (int i = 0; i < 20; ++i)
+    channels.emplace_back(host.environment(), index, "mychannel").Add(Removal::kOther, {{3, 3}}, {});
   world.scheduler().RunFor(11s);
   host.SetCosts({.disk = 1ms});
   bool is_written = false;
@@ -142,7 +143,7 @@ TEST(CompactionTest, RewritesASmallStoreOnceUnlessImportedSetsWait) {
   Compaction compaction(world.AddHost("peer").environment(), index, "mychannel");
   compaction.SetSize(1'000'000, 1000);
   const auto compact = [&] {
-    for (const std::uint64_t block : {999U, 3U}) compaction.Removed({block, block});
+    for (const std::uint64_t block : {999U, 3U}) compaction.Add(Removal::kOther, {{block, block}}, {});
     world.scheduler().RunFor(1min);
     return std::exchange(index.ranges, {});
   };
@@ -163,7 +164,7 @@ TEST(CompactionTest, SteadyRemovalsCauseOneCostlyPassAMinute) {
   GivenIndex index;
   Compaction compaction(host.environment(), index, "mychannel");
   for (std::uint64_t block = 0; block < 600; ++block) {
-    compaction.Removed({block, block});
+    compaction.Add(Removal::kOther, {{block, block}}, {});
     world.scheduler().RunFor(1s);
   }
   EXPECT_EQ(index.ranges.size(), 10U);
@@ -244,7 +245,7 @@ TEST(CompactionTest, EntriesAndTheCopyCountAsErasedOnlyAfterAPassHasSucceeded) {
   for (bool* const fault : {&index.refuses, &index.refuses_part}) {
     *fault = true;
     EXPECT_FALSE(CompactRemoved(index, "mychannel", {}, 0, entries));
-    compaction.RemovedEntries(entries);
+    compaction.Add(Removal::kOther, {}, entries);
     EXPECT_FALSE(world.scheduler().RunUntil([&] { return compaction.is_done(); }, 65s));
     *fault = false;
     index.ranges.clear();
@@ -255,7 +256,7 @@ TEST(CompactionTest, EntriesAndTheCopyCountAsErasedOnlyAfterAPassHasSucceeded) {
   }
   index.parts = 3;
   EXPECT_TRUE(CompactRemoved(index, "mychannel", {}, 0, entries));
-  compaction.RemovedEntries(entries);
+  compaction.Add(Removal::kOther, {}, entries);
   world.scheduler().RunFor(10min);
   EXPECT_EQ(index.parts, 0);
 }

@@ -4,6 +4,7 @@
 #include <random>
 #include <utility>
 
+#include "base/bytes.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::custody {
@@ -163,7 +164,8 @@ bool Model::IsUpToDate(std::size_t peer) const {
 }
 
 void Model::Endorse(std::size_t peer, const Transaction& transaction, bool is_acknowledged) {
-  for (const Set* set : transaction.sets) {
+  for (Set* set : transaction.sets) {
+    set->endorsed_at = peers[peer].folder.ledger.height;
     peers[peer].folder.uncommitted.insert(set);
     if (is_acknowledged) peers[peer].folder.endorsed.insert(set->entries.begin(), set->entries.end());
   }
@@ -173,8 +175,13 @@ void Model::CatchUp(std::size_t peer) {
   Folder& folder = peers[peer].folder;
   peers[peer].may_be_behind = false;
   folder.ledger.height = height(folder.ledger.network);
+  Commit(peer);
+}
+
+void Model::Commit(std::size_t peer) {
+  Folder& folder = peers[peer].folder;
   std::erase_if(folder.uncommitted, [&](const Set* set) {
-    if (set->network != folder.ledger.network || set->block == kNever) return false;
+    if (set->network != folder.ledger.network || set->block >= folder.ledger.height) return false;
     if ((chains_[set->network][set->block - 1].members >> peer & 1) == 0) {
       for (const Entry* entry : set->entries) folder.endorsed.erase(entry);
     }
@@ -190,6 +197,31 @@ void Model::CatchUp(std::size_t peer) {
     }
     return has_place;
   });
+}
+
+bool Model::IsPurgedSinceEndorsement(const Entry& entry, const Extent& ledger) const {
+  return std::ranges::any_of(entries_, [&](const Entry& purge) {
+    const Set& set = *purge.set;
+    return purge.action == Action::kPurge && purge.key == entry.key && set.network == ledger.network &&
+           set.block >= std::max(entry.set->endorsed_at, ledger.first) && set.block < ledger.height &&
+           chains_[set.network][set.block].transactions[set.index].is_valid;
+  });
+}
+
+// An uncommitted set does not name its network, so the purges of the peer's present one count.
+void Model::PassHour() {
+  for (const Entry& entry : entries_) {
+    const std::size_t network = entry.set->network;
+    if (entry.set->block == kNever && IsPurgedSinceEndorsement(entry, {network, 0, height(network)}))
+      late_.insert(&entry);
+    for (PeerModel& peer : peers) {
+      Folder& folder = peer.folder;
+      if (!peer.is_running || peer.is_cut_off || !folder.uncommitted.contains(entry.set)) continue;
+      if (!IsPurgedSinceEndorsement(entry, folder.ledger)) continue;
+      folder.endorsed.erase(&entry);
+      folder.overdue.insert(&entry);
+    }
+  }
 }
 
 // Blocks that the peer never sees may have purged any value that the snapshot does not have.
@@ -227,6 +259,12 @@ std::string Model::CheckAlways(std::size_t peer, const Observation& seen) const 
   for (const auto* sets : {&seen.to_peers, &seen.to_listeners}) {
     for (const auto& [place, bytes] : *sets) {
       if (auto broken = CheckProved(peer, place, bytes); !broken.empty()) return broken;
+    }
+  }
+  for (const Entry& entry : entries_) {
+    const bool has_value = seen.log.contains(entry.value) || seen.log.contains(base::ToHex(entry.value));
+    if ((entry.action == Action::kPut && has_value) || seen.log.contains(std::string("key=") + entry.key)) {
+      return Broken("4, the log has a private value or key", peer, NameOf(entry));
     }
   }
   const Extent& ledger = peers[peer].folder.ledger;
@@ -283,6 +321,9 @@ std::string Model::CheckRemoved(std::size_t peer, const Entry& entry, const Obse
   if (!seen.stored.contains(entry.value)) {
     return seen.disk.contains(entry.value) ? Broken("4, a deleted value is not erased", peer, NameOf(entry)) : "";
   }
+  if (folder.overdue.contains(&entry) && folder.uncommitted.contains(&set)) {
+    return Broken("4, an uncommitted set keeps a purged value", peer, NameOf(entry));
+  }
   if (set.network != folder.ledger.network || set.block == kNever || folder.uncommitted.contains(&set)) return {};
   if (entry.purged != kNever) {
     const bool is_given = HasEntry(seen.to_peers, entry) || HasEntry(seen.to_listeners, entry);
@@ -301,7 +342,7 @@ std::string Model::CheckKept(std::size_t peer, const Entry& entry, const Observa
   const Set& set = *entry.set;
   const Folder& folder = peers[peer].folder;
   const auto is_kept = [&](const Entry* one) {
-    return folder.endorsed.contains(one) || folder.fetched.contains(one) ||
+    return (folder.endorsed.contains(one) && !late_.contains(one)) || folder.fetched.contains(one) ||
            (set.network == folder.ledger.network && HasEntry(seen.to_peers, *one));
   };
   if (entry.action != Action::kPut || !IsAlive(entry) || !is_kept(&entry)) return {};

@@ -4,7 +4,8 @@
 // 1. A value that the peer gives out is proved by this ledger's chain.
 // 2. A current value that a reachable member holds arrives.
 // 3. An only copy survives everything but its purge, its expiry, and a command that says it deletes.
-// 4. What the peer has deleted leaves the disk.
+// 4. What the peer has deleted leaves the disk, and its log has no value or key. An uncommitted set loses a key an hour
+//    after a purge that follows its endorsement, and not before the peer has all blocks.
 // 5. What the peer reports as missing is what is missing.
 // 6. A range has only current values. If every loss is accepted, it has all that the peer holds.
 // 7. A member answers a range exactly if it has the value of every live key, and another peer only if there is no key.
@@ -60,6 +61,7 @@ struct Set {
   std::string bytes{};
   std::uint64_t block = kNever;
   std::uint64_t index = 0;
+  std::uint64_t endorsed_at = kNever;  // The endorser's ledger had this height.
 
   Place place() const { return {block, index, collection}; }
 };
@@ -96,6 +98,7 @@ struct Folder {
   std::set<const Entry*> endorsed;
   std::set<const Entry*> fetched;  // A power cut may take these.
   std::set<const Set*> uncommitted;
+  std::set<const Entry*> overdue;  // These values of uncommitted sets must be gone.
 };
 
 struct PeerModel {
@@ -125,6 +128,7 @@ struct Observation {
   std::string error;   // This is the error of a read that has failed.
   std::string stored;  // This has all values of the private store.
   std::string disk;    // This also has what was deleted and is not erased.
+  std::string log;
 };
 using Observations = std::array<Observation, kPeers>;
 
@@ -140,6 +144,10 @@ class Model {
   void Endorse(std::size_t peer, const Transaction& transaction, bool is_acknowledged);
   // Notes that the peer has committed all blocks of its network.
   void CatchUp(std::size_t peer);
+  // Notes that the peer has committed the blocks and the snapshot of its ledger.
+  void Commit(std::size_t peer);
+  // Notes that more than an hour has passed without a block.
+  void PassHour();
   void Rejoin(std::size_t peer, const Extent& ledger);
 
   // Checks what must hold at every moment.
@@ -153,6 +161,7 @@ class Model {
  private:
   bool IsCurrent(const Entry& entry, std::uint64_t at_height) const;
   bool IsAlive(const Entry& entry) const;
+  bool IsPurgedSinceEndorsement(const Entry& entry, const Extent& ledger) const;
   bool IsEntitled(std::size_t peer, const Set& set) const;
   bool IsUpToDate(std::size_t peer) const;
   std::vector<const Entry*> Needed(std::size_t peer, const Set& set) const;
@@ -167,6 +176,7 @@ class Model {
   std::array<std::vector<Block>, kNetworks> chains_{{{Block()}, {Block()}, {Block()}}};
   std::deque<Set> sets_;
   std::deque<Entry> entries_;
+  std::set<const Entry*> late_;  // Their transactions were not ordered within an hour after a purge of their keys.
   std::size_t transactions_ = 0;
 };
 

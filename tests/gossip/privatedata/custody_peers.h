@@ -1,6 +1,8 @@
 // Translates between the model of private data and real peers, for all its drivers.
 #pragma once
 
+#include <fmt/ranges.h>
+
 #include <string>
 #include <vector>
 
@@ -9,6 +11,7 @@
 #include "privatedata/reading/committed_values.h"
 #include "privatedata/reading/visible_sets.h"
 #include "privatedata/store/query_guard.h"
+#include "support/kept_log.h"
 #include "support/private_sets.h"
 #include "testnet/chaincode_definition.h"
 #include "validation/policy_resolver.h"
@@ -190,6 +193,8 @@ inline void ObserveReads(const privatedata::PrivateData& data, const follower::J
   }
   seen.missing_count = data.health().missing();
 }
+
+inline std::string AllLinesOf(const testing::KeptLog& log) { return fmt::to_string(fmt::join(log.lines, "\n")); }
 
 inline std::string AllValuesOf(const base::KeyValueIndex& index) {
   std::string values;

@@ -16,6 +16,7 @@ namespace {
 constexpr std::size_t kStepsOfSequence = 30;
 // Reconciliation and erasure each pause for up to a minute, and a value may have to pass through another peer.
 constexpr std::array kSettlingSeconds = {2, 10, 60, 180};
+constexpr std::chrono::minutes kHourAndSweeps{64};
 
 struct Step {
   std::string verb;
@@ -95,7 +96,11 @@ class Player {
 
   void Deliver() {
     for (std::size_t peer = 0; peer < kPeers; ++peer) {
-      if (!model_.peers[peer].is_running || model_.peers[peer].is_cut_off) continue;
+      if (!model_.peers[peer].is_running) continue;
+      if (model_.peers[peer].is_cut_off) {
+        model_.Commit(peer);  // A snapshot brings transactions without any connection.
+        continue;
+      }
       driver_->CatchUp(peer);
       model_.CatchUp(peer);
     }
@@ -143,6 +148,10 @@ class Player {
       driver_->SetCutOff(step.peer, peer.is_cut_off);
     } else if (step.verb == "stop" || step.verb == "start") {
       SetRunning(step.peer, step.verb == "start");
+    } else if (step.verb == "hour") {
+      FinishKill();
+      driver_->Run(kHourAndSweeps);
+      model_.PassHour();
     } else if (step.verb == "snapshot") {
       const Extent& ledger = peer.folder.ledger;
       if (!peer.is_running || ledger.height <= std::max<std::uint64_t>(ledger.first, 1)) return true;
@@ -257,7 +266,7 @@ struct Verb {
 constexpr Verb kVerbs[] = {{"write", 20, 0},
                            {"invalid", 2, 0},
                            {"endorse", 3, 0},
-                           {"abandon", 1, 0},
+                           {"abandon", 2, 0, "hour"},
                            {"lose", 2, 0},
                            {"blocks", 3, 3},
                            {"members", 4, 4},
@@ -277,6 +286,7 @@ constexpr Verb kVerbs[] = {{"write", 20, 0},
                            {"backup", 1, 1, "restore-over"},
                            {"take-over", 1},
                            {"check", 3},
+                           {"hour", 1},
                            {"stop", 2, 1, "join-snapshot"}};
 
 std::string RandomActions(base::Random& random) {

@@ -7,6 +7,7 @@
 //   endorse, abandon  The peer endorses one that comes with the next block, or never.
 //   lose              A transaction is ordered whose private data no peer has.
 //   blocks N          N + 1 blocks without private data are ordered.
+//   hour              More than an hour passes.
 //   members N         Bit 0 makes peer 1 a member of the collections, and bit 1 peer 2. It begins as 1.
 //   cut, heal         The peer loses or regains its connections to peers and orderers.
 //   stop, start

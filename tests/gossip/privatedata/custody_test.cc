@@ -151,6 +151,7 @@ class SimulatedPeers final : public Driver {
         [this](const auto& done) { return RunUntil(done); }, seen);
     seen.stored = AllValuesOf(peer.indexes.back());
     for (const auto& [key, value] : peer.remains) seen.disk += value;
+    seen.log = AllLinesOf(peer.log);
     return seen;
   }
   StrictRanges ObserveStrict(std::size_t number) override {
@@ -184,7 +185,12 @@ class SimulatedPeers final : public Driver {
     };
     peer.data = std::make_unique<privatedata::PrivateData>(
         peer.member.host().environment(),
-        privatedata::PrivateDataParts{peer.member.gossip(), peer.crypto, *peer.ledger, peer.indexes.back(), {}, chain},
+        privatedata::PrivateDataParts{.gossip = peer.member.gossip(),
+                                      .crypto = peer.crypto,
+                                      .ledger = *peer.ledger,
+                                      .index = peer.indexes.back(),
+                                      .chain = chain,
+                                      .is_current = [&peer] { return !peer.is_cut_off; }},
         kChannel, privatedata::StoreConfig{.pull_time = 2s, .erase_expired_within = 1min},
         privatedata::PrivateDataLimits{.max_gathered_blocks = 3, .max_snapshot_keys = 3});
     Validate(peer);
@@ -237,9 +243,11 @@ class SimulatedPeers final : public Driver {
         : member(world, authority, std::move(options)),
           crypto(member.host().environment(), authority, member.identity()) {
       indexes.emplace_back(disk, remains);
+      member.host().SetLog(&log);
     }
     follower::JudgedBlocks blocks() const { return {ledger->reader(), state, validated, extent.first}; }
 
+    testing::KeptLog log;
     simulation::GossipPeer member;
     simulation::SimulatedCrypto crypto;
     simulation::SimulatedDisk disk;  // It has only the private store.
@@ -363,6 +371,8 @@ TEST(CustodyTest, ChosenSequencesBreakNoPromise) {
   constexpr const char* kSequences[] = {
       // A peer that is no member deletes what it has endorsed.
       "write 2 +c",
+      // It also does so if it learns of the commit only from a snapshot.
+      "members 1 2; cut 1; write 1 +y; snapshot 2; join-snapshot 1",
       // A peer rejoins from a snapshot, without and with a gap, and supplies a new member.
       "members 0; write 0 +a+b; write 0 -a; blocks 0; snapshot 0; join-snapshot 0; members 0 1",
       "members 0; write 0 +a+b; write 0 -a; stop 0; blocks 1; snapshot 1; join-snapshot 0; members 0 1",
@@ -405,6 +415,21 @@ TEST(CustodyTest, AValueWithALaterPolicyArrivesAfterASnapshot) {
            "write 0 +x; blocks 0 2; write 0 ~x; blocks 0 1; snapshot 0; unjoin 1 1",
            // The only holder has the value from a snapshot itself.
            "members 0 3; write 0 +a; write 0 ~a; snapshot 0; unjoin 1 1; check; cut 0; unjoin 2 1",
+       }) {
+    EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
+  }
+}
+
+TEST(CustodyTest, AnUncommittedSetLosesAPurgedKeyAfterAnHour) {
+  for (const char* sequence : {
+           // Sets that are endorsed after the purge stay.
+           "abandon 0 +a; abandon 2 +a+b; write 0 !a; abandon 0 +a; kill 0 1; hour 0",
+           // A transaction that comes in time has its values, and a later one those of its other keys.
+           "members 0; cut 0; write 1 !a; write 0 +a+b; heal 0; hour 0",
+           "members 0; cut 0; write 1 !a; endorse 0 +a+b; heal 0; check; blocks 1; hour 0",
+           "members 0; cut 0; write 1 !a; endorse 0 +a+b; heal 0; hour 0; blocks 1",
+           // The endorser has seen the purge, and gets the transaction's block more than an hour later.
+           "members 0; cut 0; write 1 !a; endorse 0 +a+b; heal 0; check; cut 0; blocks 1; hour 0; heal 0",
        }) {
     EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
   }

@@ -33,6 +33,7 @@ class SetWriterJobsTest : public OpenStoreWorld {
     writer_->SetHeight(chain_.height());
     Pass();
   }
+  std::int64_t Gauge(const char* kind) { return UnerasedGauge(host_.environment(), "mychannel", kind).value(); }
 
   testing::KeptLog log_;
   simulation::Host& host_ = world_.AddHost("writer");
@@ -52,12 +53,62 @@ TEST_F(SetWriterJobsTest, TheLogNamesAPurgedKeyOnlyIfAuditingIsOn) {
     PushAndCommit(audits ? "purges again" : "purges", {Purge("secret")});
     Update();
     EXPECT_EQ(log_.With("secret").size(), audits ? 2U : 0U) << "the value and its purge both name the key";
+    EXPECT_EQ(log_.With("keyHash=" + base::ToHex(Hash("secret"))).size(), audits ? 0U : 2U);
+    EXPECT_THAT(log_.With("numKeysPurged"), ::testing::IsEmpty());
+    EXPECT_TRUE(writer_->unerased().purged && Gauge("purged") == 1);
+    Pass(1min);
     EXPECT_THAT(log_.With("numKeysPurged"), ::testing::ElementsAre(::testing::HasSubstr("numKeysPurged=1")));
+    EXPECT_FALSE(writer_->unerased().purged || Gauge("purged") == 1);
   }
   Pass(2min);
   Update();
   EXPECT_EQ(Records(kGarbageKind), 0U);
   EXPECT_EQ(failures_, 0);
+}
+
+TEST_F(SetWriterJobsTest, AnUncommittedSetKeepsAPurgedKeyForAnHourDespiteRestarts) {
+  limits_.max_purged = 1;
+  Open();
+  const auto stored = [&] {
+    std::string text;
+    for (const auto& [key, value] : index_.records) text += key.starts_with(Prefix('d')) ? Text(value) + "| " : "";
+    return text;
+  };
+  Push("1", {{"a", "1"}, {"b", "1"}});
+  Push("2", {{"a", "2"}});
+  PushAndCommit("purge", {Purge("a")});
+  Push("3", {{"a", "3"}});
+  Update();
+  for (int i = 0; i < 6; ++i) {
+    Pass(10min - 1s);
+    EXPECT_EQ(Gauge("uncommitted"), 1);
+    Open();
+  }
+  EXPECT_EQ(stored(), "a1 b1 | a2 | a3 | ");
+  Pass(4min);
+  EXPECT_EQ(stored(), "b1 | a3 | ");
+  EXPECT_EQ(writer_->use().sets, 2U);
+  EXPECT_EQ(Gauge("uncommitted") + Gauge("purged"), 0);
+  EXPECT_EQ(log_.With("numKeysPurged=2").size(), 1U);
+  Push("1", {{"a", "1"}, {"b", "1"}});
+  Update();
+  Pass(2h);
+  EXPECT_EQ(stored(), "a1 b1 | a3 | ") << "the transaction was endorsed again after the purge";
+  EXPECT_EQ(writer_->use().sets, 2U);
+}
+
+TEST_F(SetWriterJobsTest, ExpiredValuesAreReportedUntilTheyAreErased) {
+  Define(1);
+  Open();
+  PushAndCommit("brief", {{"a", "1"}});
+  Update();
+  AddEmptyBlocks(3);
+  Update();
+  Pass(58min);
+  EXPECT_TRUE(writer_->unerased().expired && Gauge("expired") == 1);
+  Pass(2min);
+  EXPECT_FALSE(writer_->unerased().expired || Gauge("expired") == 1);
+  EXPECT_EQ(log_.With("has left the disk").size(), 1U);
 }
 
 TEST_F(SetWriterJobsTest, TheEndOfAWaitIsStoredWithoutANewBlockOnceThereIsAState) {

@@ -121,7 +121,7 @@ const std::vector<Row> kRows = {
     {'i', 'Z', "peer.gossip.pvtData.reconcileBatchSize", "10"},
     {'d', 'Z', "peer.gossip.pvtData.reconcileSleepInterval", "1m"},
     {'b', 'S', "peer.gossip.pvtData.reconciliationEnabled", "true"},
-    {'b', 'S', "ledger.pvtdataStore.purgedKeyAuditLogging", "true"},
+    {'b', 'S', "ledger.pvtdataStore.purgedKeyAuditLogging", "false"},
     {'b', 'R', "peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", "false"},
     {'d', 'Z', "grapevine.privateData.eraseExpiredWithin", "1h"},
     {'i', 'R', "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount", "0"},

@@ -152,6 +152,7 @@ class WholePeers final : public Driver {
     AwaitJobs();
     ObserveReads(*slot.channel().private_data(), slot.channel().follower()->blocks(), seen);
     seen.stored = AllValuesOf(*slot.store);
+    seen.log = AllLinesOf(slot.log);
     for (const auto& file : fs::recursive_directory_iterator(VolumeOf(peer))) {
       const bool is_fabrics = file.path().parent_path().filename() == "pvtdataStore";
       if (is_fabrics || !file.is_regular_file()) continue;
@@ -247,6 +248,7 @@ class WholePeers final : public Driver {
     node::ChannelPeer& channel() const { return *peer->node()->FindChannel(kChannel); }
     std::uint64_t height() const { return peer->FindLedger(kChannel)->height(); }
 
+    testing::KeptLog log;
     GuardedTransport transport;
     std::unique_ptr<runtime::SharedFolder> shared;
     std::unique_ptr<runtime::RealPeer> peer;
@@ -300,7 +302,6 @@ class WholePeers final : public Driver {
     options.files = {};
     options.files.msp = LocalMspFolder(organization, organization.nodes[index]);
     options.seed = ++starts_;
-    options.hooks.node_config = [](node::NodeConfig& config) { config.channel.private_data.pull_time = 2s; };
     return options;
   }
   std::vector<membership::AnchorPeer> NeighboursOf(const Slot& slot) const {
@@ -316,6 +317,10 @@ class WholePeers final : public Driver {
     Slot& slot = slots_[peer];
     runtime::RealPeerOptions options = Options(network_.organizations()[peer], 0);
     options.configuration.data_folder = OwnOf(peer);
+    options.hooks.node_config = [&slot](node::NodeConfig& config) {
+      config.channel.private_data.pull_time = 2s;
+      if (!slot.is_cut_off) config.channel.supply.cut_off_after = 1000h;  // The test stands in for its orderer.
+    };
     if (slot.shares_folder) {
       auto shared = Share(peer);
       if (!shared) return std::unexpected(shared.error());
@@ -338,7 +343,9 @@ class WholePeers final : public Driver {
       slot.transport.real = &parts.transport;
       return node::NodeParts{slot.transport, parts.server, parts.crypto, parts.orderers, parts.services, parts.relay};
     };
-    auto opened = world_.TryOpen(std::move(options));
+    auto opened = runtime::RealPeer::Open(
+        {.loop = world_.manual_time, .workers = world_.workers, .files = world_.files, .log = slot.log},
+        std::move(options));
     if (!opened) return std::unexpected(opened.error());
     slot.peer = std::move(*opened);
     return slot.peer->Start();
@@ -379,6 +386,12 @@ TEST(CustodyCommandsTest, OnlyCopiesSurviveEveryCommand) {
                  "rebuild 0; rollback 0 1; reset 0; restore 0; join 0 2; join 0; snapshot 0; join-snapshot 0; "
                  "unjoin 1 1; members 0 3"),
             "");
+}
+
+TEST(CustodyCommandsTest, APurgeReachesUncommittedSetsInASharedFolder) {
+  EXPECT_EQ(
+      Play(MakeWholePeers, "stop 1; stop 2; take-over 0; abandon 0 +a+b; kill 0; write 0 !a; abandon 0 +a; hour 0"),
+      "");
 }
 
 TEST(CustodyCommandsTest, RandomSequencesBreakNoPromise) {

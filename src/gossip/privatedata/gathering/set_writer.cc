@@ -15,6 +15,12 @@ constexpr std::uint64_t kPurgesPerRetention = 100;
 constexpr std::uint64_t kMaxBlocksPerJob = 100;
 // The pause after a job that the disk refused.
 constexpr base::Duration kRetryPause = std::chrono::seconds(1);
+// An uncommitted set keeps a purged key for so long, because its transaction may still be committed.
+constexpr base::Duration kTimeToSubmit = std::chrono::hours(1);
+// A sweep follows a purge after this pause for each of its parts.
+constexpr base::Duration kSweepPause = std::chrono::seconds(5);
+// Sweeps are repeated at this interval while sets have purged keys. A peer notices in this time that it is cut off.
+constexpr base::Duration kSweepInterval = std::chrono::minutes(1);
 
 base::Result<void> AcceptanceOf(const StoreOutcome& outcome) {
   if (outcome.has_accepted) return {};
@@ -44,6 +50,7 @@ SetWriter::SetWriter(base::Environment environment, SetWriterParts parts, const 
       purge_durations_(environment_.metrics.GetTimeHistogram("gossip_privdata_purge_duration",
                                                              "Seconds to purge the transient store after a commit",
                                                              {{"channel", channel}})),
+      copies_gauge_(UnerasedGauge(environment_, channel, "uncommitted")),
       health_(environment_, channel),
       compaction_(environment_, parts_.index, channel, config.erase_expired_within),
       height_(parts_.height),
@@ -160,6 +167,7 @@ void SetWriter::Work() {
   work->exact = parts_.readers->exact();
   work->outage = parts_.readers->outage();
   work->indexes = indexes_;
+  work->sweep = sweep_;
   more_to_gather_ = false;
   work->loss_is_final = std::exchange(loss_is_final_, false) || !config_.reconciles;
   work->garbage_is_gone = compaction_.is_done();
@@ -190,21 +198,56 @@ void SetWriter::Count(const StoreOutcome& outcome) {
   compaction_.SetSize(bytes, gathered_to_);
 }
 
-void SetWriter::TellOfPurged(const std::vector<PurgedValue>& values) const {
-  if (values.empty()) return;
+void SetWriter::TellOfPurged(const StoreOutcome& outcome) {
   const base::Logger log = environment_.log.Renamed("pvtdatastorage");
   std::set<std::tuple<std::string, std::string, std::string>> keys;
-  for (const auto& [place, key] : values) {
+  for (const auto& [place, key] : outcome.purged_values) {
     keys.emplace(place.chaincode, place.collection, key);
-    if (!config_.logs_purged_keys) continue;
     log.Audit(
-        "Purging private data from private data storage channel={} chaincode={} collection={} key={} blockNum={} "
+        "Purging private data from private data storage channel={} chaincode={} collection={} {} blockNum={} "
         "tranNum={}",
-        channel_, place.chaincode, place.collection, key, place.block, place.transaction);
+        channel_, place.chaincode, place.collection,
+        config_.logs_purged_keys ? "key=" + key : "keyHash=" + base::ToHex(crypto::Sha256(key).view()), place.block,
+        place.transaction);
   }
-  log.Info(
-      "Purged private data from private data storage channel={} numKeysPurged={} numPrivateDataStoreRecordsPurged={}",
-      channel_, keys.size(), values.size());
+  const std::size_t uncommitted = outcome.sweep ? outcome.sweep->removed_keys : 0;
+  compaction_.CountPurged(keys.size() + uncommitted, outcome.purged_values.size() + uncommitted);
+}
+
+// A transaction that was submitted in time must find its set, so only a peer that has all its blocks removes keys.
+void SetWriter::BeginSweep() {
+  const base::WallTime now = environment_.executor.WallNow();
+  next_sweep_.reset();
+  needs_sweep_ = false;
+  sweep_ = PurgeSweep();
+  if (parts_.is_current && !parts_.is_current()) {
+    current_at_.reset();
+  } else if (!current_at_ || (now - current_at_->first >= kSweepInterval && gathered_to_ >= current_at_->second)) {
+    if (current_at_) sweep_->remove_until = current_at_->first - kTimeToSubmit;
+    current_at_ = {now, height_};
+  }
+  Suspect();
+}
+
+void SetWriter::ContinueSweep(const StoreWork& work, const StoreOutcome& outcome) {
+  std::uint64_t purged_keys = 0;
+  for (const auto& [name, use] : uses_) purged_keys += use.purged;
+  if (std::exchange(purged_keys_, purged_keys) != purged_keys && use_.sets > 0) needs_sweep_ = true;
+  if (work.sweep) sweep_ = outcome.health ? outcome.sweep : std::nullopt;
+  if (work.sweep && !sweep_) needs_sweep_ = true;
+  if (work.sweep && sweep_ && sweep_->next.empty()) {
+    if (sweep_->waiting_sets > swept_.waiting_sets) {
+      environment_.log.Info("channel {}: {} uncommitted sets have purged keys, which they keep for an hour", channel_,
+                            sweep_->waiting_sets);
+    }
+    swept_ = *std::exchange(sweep_, std::nullopt);
+  }
+  copies_gauge_.Set(has_purged_copies() ? 1 : 0);
+  more_to_gather_ = more_to_gather_ || sweep_;
+  if (sweep_ || next_sweep_ || !has_purged_copies()) return;
+  const base::Duration pause = kSweepPause * static_cast<int>(swept_.parts);
+  next_sweep_ = environment_.executor.After(std::max(pause, needs_sweep_ ? kSweepPause : kSweepInterval),
+                                            [this] { BeginSweep(); });
 }
 
 void SetWriter::Worked(StoreOutcome outcome) {
@@ -223,7 +266,6 @@ void SetWriter::Worked(StoreOutcome outcome) {
   if (outcome.waiting_from) waiting_from_ = outcome.waiting_from;
   health_.Update(outcome);
   if (on_outcome_) on_outcome_(outcome);
-  TellOfPurged(outcome.purged_values);
   if (outcome.health) {
     loaded_ = true;
     Count(outcome);
@@ -240,6 +282,8 @@ void SetWriter::Worked(StoreOutcome outcome) {
       more_to_gather_ || outcome.gathered.more || outcome.indexing.has_more || (!outcome.health && parts_.chain);
   for (const std::string& news : outcome.indexing.news) environment_.log.Info("channel {}: {}", channel_, news);
   compaction_.Add(outcome.removal, outcome.garbage_ranges, outcome.index_garbage);
+  TellOfPurged(outcome);
+  ContinueSweep(*job.work, outcome);
   WorkIfNeeded();  // first: what waits has waited long enough
   const auto alive = lifetime_.Watch();
   for (std::size_t i = 0; i < job.pushed.size() && !alive.expired(); ++i) job.pushed[i](outcome.pushed[i]);

@@ -33,6 +33,14 @@ struct SetWriterParts {
   // The store of the channel's previous writer, whose last job the new one waits for. Null: there was none.
   std::weak_ptr<const void>* previous_store = nullptr;
   std::shared_ptr<ReaderHeights> readers = std::make_shared<ReaderHeights>();
+  std::function<bool()> is_current = {};  // See PrivateDataParts.
+};
+
+// Says which removed values may still be on the disk.
+struct Unerased {
+  bool purged = false;
+  bool expired = false;
+  bool uncommitted = false;  // Uncommitted sets may have keys that were purged after their endorsement.
 };
 
 // What arrives while a job runs is done together by the next one. One executor. Destroying it suppresses what is
@@ -76,6 +84,7 @@ class SetWriter {
   // Returns the lowest block whose sets may be here without being readable yet.
   std::uint64_t waiting_from() const { return waiting_from_.value_or(0); }
   const StoreHealth& health() const { return health_; }
+  Unerased unerased() const { return {compaction_.has_purged(), compaction_.has_expired(), has_purged_copies()}; }
   // Everybody who is there was asked in vain for all that is missing: a loss ends with that.
   void GiveUpLoss();
   // Reports that stored data could not be read. The next job finds out what is left.
@@ -111,7 +120,10 @@ class SetWriter {
   void Work();
   void Worked(StoreOutcome outcome);
   void Count(const StoreOutcome& outcome);
-  void TellOfPurged(const std::vector<PurgedValue>& values) const;
+  void TellOfPurged(const StoreOutcome& outcome);
+  void BeginSweep();
+  void ContinueSweep(const StoreWork& work, const StoreOutcome& outcome);
+  bool has_purged_copies() const { return needs_sweep_ || sweep_ || swept_.waiting_sets > 0; }
   bool PurgeIsDue() const;
   // Whether blocks have come whose private data may be here.
   bool HasNewBlocks() const { return !parts_.chain && checked_to_ < height_ && !empty(); }
@@ -129,6 +141,7 @@ class SetWriter {
   base::Gauge& bytes_gauge_;
   base::Histogram& gather_durations_;
   base::Histogram& purge_durations_;
+  base::Gauge& copies_gauge_;
   StoreHealth health_;
   Compaction compaction_;
 
@@ -152,6 +165,12 @@ class SetWriter {
   std::uint64_t gathered_to_ = 0;
   std::optional<std::uint64_t> waiting_from_;
   std::shared_ptr<const std::vector<IndexedCollection>> indexes_;  // null: they are not known
+  std::uint64_t purged_keys_ = 0;
+  bool needs_sweep_ = false;         // No sweep has begun since the last purge.
+  std::optional<PurgeSweep> sweep_;  // This sweep is under way.
+  PurgeSweep swept_;                 // This one has ended last.
+  std::optional<base::Handle> next_sweep_;
+  std::optional<std::pair<base::WallTime, std::uint64_t>> current_at_;  // The chain had this height at this time.
   base::Handle retry_;
   bool pauses_ = false;  // before the first job, and after an error
   base::Lifetime lifetime_;

@@ -139,6 +139,11 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   if (was_comparing && !store.progress()->is_comparing) {
     outcome.indexing.news.emplace_back("the private data has been compared with all blocks");
   }
+  // Blocks that are looked at again may still need the uncommitted sets, or contradict the marks of purges.
+  if (const auto& seen = store.progress();
+      work.sweep && seen && !seen->is_comparing && seen->older >= seen->older_end) {
+    if (auto swept = pushed_.Sweep(outcome.sweep.emplace(*work.sweep), store, work.now); !swept) return swept;
+  }
   auto reported = Report(outcome);
   return reported && store.progress() ? WriteNote(work.now) : reported;
 }

@@ -41,6 +41,7 @@ struct StoreWork {
   std::uint64_t outage = kNoOutage;                                 // See ReaderHeights::outage.
   std::map<CollectionName, std::uint64_t> accepted{};               // See CommittedStore::AcceptLoss.
   std::shared_ptr<ExactIndex> exact{};                              // It is null if there are no queries.
+  std::optional<PurgeSweep> sweep{};                                // The job does the next part of it.
 };
 
 // Private data that was here and is being looked for.
@@ -73,9 +74,10 @@ struct StoreOutcome {
   // Once the ledger has confirmed the store, this is the lowest block whose sets may wait for their comparison.
   std::optional<std::uint64_t> waiting_from{};
   std::vector<OvertakenSet> overtaken{};
-  Removal removal = Removal::kNone;  // This is the most urgent cause of the garbage.
-  std::vector<SetPlace> arrived{};   // A copy of each of these `found` sets was stored.
-  bool has_accepted = false;         // The accepted losses are durable.
+  Removal removal = Removal::kNone;   // This is the most urgent cause of the garbage.
+  std::vector<SetPlace> arrived{};    // A copy of each of these `found` sets was stored.
+  bool has_accepted = false;          // The accepted losses are durable.
+  std::optional<PurgeSweep> sweep{};  // It is absent unless the job has done a part of it.
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.

@@ -34,6 +34,11 @@ void AddUnseen(CollectionGaps& gaps, std::uint64_t first, std::uint64_t end) {
   gaps.unseen_end = std::max(gaps.unseen_end, end);
 }
 
+void AddUnseen(CollectionGaps& gaps, const GatherProgress& progress, std::uint64_t height) {
+  AddUnseen(gaps, progress.older, std::min(progress.older_end, height));
+  AddUnseen(gaps, progress.next, height);
+}
+
 Result<std::optional<CollectionTerms>> FindPresentTerms(const follower::JudgedState& state,
                                                         const CollectionName& collection) {
   const auto package = state.CollectionsFor(collection.first, state.height());
@@ -73,8 +78,17 @@ Result<std::uint64_t> FindUnnotedEnd(const CommittedReader& sets, const follower
 // Visits the collection's missing sets of the blocks from `first` up to `end`, newest first, until `visit` returns
 // false.
 Result<void> VisitMissingSets(const CommittedReader& sets, const CollectionName& collection, std::uint64_t first,
-                              std::uint64_t end,
+                              std::uint64_t end, const MissingPlaces* listed,
                               const std::function<bool(const SetPlace&, const MissingRecord&)>& visit) {
+  if (listed != nullptr) {
+    if (!listed->places.contains(collection)) return {};
+    for (const SetPlace& place : listed->places.at(collection)) {
+      const auto record = place.block >= first && place.block < end ? sets.FindMissing(place) : std::nullopt;
+      if (!record) return std::unexpected(record.error());
+      if (*record && !visit(place, **record)) break;
+    }
+    return {};
+  }
   SetPlace after{end, UINT64_MAX, {}, {}};
   for (std::size_t size = kFirstMissingPage;; size = std::min(2 * size, kMaxMissingPage)) {
     const auto page = sets.ListMissing(after, size);
@@ -100,8 +114,7 @@ Result<CollectionGaps> FindGaps(const CommittedReader& sets, const follower::Jud
   const auto unrecorded_end = use ? FindUnrecordedEnd(sets, state, collection) : std::unexpected(use.error());
   if (!unrecorded_end) return std::unexpected(unrecorded_end.error());
   CollectionGaps gaps{.missing_sets = use->missing};
-  AddUnseen(gaps, progress->older, std::min(progress->older_end, height));
-  AddUnseen(gaps, progress->next, height);
+  AddUnseen(gaps, *progress, height);
   AddUnseen(gaps, 0, std::min(*unrecorded_end, height));
   return gaps;
 }
@@ -139,14 +152,15 @@ class LackingKeys {
 
   // The missing sets name all keys that can lack a value, except for those of unseen blocks. Returns whether there are
   // such blocks. With `covers_past`, these include the blocks of FindUnnotedEnd.
-  Result<bool> Find(bool checks_unseen, bool covers_past) {
+  Result<bool> Find(bool checks_unseen, bool covers_past, const MissingPlaces* listed = nullptr) {
     auto gaps = FindGaps(sets_, state_, collection_);
     if (!gaps) return std::unexpected(gaps.error());
     const auto unnoted_end = covers_past ? FindUnnotedEnd(sets_, state_, collection_) : 0;
     if (!unnoted_end) return std::unexpected(unnoted_end.error());
     AddUnseen(*gaps, 0, *unnoted_end);
+    if (listed != nullptr) AddUnseen(*gaps, listed->progress, state_.height());
     if (gaps->missing_sets > 0) {
-      if (auto checked = CheckMissingSets(); !checked) return std::unexpected(checked.error());
+      if (auto checked = CheckMissingSets(listed); !checked) return std::unexpected(checked.error());
       // A record may have been removed during the walk.
       const auto end = FindUnrecordedEnd(sets_, state_, collection_);
       if (!end) return std::unexpected(end.error());
@@ -176,9 +190,9 @@ class LackingKeys {
   bool is_over() const { return is_over_; }
 
  private:
-  Result<void> CheckMissingSets() {
+  Result<void> CheckMissingSets(const MissingPlaces* listed) {
     Result<void> checked;
-    const auto walked = VisitMissingSets(sets_, collection_, first_block_, state_.height(),
+    const auto walked = VisitMissingSets(sets_, collection_, first_block_, state_.height(), listed,
                                          [&](const SetPlace&, const MissingRecord& record) {
                                            for (const ByteView hash : SplitHashes(record.facts.key_hashes)) {
                                              if (checked = CheckKey(hash); !checked || is_over_) return false;
@@ -300,7 +314,7 @@ Result<std::optional<follower::HashedKey>> FindRefusingKey(const CommittedReader
 }  // namespace
 
 Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
-                                 const CollectionName& collection, bool checks_unseen) {
+                                 const CollectionName& collection, bool checks_unseen, const MissingPlaces* listed) {
   const auto accepted_end = sets.ReadAcceptedEnd(collection);
   if (!accepted_end) return std::unexpected(accepted_end.error());
   CollectionLoss loss{.accepted_end = *accepted_end};
@@ -313,11 +327,11 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::Ju
   });
   if (auto checked = keys.CheckMembership(); !checked) return std::unexpected(checked.error());
   loss.is_member = !keys.is_over();
-  const auto has_unseen = loss.is_member ? keys.Find(checks_unseen, /*covers_past=*/true) : false;
+  const auto has_unseen = loss.is_member ? keys.Find(checks_unseen, /*covers_past=*/true, listed) : false;
   if (!has_unseen) return std::unexpected(has_unseen.error());
   loss.keys = hashes.size();
   loss.is_counted = checks_unseen || !*has_unseen;
-  if (loss.keys == 0) return loss;
+  if (loss.keys == 0 || (*accepted_end == 0 && !sets.guard()->accepts_every_loss)) return loss;
   const auto refusing = FindRefusingKey(sets, state, collection);
   if (!refusing) return std::unexpected(refusing.error());
   loss.is_accepted = !*refusing;
@@ -325,17 +339,17 @@ Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::Ju
 }
 
 Result<UnacceptedSets> CountUnacceptedSets(const CommittedReader& sets, const CollectionName& collection,
-                                           std::uint64_t height) {
+                                           std::uint64_t height, const MissingPlaces* listed) {
   const auto use = sets.ReadUse(collection);
   const auto accepted_end = use ? FindAcceptedEnd(sets, collection) : std::unexpected(use.error());
   if (!accepted_end) return std::unexpected(accepted_end.error());
   UnacceptedSets found;
   if (use->missing == 0) return found;
-  const auto walked =
-      VisitMissingSets(sets, collection, *accepted_end, height, [&](const SetPlace& place, const MissingRecord&) {
-        if (found.count++ == 0) found.last_block = place.block;
-        return true;
-      });
+  const auto walked = VisitMissingSets(sets, collection, *accepted_end, height, listed,
+                                       [&](const SetPlace& place, const MissingRecord&) {
+                                         if (found.count++ == 0) found.last_block = place.block;
+                                         return true;
+                                       });
   if (!walked) return std::unexpected(walked.error());
   return found;
 }

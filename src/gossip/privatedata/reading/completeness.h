@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -49,19 +50,27 @@ struct CollectionLoss {
   bool is_accepted = false;
 };
 
-// Reads all records of missing sets if the collection has one. With `checks_unseen` it may also read the whole
-// collection. `state` must be frozen, and `sets` must have a guard.
+// The result of one walk through all missing sets, which saves a caller a walk for each collection.
+struct MissingPlaces {
+  GatherProgress progress;                                 // It was read before the walk.
+  std::map<CollectionName, std::vector<SetPlace>> places;  // The newest block comes first.
+};
+
+// Reads all records of missing sets if the collection has one, unless they are `listed`. With `checks_unseen` it may
+// also read the whole collection. `state` must be frozen, and `sets` must have a guard.
 base::Result<CollectionLoss> CountLoss(const CommittedReader& sets, const follower::JudgedState& state,
-                                       const CollectionName& collection, bool checks_unseen);
+                                       const CollectionName& collection, bool checks_unseen,
+                                       const MissingPlaces* listed = nullptr);
 
 // These missing sets of a collection are not accepted. They can stop listeners although they have no live key.
 struct UnacceptedSets {
   std::uint64_t count = 0;
   std::uint64_t last_block = 0;
 };
-// Counts those of the blocks below `height`. It reads all records of missing sets since the acceptance.
+// Counts those of the blocks below `height`. It reads all records of missing sets since the acceptance, unless they are
+// `listed`.
 base::Result<UnacceptedSets> CountUnacceptedSets(const CommittedReader& sets, const CollectionName& collection,
-                                                 std::uint64_t height);
+                                                 std::uint64_t height, const MissingPlaces* listed = nullptr);
 
 // Returns the block below which the collection's losses count as accepted.
 base::Result<std::uint64_t> FindAcceptedEnd(const CommittedReader& sets, const CollectionName& collection);

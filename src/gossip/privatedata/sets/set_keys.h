@@ -4,12 +4,14 @@
 // functions, any thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/executor.h"
 #include "base/result.h"
 #include "privatedata/sets/missing_set.h"
 
@@ -67,6 +69,11 @@ std::string ExpiryKey(std::uint64_t block, const SetPlace& place);
 // A version is a block and the index of a transaction in it.
 std::string VersionKey(std::uint64_t block, std::uint64_t transaction);
 std::optional<std::pair<std::uint64_t, std::uint64_t>> TakeVersion(base::ByteView& in);
+
+// Records have times in this form.
+inline std::uint64_t ToSeconds(base::WallTime time) {
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count());
+}
 
 // Returns the error for a record that does not decode.
 std::unexpected<base::Error> Undecodable(base::ByteView what);

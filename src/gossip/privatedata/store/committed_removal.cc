@@ -142,7 +142,7 @@ Result<std::map<SetPlace, std::string>> CommittedReader::ReadExpiredInOutage(std
   Result<bool> is_purged = false;
   for (const auto& set : removed()->ExpiredIn(block)) {
     sets[set.first] = WithoutKeys(*set.second, [&](ByteView key_hash) {
-      if (is_purged) is_purged = IsPurged(set.first, key_hash);
+      if (is_purged) is_purged = WasPurged(set.first, key_hash);
       return is_purged.value_or(true);
     });
   }
@@ -247,11 +247,7 @@ void CommittedStore::ForgetPurge(const KeyPurge& purge) {
   batch_.Delete(Key(kPurgedKind, CollectionKey(CollectionOf(purge.place)) + purge.key_hash));
 }
 
-Result<bool> CommittedStore::WasPurged(const SetPlace& place, ByteView key_hash) const {
-  return IsPurged(place, key_hash);
-}
-
-Result<bool> CommittedReader::IsPurged(const SetPlace& place, ByteView key_hash) const {
+Result<bool> CommittedReader::WasPurged(const SetPlace& place, ByteView key_hash) const {
   const auto last = index_->Get(Key(kPurgedKind, CollectionKey(CollectionOf(place)) + std::string(key_hash)));
   if (!last) return std::unexpected(last.error());
   return *last && **last >= VersionKey(place.block, place.transaction);

@@ -25,10 +25,6 @@ namespace {
 // Up to so many blocks that changed nothing are looked at again after a crash, which saves a write for each.
 constexpr std::uint64_t kMaxRepeated = 100;
 
-std::uint64_t ToSeconds(base::WallTime time) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count());
-}
-
 base::WallTime FromSeconds(std::uint64_t seconds) { return base::WallTime(std::chrono::seconds(seconds)); }
 
 std::string EncodeMissing(const MissingRecord& record) {

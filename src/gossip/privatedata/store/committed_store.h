@@ -194,6 +194,9 @@ class CommittedReader {
   // Returns the places of the missing sets of one block.
   base::Result<std::vector<SetPlace>> MissingIn(std::uint64_t block) const;
 
+  // Returns whether the key was purged by a transaction that does not come before `place`.
+  base::Result<bool> WasPurged(const SetPlace& place, base::ByteView key_hash) const;
+
   // Returns the progress that has reached the disk.
   base::Result<GatherProgress> ReadProgress() const;
 
@@ -222,7 +225,6 @@ class CommittedReader {
 
  protected:
   std::string Key(char kind, base::ByteView rest) const;
-  base::Result<bool> IsPurged(const SetPlace& place, base::ByteView key_hash) const;
 
   base::KeyValueIndex* index_;
   std::string prefix_;
@@ -328,8 +330,6 @@ class CommittedStore : public CommittedReader {
   base::Result<std::vector<KeyPurge>> ListPurges(const std::optional<KeyPurge>& after, std::size_t max) const;
   // Forgets a listed purge that the chain does not have.
   void ForgetPurge(const KeyPurge& purge);
-  // Whether the key was purged by a transaction that does not come before `place`.
-  base::Result<bool> WasPurged(const SetPlace& place, base::ByteView key_hash) const;
   // Returns WasPurged as a test for the keys of one set. An error makes the answers worthless and is left in `error`.
   KeyTest PurgedKeysOf(const SetPlace& place, base::Result<void>& error) const;
 

@@ -88,6 +88,12 @@ base::Result<void> CompactRemoved(base::KeyValueIndex& index, const std::string&
   return erased ? base::Result<void>() : std::unexpected(erased.error());
 }
 
+base::Gauge& UnerasedGauge(const base::Environment& environment, const std::string& channel, const char* kind) {
+  return environment.metrics.GetGauge("grapevine_private_data_unerased",
+                                      "1 while purged or expired values may still be on the disk",
+                                      {{"channel", channel}, {"kind", kind}});
+}
+
 Compaction::Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel,
                        base::Duration expired_within)
     : environment_(std::move(environment)),
@@ -102,22 +108,12 @@ void Compaction::SetSize(std::uint64_t bytes, std::uint64_t blocks) {
   max_gap_ = bytes < kBytesPerCompactedRange ? kAnyGap : blocks / (bytes / kBytesPerCompactedRange);
 }
 
-void Compaction::Removed(const BlockRange& blocks) {
-  garbage_.push_back(blocks);
-  Schedule();
-}
-
-void Compaction::RemovedEntries(const IndexGarbage& entries) {
-  entries_.Add(entries);
-  Schedule();
-}
-
 void Compaction::Add(Removal cause, const std::vector<BlockRange>& blocks, const IndexGarbage& entries) {
   if (cause != Removal::kExpiry && cause != Removal::kUncommitted) {
     garbage_.insert(garbage_.end(), blocks.begin(), blocks.end());
-    RemovedEntries(entries);
-    if (cause == Removal::kPurge && expired_) EraseExpired();
-    return;
+    entries_.Add(entries);
+    if (cause == Removal::kPurge) is_copy_due_ = NextErasure().has_purged = true;
+    return cause == Removal::kPurge && expired_ ? EraseExpired() : Schedule();
   }
   if (!expired_) expired_ = Expired{.due = base::SteadyTime::max()};
   const base::Duration delay = cause == Removal::kExpiry ? expired_delay_ : std::max(expired_delay_, kUncommittedDelay);
@@ -131,22 +127,57 @@ void Compaction::Add(Removal cause, const std::vector<BlockRange>& blocks, const
     expired_->blocks = JoinNearRanges(std::move(expired_->blocks), gap);
   }
   expired_->entries.Add(entries);
+  Schedule();
+}
+
+Compaction::Erasure& Compaction::NextErasure() {
+  return erasures_.empty() || erasures_.back().parts_left ? erasures_.emplace_back() : erasures_.back();
+}
+
+void Compaction::CountPurged(std::size_t keys, std::size_t values) {
+  if (values == 0) return;
+  Add(Removal::kPurge, {}, {});
+  erasures_.back().keys += keys;
+  erasures_.back().values += values;
+}
+
+// Steady removals prolong the round through the copy, so each erasure counts its own parts.
+void Compaction::ReportErased(std::uint64_t parts_left) {
+  for (Erasure& erasure : erasures_) {
+    if (erasure.parts_left > 0U) erasure.parts_left = std::min(*erasure.parts_left - 1, parts_left);
+  }
+  const base::Logger log = environment_.log.Renamed("pvtdatastorage");
+  for (; !erasures_.empty() && erasures_.front().parts_left == 0U; erasures_.pop_front()) {
+    if (const Erasure& erased = erasures_.front(); erased.values > 0) {
+      log.Info(
+          "Purged private data from private data storage channel={} numKeysPurged={} "
+          "numPrivateDataStoreRecordsPurged={}",
+          channel_, erased.keys, erased.values);
+    } else {
+      log.Info("channel {}: removed private data has left the disk", channel_);
+    }
+  }
 }
 
 void Compaction::EraseExpired() {
   garbage_.insert(garbage_.end(), expired_->blocks.begin(), expired_->blocks.end());
   is_copy_due_ = true;
-  RemovedEntries(expired_->entries);
+  entries_.Add(expired_->entries);
+  if (has_planned_round()) NextErasure().has_expired = true;
   expired_.reset();
+  Schedule();
 }
 
 void Compaction::Schedule() {
+  purged_gauge_.Set(has_purged() ? 1 : 0);
+  expired_gauge_.Set(has_expired() ? 1 : 0);
   if ((!is_due() && !is_copy_due_ && copy_parts_left_ == 0) || std::exchange(pending_, true)) return;
   step_ = environment_.executor.After(pause_, [this] { Work(); });
 }
 
 void Compaction::Work() {
   is_compacting_ = is_due();
+  if (!erasures_.empty() && !erasures_.back().parts_left) erasures_.back().parts_left = UINT64_MAX;
   // Expired content that shares its job with other removals is in the copy, too.
   const bool begins_round = std::exchange(is_copy_due_, false) || (is_due() && !has_planned_round());
   const std::vector<BlockRange> blocks = JoinNearRanges(std::exchange(garbage_, {}), max_gap_);
@@ -167,7 +198,9 @@ void Compaction::Work() {
         copy_parts_left_ = parts_left.value_or(1);
         const int pauses = copy_parts_left_ > 0 ? kPausesPerWorkOnCopy : kPausesPerWork;
         pause_ = std::clamp(pauses * work, kMinPause, std::max(kLongPause, work));
-        if (!parts_left.has_value()) {
+        if (parts_left.has_value()) {
+          ReportErased(*parts_left);
+        } else {
           is_copy_due_ = true;
           garbage_.insert(garbage_.end(), blocks.begin(), blocks.end());
           entries_.Add(entries);

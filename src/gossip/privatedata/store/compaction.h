@@ -1,7 +1,9 @@
 // Removed private data leaves the disk.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,6 +20,9 @@ namespace grapevine::privatedata {
 base::Result<void> CompactRemoved(base::KeyValueIndex& index, const std::string& channel,
                                   std::vector<BlockRange> blocks, std::uint64_t max_gap, const IndexGarbage& entries);
 
+// Returns the gauge that is 1 while removed values of this kind may be on the disk.
+base::Gauge& UnerasedGauge(const base::Environment& environment, const std::string& channel, const char* kind);
+
 // An index keeps deleted content on the disk until that part of it is rewritten. It is done for many removals at once,
 // and takes at most half of the time. One executor; the index must outlive the workers' jobs.
 class Compaction {
@@ -30,16 +35,27 @@ class Compaction {
   // The store has so many bytes in so many blocks. Removals that are far apart in a large store are compacted
   // separately.
   void SetSize(std::uint64_t bytes, std::uint64_t blocks);
-  // Content of sets of these blocks was removed.
-  void Removed(const BlockRange& blocks);
-  // Entries in these ranges of the indexes were deleted.
-  void RemovedEntries(const IndexGarbage& entries);
-  // Reports both with their cause. A purge also erases what has expired, because that may have values of its key.
+  // Reports that content of these blocks and entries of the indexes were removed. A purge also erases what has expired,
+  // because that may have values of its key.
   void Add(Removal cause, const std::vector<BlockRange>& blocks, const IndexGarbage& entries);
   // Nothing that was removed is on the disk, except in a copy that remembers it by itself.
   bool is_done() const { return !is_due() && !expired_ && !is_compacting_; }
+  // Adds to the numbers that the log reports when the last purge has left the disk.
+  void CountPurged(std::size_t keys, std::size_t values);
+  // These return whether such values may still be on the disk, the copy included.
+  bool has_purged() const { return std::ranges::any_of(erasures_, &Erasure::has_purged); }
+  bool has_expired() const { return has_planned_round() || std::ranges::any_of(erasures_, &Erasure::has_expired); }
 
  private:
+  // Removals whose erasure is reported together.
+  struct Erasure {
+    bool has_purged = false;
+    bool has_expired = false;
+    std::size_t keys = 0;
+    std::size_t values = 0;
+    std::optional<std::uint64_t>
+        parts_left{};  // It is set once a pass has begun with them, and counts those of the copy.
+  };
   struct Expired {
     std::vector<BlockRange> blocks{};
     IndexGarbage entries{};
@@ -50,6 +66,8 @@ class Compaction {
 
   bool is_due() const { return !garbage_.empty() || !entries_.ranges.empty(); }
   bool has_planned_round() const { return expired_ && !expired_->is_only_uncommitted; }
+  Erasure& NextErasure();
+  void ReportErased(std::uint64_t parts_left);
   void EraseExpired();
   void Schedule();
   void Work();
@@ -66,6 +84,9 @@ class Compaction {
   std::optional<Expired> expired_;  // This content is not due yet.
   bool is_copy_due_ = false;        // The next pass begins a round through the copy.
   std::uint64_t copy_parts_left_ = 0;
+  std::deque<Erasure> erasures_;
+  base::Gauge& purged_gauge_ = UnerasedGauge(environment_, channel_, "purged");
+  base::Gauge& expired_gauge_ = UnerasedGauge(environment_, channel_, "expired");
   base::Duration pause_ = std::chrono::seconds(10);
   base::Handle step_;
 };

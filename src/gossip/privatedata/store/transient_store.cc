@@ -6,7 +6,10 @@
 #include <utility>
 
 #include "ledger/block_index.h"
+#include "ledger/varint.h"
 #include "privatedata/sets/collection_policy.h"
+#include "privatedata/sets/set_proof.h"
+#include "privatedata/store/committed_store.h"
 #include "privatedata/store/copied_index.h"
 #include "privatedata/store/index_walk.h"
 #include "privatedata/store/pushed_records.h"
@@ -59,13 +62,17 @@ std::string AgeKey(const std::string& prefix, std::uint64_t height) {
   return key;
 }
 
-std::uint64_t HeightIn(ByteView config_record) {
-  std::uint64_t height = 0;
-  for (wire::FieldReader reader(config_record); reader.Next();) {
-    if (reader.field().IsVarint(3)) height = reader.field().integer;
-  }
-  return height;
+// `purges` has, for each purged key of the set, its hash and the time at which a sweep has found it.
+std::string ConfigRecord(const PushedSet& set, ByteView purges) {
+  wire::FieldWriter writer;
+  return writer.Bytes(1, set.collection_configs)
+      .Integer(2, set.rwset.size())
+      .Integer(3, set.height)
+      .Bytes(4, purges)
+      .Take();
 }
+
+std::uint64_t HeightIn(ByteView config_record) { return ledger::VarintField(config_record, 3); }
 
 std::optional<TransientStore::AgeRecord> ParseAgeRecord(ByteView key_after_kind, ByteView value) {
   TransientStore::AgeRecord record;
@@ -92,22 +99,17 @@ std::string AgeValue(const TransientStore::AgeRecord& record) {
   writer.Integer(1, record.bytes).Bytes(2, record.sender.view());
   if (record.organization != wire::PkiId()) writer.Bytes(3, record.organization.view());
   if (record.client != wire::PkiId()) writer.Bytes(4, record.client.view());
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(record.time.time_since_epoch());
-  return writer.Integer(5, static_cast<std::uint32_t>(seconds.count())).Take();
+  return writer.Integer(5, static_cast<std::uint32_t>(ToSeconds(record.time))).Take();
 }
 
 std::optional<PushedSet> AssembleSet(ByteView id, ByteView config_record, ByteView content) {
   auto name = NameIn(id);
   if (!name) return std::nullopt;
-  PushedSet set{.name = std::move(*name),
-                .rwset = base::Bytes::Copy(content),
-                .collection_configs = {},
-                .height = HeightIn(config_record),
-                .sender = {}};
-  for (wire::FieldReader reader(config_record); reader.Next();) {
-    if (reader.field().IsBytes(1)) set.collection_configs = base::Bytes::Copy(reader.field().bytes);
-  }
-  return set;
+  return PushedSet{.name = std::move(*name),
+                   .rwset = base::Bytes::Copy(content),
+                   .collection_configs = base::Bytes::Copy(ledger::BytesField(config_record, 1)),
+                   .height = HeightIn(config_record),
+                   .sender = {}};
 }
 
 std::unexpected<base::Error> CorruptRecord(ByteView key) {
@@ -347,12 +349,10 @@ Result<void> TransientStore::Put(const PushedSet& set, base::IndexBatch& batch, 
   const std::string id = NamePart(set.name) + crypto::Sha256(set.rwset).ToString() + config->ToString();
   const std::string config_key = prefix_ + kConfigKind + id;
   if (added.contains(id)) return {};
-  // Only the index can tell that a set is still stored: a repair may have left it out.
-  if (!records_ || records_->contains(id)) {
-    const auto known = index_.Get(config_key);
-    if (!known) return std::unexpected(known.error());
-    if (*known) return {};
-  }
+  // Only the index can tell that a set is still stored: a repair may have left it out, and a purge a part of it.
+  const auto known = !records_ || records_->contains(id) ? index_.Get(config_key) : std::nullopt;
+  if (!known) return std::unexpected(known.error());
+  if (*known && ledger::VarintField(**known, 2) == set.rwset.size()) return {};
   const AgeRecord record{.height = set.height,
                          .id = id,
                          .bytes = set.size() + kKeysOfSet * id.size(),
@@ -365,11 +365,10 @@ Result<void> TransientStore::Put(const PushedSet& set, base::IndexBatch& batch, 
   if (room && set.organization != wire::PkiId())
     room = MakeRoom(record, set.organization, kOrganizationParts, "organisation");
   if (room) room = MakeRoom(record, set.sender, kSenderParts, "sender");
+  if (room && *known) room = Remove(set.name, id, batch);
   if (!room) return room;
   added.insert(id);
-  batch.Put(
-      config_key,
-      wire::FieldWriter().Bytes(1, set.collection_configs).Integer(2, set.rwset.size()).Integer(3, set.height).Take());
+  batch.Put(config_key, ConfigRecord(set, {}));
   batch.Put(prefix_ + kContentKind + id, set.rwset.ToString());
   batch.Put(AgeKey(prefix_, set.height) + id, AgeValue(record));
   Count(record);
@@ -427,6 +426,71 @@ void TransientStore::DeleteKeys(const AgeRecord& record, base::IndexBatch& batch
 void TransientStore::Remove(const AgeRecord& record, base::IndexBatch& batch) {
   DeleteKeys(record, batch);
   Discount(record);
+}
+
+Result<void> TransientStore::Remove(const SetName& name, ByteView id, base::IndexBatch& batch) {
+  const auto records = RecordsOf(name);
+  if (!records) return std::unexpected(records.error());
+  if (const auto own = std::ranges::find(*records, id, &AgeRecord::id); own != records->end()) Remove(*own, batch);
+  return {};
+}
+
+Result<void> TransientStore::Sweep(PurgeSweep& sweep, CommittedStore& committed, base::WallTime now) {
+  if (auto loaded = Load(); !loaded) return loaded;
+  const std::string kind = prefix_ + kConfigKind;
+  std::vector<std::string> ids;
+  std::size_t bytes = 0;
+  auto swept = index_.ScanFrom(kind, kind + std::exchange(sweep.next, {}), [&](ByteView key, ByteView config_record) {
+    const bool has_room = ids.size() < limits_.max_purged && bytes < limits_.max_group_bytes;
+    (has_room ? ids.emplace_back() : sweep.next) = key.substr(kind.size());
+    bytes += ledger::VarintField(config_record, 2);
+    return has_room;
+  });
+  ++sweep.parts;
+  sweep.removed_keys = 0;
+  for (auto id = ids.begin(); swept && id != ids.end(); ++id) swept = SweepSet(*id, sweep, committed, now);
+  return swept ? committed.Write() : swept;
+}
+
+// The marks of the purges decide, and the set's notes only give the times, because a rejoin withdraws the marks.
+Result<void> TransientStore::SweepSet(const std::string& id, PurgeSweep& sweep, CommittedStore& committed,
+                                      base::WallTime now) {
+  const auto name = NameIn(id);
+  if (!name || !committed.HasPurges({0, 0, name->chaincode, name->collection})) return {};
+  const auto record = index_.Get(prefix_ + kConfigKind + id);
+  const auto content = record ? index_.Get(prefix_ + kContentKind + id) : record;
+  if (!content) return std::unexpected(content.error());
+  if (!*record || !*content) return {};
+  PushedSet set = *AssembleSet(id, **record, **content);
+  std::map<ByteView, std::uint64_t> found_at;
+  for (ByteView notes = ledger::BytesField(**record, 4); notes.size() > kSetHashBytes;) {
+    const ByteView hash = std::exchange(notes, notes.substr(kSetHashBytes)).substr(0, kSetHashBytes);
+    found_at[hash] = ledger::TakeOrderPreserving(notes).value_or(ToSeconds(now));
+  }
+  Result<void> looked_up;
+  const KeyTest is_purged = committed.PurgedKeysOf({set.height, 0, name->chaincode, name->collection}, looked_up);
+  std::string notes;
+  std::string rest = WithoutKeys(set.rwset, [&](ByteView hash) {
+    if (!is_purged(hash)) return false;
+    const std::uint64_t time = found_at.contains(hash) ? found_at.at(hash) : ToSeconds(now);
+    const bool goes = time < ToSeconds(sweep.remove_until);
+    goes ? void(++sweep.removed_keys) : ledger::AppendOrderPreserving(notes.append(hash), time);
+    return goes;
+  });
+  if (!looked_up) return looked_up;
+  if (!notes.empty()) ++sweep.waiting_sets;
+  const bool is_cut = rest.size() < set.rwset.size();
+  if (!is_cut && notes == ledger::BytesField(**record, 4)) return {};
+  base::IndexBatch change;
+  set.rwset = base::Bytes(std::move(rest));
+  if (HasKeys(set.rwset)) {
+    change.Put(prefix_ + kConfigKind + id, ConfigRecord(set, notes));
+    if (is_cut) change.Put(prefix_ + kContentKind + id, set.rwset.ToString());
+  } else if (auto removed = Remove(*name, id, change); !removed) {
+    return removed;
+  }
+  committed.Erase(std::move(change), 0, is_cut ? Removal::kPurge : Removal::kNone);
+  return {};
 }
 
 Result<std::size_t> TransientStore::Drop(const SetName& name, ByteView kept_hash) {

@@ -66,6 +66,16 @@ struct StoredSet {
   std::size_t bytes = 0;
 };
 
+// A walk through the uncommitted sets, in search of keys that were purged after their endorsement.
+struct PurgeSweep {
+  base::WallTime remove_until{};  // The keys that a walk has found until this time are removed.
+  std::string next{};             // The walk continues at this id. It is empty before and after the walk.
+  std::uint64_t parts = 0;
+  std::uint64_t waiting_sets = 0;  // So many sets still have such keys.
+  std::size_t removed_keys = 0;    // The last part has removed so many.
+};
+class CommittedStore;
+
 // The keys of an index whose values are what was pushed.
 KeyRange ContentKeys(const std::string& channel);
 
@@ -108,6 +118,10 @@ class TransientStore {
   // Removes sets whose height is below `height`, the oldest first and max_purged at most. True if more are left.
   base::Result<bool> Purge(std::uint64_t height);
 
+  // Does and writes the next part of the walk. `committed` knows the purges, and has the removed bytes erased. A set
+  // keeps its id and its other keys, which its transaction can still prove.
+  base::Result<void> Sweep(PurgeSweep& sweep, CommittedStore& committed, base::WallTime now);
+
   // Removes the sets of that name, but for those with content of this hash. How many.
   base::Result<std::size_t> Drop(const SetName& name, base::ByteView kept_hash);
 
@@ -149,6 +163,8 @@ class TransientStore {
   base::Result<std::vector<AgeRecord>> RecordsOf(const SetName& name) const;
   void DeleteKeys(const AgeRecord& record, base::IndexBatch& batch) const;
   void Remove(const AgeRecord& record, base::IndexBatch& batch);
+  base::Result<void> Remove(const SetName& name, base::ByteView id, base::IndexBatch& batch);
+  base::Result<void> SweepSet(const std::string& id, PurgeSweep& sweep, CommittedStore& committed, base::WallTime now);
   base::Result<void> Put(const PushedSet& set, base::IndexBatch& batch, std::set<std::string>& added);
   // SHA-256 of a set's configuration. kInvalid if that does not say who may have the set.
   base::Result<crypto::Digest> CheckConfig(const PushedSet& set);
