@@ -159,6 +159,20 @@ TEST(OwnedExecutions, AnEvaluationNeitherStoresNorSignsPrivateWrites) {
   EXPECT_EQ(world.distributions, 1);
 }
 
+TEST(OwnedExecutions, TheGatewayMarksOnlyEvaluationsForOtherEndorsers) {
+  EndorseWorld world;
+  world.members.members[0].chaincodes = {LifecycleOfNode()};
+  OtherEndorser& other = world.AddEndorser(1, 0);
+  other.answers.is_silent = true;
+  for (const std::string method : {"Evaluate", "Endorse"}) {
+    world.Ask(method, world.EndorseRequest({"Org2MSP"}));
+    ASSERT_EQ(other.waiting.size(), 1U) << method;
+    const auto is_mark = [](const auto& header) { return header.first == endorsement::kEvaluationHeader; };
+    EXPECT_EQ(std::ranges::any_of(other.waiting[0]->metadata(), is_mark), method == "Evaluate");
+    other.waiting.clear();
+  }
+}
+
 TEST(OwnedExecutions, AnExecutionOutlivesItsCallAndARepeatIsThenExecutedAnew) {
   ScriptedWorld world;
   for (const std::string first : {"Evaluate", "Endorse", "ProcessProposal"}) {
