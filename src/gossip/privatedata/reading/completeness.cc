@@ -46,33 +46,37 @@ Result<std::optional<CollectionTerms>> FindPresentTerms(const follower::JudgedSt
   return FindCollection(*package, collection.second);
 }
 
-// A policy renews a key's lifetime, so such a key can outlive the record of its missing set by any number of blocks.
-Result<std::uint64_t> FindUnrecordedEnd(const CommittedReader& sets, const follower::JudgedState& state,
-                                        const CollectionName& collection) {
-  auto ever = sets.ReadUnrecordedEnd(collection, 0);
-  if (!ever || *ever == 0) return ever;
+// Returns the collection's blockToLive if a policy may have renewed the lifetime of one of its keys, and else 0.
+Result<std::uint64_t> FindRenewedLifetime(const follower::JudgedState& state, const CollectionName& collection) {
   const auto has_policies = state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
   if (!has_policies) return std::unexpected(has_policies.error());
   const auto terms = *has_policies ? FindPresentTerms(state, collection) : std::nullopt;
   if (!terms) return std::unexpected(terms.error());
-  return *terms && (*terms)->block_to_live > 0 ? ever : sets.ReadUnrecordedEnd(collection, state.height());
+  return *terms ? (*terms)->block_to_live : 0;
+}
+
+// A renewed key can outlive the record of its missing set by any number of blocks.
+Result<std::uint64_t> FindUnrecordedEnd(const CommittedReader& sets, const follower::JudgedState& state,
+                                        const CollectionName& collection) {
+  auto ever = sets.ReadUnrecordedEnd(collection, 0);
+  if (!ever || *ever == 0) return ever;
+  auto lifetime = FindRenewedLifetime(state, collection);
+  if (!lifetime) return lifetime;
+  return *lifetime > 0 ? ever : sets.ReadUnrecordedEnd(collection, state.height());
 }
 
 // Releases up to 0.6 did not note that the record of a missing set has expired. Returns the end of the blocks whose
 // sets may have gone in that way although their keys live. A note of a later set covers these blocks too.
 Result<std::uint64_t> FindUnnotedEnd(const CommittedReader& sets, const follower::JudgedState& state,
                                      const CollectionName& collection) {
-  const auto has_policies = state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
-  if (!has_policies) return std::unexpected(has_policies.error());
-  const auto terms = *has_policies ? FindPresentTerms(state, collection) : std::nullopt;
-  if (!terms) return std::unexpected(terms.error());
-  if (!*terms || (*terms)->block_to_live == 0) return 0;
+  auto lifetime = FindRenewedLifetime(state, collection);
+  if (!lifetime || *lifetime == 0) return lifetime;
   const auto progress = sets.ReadProgress();
   if (!progress) return std::unexpected(progress.error());
   const std::uint64_t last_block = std::max({state.height(), progress->next, std::uint64_t{1}}) - 1;
   const auto noted = sets.ReadUnrecordedEnd(collection, 0);
   if (!noted) return std::unexpected(noted.error());
-  return *noted > 0 ? 0 : last_block - std::min(last_block, (*terms)->block_to_live);
+  return *noted > 0 ? 0 : last_block - std::min(last_block, *lifetime);
 }
 
 // Visits the collection's missing sets of the blocks from `first` up to `end`, newest first, until `visit` returns
@@ -180,9 +184,15 @@ class LackingKeys {
   // Ends the search unless the organisation is a member. The others have no right to the values.
   Result<void> CheckMembership() {
     if (is_member_) return {};
-    const auto terms = FindPresentTerms(state_, collection_);
-    if (!terms) return std::unexpected(terms.error());
-    is_member_ = *terms && (*terms)->IsMember(sets_.guard()->organization);
+    const auto package = state_.CollectionsFor(collection_.first, state_.height());
+    if (!package) return std::unexpected(package.error());
+    is_member_ = sets_.guard()->packages.Change([&](auto& packages) {
+      auto known = packages.find(collection_.first);
+      if (known == packages.end() || known->second.first != *package)
+        known = packages.insert_or_assign(collection_.first, std::pair(*package, CollectionTable(*package))).first;
+      const auto& terms = known->second.second.Find(collection_.second);
+      return terms && terms->IsMember(sets_.guard()->organization);
+    });
     is_over_ = !*is_member_;
     return {};
   }

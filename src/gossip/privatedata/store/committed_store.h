@@ -269,8 +269,6 @@ class CommittedStore : public CommittedReader {
   void SetProgress(const GatherProgress& progress) { progress_ = progress; }
   // Goes to the disk now.
   base::Result<void> WriteProgress(const GatherProgress& progress);
-  // Whether the disk has any progress.
-  bool is_written() const { return written_progress_.has_value(); }
   const CollectionUses& uses() const { return uses_; }
 
   // The set belongs to `place`, where nothing is known yet, or what is known is `missing`.
