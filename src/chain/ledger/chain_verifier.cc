@@ -100,7 +100,7 @@ class ChainVerifier {
       }
     }
     if (is_config) {
-      // Without the configuration of a snapshot, the first one found is the trust anchor.
+      // The first configuration is the trust anchor, unless a snapshot has given one.
       TakeConfig(number, serialized, genuine || channel_config_ == nullptr);
     } else if (number == 0) {
       Problem("block 0 is not a configuration block: there is nothing to verify signatures with");
