@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "services/endorse_world.h"
+#include "services/gateway/prepared_transaction.h"
 #include "testnet/results.h"
 
 namespace grapevine::services {
@@ -139,6 +140,31 @@ TEST(GatewayRefusal, AnotherOrganisationsPrivateAnswerPassesOnlyIfTheClientNames
   world.members.members.back().chaincodes.clear();
   EXPECT_THAT(world.Evaluate(), HasSubstr("name a member of the collection"));
   EXPECT_THAT(bare.asked, IsEmpty()) << "its gateway would ask the other organisation";
+}
+
+TEST(GatewayRefusal, AFabricSiblingsGatewayGivesNoPrivateEndorsementOfAnotherOrganisation) {
+  RefusalWorld world;
+  world.LackChaincodeHere();
+  std::string payload = PrivatePayload();
+  world.AddFabricPeer("fabric", world.chain.height()).answer = [&](std::unique_ptr<base::UnaryCall> call) {
+    call->Respond({.status = {}, .response = base::Bytes(PrepareResponse({}, payload, {}))});
+  };
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kOk) << "the sibling runs the chaincode";
+  world.members.members.back().chaincodes.clear();
+  EXPECT_THAT(world.Ask("Endorse", world.EndorseRequest())->end().value().message, HasSubstr("name a member"));
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest({"Org2MSP"}))->code(), StatusCode::kOk);
+  payload = PrivatePayload(/*writes=*/true);
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kOk);
+}
+
+TEST(GatewayRefusal, AGrapevineSiblingEndorsesWhereThisPeerLacksTheChaincode) {
+  RefusalWorld world;
+  world.LackChaincodeHere();
+  const FabricPeer& fabric = world.AddFabricPeer("fabric", world.chain.height() - 1);
+  world.AddGrapevine(0, 1);
+  world.UseCollection();
+  EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
+  EXPECT_THAT(fabric.asked, IsEmpty());
 }
 
 TEST(GatewayRefusal, OtherOrganisationsConfirmAPrivateAnswerForThePolicy) {

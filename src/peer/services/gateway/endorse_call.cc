@@ -84,7 +84,10 @@ void EndorseCall::Start() {
   members_ = ListPeers(context_, channel_, request_.chaincode);
   can_pass_on_ = std::ranges::any_of(members_->Of(context_.identity.msp->id()), &RankedPeer::takes_calls);
   current_height_ = channel_.judged.current_height();
-  if (can_pass_on_ && (!current_height_ || !members_->self.has_chaincode)) return PassOn();
+  // A Fabric sibling's gateway could choose a peer whose private answer would be discarded.
+  const bool runs_at_grapevine =
+      members_->self.has_chaincode || RunsAtGrapevine(context_.identity.msp->id(), *members_);
+  if (can_pass_on_ && (!current_height_ || !runs_at_grapevine)) return PassOn();
   if (!current_height_ && request_.organizations.empty()) {
     return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + channel_.judged.NotCurrent().message);
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 
 #include "endorsement/system_chaincode.h"
@@ -39,29 +40,49 @@ bool IsOwnOrNamed(const std::string& organization, const ChannelPeers& peers, co
   return organization == peers.self.member->organization || request.Names(organization);
 }
 
+base::Status Discarded(const Member& peer, bool is_own_or_named) {
+  const std::string remedy =
+      is_own_or_named
+          ? fmt::format("no Grapevine peer of {} that runs the chaincode has answered", peer.organization)
+          : "run the chaincode at a peer of this organisation, or name a member of the collection in the call";
+  return {.code = base::StatusCode::kUnavailable,
+          .message =
+              fmt::format("the answer of {} is discarded, because it may lack private data: {}", peer.endpoint, remedy),
+          .details = {}};
+}
+
 }  // namespace
+
+bool RunsAtGrapevine(const std::string& organization, const ChannelPeers& peers) {
+  const auto runs_it = [&](const RankedPeer& peer) {
+    return peer.has_chaincode && peer.member->organization == organization && IsGrapevine(*peer.member);
+  };
+  return runs_it(peers.self) || std::ranges::any_of(peers.Of(organization), runs_it);
+}
 
 bool CanVouchFor(const Member& peer, const ChannelPeers& peers, const ProposalRequest& request) {
   if (endorsement::IsSystemChaincode(request.chaincode)) return true;
-  if (!IsOwnOrNamed(peer.organization, peers, request)) return false;
-  const auto is_better = [&](const RankedPeer& other) {
-    return other.has_chaincode && other.member->organization == peer.organization && IsGrapevine(*other.member);
-  };
-  return IsGrapevine(peer) || (!is_better(peers.self) && std::ranges::none_of(peers.Of(peer.organization), is_better));
+  return IsOwnOrNamed(peer.organization, peers, request) &&
+         (IsGrapevine(peer) || !RunsAtGrapevine(peer.organization, peers));
 }
 
 void DiscardIfUnvouched(EndorserAnswer& answer, const Member& peer, const ChannelPeers& peers,
                         const ProposalRequest& request) {
   if (CanVouchFor(peer, peers, request) || !MayHaveQueriedCollection(answer.payload)) return;
-  const std::string remedy =
-      IsOwnOrNamed(peer.organization, peers, request)
-          ? fmt::format("no Grapevine peer of {} that runs the chaincode has answered", peer.organization)
-          : "run the chaincode at a peer of this organisation, or name a member of the collection in the call";
-  answer = {.status = {.code = base::StatusCode::kUnavailable,
-                       .message = fmt::format("the answer of {} is discarded, because it may lack private data: {}",
-                                              peer.endpoint, remedy),
-                       .details = {}},
+  answer = {.status = Discarded(peer, IsOwnOrNamed(peer.organization, peers, request)),
             .refusal = endorsement::QueryRefusal::kUnvouched};
+}
+
+base::Status CheckPreparedAnswer(base::ByteView response, const Member& sibling, const ChannelPeers& peers,
+                                 const ProposalRequest& request) {
+  if (endorsement::IsSystemChaincode(request.chaincode)) return {};
+  const bool is_own_or_named = !request.organizations.empty() || peers.self.has_chaincode ||
+                               std::ranges::any_of(peers.Of(sibling.organization), &RankedPeer::has_chaincode);
+  if (is_own_or_named && CanVouchFor(sibling, peers, request)) return {};
+  // The path leads through envelope, payload, transaction, action, the action's payload and the endorsed action.
+  base::ByteView payload = response;
+  for (const std::uint32_t field : {1U, 1U, 2U, 1U, 2U, 2U, 1U}) payload = ledger::BytesField(payload, field);
+  return MayHaveQueriedCollection(payload) ? Discarded(sibling, is_own_or_named) : base::Status();
 }
 
 }  // namespace grapevine::services

@@ -4,6 +4,8 @@
 // member. The read set does not show such a query, but only that the chaincode has used a collection.
 #pragma once
 
+#include <string>
+
 #include "services/gateway/channel_members.h"
 #include "services/gateway/endorser_answer.h"
 #include "services/gateway/proposal_request.h"
@@ -18,6 +20,14 @@ bool CanVouchFor(const Member& peer, const ChannelPeers& peers, const ProposalRe
 // Replaces the answer with a refusal if it may have queried a collection, unless the gateway can vouch for its peer.
 void DiscardIfUnvouched(EndorserAnswer& answer, const Member& peer, const ChannelPeers& peers,
                         const ProposalRequest& request);
+
+// Does the same for the gateway.EndorseResponse of a Fabric sibling's gateway, and returns the refusal, or OK. That
+// gateway asks another organisation if no peer of its own runs the chaincode.
+base::Status CheckPreparedAnswer(base::ByteView response, const Member& sibling, const ChannelPeers& peers,
+                                 const ProposalRequest& request);
+
+// Returns whether a Grapevine peer of the organisation runs the chaincode.
+bool RunsAtGrapevine(const std::string& organization, const ChannelPeers& peers);
 
 // Returns whether the refusal shows that the call needs private data.
 inline bool ConcernsPrivateData(endorsement::QueryRefusal refusal) {

@@ -295,6 +295,10 @@ void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
     return TryNext(*peers_.back().member, Unreachable({base::ErrorCode::kUnavailable, answer->status.message}),
                    QueryRefusal::kPrivateData);
   }
+  if (answer && answer->status.ok() && method_.has_proposal && !method_.is_query) {
+    base::Status refusal = CheckPreparedAnswer(answer->response, *peers_.back().member, *members_, request_);
+    if (!refusal.ok()) return call_.Finish({.status = std::move(refusal), .response = {}});
+  }
   if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));
   if (answer && answer->status.code == StatusCode::kUnavailable && !refusal_) refusal_ = answer->status;
   const Member& peer = *peers_.back().member;
