@@ -75,7 +75,8 @@ void PrintErasure(const json& unerased, std::ostream& out) {
   for (const auto& [kind, line] :
        {std::pair{"purged", "purged values are being erased from the disk"},
         {"expired", "expired values wait for their erasure from the disk"},
-        {"uncommitted", "uncommitted sets may have purged keys, which they keep for an hour"}}) {
+        {"uncommitted", "uncommitted sets may have purged keys, which they keep for an hour"},
+        {"fabric", "the Fabric peer's stores may still have purged or expired values"}}) {
     if (!unerased.value(kind, false)) continue;
     fmt::print(out, "{}\n", line);
     is_erased = false;

@@ -84,7 +84,7 @@ inline constexpr const char* kAdminQuery = "/grapevine.Admin/Query";
 //                   first ones, "asked": [endpoints or PKI-IDs of who was asked in vain],
 //                   "completeness": as PrivateLoss; absent while the world state is not open}],
 //  "incompleteQueries": the setting,
-//  "unerased": {"purged", "expired", "uncommitted"}: whether such removed values may still be on the disk,
+//  "unerased": {"purged", "expired", "uncommitted", "fabric"}: whether such removed values may still be on the disk,
 //  "comparing": whether the store is being compared with all blocks; absent while that is not known yet,
 //  "olderBlocks": {"next", "end"}: those that the store still has to look at; absent if there are none,
 //  "lost": {"height": private data of blocks below it was here and is looked for, "since"}; absent if nothing was lost}

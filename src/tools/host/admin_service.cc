@@ -25,6 +25,7 @@
 #include "node/channels/channel_set.h"
 #include "node/settings/config_channel.h"
 #include "rpc/server.h"
+#include "runtime/fabric_erasure_watch.h"
 #include "services/queries/direct_query.h"
 #include "storage/snapshot_maker.h"
 
@@ -327,6 +328,9 @@ void AdminService::PrivateData(const CallPtr& call) {
   }
   PrivateDataFacts facts;
   if (joined != nullptr) facts = FindPrivateDataFacts(*joined, peer_.node()->gossip(), channel);
+  if (joined != nullptr && peer_.fabric_erasure() != nullptr) {
+    facts.is_unerased_at_fabric = peer_.fabric_erasure()->IsPending(channel, *joined);
+  }
   AnswerFromState(call, channel,
                   [facts = std::move(facts)](const follower::JudgedBlocks&) { return DescribePrivateData(facts); });
 }

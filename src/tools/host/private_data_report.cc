@@ -135,7 +135,8 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
                       {"pushed", {{"sets", facts.pushed.sets}, {"bytes", facts.pushed.bytes}}},
                       {"collections", std::move(collections)}};
   const auto [purged, expired, uncommitted] = facts.unerased;
-  description["unerased"] = {{"purged", purged}, {"expired", expired}, {"uncommitted", uncommitted}};
+  description["unerased"] = {
+      {"purged", purged}, {"expired", expired}, {"uncommitted", uncommitted}, {"fabric", facts.is_unerased_at_fabric}};
   if (facts.loss)
     description["lost"] = {{"height", facts.loss->end}, {"since", base::FormatRfc3339(facts.loss->since)}};
   // Only the store's first job finds out whether a comparison is needed.

@@ -25,6 +25,7 @@ struct PrivateDataFacts {
   std::optional<privatedata::CommittedReader> store;
   std::shared_ptr<const follower::JudgedBlocks> shown{};  // Applications read this state.
   privatedata::Unerased unerased{};
+  bool is_unerased_at_fabric = false;  // The Fabric peer's stores in a shared folder may have removed values.
 };
 
 // The node keeps private data of the channel.
