@@ -12,10 +12,11 @@ namespace {
 
 // Streams of one peer that are on their way out; more are ended at once.
 constexpr std::size_t kMaxLeaving = 8;
-// The initiator of a stream that was reset has connected again after this many round trips, or after this time if it is
-// near. Waiting for that spares the responder its dial.
-constexpr int kReturnRoundTrips = 8;
+// The initiator of a stream that was reset has connected again after this many round trips. Waiting for that spares
+// the responder its dial, but delays the notice of a death, so the pause has bounds.
+constexpr int kReturnRoundTrips = 12;
 constexpr base::Duration kShortestRedialPause = 100ms;
+constexpr base::Duration kLongestRedialPause = 500ms;
 // A dial that fails at once is repeated after this time, while the peer may still return.
 constexpr base::Duration kRedialPause = 1s;
 
@@ -396,8 +397,9 @@ void PeerLink::AfterOutgoingEnded(bool cut_short, const base::Status& status) {
 void PeerLink::AfterReset(const PeerStream& stream) {
   const base::Duration timeout = context_.config.dial_timeout;
   if (stream.outgoing()) return AfterLoss(Loss::kOutgoingReset, base::Duration::zero(), timeout);
-  const base::Duration pause = std::max(kReturnRoundTrips * stream.round_trip(), kShortestRedialPause);
-  AfterLoss(Loss::kIncomingReset, pause, std::max(timeout, pause * 3 / 2));
+  const base::Duration back = kReturnRoundTrips * stream.round_trip();
+  const base::Duration pause = std::max(back - timeout, std::clamp(back, kShortestRedialPause, kLongestRedialPause));
+  AfterLoss(Loss::kIncomingReset, pause, std::max(timeout, back));
 }
 
 // Dials a member that has no stream left after `pause`. For the time of `patience`, no failure makes it dead.
