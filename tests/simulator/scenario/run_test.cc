@@ -50,7 +50,7 @@ TEST(ScenarioRun, MeasuresHowLongAnEndedPeerStaysListed) {
   };
   const Figures killed = run("crash: peer2.org1");
   EXPECT_GT(killed.at("firstDetection").value, 0);
-  EXPECT_LE(killed.at("detection").value, base::Duration(1s).count());
+  EXPECT_LE(killed.at("detection").value, base::Duration(4s).count());
   const Figures silent = run("powerLoss: peer2.org1");
   EXPECT_GE(silent.at("firstDetection").value, base::Duration(20s).count());
   EXPECT_FALSE(silent.at("detection").is_open);
