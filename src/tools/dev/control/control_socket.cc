@@ -118,7 +118,16 @@ Result<std::string> ControlSocket::Restore(const std::string& name) {
 Result<std::string> ControlSocket::LoadState(const std::string& request) {
   const std::size_t line_end = request.find('\n');
   const auto text = TextsOfRequest(request.substr(0, line_end));
-  auto file = ParseStateFile(request.substr(line_end + 1), text("collection"));
+  // A large file takes seconds, in which the loop must answer calls and pings.
+  const auto parse = [&](auto done) {
+    return network_.world().workers.Run(
+        base::WorkKind::kDisk,
+        [content = request.substr(line_end + 1), collection = text("collection")]() mutable {
+          return ParseStateFile(std::move(content), collection);
+        },
+        std::move(done));
+  };
+  auto file = network_.world().waiter.For<StateFile>(parse, Waiter::kForever, "the file");
   if (!file) return std::unexpected(file.error());
   auto loaded =
       LoadDevState(network_.world(), network_.nodes(), text("channel"), text("chaincode"), std::move(file->entries));

@@ -33,6 +33,7 @@ using nlohmann::json;
 namespace {
 
 constexpr base::Duration kLoadStepTimeout = std::chrono::minutes(5);
+constexpr base::Duration kPauseOfLoad = std::chrono::milliseconds(1);
 // All peers of the process write a block at the same time, and each needs some 250 bytes for an entry.
 constexpr std::size_t kMaxLoadedTogether = 100'000;
 constexpr std::size_t kLoadNonceBytes = 24;
@@ -278,6 +279,13 @@ Result<json> LoadDevState(const DevWorld& world, DevNodes& nodes, const std::str
     auto sealed = load.Seal();
     if (!sealed) return std::unexpected(sealed.error());
     transactions.push_back(std::move(*sealed));
+    if (entries.empty()) break;
+    // The loop answers calls and pings meanwhile.
+    const auto pause = [&](auto done) {
+      return world.waiter.loop().After(kPauseOfLoad, [done = std::move(done)]() mutable { done(Result<void>()); });
+    };
+    if (auto paused = world.waiter.For<void>(pause, kLoadStepTimeout, "the loop"); !paused)
+      return std::unexpected(paused.error());
   }
   json answer = {{"written", count - deleted}, {"deleted", deleted}};
   for (std::size_t i = 0; i < transactions.size(); ++i) {
