@@ -298,6 +298,7 @@ class WholePeers final : public Driver {
     runtime::RealPeerOptions options = world_.Options(0, 0, "asker");
     options.configuration.organization = organization.msp_id;
     options.configuration.state.enabled = false;
+    options.configuration.private_data.erase_expired_within = 1min;
     options.configuration.tls.enabled = options.configuration.tls.client_auth_required = false;
     options.files = {};
     options.files.msp = LocalMspFolder(organization, organization.nodes[index]);
