@@ -7,6 +7,7 @@
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "scenario/call_needs.h"
+#include "scenario/comeback.h"
 #include "scenario/disturbances.h"
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
@@ -106,6 +107,12 @@ void CallMeter::Ordered(const std::string& channel, std::uint64_t number, std::s
     block.transactions.push_back(ledger::TransactionId(envelope));
 }
 
+void CallMeter::Authenticated(MachineIndex initiator, MachineIndex responder) {
+  for (auto& [channel, history] : histories_) {
+    history.streams.push_back({Now(), stage_.machines()[initiator].name, stage_.machines()[responder].name});
+  }
+}
+
 void CallMeter::Look() {
   const bool has_ended = Now() >= stage_.scenario().applications.lasts.value_or(calls_until_);
   for (const auto& client : clients_) {
@@ -144,6 +151,7 @@ const std::vector<BrokenGuarantee>& CallMeter::Check() {
     history.end = Now();
     std::vector<BrokenGuarantee> found = CheckHistory(history);
     std::ranges::move(CheckSpares(stage_.scenario(), history), std::back_inserter(found));
+    std::ranges::move(CheckComeback(stage_.scenario(), history), std::back_inserter(found));
     for (BrokenGuarantee& broken : found) {
       broken.text = channel + ": " + broken.text;
       (broken.figure == kKnownLimitFigure ? limited_ : broken_).push_back(std::move(broken));

@@ -32,6 +32,7 @@ class CallMeter final : public Meter {
   void Look() override;
   void LookClosely() override;
   void Ordered(const std::string& channel, std::uint64_t number, std::size_t bytes) override;
+  void Authenticated(MachineIndex initiator, MachineIndex responder) override;
   void AddTo(Figures& figures) const override;
 
  private:

@@ -27,6 +27,12 @@ void SetProcessorCost(simulation::Host& host, std::optional<base::Duration> cost
   }
 }
 
+base::Task HamperProxy(simulation::Network& network, const simulation::Host& host, Action action) {
+  using enum simulation::ProxyState;
+  network.SetProxy(host, action == Action::kRefuse ? kRefuses : kSwallows);
+  return [&network, &host] { network.SetProxy(host, kForwards); };
+}
+
 }  // namespace
 
 Director::Director(Stage& stage, std::uint64_t seed, OnEvent on_event, std::function<void()> happened)
@@ -98,8 +104,7 @@ base::Task Director::Strike(const Event& event, const std::vector<MachineIndex>&
       Reset(machines);
       return {};
     case Action::kForget:
-      for (const MachineIndex index : machines)
-        stage_.world().network().ForgetConnections(*stage_.machines()[index].host);
+      Forget(machines, event.from);
       return {};
     case Action::kHostile:
       return AddHostilePeers(event);
@@ -150,9 +155,15 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
     case Action::kCrash:
       stage_.Stop(index, CrashKind::kProcess);
       return starts;
+    case Action::kMove:
+      stage_.world().network().AbandonMachine(host);
+      [[fallthrough]];
     case Action::kPowerLoss:
       stage_.Stop(index, CrashKind::kMachine);
       return starts;
+    case Action::kRefuse:
+    case Action::kSwallow:
+      return HamperProxy(stage_.world().network(), host, event.action);
     case Action::kFreeze:
       stage_.Freeze(index, true);
       return [this, index] { stage_.Freeze(index, false); };
@@ -226,6 +237,16 @@ void Director::Reset(const std::vector<MachineIndex>& machines) {
       simulation::Host& host = *stage_.machines()[machine].host;
       if (&host != other.host) stage_.world().network().ResetConnections(host, *other.host);
     }
+  }
+}
+
+void Director::Forget(const std::vector<MachineIndex>& machines, const Group& from) {
+  simulation::Network& network = stage_.world().network();
+  const std::vector<MachineIndex> others = stage_.Find(from, random_);
+  for (const MachineIndex machine : machines) {
+    const simulation::Host& host = *stage_.machines()[machine].host;
+    if (from.empty()) network.ForgetConnections(host);
+    for (const MachineIndex other : others) network.ForgetConnections(host, *stage_.machines()[other].host);
   }
 }
 

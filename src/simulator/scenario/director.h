@@ -40,6 +40,7 @@ class Director {
   base::Task HamperServing(const Event& event, MachineIndex machine);
   base::Task HamperDisk(Action action, MachineIndex index);
   void Reset(const std::vector<MachineIndex>& machines);
+  void Forget(const std::vector<MachineIndex>& machines, const Group& from);
   base::Task AddHostilePeers(const Event& event);
 
   Stage& stage_;

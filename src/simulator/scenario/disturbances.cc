@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <set>
 
 #include "config/configuration.h"
@@ -78,7 +79,12 @@ class EventEffects {
       case kFreeze:
         return FallSilent();
       case kForget:
-        return Hit(Effect::kSlow, {event_.at, event_.at + kForgottenFor});
+        return Forget();
+      case kRefuse:
+        return Hit(Effect::kSlow, whole_);
+      case kMove:
+      case kSwallow:
+        return LoseBehindProxy();
       case kSlowDisk:
       case kSlowReader:
       case kSlowProcessor:
@@ -109,7 +115,7 @@ class EventEffects {
     using enum Action;
     return !IsPermanent(event_) && std::ranges::any_of(scenario_.events, [&](const Event& other) {
       const base::Duration opening = other.at + other.lasts.value_or(0s);
-      return Has(std::array{kJoin, kLeave, kStop, kRestart, kCrash, kDrain, kPowerLoss}, other.action) &&
+      return Has(std::array{kJoin, kLeave, kStop, kRestart, kCrash, kDrain, kPowerLoss, kMove}, other.action) &&
              whole_.from <= opening && opening <= whole_.until;
     });
   }
@@ -133,6 +139,22 @@ class EventEffects {
       const Period period{event_.at, is_orderer ? whole_.until : std::min(whole_.until, dead)};
       found.push_back({.effect = Effect::kSlow, .period = period, .machine = machine, .is_silence = true});
     }
+    return found;
+  }
+
+  std::vector<Disturbance> Forget() const {
+    const Period period{event_.at, event_.at + kForgottenFor};
+    if (event_.from.empty()) return Hit(Effect::kSlow, period);
+    std::vector<Disturbance> found = Separate({event_.who, event_.from});
+    for (Disturbance& disturbance : found) disturbance.period = period;
+    return found;
+  }
+
+  // Fabric's peers and clients use a connection that a proxy has lost until their pings time out.
+  std::vector<Disturbance> LoseBehindProxy() const {
+    const base::Duration noticed = event_.at + simulation::NetworkConfig().proxy_keepalive;
+    std::vector<Disturbance> found = Hit(Effect::kSlow, {event_.at, std::max(noticed, whole_.until)});
+    if (event_.action == Action::kMove) std::ranges::move(Hit(Effect::kGone, whole_), std::back_inserter(found));
     return found;
   }
 

@@ -109,6 +109,12 @@ struct ClientHistory {
     base::Duration until{};  // This includes the time for recovery.
     bool is_lag = false;     // The peer validates late, and must serve nevertheless.
   };
+  // A gossip stream between two peers, as the network has seen it.
+  struct Stream {
+    base::Duration authenticated{};
+    std::string initiator{};
+    std::string responder{};
+  };
   struct Peer {
     std::vector<std::string> sources{};  // the peers that may pull its blocks from the orderers
     std::string relay{};
@@ -153,6 +159,7 @@ struct ClientHistory {
   std::vector<base::Duration> lost_values;  // when transactions were submitted whose private data no peer has
   std::vector<std::uint64_t> upgrades;      // the blocks with further definitions of the chaincode
 
+  std::vector<Stream> streams;  // These were opened during a strict run, in this order.
   std::vector<Block> blocks;
   std::vector<ClientCall> calls;
   std::map<std::string, Listener> listeners;         // by organisation

@@ -160,6 +160,7 @@ class ScenarioReader {
                   {"leader", [&](const auto& field) { leader = field; }},
                   {"gossip", [&](const auto& field) { organization.models_fabric = ReadModelsFabric(field); }},
                   {"anchors", [&](const auto& field) { settings.anchors = field; }},
+                  {"balancer", [&](const auto& field) { organization.has_balancer = field.YesOrNo(); }},
                   {"peerCore", [&](const auto& field) { settings.peer_core = field; }},
                   {"core", [&](const auto& field) { settings.core = field; }}});
     if (organization.supply == Supply::kRelays && organization.relays >= organization.peers) {

@@ -42,7 +42,8 @@ struct Organization {
   config::ConfigValues core{};                              // keys of core.yaml, for all its peers
   std::map<std::size_t, config::ConfigValues> peer_core{};  // A peer that is listed here has these keys instead.
   std::vector<std::size_t> anchors = {0};
-  bool models_fabric = false;               // Its peers follow Fabric's rules for membership and state infos.
+  bool has_balancer = false;   // One address before all its peers replaces those of its bootstrap and anchor peers.
+  bool models_fabric = false;  // Its peers follow Fabric's rules for membership and state infos.
   std::vector<std::size_t> fabric_peers{};  // These peers also push, pull, elect and transfer state as Fabric's do.
   std::optional<Program> first_leader{};    // If this is empty, any peer may win the first election.
   std::uint64_t fabric_version = 3;         // In a strict run, `fabric_peers` pull blocks as this major version does.
@@ -142,6 +143,9 @@ enum class Action {
   kReadOnlyStart,
   kFailingStores,
   kLostVolume,
+  kMove,
+  kRefuse,
+  kSwallow,
   kDrain,
   kLeave,
   kLag,
@@ -159,7 +163,7 @@ struct Event {
   std::optional<base::Duration> lasts{};  // the field `for`; if empty, it lasts until the end
   base::Duration every{};                 // if not zero, the machines are affected in turn, this far apart
   base::Duration by{};                    // kSlowDisk, kSlowProcessor, kSlowReader, kClock, kLag: how much
-  Group from{};                           // kCut: the machines to cut them off from; if empty, all others
+  Group from{};                           // kCut, kForget: the machines at the other end; if empty, all others
   Link link{};                            // kLink
   std::string channel{};                  // kLeave
   std::vector<std::string> collection{};  // kUpgrade: the field `admit`, whose organisations join the collection

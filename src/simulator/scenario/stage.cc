@@ -1,6 +1,7 @@
 #include "scenario/stage.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 
 #include "node/settings/config_channel.h"
@@ -9,6 +10,7 @@
 #include "scenario/mix.h"
 #include "scenario/settings.h"
 #include "simulation/simulated_block.h"
+#include "wire/message.h"
 
 namespace grapevine::scenario {
 namespace {
@@ -18,6 +20,8 @@ constexpr char kOrdererOrganization[] = "OrdererOrg";
 constexpr base::Duration kFabricDiskCost = 2ms;
 
 std::string EndpointOf(const std::string& machine) { return machine + ":7051"; }  // simulation::Host's rule
+
+std::string BalancerOf(const Organization& organization) { return EndpointOf("peers." + organization.name); }
 
 // Relays give blocks only of channels whose configuration they know. Of this one the simulated world looks at nothing.
 msp::ChannelConfigPtr ConfigOf(const std::string& channel) {
@@ -66,11 +70,15 @@ Stage::Stage(const Scenario& scenario, std::uint64_t seed)
   }
   world_.network().Observe([this](const simulation::Host& from, const simulation::Host& to, const base::Bytes& message,
                                   bool) { Sent(from, to, message); });
+  if (scenario_.is_strict && scenario_.has_applications()) {
+    world_.network().ObserveOpenings(std::bind_front(&Stage::Opened, this));
+  }
 }
 
 Stage::~Stage() {
   observers_.clear();  // They may be gone, and peers log while they stop.
   world_.network().Observe({});
+  world_.network().ObserveOpenings({});
   world_.scheduler().End();
   for (Machine& machine : machines_) {
     machine.orderer.reset();
@@ -155,13 +163,17 @@ void Stage::AddMember(ChainState& state, const Organization& organization) {
   join.organizations.push_back(organization.name);
   for (const std::size_t anchor : organization.anchors) {
     join.anchor_peers.push_back(
-        {.endpoint = EndpointOf(PeerName(organization, anchor)), .organization = organization.name});
+        {.endpoint = organization.has_balancer ? BalancerOf(organization) : EndpointOf(PeerName(organization, anchor)),
+         .organization = organization.name});
+    if (organization.has_balancer) break;
   }
   authority_.SetReaders(state.description->name, {join.organizations.begin(), join.organizations.end()});
 }
 
 void Stage::AddPeers(const Organization& organization, const std::set<std::string>& late) {
+  std::vector<base::Endpoint> endpoints;
   for (std::size_t i = 0; i < organization.peers; ++i) {
+    endpoints.push_back(EndpointOf(PeerName(organization, i)));
     Machine machine{
         .name = PeerName(organization, i), .organization = organization.name, .log = MakeLog(machines_.size())};
     machine.is_fabric = ProgramOf(organization, i) == Program::kFabric;
@@ -179,6 +191,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
         });
     machines_.push_back(std::move(machine));
   }
+  if (organization.has_balancer) world_.network().AddBalancer(BalancerOf(organization), std::move(endpoints));
 }
 
 simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization, std::size_t index,
@@ -202,6 +215,7 @@ simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization,
   for (std::size_t i = 0; i < std::min(kBootstrapPeers, organization.peers); ++i) {
     options.bootstrap.push_back(EndpointOf(PeerName(organization, i)));
   }
+  if (organization.has_balancer) options.bootstrap = {BalancerOf(organization)};
   if (credentials_ || Has(scenario_.private_data, organization.name)) AddServices(core, index, machine, options);
   if (const std::string relay = RelayOf(organization, index); !relay.empty()) {
     for (std::size_t i = 0; i < scenario_.orderers; ++i) {
@@ -342,12 +356,24 @@ void Stage::TellReachable(MachineIndex index, bool reachable) {
   for (StageObserver* observer : observers_) observer->Reachable(index, reachable);
 }
 
+MachineIndex Stage::IndexOf(const simulation::Host& host) const {
+  const auto found = by_host_.find(host.id());
+  return found == by_host_.end() ? kStranger : found->second;
+}
+
+// An initiator sends its handshake message only after it has checked the responder's.
+void Stage::Opened(const simulation::Host& client, const simulation::Host& server, const base::Bytes& message) {
+  if (IndexOf(client) == kStranger || IndexOf(server) == kStranger) return;
+  const auto envelope = wire::Envelope::Decode(message);
+  if (!envelope) return;
+  const auto decoded = wire::DecodeMessage(envelope->payload());
+  const auto* handshake = decoded ? decoded->As<wire::ConnEstablish>() : nullptr;
+  if (handshake == nullptr || handshake->probe) return;
+  for (StageObserver* observer : observers_) observer->Authenticated(IndexOf(client), IndexOf(server));
+}
+
 void Stage::Sent(const simulation::Host& from, const simulation::Host& to, const base::Bytes& message) {
-  const auto index_of = [this](const simulation::Host& host) {
-    const auto found = by_host_.find(host.id());
-    return found == by_host_.end() ? kStranger : found->second;
-  };
-  for (StageObserver* observer : observers_) observer->Sent(index_of(from), index_of(to), message);
+  for (StageObserver* observer : observers_) observer->Sent(IndexOf(from), IndexOf(to), message);
 }
 
 void Stage::Freeze(MachineIndex index, bool frozen) {

@@ -66,6 +66,8 @@ class StageObserver {
   virtual void LostVolume(MachineIndex /*peer*/) {}
   // A message of a stream leaves its sender.
   virtual void Sent(MachineIndex /*from*/, MachineIndex /*to*/, const base::Bytes& /*message*/) {}
+  // The initiator of a gossip stream has completed its handshake. Only a strict run with applications reports this.
+  virtual void Authenticated(MachineIndex /*initiator*/, MachineIndex /*responder*/) {}
   // A line of a machine's log.
   virtual void Said(MachineIndex /*machine*/, base::LogLevel /*level*/, const std::string& /*line*/) {}
 };
@@ -199,6 +201,8 @@ class Stage {
   void SetRunning(MachineIndex index, bool running);
   std::unique_ptr<MachineLog> MakeLog(MachineIndex index);
   void TellReachable(MachineIndex index, bool reachable);
+  MachineIndex IndexOf(const simulation::Host& host) const;
+  void Opened(const simulation::Host& client, const simulation::Host& server, const base::Bytes& message);
   void Sent(const simulation::Host& from, const simulation::Host& to, const base::Bytes& message);
   void RenewLinks(const LinkChange& changed);
   void RenewLink(MachineIndex from, MachineIndex to);

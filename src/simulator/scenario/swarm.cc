@@ -10,6 +10,7 @@
 
 #include "base/random.h"
 #include "config/value.h"
+#include "scenario/comeback.h"
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
 #include "scenario/mix.h"
@@ -24,6 +25,7 @@ using Words = std::vector<std::string>;
 constexpr base::Duration kTrouble = 40s;  // faults begin and, if they befall one machine after the other, nearly end
 
 constexpr Action kHostFaults[] = {Action::kReadOnlyStart, Action::kFailingStores, Action::kLostVolume};
+constexpr Action kProxyFaults[] = {Action::kMove, Action::kRefuse, Action::kSwallow};
 
 // Keys of core.yaml that any organisation may have.
 constexpr std::string_view kSettings[] = {"peer.gossip.pullInterval: 8s",
@@ -63,6 +65,7 @@ class Swarm {
         settings_random_(~seed),
         mixes_(base::Random(seed).Split()),
         host_random_(base::Random(~seed).Split()),
+        proxy_random_(base::Random(seed).Split().Split()),
         is_consortium_(IsConsortiumSeed(seed)),
         has_applications_(IsApplicationSeed(seed)) {}
 
@@ -124,7 +127,10 @@ class Swarm {
       const bool models_fabric = is_mixed && i > 1 && random_.Chance(1, 2);
       const std::string fields =
           DrawIsPackaged(random_) ? DrawPackaged(peers, models_fabric) : DrawTuned(peers, models_fabric);
-      text += fmt::format("  {}: {{peers: {}, {}{}}}\n", name, peers, models_fabric ? "gossip: fabric, " : "", fields);
+      // Four peers that know only their balancer may form two pairs for ever, as Fabric's may.
+      const bool has_balancer = !is_consortium_ && peers <= 3 && proxy_random_.Chance(1, 5);
+      text += fmt::format("  {}: {{peers: {}, {}{}{}}}\n", name, peers, models_fabric ? "gossip: fabric, " : "",
+                          has_balancer ? "balancer: yes, " : "", fields);
     }
     for (std::size_t left = is_consortium_ ? OneOf({0U, 0U, 2U, 12U}) : 0; left > 0; --left) {
       gone_.push_back(fmt::format("gone{}", left));
@@ -362,7 +368,7 @@ class Swarm {
     if (kind.action == Action::kLeave) text += ", channel: " + OneOf(channels_);
     if (kind.action == Action::kUpgrade && random_.Chance(2, 3)) text += ", admit: " + OneOf(organizations_);
     if (kind.by != Need::kNo) text += ", by: " + DrawMeasure(kind.action);
-    if (kind.from != Need::kNo && random_.Chance(1, 2)) text += ", from: " + DrawMachines();
+    if (kind.action == Action::kCut && random_.Chance(1, 2)) text += ", from: " + DrawMachines();
     if (kind.every != Need::kNo && random_.Chance(1, 5)) text += ", every: " + Time(100ms, is_consortium_ ? 500ms : 4s);
     if (kind.lasts != Need::kNo) text += ", for: " + DrawLength(kind.action);
     return text + "}\n";
@@ -378,12 +384,27 @@ class Swarm {
     std::swap(random_, host_random_);
     return text;
   }
+  // These have a generator of their own, too.
+  std::string DrawProxyFaults() {
+    std::string text;
+    std::swap(random_, proxy_random_);
+    for (const Action action : kProxyFaults) {
+      if (random_.Chance(1, 8)) text += DrawEvent(KindOf(action));
+    }
+    if (random_.Chance(1, 8)) {
+      text += fmt::format("  - {{at: {}, ", Time(0s, kTrouble));
+      text += fmt::format("forget: {}, ", OneOf(peers_));
+      text += fmt::format("from: {}}}\n", DrawMachines());
+    }
+    std::swap(random_, proxy_random_);
+    return text;
+  }
   std::string DrawEvents() {
     const std::size_t most_events = has_applications_ ? 4 : 10;
     std::vector<const EventKind*> kinds;
     for (const EventKind& kind : EventKinds()) {
       if (kind.action == Action::kSlowProcessor && !is_consortium_) continue;  // A few peers keep no processor busy.
-      if (Has(std::span(kHostFaults), kind.action)) continue;
+      if (Has(std::span(kHostFaults), kind.action) || Has(std::span(kProxyFaults), kind.action)) continue;
       if (NeedsApplications(kind.action) && !has_applications_) continue;
       const bool is_preferred = has_applications_ && (NeedsApplications(kind.action) || kind.action == Action::kCut);
       if (random_.Chance(is_preferred ? 2 : 1, 3)) kinds.push_back(&kind);
@@ -394,6 +415,7 @@ class Swarm {
       text += DrawEvent(*kinds[random_.Below(kinds.size())]);
     }
     text += DrawHostFaults();
+    text += DrawProxyFaults();
     return text.empty() ? text : "events:\n" + text;
   }
 
@@ -401,6 +423,7 @@ class Swarm {
   base::Random settings_random_;
   base::Random mixes_;
   base::Random host_random_;
+  base::Random proxy_random_;
   const bool is_consortium_;
   const bool has_applications_;
   bool all_pull_ = false;
@@ -416,6 +439,9 @@ class Swarm {
 
 }  // namespace
 
-std::string DrawSwarm(std::uint64_t seed) { return IsSpareSeed(seed) ? DrawSpares(seed) : Swarm(seed).Draw(); }
+std::string DrawSwarm(std::uint64_t seed) {
+  if (IsSpareSeed(seed)) return DrawSpares(seed);
+  return IsComebackSeed(seed) ? DrawComeback(seed) : Swarm(seed).Draw();
+}
 
 }  // namespace grapevine::scenario

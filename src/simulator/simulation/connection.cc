@@ -132,11 +132,15 @@ void SimulatedConnection::PassFirewalls() {
   }
 }
 
-void SimulatedConnection::Forget() {
+void SimulatedConnection::ReportOpening(const base::Bytes& message) const {
+  if (network_.opening_observer_) network_.opening_observer_(host(kClient), host(kServer), message);
+}
+
+void SimulatedConnection::LoseFor(base::Duration patience) {
   if (std::exchange(forgotten_, true)) return;
   for (const Side side : {kClient, kServer}) {
     if (!ends_[side].open) continue;
-    network_.scheduler_.ScheduleDetached(network_.scheduler_.Now() + 2 * config().tcp_keepalive, ends_[side].executor,
+    network_.scheduler_.ScheduleDetached(network_.scheduler_.Now() + patience, ends_[side].executor,
                                          {EventKind::kTimer, id_}, [weak = weak_from_this(), side] {
                                            if (const auto self = weak.lock()) self->Break(side, "connection timed out");
                                          });
@@ -361,7 +365,7 @@ void SimulatedConnection::PathChanged() {
 // Pings go unanswered from now on.
 void SimulatedConnection::WatchKeepalive(Side side) {
   End& end = ends_[side];
-  if (!end.open || end.awaiting_keepalive) return;
+  if (!end.open || end.awaiting_keepalive || forgotten_) return;
   end.awaiting_keepalive = true;
   const base::Duration patience = side == kClient ? config().client_keepalive : config().server_keepalive;
   end.keepalive = network_.scheduler_.Schedule(network_.scheduler_.Now() + patience, end.executor,

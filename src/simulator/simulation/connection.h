@@ -99,7 +99,11 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
   void HostReads(const Host& host);
   void Reset();
   // Drops all further packets, until TCP gives the connection up at both ends.
-  void Forget();
+  void Forget() { LoseFor(2 * config().tcp_keepalive); }
+  // Drops all further packets. Both ends give the connection up after `patience`.
+  void LoseFor(base::Duration patience);
+  // Tells the network's observer that the first message of a stream has arrived at the server.
+  void ReportOpening(const base::Bytes& message) const;
   // Returns the path from this end to the other as one line, whose rate is `download`.
   LineModel Bottleneck(Side from) const { return network_.Bottleneck(host(from), host(Other(from))); }
 

@@ -128,11 +128,50 @@ void Network::ForgetConnections(const Host& host) {
   });
 }
 
+void Network::ForgetConnections(const Host& a, const Host& b) {
+  ForEachConnectionOf(a, [&](SimulatedConnection& connection) {
+    if (connection.Joins(a, b)) connection.Forget();
+  });
+}
+
+ProxyState Network::ProxyOf(const Host& host) const {
+  const auto found = proxies_.find(host.id());
+  return found == proxies_.end() ? ProxyState::kForwards : found->second;
+}
+
+void Network::SetProxy(const Host& host, ProxyState state) {
+  proxies_[host.id()] = state;
+  for (const auto& connection : AcceptedBy(host)) {
+    if (state == ProxyState::kRefuses) connection->Reset();
+    if (state == ProxyState::kSwallows) connection->LoseFor(config_.proxy_keepalive);
+  }
+}
+
+void Network::AbandonMachine(const Host& host) {
+  for (const auto& connection : AcceptedBy(host)) connection->LoseFor(config_.proxy_keepalive);
+  ForEachConnectionOf(host, [](SimulatedConnection& connection) { connection.Forget(); });
+}
+
+void Network::AddBalancer(const base::Endpoint& address, std::vector<base::Endpoint> hosts) {
+  balancers_[address] = std::move(hosts);
+}
+
+base::Endpoint Network::Route(const base::Endpoint& address) {
+  ++attempts_[address];
+  const auto balancer = balancers_.find(address);
+  return balancer == balancers_.end() ? address : balancer->second[random_.Below(balancer->second.size())];
+}
+
+std::uint64_t Network::ConnectionAttempts(const base::Endpoint& address) const {
+  const auto found = attempts_.find(address);
+  return found == attempts_.end() ? 0 : found->second;
+}
+
 const char* Network::WhyNotConnect(const Host& from, const Host* to) const {
   if (to == nullptr) return "no such host";
   if (!to->machine_up() || !PathOpen(from, *to) || !PathOpen(*to, from)) return kNoRoute;
   if (undialable_.contains({from.id(), to->id()})) return "not reachable";
-  if (!to->process_up() || !to->listening()) return kRefused;
+  if (!to->process_up() || !to->listening() || ProxyOf(*to) == ProxyState::kRefuses) return kRefused;
   if (from.options().tls.enabled != to->options().tls.enabled) return "TLS on one side only";
   return nullptr;
 }

@@ -55,6 +55,15 @@ struct NetworkConfig {
   std::uint64_t max_window_bytes = 18 * 1024 * 1024;
   // TCP probes an idle connection at this interval, and gives up a forgotten one after two intervals.
   base::Duration tcp_keepalive = std::chrono::seconds(15);
+  // A proxy answers TCP's probes itself, so only gRPC's pings find a connection that it has lost, after this time.
+  base::Duration proxy_keepalive = std::chrono::seconds(80);
+};
+
+// What a TCP proxy in front of a host does. The connections that the host opens do not pass it.
+enum class ProxyState {
+  kForwards,
+  kRefuses,   // It has reset its connections, and refuses new ones.
+  kSwallows,  // It keeps its connections and accepts new ones, but will never forward any of their bytes.
 };
 
 class Network {
@@ -74,6 +83,14 @@ class Network {
   std::uint64_t line_bytes() const { return line_bytes_; }
   // Makes a firewall forget the host's connections, except those within its site. Neither end is told.
   void ForgetConnections(const Host& host);
+  // Makes a firewall forget the connections between two hosts, wherever they are.
+  void ForgetConnections(const Host& a, const Host& b);
+  void SetProxy(const Host& host, ProxyState state);
+  // Loses all connections of a host in silence, as when its machine is replaced behind a proxy. Call it before
+  // Host::Crash. The next process has the same address, and resets none of them.
+  void AbandonMachine(const Host& host);
+  // Adds a load balancer, which passes each connection to `address` on to any of the hosts, also to its own client.
+  void AddBalancer(const base::Endpoint& address, std::vector<base::Endpoint> hosts);
 
   // Packets from `from` to `to` are held back (false) or pass again (true): what was held then arrives, in order.
   void SetPath(Host& from, Host& to, bool open);
@@ -89,11 +106,16 @@ class Network {
   using OnMessage = std::function<void(const Host& from, const Host& to, const base::Bytes& message, bool arrives)>;
   // One observer; empty: none.
   void Observe(OnMessage observer) { observer_ = std::move(observer); }
+  // Sets the observer of each stream's first message, as it arrives at the server. An empty one removes it.
+  using OnOpening = std::function<void(const Host& client, const Host& server, const base::Bytes& message)>;
+  void ObserveOpenings(OnOpening observer) { opening_observer_ = std::move(observer); }
 
   // Returns the connections that the host has accepted and not closed.
   std::vector<std::shared_ptr<SimulatedConnection>> AcceptedBy(const Host& host);
   // Connections with at least one living end.
   std::size_t connections() const { return alive_; }
+  // Returns how often any host has tried to connect to `address`. A dial that is refused tries several times.
+  std::uint64_t ConnectionAttempts(const base::Endpoint& address) const;
   // Messages (not control packets) handed to the network so far.
   std::uint64_t messages() const { return messages_; }
   // Returns how often the progress of any stream has been read.
@@ -120,6 +142,9 @@ class Network {
   void AddHost(Host& host);
   void RemoveHost(Host& host);
   Host* Find(const base::Endpoint& endpoint) const;
+  // Counts an attempt to connect to `address`, and returns the endpoint of the host that gets it.
+  base::Endpoint Route(const base::Endpoint& address);
+  ProxyState ProxyOf(const Host& host) const;
   bool PathOpen(const Host& from, const Host& to) const { return !blocked_.contains({from.id(), to.id()}); }
   const LinkModel& Link(const Host& from, const Host& to) const;
   // Time that `bytes` handed over now need from one end to the other, without waiting for bandwidth.
@@ -145,6 +170,9 @@ class Network {
   std::uint64_t line_bytes_ = 0;
   std::set<Pair> blocked_;
   std::set<Pair> undialable_;
+  std::map<std::uint32_t, ProxyState> proxies_;  // by host
+  std::map<base::Endpoint, std::vector<base::Endpoint>> balancers_;
+  std::map<base::Endpoint, std::uint64_t> attempts_;
   // The connections of each host in order of their numbers, so that what happens to one host concerns no others.
   std::map<std::uint32_t, std::map<std::uint64_t, std::weak_ptr<SimulatedConnection>>> connections_;
   std::size_t alive_ = 0;
@@ -152,6 +180,7 @@ class Network {
   std::uint64_t messages_ = 0;
   std::uint64_t progress_reads_ = 0;
   OnMessage observer_;
+  OnOpening opening_observer_;
 };
 
 }  // namespace grapevine::simulation

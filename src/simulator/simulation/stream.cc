@@ -134,6 +134,7 @@ void SimulatedStream::Reject(Status status) {
 
 void SimulatedStream::Arrived(const Packet& packet) {
   const bool is_part = packet.type == PacketType::kPart;
+  if (side_ == SimulatedConnection::kServer && progress_.received == 0) connection_->ReportOpening(packet.payload);
   progress_.received += is_part ? packet.number : packet.payload.size() - packet.offset;
   progress_.last_received = executor().Now();
   if (packet.offset == 0) progress_.arriving_since = progress_.last_received;

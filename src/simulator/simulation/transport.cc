@@ -105,7 +105,7 @@ base::Handle SimulatedTransport::Start(base::Endpoint endpoint, base::Duration t
 
 std::optional<base::Handle> SimulatedTransport::LookUp(const base::Endpoint& endpoint, base::Duration timeout,
                                                        std::move_only_function<void(base::Result<void>)> found) {
-  if (network_.Find(endpoint) != nullptr) return std::nullopt;
+  if (network_.Find(endpoint) != nullptr || network_.balancers_.contains(endpoint)) return std::nullopt;
   struct Question {
     std::move_only_function<void(base::Result<void>)> found;
     base::Handle job;
@@ -131,7 +131,8 @@ std::optional<base::Handle> SimulatedTransport::LookUp(const base::Endpoint& end
 
 void SimulatedTransport::Attempt(std::uint64_t id) {
   Dialling& dial = dials_.at(id);
-  const Host* target = network_.Find(dial.endpoint);
+  dial.target = network_.Route(dial.endpoint);
+  const Host* target = network_.Find(dial.target);
   if (const char* reason = network_.WhyNotConnect(host_, target)) {
     TryLater(id, reason);
     return;
@@ -150,9 +151,13 @@ void SimulatedTransport::Attempt(std::uint64_t id) {
 }
 
 void SimulatedTransport::Connected(std::uint64_t id) {
-  Host* const target = network_.Find(dials_.at(id).endpoint);
+  Host* const target = network_.Find(dials_.at(id).target);
   if (const char* reason = network_.WhyNotConnect(host_, target)) {
     TryLater(id, reason);
+    return;
+  }
+  if (network_.ProxyOf(*target) == ProxyState::kSwallows) {  // TLS gets no answer, so the dial ends at its deadline.
+    dials_.at(id).last_failure.clear();
     return;
   }
   if (target->executor().is_paused()) {  // Only a running process completes a handshake.

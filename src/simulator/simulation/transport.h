@@ -79,6 +79,7 @@ class SimulatedTransport final : public base::Transport {
  private:
   struct Dialling {
     base::Endpoint endpoint;
+    base::Endpoint target;  // the host that gets the present attempt
     OnConnected done;
     bool once = false;
     std::uint64_t lane = 0;

@@ -21,7 +21,18 @@ namespace {
 using namespace std::chrono_literals;
 
 // The first peer opens stream X, and the second one Y.
-enum class CrossingFault { kNone, kResetOfX, kResetOfY, kFirstStops, kSecondStops };
+enum class CrossingFault {
+  kNone,
+  kResetOfX,
+  kResetOfY,
+  kLossOfX,  // A firewall forgets the connection, and tells neither end.
+  kLossOfY,
+  kHalfLossOfX,   // Only the responder learns that the established stream is gone, as when it has moved.
+  kFirstRefuses,  // The peer's proxy resets its connections, and refuses new ones while it restarts.
+  kSecondRefuses,
+  kFirstStops,
+  kSecondStops
+};
 
 struct CrossingSetup {
   PartyKind first = PartyKind::kNode;
@@ -29,6 +40,8 @@ struct CrossingSetup {
   CrossingFault fault = CrossingFault::kNone;
   // A check of a signature ends at any later moment, like the arrival of a message. Otherwise it ends at once.
   bool has_slow_checks = true;
+  // If the second peer only answers, X has no spare. Once the answer has come, only the dial after a reset replaces X.
+  bool do_both_dial = true;
 };
 
 // One order of events. The explorer decides it until the dials and redials are over; later events have a fixed order.
@@ -48,7 +61,7 @@ class CrossingRun final : private simulation::Chooser {
   void Cross(const Explorer& explorer) {
     constexpr std::uint64_t kLaneOfFault = 1;  // The lanes of hosts have much greater numbers.
     simulation::Scheduler& scheduler = world_.scheduler();
-    Exchange(kFirstNonce);
+    setup_.do_both_dial ? Exchange(kFirstNonce) : first_->SendHello(*second_, kFirstNonce);
     if (setup_.fault != CrossingFault::kNone) {
       scheduler.ScheduleDetached(scheduler.Now(), nullptr, {simulation::EventKind::kFault, 0, kLaneOfFault},
                                  [this] { InjectFault(); });
@@ -74,8 +87,11 @@ class CrossingRun final : private simulation::Chooser {
   std::string FindProblem() {
     if (setup_.fault == CrossingFault::kFirstStops) return FindProblemAfterStop(*first_, *second_);
     if (setup_.fault == CrossingFault::kSecondStops) return FindProblemAfterStop(*second_, *first_);
+    if (setup_.fault == CrossingFault::kLossOfX || setup_.fault == CrossingFault::kLossOfY) {
+      world_.scheduler().RunFor(2 * simulation::NetworkConfig().tcp_keepalive + kTrimTime);
+    }
     if (Survivors() == "none") return "no stream is left";
-    // A reset loses what is on its way, and a Fabric peer what it has queued on a stream that it replaces.
+    // A fault loses what is on its way, and a Fabric peer what it has queued on a stream that it replaces.
     const bool may_lose = setup_.fault != CrossingFault::kNone || setup_.second == PartyKind::kFabric;
     if (!may_lose && HasLostFirstMessage()) return "a first message is lost";
     for (const std::uint64_t nonce : {kFirstNonce + 1, kFirstNonce + 2, kFirstNonce + 3}) {
@@ -100,6 +116,7 @@ class CrossingRun final : private simulation::Chooser {
 
  private:
   static constexpr std::uint64_t kFirstNonce = 1;
+  static constexpr base::Duration kProxyRestart = 1500ms;
   static constexpr base::Duration kTrimTime = comm::CommConfig().trim_after;
 
   std::size_t Choose(const std::vector<simulation::TraceEvent>& pending) override {
@@ -118,10 +135,30 @@ class CrossingRun final : private simulation::Chooser {
   }
 
   void InjectFault() {
-    if (setup_.fault == CrossingFault::kFirstStops) return first_->Stop();
-    if (setup_.fault == CrossingFault::kSecondStops) return second_->Stop();
-    Party& responder = setup_.fault == CrossingFault::kResetOfX ? *second_ : *first_;
-    for (const auto& connection : world_.network().AcceptedBy(responder.host())) connection->Reset();
+    using enum CrossingFault;
+    const CrossingFault fault = setup_.fault;
+    if (fault == kFirstStops) return first_->Stop();
+    if (fault == kSecondStops) return second_->Stop();
+    if (fault == kHalfLossOfX) return LoseHalfOfX();
+    const bool hits_x = fault == kResetOfX || fault == kLossOfX || fault == kSecondRefuses;
+    simulation::Host& responder = (hits_x ? second_ : first_)->host();
+    simulation::Network& network = world_.network();
+    if (fault == kFirstRefuses || fault == kSecondRefuses) {
+      network.SetProxy(responder, simulation::ProxyState::kRefuses);
+      return world_.After(kProxyRestart, [&] { network.SetProxy(responder, simulation::ProxyState::kForwards); });
+    }
+    for (const auto& connection : network.AcceptedBy(responder)) {
+      fault == kLossOfX || fault == kLossOfY ? connection->Forget() : connection->Reset();
+    }
+  }
+
+  void LoseHalfOfX() {
+    if (Survivors() != "X") return;
+    for (const auto& connection : world_.network().AcceptedBy(second_->host())) {
+      connection->Forget();
+      second_->host().executor().Post(
+          [connection] { connection->Break(simulation::SimulatedConnection::kServer, "lost"); });
+    }
   }
 
   std::string FindProblemAfterStop(Party& stopped, Party& other) {
@@ -202,6 +239,20 @@ TEST(Crossing, ANodeAndAFabricPeerKeepOneStreamInAnyOrder) {
 TEST(Crossing, TwoNodesReconnectAfterAResetAtAnyMoment) {
   SearchBoundedOrders("a reset of X", {.fault = CrossingFault::kResetOfX});
   SearchBoundedOrders("a reset of Y", {.fault = CrossingFault::kResetOfY});
+  SearchBoundedOrders("a reset of the only stream", {.fault = CrossingFault::kResetOfX, .do_both_dial = false});
+}
+
+TEST(Crossing, TwoNodesReconnectAfterASilentLossAtAnyMoment) {
+  SearchBoundedOrders("a loss of X", {.fault = CrossingFault::kLossOfX});
+  SearchBoundedOrders("a loss of Y", {.fault = CrossingFault::kLossOfY});
+  SearchBoundedOrders("a loss at one end", {.fault = CrossingFault::kHalfLossOfX, .do_both_dial = false});
+}
+
+TEST(Crossing, TwoNodesOutlastTheRestartOfAProxyAtAnyMoment) {
+  SearchBoundedOrders("the first peer's proxy refuses", {.fault = CrossingFault::kFirstRefuses});
+  SearchBoundedOrders("the second peer's proxy refuses", {.fault = CrossingFault::kSecondRefuses});
+  SearchBoundedOrders("the only stream's proxy refuses",
+                      {.fault = CrossingFault::kSecondRefuses, .do_both_dial = false});
 }
 
 TEST(Crossing, AStopAtAnyMomentLeavesNothingBehind) {

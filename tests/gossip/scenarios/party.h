@@ -122,12 +122,19 @@ class NodeParty final : public Party {
   void Stop() override { comm_->Stop(); }
   void Watch(Party& member) override {
     redials_ = comm_->RedialAfterResets([endpoint = member.host().endpoint()](const wire::PkiId&) { return endpoint; });
+    checks_ = comm_->CheckSilentStreams([nonce = kFirstNonceOfChecks](const wire::PkiId&) mutable {
+      wire::PullHello hello;
+      hello.nonce = nonce++;
+      return wire::UnsignedEnvelope(wire::NewMessage(hello));
+    });
   }
   const std::set<wire::PkiId>& switches() const { return switches_; }
   comm::Comm& comm() { return *comm_; }
   msp::IdentityMapper& mapper() { return mapper_; }
 
  private:
+  static constexpr std::uint64_t kFirstNonceOfChecks = 1'000'000;
+
   void Answer(const comm::ReceivedMessage& received) {
     Received(received.message());
     const auto* hello = received.message().As<wire::PullHello>();
@@ -147,6 +154,7 @@ class NodeParty final : public Party {
   base::Handle presumed_dead_handle_;
   base::Handle switch_handle_;
   base::Handle redials_;
+  base::Handle checks_;
 };
 
 enum class PartyKind { kFabric, kNode };

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -438,6 +439,57 @@ TEST_F(NetworkTest, AFirewallForgetsAnIdleConnectionInSilence) {
   EXPECT_EQ(server.log, (Log{"passes"}));
   world.scheduler().RunFor(1s);
   EXPECT_EQ(client.log, (Log{"end UNAVAILABLE"}));
+}
+
+TEST_F(NetworkTest, AProxyThatRefusesResetsOnlyTheConnectionsToItsHost) {
+  Connect();
+  world.network().SetProxy(client_host, ProxyState::kRefuses);
+  Run();
+  EXPECT_FALSE(client.ended);
+  world.network().SetProxy(server_host, ProxyState::kRefuses);
+  EXPECT_EQ(Dial(client_host, server_host), "dialling server:7051: connection refused");
+  EXPECT_TRUE(client.ended && server.ended);
+  world.network().SetProxy(server_host, ProxyState::kForwards);
+  EXPECT_EQ(Dial(client_host, server_host), "connected");
+}
+
+TEST_F(NetworkTest, AProxyThatSwallowsNeverGivesAConnectionBack) {
+  Connect();
+  world.network().SetProxy(server_host, ProxyState::kSwallows);
+  EXPECT_EQ(Dial(client_host, server_host), "dialling server:7051: no answer in time");
+  world.network().SetProxy(server_host, ProxyState::kForwards);
+  client.stream->Send(Bytes("is dropped"));
+  world.scheduler().RunFor(76s);
+  EXPECT_EQ(server.log, Log{});
+  EXPECT_FALSE(client.ended);
+  world.scheduler().RunFor(1s);
+  EXPECT_TRUE(client.ended);
+}
+
+TEST_F(NetworkTest, AHostThatHasMovedResetsNoOldConnection) {
+  Connect();
+  world.network().AbandonMachine(server_host);
+  server_host.Crash(CrashKind::kMachine);
+  server.stream.reset();
+  served.Reset();
+  server_host.Restart();
+  client.stream->Send(Bytes("is dropped"));
+  world.scheduler().RunFor(79s);
+  EXPECT_FALSE(client.ended);
+  world.scheduler().RunFor(1s);
+  EXPECT_TRUE(client.ended);
+}
+
+TEST_F(NetworkTest, ABalancerLeadsToAnyOfItsHosts) {
+  world.network().AddBalancer("both:7051", {client_host.endpoint(), server_host.endpoint()});
+  std::set<std::string> reached;
+  for (int i = 0; i < 20; ++i) {
+    const base::Handle dial = client_host.transport().Dial(
+        "both:7051", 1s, [&](auto result) { reached.insert(result.value()->peer().address); });
+    Run();
+  }
+  EXPECT_EQ(reached, (std::set<std::string>{"client:7051", "server:7051"}));
+  EXPECT_EQ(world.network().ConnectionAttempts("both:7051"), 20U);
 }
 
 TEST_F(NetworkTest, LossCostsTimeNeverDataNorOrder) {
