@@ -154,8 +154,7 @@ class WholePeers final : public Driver {
     seen.stored = AllValuesOf(*slot.store);
     seen.log = AllLinesOf(slot.log);
     for (const auto& file : fs::recursive_directory_iterator(VolumeOf(peer))) {
-      const bool is_fabrics = file.path().parent_path().filename() == "pvtdataStore";
-      if (is_fabrics || !file.is_regular_file()) continue;
+      if (!file.is_regular_file()) continue;
       // A database may remove a file at any time.
       if (const auto opened = world_.files.OpenForRead(file.path()))
         seen.disk += (*opened)->ReadAt(0, (*opened)->Size().value()).value();
