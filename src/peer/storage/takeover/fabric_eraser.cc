@@ -432,7 +432,7 @@ void FabricEraser::Close() {
     const auto channel = channels_.find(name);
     if (channel == channels_.end() || !channel->second->has_garbage()) note += name + "\n";
   }
-  // Without the note, the next start only rewrites more files.
+  // A note that is not written only makes the next start rewrite more files.
   static_cast<void>(ledger::WriteFileOnce(files_, own_folder_, kCleanChannelsNote, note));
 }
 

@@ -133,7 +133,7 @@ Result<void> FabricRemoval::Remove(const FabricPrivateSet& set, const Verdict& v
   return is_needed && !is_applied ? MarkAsMissing(set.place) : Result<void>();
 }
 
-// Without its entry in the index, a purge no longer finds a key in the world state. So the key is examined there now.
+// A purge finds a key in the world state only by its entry in the index. So the key is examined there now.
 // For a CouchDB its name stays, under a version that has no set and that no purge reaches.
 Result<void> FabricRemoval::RemoveWrite(const SetPlace& place, ByteView key, bool has_expired) {
   const std::string entries = FabricKeyIndexPrefix(channel_, CollectionOf(place)) + crypto::Sha256(key).ToString();

@@ -20,7 +20,7 @@ class PrivateWrites {
     std::optional<std::string> value;  // nothing: only the key's policy was written; empty: the key was deleted
   };
 
-  // With `only_key`, no other key is found, and the other keys of a set are neither hashed nor copied.
+  // If `only_key` is set, no other key is found, and the other keys of a set are neither hashed nor copied.
   explicit PrivateWrites(const BrowsedLedger& ledger, std::optional<std::string> only_key = std::nullopt)
       : ledger_(ledger), only_key_(std::move(only_key)) {}
 
