@@ -65,7 +65,7 @@ std::string DrawComeback(std::uint64_t seed) {
   }
   random.Shuffle(peers);
   const Action fault = kComebackFaults[random.Below(kComebackFaults.size())];
-  // In its first 15 s, a peer waits for receivers that it lacks, which would hide a failure.
+  // A peer waits in its first 15 s for receivers that it lacks, which would hide a failure.
   const std::uint64_t at = 12'000 + random.Below(5'000);
   std::uint64_t lasts = 100 + random.Below(random.Chance(1, 2) ? 1'400 : 12'000);
   if (fault == Action::kRefuse && random.Chance(2, 3)) {  // All peers are behind one proxy, which restarts.
