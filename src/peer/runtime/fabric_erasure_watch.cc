@@ -111,9 +111,11 @@ void FabricErasureWatch::Worked(const std::string& name, std::uint64_t purges, b
       own.purges = purges;
       own.failures = 0;
       own.next_round = now + kErasureRoundPause;
-    } else {
+    } else if (outcome->state == ErasureOutcome::State::kWorking) {
       outcome->troubles = own.outcome.troubles;
-      if (outcome->state == ErasureOutcome::State::kWaiting) own.next_round = now + kErasureTick;
+    } else {
+      // The node may have lost values, so the earlier advice on CouchDB must not stay while it finds that out.
+      own.next_round = now + kErasureTick;
     }
   } else {
     own.next_round = now + base::DoublingPause(own.failures++, kErasureRoundPause, kLongestErasurePause);

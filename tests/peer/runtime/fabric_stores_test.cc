@@ -136,6 +136,19 @@ TEST(FabricStoresTest, ALiveValueThatOnlyCouchDbHasIsCountedAndForbidsDroppingIt
   EXPECT_THAT(world.Erase().troubles, ElementsAre(HasSubstr("Do not drop its databases yet")));
 }
 
+TEST(FabricStoresTest, DamageToTheNodesStoreWithdrawsTheAdviceToDropCouchDb) {
+  StoresWorld world(/*uses_couchdb=*/true);
+  world.Put("own", {"kept"});
+  world.Put("own", {"gone"});
+  world.TakeOver();
+  world.Purge({"own", "gone"});
+  ASSERT_THAT(world.Erase().troubles, ElementsAre(HasSubstr("drop all")));
+  world.checks_expiry = false;
+  world.RecoverWithout(StoresWorld::Key('s' + privatedata::PlaceKey({1, 0, testing::kChaincode, "own"})));
+  ASSERT_FALSE(world.NodeHas({"own", "kept"}));
+  EXPECT_THAT(world.Erase().troubles, ElementsAre(HasSubstr("Do not drop its databases yet")));
+}
+
 TEST(FabricStoresTest, TheOnlyCopyOfALiveValueIsSpared) {
   StoresWorld world(/*uses_couchdb=*/true);
   world.Put("own", {"gone", "kept"});

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/damage_mark.h"
 #include "database/leveldb_index.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
@@ -113,6 +114,12 @@ class FabricStoresWorld {
     StopFabric();
     ASSERT_TRUE(Import());
   }
+  // The node's store is recovered without this record, and is compared with all blocks.
+  void RecoverWithout(const std::string& key) {
+    ASSERT_TRUE(own_->Write({{{key, std::nullopt}, {std::string(base::kDamageMark), "damaged"}}}, true));
+    ASSERT_TRUE(gatherer_->NoticeLoss(*chain.View(chain.height()), 0, {}).value());
+    Gather();
+  }
 
   base::Result<ErasureOutcome> Step() {
     const bool is_new = !eraser_;
@@ -124,7 +131,7 @@ class FabricStoresWorld {
                          .height = gatherer_->gathered_to(),
                          .uses = gatherer_->store().uses(),
                          .is_new = is_new,
-                         .checks_expiry = true};
+                         .checks_expiry = checks_expiry};
     return eraser_->Step(source, {.height = fabric_height, .end_of_sets = fabric_height});
   }
   ErasureOutcome Erase() {
@@ -194,6 +201,7 @@ class FabricStoresWorld {
   std::map<Name, Live> live;
   std::vector<Written> written;
   std::uint64_t fabric_height = 0;
+  bool checks_expiry = true;
   testing::KeptLog log;
 
  private:

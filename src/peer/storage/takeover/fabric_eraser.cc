@@ -65,6 +65,7 @@ struct FabricEraser::Channel {
   std::set<privatedata::SetPlace> spared;
   std::uint64_t removed_values = 0;       // This counts the present round.
   std::optional<bool> lacks_live_values;  // It is known only if the Fabric peer has used CouchDB.
+  std::string damage;                     // The node's store had this base::kDamageMark then.
 };
 
 // Serves one call of Step.
@@ -334,7 +335,7 @@ class FabricEraser::Round {
   }
 
   Result<void> CountLackingValues() {
-    if (channel_.lacks_live_values) return {};
+    if (channel_.lacks_live_values && channel_.damage == progress_.damage) return {};
     const privatedata::CommittedReader sets(source_.store, name_, std::make_shared<privatedata::ReaderHeights>());
     sets.guard()->organization = source_.organization;
     const auto names = privatedata::ListCollections(state_, source_.organization);
@@ -347,6 +348,7 @@ class FabricEraser::Round {
       lacks = lacks || (loss->keys > 0 && loss->first_block < height_);
     }
     channel_.lacks_live_values = lacks;
+    channel_.damage = progress_.damage;
     return {};
   }
 
