@@ -105,10 +105,12 @@ chaincodes: [{name: store, channel: trade, path: ${JSON.stringify(process.env.ST
     assert.equal(JSON.parse(succeed(['dev', 'env', '--json'], { cwd: fs.mkdtempSync(`${cwd}/inner`) })).GRAPEVINE_DEV, network.folder);
     await tested.stop();
     for (const command of ['dev hold', 'dev stop', 'dev save x', 'dev restore x', 'dev user add x', 'state load store -',
-      'channel leave -c trade', 'chaincode deploy store=127.0.0.1:1 --yes']) {
+      'channel leave -c trade', 'privatedata accept-loss -c trade store prices --through 1',
+      'chaincode deploy store=127.0.0.1:1 --yes']) {
       assertFails(grapevine(command.split(' '), { cwd: other }), /is another project's: .*--folder /);
     }
     assert.equal(grapevine(['state', 'list', 'store'], { cwd: other }).status, 0);
+    assert.equal(grapevine('privatedata accept-loss -c trade store prices'.split(' '), { cwd: other }).status, 0);
     assert.equal(grapevine(['dev', 'hold', '--folder', network.folder], { cwd: other }).status, 0);
     assert.equal(load({ held: 1 }).status, 0);
     assert.equal(grapevine(['dev', 'release'], { cwd }).stderr, '');

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "app/peer_choice.h"
 #include "app/subcommands.h"
 #include "app/text_table.h"
 #include "client/printable.h"
@@ -174,6 +175,7 @@ Result<bool> ShowStatus(const PrivateDataOptions& options, std::ostream& out) {
 
 // The operator names the block, so that no loss is accepted that came after the one that was shown.
 Result<void> AcceptLoss(const PrivateDataOptions& options, std::ostream& out) {
+  if (auto own = options.through ? CheckOwnPeer(options.target) : Result<void>(); !own) return own;
   const auto client = ConnectTo(options.target);
   if (!client) return std::unexpected(client.error());
   json request = {
