@@ -22,23 +22,30 @@ struct EarlierConfig {
   msp::Block block;
 };
 
+// A block names the configuration block in force, but no peer checks that name when it stores the block.
+enum class ConfigLookup : bool { kByName, kBySearch };
+
 // Returns the configuration that was in force before block `number`. It is null if the ledger begins without one.
-Result<EarlierConfig> ReadConfigBefore(std::uint64_t number, const ledger::BlockStore& store,
+Result<EarlierConfig> ReadConfigBefore(std::uint64_t number, ConfigLookup lookup, const ledger::BlockStore& store,
                                        const std::optional<SnapshotSource>& snapshot,
                                        msp::ChannelConfig::Relatives relatives) {
-  if (number > store.first_block()) {
-    const auto previous = store.reader().Read(number - 1);
+  for (std::uint64_t end = number; end > store.first_block(); --end) {
+    const auto previous = store.reader().Read(end - 1);
     const auto view = previous ? ledger::ParseBlock(*previous) : std::unexpected(previous.error());
+    if (view && lookup == ConfigLookup::kBySearch && !ledger::IsConfigBlock(*view)) continue;
     const auto named = view ? ledger::LastConfigNumber(*view) : std::unexpected(view.error());
     if (!named) return std::unexpected(named.error());
-    if (*named >= store.first_block()) {
-      auto block = store.reader().Read(*named);
-      auto config = block ? msp::ChannelConfig::FromBlock(*block, relatives) : std::unexpected(block.error());
-      if (!config) return std::unexpected(config.error());
-      return EarlierConfig{std::move(*config), std::move(*block)};
-    }
+    if (*named < store.first_block()) break;
+    auto block = store.reader().Read(*named);
+    auto config = block ? msp::ChannelConfig::FromBlock(*block, relatives) : std::unexpected(block.error());
+    if (!config) return std::unexpected(config.error());
+    return EarlierConfig{std::move(*config), std::move(*block)};
   }
   if (!snapshot) return EarlierConfig{};
+  const auto info = ReadSnapshotInfo(*snapshot);
+  if (!info) return std::unexpected(info.error());
+  // After a take-over, the snapshot can be later than the ledger's first blocks.
+  if (info->last_block >= number) return EarlierConfig{};
   auto config = ReadSnapshotConfig(*snapshot, store.channel());
   if (!config) return std::unexpected(config.error());
   return EarlierConfig{std::move(*config), {}};
@@ -68,13 +75,18 @@ Result<void> CheckStoredConfigs(const ledger::OpenedLedger& ledger, const std::o
   Result<void> outcome;
   bool has_news = false;
   msp::ChannelConfigPtr relative;
+  ConfigLookup lookup = ConfigLookup::kByName;
   for (msp::Block block = newest; block.is_config() && base::ToHex(block.hash()) != noted;) {
     const std::uint64_t number = block.view()->header.number;
     if (number == 0 || number < *trusted_height) break;
-    auto before = ReadConfigBefore(number, store, snapshot, {&relative, relative == nullptr ? 0U : 1U});
+    auto before = ReadConfigBefore(number, lookup, store, snapshot, {&relative, relative == nullptr ? 0U : 1U});
     if (!before) return outcome;
     if (before->config == nullptr) break;
     const auto checked = msp::CheckConfigTransaction(*before->config, block.view()->transactions.front());
+    // A gap in the sequence may only mean that the previous block names an outdated configuration.
+    const bool has_gap = !checked && checked.error().code == ErrorCode::kUnavailable;
+    lookup = has_gap && lookup == ConfigLookup::kByName ? ConfigLookup::kBySearch : ConfigLookup::kByName;
+    if (lookup == ConfigLookup::kBySearch) continue;
     if (!checked) outcome = std::unexpected(DescribeStoredRefusal(store, number, checked.error()));
     has_news = true;
     relative = std::move(before->config);

@@ -11,6 +11,9 @@
 #include "ordering/signing.h"
 #include "peer_world.h"
 #include "runtime/operations_peer.h"
+#include "storage/data_folder.h"
+#include "storage/snapshot_ledger.h"
+#include "support/paths.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -36,6 +39,14 @@ class RefusedUpdateTest : public ::testing::Test {
     const testnet::Network others({.seed = 2});
     return blocks.NextConfig({{{"Application", "Org2MSP"}, "MSP", testnet::MspValue(others.organizations()[1])}},
                              {&world_.network.orderer_organization().nodes.front()});
+  }
+  // Returns a block that has the transactions of `content` at another place.
+  std::string Sign(const ordering::BlockPosition& place, const msp::Block& content) const {
+    const testnet::Member& orderer = world_.network.orderer_organization().nodes.front();
+    const ordering::SigningIdentity signer{
+        .serialized = orderer.SerializedIdentity(),
+        .sign = [&](base::ByteView text) { return base::Bytes(orderer.key.Sign(text)); }};
+    return ordering::MakeBlock(place, content.view()->transactions, signer, "nonce").value().ToString();
   }
   base::Result<void> Offer(std::uint64_t number, const std::string& block, ledger::BlockOrigin origin) {
     std::optional<base::Result<void>> verdict;
@@ -130,20 +141,44 @@ TEST_F(RefusedUpdateTest, TheUpdatesThatAFabricPeerHasCheckedAreNotCheckedAgain)
   EXPECT_THAT(Verify().problems, ::testing::IsEmpty());
 }
 
-TEST_F(RefusedUpdateTest, ABlockThatNamesAnEarlierConfigurationDoesNotBringItBack) {
+TEST_F(RefusedUpdateTest, ABlockThatNamesAnEarlierConfigurationNeitherBringsItBackNorStopsTheChannel) {
   const msp::Block update(base::Bytes(ValidUpdate(world_.blocks)));
   const msp::Block next(base::Bytes(world_.blocks.Next()));
-  const testnet::Member& orderer = world_.network.orderer_organization().nodes.front();
-  const ordering::SigningIdentity signer{.serialized = orderer.SerializedIdentity(), .sign = [&](base::ByteView text) {
-                                           return base::Bytes(orderer.key.Sign(text));
-                                         }};
-  const auto misleading = ordering::MakeBlock({.number = 2, .previous_hash = update.hash(), .last_config = 0},
-                                              next.view()->transactions, signer, "nonce");
   world_.Offer(*peer_, 1, update.bytes().ToString());
-  world_.Offer(*peer_, 2, misleading.value().ToString());
+  world_.Offer(*peer_, 2, Sign({.number = 2, .previous_hash = update.hash(), .last_config = 0}, next));
   ASSERT_TRUE(world_.Reaches(*peer_, 3));
   Restart();
   EXPECT_EQ(Sequence(), 1U);
+
+  world_.Offer(*peer_, 3, ValidUpdate(world_.blocks));
+  ASSERT_TRUE(world_.Reaches(*peer_, 4));
+  Restart();
+  ASSERT_NE(peer_->FindConfig("mychannel"), nullptr) << Troubles();
+  EXPECT_EQ(Sequence(), 2U);
+}
+
+// A take-over of a peer that has joined from a snapshot gives such a ledger. This snapshot is of block 10.
+TEST_F(RefusedUpdateTest, ASnapshotIsNoPredecessorOfTheBlocksThatItCovers) {
+  const auto data = DataFolder::Open(world_.files, world_.folder / "taken").value();
+  const msp::Block genesis{base::Bytes(forger_.genesis())};
+  auto opened = data->OpenLedger("mychannel", {.first_block = 1, .previous_hash = genesis.hash()}).value();
+  const base::Bytes update(ValidUpdate(forger_));
+  ASSERT_FALSE(opened.store->Append(std::span(&update, 1)).error);
+  opened.config_block = {1, update};
+  const std::string snapped = grapevine::testing::TestData() / "data-folder-2/ledgersData/chains/chains/snapped";
+  const auto checked = follower::CheckStoredConfigs(
+      opened, follower::SnapshotSource{.files = &world_.files, .folder = SnapshotFolderOf(snapped)});
+  EXPECT_TRUE(checked) << checked.error().message;
+}
+
+TEST_F(RefusedUpdateTest, AStoredOneThatSkipsAConfigurationStopsItsChannel) {
+  const msp::Block first(base::Bytes(world_.blocks.Next()));
+  ValidUpdate(forger_);
+  const msp::Block second_update(base::Bytes(ValidUpdate(forger_)));
+  const auto skipping = Sign({.number = 2, .previous_hash = first.hash(), .last_config = 2}, second_update);
+  StoreUnchecked({first.bytes().ToString(), skipping});
+  Restart();
+  EXPECT_THAT(Troubles(), HasSubstr("configuration 2 does not follow configuration 0"));
 }
 
 }  // namespace
