@@ -81,7 +81,9 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
   }
 
   base::Result<void> Publish(const msp::Block& block) override {
-    if (auto verified = Verify(block); !verified) return verified;
+    const auto verified = Verify(block);
+    if (FollowsMissedConfig(verified)) WantUpTo(block.view()->header.number);
+    if (!verified) return verified;
     if (auto pushed = gossip_->GossipBlock(channel_, block.view()->header.number, block); !pushed) return pushed;
     Follow(block);
     return {};
@@ -237,6 +239,13 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
     FetchLowestWanted();
   }
 
+  // Begins with the block before this configuration block, because other peers may not have stored the latter yet.
+  void WantUpTo(std::uint64_t number) {
+    gap_seen_under_ = config_number_;
+    Want(number - 1);
+    Want(number);
+  }
+
   void FetchLowestWanted() {
     wanted_.erase(wanted_.begin(), wanted_.upper_bound(config_number_));
     if (wanted_.empty()) return fetch_.reset();
@@ -254,9 +263,13 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
     if (!verified && !FollowsMissedConfig(verified)) {
       return environment_.log.Warn("channel {}: block {} is refused: {}", channel_, number, verified.error().message);
     }
-    const std::uint64_t earlier = verified ? msp::LastConfigIndex(*block.view()).value_or(0) : number - 1;
-    if (verified) wanted_.erase(number);
-    if (earlier > config_number_ && earlier < number) return Want(earlier);
+    if (!verified && number - 1 > config_number_) return WantUpTo(number);
+    if (verified) {
+      wanted_.erase(number);
+      const std::uint64_t named = msp::LastConfigIndex(*block.view()).value_or(0);
+      if (named > config_number_ && named < number) return Want(named);
+      if (gap_seen_under_ != config_number_) return FetchLowestWanted();  // The missed one has arrived meanwhile.
+    }
     environment_.log.Warn("channel {}: a configuration near block {} does not follow from an update", channel_, number);
     wanted_.clear();
     fetch_.reset();
@@ -351,6 +364,7 @@ class AssembledMember final : public GossipMember, private ledger::BlockSink {
   std::string channel_;
   msp::ChannelConfigPtr config_;
   std::uint64_t config_number_ = 0;
+  std::uint64_t gap_seen_under_ = 0;  // This was config_number_ when a later update last lacked its predecessor.
   std::shared_ptr<const rpc::TlsTrust> trust_;
   bool has_left_ = false;
   std::set<std::uint64_t> seen_;    // Gossip forgets the blocks of a quiet channel, and may then get them again.

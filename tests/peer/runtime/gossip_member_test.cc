@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
+#include <functional>
 #include <list>
 
 #include "channel/withdrawal.h"
@@ -66,8 +67,30 @@ class GossipMemberTest : public ::testing::Test {
         {testnet::IssueRevocationList(organization_.ca.issuer, {peer.serial}, world_.network.config().not_before)}));
   }
 
+  // A peer stores blocks that revoke another peer, of which a member that has only block 0 learns by `show`.
+  void ExpectRevocationIsFetched(const std::vector<std::string>& stored,
+                                 const std::function<void(runtime::RealPeer&, GossipMember&)>& show) {
+    auto options = world_.Options(0, 0, "peer");
+    options.configuration.deliver.block_gossip_enabled = false;
+    const auto peer = world_.Start(options);
+    ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+    for (std::size_t i = 0; i < stored.size(); ++i) world_.Offer(*peer, i + 1, stored[i]);
+    ASSERT_TRUE(world_.Reaches(*peer, stored.size() + 1));
+
+    options = world_.Options(0, 1, "revoked");
+    options.files = world_.Files(organization_, revoked_);
+    const auto other = world_.Start(options);
+    ASSERT_TRUE(world_.Join(*other, world_.blocks.genesis()));
+    const Watched& late = Start(Options(1, {peer->endpoint(), other->endpoint()}));
+    ASSERT_TRUE(world_.AdvanceUntil([&] { return late.members == 2; }));
+    ASSERT_FALSE(world_.AdvanceUntil([&] { return late.members == 1; }));
+    show(*peer, *late.member);
+    EXPECT_TRUE(world_.AdvanceUntil([&] { return late.members == 1; }));
+  }
+
   test::PeerWorld world_;
   const testnet::Organization& organization_ = world_.network.organizations().front();
+  const testnet::Member revoked_ = world_.network.Issue(organization_, testnet::Role::kPeer, "peer9.org1.example.com");
   std::list<Watched> started_;
 };
 
@@ -89,27 +112,30 @@ TEST_F(GossipMemberTest, ReportsTheLeaderAndItsBlocksUntilAConfigurationRevokesI
 }
 
 TEST_F(GossipMemberTest, FetchesAMissedConfiguration) {
-  auto options = world_.Options(0, 0, "peer");
-  options.configuration.deliver.block_gossip_enabled = false;
-  const auto peer = world_.Start(options);
-  ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
-  const testnet::Member revoked = world_.network.Issue(organization_, testnet::Role::kPeer, "peer9.org1.example.com");
-  world_.Offer(*peer, 1, Revoke(revoked));
-  ASSERT_TRUE(world_.Reaches(*peer, 2));
-
-  options = world_.Options(0, 1, "revoked");
-  options.files = world_.Files(organization_, revoked);
-  const auto other = world_.Start(options);
-  ASSERT_TRUE(world_.Join(*other, world_.blocks.genesis()));
-  const Watched& late = Start(Options(1, {peer->endpoint(), other->endpoint()}));
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return late.members == 2; }));
-  ASSERT_FALSE(world_.AdvanceUntil([&] { return late.members == 1; }));
-  ASSERT_TRUE(peer->node()->gossip().GossipBlock("mychannel", 2, base::Bytes(world_.blocks.Next())));
-  EXPECT_TRUE(world_.AdvanceUntil([&] { return late.members == 1; }));
-  EXPECT_THAT(late.blocks, ElementsAre(2));
+  const std::string revocation = Revoke(revoked_);
+  ExpectRevocationIsFetched({revocation}, [&](runtime::RealPeer& peer, GossipMember&) {
+    ASSERT_TRUE(peer.node()->gossip().GossipBlock("mychannel", 2, base::Bytes(world_.blocks.Next())));
+  });
+  EXPECT_THAT(started_.back().blocks, ElementsAre(2));
 }
 
 TEST_F(GossipMemberTest, FetchesEachMissedConfigurationBeforeTheOneThatItGets) {
+  const std::string same = testnet::MspValue(organization_);
+  const std::vector blocks = {NextMsp(same), NextMsp(same), world_.blocks.Next(), Revoke(revoked_)};
+  ExpectRevocationIsFetched(blocks, [&](runtime::RealPeer& peer, GossipMember&) {
+    ASSERT_TRUE(peer.node()->gossip().GossipBlock("mychannel", 4, base::Bytes(blocks[3])));
+  });
+}
+
+TEST_F(GossipMemberTest, FetchesAnUpdateWhosePredecessorArrivesDuringTheSearch) {
+  const std::vector blocks = {NextMsp(testnet::MspValue(organization_)), world_.blocks.Next(), Revoke(revoked_)};
+  ExpectRevocationIsFetched(blocks, [&](runtime::RealPeer&, GossipMember& member) {
+    ASSERT_FALSE(member.Publish(base::Bytes(blocks[2])));
+    ASSERT_TRUE(member.Publish(base::Bytes(blocks[0])));
+  });
+}
+
+TEST_F(GossipMemberTest, FetchesTheConfigurationsBeforeAPublishedOneThatNoPeerHasYet) {
   auto options = world_.Options(0, 0, "peer");
   options.configuration.deliver.block_gossip_enabled = false;
   const auto peer = world_.Start(options);
@@ -123,7 +149,6 @@ TEST_F(GossipMemberTest, FetchesEachMissedConfigurationBeforeTheOneThatItGets) {
   const base::Bytes fifth(NextMsp(same));
   ASSERT_FALSE(world_.AdvanceUntil([&] { return late.members == 0; }, std::chrono::seconds(10)));
   ASSERT_FALSE(late.member->Publish(fifth));
-  ASSERT_TRUE(peer->node()->gossip().GossipBlock("mychannel", 4, base::Bytes(blocks[3])));
   EXPECT_TRUE(world_.AdvanceUntil([&] { return late.member->Publish(fifth).has_value(); }));
 }
 
