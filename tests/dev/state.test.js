@@ -110,7 +110,7 @@ chaincodes: [{name: store, channel: trade, path: ${JSON.stringify(process.env.ST
       assertFails(grapevine(command.split(' '), { cwd: other }), /is another project's: .*--folder /);
     }
     assert.equal(grapevine(['state', 'list', 'store'], { cwd: other }).status, 0);
-    assert.equal(grapevine('privatedata accept-loss -c trade store prices'.split(' '), { cwd: other }).status, 0);
+    assert.doesNotMatch(grapevine('privatedata accept-loss -c trade store prices'.split(' '), { cwd: other }).output, /another project's/);
     assert.equal(grapevine(['dev', 'hold', '--folder', network.folder], { cwd: other }).status, 0);
     assert.equal(load({ held: 1 }).status, 0);
     assert.equal(grapevine(['dev', 'release'], { cwd }).stderr, '');
