@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 
 #include "chaincode/chaincode_monitor.h"
@@ -20,6 +21,29 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kMessageHeaderBytes = 48;
+constexpr std::size_t kLargeAnswerBytes = std::size_t{64} << 10;
+
+// Keeps the handle of an answered request until the stream has nothing left to send. The handle holds the memory of a
+// large answer, which other reads must get even if the chaincode does not go on with this transaction for long.
+class KeptUntilSent {
+ public:
+  KeptUntilSent(base::Executor& executor, const base::Stream& stream, base::Handle request)
+      : executor_(executor), stream_(stream), request_(std::move(request)) {
+    CheckSoon();
+  }
+
+ private:
+  static constexpr base::Duration kInterval = std::chrono::milliseconds(5);
+
+  void CheckSoon() {
+    timer_ = executor_.After(kInterval, [this] { stream_.unsent() > 0 ? CheckSoon() : request_.Reset(); });
+  }
+
+  base::Executor& executor_;
+  const base::Stream& stream_;
+  base::Handle request_;
+  base::Handle timer_;
+};
 
 bool IsRequest(Message::Type type) {
   switch (type) {
@@ -323,8 +347,14 @@ void ChaincodeStream::Ask(const Key& key, const Request& request) {
   transaction.request = transaction.answer(request, [weak = std::weak_ptr(found->second)](Result<std::string> payload) {
     const auto asker = weak.lock();
     if (asker == nullptr || asker->stream == nullptr) return;
-    if (const auto type = std::exchange(asker->asking, std::nullopt))
-      asker->stream->Respond(asker->key(), *type, std::move(payload));
+    const auto type = std::exchange(asker->asking, std::nullopt);
+    if (!type) return;
+    ChaincodeStream& self = *asker->stream;
+    if (payload && payload->size() > kLargeAnswerBytes) {
+      auto kept = std::make_unique<KeptUntilSent>(self.environment_.executor, *self.stream_, std::move(asker->request));
+      asker->request = base::Handle([kept = std::move(kept)]() mutable { kept.reset(); });
+    }
+    self.Respond(asker->key(), *type, std::move(payload));
   });
 }
 

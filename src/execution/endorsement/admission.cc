@@ -14,6 +14,8 @@ using QueueKind = base::FairQueue::Kind;
 
 // The message that invokes a chaincode has the arguments, and the proposal with them.
 constexpr std::size_t kInvocationCopies = 2;
+// The pool of the answers to one chaincode is so many times smaller than that of the calls.
+constexpr std::size_t kAnswerPoolDivisor = 8;
 
 // A gateway's calls wait for other peers' endorsements. They leave memory free for those, or two peers could wait for
 // each other.
@@ -67,7 +69,9 @@ Admission::Admission(base::Executor& executor, base::Metrics& metrics, const Adm
       waiting_for_memory_(WaitingGauge(metrics, "memory")),
       waiting_for_turn_(WaitingGauge(metrics, "turn")),
       repeated_(metrics.GetCounter("grapevine_admission_repeated_executions",
-                                   "Executions that were discarded for lack of memory, to be repeated")) {}
+                                   "Executions that were discarded for lack of memory, to be repeated")),
+      delayed_reads_(metrics.GetCounter("grapevine_admission_delayed_reads",
+                                        "Times that a chaincode's read or query has waited for memory")) {}
 
 void Admission::UpdateMetrics() {
   memory_held_.Set(static_cast<std::int64_t>(memory_.held()));
@@ -117,8 +121,8 @@ std::size_t AdmittedCall::Guess() {
   return std::max(std::min(most_needed_, admission_.memory_bytes_ + 1), usual);
 }
 
-// In the order of clients, a call that can share the memory counts as at most a part of it, so that it does not stop
-// all others.
+// The order of clients counts a call that can share the memory as at most a part of it, so that it does not stop all
+// others.
 std::size_t AdmittedCall::Counted(std::size_t bytes) const {
   return runs_alone_ ? bytes : std::min(bytes, admission_.memory_bytes_ / 4);
 }
@@ -196,7 +200,7 @@ bool AdmittedCall::TakeForPassing(std::size_t bytes) {
 }
 
 base::Handle AdmittedCall::AwaitMemoryAgain(base::Task begin) {
-  const std::size_t wanted = std::exchange(has_repeated_, true) ? admission_.memory_bytes_ + 1 : 2 * Needed();
+  const std::size_t wanted = Needed() + Needed() / 4;
   ForgetExecution();
   // Its share holds new calls back for a while, because they are likely to be discarded too.
   guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] { HoldMemory(fixed_); });
@@ -213,6 +217,22 @@ base::Handle AdmittedCall::AwaitMemoryAgain(base::Task begin) {
   admission_.repeated_.Add();
   if (!lifetime_) lifetime_.emplace();
   return base::Handle(lifetime_->Guard([this] { grant_.CancelWait(); }));
+}
+
+CallMemory& AdmittedCall::AnswersTo(const std::string& package_id) {
+  const std::size_t pool_bytes = admission_.memory_bytes_ / kAnswerPoolDivisor;
+  return admission_.answers_.try_emplace(package_id, admission_.executor_, pool_bytes).first->second;
+}
+
+base::Result<void> AdmittedCall::CheckAnswer(std::size_t bytes) {
+  if (bytes * kResultCopies <= admission_.largest_call_bytes_) return {};
+  passing_ = bytes * kResultCopies;
+  return CheckLimit();
+}
+
+void AdmittedCall::DelayRead() {
+  EndTurn();
+  admission_.delayed_reads_.Add();
 }
 
 void AdmittedCall::AddMemory(std::size_t bytes) {

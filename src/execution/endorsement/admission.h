@@ -6,8 +6,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "base/executor.h"
@@ -45,8 +47,9 @@ class Admission {
   base::Executor& executor_;
   const std::size_t memory_bytes_;
   const std::size_t largest_call_bytes_;
-  base::FairQueue memory_;  // It decides by guesses which client's call begins next.
-  CallMemory granted_;      // It bounds what the calls take.
+  base::FairQueue memory_;                     // It decides by guesses which client's call begins next.
+  CallMemory granted_;                         // It bounds what the calls take.
+  std::map<std::string, CallMemory> answers_;  // These bound the answers to each chaincode, by its package id.
   base::FairQueue turns_;
   msp::ProofTurns proofs_;
   std::size_t calls_ = 0;
@@ -55,6 +58,7 @@ class Admission {
   base::Gauge& waiting_for_memory_;
   base::Gauge& waiting_for_turn_;
   base::Counter& repeated_;
+  base::Counter& delayed_reads_;
 };
 
 // The estimated costs of a call's steps, in microseconds of the peer's and the chaincode's processors. They decide
@@ -112,15 +116,18 @@ class AdmittedCall {
   bool TakeMemory();
   // `begin` runs in a later event, when the call has its memory, and may destroy this object.
   void AwaitMemory(base::Task begin);
-  // These ask for memory for an execution: for what it keeps to its end, and for a message that only passes. A
-  // chaincode cannot wait for memory, because other executions share its stream. So if they return false, drop those
-  // bytes, discard the execution, and call AwaitMemoryAgain.
+  // These ask for memory for what a chaincode has sent: a request, which is kept to the end, and the result. Its stream
+  // cannot wait for memory, because other executions share it. So if they return false, drop the writes and the result,
+  // and call AwaitMemoryAgain when the execution has ended.
   bool TakeForKept(std::size_t bytes);
   bool TakeForPassing(std::size_t bytes);
-  // Gives back the memory of the discarded execution, and waits for twice what that has asked for. After a second
-  // such wait the call exceeds the pool, and gets all that CheckLimit allows. `begin` runs in a later event.
-  // Destroying the handle cancels it.
+  // Gives back the memory of the discarded execution, and waits for a quarter more than that has asked for. `begin`
+  // runs in a later event. Destroying the handle cancels it.
   base::Handle AwaitMemoryAgain(base::Task begin);
+  // These serve AnswerMemory. An answer has the limit of a result, and after a larger one CheckLimit fails too.
+  CallMemory& AnswersTo(const std::string& package_id);
+  base::Result<void> CheckAnswer(std::size_t bytes);
+  void DelayRead();
   // Says that the last execution's bytes are gone.
   void ForgetExecution() { kept_ = passing_ = 0; }
   // Counts memory that nothing can hold back, such as another peer's answer.
@@ -178,7 +185,6 @@ class AdmittedCall {
   std::size_t passing_ = 0;   // the execution's largest passing message
   std::size_t reserved_ = 0;  // what it is granted at least
   std::size_t most_needed_;
-  bool has_repeated_ = false;
   bool runs_alone_;  // Its request is too large to share the memory with other proposals.
   bool holds_guess_ = false;
   bool has_begun_ = false;

@@ -26,7 +26,9 @@ void CallMemory::Serve() {
   is_serving_soon_ = false;
   for (const LaneState& lane : lanes_) {
     Grant* const grant = lane.exceeding;
-    if (grant != nullptr && grant->Fits(grant->bytes_)) grant->Set(grant->bytes_, /*exceeds=*/false);
+    if (grant == nullptr) continue;
+    const bool steps_aside = lane.is_idle && pooled_ + grant->bytes_ <= pool_bytes_ / 100 * kIdlePercent;
+    if (steps_aside || grant->Fits(grant->bytes_)) grant->Set(grant->bytes_, /*exceeds=*/false);
   }
   const auto next = std::ranges::find_if(waiting_, [this](const Grant* grant) {
     return grant->Fits(grant->wanted_) || grant->is_exceeding() || IsOpen(grant->lane_);
@@ -61,6 +63,8 @@ void CallMemory::Grant::Set(std::size_t bytes, bool exceeds) {
   if (bytes < bytes_ || exceeds != is_exceeding()) memory_.ServeSoon();
   if (is_exceeding()) {
     lane_.exceeding = nullptr;
+    lane_.is_idle = false;
+    lane_.idle_timer.Reset();
   } else {
     memory_.pooled_ -= bytes_;
     memory_.pooled_small_ -= BytesIfSmall(bytes_);
@@ -68,10 +72,15 @@ void CallMemory::Grant::Set(std::size_t bytes, bool exceeds) {
   bytes_ = bytes;
   if (exceeds) {
     lane_.exceeding = this;
+    lane_.idle_timer = memory_.executor_.After(kIdleTime, [this] {
+      lane_.is_idle = true;
+      memory_.ServeSoon();
+    });
   } else {
     memory_.pooled_ += bytes_;
     memory_.pooled_small_ += BytesIfSmall(bytes_);
   }
+  memory_.is_overdrawn_->store(memory_.pooled_ > memory_.pool_bytes_, std::memory_order_relaxed);
 }
 
 bool CallMemory::Grant::TryHold(std::size_t bytes) {

@@ -3,9 +3,12 @@
 #pragma once
 
 #include <array>
+#include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <optional>
 
 #include "base/executor.h"
@@ -26,18 +29,26 @@ class CallMemory {
 
   // Calls up to this size share a further eighth of the pool, so that large ones do not hold them up.
   static constexpr std::size_t kSmallCall = std::size_t{1} << 20;
+  // An exceeding call that has made no step for so long moves into the pool, so that the next one may exceed it. Such
+  // calls may fill the pool up to kIdlePercent of its size.
+  static constexpr base::Duration kIdleTime = std::chrono::seconds(1);
+  static constexpr std::size_t kIdlePercent = 150;
 
   class Grant;
 
   CallMemory(base::Executor& executor, std::size_t pool_bytes) : executor_(executor), pool_bytes_(pool_bytes) {}
 
   std::size_t waiting() const { return waiting_.size(); }
+  // Returns a flag that is set while the pool holds more than its size. Any thread may read it.
+  std::shared_ptr<const std::atomic<bool>> overdrawn_flag() const { return is_overdrawn_; }
 
  private:
   // What the calls of a lane have beside the pool.
   struct LaneState {
     Grant* exceeding = nullptr;
     std::size_t waiting = 0;
+    bool is_idle = false;  // The exceeding call has made no step for kIdleTime.
+    base::Handle idle_timer;
   };
 
   // Returns whether a call of `lane` may begin to exceed the pool, if it is next in line.
@@ -53,6 +64,7 @@ class CallMemory {
   std::array<LaneState, 2> lanes_;
   std::list<Grant*> waiting_;  // the oldest first
   bool is_serving_soon_ = false;
+  const std::shared_ptr<std::atomic<bool>> is_overdrawn_ = std::make_shared<std::atomic<bool>>(false);
   base::Lifetime lifetime_;
 };
 

@@ -99,7 +99,7 @@ struct Scope {
       0;  // follower::JudgedChannel::collections_height of all chaincodes when the scope began
   std::optional<CollectionChange> missed_change;  // The proposal must be executed again after this change.
   std::optional<base::Error> short_query;  // The proposal fails with this error, even if its chaincode ignores it.
-  bool lacks_memory = false;               // Writes or answers were dropped, so the execution must be discarded.
+  bool lacks_memory = false;               // Writes or reads were not kept, so the execution must be discarded.
 
   // Returns the call for which the transaction runs; null if there is none. Call it on the executor.
   std::shared_ptr<AdmittedCall> FindCall() const { return caller != nullptr ? caller->FindCall() : call.lock(); }

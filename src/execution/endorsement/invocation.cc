@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "endorsement/admission.h"
+#include "endorsement/answer_memory.h"
 #include "endorsement/chaincode_call.h"
 #include "endorsement/execution.h"
 #include "endorsement/private_wait.h"
@@ -25,6 +26,10 @@ namespace {
 
 // The log names a chaincode whose queries have no index at most once in this time.
 constexpr base::Duration kScanWarningInterval = std::chrono::minutes(1);
+// A query that has waited for memory gets room for the rows that one job usually reads at most.
+constexpr std::size_t kBytesOfQueryJob = std::size_t{4} << 20;
+// A query's job ends with this error, which no chaincode gets, if it has not begun for lack of memory.
+constexpr char kJobPutOff[] = "the job waits for memory";
 
 // Adds a request to the record, and returns a responder that adds the answer, too.
 chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, const std::string& chaincode,
@@ -41,10 +46,13 @@ chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, co
   };
 }
 
+bool IsQueryRequest(Message::Type type) {
+  return type == Message::GET_STATE_BY_RANGE || type == Message::GET_QUERY_RESULT ||
+         type == Message::GET_HISTORY_FOR_KEY || type == Message::QUERY_STATE_NEXT;
+}
+
 std::size_t CostOfRequest(const Request& request) {
-  const bool is_query = request.type == Message::GET_STATE_BY_RANGE || request.type == Message::GET_QUERY_RESULT ||
-                        request.type == Message::GET_HISTORY_FOR_KEY || request.type == Message::QUERY_STATE_NEXT;
-  return StepCost::Of(is_query ? StepCost::kQuery : StepCost::kRequest, request.payload.size());
+  return StepCost::Of(IsQueryRequest(request.type) ? StepCost::kQuery : StepCost::kRequest, request.payload.size());
 }
 
 // Charges the client for a job's answer, or for the next job if there is no answer yet.
@@ -58,30 +66,16 @@ bool IsWriteRequest(Message::Type type) {
          type == Message::PUT_STATE_METADATA || type == Message::WRITE_BATCH_STATE;
 }
 
-std::unexpected<base::Error> NoMemoryForAnswer() {
-  return base::Fail(ErrorCode::kExhausted, "the peer has no memory for the answer now, and discards this execution");
-}
-
-// Returns false if the call does not get the memory for an answer of this size, which discards the execution.
-bool TakeMemoryForAnswer(Scope& scope, std::size_t bytes) {
-  const auto call = scope.FindCall();
-  if (call == nullptr || call->TakeForPassing(bytes * AdmittedCall::kAnswerCopies)) return true;
-  scope.root().lacks_memory = true;
-  return false;
-}
-
-// Returns the answer if the call gets the memory for it.
-Result<std::string> WithinMemory(Scope& scope, Result<std::string> answer) {
-  if (answer && !TakeMemoryForAnswer(scope, answer->size())) return NoMemoryForAnswer();
-  return answer;
-}
-
 // Answers by as many jobs as it takes, so that those of others begin in between.
 class RequestAnswer {
  public:
   RequestAnswer(const EndorserContext& context, std::shared_ptr<Scope> scope, std::shared_ptr<StateRequests> requests,
-                chaincode::Responder respond)
-      : context_(context), scope_(std::move(scope)), requests_(std::move(requests)), respond_(std::move(respond)) {}
+                const std::string& package_id, chaincode::Responder respond)
+      : context_(context),
+        scope_(std::move(scope)),
+        requests_(std::move(requests)),
+        respond_(std::move(respond)),
+        memory_(*scope_, package_id) {}
 
   // Call it once. Destroying this object gives it up.
   void Start(const Request& request) {
@@ -131,26 +125,50 @@ class RequestAnswer {
     Run(request_);
   }
 
-  // Runs the job that begins to answer `request`, or without a request the next job.
-  void Run(std::optional<Request> request) {
+  // Runs the job that begins to answer `request`, or without a request the next job. A query cannot read its rows
+  // again, so its job looks for room when it begins, unless it has just been granted some.
+  void Run(std::optional<Request> request, bool has_room = false) {
     const bool is_scan = !request && requests_->IsAboutToScan();
     Searches& turns = is_scan ? context_.collection_scans : is_search_ ? context_.searches : context_.reads;
     const bool takes_turns = is_scan || is_search_ || (context_.config.max_reads > 0 && !IsWriteRequest(request_.type));
-    auto job = [requests = requests_, request = std::move(request), report = report_] {
+    const auto done = [this, is_first = request.has_value()](Result<QueryAnswer> answer) {
+      if (answer || answer.error().message != kJobPutOff) return Done(std::move(answer));
+      memory_.Await((is_first ? 0 : requests_->queries().UnfinishedBytes()) + kBytesOfQueryJob,
+                    [this, is_first] { Run(is_first ? std::optional(request_) : std::nullopt, /*has_room=*/true); });
+    };
+    auto job = [requests = requests_, request = std::move(request), report = report_,
+                is_overdrawn = IsQueryRequest(request_.type) && !has_room ? memory_.OverdrawnFlag()
+                                                                          : nullptr]() -> Result<QueryAnswer> {
+      if (is_overdrawn != nullptr && *is_overdrawn) return base::Fail(ErrorCode::kExhausted, "{}", kJobPutOff);
       return request ? requests->Answer(*request, report) : requests->Continue();
     };
-    const auto done = [this](Result<QueryAnswer> answer) { Done(std::move(answer)); };
     pending_ =
         takes_turns ? turns.Run({scope_, &scope_->jobs}, std::move(job), done) : scope_->jobs.Run(std::move(job), done);
+  }
+
+  // Counts the answer, or the part of it that exists. Returns false if the request waits for memory instead, and then
+  // reads its keys again.
+  bool Keep(Result<QueryAnswer>& answer) {
+    std::size_t bytes = 0;
+    if (answer) bytes = *answer ? (*answer)->size() : requests_->queries().UnfinishedBytes();
+    if (const auto fits = memory_.CheckLimit(bytes); !fits) {
+      requests_->queries().CloseAll();
+      answer = std::unexpected(fits.error());
+      bytes = 0;
+    }
+    if (IsQueryRequest(request_.type)) {
+      memory_.Hold(bytes);
+    } else if (!memory_.TryHold(bytes)) {
+      memory_.Await(bytes, [this] { Begin(); });
+      return false;
+    }
+    return true;
   }
 
   void Done(Result<QueryAnswer> answer) {
     ChargeAnswer(*scope_, answer);
     if (answer && report_ != nullptr) ReportQuery(std::exchange(report_, nullptr));
-    if (answer && !TakeMemoryForAnswer(*scope_, *answer ? (*answer)->size() : requests_->queries().UnfinishedBytes())) {
-      requests_->queries().CloseAll();
-      answer = NoMemoryForAnswer();
-    }
+    if (!Keep(answer)) return;
     if (answer && !*answer) return Run(std::nullopt);
     if (auto missed = requests_->TakeMissedSet()) {
       // The value is in the key's last set, or in an earlier one if that transaction wrote only metadata.
@@ -210,6 +228,7 @@ class RequestAnswer {
   const std::shared_ptr<Scope> scope_;
   const std::shared_ptr<StateRequests> requests_;
   chaincode::Responder respond_;
+  AnswerMemory memory_;
   Request request_;                       // until it is answered
   std::map<state::Version, int> misses_;  // It counts how often a private value of each version was not here.
   bool is_search_ = false;
@@ -277,6 +296,7 @@ void Invocation::Run(const std::string& package_id) {
                                                      .config = scope_->config,
                                                      .signers = scope_->signers},
                                               context_.config);
+  package_id_ = package_id;
   if (change_) requests_->collections().SetOutdated();
   if (message_.empty()) message_ = Encode(*proposal_, scope_->config->channel_id(), input_);
   pending_ = context_.parts.chaincodes->Execute(
@@ -305,12 +325,13 @@ base::Handle Invocation::Answer(const Request& request, chaincode::Responder res
   const auto call = scope_->FindCall();
   bool& lacks_memory = scope_->root().lacks_memory;
   if (call != nullptr && !call->TakeForKept(request.payload.size() * AdmittedCall::kResultCopies)) lacks_memory = true;
-  if (lacks_memory) {
-    // Writes seem to succeed, so that the chaincode shows how much memory its next execution needs.
+  if (lacks_memory && IsWriteRequest(request.type)) {
+    // A transaction never reads its own writes, so the chaincode cannot notice that they are dropped.
     if (call != nullptr) call->EndTurn();
-    respond(IsWriteRequest(request.type) ? Result<std::string>() : NoMemoryForAnswer());
+    respond(std::string());
     return {};
   }
+  if (lacks_memory && scope_->jobs.is_idle()) scope_->simulation->IgnoreReads();
   if (call == nullptr || call->TakeTurn(CostOfRequest(request))) return AnswerInTurn(request, std::move(respond));
   auto answer = std::make_unique<base::Handle>();
   base::Handle turn = call->AwaitTurn([this, answer = answer.get(), request, respond = std::move(respond)]() mutable {
@@ -325,17 +346,23 @@ base::Handle Invocation::Answer(const Request& request, chaincode::Responder res
 base::Handle Invocation::AnswerInTurn(const Request& request, chaincode::Responder respond) {
   if (scope_->record != nullptr) respond = RecordExchange(scope_->record, chaincode_, request, std::move(respond));
   if (request.type == Message::INVOKE_CHAINCODE) {
-    auto call = std::make_unique<ChaincodeCall>(
-        context_, proposal_, scope_, [this, respond = std::move(respond)](Result<std::string> answer) mutable {
-          respond(WithinMemory(*scope_, std::move(answer)));
-        });
+    // The called chaincode's result cannot be read again, and passing it on at once frees its memory soonest.
+    auto call =
+        std::make_unique<ChaincodeCall>(context_, proposal_, scope_,
+                                        [memory = std::make_unique<AnswerMemory>(*scope_, package_id_),
+                                         respond = std::move(respond)](Result<std::string> answer) mutable {
+                                          if (const auto fits = memory->CheckLimit(answer ? answer->size() : 0); !fits)
+                                            answer = std::unexpected(fits.error());
+                                          if (answer) memory->Hold(answer->size());
+                                          respond(std::move(answer));
+                                        });
     call->Start(std::string(request.payload));
     return base::Handle([call = std::move(call)]() mutable { call.reset(); });
   }
   if (scope_->jobs.is_idle() && requests_->IsQuick(request)) {
-    auto answer = requests_->Answer(request);  // never in parts
+    auto answer = requests_->Answer(request);  // It is never in parts, and its rows are in memory already.
     ChargeAnswer(*scope_, answer);
-    respond(answer ? WithinMemory(*scope_, std::move(**answer)) : std::unexpected(answer.error()));
+    respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     return {};
   }
   if (change_) {
@@ -344,7 +371,7 @@ base::Handle Invocation::AnswerInTurn(const Request& request, chaincode::Respond
       respond(std::move(answer));
     };
   }
-  auto answer = std::make_unique<RequestAnswer>(context_, scope_, requests_, std::move(respond));
+  auto answer = std::make_unique<RequestAnswer>(context_, scope_, requests_, package_id_, std::move(respond));
   answer->Start(request);
   return base::Handle([answer = std::move(answer)]() mutable { answer.reset(); });
 }

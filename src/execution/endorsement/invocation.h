@@ -52,7 +52,8 @@ class Invocation {
   const std::shared_ptr<Scope> scope_;
   const std::string chaincode_;
   const protos::ChaincodeInput& input_;
-  std::string message_;  // until it is sent
+  std::string package_id_;  // once it runs
+  std::string message_;     // until it is sent
   chaincode::Ended ended_;
   std::shared_ptr<StateRequests> requests_;  // used by the scope's jobs
   bool has_asked_ = false;

@@ -399,7 +399,7 @@ void ProposalRun::Ended(Result<Message> message) {
     call->EndTurn();
     call->Charge(StepCost::Of(0, bytes));
     if (!call->TakeForPassing(bytes * AdmittedCall::kResultCopies)) scope_->lacks_memory = true;
-    if (scope_->lacks_memory && message && IsAwaited()) return ExecuteAgainWithMemory(*call);
+    if (!call->CheckLimit() || (scope_->lacks_memory && message && IsAwaited())) return ExecuteAgainWithMemory(*call);
   }
   if (scope_->short_query) {
     refusal_ = RefusalOf(*scope_->short_query);

@@ -25,6 +25,7 @@ class CallMix {
   static constexpr std::size_t kMiB = std::size_t{1} << 20;
   static constexpr std::size_t kPool = 64 * kMiB;
   static constexpr std::size_t kLargest = 128 * kMiB;
+  static constexpr std::size_t kIdlePool = kPool / 100 * CallMemory::kIdlePercent;
 
   explicit CallMix(std::uint64_t seed) : random_(seed) {
     for (auto& peer : peers_) {
@@ -85,14 +86,10 @@ class CallMix {
     Plan plan{.peer = random_.Below(2)};
     const std::size_t bytes = Size();
     switch (random_.Below(5)) {
-      case 0:  // a read
+      case 0:
+      case 1:  // a read or a list, which has a large result
         plan.kind = Kind::kEvaluation;
-        plan.steps = {{bytes * AdmittedCall::kAnswerCopies, false}, {bytes * AdmittedCall::kResultCopies, false}};
-        break;
-      case 1:  // a list
-        plan.kind = Kind::kEvaluation;
-        plan.steps.assign(10, {bytes / 10 * AdmittedCall::kAnswerCopies, false});
-        plan.steps.push_back({bytes * AdmittedCall::kResultCopies, false});
+        plan.steps = {{bytes * AdmittedCall::kResultCopies, false}};
         break;
       case 2:  // a package
         plan.kind = Kind::kEndorsement;
@@ -139,7 +136,7 @@ class CallMix {
       if (!call.is_discarded && is_kept) call.kept += bytes;
       if (!call.is_discarded && !is_kept) call.passing = bytes;
       Account(call.plan.peer);
-      Continue(call, call.is_discarded && !is_kept ? call.plan.steps.size() : position + 1);
+      Continue(call, position + 1);
     });
   }
 
@@ -174,7 +171,7 @@ class CallMix {
   void Account(std::size_t peer) {
     std::size_t all = 0;
     std::size_t largest[2] = {};
-    int large_executions = 0;
+    int huge_executions = 0;
     for (const Call& call : calls_) {
       if (call.plan.peer != peer) continue;
       const std::size_t bytes = call.fixed + call.kept + call.passing;
@@ -182,9 +179,9 @@ class CallMix {
       all += bytes;
       std::size_t& of_lane = largest[call.plan.kind == Kind::kEndorsement ? 1 : 0];
       of_lane = std::max(of_lane, bytes);
-      if (call.kept + call.passing > kPool) ++large_executions;
+      if (call.kept + call.passing > kIdlePool) ++huge_executions;
     }
-    ASSERT_LE(large_executions, 1);
+    ASSERT_LE(huge_executions, 1);
     most_taken = std::max(most_taken, all - largest[0] - largest[1]);
   }
 
@@ -202,9 +199,8 @@ TEST(CallMemory, AnyMixOfCallsStaysWithinTheBoundAndEnds) {
     CallMix mix(seed);
     mix.Run(300);
     EXPECT_EQ(mix.open(), 0U);
-    EXPECT_LE(mix.most_taken, CallMix::kPool / 8 * 9);
-    EXPECT_GE(mix.most_executions, 2) << "memory was never short";
-    EXPECT_LE(mix.most_executions, 3);
+    EXPECT_LE(mix.most_taken, CallMix::kIdlePool + CallMix::kPool / 8);
+    EXPECT_EQ(mix.most_executions, 2);
     EXPECT_GT(mix.answered, 5 * mix.refused);
   }
 }
@@ -228,6 +224,29 @@ TEST(CallMemory, SmallCallsPassLargeOnesWhichExceedThePoolInTheirOrder) {
   EXPECT_FALSE(make()->TryHold(kPool)) << "a new call must not pass the one that waits";
   scheduler.RunFor(1ms);
   EXPECT_TRUE(is_granted);
+}
+
+TEST(CallMemory, IdleCallsLetOthersExceedThePoolWithinABound) {
+  constexpr std::size_t kPool = 100 * CallMemory::kSmallCall;
+  simulation::Scheduler scheduler;
+  simulation::SimulatedExecutor executor(scheduler, 1);
+  CallMemory memory(executor, kPool);
+  std::list<CallMemory::Grant> grants;
+  int granted = 0;
+  for (int i = 0; i < 3; ++i) {
+    grants.emplace_back(memory, CallMemory::Lane::kGateway).Await(kPool + 1, [&] { ++granted; });
+  }
+  for (int step = 0; step < 5; ++step) {
+    scheduler.RunFor(CallMemory::kIdleTime / 2);
+    ASSERT_TRUE(grants.front().TryHold(kPool + 1));
+  }
+  EXPECT_EQ(granted, 1) << "a call that makes steps keeps its right";
+  scheduler.RunFor(1h);
+  EXPECT_EQ(granted, 2) << "two idle calls would pass the bound";
+  EXPECT_TRUE(grants.front().TryHold(kPool + 1)) << "the idle call keeps what it was granted";
+  grants.pop_front();
+  scheduler.RunFor(1ms);
+  EXPECT_EQ(granted, 3);
 }
 
 }  // namespace

@@ -2,16 +2,18 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "chaincode/definition.h"
-#include "chaincode/given_stream.h"
 #include "chaincode/launcher.h"
 #include "endorsement/admission.h"
 #include "services/endorse_world.h"
 #include "services/query_world.h"
+#include "services/scripted_chaincode.h"
 #include "simulation/simulated_disk.h"
 
 namespace grapevine::services {
@@ -20,13 +22,10 @@ namespace {
 constexpr std::size_t kSmallPeersPool = std::size_t{16} << 20;
 constexpr std::size_t kStoredValueBytes = 3'000'000;
 
-// A peer of one organisation. Its chaincode writes as many bytes as its argument says, or else returns a stored value.
+// A peer of one organisation.
 struct SmallPeer final : chaincode::Launcher, endorsement::PrivateSetSink {
-  using Message = chaincode::Message;
-
   SmallPeer(QueryWorld& in, std::size_t index)
       : world(in), organization(in.network.organizations()[index]), member(in.network.peer(index, 0)) {
-    process.on_message = [this](const Message& message) { Execute(message); };
     endorser.AddChannel("mychannel", world.chain);
     members.members.push_back(AsMember());
     members.members[0].is_self = true;
@@ -47,31 +46,12 @@ struct SmallPeer final : chaincode::Launcher, endorsement::PrivateSetSink {
             .endpoint = host.endpoint(),
             .external_endpoint = {},
             .height = world.chain.height(),
-            .chaincodes = {LifecycleOfNode(), {"basic", "1", {}}}};
+            .chaincodes = {LifecycleOfNode(), {"basic", "1", {}}, {"other", "1", {}}}};
   }
 
-  void Execute(Message message) {
-    process.heard.clear();
-    const auto say = [&](Message::Type type, const std::string& payload) {
-      message.set_type(type);
-      message.set_payload(payload);
-      message.clear_proposal();
-      process.Send(message);
-    };
-    if (message.type() == Message::RESPONSE || message.type() == Message::ERROR) {
-      const std::uint64_t status = message.type() == Message::RESPONSE ? 200 : 500;
-      return say(Message::COMPLETED, wire::FieldWriter().Integer(1, status).Bytes(3, message.payload()).Take());
-    }
-    if (message.type() != Message::TRANSACTION) return;
-    ++executions;
-    const std::size_t bytes = std::stoul(std::string(ledger::BytesField(message.payload(), 1)));
-    say(bytes == 0 ? Message::GET_STATE : Message::PUT_STATE,
-        wire::FieldWriter().Bytes(1, "key").Bytes(2, std::string(bytes, 'w')).Take());
-  }
   base::Handle Launch(const std::string& package_id, Launched launched) override {
     return host.executor().After({}, [this, package_id, launched = std::move(launched)]() mutable {
-      process.Register(package_id);
-      launched(process.MakeStream());
+      launched((package_id.starts_with("basic") ? basic : other).Launch(package_id));
     });
   }
   base::Result<std::optional<base::Handle>> AwaitSets(const std::string&, const endorsement::NeededSets&,
@@ -84,16 +64,18 @@ struct SmallPeer final : chaincode::Launcher, endorsement::PrivateSetSink {
     return {};
   }
 
-  std::unique_ptr<ClientCall> Call(const std::string& method, std::size_t written,
-                                   const std::vector<std::string>& named = {}, std::size_t padding = 0) {
+  std::unique_ptr<ClientCall> Call(const std::string& method, const std::string& script,
+                                   const std::vector<std::string>& named = {}, std::size_t padding = 0,
+                                   const std::string& chaincode = "basic") {
     ::gateway::EndorseRequest request;
     request.set_channel_id("mychannel");
     for (const std::string& name : named) request.add_endorsing_organizations(name);
     protos::SignedProposal& proposal = *request.mutable_proposed_transaction();
-    std::vector<std::string> arguments = {std::to_string(written)};
+    std::vector<std::string> arguments = {script};
     if (padding > 0) arguments.emplace_back(padding, 'p');
     proposal.set_proposal_bytes(world.ProposalOf(
-        {.chaincode = "basic", .arguments = arguments, .nonce = member.msp_id + std::to_string(++calls)}, world.user));
+        {.chaincode = chaincode, .arguments = arguments, .nonce = member.msp_id + std::to_string(++calls)},
+        world.user));
     proposal.set_signature(world.user.key.Sign(proposal.proposal_bytes()));
     return std::make_unique<ClientCall>(connection->Open("/gateway.Gateway/" + method, {}),
                                         base::Bytes(request.SerializeAsString()), 1);
@@ -108,7 +90,8 @@ struct SmallPeer final : chaincode::Launcher, endorsement::PrivateSetSink {
                                           msp::MspVersion::kV1_4_3, host.executor().WallNow())
                             .value();
   msp::MspMessageCrypto crypto{host.environment(), local};
-  chaincode::testing::GivenChaincode process{host.executor()};
+  ScriptedChaincode basic{host.executor()};
+  ScriptedChaincode other{host.executor()};
   simulation::SimulatedDisk disk;
   chaincode::Chaincodes chaincodes{host.environment(), *this};
   chaincode::InstalledPackages packages{
@@ -132,23 +115,24 @@ struct SmallPeer final : chaincode::Launcher, endorsement::PrivateSetSink {
                   {.admission = &admission}};
   std::unique_ptr<base::Connection> connection;
   int calls = 0;
-  int executions = 0;
 };
 
 class FullGateways : public ::testing::Test {
  protected:
   FullGateways() {
-    DefineChaincode(world_.chain, "basic", 1, ReferenceTo("/Channel/Application/Endorsement"));
-    WriteKey(world_.chain, "_lifecycle", "namespaces/fields/basic/EndorsementInfo",
-             wire::FieldWriter().Element(2, "").Take());
-    WriteKey(world_.chain, "basic", "key", std::string(kStoredValueBytes, 'v'));
-    Approve("Org1MSP");
-    Approve("Org2MSP");
+    for (const std::string name : {"basic", "other"}) {
+      DefineChaincode(world_.chain, name, 1, ReferenceTo("/Channel/Application/Endorsement"));
+      WriteKey(world_.chain, "_lifecycle", "namespaces/fields/" + name + "/EndorsementInfo",
+               wire::FieldWriter().Element(2, "").Take());
+      WriteKey(world_.chain, name, "key", std::string(kStoredValueBytes, 'v'));
+      Approve("Org1MSP", name);
+      Approve("Org2MSP", name);
+    }
     first_.members.members.push_back(second_.AsMember());
     second_.members.members.push_back(first_.AsMember());
   }
 
-  void Approve(const std::string& organization) {
+  void Approve(const std::string& organization, const std::string& name) {
     chaincode::Parameters parameters;
     parameters.validation.set_validation_plugin("vscc");
     parameters.validation.set_validation_parameter(ReferenceTo("/Channel/Application/Endorsement"));
@@ -158,12 +142,34 @@ class FullGateways : public ::testing::Test {
       return base::Result<void>();
     };
     const auto read = [](const std::string&) { return std::optional<std::string>(); };
-    EXPECT_TRUE(chaincode::WriteApproval(read, write, "basic", 1, parameters, ""));
+    EXPECT_TRUE(chaincode::WriteApproval(read, write, name, 1, parameters, ""));
   }
   // The time is shorter than any timeout that would break a deadlock.
   bool AwaitEnds(const std::vector<std::unique_ptr<ClientCall>>& calls) {
     const auto has_ended = [](const auto& call) { return call->end().has_value(); };
     return world_.world.scheduler().RunUntil([&] { return std::ranges::all_of(calls, has_ended); }, 20s);
+  }
+  std::vector<std::unique_ptr<ClientCall>> Evaluate(std::size_t count, const std::string& script) {
+    std::vector<std::unique_ptr<ClientCall>> calls(count);
+    for (auto& call : calls) call = first_.Call("Evaluate", script);
+    return calls;
+  }
+  // A result has the last answer that the chaincode got, and so the stored value.
+  void ExpectValues(const std::vector<std::unique_ptr<ClientCall>>& calls) {
+    ASSERT_TRUE(AwaitEnds(calls));
+    for (const auto& call : calls) {
+      ASSERT_EQ(call->code(), base::StatusCode::kOk) << call->end()->message;
+      const std::string result = call->Parsed<::gateway::EvaluateResponse>().result().payload();
+      EXPECT_TRUE(result.contains(std::string(kStoredValueBytes, 'v'))) << result.size();
+    }
+  }
+  bool AwaitDelayedRead() {
+    return world_.world.scheduler().RunUntil([this] { return first_.Metric("grapevine_admission_delayed_reads") > 0; },
+                                             5s);
+  }
+  void ExpectNoFailedRequest() {
+    EXPECT_THAT(first_.basic.errors, ::testing::IsEmpty());
+    EXPECT_THAT(first_.other.errors, ::testing::IsEmpty());
   }
 
   QueryWorld world_;
@@ -176,7 +182,8 @@ TEST_F(FullGateways, EndorseForEachOther) {
   for (const auto& named : std::vector<std::vector<std::string>>{{}, {"Org1MSP", "Org2MSP"}}) {
     std::vector<std::unique_ptr<ClientCall>> calls;
     for (int i = 0; i < 5; ++i) {
-      for (SmallPeer* peer : {&first_, &second_}) calls.push_back(peer->Call("Endorse", kWritten, named));
+      for (SmallPeer* peer : {&first_, &second_})
+        calls.push_back(peer->Call("Endorse", "w" + std::to_string(kWritten), named));
     }
     ASSERT_TRUE(AwaitEnds(calls));
     for (const auto& call : calls) {
@@ -188,28 +195,89 @@ TEST_F(FullGateways, EndorseForEachOther) {
   EXPECT_GT(first_.Metric("grapevine_admission_repeated_executions"), 0);
 }
 
-TEST_F(FullGateways, AReadWithoutMemoryIsRepeatedAndItsClientSeesNoError) {
-  std::vector<std::unique_ptr<ClientCall>> calls(8);
-  for (auto& call : calls) call = first_.Call("Evaluate", 0);
+TEST_F(FullGateways, ReadsWaitUntilTheirChaincodeHasTakenEarlierAnswers) {
+  ExpectValues(Evaluate(8, "get"));
+  ExpectNoFailedRequest();
+  EXPECT_EQ(first_.basic.most_unsent_bytes, kStoredValueBytes);
+  EXPECT_EQ(first_.basic.executions, 8);
+}
+
+TEST_F(FullGateways, QueriesWaitBetweenTheirParts) {
+  ExpectValues(Evaluate(8, "range"));
+  ExpectNoFailedRequest();
+  EXPECT_GT(first_.Metric("grapevine_admission_delayed_reads"), 0);
+  EXPECT_LT(first_.basic.most_unsent_bytes, 2 * kStoredValueBytes);
+}
+
+TEST_F(FullGateways, AnExecutionWhoseWritesAreDroppedStillGetsItsAnswers) {
+  ExpectValues(Evaluate(4, "w2000000 get range call"));
+  ExpectNoFailedRequest();
+  EXPECT_GT(first_.Metric("grapevine_admission_repeated_executions"), 0);
+}
+
+TEST_F(FullGateways, ChaincodesWithFewThreadsCallEachOther) {
+  first_.basic.threads = 4;
+  first_.other.threads = 2;
+  auto calls = Evaluate(6, "get call");
+  for (int i = 0; i < 3; ++i) calls.push_back(first_.Call("Evaluate", "get", {}, 0, "other"));
+  ExpectValues(calls);
+  ExpectNoFailedRequest();
+  EXPECT_EQ(first_.other.most_unsent_bytes, kStoredValueBytes);
+}
+
+TEST_F(FullGateways, AnExecutionThatSleepsAfterItsReadHoldsUpNoOther) {
+  const auto calls = Evaluate(8, "get sleep w1");
   ASSERT_TRUE(AwaitEnds(calls));
-  for (const auto& call : calls) {
-    EXPECT_EQ(call->Parsed<::gateway::EvaluateResponse>().result().payload().size(), kStoredValueBytes);
+  for (const auto& call : calls) EXPECT_EQ(call->code(), base::StatusCode::kOk);
+  ExpectNoFailedRequest();
+}
+
+TEST_F(FullGateways, AWaitingReadIsAnsweredAfterItsCallerHasLeft) {
+  auto calls = Evaluate(4, "get get");
+  ASSERT_TRUE(AwaitDelayedRead());
+  calls.clear();
+  ExpectValues(Evaluate(2, "get"));
+  EXPECT_TRUE(world_.world.scheduler().RunUntil([this] { return first_.basic.is_idle(); }, 5s));
+  ExpectNoFailedRequest();
+}
+
+TEST_F(FullGateways, AStoppedChaincodeHoldsUpOnlyItsOwnReadsUntilTheyTimeOut) {
+  const auto late = Evaluate(4, "get");
+  ASSERT_TRUE(AwaitDelayedRead());
+  first_.basic.Stop();
+  std::vector<std::unique_ptr<ClientCall>> others(3);
+  for (auto& call : others) call = first_.Call("Evaluate", "get", {}, 0, "other");
+  ExpectValues(others);
+  world_.world.scheduler().RunFor(chaincode::ChaincodeConfig().execute_timeout);
+  ASSERT_TRUE(AwaitEnds(late));
+  first_.basic.Resume();
+  ExpectValues(Evaluate(3, "get"));
+  EXPECT_THAT(first_.basic.errors, ::testing::Each(::testing::EndsWith("no ledger context")));
+}
+
+TEST_F(FullGateways, AValueBeyondTheLimitFailsItsCallWithIt) {
+  WriteKey(world_.chain, "basic", "key", std::string(kSmallPeersPool / 2 + 1, 'v'));
+  for (const char* script : {"get", "range"}) {
+    std::vector<std::unique_ptr<ClientCall>> calls;
+    calls.push_back(first_.Call("Endorse", script, {"Org1MSP"}));
+    ASSERT_TRUE(AwaitEnds(calls));
+    EXPECT_THAT(ErrorDetailsOf(*calls[0]->end()),
+                ::testing::ElementsAre(::testing::HasSubstr("limit for one call is 32 MB")));
   }
-  EXPECT_GT(first_.executions, 8);
-  EXPECT_EQ(first_.executions, 8 + first_.Metric("grapevine_admission_repeated_executions"));
+  EXPECT_EQ(first_.basic.executions, 2);
 }
 
 TEST_F(FullGateways, ACallBeyondTheLimitIsRefusedWithIt) {
   constexpr std::size_t kBytes = kSmallPeersPool / 2 + 1;
   std::vector<std::unique_ptr<ClientCall>> calls;
-  calls.push_back(first_.Call("Endorse", 1, {"Org1MSP"}, kBytes));
-  calls.push_back(first_.Call("Endorse", kBytes, {"Org1MSP"}));
+  calls.push_back(first_.Call("Endorse", "w1", {"Org1MSP"}, kBytes));
+  calls.push_back(first_.Call("Endorse", "w" + std::to_string(kBytes), {"Org1MSP"}));
   ASSERT_TRUE(AwaitEnds(calls));
   const auto names_limit = ::testing::HasSubstr("limit for one call is 32 MB");
   EXPECT_EQ(calls[0]->code(), base::StatusCode::kResourceExhausted);
   EXPECT_THAT(calls[0]->end()->message, names_limit);
   EXPECT_THAT(ErrorDetailsOf(*calls[1]->end()), ::testing::ElementsAre(names_limit));
-  EXPECT_EQ(first_.executions, 1);
+  EXPECT_EQ(first_.basic.executions, 1);
 }
 
 }  // namespace
