@@ -34,6 +34,7 @@ constexpr std::uint64_t kPullMarginBlocks = 10;
 
 constexpr Excuse kRemovedBeforeRestart =
     "its peer has restarted while a block waits, and later ones remove private data";
+constexpr Excuse kWaitWasNotRecorded = "its peer has restarted before it could record that a block waits";
 constexpr Excuse kDefinitionIsNotValidated = "its peer has not validated the new definition of the collection";
 
 // A run that is not strict allows this long for a new definition to become known.
@@ -62,6 +63,16 @@ base::Duration CurrentUpTo(std::vector<Period> periods, base::Duration time) {
 }
 
 bool IsMerelyLate(const ClientCall& call) { return call.status.ok() || call.ended - call.started >= call.timeout; }
+
+// Returns whether a disturbance stops its machine within a period. A damaged peer also restarts when its disturbance
+// ends. A peer that joins has had no earlier process, and its disturbance begins at 0.
+bool StopsWithin(const Disturbance& disturbance, Period period) {
+  using enum Disturbance::Effect;
+  const auto [from, until] = disturbance.period;
+  const auto is_within = [&](base::Duration time) { return period.from <= time && time <= period.until; };
+  if (disturbance.effect == kEmpty && from > 0s) return is_within(from) || is_within(until);
+  return disturbance.effect == kGone && is_within(from);
+}
 
 }  // namespace
 
@@ -325,7 +336,18 @@ Excuse Excuses::ByKnownLimit(const ClientCall& call) const {
   if (!history_.is_strict || !executes || !call.operation.is_private() || call.peer.empty()) return {};
   const bool is_removed = call.status.message.contains("later blocks have removed private data");
   const bool has_waited = IsMerelyLate(call) || call.status.message.contains("the world state is not up to date");
+  // A peer records a wait soon after it has got the block. Without that record, its next process shows the block,
+  // because the earlier one may have shown it. Ranges then wait for the block's private data.
+  const auto may_have_lost_wait = [&](const std::string& peer) {
+    return std::ranges::any_of(Of(peer).waiting, [&](Period wait) {
+      const base::Duration recorded = FirstGap(Of(peer).unsupplied, wait.from) + kSpreadTime;
+      return wait.Overlaps(call.period()) && std::ranges::any_of(history_.disturbances, [&](const Disturbance& one) {
+               return one.machine == peer && StopsWithin(one, {wait.from, std::min(recorded, call.ended)});
+             });
+    });
+  };
   for (const std::string& peer : FirstChoices(call)) {
+    if (call.operation.is_range() && IsMerelyLate(call) && may_have_lost_wait(peer)) return kWaitWasNotRecorded;
     if (is_removed && HasRestartedAfterRemoval(peer, call.period())) return kRemovedBeforeRestart;
     if (has_waited && MayAwaitDefinition(peer, call.period())) return kDefinitionIsNotValidated;
   }

@@ -378,6 +378,41 @@ TEST_F(StrictHistoryTest, OnlyARestartAfterARemovalDuringAWaitIsAKnownLimit) {
   }
 }
 
+TEST_F(StrictHistoryTest, ARangeMayWaitOnlyAfterARestartAtTheStartOfAWait) {
+  history_.listeners.clear();
+  history_.blocks.push_back({22s, {}});
+  history_.lost_values = {22s};
+  history_.disturbances = {{Effect::kGone, {22300ms, 23s}, "a"}};
+  ClientCall& list = ListPrivate("", "");
+  list.started = 70s;
+  TimeOut(list);
+  const ClientHistory limited = history_;
+  const auto expect = [&](const std::string& figures, const std::vector<std::function<void()>>& changes) {
+    for (const auto& change : changes) {
+      history_ = limited;
+      change();
+      EXPECT_EQ(Broken(), figures) << "change " << &change - changes.data();
+    }
+  };
+  const auto disturb = [&](const std::vector<Disturbance>& all) { return [&, all] { history_.disturbances = all; }; };
+  expect("knownLimits;", {[] {}, disturb({{Effect::kEmpty, {21s, 22300ms}, "a"}}),
+                          disturb({{Effect::kGone, {21s, 28s}, "a"}, {Effect::kGone, {28300ms, 29s}, "a"}})});
+  expect("unprovokedFailures;",
+         {[&] { history_.lost_values.clear(); }, disturb({{Effect::kGone, {22300ms, 23s}, "c"}}),
+          disturb({{Effect::kGone, {28s, 29s}, "a"}}), disturb({{Effect::kGone, {21s, 23s}, "a"}}),
+          disturb({{Effect::kEmpty, {0s, 23s}, "a"}}),
+          [&] { history_.calls.back().operation = {Function::kBalance, "p0", "p1"}; },
+          [&] { history_.calls.back().ended = 70010ms; },
+          [&] {
+            history_.calls.back().started += 120s;
+            history_.calls.back().ended += 120s;
+          }});
+  expect("knownLimits;wrongAnswers;", {[&] {
+           history_.calls.back().status = {};
+           history_.calls.back().result = "p0=-7; and p0=-7;";
+         }});
+}
+
 TEST_F(StrictHistoryTest, OnlyAPrivateCallAtASlowPeerMayWaitForAnAdmission) {
   history_.blocks.push_back({30s, {}});
   history_.members.emplace_back("C");
