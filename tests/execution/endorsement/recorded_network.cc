@@ -188,7 +188,7 @@ std::string RecordedNetwork::Compare(const Attempt& attempt) {
     if (wanted.response().status() >= kFirstFailure && wanted.payload().empty() != got.payload().empty()) {
       return "the payload is not there or missing as recorded";
     }
-    return ComparePrivateSets(attempt);
+    return attempt.peer.others.Take(attempt.transaction_id).sets.empty() ? "" : "its private sets are distributed";
   }
   if (difference.empty()) difference = FindDifference("payload", wanted.payload(), got.payload(), has_maps);
   if (difference.empty()) {
