@@ -176,9 +176,10 @@ void PeerStream::OnMessage(base::Bytes encoded) {
   const MessageKind kind = KindOf(content);
   context_.metrics.ReceivedBytes(kind, size);
   if (content.As<wire::Acknowledgement>() != nullptr) {
-    if (missing_acks_ > 0 && --missing_acks_ == 0) {
+    if (missing_acks_ == 1) {
       delivered_at_ = std::min(delivered_at_, last_heard_ + base::TransferTime(bytes_after_push_));
     }
+    if (missing_acks_ > 0) --missing_acks_;
     owner_.OnStreamAcknowledgement(content);
     return GrantOne();
   }

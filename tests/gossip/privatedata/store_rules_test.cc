@@ -210,7 +210,7 @@ TEST_F(StoreRulesTest, ACopyThatComesAfterItsExpiryOrHasNoTransactionIsErased) {
   Settle();
   EXPECT_EQ(Held(At(1)) + Held(At(2)) + Held(At(3)), "none b1 none ");
   EXPECT_EQ(Records(kImportedKind), 0U);
-  EXPECT_EQ(outcome_.uses[name_].expired, 1U);
+  EXPECT_EQ(outcome_.uses[name_].expired, 2U) << "the late copy is taken for renewed values, and expires too";
 }
 
 TEST_F(StoreRulesTest, EachValueOfAnExpiredSetLivesAsLongAsAPolicyRenewsIt) {
