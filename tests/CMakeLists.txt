@@ -79,7 +79,7 @@ grapevine_test(simulation DEPENDS simulation LABELS unit)
 # This part of the swarm has the seeds 1 and 13, whose networks have applications.
 grapevine_test(scenario DEPENDS scenario LABELS unit SHARDS 2
   BASIC "Part/SwarmTest.*/1:ScenarioApplications.AHung*:HistoryCheckTest.*")
-grapevine_test(scenarios DEPENDS simulation LABELS unit SHARDS 2 BASIC "CitizenScenario.*:Promises.*:StalledWorkTest.*")
+grapevine_test(scenarios DEPENDS simulation LABELS unit SHARDS 4 BASIC "CitizenScenario.*:Promises.*:StalledWorkTest.*")
 grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LABELS unit)
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*"
