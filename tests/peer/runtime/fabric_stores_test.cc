@@ -162,7 +162,7 @@ TEST(FabricStoresTest, TheOnlyCopyOfALiveValueIsSpared) {
 
 TEST(FabricStoresTest, NothingIsErasedBeforeTheImportIsCheckedOrFromAnotherChain) {
   StoresWorld world;
-  const std::string value = world.Put("own", {"key"});
+  world.Put("own", {"key"});
   world.TakeOver();
   world.Purge({"own", "key"});
   const privatedata::ImportedSets imported(world.own(), "mychannel");
