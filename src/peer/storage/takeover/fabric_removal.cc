@@ -134,7 +134,7 @@ Result<void> FabricRemoval::Remove(const FabricPrivateSet& set, const Verdict& v
 }
 
 // A purge finds a key in the world state only by its entry in the index. So the key is examined there now.
-// For a CouchDB its name stays, under a version that has no set and that no purge reaches.
+// A CouchDB needs the key's name later, so the index keeps it under a version without a set, which no purge reaches.
 Result<void> FabricRemoval::RemoveWrite(const SetPlace& place, ByteView key, bool has_expired) {
   const std::string entries = FabricKeyIndexPrefix(channel_, CollectionOf(place)) + crypto::Sha256(key).ToString();
   set_changes_.Delete(*changes_.set_keys.insert(entries + EncodeFabricVersion({place.block, place.transaction})).first);
