@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <stdexcept>
+#include <string_view>
 
 #include "endorsement/differences.h"
 #include "peer/transaction.pb.h"
@@ -14,11 +15,15 @@ using Message = protos::ChaincodeMessage;
 
 namespace {
 
-// A serialised protos.QueryResponse; others can look like one, but have no id.
+// A serialised protos.QueryResponse ends with its id. Other payloads are not parsed, because protobuf would print an
+// error for each of them.
 bool IsQueryResponse(const Message& message, protos::QueryResponse& response) {
   constexpr std::size_t kUuidLength = 36;
-  return message.type() == Message::RESPONSE && response.ParseFromString(message.payload()) &&
-         response.id().size() == kUuidLength && response.SerializeAsString() == message.payload();
+  constexpr std::string_view kTagAndLengthOfId = "\x1a\x24";
+  const std::string_view payload = message.payload();
+  return message.type() == Message::RESPONSE && payload.size() > kUuidLength &&
+         payload.substr(0, payload.size() - kUuidLength).ends_with(kTagAndLengthOfId) &&
+         response.ParseFromString(message.payload()) && response.SerializeAsString() == payload;
 }
 
 }  // namespace

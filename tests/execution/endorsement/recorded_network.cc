@@ -29,6 +29,7 @@ struct RecordedNetwork::Attempt {
 
 namespace {
 
+constexpr int kSucceeded = 200;
 constexpr int kFirstFailure = 400;
 
 // When the proposal came, by the clock of the recorded peer.
@@ -179,6 +180,11 @@ std::string RecordedNetwork::Compare(const Attempt& attempt) {
   protos::ProposalResponse got;
   if (!wanted.ParseFromString(attempt.expected.response)) throw std::runtime_error("a recorded response is malformed");
   if (!got.ParseFromString(result.response.ToString())) return "the response does not decode";
+  // An evaluation distributes nothing, so it succeeds where Fabric found too few peers for a private set.
+  if (only_evaluates_ && wanted.response().message().contains("failed to distribute private collection")) {
+    wanted.mutable_response()->Clear();
+    wanted.mutable_response()->set_status(kSucceeded);
+  }
   const bool has_maps = HasMaps(attempt.recorded);
   std::string difference =
       FindDifference("response", wanted.response().SerializeAsString(), got.response().SerializeAsString(), has_maps);
