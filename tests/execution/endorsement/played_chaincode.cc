@@ -15,15 +15,14 @@ using Message = protos::ChaincodeMessage;
 
 namespace {
 
-// A serialised protos.QueryResponse ends with its id. Other payloads are not parsed, because protobuf would print an
-// error for each of them.
+// A serialised protos.QueryResponse has a UUID as its id. Payloads without one are not parsed, because protobuf would
+// print an error for each of them.
 bool IsQueryResponse(const Message& message, protos::QueryResponse& response) {
   constexpr std::size_t kUuidLength = 36;
   constexpr std::string_view kTagAndLengthOfId = "\x1a\x24";
-  const std::string_view payload = message.payload();
-  return message.type() == Message::RESPONSE && payload.size() > kUuidLength &&
-         payload.substr(0, payload.size() - kUuidLength).ends_with(kTagAndLengthOfId) &&
-         response.ParseFromString(message.payload()) && response.SerializeAsString() == payload;
+  return message.type() == Message::RESPONSE && message.payload().contains(kTagAndLengthOfId) &&
+         response.ParseFromString(message.payload()) && response.id().size() == kUuidLength &&
+         response.SerializeAsString() == message.payload();
 }
 
 }  // namespace
