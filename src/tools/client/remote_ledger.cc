@@ -1,17 +1,13 @@
 #include "client/remote_ledger.h"
 
 #include <algorithm>
-#include <charconv>
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
 #include "client/lifecycle_client.h"
 #include "ledger/block.h"
-#include "ledger/varint.h"
-#include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
 #include "state/json_object.h"
-#include "wire/field_reader.h"
 
 namespace grapevine::app {
 
@@ -24,61 +20,6 @@ namespace {
 
 constexpr char kRemoteKeysAtOnce[] = "100";
 constexpr base::Duration kRemoteScanTime = std::chrono::seconds(2);
-// The size of blocks is unknown beforehand. So a batch is sized by the one before, and abandoned if that was far off.
-constexpr std::size_t kUsualBatchBytes = 1UL << 20;
-constexpr std::size_t kMaxRangeBytes = 4UL << 20;
-constexpr std::size_t kMaxBatchGrowth = 64;
-// A range arrives oldest first. With short ranges, a batch that is abandoned has the blocks that a scan needs next.
-constexpr std::uint64_t kMaxBlocksPerSeek = 16;
-constexpr base::Duration kMaxBatchTime = std::chrono::seconds(4);
-
-struct DeliveredBatch final : base::StreamHandler {
-  void OnMessage(base::Bytes message) override {
-    wire::FieldReader fields(message);
-    if (bytes > kMaxRangeBytes || !fields.Next() ||
-        fields.field().IsVarint(protos::DeliverResponse::kStatusFieldNumber))
-      return;
-    bytes += message.size();
-    blocks.push_back(message.Slice(fields.field().bytes));
-  }
-  void OnSent(std::size_t /*count*/) override {}
-  void OnHalfClose() override {}
-  void OnEnd(const base::Status& /*status*/) override { has_ended = true; }
-
-  std::vector<base::Bytes> blocks;
-  std::size_t bytes = 0;
-  bool has_ended = false;
-};
-
-// Asks in one round trip for up to `size` of `numbers`, from `newest` back, and sets `size` for the next batch. Returns
-// what has arrived. The caller asks `qscc` for the rest, which also explains a failure.
-std::vector<base::Bytes> DeliverBatch(PeerClient& peer, const char* method, const std::string& channel,
-                                      const std::set<std::uint64_t>& numbers, std::uint64_t newest, std::size_t& size) {
-  if (size == 0 || !numbers.contains(newest)) return {};
-  DeliveredBatch batch;
-  ClientConnection& connection = peer.connection();
-  const auto stream = connection.connection().Open(method, {});
-  stream->SetHandler(batch);
-  stream->Read(2 * size + 1);  // A status follows each range.
-  for (auto next = std::reverse_iterator(numbers.upper_bound(newest)); next != numbers.rend() && size > 0;) {
-    ::orderer::SeekInfo seek;
-    seek.set_behavior(::orderer::SeekInfo::FAIL_IF_NOT_READY);
-    seek.mutable_stop()->mutable_specified()->set_number(*next);
-    const std::size_t left = size - std::min<std::size_t>(size, kMaxBlocksPerSeek);
-    for (std::uint64_t number = *next; next != numbers.rend() && *next == number && size > left; ++next, --size)
-      seek.mutable_start()->mutable_specified()->set_number(number--);
-    auto request = peer.user().MakeEnvelope(common::DELIVER_SEEK_INFO, channel, seek.SerializeAsString(),
-                                            connection.certificate_hash());
-    if (request) stream->Send(base::Bytes(std::move(*request)));
-  }
-  stream->HalfClose();
-  const auto has_begun = [&] { return batch.has_ended || batch.bytes > 0; };
-  if (!connection.waiter().Until(has_begun, PeerClient::kCallTimeout, "a block")) return {};
-  const auto is_over = [&] { return batch.has_ended || batch.bytes > kMaxRangeBytes; };
-  const std::size_t growth = connection.waiter().Until(is_over, kMaxBatchTime, "blocks") ? kMaxBatchGrowth : 1;
-  size = std::min(batch.blocks.size() * growth, 1 + batch.blocks.size() * kUsualBatchBytes / (batch.bytes + 1));
-  return std::move(batch.blocks);
-}
 
 state::Version VersionOfEntry(const json& entry) {
   return {entry.at("block").get<std::uint64_t>(), entry.at("transaction").get<std::uint64_t>()};
@@ -91,9 +32,9 @@ RemoteLedger::RemoteLedger(PeerClient& peer, std::string channel, std::uint64_t 
 
 Result<std::unique_ptr<RemoteLedger>> RemoteLedger::Open(PeerClient& peer, std::string channel, std::uint64_t height) {
   if (height == 0) {
-    const auto info = peer.Propose({.channel = channel, .chaincode = "qscc", .arguments = {"GetChainInfo", channel}});
+    const auto info = RemoteBlocks(peer, channel).ReadInfo();
     if (!info) return std::unexpected(info.error());
-    height = ledger::VarintField(*info, 1);
+    height = info->height;
   }
   return std::unique_ptr<RemoteLedger>(new RemoteLedger(peer, std::move(channel), height));
 }
@@ -111,7 +52,7 @@ bool RemoteLedger::Approach(std::uint64_t number, std::uint64_t oldest, Wanted w
     return wanted == Wanted::kEvents && one.transaction_actions().chaincode_actions_size() > 0;
   };
   for (const base::Bytes& bytes :
-       DeliverBatch(peer_, "/protos.Deliver/DeliverFiltered", channel_, expected_, number, filtered_batch_)) {
+       RemoteBlocks(peer_, channel_).ReadBatch(expected_, number, /*is_filtered=*/true, filtered_batch_)) {
     protos::FilteredBlock block;
     if (block.ParseFromString(bytes.ToString()) && std::ranges::none_of(block.filtered_transactions(), is_wanted))
       expected_.erase(block.number());
@@ -122,7 +63,7 @@ bool RemoteLedger::Approach(std::uint64_t number, std::uint64_t oldest, Wanted w
 Result<base::Bytes> RemoteLedger::Read(std::uint64_t number) const {
   if (!fetched_.contains(number) && batch_ > 0 && expected_.contains(number)) {
     fetched_.clear();
-    for (const auto& block : DeliverBatch(peer_, "/protos.Deliver/Deliver", channel_, expected_, number, batch_))
+    for (const auto& block : RemoteBlocks(peer_, channel_).ReadBatch(expected_, number, /*is_filtered=*/false, batch_))
       Keep(block);
     // Deliver refuses a range that begins before a snapshot, and does not say so.
     if (batch_ == 0 && first_block_ == 0 && !AskBlock("GetBlockByNumber", "0") && first_block_ > 0) {
@@ -144,7 +85,6 @@ void RemoteLedger::Keep(const base::Bytes& block) const {
 
 // Peers have one status for all errors, so their messages are matched.
 Result<base::Bytes> RemoteLedger::AskBlock(const char* function, ByteView argument) const {
-  constexpr ByteView kFirstBlock = "First available block = [";
   fetched_.clear();
   auto answer = peer_.Propose(
       {.channel = channel_, .chaincode = "qscc", .arguments = {function, channel_, std::string(argument)}});
@@ -158,9 +98,7 @@ Result<base::Bytes> RemoteLedger::AskBlock(const char* function, ByteView argume
   const bool quotes_hash = ByteView(function) == "GetBlockByHash" && message.contains("contains invalid UTF-8");
   if (quotes_hash || message.contains("no such transaction ID") || message.contains("no such block hash"))
     answer.error().code = ErrorCode::kNotFound;
-  if (const std::size_t found = message.find(kFirstBlock); found != std::string::npos) {
-    std::from_chars(message.data() + found + kFirstBlock.size(), message.data() + message.size(), first_block_);
-  }
+  first_block_ = std::max(first_block_, FirstBlockInRefusal(answer.error()));
   return std::unexpected(answer.error());
 }
 

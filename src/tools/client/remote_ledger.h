@@ -1,12 +1,12 @@
-// The ledger of any peer, as a user may read it, for `explore`, `tx` and `state`. Blocks come from Deliver and `qscc`,
-// and keys from `_state`, which only Grapevine's peers have.
+// The ledger of any peer, as a user may read it, for `explore`, `tx` and `state`. Blocks come from RemoteBlocks, which
+// also streams whole ranges, and from `qscc`. Keys come from `_state`, which only Grapevine's peers have.
 #pragma once
 
 #include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <set>
 
-#include "client/peer_client.h"
+#include "client/remote_blocks.h"
 #include "follower/judged_state.h"
 
 namespace grapevine::app {

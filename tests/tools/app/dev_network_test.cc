@@ -16,6 +16,7 @@
 
 #include "app/temporary_folder.h"
 #include "client/policy_text.h"
+#include "client/remote_ledger.h"
 #include "common/configtx.pb.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/dev_files.h"
@@ -193,6 +194,36 @@ chaincodes:
   EXPECT_THAT(terminal_.str(), ::testing::Not(::testing::HasSubstr("Warning")));
   Put(kPlanFileName, yaml.substr(yaml.find('\n')));
   EXPECT_THAT(Start(), ::testing::ContainsRegex("it has plaintext connections.*--fresh"));
+}
+
+TEST_F(DevNetworkTest, AMemberReadsTheBlocksOfAPeerOrAnOrderer) {
+  ASSERT_EQ(Start({.msp_ids = {"Org1MSP"}, .chaincodes = {.chaincodes = {"store=" + store_}}}), "");
+  ASSERT_EQ(Submit("Org1", {"mychannel", "store", {"putpvt", "_implicit_org_Org1MSP", "a"}, {{"value", "secret"}}}),
+            "code 0");
+  const auto client = network_->Connect("Org1", "").value();
+  const RemoteBlocks peer(*client, "mychannel");
+  const std::uint64_t height = network_->nodes().height("mychannel");
+  EXPECT_EQ(peer.ReadInfo().value().height, height);
+  std::vector<std::uint64_t> numbers;
+  ASSERT_TRUE(peer.ReadRange({.first = 1, .last = UINT64_MAX, .with_private_data = true, .waits = true},
+                             [&](const RemoteBlock& block) {
+                               numbers.push_back(block.view.header.number);
+                               return block.private_data.empty() || !block.private_data.at(0).view().contains("secret");
+                             }));
+  EXPECT_THAT(numbers, ::testing::ElementsAre(1, 2, 3));
+  EXPECT_THAT(peer.Read(height).error().message, ::testing::HasSubstr("has 4 blocks of channel 'mychannel'"));
+  EXPECT_EQ(RemoteBlocks(*client, "other").Read(0).error().code, base::ErrorCode::kNotFound);
+  std::size_t size = 10;
+  EXPECT_EQ(peer.ReadBatch({0, 2, 3}, 3, /*is_filtered=*/false, size).size(), 3U);
+
+  const DevWorld& world = network_->world();
+  const auto connection =
+      ClientConnection::Dial(waiter_, world.workers,
+                             {.address = world.plan.Address(world.plan.orderer().port),
+                              .root_file = world.layout.TlsRoot(world.plan.organization("OrdererMSP"))});
+  const RemoteBlocks orderer(*connection.value(), client->user(), "mychannel");
+  EXPECT_EQ(orderer.ReadInfo().value().newest.own, peer.ReadInfo().value().newest.own);
+  EXPECT_EQ(orderer.ReadConfig().value().view.header.Hash().ToString(), peer.Read(1).value().view.header.previous_hash);
 }
 
 TEST_F(DevNetworkTest, PoliciesAndAclsAreThoseOfTheProjectsConfigtx) {
