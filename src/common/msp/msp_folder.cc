@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/yaml.h"
 #include "msp/msp_config.pb.h"
+#include "msp/msp_definition.h"
 #include "msp/pem.h"
 #include "msp/pem_problem.h"
 #include "msp/revocation_list.h"
@@ -85,33 +86,6 @@ Result<void> CheckPemEncodings(const MspFolder& folder) {
     }
   }
   return {};
-}
-
-// Returns the revocation lists of a file: one in DER, or any number in PEM, beside which there may be certificates.
-Result<std::vector<std::string>> SplitRevocationLists(const std::string& content) {
-  constexpr std::string_view kBegin = "-----BEGIN ";
-  if (const std::string problem = DescribeMisencodedPem(content); !problem.empty()) {
-    return Fail(ErrorCode::kInvalid, "{}", problem);
-  }
-  std::vector<std::string> lists;
-  for (std::size_t begin = content.find(kBegin); begin != std::string::npos;) {
-    // DecodePem passes over a broken block, so it gets one at a time.
-    const std::size_t next = content.find(kBegin, begin + 1);
-    const base::ByteView text = base::ByteView(content).substr(begin, next - begin);
-    const auto block = DecodePem(text);
-    if (!block) return Fail(ErrorCode::kInvalid, "{}", DescribeNonPem(text));
-    if (block->type != "CERTIFICATE") lists.push_back(block->content);
-    begin = next;
-  }
-  if (lists.empty()) lists.push_back(content);
-  for (const std::string& der : lists) {
-    const auto list = RevocationList::Parse(der);
-    if (!list) return Fail(ErrorCode::kInvalid, "it is not a complete certificate revocation list in PEM or DER");
-    if (!list->authority_key_identifier()) {
-      return Fail(ErrorCode::kInvalid, "the list has no Authority Key Identifier, which Fabric requires");
-    }
-  }
-  return lists;
 }
 
 class FolderReader {
@@ -379,6 +353,36 @@ std::vector<std::string> FilesNamedIn(const std::string& config_yaml) {
     paths.clear();
   }
   return paths;
+}
+
+Result<std::vector<std::string>> SplitRevocationLists(const std::string& content) {
+  constexpr std::string_view kBegin = "-----BEGIN ";
+  if (const std::string problem = DescribeMisencodedPem(content); !problem.empty()) {
+    return Fail(ErrorCode::kInvalid, "{}", problem);
+  }
+  std::vector<std::string> lists;
+  for (std::size_t begin = content.find(kBegin); begin != std::string::npos;) {
+    // DecodePem passes over a broken block, so it gets one at a time.
+    const std::size_t next = content.find(kBegin, begin + 1);
+    const base::ByteView text = base::ByteView(content).substr(begin, next - begin);
+    const auto block = DecodePem(text);
+    if (!block) return Fail(ErrorCode::kInvalid, "{}", DescribeNonPem(text));
+    if (block->type != "CERTIFICATE") lists.push_back(block->content);
+    begin = next;
+  }
+  if (lists.empty()) lists.push_back(content);
+  for (const std::string& der : lists) {
+    const auto list = RevocationList::Parse(der);
+    if (!list) return Fail(ErrorCode::kInvalid, "it is not a complete certificate revocation list in PEM or DER");
+    if (!list->authority_key_identifier()) {
+      return Fail(ErrorCode::kInvalid, "the list has no Authority Key Identifier, which Fabric requires");
+    }
+  }
+  return lists;
+}
+
+Result<::msp::FabricMSPConfig> ReadMspDefinition(const MspFolder& folder, const std::string& msp_id) {
+  return FolderReader(folder, msp_id).Read();
 }
 
 Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version) {

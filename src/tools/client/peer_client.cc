@@ -5,15 +5,12 @@
 #include <random>
 #include <utility>
 
-#include "client/bare_identity.h"
+#include "client/profile_files.h"
 #include "client/unknown_outcome.h"
 #include "common/common.pb.h"
 #include "discovery/protocol.pb.h"
-#include "encoding/decode.h"
 #include "gateway/gateway.pb.h"
 #include "ledger/varint.h"
-#include "os/read_file.h"
-#include "runtime/peer_files.h"
 #include "services/nested_fields.h"
 #include "testnet/certificate.h"
 #include "wire/field_reader.h"
@@ -62,52 +59,6 @@ bool IsFinalRefusal(const base::Status& status) {
   return std::ranges::any_of(
       std::array{"BAD_REQUEST", "FORBIDDEN", "NOT_FOUND", "REQUEST_ENTITY_TOO_LARGE"},
       [&](const char* name) { return status.message.contains(fmt::format("status={},", name)); });
-}
-
-// Returns the settings with which the loaders of core.yaml's keys find the user's keys in the profile's token.
-config::Configuration TokenSettingsOf(const ClientProfile& profile) {
-  config::Configuration settings;
-  settings.organization = profile.msp_id;
-  settings.msp_folder = profile.msp_folder;
-  settings.tls.client_cert_file = profile.tls_certificate_file;
-  settings.tls.client_key_file = profile.tls_key_file;
-  settings.key_provider = "PKCS11";
-  settings.pkcs11 = *profile.token;
-  return settings;
-}
-
-// A key in a file takes precedence, because the token may belong to a peer whose core.yaml was given only for its
-// address.
-Result<ClientUser> LoadUserOf(const ClientProfile& profile, base::WallTime now) {
-  const auto folder = encoding::DecodeFolder(runtime::ReadMspFolder(profile.msp_folder));
-  if (!folder) return base::Wrap(folder.error(), "the user's MSP folder");
-  if (IsBareIdentity(*folder)) {
-    auto bare = LoadBareIdentity(*folder, profile.msp_id);
-    if (bare) return bare;
-    if (!profile.token) return base::Wrap(bare.error(), "the user's MSP folder '{}'", profile.msp_folder);
-  }
-  auto user = msp::LoadLocalMsp(*folder, profile.msp_id, runtime::kLocalMspVersion, now);
-  if (!user && profile.token) user = runtime::LoadLocalMsp(TokenSettingsOf(profile), now);
-  if (!user) return base::Wrap(user.error(), "the user's MSP folder '{}'", profile.msp_folder);
-  return ClientUser(std::move(*user));
-}
-
-Result<DialSettings> DialSettingsOf(const ClientProfile& profile) {
-  DialSettings settings{.address = profile.address,
-                        .root_file = profile.tls_root_file,
-                        .root_pem = profile.tls_root_pem,
-                        .server_name = profile.server_name};
-  // A command waits for each answer, so a window that has to grow first would only cost round trips.
-  settings.limits.initial_window_bytes = settings.limits.stream_window_bytes = settings.limits.max_stream_window_bytes;
-  if (!profile.token || !profile.has_tls() || profile.tls_certificate_file.empty()) {
-    settings.certificate_file = profile.tls_certificate_file;
-    settings.key_file = profile.tls_key_file;
-    return settings;
-  }
-  auto identity = runtime::LoadClientTlsIdentity(TokenSettingsOf(profile));
-  if (!identity) return std::unexpected(identity.error());
-  settings.identity = std::move(*identity);
-  return settings;
 }
 
 // Returns what the chaincode has answered in an endorsed transaction.

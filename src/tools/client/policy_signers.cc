@@ -10,42 +10,34 @@ namespace grapevine::app {
 
 namespace {
 
-// A role, an organisational unit and an identity all have the MSP id in their first field.
-std::string MspIdOfPrincipal(const common::MSPPrincipal& principal) {
-  common::MSPRole role;
-  role.ParseFromString(principal.principal());
-  return role.msp_identifier();
-}
-
-bool CanSatisfyRule(const std::set<std::string>& msp_ids, const common::SignaturePolicyEnvelope& policy,
+bool CanSatisfyRule(const HasSigner& has_signer, const common::SignaturePolicyEnvelope& policy,
                     const common::SignaturePolicy& rule) {
   if (!rule.has_n_out_of()) {
     return rule.signed_by() >= 0 && rule.signed_by() < policy.identities_size() &&
-           msp_ids.contains(MspIdOfPrincipal(policy.identities(rule.signed_by())));
+           has_signer(policy.identities(rule.signed_by()));
   }
-  const auto holds = [&](const common::SignaturePolicy& part) { return CanSatisfyRule(msp_ids, policy, part); };
+  const auto holds = [&](const common::SignaturePolicy& part) { return CanSatisfyRule(has_signer, policy, part); };
   return std::count_if(rule.n_out_of().rules().begin(), rule.n_out_of().rules().end(), holds) >= rule.n_out_of().n();
 }
 
 // `path` is relative to the group.
-bool CanSatisfyInGroup(const std::set<std::string>& msp_ids, const common::ConfigGroup& group,
-                       const std::string& path) {
+bool CanSatisfyInGroup(const HasSigner& has_signer, const common::ConfigGroup& group, const std::string& path) {
   if (const std::size_t slash = path.find('/'); slash != std::string::npos) {
     const auto child = group.groups().find(path.substr(0, slash));
-    return child != group.groups().end() && CanSatisfyInGroup(msp_ids, child->second, path.substr(slash + 1));
+    return child != group.groups().end() && CanSatisfyInGroup(has_signer, child->second, path.substr(slash + 1));
   }
   const auto found = group.policies().find(path);
   if (found == group.policies().end()) return false;
   const common::Policy& policy = found->second.policy();
   if (policy.type() == common::Policy::SIGNATURE) {
     common::SignaturePolicyEnvelope signatures;
-    return signatures.ParseFromString(policy.value()) && CanSatisfy(msp_ids, signatures);
+    return signatures.ParseFromString(policy.value()) && CanSatisfyRule(has_signer, signatures, signatures.rule());
   }
   common::ImplicitMetaPolicy meta;
   if (policy.type() != common::Policy::IMPLICIT_META || !meta.ParseFromString(policy.value())) return false;
   std::size_t satisfied = 0;
   for (const auto& [unused, child] : group.groups()) {
-    if (CanSatisfyInGroup(msp_ids, child, meta.sub_policy())) ++satisfied;
+    if (CanSatisfyInGroup(has_signer, child, meta.sub_policy())) ++satisfied;
   }
   // A group without children satisfies every rule.
   if (satisfied == group.groups().size()) return true;
@@ -53,7 +45,18 @@ bool CanSatisfyInGroup(const std::set<std::string>& msp_ids, const common::Confi
   return meta.rule() == common::ImplicitMetaPolicy::MAJORITY && 2 * satisfied > group.groups().size();
 }
 
+HasSigner AnyRoleOf(const std::set<std::string>& msp_ids) {
+  return [&msp_ids](const common::MSPPrincipal& principal) { return msp_ids.contains(MspIdOfPrincipal(principal)); };
+}
+
 }  // namespace
+
+// A role, an organisational unit and an identity all have the MSP id in their first field.
+std::string MspIdOfPrincipal(const common::MSPPrincipal& principal) {
+  common::MSPRole role;
+  role.ParseFromString(principal.principal());
+  return role.msp_identifier();
+}
 
 std::set<std::string> OrganizationsIn(const common::SignaturePolicyEnvelope& policy) {
   std::set<std::string> msp_ids;
@@ -62,12 +65,16 @@ std::set<std::string> OrganizationsIn(const common::SignaturePolicyEnvelope& pol
 }
 
 bool CanSatisfy(const std::set<std::string>& msp_ids, const common::SignaturePolicyEnvelope& policy) {
-  return CanSatisfyRule(msp_ids, policy, policy.rule());
+  return CanSatisfyRule(AnyRoleOf(msp_ids), policy, policy.rule());
 }
 
 bool CanSatisfy(const std::set<std::string>& msp_ids, const common::ConfigGroup& channel, const std::string& path) {
+  return CanSatisfyWith(AnyRoleOf(msp_ids), channel, path);
+}
+
+bool CanSatisfyWith(const HasSigner& has_signer, const common::ConfigGroup& channel, const std::string& path) {
   constexpr std::string_view kRoot = "/Channel/";
-  return path.starts_with(kRoot) && CanSatisfyInGroup(msp_ids, channel, path.substr(kRoot.size()));
+  return path.starts_with(kRoot) && CanSatisfyInGroup(has_signer, channel, path.substr(kRoot.size()));
 }
 
 }  // namespace grapevine::app

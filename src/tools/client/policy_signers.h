@@ -2,6 +2,7 @@
 // policy asks. Pure functions.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 
@@ -10,11 +11,16 @@
 
 namespace grapevine::app {
 
+std::string MspIdOfPrincipal(const common::MSPPrincipal& principal);
 // Returns the MSP ids that the policy's principals name.
 std::set<std::string> OrganizationsIn(const common::SignaturePolicyEnvelope& policy);
 
 bool CanSatisfy(const std::set<std::string>& msp_ids, const common::SignaturePolicyEnvelope& policy);
 // `path` is absolute, such as /Channel/Application/Endorsement. Nothing satisfies a policy that `channel` lacks.
 bool CanSatisfy(const std::set<std::string>& msp_ids, const common::ConfigGroup& channel, const std::string& path);
+
+// Tells whether there is a signer for a principal. It is called for every principal that the policy refers to.
+using HasSigner = std::function<bool(const common::MSPPrincipal& principal)>;
+bool CanSatisfyWith(const HasSigner& has_signer, const common::ConfigGroup& channel, const std::string& path);
 
 }  // namespace grapevine::app
