@@ -50,7 +50,7 @@ seed_corpus() {
         printf '{"selector":%s}\n{"a":[1,"b"],"b":{"c":"x"},"size":2}' "$selector" >"$2/$(md5sum <<<"$selector" | head -c 16)"
       done ;;
     signature) for blocks in 1 3 20; do head -c $((blocks * 130)) $data/blocks/peer.blockfile_000000 >"$2/$blocks"; done ;;
-    plan_file) sed -n '/^configtx:/,/^  - {from:/p' docs/develop/dev-file.md >"$2/manual" ;;
+    plan_file) sed -n '/^configtx:/,/^  - {from:/p' docs/reference/dev-file.md >"$2/manual" ;;
     backup_contents) printf '%s\n' 'grapevine-backup-1 "peer" "" 0' 'channel "c" 0 1 "ab" 1' 'file "a/b" 2 "cd" ""' >"$2/list" ;;
     ignore_rules) cp .gitignore "$2" ;;
     policy_text) cp examples/assets/collections_config.json "$2"; printf "OutOf(1, 'A.peer', AND('B.admin', \"C.member\"))" >"$2/policy" ;;

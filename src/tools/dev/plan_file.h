@@ -1,4 +1,4 @@
-// Reads grapevine-dev.yaml (docs/develop/dev-file.md). Pure functions.
+// Reads grapevine-dev.yaml (docs/reference/dev-file.md). Pure functions.
 #pragma once
 
 #include <string>
