@@ -1,5 +1,5 @@
 // Says which blocks of a ledger were copied from the operator's own Fabric peer. Only their validation codes are
-// trusted: those of all other stored blocks are a remote peer's claim (docs/operate/migration.md#what-is-trusted).
+// trusted: those of all other stored blocks are a remote peer's claim (docs/reference/take-over.md#what-is-trusted).
 //
 // Any thread; reads block on the disk.
 #pragma once

@@ -1,5 +1,5 @@
 // Decides in which form GetState gives a JSON value where Fabric's peers have CouchDB
-// (docs/develop/rich-queries.md#the-form-of-values). They rebuild it from CouchDB's document, unless its key was in
+// (docs/reference/queries.md#the-form-of-values). They rebuild it from CouchDB's document, unless its key was in
 // their cache when it was committed: then they give the bytes that were written. A node remembers which keys such a
 // cache would hold, without their values. Internal to the library.
 #pragma once

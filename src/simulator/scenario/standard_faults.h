@@ -1,4 +1,4 @@
-// The faults that every network should survive (docs/operate/trying-settings.md#the-standard-faults).
+// The faults that every network should survive (docs/internals/simulation.md#the-standard-faults).
 #pragma once
 
 #include "scenario/scenario.h"

@@ -1,6 +1,6 @@
 // What a certificate authority knows: identities, affiliations, and the certificates that it has issued. It begins with
 // the configured ones, and keeps each change as a line of a file
-// (docs/develop/certificate-authority.md#what-is-stored).
+// (docs/reference/dev.md#the-registry-of-a-ca).
 #pragma once
 
 #include <cstdint>

@@ -58,7 +58,7 @@ ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, const Dev
                          const DevOrganization& organization, const std::string& user);
 
 // Returns the variables with which Fabric's command line, and the applications of Fabric's samples, act for an
-// organisation (docs/develop/development.md#variables). A FABRIC_CFG_PATH that the user has set for this process stays.
+// organisation (docs/reference/dev.md#variables). A FABRIC_CFG_PATH that the user has set for this process stays.
 using DevVariables = std::vector<std::pair<std::string, std::string>>;
 DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const DevOrganization& organization);
 // Returns the variables of --run, which name a chaincode, too. They are those of the first organisation, unless that

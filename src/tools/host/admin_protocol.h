@@ -59,7 +59,7 @@ inline constexpr const char* kAdminPeers = "/grapevine.Admin/Peers";
 // {"channel", "id", "whole": optional, true} ->
 // {"id", "channel", "block", "transaction": its place there, from 0 on, "valid", "code", "codeName", "reason", "time",
 //  "creator": {"mspId", "subject"}, "configuration": whether it is one; if not: "endorsers": [as creator], "chaincode",
-//  "chaincodeVersion", "function"}, and what docs/develop/ledger.md#transactions lists
+//  "chaincodeVersion", "function"}, and what docs/reference/client-commands.md#transactions lists
 inline constexpr const char* kAdminTransaction = "/grapevine.Admin/Transaction";
 // {"channel", "block", "transaction": where to begin, "chaincode": optional, only those that concern it, "wait":
 //  optional, true} ->

@@ -1,6 +1,6 @@
 // Makes Fabric's own transactions readable, for the web UI and `tx`: definitions of chaincodes, and updates of a
-// channel's configuration (docs/develop/ledger.md#transactions). All texts are printable, and what does not decode is
-// shown as bytes. Any thread.
+// channel's configuration (docs/reference/client-commands.md#transactions). All texts are printable, and what does not
+// decode is shown as bytes. Any thread.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

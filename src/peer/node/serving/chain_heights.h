@@ -1,5 +1,5 @@
 // One record of how far a channel's chain has grown: at the orderers, at other peers, and since when this peer lacks it
-// (docs/develop/applications.md#serving-states).
+// (docs/reference/serving.md#serving-states).
 #pragma once
 
 #include <chrono>

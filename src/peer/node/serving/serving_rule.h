@@ -1,4 +1,4 @@
-// Decides the serving state of one channel (docs/develop/applications.md#serving-states).
+// Decides the serving state of one channel (docs/reference/serving.md#serving-states).
 //
 // A channel first serves at the chain's end. It then stops only for a fault of this peer, or behind a serving sibling.
 // Load and an outage of the orderers reach all peers at once, so reacting to them would leave applications without any.

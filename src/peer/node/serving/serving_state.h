@@ -1,5 +1,5 @@
 // What a channel does for applications. Readiness, listing by discovery, refusals, status and alerts all derive from
-// this one state (docs/develop/applications.md#serving-states).
+// this one state (docs/reference/serving.md#serving-states).
 #pragma once
 
 #include <cstdint>
