@@ -48,6 +48,14 @@ void GiveWay(int nicer) {
   syscall(SYS_sched_setattr, 0, &attributes, 0);
 }
 
+// A thread with this policy does not interrupt the loop that wakes it, which may have more jobs to add. A policy that
+// the operator has chosen stays, and jobs run all the same if Linux refuses. Programs are launched by the loop's
+// thread, so they do not inherit it.
+void DoNotInterrupt() {
+  const sched_param none{};
+  if (sched_getscheduler(0) == SCHED_OTHER) sched_setscheduler(0, SCHED_BATCH, &none);
+}
+
 // What one thread sleeps on. After a condition variable, giving the mutex back would take a system call of its own, and
 // std::binary_semaphore yields several times before it sleeps.
 class WakeUp {
@@ -228,6 +236,7 @@ class WorkerPool::State {
 
   void Work(Crew& crew) {
     if (crew.nicer > 0) GiveWay(crew.nicer);
+    if (&crew == &workers_) DoNotInterrupt();
     WakeUp wake_up;
     std::unique_lock lock(mutex_);
     for (;;) {

@@ -2,6 +2,7 @@
 #include "os/worker_pool.h"
 
 #include <gtest/gtest.h>
+#include <sched.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -32,6 +33,17 @@ class WorkerPoolTest : public ::testing::Test {
   base::Metrics metrics_;
   std::optional<WorkerPool> pool_{std::in_place, loop_, 2, &metrics_};
 };
+
+// Programs inherit the policy of the loop's thread, which launches them.
+TEST_F(WorkerPoolTest, WorkersDoNotInterruptTheLoopWhosePolicyStays) {
+  const int own = sched_getscheduler(0);
+  std::optional<int> policy;
+  const Handle handle =
+      pool_->Run(WorkKind::kQuery, [] { return sched_getscheduler(0); }, [&](int found) { policy = found; });
+  ASSERT_TRUE(Until([&] { return policy.has_value(); }));
+  EXPECT_EQ(policy, own == SCHED_OTHER ? SCHED_BATCH : own);
+  EXPECT_EQ(sched_getscheduler(0), own);
+}
 
 TEST_F(WorkerPoolTest, JobRunsOnAnotherThreadAndItsResultComesToTheExecutor) {
   const auto here = std::this_thread::get_id();
