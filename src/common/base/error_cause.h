@@ -15,6 +15,7 @@ enum class ErrorCause {
   kQueryLimit,        // A chaincode's query has more rows than the peer's limit.
   kShortHistory,      // A key's history may go on before the snapshot from which the peer joined.
   kRefusedUpdate,     // The orderers have signed a configuration block that does not follow from a valid update.
+  kWouldWait,         // A ReadAttempt has given up.
 };
 
 inline std::unexpected<Error> WithCause(ErrorCause cause, std::unexpected<Error> failure) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/read_attempt.h"
 #include "endorsement/admission.h"
 #include "endorsement/answer_memory.h"
 #include "endorsement/chaincode_call.h"
@@ -360,10 +361,14 @@ base::Handle Invocation::AnswerInTurn(const Request& request, chaincode::Respond
     return base::Handle([call = std::move(call)]() mutable { call.reset(); });
   }
   if (scope_->jobs.is_idle() && requests_->IsQuick(request)) {
-    auto answer = requests_->Answer(request);  // It is never in parts, and its rows are in memory already.
-    ChargeAnswer(*scope_, answer);
-    respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
-    return {};
+    // The answer is never in parts, and needs no grant of memory: it is small, or its rows are in memory already.
+    static_assert(base::ReadAttempt::kMaxBytes <= AdmittedCall::kSmallRequest);
+    auto answer = base::ReadAttempt::Run([&] { return requests_->Answer(request); });
+    if (!base::ReadAttempt::WouldWait(answer)) {
+      ChargeAnswer(*scope_, answer);
+      respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
+      return {};
+    }
   }
   if (change_) {
     respond = [this, respond = std::move(respond)](Result<std::string> answer) mutable {

@@ -7,10 +7,12 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/read_attempt.h"
 #include "crypto/hash.h"
 #include "endorsement/disabled_calls.h"
 #include "endorsement/key_metadata.h"
 #include "endorsement/rich_query.h"
+#include "follower/judged_blocks.h"
 #include "ledger/varint.h"
 #include "state/couch_rules.h"
 #include "validation/prepared_block.h"
@@ -128,6 +130,12 @@ bool StateRequests::IsQuick(const Request& request) const {
   constexpr std::size_t kMaxBytes = std::size_t{64} << 10;
   if (request.payload.size() > kMaxBytes) return false;
   switch (request.type) {
+    case Message::GET_STATE: {
+      // The form of a value in CouchDB may depend on blocks, and private values are in another store.
+      if (base::ReadAttempt::is_thread_busy() || has_couchdb() || NamesCollection(request)) return false;
+      const follower::OpenState* const frozen = simulation_->state().frozen_state();
+      return frozen != nullptr && dynamic_cast<const base::AttemptableIndex*>(frozen->index.get()) != nullptr;
+    }
     case Message::PUT_STATE:
     case Message::DEL_STATE:
       return !NamesCollection(request);

@@ -59,7 +59,7 @@ class StateRequests {
   bool IsSearch(const chaincode::Request& request) const;
   // Returns whether Continue would read a whole collection.
   bool IsAboutToScan() const { return queries_.IsAboutToScan(); }
-  // Returns whether the executor may answer: that needs no disk, and is done sooner than a worker has begun.
+  // Returns whether the executor may call Answer in a base::ReadAttempt, which ends sooner than a worker has begun.
   bool IsQuick(const chaincode::Request& request) const;
   // What the peer's cache says about the keys of the next request, and afterwards what has changed.
   CachedForms& forms() { return forms_; }

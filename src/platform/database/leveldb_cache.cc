@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "base/read_attempt.h"
 #include "database/storage_memory.h"
 
 namespace grapevine::runtime {
@@ -24,7 +25,7 @@ void LevelDbCache::EvictUnused() {
 LevelDbCache::Handle* LevelDbCache::Insert(const leveldb::Slice& key, void* value, std::size_t charge,
                                            Deleter deleter) {
   std::unique_lock lock(mutex_);
-  const auto entry = entries_.emplace(entries_.end(), this, key.ToString(), value, deleter);
+  const auto entry = entries_.emplace(entries_.end(), this, key.ToString(), value, deleter, charge);
   entry->position = entry;
   lock.unlock();
   return cache_->Insert(key, &*entry, charge, DeleteEntry);
@@ -32,7 +33,13 @@ LevelDbCache::Handle* LevelDbCache::Insert(const leveldb::Slice& key, void* valu
 
 LevelDbCache::Handle* LevelDbCache::Lookup(const leveldb::Slice& key) {
   Handle* const handle = cache_->Lookup(key);
-  if (handle != nullptr) EntryOf(handle).was_used.store(true, std::memory_order_relaxed);
+  if (handle == nullptr) return nullptr;
+  if (base::ReadAttempt::is_running() && EntryOf(handle).bytes > base::ReadAttempt::kMaxBytes) {
+    base::ReadAttempt::GiveUp();
+    cache_->Release(handle);
+    return nullptr;
+  }
+  EntryOf(handle).was_used.store(true, std::memory_order_relaxed);
   return handle;
 }
 

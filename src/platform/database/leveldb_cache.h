@@ -28,6 +28,7 @@ class LevelDbCache final : public leveldb::Cache {
   void EvictUnused();
 
   Handle* Insert(const leveldb::Slice& key, void* value, std::size_t charge, Deleter deleter) override;
+  // A base::ReadAttempt gives up at a large block, whose value it would have to copy.
   Handle* Lookup(const leveldb::Slice& key) override;
   void Release(Handle* handle) override { cache_->Release(handle); }
   void* Value(Handle* handle) override { return EntryOf(handle).value; }
@@ -41,6 +42,7 @@ class LevelDbCache final : public leveldb::Cache {
     std::string key;
     void* value = nullptr;
     Deleter deleter = nullptr;
+    std::size_t bytes = 0;
     std::list<Entry>::iterator position{};
     std::atomic<bool> was_used = true;
   };

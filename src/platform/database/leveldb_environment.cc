@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/resource.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -13,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/read_attempt.h"
 #include "database/goleveldb_files.h"
 #include "database/leveldb_write_buffer.h"
 #include "os/posix_files.h"
@@ -37,6 +39,8 @@ leveldb::Status TableError(const std::string& name) {
   }
   return leveldb::Status::IOError(name, std::generic_category().message(reason));
 }
+
+leveldb::Status GiveUpOnTable() { return leveldb::Status::IOError(base::ReadAttempt::GiveUp().error().message); }
 
 // Notes a failed read in `error`.
 class WatchedSequentialFile final : public leveldb::SequentialFile {
@@ -80,6 +84,11 @@ class TableReader final : public leveldb::RandomAccessFile {
 
   leveldb::Status Read(std::uint64_t offset, std::size_t size, leveldb::Slice* result, char* scratch) const override {
     *result = {};
+    if (base::ReadAttempt::is_running()) {
+      if (!ReadFromMemory(offset, {scratch, size})) return GiveUpOnTable();
+      *result = {scratch, size};
+      return leveldb::Status::OK();
+    }
     const int descriptor = descriptor_ >= 0 ? descriptor_ : Open(name_);
     if (descriptor < 0) return TableError(name_);
     leveldb::Status status;
@@ -97,6 +106,12 @@ class TableReader final : public leveldb::RandomAccessFile {
   }
 
  private:
+  // Returns false unless the kernel has all bytes in memory, and the file system can tell that without waiting.
+  bool ReadFromMemory(std::uint64_t offset, const iovec& into) const {
+    if (base::ReadAttempt::has_given_up() || into.iov_len > base::ReadAttempt::kMaxBytes) return false;
+    return std::cmp_equal(::preadv2(descriptor_, &into, 1, static_cast<off_t>(offset), RWF_NOWAIT), into.iov_len);
+  }
+
   void Close() {
     if (descriptor_ < 0) return;
     ::close(std::exchange(descriptor_, -1));
@@ -209,6 +224,11 @@ void LevelDbEnvironment::WaitUntilIdle() {
   idle_.wait(lock, [this] { return started_jobs_ == 0; });
 }
 
+bool LevelDbEnvironment::IsIdle() {
+  const std::unique_lock lock(mutex_, std::try_to_lock);
+  return lock && started_jobs_ == 0;
+}
+
 bool LevelDbEnvironment::FileExists(const std::string& name) {
   return ::access(name.c_str(), F_OK) == 0 || errno != ENOENT;
 }
@@ -231,6 +251,7 @@ leveldb::Status LevelDbEnvironment::NewSequentialFile(const std::string& name, l
 
 leveldb::Status LevelDbEnvironment::NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) {
   *file = nullptr;
+  if (base::ReadAttempt::is_running()) return GiveUpOnTable();
   const int descriptor = TableReader::Open(name);
   if (descriptor < 0) return TableError(name);
   *file = new TableReader(name, descriptor);

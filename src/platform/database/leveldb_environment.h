@@ -56,6 +56,8 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
 
   // Waits until the background thread has finished with the files of a database that has been closed.
   void WaitUntilIdle();
+  // Returns true only if no job of this database runs or is queued. It never waits.
+  bool IsIdle();
 
   // LevelDB would take an error of these calls for a missing file, or for the end of a log, and then remove files.
   bool FileExists(const std::string& name) override;

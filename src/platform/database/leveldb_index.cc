@@ -10,7 +10,9 @@
 #include <mutex>
 #include <optional>
 #include <utility>
+#include <vector>
 
+#include "base/read_attempt.h"
 #include "database/empty_ranges.h"
 #include "database/leveldb_cache.h"
 #include "database/leveldb_environment.h"
@@ -27,6 +29,7 @@ namespace {
 
 using base::ErrorCode;
 using base::Fail;
+using base::ReadAttempt;
 using base::Result;
 
 // Tells of most keys that a table does not have them, without reading it. Tables without filters are read as well.
@@ -196,6 +199,9 @@ Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key, const l
   std::string value;
   const LevelDbEnvironment::Reading reading(*environment_);
   const leveldb::Status status = database_->Get(options, ToSlice(key), &value);
+  // An attempt leaves faults to the worker, which reports them. A small block may have held a large compressed value.
+  const bool is_for_worker = !(status.ok() || status.IsNotFound()) || value.size() > ReadAttempt::kMaxBytes;
+  if (ReadAttempt::has_given_up() || (ReadAttempt::is_running() && is_for_worker)) return ReadAttempt::GiveUp();
   if (status.IsNotFound()) return std::nullopt;
   if (!status.ok()) return Refused("read", status);
   return std::optional<std::string>(std::move(value));
@@ -241,8 +247,10 @@ Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
 Result<void> LevelDbIndex::WriteEach(const base::IndexChanges& changes, bool sync) {
   leveldb::WriteBatch writes;
   std::size_t count = 0;
+  std::vector<std::atomic<bool>*> large_values;
   changes([&](base::ByteView key, std::optional<base::ByteView> value) {
     value ? writes.Put(ToSlice(key), ToSlice(*value)) : writes.Delete(ToSlice(key));
+    if (value && value->size() > ReadAttempt::kMaxBytes) large_values.push_back(&write_buffer_->LargeValueFlag(key));
     ++count;
   });
   leveldb::WriteOptions options;
@@ -259,6 +267,7 @@ Result<void> LevelDbIndex::WriteEach(const base::IndexChanges& changes, bool syn
   const leveldb::Status status = database_->Write(options, &writes);
   leveldb_write_began.reset();
   empty_ranges_->EndWrite();
+  for (std::atomic<bool>* const flag : large_values) *flag = true;
   write_buffer_->Add(writes.ApproximateSize() + kBufferBytesPerEntry * count);
   lock.unlock();
   if (status.ok()) {
@@ -273,7 +282,9 @@ Result<void> LevelDbIndex::WriteEach(const base::IndexChanges& changes, bool syn
 // A write without a batch begins a new buffer. CompactRange does the same, but then waits for the disk. The cause of a
 // failure is reported by the next write to this database.
 bool LevelDbIndex::FlushWriteBuffer() {
+  std::unique_lock no_attempt(snapshots_mutex_);  // A read attempt must not look like a database that is being opened.
   const std::shared_lock lock(mutex_, std::try_to_lock);
+  no_attempt.unlock();
   return lock && database_ != nullptr && !write_failed_ && database_->Write({}, nullptr).ok();
 }
 
@@ -304,7 +315,7 @@ std::uint64_t LevelDbIndex::SizeOf(base::ByteView first, base::ByteView end) con
 }
 
 // The index as it was at one moment.
-class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
+class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex, public base::AttemptableIndex {
  public:
   // The caller holds the index's lock.
   SnapshotIndex(const LevelDbIndex& index, const leveldb::Snapshot* snapshot, std::uint64_t view)
@@ -320,6 +331,16 @@ class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
   SnapshotIndex& operator=(const SnapshotIndex&) = delete;
 
   Result<std::optional<std::string>> Get(base::ByteView key) const override {
+    if (ReadAttempt::is_running()) {
+      // Writes, scans and background jobs use the disk while they hold LevelDB's mutex, so none of them may run.
+      const std::unique_lock attempt(index_.snapshots_mutex_, std::try_to_lock);
+      if (!attempt) return ReadAttempt::GiveUp();
+      const std::unique_lock alone(index_.mutex_, std::try_to_lock);
+      if (!alone || !IsCurrent() || !index_.environment_->IsIdle() || index_.write_buffer_->LargeValueFlag(key)) {
+        return ReadAttempt::GiveUp();
+      }
+      return index_.Get(key, snapshot_);
+    }
     const std::shared_lock lock(index_.mutex_);
     if (!IsCurrent()) return Lost();
     return index_.Get(key, snapshot_);

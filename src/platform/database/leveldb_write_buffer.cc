@@ -74,6 +74,7 @@ void LevelDbWriteBuffer::Add(std::size_t bytes) {
 void LevelDbWriteBuffer::Clear() {
   AllWriteBuffers::Instance().bytes -= bytes_.exchange(0);
   age_ = 0;
+  std::ranges::fill(large_values_, false);
 }
 
 void LevelDbWriteBuffer::EnforceBound() {

@@ -1,11 +1,13 @@
 // One bound on the write buffers of all LevelDB databases of the process.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <functional>
 #include <mutex>
+#include <string_view>
 
 namespace grapevine::runtime {
 
@@ -24,6 +26,10 @@ class LevelDbWriteBuffer {
   LevelDbWriteBuffer& operator=(const LevelDbWriteBuffer&) = delete;
 
   void Add(std::size_t bytes);
+  // Returns the flag that says whether the buffer may have a large value of this key. Several keys share one flag.
+  std::atomic<bool>& LargeValueFlag(std::string_view key) {
+    return large_values_[std::hash<std::string_view>()(key) % large_values_.size()];
+  }
   // Notes that the database has begun a new buffer.
   void Clear();
 
@@ -45,6 +51,7 @@ class LevelDbWriteBuffer {
   const std::function<bool()> flush_;
   std::atomic<std::ptrdiff_t> bytes_ = 0;
   std::atomic<int> age_ = 0;
+  std::array<std::atomic<bool>, 1024> large_values_{};
 };
 
 }  // namespace grapevine::runtime

@@ -12,12 +12,16 @@
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 #include <map>
 #include <mutex>
 #include <thread>
 #include <unordered_map>
 #include <utility>
 #include <vector>
+
+#include "base/read_attempt.h"
+#include "os/loop_load.h"
 
 namespace grapevine::runtime {
 
@@ -39,6 +43,12 @@ constexpr base::Duration kLookAgain = std::chrono::microseconds(50);
 constexpr int kMaxLooksToSkip = 63;
 
 SteadyTime ReadSteadyClock() { return SteadyTime(std::chrono::steady_clock::now().time_since_epoch()); }
+
+Duration ReadThreadClock() {
+  timespec used{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return std::chrono::seconds(used.tv_sec) + Duration(used.tv_nsec);
+}
 
 [[noreturn]] void Die(const char* what) {
   fmt::print(stderr, "event loop: {}: {}\n", what, std::strerror(errno));
@@ -185,6 +195,7 @@ class EventLoop::State {
         count = epoll_wait(epoll_, events.data(), size, 0);
         end = ReadSteadyClock();
       }
+      spun_ += std::min(end - start, kLookAgain);
       looks_in_vain_ = count != 0 ? 0 : std::min(2 * looks_in_vain_ + 1, kMaxLooksToSkip);
       looks_to_skip_ = looks_in_vain_;
     }
@@ -201,8 +212,10 @@ class EventLoop::State {
     std::array<epoll_event, kEventsPerWait> events;
     const int count = Wait(events, WaitMilliseconds(limit));
     is_waiting_.store(false, std::memory_order_relaxed);
-    if (turns_ != nullptr) turn_began_ = ReadSteadyClock();
     if (count < 0 && errno != EINTR) Die("epoll_wait");
+    turn_began_ = ReadSteadyClock();
+    if (load_.is_due(turn_began_))
+      base::ReadAttempt::SetThreadBusy(load_.IsBusy(turn_began_, ReadThreadClock() - spun_));
     for (int i = 0; i < count; ++i) {
       const epoll_event event = events[static_cast<std::size_t>(i)];
       const std::uint64_t id = event.data.u64;  // a copy: epoll_event is packed, nothing may refer to its parts
@@ -245,6 +258,8 @@ class EventLoop::State {
   SteadyTime turn_began_{};
   base::Duration last_wait_ = base::Duration::max();
   SteadyTime woken_{};
+  Duration spun_{};
+  LoopLoad load_;
   int looks_to_skip_ = 0;
   int looks_in_vain_ = 0;  // how many looks the next failure makes it skip, about
   int epoll_;
@@ -289,6 +304,7 @@ void EventLoop::Run() {
   while (!state_->stopped_) state_->Turn(SteadyTime::max());
   state_->stopped_ = false;
   state_->thread_ = std::thread::id();
+  base::ReadAttempt::SetThreadBusy(false);
 }
 
 bool EventLoop::RunUntil(const std::function<bool()>& done, Duration limit) {
@@ -301,6 +317,7 @@ bool EventLoop::RunUntil(const std::function<bool()>& done, Duration limit) {
   }
   state_->stopped_ = false;
   state_->thread_ = std::thread::id();
+  base::ReadAttempt::SetThreadBusy(false);
   return reached;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/read_attempt.h"
+
 namespace grapevine::simulation {
 namespace {
 
@@ -189,7 +191,7 @@ class SimulatedDisk::OpenFile final : public base::File {
   std::uint64_t generation_;
 };
 
-class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex {
+class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex, public base::AttemptableIndex {
  public:
   OpenIndexObject(SimulatedDisk& disk, std::string path, std::shared_ptr<IndexContent> content,
                   bool is_snapshot = false)
@@ -202,6 +204,12 @@ class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex {
   Result<std::optional<std::string>> Get(base::ByteView key) const override {
     if (auto alive = disk_.CheckAlive(path_, generation_); !alive) return std::unexpected(alive.error());
     const auto found = content_->now->find(key);
+    if (base::ReadAttempt::is_running()) {
+      // Some attempts give up, so that simulations take both ways. Which ones do changes with each write to the disk.
+      constexpr std::uint64_t kAttemptsPerRefusal = 3;
+      const bool is_large = found != content_->now->end() && found->second.size() > base::ReadAttempt::kMaxBytes;
+      if (is_large || (disk_.operations_ + ++attempts_) % kAttemptsPerRefusal == 0) return base::ReadAttempt::GiveUp();
+    }
     if (found == content_->now->end()) return std::nullopt;
     return found->second;
   }
@@ -248,6 +256,7 @@ class SimulatedDisk::OpenIndexObject final : public base::KeyValueIndex {
   std::shared_ptr<IndexContent> content_;
   std::uint64_t generation_;
   bool is_snapshot_;
+  mutable std::uint64_t attempts_ = 0;
 };
 
 class SimulatedDisk::Lock final : public base::FolderLock {
