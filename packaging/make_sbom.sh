@@ -2,11 +2,13 @@
 # Prints a bill of materials in CycloneDX's JSON, from the database of dpkg.
 #   make_sbom.sh SYSTEM PACKAGE...   lists these Debian packages of SYSTEM, which is / or a sysroot
 #   make_sbom.sh --program PROGRAM   lists the packages of the shared libraries that PROGRAM loads on this system
-# Both add the libraries that consist of headers.
+# Both add the libraries that consist of headers. `--openssl SYSROOT`, before these, adds Debian 13's libssl-dev from there.
 set -euo pipefail
 export LC_ALL=C
 here=$(dirname "$0")
 version=$(grep -oP '^project\(Grapevine VERSION \K\S+' "$here/../CMakeLists.txt")
+openssl=
+if [ "$1" = --openssl ]; then openssl=$2; shift 2; fi
 system=$1
 packages=("${@:2}")
 if [ "$1" = --program ]; then
@@ -21,9 +23,11 @@ mapfile -t headers < <(awk '$1 == "-" && $2 ~ /-dev$/ {sub(/1\.74/, "1.[0-9][0-9
 distribution=$(sed -n 's/^ID=//p' /etc/os-release)
 release=$(sed -n 's/^VERSION_ID=//p' /etc/os-release | tr -d '"')
 
-# shellcheck disable=SC2016  # dpkg-query expands these.
-rows=$(dpkg-query --admindir="$system/var/lib/dpkg" -W -f '${Package} ${Architecture} ${source:Package} ${Version}\n' \
-  "${packages[@]}" "${headers[@]}" | sort -u)
+list_packages() { # list_packages SYSTEM RELEASE PACKAGE...
+  dpkg-query --admindir="$1/var/lib/dpkg" -W -f "\${Package} \${Architecture} \${source:Package} \${Version} release=$2\n" "${@:3}"
+}
+rows=$({ list_packages "$system" "$release" "${packages[@]}" "${headers[@]}" &&
+  if [ -n "$openssl" ]; then list_packages "$openssl" 13 libssl-dev; fi; } | sort -u)
 cat << END
 {
   "bomFormat": "CycloneDX",
@@ -35,9 +39,10 @@ cat << END
   "components": [
 END
 # A package that is known but not installed has no version. Scanners look advisories up by `upstream`, the source package.
-awk -v distribution="$distribution" -v release="$release" '
+awk -v distribution="$distribution" '
   function escaped(text) { gsub(/\+/, "%2B", text); return text }
-  NF == 4 {
+  NF == 5 {
+    release = substr($5, length("release=") + 1)
     printf "%s    {\"type\": \"library\", \"name\": \"%s\", \"version\": \"%s\", ", count++ ? ",\n" : "", $1, $4
     printf "\"purl\": \"pkg:deb/%s/%s@%s?arch=%s&distro=%s-%s&upstream=%s\"}", distribution, escaped($1), escaped($4), $2, distribution, release, escaped($3)
   }' <<< "$rows"

@@ -31,10 +31,13 @@ packaging/check_hardening.sh build/package/src/grapevine
 strip --only-keep-debug -o build/packages/grapevine-debian.debug build/package/src/grapevine
 
 make_archive() { # make_archive PRESET SYSTEM PROCESSOR
-  local version
+  local version openssl=build/$1/openssl
+  say "unpacking Debian 13's OpenSSL into $openssl"
+  packaging/archive/make_sysroot.sh --debian-13 "${3/x86_64/amd64}" "$openssl" libssl-dev >&2
+  rm -f "build/$1/packaging/archive/grapevine_portable"  # Unpacked files keep their old dates, so Ninja would not link again.
   build "$1" -- grapevine_portable >&2
   version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "build/$1/CMakeCache.txt")
-  packaging/archive/make_archive.sh "build/$1/packaging/archive/grapevine_portable" build/package/packaging "$2" \
+  packaging/archive/make_archive.sh "build/$1/packaging/archive/grapevine_portable" build/package/packaging "$2" "$openssl" \
     "build/packages/grapevine-$version-linux-$3.tar.gz"
   "${STRIP:-strip}" --only-keep-debug -o "build/packages/grapevine-linux-$3.debug" "build/$1/packaging/archive/grapevine_portable"
 }

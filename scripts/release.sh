@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Runs one step of a release (.github/workflows/release.yml). No step compiles anything or pulls an image.
 #   scripts/release.sh check TAG       fails unless the project and the chart have the tag's version
-#   scripts/release.sh collect         after package.sh and image.sh: adds the LGPL sources, and packs the image's files
-#   scripts/release.sh images          makes both images from these files and debian:12-slim, and tries them and the archive
+#   scripts/release.sh collect         after package.sh: adds the LGPL sources
+#   scripts/release.sh image-files     after package.sh --deb-only and image.sh on Debian 13: packs the files of both images
+#   scripts/release.sh images          makes both images from these files and debian:13-slim, and tries them and the archive
 #   scripts/release.sh push REGISTRY   pushes the images and the chart below REGISTRY, such as registry.example.com/team
 #   scripts/release.sh attach          attaches build/packages, with checksums, to a draft release on GitHub
 # The last three need buildah, helm and gh. `push` logs in if REGISTRY_USER and REGISTRY_PASSWORD are set.
@@ -20,11 +21,12 @@ step_check() {
   done
 }
 
-# The tar file keeps links and modes on the way to another job.
 step_collect() {
   packaging/archive/fetch_lgpl_sources.sh "build/packages/grapevine-$version-lgpl-sources.tar" build/packages/grapevine-*-linux-*.tar.gz
-  tar -cf build/image-root.tar build/image/root
 }
+
+# The tar file keeps links and modes on the way to another job.
+step_image_files() { tar -cf build/image-files.tar build/image/root build/packages/grapevine_*.deb; }
 
 # make_image NAME CONTAINERFILE: the files in $work/built take the place of the first stage, which would compile them again.
 make_image() {
@@ -40,8 +42,8 @@ make_image() {
 step_images() {
   tar -xzf "build/packages/grapevine-$version-linux-x86_64.tar.gz" -C "$work" --strip-components=1
   (cd "$work" && bin/grapevine dev --port 0 --run 'grapevine version')
-  install -D -t "$work/built/grapevine/build/packages" build/packages/grapevine_*.deb
-  tar -xpf build/image-root.tar -C "$work/built/grapevine"
+  mkdir -p "$work/built/grapevine"
+  tar -xpf build/image-files.tar -C "$work/built/grapevine"
   export BUILDAH_ISOLATION=chroot
   make_image grapevine packaging/Containerfile
   make_image grapevine-peer packaging/peer/Containerfile
@@ -72,5 +74,6 @@ step_attach() {
   gh release upload "v$version" --clobber ./*
 }
 
-declare -F "step_${1:-}" >/dev/null || fail "there is no step '${1:-}'; see the head of scripts/release.sh"
-"step_$1" "${@:2}"
+step=${1:-}
+declare -F "step_${step//-/_}" >/dev/null || fail "there is no step '$step'; see the head of scripts/release.sh"
+"step_${step//-/_}" "${@:2}"

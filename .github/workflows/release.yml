@@ -30,17 +30,14 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           scripts/release.sh check "$GITHUB_REF_NAME"
-      - name: Build the packages and the files of the image
+      - name: Build the packages
         run: |
           scripts/package.sh --arm64
-          scripts/image.sh
           scripts/release.sh collect
       - uses: actions/upload-artifact@v7
         with:
           name: packages
-          path: |
-            build/packages/
-            build/image-root.tar
+          path: build/packages/
           if-no-files-found: error
       # The tests run other projects' code, so they come after the upload. A failure still prevents the release.
       - uses: actions/setup-go@v6
@@ -56,8 +53,46 @@ jobs:
       - name: Test the archive
         run: tests/processes/archive_test.sh build/packages/grapevine-*-linux-x86_64.tar.gz
 
+  images:
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:13
+      options: --privileged --init
+    timeout-minutes: 330
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - name: Install Git
+        run: apt-get update -q && apt-get upgrade -y -q && apt-get install -y -q --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - name: Build the files of the images
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          scripts/package.sh --deb-only
+          scripts/image.sh
+          scripts/release.sh image-files
+      - uses: actions/upload-artifact@v7
+        with:
+          name: image-files
+          path: build/image-files.tar
+          if-no-files-found: error
+      # The images have another compiler and other libraries than the packages, so the tests run here too.
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          check-latest: true
+          cache: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+      - name: Test the code as it was compiled for the images
+        run: scripts/test.sh --preset optimised
+
   publish:
-    needs: build
+    needs: [build, images]
     runs-on: ubuntu-24.04  # It has buildah, helm and gh, and shows that the archive runs on another system than Debian 12.
     permissions:
       contents: write
@@ -69,10 +104,14 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           name: packages
+          path: build/packages
+      - uses: actions/download-artifact@v8
+        with:
+          name: image-files
           path: build
       - name: Make and try the images
         run: |
-          sudo buildah pull debian:12-slim
+          sudo buildah pull debian:13-slim
           sudo scripts/release.sh images
       - name: Push the images and the chart
         env:

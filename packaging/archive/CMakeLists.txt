@@ -1,5 +1,6 @@
 # The program of the archive (scripts/package.sh). It has the same objects as `grapevine`, and all libraries but glibc
-# are linked into it. It links on Debian 12 only.
+# are linked into it. It links on Debian 12 only. OpenSSL is that of Debian 13, which the script unpacks into the folder
+# `openssl` of the build; it serves objects that were compiled for an earlier OpenSSL 3.
 add_custom_command(OUTPUT icu_data.S
   COMMAND ${PROJECT_SOURCE_DIR}/packaging/make_icu_data.sh ${CMAKE_CURRENT_BINARY_DIR}/icu_data.S
   DEPENDS ${PROJECT_SOURCE_DIR}/packaging/make_icu_data.sh VERBATIM)
@@ -25,6 +26,7 @@ endforeach()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS libraries.txt)
 file(STRINGS libraries.txt libraries REGEX "^[a-z]")
 list(TRANSFORM libraries REPLACE "^([^ ]+) .*" "${CMAKE_SYSROOT}/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/lib\\1.a")
+list(TRANSFORM libraries REPLACE "^.*(/usr/lib/[^/]+/lib(crypto|ssl)\\.a)$" "${PROJECT_BINARY_DIR}/openssl\\1")
 target_link_libraries(grapevine_portable PRIVATE -Wl,--start-group ${archives} ${libraries} -Wl,--end-group)
 
 # The program exports none of its libraries' symbols: a token's library may load another version of OpenSSL. The

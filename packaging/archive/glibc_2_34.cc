@@ -1,4 +1,4 @@
-// Defines the functions of glibc 2.35 and 2.36 that Debian 12's static libraries call, so that the program also starts
+// Defines the functions of glibc 2.35 to 2.38 that Debian's static libraries call, so that the program also starts
 // with glibc 2.34. make_archive.sh fails if the program needs any other newer function.
 #include <dlfcn.h>
 #include <link.h>
@@ -55,6 +55,11 @@ std::uint32_t arc4random() noexcept {
   std::uint32_t number = 0;
   arc4random_buf(&number, sizeof(number));
   return number;
+}
+
+// Debian 13's OpenSSL calls this. It differs from strtol only in that it also reads binary numbers that begin with 0b.
+long __isoc23_strtol(const char* text, char** end, int base) noexcept {  // NOLINT(bugprone-reserved-identifier)
+  return std::strtol(text, end, base);
 }
 
 }  // extern "C"

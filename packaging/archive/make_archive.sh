@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# make_archive.sh PROGRAM PAGES SYSTEM ARCHIVE: packs the program grapevine_portable as ARCHIVE, whose name ends in .tar.gz.
-# PAGES is the folder with the built man page and completion. SYSTEM is / or the sysroot that the libraries came from.
+# make_archive.sh PROGRAM PAGES SYSTEM OPENSSL ARCHIVE: packs the program grapevine_portable as ARCHIVE, whose name ends in .tar.gz.
+# PAGES is the folder with the built man page and completion. SYSTEM is / or the sysroot that the libraries came from,
+# and OPENSSL the sysroot with Debian 13's libssl-dev.
 set -euo pipefail
-program=$1 pages=$2 system=$3 archive=$4
+program=$1 pages=$2 system=$3 openssl=$4 archive=$5
 here=$(dirname "$0")
 source=$here/../..
 work=$(mktemp -d)
@@ -23,13 +24,14 @@ cp -rL "$source"/packaging/{chart,go,chart/monitoring} "$top/share/grapevine"
 cp "$here/licenses.txt" "$top/licenses/README.txt"
 cp "$source/LICENSE" "$top/licenses/grapevine.txt"
 grep -v '^#' "$here/libraries.txt" | while read -r _ package licence; do
+  if [ "$package" = libssl-dev ]; then from=$openssl; else from=$system; fi
   # shellcheck disable=SC2016  # dpkg-query expands these.
-  origin=$(dpkg-query --admindir="$system/var/lib/dpkg" -W -f '${source:Package} ${source:Version}\n' "$package" | sort -u)
-  cp "$system/usr/share/doc/$package/copyright" "$top/licenses/${origin%% *}.txt"
+  origin=$(dpkg-query --admindir="$from/var/lib/dpkg" -W -f '${source:Package} ${source:Version}\n' "$package" | sort -u)
+  cp "$from/usr/share/doc/$package/copyright" "$top/licenses/${origin%% *}.txt"
   echo "$origin${licence:+ $licence}"
 done | sort -u > "$top/licenses/packages.txt"
-mapfile -t packages < <(awk '!/^#/ {print $2}' "$here/libraries.txt")
-"$here/../make_sbom.sh" "$system" "${packages[@]}" > "$top/licenses/sbom.cdx.json"
+mapfile -t packages < <(awk '!/^#/ && $2 != "libssl-dev" {print $2}' "$here/libraries.txt")
+"$here/../make_sbom.sh" --openssl "$openssl" "$system" "${packages[@]}" > "$top/licenses/sbom.cdx.json"
 cp /usr/share/common-licenses/* "$top/licenses/common-licenses"
 
 find "$top" -type f -exec chmod 644 {} +

@@ -33,6 +33,8 @@ if [[ $1 == *-arm64.tar.gz && $(uname -m) != aarch64 ]]; then
 fi
 cd "$work"
 
+grep -qE '^openssl 3\.5\.' licenses/packages.txt || fail "the archive does not name OpenSSL 3.5"
+
 echo "== The recorded chains get the commit hashes of Fabric's peers."
 for index in "$source"/tests/data/validation/*/index.json; do
   chain=$(basename "$(dirname "$index")")
@@ -83,6 +85,8 @@ for key in "$peer/msp/keystore/priv_sk" "$peer/tls/server.key"; do
 done
 if report=$(CORE_PEER_BCCSP_PKCS11_PIN=wrong-4711 grapevine node check 2>&1); then fail "a wrong PIN is accepted"; fi
 grep -q 'has refused the PIN' <<< "$report" || fail "$report"
+report=$(grapevine node check 2>&1) || fail "$report"
+! grep X25519MLKEM768 <<< "$report" || fail "the program lacks the key exchange of OpenSSL 3.5"
 mkfifo ready
 grapevine node start --ready-fd 3 3> ready > log 2>&1 &
 node_pid=$!

@@ -3,7 +3,7 @@
 # image, builds the container file with buildah, and runs the node in it as the example says: with its variables, as its
 # user without any capability, on a read-only system, with a volume and a secret whose files are links.
 #   container_test.sh [SYSTEM]
-# SYSTEM: a folder made by `debootstrap --variant=minbase bookworm`, which is taken instead of fetching it again.
+# SYSTEM: a folder made by `debootstrap --variant=minbase trixie`, which is taken instead of fetching it again.
 # Not in the test suite: it fetches packages and takes minutes. Needs root, debootstrap, buildah and systemd-container.
 set -euo pipefail
 source=$(cd "$(dirname "$0")/../.." && pwd)
@@ -14,15 +14,16 @@ images() { buildah --root "$work/images" --runroot "$work/run" --storage-driver 
 
 system=${1:-$work/system}
 if [ -z "${1:-}" ]; then  # from where this machine gets its packages
-  mirror=$(apt-get indextargets --format '$(REPO_URI) $(SUITE) $(CODENAME)' | awk '$3 == "bookworm" && $2 !~ /-/ {print $1; exit}')
-  quietly debootstrap --variant=minbase bookworm "$system" ${mirror:+"$mirror"}
+  # shellcheck disable=SC2016  # apt-get expands these.
+  mirror=$(apt-get indextargets --format '$(REPO_URI) $(SUITE) $(CODENAME)' | awk '$3 ~ /^(bookworm|trixie)$/ && $2 !~ /-/ {print $1; exit}')
+  quietly debootstrap --variant=minbase trixie "$system" ${mirror:+"$mirror"}
 fi
 debian=$(images from scratch)
 folder=$(images mount "$debian")
 cp -a "$system/." "$folder"
 apt-config dump Acquire > "$folder/etc/apt/apt.conf.d/host"
-quietly images commit --rm "$debian" docker.io/library/debian:12
-images tag docker.io/library/debian:12 docker.io/library/debian:12-slim
+quietly images commit --rm "$debian" docker.io/library/debian:13
+images tag docker.io/library/debian:13 docker.io/library/debian:13-slim
 quietly images bud --isolation chroot --pull-never -t grapevine -f "$source/packaging/Containerfile" "$source"
 image=$(images mount "$(images from --pull-never grapevine)")
 run() { systemd-nspawn --quiet --pipe --register=no --keep-unit --private-network --as-pid2 -D "$image" "$@" < /dev/null; }
@@ -71,6 +72,7 @@ trial() {
   kill %1
   echo "all is well"
 }
+# shellcheck disable=SC2086  # Each variable is one option.
 run --read-only --user=grapevine --drop-capability=all --no-new-privileges=yes $variables \
   --bind-ro="$work/net:/srv" --bind-ro="$work/msp:/etc/grapevine/msp" --bind-ro="$work/tls:/etc/grapevine/tls" \
   --bind="$work/ledgers:/var/lib/grapevine" /bin/bash -c "$(declare -f trial); trial" | tee "$work/trial.log"
