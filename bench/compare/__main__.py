@@ -1,4 +1,4 @@
-"""Runs several kinds of peer at the same time, and compares their CPU for each call. bench/README.md has the method."""
+"""Runs several kinds of peer at the same time, and compares their CPU and latency. bench/README.md has the method."""
 import argparse
 import json
 import os
@@ -46,9 +46,9 @@ def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python3 bench/compare", description=__doc__)
     add = parser.add_argument
     add("grapevine", help="the program of the kinds this, this-couchdb and threads")
-    add("--kinds", nargs="+", default=["fabric", "this"], metavar="KIND",
+    add("--kinds", nargs="+", default=["fabric", "this", "this-couchdb"], metavar="KIND",
         help="fabric, fabric-couchdb, previous, this, this-couchdb, threads, or NAME=PROGRAM[,VARIABLE=VALUE...] for "
-        "any Grapevine; the first is the reference (fabric this)")
+        "any Grapevine; the first is the reference (fabric this this-couchdb)")
     add("--previous", default="", metavar="PROGRAM", help="the program of the kind previous")
     add("--io-threads", type=int, default=8, metavar="N", help="those of the kind threads (8)")
     add("--rows", nargs="+", choices=names, default=names, metavar="ROW", help=", ".join(names) + " (all)")
@@ -89,9 +89,11 @@ def measure(row: Row, networks: list[Network], options: argparse.Namespace) -> l
     for number in range(options.rounds):
         first = number % len(networks)
         order = networks[first:] + networks[:first]
-        for network, seconds in zip(order, at_once(order, Network.round, row)):
+        # One caller stands for a machine with idle cores, so the kinds take turns then.
+        times = [network.round(row) for network in order] if row.is_alone else at_once(order, Network.round, row)
+        for network, taken in zip(order, times):
             figures.append({"row": row.name, "title": row.title, "kind": network.kind.name, "round": number,
-                            "calls": row.calls_at(options.size), "seconds": round(seconds, 3), **network.meter.lap()})
+                            "calls": row.calls_at(options.size), **taken, **network.meter.lap()})
     at_once(networks, Network.check, row, options.rounds)
     return figures
 

@@ -7,7 +7,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from meter import Meter
+from meter import Figures, Meter
 from rows import FIRST_ENTRY, RANGE_KEYS, READ_KEYS, ROWS, Row, whole_blocks
 
 STEP = Path(__file__).with_name("step.sh")
@@ -43,6 +43,7 @@ class Network:
         self.environment = os.environ | {"WORK": str(folder), "PORTS": str(ports)}
         self.client: subprocess.Popen[str] | None = None
         self.block = 0
+        self.shim = "go"
         self.counts_before: list[int] = []
 
     def require(self, condition: object, problem: str) -> None:
@@ -77,18 +78,19 @@ class Network:
     def call(self, calls: int, flags: str) -> None:
         self.require_success(self.step("calls", "-n", calls, "-c", 200, "-limit", "3h", *flags.split()), calls)
 
-    def cut_blocks(self, block: int) -> None:
+    def cut_blocks(self, block: int, is_large: bool = False) -> None:
         if block == self.block:
             return
         self.step("cut_blocks", block, BLOCK_TIMEOUT)
         self.block = block
-        if block > 1:  # Signatures hardly count in the rows with one large transaction in a block.
+        if block > 1 or not is_large:  # Signatures hardly count in the rows with one large transaction in a block.
             self.call(whole_blocks(WARM_UP_SUBMITS * min(1, 4 * self.size), block), "-submit")
 
     def fill(self, keys: int) -> None:
         self.cut_blocks(FILL_BLOCK)
         self.call(keys // 50, "-submit -f create -each 50")
-        self.call(FILL_BLOCK, f"-submit -f enqueue -first {FIRST_ENTRY} -each {2 * RANGE_KEYS // FILL_BLOCK}")
+        for function in ("enqueue", "privates"):
+            self.call(FILL_BLOCK, f"-submit -f {function} -first {FIRST_ENTRY} -each {2 * RANGE_KEYS // FILL_BLOCK}")
         self.call(READ_KEYS // 50, "-f read -each 50")  # This fills Fabric's cache of CouchDB.
 
     def address(self, offset: int) -> str:
@@ -97,8 +99,11 @@ class Network:
     def begin(self, row: Row) -> None:
         """Starts the row's client, whose connections last for all rounds, and runs a round that does not count."""
         flags = f"-rounds -n {row.calls_at(self.size)} -connections {row.connections} {row.flags}"
+        if row.shim != self.shim:
+            self.step("use_shim", row.shim)
+            self.shim = row.shim
         if row.block:
-            self.cut_blocks(row.block)
+            self.cut_blocks(row.block, is_large="-size" in row.flags)
             flags += f" -submit -first {(ROWS.index(row) + 1) * KEYS_OF_A_ROW}"
         listened = [PEER] * row.listeners + [PEER + NEXT_PEER * (i + 1) for i in range(row.followers)]
         if listened:
@@ -109,15 +114,17 @@ class Network:
         self.round(row)
         self.counts_before = self.counts()
 
-    def round(self, row: Row) -> float:
-        """Returns how many seconds the calls have taken."""
+    def round(self, row: Row) -> Figures:
+        """Returns how long the calls have taken together, and their latencies."""
         assert self.client and self.client.stdout
         began = time.monotonic()
         print(file=self.client.stdin, flush=True)
-        self.require_success(self.client.stdout.readline(), row.calls_at(self.size))
+        report = self.client.stdout.readline()
+        self.require_success(report, row.calls_at(self.size))
         seconds = time.monotonic() - began
         self.meter.await_quiet()
-        return seconds
+        median, slow = map(float, re.findall(r"median (\S+) ms 99% (\S+) ms", report)[0])
+        return {"seconds": round(seconds, 3), "median_ms": median, "p99_ms": slow}
 
     def metrics(self, offset: int, *names: str) -> list[int]:
         connection = http.client.HTTPConnection(self.address(offset), timeout=60)

@@ -8,6 +8,7 @@ from meter import Figures
 
 SERIAL = {"loop": ["loop"], "busiest I/O thread": ["io"], "busiest other serial thread": ["other"],
           "busiest of these": ["loop", "io", "other"]}
+LATENCIES = {"median latency": "median_ms", "99th percentile": "p99_ms"}
 
 
 def busiest(rounds: list[Figures], roles: list[str]) -> list[int]:
@@ -22,7 +23,8 @@ def columns(rounds: list[Figures]) -> dict[str, list[float]]:
     times = {"CPU": [each["peer_ns"] + each["couchdb_ns"] for each in rounds],
              "CouchDB's part": [each["couchdb_ns"] for each in rounds]}
     times |= {title: busiest(rounds, roles) for title, roles in SERIAL.items()}
-    return {title: [ns / 1000 / rounds[0]["calls"] for ns in series] for title, series in times.items()}
+    latencies = {title: [each.get(key, 0) * 1000 for each in rounds] for title, key in LATENCIES.items()}
+    return {title: [ns / 1000 / rounds[0]["calls"] for ns in series] for title, series in times.items()} | latencies
 
 
 def cell(own: list[float], reference: list[float]) -> str:

@@ -29,6 +29,22 @@ up_with_couchdb() {
     up "$@" "${prefix}_COUCHDBADDRESS=$(couch_address $peer)" ${prefix}_USERNAME=admin ${prefix}_PASSWORD=test
 }
 
+# npm installs the libraries of examples/assets, unless NODE_MODULES names a folder that has them.
+start_node_chaincode() (
+  export NODE_PATH=${NODE_MODULES:-$WORK/node_modules} CORE_CHAINCODE_LOGGING_LEVEL=ERROR
+  if [ ! -d "$NODE_PATH" ]; then
+    cp "$INTEROP"/../../examples/assets/{package.json,package-lock.json,.npmrc} "$WORK"
+    npm ci --prefix "$WORK" --omit=dev --prefer-offline --silent || exit
+  fi
+  launch "$CC" node "$INTEROP/../../bench/compare/workcc.js" "$(cat "$ART/package-id")" "$CC_ADDR"
+)
+reads() { calls -f read -n 1 | grep -q 'answered:1'; }
+use_shim() { # use_shim go|node: replaces the chaincode's process, to which the peers then connect again
+  stop_one "$CC"
+  if [ "$1" = node ]; then start_node_chaincode || exit; else start_cc; fi
+  wait_port "$CC_ADDR" 60 && poll 60 reads
+}
+
 leaders_are_level() { [ "$(metric "$(ops $peer)" ledger_blockchain_height)" = "$(metric "$(ops peer0.org2)" ledger_blockchain_height)" ]; }
 await_leaders() { poll 120 leaders_are_level; }
 

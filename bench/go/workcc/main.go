@@ -122,12 +122,14 @@ func run(s shim.ChaincodeStubInterface, function string, a []string) (string, er
 		return "", s.PutPrivateData("colpush", key(number(a[0])), document(number(a[0]), number(a[2])))
 	case "privates": // FIRST COUNT BYTES
 		return forEach(a, func(i int) error { return s.PutPrivateData("colpush", entry(i), document(i, number(a[2]))) })
-	case "privateread": // FIRST
-		value, err := s.GetPrivateData("colpush", entry(number(a[0])))
-		if err == nil && value == nil {
-			err = fmt.Errorf("no entry %s", a[0])
-		}
-		return "", err
+	case "privateread": // FIRST COUNT
+		return forEach(a, func(i int) error {
+			value, err := s.GetPrivateData("colpush", entry(i))
+			if err == nil && value == nil {
+				err = fmt.Errorf("no entry %d", i)
+			}
+			return err
+		})
 	case "privaterange": // FIRST COUNT
 		it, err := s.GetPrivateDataByRange("colpush", entry(number(a[0])), entry(number(a[0])+number(a[1])))
 		return expect(it, err, a[1])
