@@ -5,6 +5,7 @@
 #include <cstddef>
 
 #include "base/error_cause.h"
+#include "base/handle.h"
 #include "base/result.h"
 
 namespace grapevine::base {
@@ -25,7 +26,8 @@ class ReadAttempt {
   // lets a worker repeat the read. So `read` must record nothing if it fails.
   template <typename Read>
   static auto Run(Read read) {
-    const ReadAttempt attempt;
+    stage_ = Stage::kRunning;
+    const Handle end([] { stage_ = Stage::kNone; });
     return read();
   }
   template <typename T>
@@ -45,14 +47,8 @@ class ReadAttempt {
   static bool is_thread_busy() { return is_thread_busy_; }
   static void SetThreadBusy(bool is_busy) { is_thread_busy_ = is_busy; }
 
-  ReadAttempt(const ReadAttempt&) = delete;
-  ReadAttempt& operator=(const ReadAttempt&) = delete;
-
  private:
   enum class Stage { kNone, kRunning, kGivenUp };
-
-  ReadAttempt() { stage_ = Stage::kRunning; }
-  ~ReadAttempt() { stage_ = Stage::kNone; }
 
   static inline thread_local Stage stage_ = Stage::kNone;
   static inline thread_local bool is_thread_busy_ = false;
