@@ -5,3 +5,8 @@ target_link_libraries(fabric_comm PRIVATE grapevine_runtime)
 # Listeners for the case `listeners` of run.sh.
 add_executable(event_listeners event_listeners.cc)
 target_link_libraries(event_listeners PRIVATE grapevine_runtime)
+# compute_update_test compares configuration updates with those of configtxlator, and is built only on request.
+if(TARGET grapevine_client)
+  add_executable(compute_update_test EXCLUDE_FROM_ALL compute_update_test.cc)
+  target_link_libraries(compute_update_test PRIVATE grapevine_client grapevine_test_support)
+endif()

@@ -1,4 +1,4 @@
-// Reads groups and values of a configuration. Internal to the library.
+// Reads groups and values of a configuration. Pure functions.
 #pragma once
 
 #include <string>

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "app/peer_choice.h"
+#include "app/reconfig/commands.h"
 #include "app/subcommands.h"
 #include "client/printable.h"
 #include "host/admin_protocol.h"
@@ -149,6 +150,9 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
   fetch->add_option("BLOCK", options->position, "newest, oldest, config or a number")->required();
   fetch->add_option("FILE", options->output, "File to write (default: CHANNEL_BLOCK.block)");
   AddTailCommand(*channel, context);
+  reconfig::AddConfigCommand(*channel, context);
+  reconfig::AddChangeCommand(*channel, context);
+  reconfig::AddSignCommand(*channel, context);
   for (CLI::App* command :
        {add("leave", "Leave a channel: the ledger stays on the disk", Leave),
         add("dismiss-dispute", "Serve although most others have another world state", DismissDispute)}) {

@@ -110,8 +110,12 @@ std::string BashCompletion(const CLI::App& app) {
     for (const CLI::App* below : command.get_subcommands([](const CLI::App*) { return true; })) {
       choices.push_back(below->get_name());
     }
-    for (const CLI::Option* option : command.get_options()) {
-      for (const std::string& name : option->get_lnames()) choices.push_back("--" + name);
+    for (const CLI::App* owner = &command; owner != nullptr;
+         owner = owner->get_fallthrough() ? owner->get_parent() : nullptr) {
+      for (const CLI::Option* option : owner->get_options()) {
+        if (owner != &command && option == owner->get_help_ptr()) continue;
+        for (const std::string& name : option->get_lnames()) choices.push_back("--" + name);
+      }
     }
     if (words == " simulate") {
       for (const auto& known : scenario::Library()) choices.emplace_back(known.name);

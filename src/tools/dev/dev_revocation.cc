@@ -7,12 +7,12 @@
 
 #include "client/client_connection.h"
 #include "client/printable.h"
+#include "client/reconfig/broadcast.h"
+#include "client/reconfig/organization_edits.h"
+#include "client/reconfig/update.h"
 #include "common/configtx.pb.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/dev_files.h"
-#include "msp/msp_config.pb.h"
-#include "orderer/ab.pb.h"
-#include "testnet/transactions.h"
 
 namespace grapevine::app {
 
@@ -64,72 +64,25 @@ Result<common::ConfigGroup> ReadNewestConfiguration(Waiter& waiter, ordering::Ch
       waiter.For<base::Bytes>([&](auto done) { return chain->Read(chain->last_config(), std::move(done)); },
                               kRevocationTimeout, "the configuration");
   if (!bytes) return std::unexpected(bytes.error());
-  common::Block block;
-  common::Envelope envelope;
-  common::Payload payload;
-  common::ConfigEnvelope config;
-  if (!block.ParseFromString(bytes->ToString()) || block.data().data().empty() ||
-      !envelope.ParseFromString(block.data().data(0)) || !payload.ParseFromString(envelope.payload()) ||
-      !config.ParseFromString(payload.data())) {
-    return Fail(ErrorCode::kCorrupt, "its configuration block cannot be read");
-  }
-  return config.config().channel_group();
+  const auto rules = ordering::RulesOfBlock(*bytes);
+  if (!rules) return std::unexpected(rules.error());
+  return (*rules)->tree.channel_group();
 }
 
-// Adds the list to each definition of the MSP below `current`, and tells whether there is one.
-bool AddRevocationList(const common::ConfigGroup& current, const std::string& msp_id, const std::string& list,
-                       common::ConfigGroup& read, common::ConfigGroup& written) {
-  read.set_version(current.version());
-  written.set_version(current.version());
-  bool is_added = false;
-  for (const auto& entry : current.groups()) {
-    is_added |= AddRevocationList(entry.second, msp_id, list, (*read.mutable_groups())[entry.first],
-                                  (*written.mutable_groups())[entry.first]);
-  }
-  const auto value = current.values().find("MSP");
-  ::msp::MSPConfig outer;
-  ::msp::FabricMSPConfig inner;
-  if (value == current.values().end() || !outer.ParseFromString(value->second.value()) ||
-      !inner.ParseFromString(outer.config()) || inner.name() != msp_id) {
-    return is_added;
-  }
-  inner.add_revocation_list(list);
-  outer.set_config(inner.SerializeAsString());
-  common::ConfigValue& changed = (*written.mutable_values())["MSP"] = value->second;
-  changed.set_version(changed.version() + 1);
-  changed.set_value(outer.SerializeAsString());
-  return true;
-}
-
-Result<void> SendAsAdministrator(const DevWorld& world, const std::string& msp_id, const std::string& channel,
-                                 const common::ConfigUpdate& update) {
-  constexpr std::size_t kUpdateNonceBytes = 24;
-  const testnet::Member& admin = world.keys.organizations.at(msp_id).admin();
-  common::SignatureHeader header;
-  header.set_creator(admin.SerializedIdentity().ToString());
-  header.set_nonce(DeviceRandomBytes(kUpdateNonceBytes));
-  common::ConfigUpdateEnvelope envelope;
-  envelope.set_config_update(update.SerializeAsString());
-  common::ConfigSignature& signature = *envelope.add_signatures();
-  signature.set_signature_header(header.SerializeAsString());
-  signature.set_signature(admin.key.Sign(signature.signature_header() + envelope.config_update()));
+Result<void> SendAsAdministrator(const DevWorld& world, const std::string& msp_id, reconfig::SignedUpdate update) {
+  const testnet::Member& member = world.keys.organizations.at(msp_id).admin();
+  auto key = crypto::PrivateKey::FromPem(member.key.PrivatePem());
+  if (!key) return std::unexpected(key.error());
+  const ClientUser admin(member.SerializedIdentity().ToString(), std::move(*key));
+  const auto added = reconfig::AddSignature(update.envelope, admin);
+  const auto envelope = added ? reconfig::WrapUpdate(update, admin) : std::unexpected(added.error());
+  if (!envelope) return std::unexpected(envelope.error());
   const DevNode& node = world.plan.orderer();
   const auto connection = ClientConnection::Dial(
       world.waiter, world.workers,
       {.address = world.plan.Address(node.port),
        .root_file = world.plan.has_tls ? world.layout.TlsRoot(world.plan.organization(node.msp_id)) : ""});
-  if (!connection) return std::unexpected(connection.error());
-  const auto answer = (*connection)
-                          ->Call("/orderer.AtomicBroadcast/Broadcast",
-                                 testnet::MakeEnvelope(testnet::MakeChannelHeader(common::CONFIG_UPDATE, channel,
-                                                                                  world.waiter.loop().WallNow()),
-                                                       header, envelope.SerializeAsString(), &admin),
-                                 kRevocationTimeout);
-  if (!answer) return std::unexpected(answer.error());
-  if (!answer->status.ok()) return Fail(ErrorCode::kUnavailable, "{}", answer->status.message);
-  ::orderer::BroadcastResponse response;
-  if (response.ParseFromString(answer->response.ToString()) && response.status() == common::SUCCESS) return {};
-  return Fail(ErrorCode::kInvalid, "the orderer refuses the update: {}", response.info());
+  return connection ? reconfig::Broadcast(**connection, *envelope) : std::unexpected(connection.error());
 }
 
 }  // namespace
@@ -148,11 +101,12 @@ Result<std::string> RevokeDevUser(const DevWorld& world, DevAuthorities& authori
   for (const std::string& channel : nodes.orderer()->Channels()) {
     const auto current = ReadNewestConfiguration(world.waiter, nodes.orderer()->FindChain(channel));
     if (!current) return base::Wrap(current.error(), "channel {}", channel);
-    common::ConfigUpdate update;
-    update.set_channel_id(channel);
-    if (!AddRevocationList(*current, msp_id, *list, *update.mutable_read_set(), *update.mutable_write_set())) continue;
-    if (auto sent = SendAsAdministrator(world, msp_id, channel, update); !sent)
-      return base::Wrap(sent.error(), "channel {}", channel);
+    if (!reconfig::ListMsps(*current).contains(msp_id)) continue;
+    reconfig::Draft draft{*current};
+    auto done = reconfig::AddRevocationLists(draft, msp_id, *list);
+    const reconfig::SignedUpdate update = reconfig::ComputeUpdate(channel, *current, draft.channel);
+    if (done && update.content.has_write_set()) done = SendAsAdministrator(world, msp_id, update);
+    if (!done) return base::Wrap(done.error(), "channel {}", channel);
     channels.push_back(channel);
   }
   if (auto committed = AwaitCommits(world, nodes); !committed) return std::unexpected(committed.error());

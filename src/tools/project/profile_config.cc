@@ -10,10 +10,9 @@
 
 #include "base/ascii.h"
 #include "base/duration.h"
-#include "client/policy_text.h"
 #include "client/printable.h"
+#include "client/reconfig/config_parts.h"
 #include "common/configuration.pb.h"
-#include "common/policies.pb.h"
 #include "msp/msp_config.pb.h"
 #include "orderer/configuration.pb.h"
 #include "peer/configuration.pb.h"
@@ -23,7 +22,8 @@
 namespace grapevine::app::project {
 namespace {
 
-constexpr char kModPolicy[] = "Admins";
+using reconfig::PutBytes;
+
 constexpr char kSignatureType[] = "Signature";
 constexpr char kImplicitType[] = "ImplicitMeta";
 
@@ -41,40 +41,15 @@ std::string GoDuration(base::Duration duration) {
                      seconds < 60 ? "" : fmt::format("{}m", seconds / 60 % 60), seconds % 60, fraction);
 }
 
-void PutValue(common::ConfigGroup& group, const std::string& key, std::string value) {
-  common::ConfigValue& entry = (*group.mutable_values())[key];
-  entry.set_mod_policy(kModPolicy);
-  entry.set_value(std::move(value));
-}
-
 void PutPolicy(common::ConfigGroup& group, const std::string& name, const WrittenPolicy& written) {
-  common::ConfigPolicy& entry = (*group.mutable_policies())[name];
-  entry.set_mod_policy(kModPolicy);
-  common::Policy& policy = *entry.mutable_policy();
-  if (written.type == kSignatureType) {
-    const auto envelope = ParsePolicyText(written.rule);
-    if (!envelope) throw YamlError(written.line, fmt::format("{}: {}", name, envelope.error().message));
-    policy.set_type(common::Policy::SIGNATURE);
-    policy.set_value(testnet::Encode(*envelope));
-    return;
-  }
-  if (written.type != kImplicitType) {
+  if (written.type != kSignatureType && written.type != kImplicitType) {
     throw YamlError(written.line,
                     fmt::format("{}: '{}' is no Type of policy; write Signature or ImplicitMeta", name, written.type));
   }
-  const std::size_t blank = written.rule.find(' ');
-  common::ImplicitMetaPolicy::Rule rule{};
-  if (std::ranges::count(written.rule, ' ') != 1 ||
-      !common::ImplicitMetaPolicy::Rule_Parse(written.rule.substr(0, blank), &rule)) {
-    throw YamlError(written.line, fmt::format("{}: '{}' is no Rule of Type ImplicitMeta; write ANY, ALL or MAJORITY "
-                                              "and the name of a policy, as \"ANY Readers\"",
-                                              name, written.rule));
-  }
-  common::ImplicitMetaPolicy implicit;
-  implicit.set_rule(rule);
-  implicit.set_sub_policy(written.rule.substr(blank + 1));
-  policy.set_type(common::Policy::IMPLICIT_META);
-  policy.set_value(testnet::Encode(implicit));
+  auto policy = written.type == kSignatureType ? reconfig::ParseSignatureRule(written.rule)
+                                               : reconfig::ParseImplicitRule(written.rule);
+  if (!policy) throw YamlError(written.line, fmt::format("{}: {}", name, policy.error().message));
+  reconfig::PutPolicy(group, name, std::move(*policy));
 }
 
 WrittenPolicies GroupDefaults() {
@@ -91,15 +66,12 @@ bool HasNodeOus(const std::string& msp_value) {
 }
 
 WrittenPolicies OrganizationDefaults(const ChannelMember& member, bool is_orderer) {
-  const auto rule = [&](const char* form) {
-    return WrittenPolicy{kSignatureType, fmt::format(fmt::runtime(form), member.msp_id)};
-  };
-  const WrittenPolicy any = rule("OR('{0}.member')");
-  const bool has_roles = !is_orderer && HasNodeOus(member.msp_value);
-  return {{"Readers", has_roles ? rule("OR('{0}.admin','{0}.peer','{0}.client')") : any},
-          {"Writers", has_roles ? rule("OR('{0}.admin','{0}.client')") : any},
-          {"Admins", rule("OR('{0}.admin')")},
-          {"Endorsement", has_roles ? rule("OR('{0}.peer')") : any}};
+  WrittenPolicies policies;
+  for (const auto& [name, rule] :
+       reconfig::DefaultOrganizationRules(member.msp_id, !is_orderer && HasNodeOus(member.msp_value))) {
+    policies[name] = {kSignatureType, rule};
+  }
+  return policies;
 }
 
 const ConfigtxOrganization* FindById(const std::vector<ConfigtxOrganization>& organizations, const std::string& id) {
@@ -120,14 +92,14 @@ class ConfigurationMaker {
     common::ConfigGroup group = Group(profile_, "Channel", GroupDefaults(), "V2_0");
     common::HashingAlgorithm hashing;
     hashing.set_name("SHA256");
-    PutValue(group, "HashingAlgorithm", testnet::Encode(hashing));
+    PutBytes(group, "HashingAlgorithm", testnet::Encode(hashing));
     common::BlockDataHashingStructure structure;
     structure.set_width(std::numeric_limits<std::uint32_t>::max());
-    PutValue(group, "BlockDataHashingStructure", testnet::Encode(structure));
+    PutBytes(group, "BlockDataHashingStructure", testnet::Encode(structure));
     if (!profile_.consortium.empty()) {
       common::Consortium consortium;
       consortium.set_name(profile_.consortium);
-      PutValue(group, "Consortium", testnet::Encode(consortium));
+      PutBytes(group, "Consortium", testnet::Encode(consortium));
     }
     if (profile_.orderer.has_addresses && !profile_.capabilities.contains("V3_0")) PutOrdererAddresses(group);
     (*group.mutable_groups())["Orderer"] = Orderer();
@@ -148,7 +120,7 @@ class ConfigurationMaker {
     }
     if (!added.empty()) Warn(line, fmt::format("{} gets default policies for {}", title, fmt::join(added, ", ")));
     common::ConfigGroup group;
-    group.set_mod_policy(kModPolicy);
+    group.set_mod_policy(reconfig::kAdminsPolicy);
     for (const auto& [name, policy] : policies) PutPolicy(group, name, policy);
     return group;
   }
@@ -165,7 +137,7 @@ class ConfigurationMaker {
     } else {
       for (const std::string& name : section.capabilities) (*capabilities.mutable_capabilities())[name];
     }
-    PutValue(group, "Capabilities", testnet::Encode(capabilities));
+    PutBytes(group, "Capabilities", testnet::Encode(capabilities));
     return group;
   }
 
@@ -185,7 +157,7 @@ class ConfigurationMaker {
     }
     common::ConfigGroup& group = (*parent.mutable_groups())[name];
     group = WithPolicies(written.policies, defaults, name, written.line);
-    PutValue(group, "MSP", member.msp_value);
+    PutBytes(group, "MSP", member.msp_value);
     return group;
   }
 
@@ -197,7 +169,7 @@ class ConfigurationMaker {
         addresses.add_addresses(fmt::format("{}:{}", at.host, at.port));
       }
     }
-    PutValue(channel, "OrdererAddresses", testnet::Encode(addresses));
+    PutBytes(channel, "OrdererAddresses", testnet::Encode(addresses));
     (*channel.mutable_values())["OrdererAddresses"].set_mod_policy("/Channel/Orderer/Admins");
   }
 
@@ -206,7 +178,7 @@ class ConfigurationMaker {
     WrittenPolicies defaults = GroupDefaults();
     defaults["BlockValidation"] = {kImplicitType, "ANY Writers"};
     common::ConfigGroup group = Group(section, "Orderer", defaults, "V2_0");
-    PutValue(group, "ConsensusType", setup_.consensus_type);
+    PutBytes(group, "ConsensusType", setup_.consensus_type);
     if (section.preferred_max_bytes > section.absolute_max_bytes) {
       throw YamlError(section.line, fmt::format("PreferredMaxBytes ({}) is above AbsoluteMaxBytes ({}); lower it",
                                                 section.preferred_max_bytes, section.absolute_max_bytes));
@@ -215,20 +187,20 @@ class ConfigurationMaker {
     size.set_max_message_count(setup_.max_message_count.value_or(section.max_message_count));
     size.set_absolute_max_bytes(section.absolute_max_bytes);
     size.set_preferred_max_bytes(section.preferred_max_bytes);
-    PutValue(group, "BatchSize", testnet::Encode(size));
+    PutBytes(group, "BatchSize", testnet::Encode(size));
     orderer::BatchTimeout timeout;
     timeout.set_timeout(setup_.batch_timeout.value_or(GoDuration(section.batch_timeout)));
-    PutValue(group, "BatchTimeout", testnet::Encode(timeout));
+    PutBytes(group, "BatchTimeout", testnet::Encode(timeout));
     orderer::ChannelRestrictions restrictions;
     restrictions.set_max_count(section.max_channels);
-    PutValue(group, "ChannelRestrictions", testnet::Encode(restrictions));
+    PutBytes(group, "ChannelRestrictions", testnet::Encode(restrictions));
     for (const ChannelMember& member : setup_.orderers) {
       if (member.endpoints.empty() && profile_.capabilities.contains("V3_0")) continue;
       common::ConfigGroup& organization = AddOrganization(group, member, true);
       common::OrdererAddresses addresses;
       for (const testnet::Endpoint& at : member.endpoints)
         addresses.add_addresses(fmt::format("{}:{}", at.host, at.port));
-      if (!member.endpoints.empty()) PutValue(organization, "Endpoints", testnet::Encode(addresses));
+      if (!member.endpoints.empty()) PutBytes(organization, "Endpoints", testnet::Encode(addresses));
     }
     return group;
   }
@@ -242,10 +214,10 @@ class ConfigurationMaker {
     common::ConfigGroup group = Group(section, "Application", defaults, "V2_5");
     protos::ACLs acls;
     for (const auto& [resource, policy] : section.acls) (*acls.mutable_acls())[resource].set_policy_ref(policy);
-    if (!section.acls.empty()) PutValue(group, "ACLs", testnet::Encode(acls));
+    if (!section.acls.empty()) PutBytes(group, "ACLs", testnet::Encode(acls));
     for (const ChannelMember& member : setup_.members) {
       common::ConfigGroup& organization = AddOrganization(group, member, false);
-      if (!member.endpoints.empty()) PutValue(organization, "AnchorPeers", testnet::AnchorPeersValue(member.endpoints));
+      if (!member.endpoints.empty()) PutBytes(organization, "AnchorPeers", testnet::AnchorPeersValue(member.endpoints));
     }
     return group;
   }

@@ -1,0 +1,19 @@
+// What commands share that change a network together with other organisations.
+#pragma once
+
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace grapevine::app::reconfig {
+
+// Asks at the terminal whether to go on, unless there is nothing to confirm or --yes was given. Without a terminal it
+// fails with kInvalid and lists `matters`, which the caller has shown already.
+base::Result<void> Confirm(const std::vector<std::string>& matters, bool is_confirmed, std::ostream& err);
+
+// Quotes a word of a printed command only as far as a shell needs it, so that a policy stays readable.
+std::string QuotedForShell(const std::string& word);
+
+}  // namespace grapevine::app::reconfig

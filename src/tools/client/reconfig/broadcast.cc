@@ -1,0 +1,25 @@
+#include "client/reconfig/broadcast.h"
+
+#include <chrono>
+
+#include "orderer/ab.pb.h"
+
+namespace grapevine::app::reconfig {
+
+base::Result<void> Broadcast(ClientConnection& orderer, const std::string& envelope) {
+  using base::ErrorCode;
+  constexpr base::Duration kTimeout = std::chrono::seconds(30);
+  const auto answer = orderer.Call("/orderer.AtomicBroadcast/Broadcast", envelope, kTimeout);
+  if (!answer) return base::Wrap(answer.error(), "the orderer at {}", orderer.address());
+  ::orderer::BroadcastResponse response;
+  if (!answer->status.ok() || !response.ParseFromString(answer->response.ToString()))
+    return base::Fail(ErrorCode::kUnavailable, "the orderer at {} has not answered: {}", orderer.address(),
+                      answer->status.message);
+  if (response.status() == ::common::SUCCESS) return {};
+  const bool is_final =
+      response.status() >= ::common::BAD_REQUEST && response.status() < ::common::INTERNAL_SERVER_ERROR;
+  return base::Fail(is_final ? ErrorCode::kInvalid : ErrorCode::kUnavailable,
+                    "the orderer at {} refuses the update: {}", orderer.address(), response.info());
+}
+
+}  // namespace grapevine::app::reconfig

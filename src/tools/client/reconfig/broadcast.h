@@ -1,0 +1,14 @@
+// Sends a configuration update to one orderer.
+#pragma once
+
+#include <string>
+
+#include "client/client_connection.h"
+
+namespace grapevine::app::reconfig {
+
+// `envelope` is a serialised common.Envelope. The call blocks while it runs the waiter's loop. Only kInvalid proves
+// that the orderer has dropped the update.
+base::Result<void> Broadcast(ClientConnection& orderer, const std::string& envelope);
+
+}  // namespace grapevine::app::reconfig

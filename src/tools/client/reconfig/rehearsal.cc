@@ -1,0 +1,70 @@
+#include "client/reconfig/rehearsal.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/reconfig/consensus.h"
+#include "ordering/raft_metadata.h"
+
+namespace grapevine::app::reconfig {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+using ordering::ChannelRules;
+
+namespace {
+
+// Every member of the channel, and every later one, can read an update in its block.
+Result<void> CheckNoPrivateKey(const ChannelRules& current, const ChannelRules& next, const SignedUpdate& update) {
+  constexpr std::string_view kMark = "PRIVATE KEY-----";
+  const auto has_key = [&](const ChannelRules& rules) {
+    return rules.tree.SerializeAsString().contains(kMark) ||
+           std::ranges::any_of(ListMsps(rules.tree.channel_group()), [](const auto& entry) {
+             return !entry.second.signing_identity().private_signer().key_material().empty();
+           });
+  };
+  if (has_key(current) || (!has_key(next) && !update.envelope.config_update().contains(kMark))) return {};
+  return Fail(ErrorCode::kInvalid, "the update has a private key, which every member could read; replace that key");
+}
+
+Result<void> CheckConsenters(const ChannelRules& current, const ChannelRules& next, base::WallTime now) {
+  const ConfigGroup& channel = next.tree.channel_group();
+  const std::vector<Consenter> consenters = ListConsenters(channel);
+  std::set<std::string> certificates;
+  for (const Consenter& consenter : consenters) {
+    if (certificates.insert(IsBft(channel) ? consenter.identity() : consenter.client_tls_cert()).second) continue;
+    return Fail(ErrorCode::kInvalid, "{} has the certificate of another consenter", AddressOf(consenter));
+  }
+  if (!IsBft(channel)) {
+    const auto usable = ordering::CheckRaftMetadata(next, now);
+    return usable ? ordering::CheckAddedConsenters(current, next, now) : usable;
+  }
+  const auto& policies = ChildOf(channel, kOrdererGroup).policies();
+  const auto policy = policies.find("BlockValidation");
+  // Raft's orderers order the update that migrates to BFT, and do not check this.
+  if (!IsBft(current.tree.channel_group()) || next.config->in_maintenance() ||
+      (policy != policies.end() && policy->second.policy().value() == BftBlockValidation(consenters).value()))
+    return {};
+  return Fail(ErrorCode::kInvalid,
+              "with BFT, {} must be the quorum of the consenters; `grapevine channel change orderer` writes both",
+              kBlockValidationPath);
+}
+
+}  // namespace
+
+Result<Rehearsal> Rehearse(const ChannelRules& current, const SignedUpdate& update, base::WallTime now) {
+  ::common::Config tree;
+  auto missing = msp::ApplyUpdate(*current.config, current.tree, update.envelope, update.content, tree);
+  if (!missing)
+    return base::Wrap(missing.error(), "the update does not fit configuration {} of channel {}",
+                      current.tree.sequence(), current.config->channel_id());
+  auto next = ordering::MakeRules(current.config->channel_id(), std::move(tree), &current);
+  auto legal = next ? msp::CheckSuccession(current.tree, (*next)->tree) : std::unexpected(next.error());
+  if (legal) legal = CheckConsenters(current, **next, now);
+  if (!legal) return base::Wrap(legal.error(), "orderers would refuse the new configuration");
+  if (auto clean = CheckNoPrivateKey(current, **next, update); !clean) return std::unexpected(clean.error());
+  return Rehearsal{.next = std::move(*next), .missing = std::move(*missing)};
+}
+
+}  // namespace grapevine::app::reconfig

@@ -1,0 +1,21 @@
+// Applies an update to a copy of the configuration, with the checks of Fabric's orderers. The function is pure, and
+// verifies signatures.
+#pragma once
+
+#include <vector>
+
+#include "client/reconfig/update.h"
+#include "msp/config_update.h"
+#include "ordering/channel_rules.h"
+
+namespace grapevine::app::reconfig {
+
+struct Rehearsal {
+  ordering::ChannelRulesPtr next;
+  std::vector<msp::MissingSignatures> missing;
+};
+
+// Fails with kInvalid if orderers would refuse the update whichever signatures it gets, or if it has a private key.
+base::Result<Rehearsal> Rehearse(const ordering::ChannelRules& current, const SignedUpdate& update, base::WallTime now);
+
+}  // namespace grapevine::app::reconfig

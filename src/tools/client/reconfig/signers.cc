@@ -1,0 +1,142 @@
+#include "client/reconfig/signers.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "client/reconfig/config_parts.h"
+
+namespace grapevine::app::reconfig {
+
+using ::common::MSPPrincipal;
+using ::common::MSPRole;
+
+namespace {
+
+bool CanSatisfyAll(const HasSigner& has_signer, const ordering::ChannelRules& rules,
+                   const std::set<std::string>& policies) {
+  return std::ranges::all_of(
+      policies, [&](const std::string& path) { return CanSatisfyWith(has_signer, rules.tree.channel_group(), path); });
+}
+
+bool DefinesRole(const ::msp::FabricMSPConfig& definition, msp::MspVersion version, MSPRole::MSPRoleType role) {
+  const ::msp::FabricNodeOUs& units = definition.fabric_node_ous();
+  const bool has_old_roles = units.enable() && version >= msp::MspVersion::kV1_1;
+  const bool has_new_roles = units.enable() && version >= msp::MspVersion::kV1_4_3;
+  switch (role) {
+    case MSPRole::ADMIN:
+      return !definition.admins().empty() || (has_new_roles && units.has_admin_ou_identifier());
+    case MSPRole::CLIENT:
+      return has_old_roles && units.has_client_ou_identifier();
+    case MSPRole::PEER:
+      return has_old_roles && units.has_peer_ou_identifier();
+    case MSPRole::ORDERER:
+      return has_new_roles && units.has_orderer_ou_identifier();
+    default:
+      return role == MSPRole::MEMBER;
+  }
+}
+
+}  // namespace
+
+std::vector<msp::IdentityPtr> ListSigners(const msp::ChannelConfig& config,
+                                          const ::common::ConfigUpdateEnvelope& envelope) {
+  std::vector<msp::SignedData> signatures;
+  for (const ::common::ConfigSignature& signature : envelope.signatures()) {
+    ::common::SignatureHeader header;
+    if (!header.ParseFromString(signature.signature_header())) continue;
+    signatures.push_back({.data = base::Bytes(signature.signature_header() + envelope.config_update()),
+                          .identity = base::Bytes(header.creator()),
+                          .signature = base::Bytes(signature.signature())});
+  }
+  std::vector<msp::IdentityPtr> signers = msp::AcceptedSigners(config.msp_manager(), signatures);
+  std::erase_if(signers, [](const msp::IdentityPtr& signer) { return !signer->validation(); });
+  return signers;
+}
+
+std::string NameOf(const msp::Identity& signer) {
+  return fmt::format("{} of {}", signer.is_anonymous() ? "an anonymous member" : signer.certificate()->common_name(),
+                     signer.msp_id());
+}
+
+msp::IdentityPtr FindMember(const msp::ChannelConfig& config, const std::string& identity) {
+  const auto member = config.msp_manager().Deserialize(identity);
+  return member && (*member)->validation() ? *member : nullptr;
+}
+
+bool IsAdministrator(const msp::ChannelConfig& config, const msp::Identity& member) {
+  MSPRole role;
+  role.set_msp_identifier(member.msp_id());
+  role.set_role(MSPRole::ADMIN);
+  MSPPrincipal principal;
+  principal.set_principal(role.SerializeAsString());
+  return config.msp_manager().CheckPrincipal(member, principal).has_value();
+}
+
+bool CountsFor(const ordering::ChannelRules& rules, const msp::Identity& member,
+               const std::vector<msp::MissingSignatures>& missing) {
+  bool counts = false;
+  const auto note = [&](const MSPPrincipal& principal) {
+    counts = counts || rules.config->msp_manager().CheckPrincipal(member, principal);
+    return false;
+  };
+  for (const msp::MissingSignatures& element : missing)
+    CanSatisfyWith(note, rules.tree.channel_group(), element.policy);
+  return counts;
+}
+
+FurtherSigners FindFurtherSigners(const ordering::ChannelRules& rules, const std::vector<msp::IdentityPtr>& signers,
+                                  const std::vector<msp::MissingSignatures>& missing) {
+  std::set<std::string> policies;
+  for (const msp::MissingSignatures& element : missing) policies.insert(element.policy);
+  std::set<std::string> named;
+  const auto note = [&](const MSPPrincipal& principal) {
+    if (rules.config->msp_manager().Find(MspIdOfPrincipal(principal)) != nullptr)
+      named.insert(MspIdOfPrincipal(principal));
+    return true;
+  };
+  if (!CanSatisfyAll(note, rules, policies)) return {};
+  const auto suffices = [&](const std::set<std::string>& further) {
+    const auto has_signer = [&](const MSPPrincipal& principal) {
+      const std::string msp_id = MspIdOfPrincipal(principal);
+      return further.contains(msp_id) || std::ranges::any_of(signers, [&](const msp::IdentityPtr& signer) {
+               return signer->msp_id() == msp_id && rules.config->msp_manager().CheckPrincipal(*signer, principal);
+             });
+    };
+    return CanSatisfyAll(has_signer, rules, policies);
+  };
+  // Here a policy asks for several signers with one role, and has too few of them.
+  if (suffices({})) return {.sufficient = named, .alternatives = {}};
+  FurtherSigners found{.sufficient = named, .alternatives = {}};
+  for (auto last = named.rbegin(); last != named.rend(); ++last) {
+    found.sufficient.erase(*last);
+    if (!suffices(found.sufficient)) found.sufficient.insert(*last);
+  }
+  for (const std::string& other : named) {
+    const auto is_replaceable = [&](const std::string& replaced) {
+      std::set<std::string> changed = found.sufficient;
+      changed.erase(replaced);
+      changed.insert(other);
+      return suffices(changed);
+    };
+    if (!found.sufficient.contains(other) && std::ranges::any_of(found.sufficient, is_replaceable))
+      found.alternatives.insert(other);
+  }
+  return found;
+}
+
+HasSigner PossibleSigners(const ordering::ChannelRules& rules) {
+  return [&rules, msps = ListMsps(rules.tree.channel_group())](const MSPPrincipal& principal) {
+    const auto kind = principal.principal_classification();
+    if (kind == MSPPrincipal::IDENTITY) return FindMember(*rules.config, principal.principal()) != nullptr;
+    if (kind != MSPPrincipal::ROLE && kind != MSPPrincipal::ORGANIZATION_UNIT) return true;
+    const msp::Msp* owner = rules.config->msp_manager().Find(MspIdOfPrincipal(principal));
+    MSPRole role;
+    if (owner == nullptr || owner->is_idemix() || kind != MSPPrincipal::ROLE) return owner != nullptr;
+    const auto definition = msps.find(owner->id());
+    return definition == msps.end() || (role.ParseFromString(principal.principal()) &&
+                                        DefinesRole(definition->second, owner->version(), role.role()));
+  };
+}
+
+}  // namespace grapevine::app::reconfig
