@@ -1,5 +1,5 @@
 # The compiler's checks for every optimised build without sanitizers, and so for all packages
-# (docs/operate/security.md#what-a-package-contains). packaging/check_hardening.sh reads them from the program.
+# (docs/reference/building.md#what-a-package-contains). packaging/check_hardening.sh reads them from the program.
 option(GRAPEVINE_HARDEN "Add the compiler's checks to optimised builds" ON)
 string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
 if(NOT GRAPEVINE_HARDEN OR GRAPEVINE_SANITIZE OR NOT CMAKE_CXX_FLAGS_${build_type} MATCHES "-O[23s]")

@@ -1,5 +1,5 @@
 // Says who may use each gRPC method and HTTP route, and how large its request may be
-// (docs/operate/security.md#who-may-do-what). Constant data and pure functions; any thread.
+// (docs/reference/access.md). Constant data and pure functions; any thread.
 #pragma once
 
 #include <cstddef>

@@ -72,7 +72,7 @@ std::string AccessCells(const AccessRule& rule) {
 }
 
 TEST(ConfigDocumentTest, ShowsTheTableOfAccessRules) {
-  std::ifstream document(testing::SourceFolder() / "docs/operate/security.md");
+  std::ifstream document(testing::SourceFolder() / "docs/reference/access.md");
   std::string documented;
   for (std::string line; std::getline(document, line);) {
     if (line.starts_with("| `/")) documented += line + "\n";
