@@ -130,15 +130,14 @@ package_of here
 [ "$package" != "$first" ] || fail "the ignored jar is not in the package"
 mkdir -p here/META-INF/statedb/couchdb/indexes
 echo '{' > here/META-INF/statedb/couchdb/indexes/a.json
-expect 1 'peers could not use.*not a valid JSON' jar=here
+expect 1 'not a valid JSON' jar=here
 
 echo "Secrets stay out of the package, and build output stays in"
-mkdir -p repository/{.git,cc/lib/{wallet,cjs,all}} && cd repository/cc
-printf '%s\n' passwords '*.pem' wallet/ lib/ '*.jar' '*.js' '*.js.map' cjs/ > ../.gitignore
-echo '*' > lib/all/.gitignore
-touch passwords .env .env.local lib/{chaincode.jar,a.js,a.js.map,tls.pem,wallet/admin.id,cjs/b.js,all/data.json}
+git init -q repository && mkdir -p repository/cc/lib/wallet && cd repository/cc
+printf '%s\n' passwords '*.pem' wallet/ lib/ '*.jar' > ../.gitignore
+touch passwords .env .env.local lib/{chaincode.jar,tls.pem,wallet/admin.id}
 echo '//registry.invalid/:_authToken=secret' > .npmrc
-expect 0 'ignored: lib/tls.pem, lib/wallet/admin.id, passwords.The package [^:]*secrets: .env, .env.local, .npmrc;' jar=. --dry-run
+expect 0 'ignored: lib/tls.pem, lib/wallet, passwords.The package [^:]*secrets: .env, .env.local, .npmrc;' jar=. --dry-run
 printf '# secrets\rpasswords\r' > .grapevineignore
 expect 1 "grapevineignore': its lines end with CR alone" jar=. --dry-run
 echo '!.env' > .grapevineignore
@@ -146,8 +145,7 @@ echo '!.env' > .grapevineignore
 echo '//registry.invalid/:_authToken=${TOKEN}' > .npmrc
 echo "const marker = '-----BEGIN PRIVATE KEY-----';" > lib/a.js
 expect 0 'secrets: .env.local;.*"changes": \[\]' jar=. --dry-run --json
-mkdir vendor
-printf '{"privateKey": "-----BEGIN PRIVATE KEY-----\\r\\n%064d"}' 0 | tee admin.id > vendor/test.id
+printf '{"privateKey": "-----BEGIN PRIVATE KEY-----\\r\\n%064d"}' 0 > admin.id
 expect 1 'a private key in admin.id; list' jar=. --yes
 mkdir -p grapevine-dev organizations/peerOrganizations
 cp admin.id grapevine-dev && cp admin.id organizations/peerOrganizations
@@ -156,5 +154,8 @@ expect 1 'a private key in admin.id; pack it again' jar=../keys.tgz --yes
 expect 0 'dry run' jar=../keys.tgz --allow-key admin.id --dry-run
 echo '!/admin.id' > .grapevineignore
 expect 0 '"changes": \[\]' jar=. --dry-run --json
+printf '\x30\x77\x02\x01\x01\x04\x20%0114d' 0 > key.der
+printf '\x30\x82\x04\x00\x02\x01\x03\x30%064d\x2a\x86\x48\x86\xf7\x0d\x01\x0c\x0a\x01\x02' 0 > admin.p12
+expect 1 'a private key in admin.p12, key.der; list' jar=. --yes
 rm .grapevineignore && mkdir .grapevineignore
 expect 1 'the ignore file' jar=. --dry-run

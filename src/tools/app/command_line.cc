@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "app/command_context.h"
+#include "app/deploy/folder_package.h"
 #include "app/peer/peer_program.h"
 #include "app/subcommands.h"
 #include "app/unknown_command.h"
@@ -61,6 +62,10 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
                          .is_optimised = program.is_optimised};
   if (arguments.size() == 3 && arguments.front() == kBridgeCommand) {
     if (const auto ended = RunServiceBridge(arguments[1], arguments[2]); !ended) context.Fail(ended.error());
+    return context.status;
+  }
+  if (arguments.size() == 3 && arguments.front() == kPackCommand) {
+    if (const auto listed = ListFolderPackage(arguments[1], arguments[2]); !listed) context.Fail(listed.error());
     return context.status;
   }
   AddDevCommand(app, context);

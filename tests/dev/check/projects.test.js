@@ -95,6 +95,20 @@ test('JavaScript: errors have a line, and --strict and --fail-on fail for their 
   assert.equal(grapevine([...args, '--fail-on=outdated-lock', '--run=true']).status, 5);
 });
 
+test('JavaScript: --check inspects the package of `chaincode deploy`, which lacks what git ignores', limited, () => {
+  const folder = project({
+    'package.json': manifest({ start: 'fabric-chaincode-node start' }),
+    '.gitignore': 'local.js\nfee.txt\n',
+    'local.js': '',
+    'fee.txt': '25',
+    'index.js': `require('./local');\n${contract("async Fee() { return require('fs').readFileSync('fee.txt', 'utf8'); }")}`,
+  });
+  const { status, output } = grapevine(['dev', '--port=0', '--orgs=1', `--chaincode=cc=${folder}`, '--check', '--run=grapevine chaincode invoke cc Fee']);
+  assert.match(output, /it needs local.js, which its package leaves out/);
+  assert.match(output, /it read fee.txt at index.js:3. Its package leaves that file out/);
+  assert.equal(status, 5, output);
+});
+
 test('JavaScript: random numbers that a library draws in a later callback, as bcryptjs does, have a line', limited, () => {
   const folder = project({
     'package.json': manifest({ start: 'fabric-chaincode-node start' }),

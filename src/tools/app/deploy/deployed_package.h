@@ -22,8 +22,7 @@ struct DeployedPackage {
 bool IsServiceAddress(const std::string& source);
 
 // `source` is a folder of a chaincode in Go, Java, JavaScript or TypeScript, a package, or the address of a service.
-// A project for Node.js is built first, in its folder and as `grapevine dev` does, because peers compile nothing of it.
-// A folder is packed without secrets and what ignore files exclude, so equal sources give equal bytes.
+// A folder is packed as folder_package.h describes, so equal sources give equal bytes.
 // Blocks on the disk and on the build. kInvalid names what would keep peers from building or starting the chaincode,
 // and each private key that neither `allowed_keys` nor a folder's .grapevineignore names.
 base::Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::string& source,

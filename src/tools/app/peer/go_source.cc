@@ -4,7 +4,7 @@
 #include <sstream>
 #include <utility>
 
-#include "app/peer/go_tool.h"
+#include "app/peer/run_tool.h"
 #include "base/ascii.h"
 #include "client/user_files.h"
 
@@ -17,7 +17,7 @@ using base::Result;
 namespace {
 
 // Returns the packages that `go list -json` describes, the named one last.
-Result<std::vector<nlohmann::json>> ListGoPackages(const GoCall& call) {
+Result<std::vector<nlohmann::json>> ListGoPackages(const ToolCall& call) {
   const auto output = RunGo(call);
   if (!output) return std::unexpected(output.error());
   std::vector<nlohmann::json> packages;

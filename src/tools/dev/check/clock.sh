@@ -168,7 +168,11 @@ go_overlays='write_clock_overlay write_uses_overlay write_shim_overlay'
 # The builder does its work here if the name of this script is `compile`; else it only defines its functions.
 # shellcheck source=/dev/null
 . "${0%/*}/run"
-[ "${0##*/}" = check ] || exit 0
+if [ "${0##*/}" = compile ]; then
+  # The check inspects the package that `grapevine chaincode deploy` would make. Fabric builds no program and no service.
+  [ ! -d "$1" ] || [ -f "$2/service-code" ] || "$(cat "${0%/*}/../program-path")" dev-pack "$1" "$2"
+  exit
+fi
 
 prepare_node() {
   file=$(json_text "${0%/*}/../conditions.cjs")

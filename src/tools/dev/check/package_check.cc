@@ -12,6 +12,7 @@
 #include "dev/check/clock_script.h"
 #include "dev/dev_files.h"
 #include "encoding/decode.h"
+#include "project/project_files.h"
 #include "query/index.h"
 
 namespace grapevine::app::check {
@@ -49,7 +50,14 @@ class PackageInspection {
       : chaincode_(chaincode),
         source_(WithoutLinks(chaincode.source)),
         layout_(ChooseLayout()),
-        survey_(SurveySourceFiles(layout_, WithoutLinks(network_folder))) {}
+        survey_(SurveySourceFiles(layout_, WithoutLinks(network_folder))) {
+    std::set<std::string> packed = ListedAs(chaincode.output + kPackageList, "file ");
+    if (packed.empty()) return;
+    survey_.files = std::move(packed);
+    for (const std::string& file : std::set(survey_.files)) survey_.files.insert(WithoutLinks(file));
+    survey_.errors.clear();
+    survey_.is_complete = true;
+  }
 
   std::vector<std::string> Run() {
     for (const auto& [name, text] : survey_.metadata) {
@@ -63,6 +71,8 @@ class PackageInspection {
     }
     if (chaincode_.is_service) return std::move(problems_);
     problems_.insert(problems_.end(), survey_.errors.begin(), survey_.errors.end());
+    for (const std::string& problem : ListedAs(chaincode_.output + kPackageList, "problem "))
+      project::AddOnce(problems_, problem);
     if (chaincode_.language == "node") CheckNode();
     if (chaincode_.language == "go") CheckGo();
     if (chaincode_.language == "java") CheckJava();
@@ -91,6 +101,25 @@ class PackageInspection {
   }
   std::string Shown(const std::filesystem::path& path) const { return WithoutLinks(path).lexically_proximate(source_); }
 
+  // Reports the needed files that the package leaves out of its own folder, and returns those that are outside of it.
+  std::vector<std::string> CheckNeededFiles(const char* builders_list) {
+    std::set<std::string> needed = ListedAs(chaincode_.output + builders_list, "file ");
+    needed.merge(ListedAs(chaincode_.output + kPackageList, "needs "));
+    std::vector<std::string> outside;
+    for (const std::string& file : needed) {
+      if (!Lacks(file)) continue;
+      if (!project::IsWithin(WithoutLinks(file).native(), layout_.folder.native())) {
+        outside.push_back(file);
+        continue;
+      }
+      problems_.push_back(
+          fmt::format("it needs {}, which its package leaves out. Let the build write it, or name it or "
+                      "its ignored folder as `!PATH` in .grapevineignore",
+                      Shown(file)));
+    }
+    return outside;
+  }
+
   void CheckNode() {
     const auto manifest = nlohmann::json::parse(TextOrNothing(source_ / "package.json"), nullptr, false);
     if (!ObjectOrEmpty(manifest, "scripts").contains("start") && !Has("server.js")) {
@@ -105,8 +134,7 @@ class PackageInspection {
                                           ? "is only in devDependencies, and Fabric does not install those"
                                           : "Fabric would not install"));
     }
-    for (const std::string& file : ListedAs(chaincode_.output + "/imports", "file ")) {
-      if (!Lacks(file)) continue;
+    for (const std::string& file : CheckNeededFiles("/imports")) {
       problems_.push_back(
           fmt::format("it loads {}, which its package would lack. Move or bundle that into its folder", Shown(file)));
     }
@@ -148,8 +176,8 @@ class PackageInspection {
           "go.mod or go.sum is incomplete, and Fabric builds with them as they are. Run `go mod tidy`");
     }
     std::set<std::string> folders;
-    for (const std::string& file : ListedAs(chaincode_.output + "/sources", "file ")) {
-      if (file.ends_with(".go") && Lacks(file)) folders.insert(Shown(std::filesystem::path(file).parent_path()));
+    for (const std::string& file : CheckNeededFiles("/sources")) {
+      if (file.ends_with(".go")) folders.insert(Shown(std::filesystem::path(file).parent_path()));
     }
     for (const std::string& folder : folders) {
       problems_.push_back(
@@ -182,7 +210,7 @@ class PackageInspection {
   const BuiltChaincode& chaincode_;
   const std::filesystem::path source_;
   const SourceLayout layout_;
-  const SourceSurvey survey_;
+  SourceSurvey survey_;
   std::vector<std::string> problems_;
 };
 
@@ -215,6 +243,11 @@ std::vector<std::string> FindPackageProblems(const BuiltChaincode& chaincode, co
   problems.resize(std::min(problems.size(), kMaxPackageProblems));
   for (std::string& problem : problems) problem = Printable(problem);
   return problems;
+}
+
+bool IsLeftOutOfPackage(const BuiltChaincode& chaincode, const std::string& file) {
+  const std::set<std::string> packed = ListedAs(chaincode.output + kPackageList, "file ");
+  return !packed.empty() && !packed.contains(file) && !file.contains("/node_modules/");
 }
 
 std::vector<std::string> ReadBuildProblems(const BuiltChaincode& chaincode, const std::string& kind) {

@@ -1,6 +1,6 @@
 // Finds what would keep Fabric from packaging, building or starting a chaincode that runs in its developer's folder.
-// The files of the package are those that `grapevine peer lifecycle chaincode package` collects. All calls block on the
-// disk.
+// The package is that of `grapevine chaincode deploy` if the output folder has its list, and otherwise that of
+// `grapevine peer lifecycle chaincode package`. All calls block on the disk.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +12,9 @@
 namespace grapevine::app::check {
 
 inline constexpr std::size_t kMaxPackageProblems = 20;
+// This file of the output folder has a line "file PATH" for each packed file and "needs PATH" for each that the code is
+// known to need, or else "problem TEXT" if the folder cannot be packed. The paths are those in the developer's folder.
+inline constexpr char kPackageList[] = "/packed";
 
 // A chaincode that the network has built.
 struct BuiltChaincode {
@@ -34,6 +37,8 @@ void ForgetImports(const std::string& output);
 
 // Returns printable texts with the remedy. `network_folder` is left out, since it may lie in the chaincode's folder.
 std::vector<std::string> FindPackageProblems(const BuiltChaincode& chaincode, const std::string& network_folder);
+// Tells whether there is such a list, and it lacks the file, which is no library's.
+bool IsLeftOutOfPackage(const BuiltChaincode& chaincode, const std::string& file);
 // Returns the printable texts of the builder's findings of one kind.
 std::vector<std::string> ReadBuildProblems(const BuiltChaincode& chaincode, const std::string& kind);
 

@@ -175,11 +175,13 @@ std::vector<Use> FindUses(std::string_view list, std::size_t start_bytes, const 
     const std::filesystem::path file = (source / fields[1]).lexically_normal();
     const auto is_in = [&](const std::string& folder) { return project::IsWithin(file.native(), folder); };
     const bool is_go = chaincode.language == "go";
-    if (chaincode.is_service || (!is_go && is_in(source)) || is_in(temporary_folder) || is_in("/proc")) continue;
+    if (chaincode.is_service || is_in(temporary_folder) || is_in("/proc")) continue;
+    if (!is_go && is_in(source) && !IsLeftOutOfPackage(chaincode, file)) continue;
     if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored)) continue;
     add(kMissingFile, "a file", "read " + file.lexically_proximate(source).string(),
-        is_go ? "Fabric's image has only the program: embed the file (//go:embed)"
-              : "Fabric's package would lack that file: move it into the chaincode's folder");
+        is_go           ? "Fabric's image has only the program: embed the file (//go:embed)"
+        : is_in(source) ? "Its package leaves that file out: name it as `!PATH` in .grapevineignore"
+                        : "Fabric's package would lack that file: move it into the chaincode's folder");
   }
   return uses;
 }

@@ -1,4 +1,4 @@
-#include "app/peer/go_tool.h"
+#include "app/peer/run_tool.h"
 
 #include <poll.h>
 #include <spawn.h>
@@ -32,10 +32,10 @@ std::string CapturedOutput(int file) {
 }
 
 // Returns false if the process had to be killed.
-bool AwaitGo(pid_t process, int& status) {
+bool AwaitTool(pid_t process, int& status) {
   pollfd exit{.fd = static_cast<int>(syscall(SYS_pidfd_open, process, 0)), .events = POLLIN, .revents = 0};
   const bool is_late =
-      exit.fd >= 0 && poll(&exit, 1, static_cast<int>(std::chrono::milliseconds(kGoTimeout).count())) == 0;
+      exit.fd >= 0 && poll(&exit, 1, static_cast<int>(std::chrono::milliseconds(kToolTimeout).count())) == 0;
   if (exit.fd >= 0) close(exit.fd);
   if (is_late) kill(process, SIGKILL);
   waitpid(process, &status, 0);
@@ -44,13 +44,15 @@ bool AwaitGo(pid_t process, int& status) {
 
 }  // namespace
 
-base::Result<std::string> RunGo(const GoCall& call) {
+base::Result<std::string> RunTool(const std::string& program, const ToolCall& call) {
   std::vector<std::string> words = call.arguments;
-  words.insert(words.begin(), "go");
+  words.insert(words.begin(), program);
   runtime::ProcessEnvironment environment = call.variables;
   environment.merge(runtime::ReadProcessEnvironment());
   std::vector<std::string> assignments;
-  for (const auto& [name, value] : environment) assignments.push_back(name + "=" + value);
+  for (const auto& [name, value] : environment) {
+    if (!value.empty() || !call.variables.contains(name)) assignments.push_back(name + "=" + value);
+  }
 
   const int output = memfd_create("output", MFD_CLOEXEC);
   const int errors = memfd_create("errors", MFD_CLOEXEC);
@@ -62,24 +64,32 @@ base::Result<std::string> RunGo(const GoCall& call) {
       if (file >= 0) close(file);
     }
   });
-  if (output < 0 || errors < 0) return base::Fail(base::ErrorCode::kIo, "cannot run go: {}", std::strerror(errno));
+  if (output < 0 || errors < 0)
+    return base::Fail(base::ErrorCode::kIo, "cannot run {}: {}", program, std::strerror(errno));
   posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
   posix_spawn_file_actions_adddup2(&actions, errors, STDERR_FILENO);
   posix_spawn_file_actions_addchdir_np(&actions, call.folder.c_str());
   pid_t process = 0;
-  const int failure = posix_spawnp(&process, "go", &actions, nullptr, NullEndedPointers(words).data(),
+  const int failure = posix_spawnp(&process, program.c_str(), &actions, nullptr, NullEndedPointers(words).data(),
                                    NullEndedPointers(assignments).data());
-  if (failure != 0) {
-    return base::Fail(base::ErrorCode::kNotFound, "cannot run go: {}; packaging --lang golang needs Go on the PATH",
-                      std::strerror(failure));
-  }
+  if (failure != 0) return base::Fail(base::ErrorCode::kNotFound, "cannot run {}: {}", program, std::strerror(failure));
   int status = 0;
-  if (!AwaitGo(process, status)) {
-    return base::Fail(base::ErrorCode::kTimeout, "'go {}' has not ended within {} minutes; run `go mod vendor` first",
-                      words[1], kGoTimeout.count());
+  if (!AwaitTool(process, status)) {
+    return base::Fail(base::ErrorCode::kTimeout, "'{} {}' has not ended within {} minutes", program, words[1],
+                      kToolTimeout.count());
   }
   if (status == 0) return CapturedOutput(output);
-  return base::Fail(base::ErrorCode::kInvalid, "'go {}' failed with: {}", words[1], base::Trim(CapturedOutput(errors)));
+  return base::Fail(base::ErrorCode::kInvalid, "'{} {}' failed with: {}", program, words[1],
+                    base::Trim(CapturedOutput(errors)));
+}
+
+base::Result<std::string> RunGo(const ToolCall& call) {
+  auto output = RunTool("go", call);
+  if (output) return output;
+  base::Error& error = output.error();
+  if (error.code == base::ErrorCode::kNotFound) error.message += "; packaging --lang golang needs Go on the PATH";
+  if (error.code == base::ErrorCode::kTimeout) error.message += "; run `go mod vendor` first";
+  return output;
 }
 
 }  // namespace grapevine::app
