@@ -636,6 +636,17 @@ TEST_F(CheckPackage, GoNeedsItsCodeInItsModule) {
   EXPECT_THAT(Problems("go"), ElementsAre(HasSubstr("go mod tidy"), HasSubstr("the code in ../model")));
 }
 
+TEST_F(CheckPackage, TheListOfDeploysPackageDecidesWhatIsLacking) {
+  for (const char* name : {"cc/go.mod", "cc/go.work", "cc/main.go", "cc/.env", "common/a.go"}) Write(name);
+  std::filesystem::create_symlink("nowhere", Path("cc/ignored"));
+  Write("out/sources", fmt::format("file {}\n", Path("cc/go.work")));
+  Write("out/packed", fmt::format("file {0}\nneeds {0}\nneeds {1}\nneeds {2}\n", Path("cc/main.go"), Path("cc/.env"),
+                                  Path("common/a.go")));
+  EXPECT_THAT(Problems("go"), ElementsAre(HasSubstr("it needs .env"), HasSubstr("the code in ../common")));
+  Write("out/packed", "problem git is missing");
+  EXPECT_THAT(Problems("go"), ElementsAre(HasSubstr("cc/ignored"), "git is missing"));
+}
+
 TEST_F(CheckPackage, NpmMustBeAbleToInstallTheLibraries) {
   Write("cc/package.json", R"({"scripts":{"start":"x"},"dependencies":{"a":"file:a.tgz","b":"file:../b","c":"1.0"}})");
   Write("cc/package-lock.json", R"({"packages":{"node_modules/a":{},"node_modules/b":{}}})");

@@ -102,8 +102,7 @@ class PackageInspection {
   std::string Shown(const std::filesystem::path& path) const { return WithoutLinks(path).lexically_proximate(source_); }
 
   // Reports the needed files that the package leaves out of its own folder, and returns those that are outside of it.
-  std::vector<std::string> CheckNeededFiles(const char* builders_list) {
-    std::set<std::string> needed = ListedAs(chaincode_.output + builders_list, "file ");
+  std::vector<std::string> CheckNeededFiles(std::set<std::string> needed) {
     needed.merge(ListedAs(chaincode_.output + kPackageList, "needs "));
     std::vector<std::string> outside;
     for (const std::string& file : needed) {
@@ -134,7 +133,7 @@ class PackageInspection {
                                           ? "is only in devDependencies, and Fabric does not install those"
                                           : "Fabric would not install"));
     }
-    for (const std::string& file : CheckNeededFiles("/imports")) {
+    for (const std::string& file : CheckNeededFiles(ListedAs(chaincode_.output + "/imports", "file "))) {
       problems_.push_back(
           fmt::format("it loads {}, which its package would lack. Move or bundle that into its folder", Shown(file)));
     }
@@ -175,8 +174,10 @@ class PackageInspection {
       problems_.emplace_back(
           "go.mod or go.sum is incomplete, and Fabric builds with them as they are. Run `go mod tidy`");
     }
+    std::set<std::string> sources = ListedAs(chaincode_.output + "/sources", "file ");
+    std::erase_if(sources, [](const std::string& file) { return !file.ends_with(".go"); });
     std::set<std::string> folders;
-    for (const std::string& file : CheckNeededFiles("/sources")) {
+    for (const std::string& file : CheckNeededFiles(std::move(sources))) {
       if (file.ends_with(".go")) folders.insert(Shown(std::filesystem::path(file).parent_path()));
     }
     for (const std::string& folder : folders) {
