@@ -24,7 +24,7 @@ distribution=$(sed -n 's/^ID=//p' /etc/os-release)
 release=$(sed -n 's/^VERSION_ID=//p' /etc/os-release | tr -d '"')
 
 list_packages() { # list_packages SYSTEM RELEASE PACKAGE...
-  dpkg-query --admindir="$1/var/lib/dpkg" -W -f "\${Package} \${Architecture} \${source:Package} \${Version} release=$2\n" "${@:3}"
+  dpkg-query --admindir="$1/var/lib/dpkg" -W -f "\${Package} \${Architecture} \${source:Package} \${Version} release=$2 \${source:Version}\n" "${@:3}"
 }
 rows=$({ list_packages "$system" "$release" "${packages[@]}" "${headers[@]}" &&
   if [ -n "$openssl" ]; then list_packages "$openssl" 13 libssl-dev; fi; } | sort -u)
@@ -38,12 +38,19 @@ cat << END
   },
   "components": [
 END
-# A package that is known but not installed has no version. Scanners look advisories up by `upstream`, the source package.
+# Trivy compares all versions with the fixes of one release. With an older release than OpenSSL's, it would take each of
+# OpenSSL's advisories for fixed.
+[ -z "$openssl" ] || release=13
+printf '    {"type": "operating-system", "name": "%s", "version": "%s"}' "$distribution" "$release"
+# A package that is known but not installed has no version. Advisories name the source package, which Trivy reads from
+# its own properties, and other scanners from `upstream`.
 awk -v distribution="$distribution" '
   function escaped(text) { gsub(/\+/, "%2B", text); return text }
-  NF == 5 {
+  function property(name, value) { return sprintf("{\"name\": \"aquasecurity:trivy:%s\", \"value\": \"%s\"}", name, value) }
+  NF == 6 {
     release = substr($5, length("release=") + 1)
-    printf "%s    {\"type\": \"library\", \"name\": \"%s\", \"version\": \"%s\", ", count++ ? ",\n" : "", $1, $4
-    printf "\"purl\": \"pkg:deb/%s/%s@%s?arch=%s&distro=%s-%s&upstream=%s\"}", distribution, escaped($1), escaped($4), $2, distribution, release, escaped($3)
+    printf ",\n    {\"type\": \"library\", \"name\": \"%s\", \"version\": \"%s\", ", $1, $4
+    printf "\"purl\": \"pkg:deb/%s/%s@%s?arch=%s&distro=%s-%s&upstream=%s\", ", distribution, escaped($1), escaped($4), $2, distribution, release, escaped($3)
+    printf "\"properties\": [%s, %s]}", property("SrcName", $3), property("SrcVersion", $6)
   }' <<< "$rows"
 printf '\n  ]\n}\n'

@@ -16,6 +16,9 @@ for file in usr/share/grapevine/core.yaml etc/default/grapevine lib/systemd/syst
 done
 
 grep -q '"name": "libssl.*"purl": "pkg:deb/' "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "the bill of materials lacks OpenSSL"
+for sign in '"type": "operating-system"' 'SrcName", "value": "openssl"'; do
+  grep -qF "$sign" "$work/usr/share/doc/grapevine/sbom.cdx.json" || fail "Trivy needs $sign in the bill of materials"
+done
 
 # An upgrade keeps a peer's settings: dpkg does not own core.yaml, and the image has the values that it always had.
 [ ! -e "$work/etc/grapevine/core.yaml" ] || fail "an upgrade would replace core.yaml"
