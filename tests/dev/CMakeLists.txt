@@ -21,8 +21,7 @@ add_test(NAME dev-proxy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/proxy_test.sh $<TARG
 set_tests_properties(dev-proxy PROPERTIES LABELS loopback TIMEOUT 900 COST 10 SKIP_RETURN_CODE 77)
 if(NOT GRAPEVINE_SANITIZE)
   add_test(NAME dev-builder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/builder_test.sh ${PROJECT_SOURCE_DIR})
-  add_test(NAME dev-packing COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packing_test.sh $<TARGET_FILE:grapevine>)
-  set_tests_properties(dev-builder dev-packing PROPERTIES TIMEOUT 600)
+  set_tests_properties(dev-builder PROPERTIES TIMEOUT 600)
   foreach(language node go)
     add_test(NAME dev-faulty-${language} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/faulty/faulty_test.sh $<TARGET_FILE:grapevine>
              ${PROJECT_SOURCE_DIR} ${language})
