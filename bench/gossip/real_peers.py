@@ -163,7 +163,6 @@ class Gate:
     def __init__(self) -> None:
         self.arrived = [0, 0]
         self.change = asyncio.Condition()
-        self.open_streams = 0
 
     def has_crossed(self) -> bool:
         return min(self.arrived) >= 2  # A peer first probes its bootstrap peer, and then dials it for a stream.
@@ -175,10 +174,8 @@ class Gate:
             self.change.notify_all()
             await self.change.wait_for(lambda: min(self.arrived) >= number)
         far_reader, far_writer = await asyncio.open_connection("127.0.0.1", port)
-        self.open_streams += number == 2
         with suppress(asyncio.CancelledError):  # The round has ended.
             await asyncio.gather(self.copy(reader, far_writer), self.copy(far_reader, writer))
-        self.open_streams -= number == 2
 
     @staticmethod
     async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -186,6 +183,12 @@ class Gate:
             while data := await reader.read(65536):
                 writer.write(data)
         writer.close()
+
+
+def connected_ports() -> set[int]:
+    """Returns the local ports of this machine's established TCP connections."""
+    rows = [line.split() for table in Path("/proc/net").glob("tcp*") for line in table.read_text().splitlines()[1:]]
+    return {int(row[1].split(":")[1], 16) for row in rows if row[3] == "01"}
 
 
 async def count_lost_connections(network: Network) -> int:
@@ -200,7 +203,10 @@ async def count_lost_connections(network: Network) -> int:
                           GOSSIP_DIALTIMEOUT=f"{START_TIMEOUT}s")
         await asyncio.to_thread(network.wait_until, lambda: all(map(Gate.has_crossed, gates)), "the crossing dials")
         await asyncio.sleep(CROSSING_TIME)
-    return sum(gate.open_streams == 0 for gate in gates)
+        # A peer knows only its partner, which may have dialled it through the gate or directly.
+        ports = connected_ports()
+    is_dialled = [network.ports[peer] in ports for peer in network.peers]
+    return sum(not any(is_dialled[i:i + 2]) for i in range(0, PEERS, 2))
 
 
 def measure_crossings(options: argparse.Namespace, program: Program) -> Rows:
