@@ -59,6 +59,7 @@ It takes the place of a peer in an existing network: it validates and stores
 blocks, executes chaincode and endorses with it, holds private data, and serves
 applications through Fabric's gateway.")
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "adduser, ca-certificates")
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_SUGGESTS git)  # `chaincode deploy` asks it for a folder's files.
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/preinst
     "${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst;${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm;${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm;${CMAKE_CURRENT_BINARY_DIR}/conffiles")

@@ -28,6 +28,11 @@ jobs:
             command: scripts/test.sh --preset test --repeat 3 --seed "${GITHUB_RUN_NUMBER}000"
           - name: networks-with-new-seeds
             command: scripts/swarm.sh 1
+          - name: newest-node-npm-and-typescript
+            node: latest
+            command: |
+              scripts/demo.sh --help
+              tests/dev/newest_tools_test.sh build/demo/src/grapevine
     runs-on: ubuntu-24.04
     container:
       image: debian:12
@@ -37,8 +42,8 @@ jobs:
       run:
         shell: bash
     steps:
-      - name: Install Git
-        run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates
+      - name: Install Git, and a library that the newest Node.js needs
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates libatomic1
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # The linter compares with the last release.
@@ -50,7 +55,7 @@ jobs:
           cache: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: ${{ matrix.node || 20 }}
       - name: Run the check
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -20,8 +20,8 @@ std::string NameSomeFiles(const std::set<std::string>& files);
 
 class ChaincodeFiles {
  public:
-  // Without a repository, the .gitignore files count from `top` downwards. `unpacked` has patterns of what the language
-  // does not pack. Git gets a folder in `scratch`.
+  // The .gitignore files count from `top` downwards if there is no repository. `unpacked` has patterns of what the
+  // language does not pack. Git gets a folder in `scratch`.
   ChaincodeFiles(std::filesystem::path root, const std::filesystem::path& top, std::string_view unpacked,
                  std::filesystem::path scratch);
 

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kMaxLinkedNeighbours = 2'000;  // A folder such as /tmp may have many more.
 
-// With this file tsc would take its output for written.
+// This file would tell tsc that its output is written already.
 bool IsCompilerState(const fs::path& path) { return path.native().ends_with(".tsbuildinfo"); }
 
 // A link to the folder would be faster, but bundlers write the libraries' real paths into their output, and `npm ci`

@@ -239,7 +239,7 @@ class FolderPacker {
                 folder_.native(), built.error().message);
   }
 
-  // Without a lock file or the project's .npmrc, a peer would ask the default registry for a private library's name.
+  // A peer that has neither a lock file nor the project's .npmrc asks the default registry for a private library.
   Result<void> CheckLibrarySources(const fs::path& top) const {
     const PackedFiles& files = package_.files;
     if (files.contains("src/package-lock.json") || files.contains("src/npm-shrinkwrap.json")) return {};
