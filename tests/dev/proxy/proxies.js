@@ -1,4 +1,4 @@
-// Runs nginx or HAProxy before gRPC servers, with the settings of docs/operate/proxies.md. Both end TLS and begin it anew.
+// Runs nginx or HAProxy before gRPC servers, with the settings of docs/reference/proxies.md. Both end TLS and begin it anew.
 'use strict';
 const { spawn } = require('node:child_process');
 const { once } = require('node:events');
