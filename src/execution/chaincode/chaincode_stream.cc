@@ -23,28 +23,6 @@ namespace {
 constexpr std::size_t kMessageHeaderBytes = 48;
 constexpr std::size_t kLargeAnswerBytes = std::size_t{64} << 10;
 
-// Keeps the handle of an answered request until the stream has nothing left to send. The handle holds the memory of a
-// large answer, which other reads must get even if the chaincode does not go on with this transaction for long.
-class KeptUntilSent {
- public:
-  KeptUntilSent(base::Executor& executor, const base::Stream& stream, base::Handle request)
-      : executor_(executor), stream_(stream), request_(std::move(request)) {
-    CheckSoon();
-  }
-
- private:
-  static constexpr base::Duration kInterval = std::chrono::milliseconds(5);
-
-  void CheckSoon() {
-    timer_ = executor_.After(kInterval, [this] { stream_.unsent() > 0 ? CheckSoon() : request_.Reset(); });
-  }
-
-  base::Executor& executor_;
-  const base::Stream& stream_;
-  base::Handle request_;
-  base::Handle timer_;
-};
-
 bool IsRequest(Message::Type type) {
   switch (type) {
     case Message::GET_STATE:
@@ -136,7 +114,18 @@ void ChaincodeStream::OnMessage(base::Bytes bytes) {
   if (!alive.expired()) ReadNext();
 }
 
-void ChaincodeStream::OnSent(std::size_t /*count*/) { ReadNext(); }
+// The handle of a request holds the memory of its large answer, which other reads must get even if the chaincode does
+// not go on with that transaction for long.
+void ChaincodeStream::OnSent(std::size_t count) {
+  sent_ += count;
+  ReadNext();
+  const auto alive = lifetime_.Watch();
+  while (!alive.expired() && !large_answers_.empty() && large_answers_.front().first <= sent_) {
+    const auto asker = large_answers_.front().second.lock();
+    large_answers_.pop_front();
+    if (asker != nullptr && !asker->asking) asker->request.Reset();
+  }
+}
 
 void ChaincodeStream::OnHalfClose() { Over("it has closed the stream"); }
 
@@ -351,8 +340,7 @@ void ChaincodeStream::Ask(const Key& key, const Request& request) {
     if (!type) return;
     ChaincodeStream& self = *asker->stream;
     if (payload && payload->size() > kLargeAnswerBytes) {
-      auto kept = std::make_unique<KeptUntilSent>(self.environment_.executor, *self.stream_, std::move(asker->request));
-      asker->request = base::Handle([kept = std::move(kept)]() mutable { kept.reset(); });
+      self.large_answers_.emplace_back(self.sent_ + self.stream_->unsent() + 1, asker);
     }
     self.Respond(asker->key(), *type, std::move(payload));
   });

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -161,6 +162,9 @@ class ChaincodeStream final : private base::StreamHandler {
   State state_ = State::kCreated;
   bool reading_ = false;                                      // credit is granted
   std::map<Key, std::shared_ptr<Transaction>> transactions_;  // Each key borrows from its transaction.
+  std::uint64_t sent_ = 0;                                    // So many messages have left.
+  // Each of these transactions has a large answer in the stream, which has left when sent_ reaches its number.
+  std::deque<std::pair<std::uint64_t, std::weak_ptr<Transaction>>> large_answers_;
   // The peer has given up these executions, and the chaincode has not ended them. The key is the channel and the id,
   // and the value is the timer that calls Overdue.
   std::map<std::pair<std::string, std::string>, base::Handle> abandoned_;

@@ -49,7 +49,7 @@ class ChaincodeStreamTest : public ::testing::Test {
           } else {
             waiting_.push_back(std::move(respond));
           }
-          return base::Handle();
+          return base::Handle([this] { ++released_; });
         },
         [this, transaction_id](const base::Result<Message>& outcome) {
           outcomes_[transaction_id] = outcome ? outcome->payload() : outcome.error().message;
@@ -63,6 +63,7 @@ class ChaincodeStreamTest : public ::testing::Test {
     return heard;
   }
 
+  std::size_t released_ = 0;  // So many handles of requests were destroyed.
   ChaincodeWorld world_;
   GivenChaincode chaincode_{world_.executor};
   std::unique_ptr<ChaincodeStream> stream_;
@@ -93,6 +94,23 @@ TEST_F(ChaincodeStreamTest, RegistersAndRuns) {
   world_.Run();
   EXPECT_EQ(outcomes_["t1"], "result");
   EXPECT_EQ(stream_->running(), 0U);
+}
+
+TEST_F(ChaincodeStreamTest, ALargeAnswerIsReleasedInTheEventThatReportsItAsSent) {
+  OpenAndRegister();
+  Invoke("t1");
+  answers_ = false;
+  chaincode_.Send(MessageOf(Message::GET_STATE, "t1"));
+  world_.Run();
+  chaincode_.takes = false;
+  waiting_.at(0)(std::string(100'000, 'x'));
+  const std::uint64_t events = world_.scheduler.executed();
+  world_.scheduler.RunFor(1s);
+  EXPECT_EQ(world_.scheduler.executed(), events) << "nothing polls the stream";
+  EXPECT_EQ(released_, 0U);
+  chaincode_.Take();
+  world_.Run();
+  EXPECT_EQ(released_, 1U);
 }
 
 TEST_F(ChaincodeStreamTest, RefusesOtherPackages) {
