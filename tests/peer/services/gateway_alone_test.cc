@@ -63,6 +63,21 @@ TEST(GatewayAlone, WhatTheOrderingServiceSays) {
   EXPECT_THAT(failed->end()->details, HasSubstr("orderer:7051: status 503, no good"));
 }
 
+TEST(GatewayAlone, AnOrdererThatHeldTheEnvelopeForAStoppedLeaderIsAskedOnceMore) {
+  for (const auto later : {common::SUCCESS, common::SERVICE_UNAVAILABLE}) {
+    EndorseWorld world;
+    GivenOrderer& orderer = world.AddOrderer();
+    orderer.status = common::SERVICE_UNAVAILABLE;
+    orderer.delay = std::chrono::seconds(7);
+    const auto call = world.Call("Submit", world.SubmitRequest());
+    world.world.scheduler().RunFor(std::chrono::seconds(8));
+    orderer.status = later;
+    world.world.scheduler().RunFor(std::chrono::seconds(30));
+    EXPECT_EQ(call->code(), later == common::SUCCESS ? StatusCode::kOk : StatusCode::kUnavailable);
+    EXPECT_EQ(orderer.envelopes.size(), 2U);
+  }
+}
+
 TEST(GatewayAlone, AnOrdererHasTheBroadcastTimeoutToAnswer) {
   const auto submit = [](std::chrono::seconds timeout) {
     EndorseWorld world({.broadcast_timeout = timeout});

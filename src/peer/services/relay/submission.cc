@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace grapevine::services {
@@ -15,6 +16,10 @@ constexpr std::int32_t kSuccessStatus = 200;
 constexpr std::int32_t kBadRequestStatus = 400;
 constexpr std::int32_t kNotFoundStatus = 404;
 constexpr std::int32_t kFirstServerError = 500;
+constexpr std::int32_t kUnavailableStatus = 503;
+// A Raft follower holds an envelope for 7 s by default while it tries to reach a leader that has stopped, and then says
+// 503. By then there is usually a new leader. After a quicker round, nothing is likely to have changed.
+constexpr base::Duration kSlowSubmissionRound = std::chrono::seconds(5);
 constexpr std::size_t kMaxQuoted = 256;  // cuts the reason that an orderer gives
 
 // The answer to clients must be text.
@@ -49,10 +54,12 @@ std::size_t QuorumOf(std::size_t orderers) { return (orderers + FaultsOf(orderer
 
 Submission::Submission(const base::Environment& environment, OrdererLinks& links, const OrderingService& service,
                        base::Bytes envelope, Done<BroadcastAnswer> done, std::size_t consenters)
-    : links_(links),
+    : executor_(environment.executor),
+      links_(links),
       orderers_(service.orderers),
       envelope_(std::move(envelope)),
       done_(std::move(done)),
+      repeats_from_(executor_.Now() + kSlowSubmissionRound),
       consenters_(consenters) {
   environment.random.Shuffle(orderers_);
   if (orderers_.empty()) {
@@ -78,7 +85,12 @@ base::Handle Submission::Send(const delivery::OrdererAddress& orderer, Done<Broa
 }
 
 void Submission::SendToNext() {
-  if (asked_ == orderers_.size()) return GiveUp();
+  if (asked_ == orderers_.size()) {
+    if (unavailable_.empty() || executor_.Now() < repeats_from_) return GiveUp();
+    repeats_from_ = base::SteadyTime::max();
+    orderers_ = std::exchange(unavailable_, {});
+    asked_ = refused_ = 0;
+  }
   const auto distrusted =
       std::ranges::partition(orderers_.begin() + static_cast<std::ptrdiff_t>(asked_), orderers_.end(),
                              [&](const auto& one) { return !links_.IsDistrusted(one); });
@@ -93,6 +105,7 @@ void Submission::TakeAnswer(const delivery::OrdererAddress& orderer, Result<Broa
   const bool is_left_to_others = answer && LacksChannel(*answer) && ++refused_ < orderers_.size();
   if (answer && !is_left_to_others && (IsSuccess(*answer) || IsRefusal(*answer))) return End(std::move(answer));
   NoteFailure(orderer, answer);
+  if (answer && answer->status == kUnavailableStatus) unavailable_.push_back(orderer);
   SendToNext();
 }
 

@@ -16,8 +16,8 @@
 namespace grapevine::services {
 
 // Crash-fault-tolerant: one orderer after the other, in random order, until one says what is final: that it takes the
-// envelope, or that the envelope is wrong (4xx). Byzantine: all at once, until a quorum has taken it, or more have
-// refused it than may lie. One executor.
+// envelope, or that the envelope is wrong (4xx). After a slow round, those that have said 503 are asked once more.
+// Byzantine: all at once, until a quorum has taken it, or more have refused it than may lie. One executor.
 class Submission {
  public:
   // `done` runs once, as an event of its own, and may destroy this object: the orderer's answer, or kUnavailable with
@@ -43,11 +43,14 @@ class Submission {
   void End(base::Result<BroadcastAnswer> answer);
   void GiveUp();
 
+  base::Executor& executor_;
   OrdererLinks& links_;
   std::vector<delivery::OrdererAddress> orderers_;  // in the order in which they are asked
   base::Bytes envelope_;
   Done<BroadcastAnswer> done_;
   std::size_t asked_ = 0;
+  std::vector<delivery::OrdererAddress> unavailable_;  // These have said 503 in this round.
+  base::SteadyTime repeats_from_;                      // A round that ends at this time or later is repeated.
   std::string last_failure_;
   std::vector<std::function<std::uint64_t()>> uploads_;
   base::Handle pending_;
