@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "follower/snapshot_reader.h"
 #include "follower/trusted_blocks.h"
 #include "ledger/block.h"
@@ -51,6 +52,14 @@ Result<EarlierConfig> ReadConfigBefore(std::uint64_t number, ConfigLookup lookup
   return EarlierConfig{std::move(*config), {}};
 }
 
+// Returns the configuration of the snapshot that precedes this block, or null if there is no such snapshot.
+Result<msp::ChannelConfigPtr> ReadFirstConfig(const SnapshotSource& snapshot, std::uint64_t first_block) {
+  const auto info = ReadSnapshotInfo(snapshot);
+  if (!info && info.error().code != ErrorCode::kNotFound) return std::unexpected(info.error());
+  if (!info || info->last_block + 1 != first_block) return nullptr;
+  return ReadSnapshotConfig(snapshot, info->channel);
+}
+
 base::Error DescribeStoredRefusal(const ledger::BlockStore& store, std::uint64_t number, const base::Error& rule) {
   const std::string remedy = number > store.first_block()
                                  ? fmt::format("run `grapevine node rollback -c {} -b {}`", store.channel(), number - 1)
@@ -60,27 +69,27 @@ base::Error DescribeStoredRefusal(const ledger::BlockStore& store, std::uint64_t
                       "may have been disclosed, and commit statuses from that block on cannot be trusted; nothing is "
                       "deleted: stop the peer, back it up, and {}",
                       number, rule.message, remedy),
-          rule.cause};
+          base::ErrorCause::kRefusedUpdate};
 }
 
 }  // namespace
 
-Result<void> CheckStoredConfigs(const ledger::OpenedLedger& ledger, const std::optional<SnapshotSource>& snapshot) {
-  if (!ledger.config_block) return {};
-  const ledger::BlockStore& store = *ledger.store;
+Result<void> CheckStoredConfigs(const ledger::BlockStore& store, const base::Bytes& newest,
+                                const std::optional<SnapshotSource>& snapshot) {
   const auto trusted_height = ReadTrustedHeight(store.reader());
   if (!trusted_height) return std::unexpected(trusted_height.error());
   const std::string noted = store.reader().ReadNote(kCheckedConfigNote).value_or("");
-  const msp::Block newest(ledger.config_block->block);
+  const msp::Block last(newest);
   Result<void> outcome;
   bool has_news = false;
   msp::ChannelConfigPtr relative;
   ConfigLookup lookup = ConfigLookup::kByName;
-  for (msp::Block block = newest; block.is_config() && base::ToHex(block.hash()) != noted;) {
+  for (msp::Block block = last; block.is_config() && base::ToHex(block.hash()) != noted;) {
     const std::uint64_t number = block.view()->header.number;
     if (number == 0 || number < *trusted_height) break;
     auto before = ReadConfigBefore(number, lookup, store, snapshot, {&relative, relative == nullptr ? 0U : 1U});
-    if (!before) return outcome;
+    if (!before && !outcome) return outcome;
+    if (!before) return base::Wrap(before.error(), "the configuration before block {} cannot be read", number);
     if (before->config == nullptr) break;
     const auto checked = msp::CheckConfigTransaction(*before->config, block.view()->transactions.front());
     // A gap in the sequence may only mean that the previous block names an outdated configuration.
@@ -93,7 +102,7 @@ Result<void> CheckStoredConfigs(const ledger::OpenedLedger& ledger, const std::o
     block = std::move(before->block);
   }
   // A full disk must not prevent the start.
-  if (outcome && has_news) static_cast<void>(store.reader().WriteNote(kCheckedConfigNote, base::ToHex(newest.hash())));
+  if (outcome && has_news) static_cast<void>(store.reader().WriteNote(kCheckedConfigNote, base::ToHex(last.hash())));
   return outcome;
 }
 
@@ -105,15 +114,12 @@ Result<ledger::ChainReport> VerifyStoredChain(base::FileSystem& files, const std
   config.trusted_height = trusted_height->value_or(0);
   const auto start = ledger::ReadChainStart(files, folder);
   if (!start) return std::unexpected(start.error());
-  const SnapshotSource snapshot{.files = &files, .folder = snapshot_folder};
-  const auto info = ReadSnapshotInfo(snapshot);
-  if (!info && info.error().code != ErrorCode::kNotFound) return std::unexpected(info.error());
-  if (info && info->last_block + 1 == start->first_block) {
-    auto first = ReadSnapshotConfig(snapshot, info->channel);
-    if (!first) return std::unexpected(first.error());
-    config.first_config = std::move(*first);
-  }
-  return ledger::VerifyChain(files, folder, config);
+  const auto first = ReadFirstConfig({.files = &files, .folder = snapshot_folder}, start->first_block);
+  if (!first && first.error().code == ErrorCode::kIo) return std::unexpected(first.error());
+  config.first_config = first.value_or(nullptr);
+  auto report = ledger::VerifyChain(files, folder, config);
+  if (report && !first) report->problems.push_back({.file = snapshot_folder, .message = first.error().message});
+  return report;
 }
 
 }  // namespace grapevine::follower

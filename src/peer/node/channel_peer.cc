@@ -143,6 +143,7 @@ void ChannelPeer::MaintainBlocks() {
   const base::Environment environment = base::WithLogger(environment_, "blkstorage");
   upkeep_ = std::make_unique<BlockUpkeep>(environment, setup_.ledger, setup_.name, config_.blocks, parts_.upkeep,
                                           setup_.state);
+  if (setup_.check_configs) upkeep_->CheckConfigs(setup_.check_configs, setup_.stopped);
   repair_ =
       std::make_unique<BlockRepair>(BlockRepair::Parts{.context = context().MakeOrdererContext("blkstorage"),
                                                        .gossip = parts_.gossip,
@@ -289,7 +290,8 @@ ChannelStatus ChannelPeer::status() const {
     status.agreement_trouble = agreement_->trouble();
   }
   status.block_damage = repair_->trouble();
-  if (status.block_damage.empty()) status.block_damage = upkeep_->trouble();
+  if (!status.block_damage.empty() && !upkeep_->trouble().empty()) status.block_damage += "; ";
+  status.block_damage += upkeep_->trouble();
   supply_->Describe(is_supplied(), status);
   return status;
 }

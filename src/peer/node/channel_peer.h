@@ -60,7 +60,7 @@ struct ChannelSetup {
   // result. All known identities are validated again afterwards.
   using ApplyConfiguration = std::function<base::Result<AppliedConfiguration>(const base::Bytes& config_block)>;
   using OnCommitted = std::function<void(std::uint64_t number)>;  // Reports a durable block; may leave the channel.
-  // Reports that `apply` has failed for a committed block. Rather than trust the identities of an outdated
+  // Reports that `apply` or `check_configs` has refused a committed block. Rather than trust the identities of a wrong
   // configuration, the node has left the channel, and no longer uses its ledger or configuration.
   using OnStopped = std::function<void(const base::Error& reason)>;
 
@@ -81,6 +81,9 @@ struct ChannelSetup {
   // Makes the private data store wait for the last job from the previous time that the channel was joined. Pass the
   // same object each time within a process; it is borrowed like the ledger. Null means that no such job is running.
   std::weak_ptr<const void>* previous_private_store = nullptr;
+  // If this is set, the check of the stored configuration updates is incomplete. It runs on a worker until it succeeds,
+  // and the status reports its errors. One with the cause kRefusedUpdate stops the channel.
+  std::function<base::Result<void>(const ledger::BlockStore&)> check_configs{};
 };
 
 // The settings of a channel's components. All channels of a node share them.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/error_cause.h"
 #include "follower/snapshot_reader.h"
 #include "follower/stored_configs.h"
 
@@ -27,8 +28,13 @@ Result<StoredChannel> OpenStoredChannelUntil(DataFolder& data, const std::string
   if (!ledger) return std::unexpected(ledger.error());
   StoredChannel stored{.ledger = std::move(*ledger), .snapshot_config = {}};
   if (stored.ledger.config_block) {
-    const auto checked = follower::CheckStoredConfigs(stored.ledger, data.FindSnapshot(name));
-    return checked ? Result<StoredChannel>(std::move(stored)) : std::unexpected(checked.error());
+    auto check = [newest = stored.ledger.config_block->block, snapshot = data.FindSnapshot(name)](
+                     const ledger::BlockStore& store) { return follower::CheckStoredConfigs(store, newest, snapshot); };
+    const auto checked = check(*stored.ledger.store);
+    if (!checked && checked.error().cause == base::ErrorCause::kRefusedUpdate) return std::unexpected(checked.error());
+    // A damaged ledger must open, because only a running channel repairs its blocks.
+    if (!checked) stored.check_configs = std::move(check);
+    return stored;
   }
   // A join may find the world state of an earlier ledger.
   const auto snapshot = joins_by_block ? data.FindSnapshot(name) : data.FindNeededSnapshot(name);

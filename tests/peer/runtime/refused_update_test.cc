@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <fstream>
 #include <optional>
 #include <string>
 
@@ -14,6 +16,7 @@
 #include "storage/data_folder.h"
 #include "storage/snapshot_ledger.h"
 #include "support/paths.h"
+#include "support/whole_file.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -67,6 +70,26 @@ class RefusedUpdateTest : public ::testing::Test {
     ASSERT_TRUE(world_.Reaches(*peer_, height));
     peer_.reset();
   }
+  // Changes one bit of this block in its file, or undoes that.
+  void ToggleDamage(const std::string& block) const {
+    const std::string path = folder_ + "/blockfile_000000";
+    const std::size_t at = grapevine::testing::WholeFile(path).find(block.substr(100, 200));
+    ASSERT_NE(at, std::string::npos);
+    std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+    const auto byte = static_cast<char>(file.seekg(static_cast<std::streamoff>(at) - 1).get());
+    file.seekp(static_cast<std::streamoff>(at) - 1).put(static_cast<char>(byte ^ 1));
+  }
+  // Restarts the peer with these blocks while the first of them cannot be read, and then mends that block.
+  void RestartWithUnreadableStep(const std::string& before, const std::string& update, const std::string& after) {
+    StoreUnchecked({before, update, after});
+    ToggleDamage(before);
+    Restart();
+    ASSERT_NE(peer_->FindConfig("mychannel"), nullptr) << Troubles();
+    const auto text = "not all checked yet: the configuration before block 2 cannot be read";
+    EXPECT_TRUE(world_.Await([&] { return Troubles().contains(text); })) << Troubles();
+    ToggleDamage(before);
+  }
+
   std::string Troubles() {
     std::string all;
     for (const FailedCheck& trouble : CheckHealth(*peer_)) all += trouble.reason + "\n";
@@ -127,6 +150,22 @@ TEST_F(RefusedUpdateTest, AStoredOneStopsItsChannelAndNothingIsDeleted) {
   EXPECT_THAT(report.problems[0].message, HasSubstr("block 3 is not genuine: invalid configuration update"));
 }
 
+TEST_F(RefusedUpdateTest, AStepThatCannotBeReadIsATroubleUntilItIsChecked) {
+  const std::string before = forger_.Next();
+  const std::string update = ValidUpdate(forger_);
+  RestartWithUnreadableStep(before, update, forger_.Next());
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return !Troubles().contains("not all checked"); }, std::chrono::minutes(2)));
+  EXPECT_TRUE(std::filesystem::exists(folder_ + "/" + follower::kCheckedConfigNote));
+}
+
+TEST_F(RefusedUpdateTest, AnInvalidUpdateBehindSuchAStepStopsTheChannelOnceItIsRead) {
+  const std::string before = forger_.Next();
+  const std::string update = ForgedUpdate(forger_);
+  RestartWithUnreadableStep(before, update, forger_.Next());
+  EXPECT_TRUE(world_.AdvanceUntil([&] { return peer_->FindConfig("mychannel") == nullptr; }, std::chrono::minutes(2)));
+  EXPECT_THAT(Troubles(), HasSubstr("`grapevine node rollback -c mychannel -b 1`"));
+}
+
 TEST_F(RefusedUpdateTest, TheUpdatesThatAFabricPeerHasCheckedAreNotCheckedAgain) {
   const std::string forged = ForgedUpdate(forger_);
   peer_->FindLedger("mychannel")->Commit(base::Bytes(forged), [](const auto&) {}).Detach();
@@ -164,10 +203,9 @@ TEST_F(RefusedUpdateTest, ASnapshotIsNoPredecessorOfTheBlocksThatItCovers) {
   auto opened = data->OpenLedger("mychannel", {.first_block = 1, .previous_hash = genesis.hash()}).value();
   const base::Bytes update(ValidUpdate(forger_));
   ASSERT_FALSE(opened.store->Append(std::span(&update, 1)).error);
-  opened.config_block = {1, update};
   const std::string snapped = grapevine::testing::TestData() / "data-folder-2/ledgersData/chains/chains/snapped";
   const auto checked = follower::CheckStoredConfigs(
-      opened, follower::SnapshotSource{.files = &world_.files, .folder = SnapshotFolderOf(snapped)});
+      *opened.store, update, follower::SnapshotSource{.files = &world_.files, .folder = SnapshotFolderOf(snapped)});
   EXPECT_TRUE(checked) << checked.error().message;
 }
 

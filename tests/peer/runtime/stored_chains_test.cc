@@ -79,5 +79,19 @@ TEST(StoredChains, TheSnapshotGivesTheFirstBlocksTheirConfiguration) {
   EXPECT_EQ(report.verified_signatures, report.blocks);
 }
 
+TEST(StoredChains, DamagedMetadataOfTheSnapshotIsAProblemOfTheReport) {
+  PosixFileSystem files;
+  const std::string folder = grapevine::testing::TestData() / "data-folder-2/ledgersData/chains/chains/snapped";
+  const test::ScratchFolder scratch;
+  const std::string snapshot = scratch.path() / "snapshot";
+  std::filesystem::copy(SnapshotFolderOf(folder), snapshot);
+  std::filesystem::resize_file(snapshot + "/_snapshot_signable_metadata.json", 10);
+  const auto report = follower::VerifyStoredChain(files, folder, snapshot);
+  ASSERT_TRUE(report) << report.error().message;
+  EXPECT_GT(report->blocks, 0U);
+  ASSERT_EQ(report->problems.size(), 1U);
+  EXPECT_THAT(report->problems[0].message, ::testing::HasSubstr("_snapshot_signable_metadata.json' was altered"));
+}
+
 }  // namespace
 }  // namespace grapevine::runtime

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "base/error_cause.h"
 #include "follower/trusted_blocks.h"
 #include "ledger/store_sharing.h"
 
@@ -12,6 +13,7 @@ namespace grapevine::node {
 namespace {
 
 constexpr const char* kScrubNote = "grapevine_scrubbed.txt";
+constexpr const char* kUncheckedUpdates = "the stored configuration updates are not all checked yet";
 
 // The note is only a hint, so its errors are ignored.
 std::uint64_t ReadScrubNote(const ledger::BlockReader& blocks) {
@@ -75,6 +77,33 @@ void BlockUpkeep::BlockStored() {
 void BlockUpkeep::FileRepaired() {
   sealed_below_ = 0;
   BlockStored();
+  if (!config_trouble_.empty()) RepeatConfigCheck();
+}
+
+const std::string& BlockUpkeep::trouble() const {
+  if (!config_trouble_.empty()) return config_trouble_;
+  return snapshot_trouble_.empty() ? scrub_trouble_ : snapshot_trouble_;
+}
+
+void BlockUpkeep::CheckConfigs(ConfigCheck check, ChannelSetup::OnStopped refused) {
+  config_check_ = std::move(check);
+  config_refused_ = std::move(refused);
+  config_trouble_ = kUncheckedUpdates;
+  RepeatConfigCheck();
+}
+
+// The check reads few blocks, and may have to stop the channel, so it does not wait for a turn.
+void BlockUpkeep::RepeatConfigCheck() {
+  checking_configs_ = ledger_.Maintain<void>(config_check_, [this](const base::Result<void>& checked) {
+    if (checked) return config_trouble_.clear();
+    if (checked.error().cause == base::ErrorCause::kRefusedUpdate) {
+      const auto refused = config_refused_;  // Call a copy, because the callback destroys this object.
+      return refused(checked.error());
+    }
+    const std::string text = fmt::format("{}: {}; the check is repeated", kUncheckedUpdates, checked.error().message);
+    if (std::exchange(config_trouble_, text) != text) environment_.log.Error("channel {}: {}", channel_, text);
+    checking_configs_ = environment_.executor.After(kDelay, [this] { RepeatConfigCheck(); });
+  });
 }
 
 void BlockUpkeep::Seal() {

@@ -1,5 +1,6 @@
 // The background work on a channel's block files: the scrub, which slowly reads all that a rebuild needs, so that
-// damage is found while there is still a copy, and the sealing of full files.
+// damage is found while there is still a copy, the sealing of full files, and the rest of an incomplete check of the
+// stored configuration updates.
 #pragma once
 
 #include <algorithm>
@@ -39,14 +40,19 @@ class BlockUpkeep {
   void BlockStored();
   void FileRepaired();
 
-  // Says what the scrub cannot read or has found in the snapshot. It is empty if all is well.
-  const std::string& trouble() const { return snapshot_trouble_.empty() ? scrub_trouble_ : snapshot_trouble_; }
+  // Repeats ChannelSetup::check_configs until it has read every step. `refused` may destroy this object.
+  using ConfigCheck = decltype(ChannelSetup::check_configs);
+  void CheckConfigs(ConfigCheck check, ChannelSetup::OnStopped refused);
+
+  // Says what the scrub or that check cannot read, or what is wrong with the snapshot. It is empty if all is well.
+  const std::string& trouble() const;
 
  private:
   using Step = void (BlockUpkeep::*)();
 
   void TakeTurn(base::Handle& pending, Step step);
   void Delay(base::Duration delay, base::Handle& pending, Step step);
+  void RepeatConfigCheck();
   void Seal();
   void ScrubSnapshot();
   void Scrub();
@@ -70,6 +76,10 @@ class BlockUpkeep {
   std::string scrub_trouble_;
   std::shared_ptr<follower::SnapshotCheck> snapshot_;  // Only jobs use it.
   std::string snapshot_trouble_;
+  ConfigCheck config_check_;
+  ChannelSetup::OnStopped config_refused_;
+  std::string config_trouble_;  // It is empty once the check has succeeded.
+  base::Handle checking_configs_;
   base::Handle turn_;  // clears UpkeepPace::is_busy
   base::Handle sealing_;
   base::Handle scrubbing_;

@@ -329,6 +329,7 @@ Result<void> ChannelSet::Take(const std::string& name, Result<StoredChannel> sto
   Channel& channel = channels_.at(name);
   GRAPEVINE_INVARIANT(channel.ledger == nullptr);
   channel.is_open = true;
+  channel.check_configs = std::move(stored->check_configs);
   channel.ledger = std::make_shared<ledger::Ledger>(base::WithLogger(environment_, "blkstorage", name),
                                                     std::move(stored->ledger), ledger_config_);
   ++channel.users;
@@ -381,7 +382,8 @@ void ChannelSet::TakePart(const std::string& name) {
                },
                .committed = {},
                .stopped = [this, name](const base::Error& reason) { Stop(name, reason); },
-               .previous_private_store = &private_stores_[name]});
+               .previous_private_store = &private_stores_[name],
+               .check_configs = channel.check_configs});
   if (!joined) log_.With("channel", name).Error("channel {}: {}", name, joined.error().message);
 }
 

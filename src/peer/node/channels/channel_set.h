@@ -104,7 +104,8 @@ class ChannelSet {
     mutable std::vector<std::string> warnings;  // about the own certificates, by `config`
     base::Handle stop;                          // cancels opening its ledger
     base::Handle opening;                       // what is open goes with it: nobody else could open it
-    base::Handle retry;                         // opens the ledger again after a disk error
+    decltype(StoredChannel::check_configs) check_configs;  // It is set if the opening has left updates unchecked.
+    base::Handle retry;                                    // opens the ledger again after a disk error
   };
   using OpenFolder = ChannelHost::Job<StoredChannel>;
 

@@ -1,6 +1,7 @@
 // A channel as the disk has it, read by a job and taken up on the executor.
 #pragma once
 
+#include <functional>
 #include <optional>
 
 #include "base/result.h"
@@ -13,6 +14,8 @@ struct StoredChannel {
   ledger::OpenedLedger ledger;
   // The configuration of the snapshot with which the ledger begins. It is ignored if a later block has one.
   std::optional<base::Result<msp::ChannelConfigPtr>> snapshot_config;
+  // This is set if the stored configuration updates could not all be checked (see ChannelSetup::check_configs).
+  std::function<base::Result<void>(const ledger::BlockStore&)> check_configs{};
 
   // Neither a block nor a snapshot: it was never joined completely.
   bool is_empty() const { return ledger.store->height() == ledger.store->first_block() && !snapshot_config; }
