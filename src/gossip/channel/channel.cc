@@ -52,7 +52,8 @@ bool Channel::Configure(const JoinMessage& join) {
                           configuration_.sequence);
     return false;
   }
-  configured_ = true;
+  const bool was_configured = std::exchange(configured_, true);
+  const bool was_member = !organizations_.empty();
   configuration_ = join;
   organizations_ = {join.organizations.begin(), join.organizations.end()};
   const bool is_member = organizations_.contains(own_organization());
@@ -60,11 +61,15 @@ bool Channel::Configure(const JoinMessage& join) {
   state_infos_.SetOrganizations(organizations_);
   blocks_.SetEpoch(join.sequence);
   tracker_.Changed();
-  if (!is_member) {
+  if (!is_member && was_member) {
     environment_.log.Error("channel {}: {} is not in configuration {}: nothing more is exchanged until it is in again",
                            name_, own_organization(), join.sequence);
-    return false;
+  } else if (!is_member && !was_configured) {
+    // A new organisation's peer passes all configurations from before its admission.
+    environment_.log.Warn("channel {}: {} is not in configuration {}: nothing is exchanged until a later one admits it",
+                          name_, own_organization(), join.sequence);
   }
+  if (!is_member) return false;
   if (!std::exchange(started_, true)) {
     state_infos_.Start();
     blocks_.Start();

@@ -10,6 +10,7 @@
 
 #include "channel/state_info_world.h"
 #include "simulation/simulated_block.h"
+#include "support/kept_log.h"
 
 namespace grapevine::channel {
 namespace {
@@ -317,6 +318,19 @@ TEST_F(ChannelTest, AChangedMembershipIsFollowed) {
   RunFor(5s);
   EXPECT_EQ(channel_->state_infos().size(), 0U);
   EXPECT_EQ(node_.host.metrics().Snapshot().at(gauge), 0);
+}
+
+TEST_F(ChannelTest, OnlyTheRemovalOfTheOwnOrganisationIsAnError) {
+  grapevine::testing::KeptLog log;
+  base::Environment environment = node_.host.environment();
+  environment.log = log.logger();
+  Channel other(environment, node_.parts(), "other", {}, {});
+  for (const std::uint64_t sequence : {0U, 1U, 2U}) EXPECT_FALSE(other.Configure(Join(sequence, {kOrg2})));
+  EXPECT_TRUE(other.Configure(Join(3, {kOrg1, kOrg2})));
+  EXPECT_EQ(log.With("is not in configuration").size(), 1U);
+  EXPECT_TRUE(log.With("ERRO").empty());
+  EXPECT_FALSE(other.Configure(Join(4, {kOrg2})));
+  EXPECT_EQ(log.With("ERRO").size(), 1U);
 }
 
 // Two channels of one node do not mix, and destroying one while signatures are being checked is safe.
