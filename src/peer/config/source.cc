@@ -107,8 +107,8 @@ class Flattener {
     if (!wire::IsUtf8(text))
       return Fail(ErrorCode::kInvalid, "line {}: {} is not UTF-8; save the file as that", line, key);
     if (values_.size() == kMaxKeys) return Fail(ErrorCode::kInvalid, "line {}: more than {} keys", line, kMaxKeys);
-    if (values_.emplace(key, text).second || FindReplacedPart(key) != nullptr) return {};
-    return Fail(ErrorCode::kInvalid, "line {}: {} appears twice; remove one of them", line, key);
+    if (values_.emplace(key, text).first->second == text || FindReplacedPart(key) != nullptr) return {};
+    return Fail(ErrorCode::kInvalid, "line {}: {} appears twice with different values; remove one of them", line, key);
   }
 
   std::size_t steps_left_;
@@ -245,7 +245,9 @@ std::string KeyOfVariable(std::string_view name) {
     for (std::size_t i = kLogOptionsGroup.size() + 1; i < key.size(); ++i) key[i] = name[i] == '_' ? '-' : name[i];
   }
   const ConfigKey* const known = FindConfigKey(key);
-  return known != nullptr ? std::string(known->name) : key;
+  if (known != nullptr) return std::string(known->name);
+  if (const ReplacedPart* const replaced = FindReplacedPart(key)) key.replace(0, replaced->name.size(), replaced->name);
+  return key;
 }
 
 ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>& environment, ConfigValues& values) {

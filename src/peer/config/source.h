@@ -11,8 +11,8 @@
 namespace grapevine::config {
 
 // All keys of a core.yaml. Keys without a value are left out, and so are groups of other names that are there for merge
-// keys and aliases. kInvalid: it is not YAML (the message names the line), a key stands twice (case does not count), or
-// it has more than 10,000 keys. A key of ReplacedParts() may be repeated, because nothing reads it.
+// keys and aliases. kInvalid: it is not YAML (the message names the line), a key has two values (case does not count),
+// or it has more than 10,000 keys. A key of ReplacedParts() may be repeated, because nothing reads it.
 base::Result<ConfigValues> ReadCoreYaml(const std::string& text);
 
 // The variables of a service's environment file, name -> value: a NAME=value a line; # and ; begin comments.

@@ -137,6 +137,12 @@ TEST(ConfigDefaultsTest, ARetiredKeyGetsOneWarningAndChangesNothing) {
   }
 }
 
+TEST(ConfigDefaultsTest, AKeyMayBeRepeatedWithTheSameValue) {
+  const std::string first = "peer:\n  deliveryclient:\n    blockGossipEnabled: false\n";
+  EXPECT_EQ(ReadCoreYaml(first + "    blockGossipEnabled: false\n").value(), ReadCoreYaml(first).value());
+  EXPECT_FALSE(ReadCoreYaml(first + "    blockGossipEnabled: true\n"));
+}
+
 TEST(ConfigDefaultsTest, AVariableWinsThenTheFileThenTheDefault) {
   const std::string key = "ledger.state.totalQueryLimit";
   SettingInputs inputs;

@@ -510,7 +510,7 @@ TEST(ConfigSourceTest, RefusesWhatIsNoConfigurationFile) {
       {"peer:\n  ? [a, b]\n  : c\n", "core.yaml: line 2: a key must be text"},
       {"# Z\xfcrich\npeer: {id: Z\xfcrich}", "core.yaml: line 2: peer.id is not UTF-8; save the file as that"},
       {"peer:\n  gossip:\n    pullInterval: 4s\n    PullInterval: 5s\n",
-       "core.yaml: line 4: peer.gossip.PullInterval appears twice; remove one of them"},
+       "core.yaml: line 4: peer.gossip.PullInterval appears twice with different values; remove one of them"},
   };
   for (const auto& [text, message] : cases) {
     const auto values = ReadCoreYaml(text);

@@ -128,6 +128,7 @@ TEST(CheckCommandTest, ShowsTheSettingsAndOnlyWarnsOfARetiredVariable) {
       .config = folder.path(), .environment = {{"CORE_GRAPEVINE_COMPATIBILITY", "0.5"}}, .shows_settings = true};
   const CheckRun run(options);
   EXPECT_TRUE(run.out.contains("\nledger.state.totalQueryLimit = 100000 (default)\n")) << run.out;
+  EXPECT_TRUE(run.out.contains("grapevine.compatibility") && !run.out.contains("GRAPEVINE.COMPATIBILITY")) << run.out;
   EXPECT_TRUE(run.out.contains("is retired: all peers have the same defaults")) << run.out;
   EXPECT_EQ(run.status, 0);
   options.json = true;
