@@ -113,7 +113,8 @@ TEST(FabricStoresTest, WithCouchDbThePeerSaysWhatStaysUntilTheOperatorConfirms) 
   EXPECT_THAT(world.Erase().troubles, IsEmpty());
   world.Purge({"own", "gone"});
   EXPECT_THAT(world.Erase().troubles,
-              ElementsAre(AllOf(HasSubstr("CouchDB keeps"), HasSubstr("drop all"), HasSubstr("from a snapshot"))));
+              ElementsAre(AllOf(HasSubstr("CouchDB keeps"), HasSubstr("drop all"), HasSubstr("from a snapshot"),
+                                HasSubstr("with purges either"))));
   EXPECT_FALSE(world.FabricFiles().contains(gone));
   EXPECT_EQ(FabricRecord(world, "pvtdataStore", StoresWorld::IndexKey({"own", "gone"}, UINT64_MAX)), "gone")
       << "the Fabric peer needs the name to purge the key from CouchDB";

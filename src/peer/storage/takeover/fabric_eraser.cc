@@ -363,7 +363,8 @@ class FabricEraser::Round {
     return fmt::format(
         "{}. This peer lacks no live value of this channel. If that holds for all channels, drop all of that peer's "
         "databases in CouchDB, and confirm it by removing '{}{}'. To go back, Fabric must then rebuild its world "
-        "state, which it cannot do for a channel that it has joined from a snapshot",
+        "state, which it cannot do for a channel that it has joined from a snapshot. Do not count on that rebuild for "
+        "a channel with purges either: plan to join it again",
         fault, eraser_.folder_, kFabricRedoLogsPath);
   }
 
