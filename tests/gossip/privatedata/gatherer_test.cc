@@ -311,6 +311,27 @@ TEST_F(GathererTest, ARepeatedTransactionHasTheSameData) {
   EXPECT_EQ(pushed_->use(), StoreUse());
 }
 
+TEST_F(GathererTest, ADuplicateAfterThePurgeOfItsKeyIsNotMissingAndBringsNoValueBack) {
+  const PrivateWrite purged{"key", "secret"};
+  const PrivateWrite other{"other", "stays"};
+  const std::string transaction = PrivateTransaction("write", {{kCollection, {purged, other}}});
+  const PrivateWrite purge{.key = "key", .is_delete = true, .is_purge = true};
+  Push("write", WriteSet({purged, other}));
+  Push("purge", WriteSet({purge}));
+  chain_.AddUnsigned({transaction});
+  chain_.AddUnsigned({PrivateTransaction("purge", {{kCollection, {purge}}})});
+  Gather();
+  chain_.AddUnsigned({transaction}, {0});
+  EXPECT_TRUE(Gather().missing.empty());
+  EXPECT_EQ(Held(3), WriteSet({other}));
+
+  Push("write", WriteSet({purged, other}));
+  chain_.AddUnsigned({transaction}, {0});
+  Gather();
+  EXPECT_EQ(Held(4), WriteSet({other}));
+  EXPECT_EQ(Use().missing, 0U);
+}
+
 TEST_F(GathererTest, WhatIsPushedAfterTheCommitIsUsed) {
   chain_.AddUnsigned({testing::TransactionWith("tx", "price")});
   EXPECT_EQ(Gather().missing.size(), 1U);

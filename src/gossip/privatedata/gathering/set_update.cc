@@ -107,9 +107,17 @@ void SetUpdate::IndexKeys() {
   store_.Describe(place_, facts);
 }
 
+// A duplicate was endorsed before the first transaction with its id, so each purge since that one applies to it too.
+SetPlace SetUpdate::FindFirstPlace() {
+  const auto first = chain_.FindTransaction(record_.tx_id);
+  if (!first && first.error().code != base::ErrorCode::kNotFound) error_ = std::unexpected(first.error());
+  return first ? std::min(place_, SetPlace{first->block, first->index, place_.chaincode, place_.collection}) : place_;
+}
+
 Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
-  const KeyTest is_purged = store_.PurgedKeysOf(place_, error_);
   const bool has_purges = store_.HasPurges(place_);
+  const KeyTest is_purged =
+      store_.PurgedKeysOf(has_purges && !record_.tx_id.empty() ? FindFirstPlace() : place_, error_);
   // An invalid transaction can repeat the hash of another's set. Purges would not find the keys that it does not name.
   if (is_exact_ && NamedKeyHashes(content_) != committed_.key_hashes) {
     const std::vector<ByteView> hashes = SplitHashes(committed_.key_hashes);

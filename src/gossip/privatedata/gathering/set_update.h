@@ -56,6 +56,7 @@ class SetUpdate {
   bool IsWhole(const std::vector<const state::KeyWrite*>& needed, const KeyTest& is_purged) const;
   bool IsExcused(const state::KeyWrite& write);
   void IndexKeys();
+  SetPlace FindFirstPlace();
 
   CommittedStore& store_;
   follower::JudgedState& chain_;
