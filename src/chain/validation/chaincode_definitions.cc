@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "msp/policy.h"
-#include "validation/policy_resolver.h"
 #include "validation/read_fields.h"
 #include "wire/field_writer.h"
 
@@ -22,25 +21,6 @@ constexpr std::uint32_t kInteger = 1;
 constexpr std::uint32_t kBytes = 2;
 constexpr std::uint32_t kText = 3;
 
-bool ReadCollection(ByteView message, std::string& name, CollectionDefinition& collection) {
-  return ReadFields(message, [&](const Field& field) {
-    ByteView text;
-    if (field.IsBytes(1)) {
-      if (!ReadText(field, text)) return false;
-      name = text;
-    }
-    if (field.IsBytes(2)) {
-      return ReadFields(field.bytes, [&](const Field& policy) {
-        if (policy.IsBytes(1)) collection.member_policy += policy.bytes;
-        return !policy.IsBytes(1) || msp::IsSignaturePolicy(policy.bytes);
-      });
-    }
-    if (field.IsVarint(5)) collection.block_to_live = field.integer;
-    if (field.IsBytes(8)) collection.endorsement_policy += field.bytes;
-    return !field.IsBytes(8) || IsApplicationPolicy(field.bytes);
-  });
-}
-
 std::unexpected<base::Error> Undecodable(ByteView chaincode, ByteView what) {
   return Fail(ErrorCode::kInvalid,
               "{} of chaincode '{}' in the world state does not decode: the protocol does not define what follows",
@@ -48,25 +28,6 @@ std::unexpected<base::Error> Undecodable(ByteView chaincode, ByteView what) {
 }
 
 }  // namespace
-
-std::optional<CollectionDefinitions> ParseCollections(ByteView package) {
-  CollectionDefinitions collections;
-  const bool read = ReadFields(package, [&](const Field& config) {
-    if (!config.IsBytes(1)) return true;
-    bool is_static = false;
-    std::string name;
-    CollectionDefinition collection;
-    const bool decodes = ReadFields(config.bytes, [&](const Field& field) {
-      if (!field.IsBytes(1)) return true;
-      is_static = true;
-      return ReadCollection(field.bytes, name, collection);
-    });
-    if (decodes && is_static) collections.try_emplace(std::move(name), std::move(collection));
-    return decodes;
-  });
-  if (!read) return std::nullopt;
-  return collections;
-}
 
 std::optional<LegacyChaincode> ParseLegacyChaincode(ByteView entry) {
   LegacyChaincode chaincode;
@@ -103,8 +64,8 @@ Result<std::uint64_t> ChaincodeDefinitions::BlockToLive(ByteView chaincode, Byte
   const auto definition = Find(chaincode);
   if (!definition) return std::unexpected(definition.error());
   if (*definition == nullptr) return 0;
-  const auto found = (*definition)->collections.find(collection);
-  return found == (*definition)->collections.end() ? 0 : found->second.block_to_live;
+  const auto found = (*definition)->collections->find(collection);
+  return found == (*definition)->collections->end() ? 0 : found->second.block_to_live;
 }
 
 void ChaincodeDefinitions::Forget(const state::UpdateBatch& changes) {
@@ -178,9 +139,9 @@ Result<std::optional<ChaincodeDefinition>> ChaincodeDefinitions::ReadLifecycle(B
     return !field.IsBytes(1) || wire::IsUtf8(field.bytes);
   });
   if (!validation) return Undecodable(chaincode, kFields[2].first);
-  auto collections = ParseCollections(fields[3]);
+  auto collections = ShareCollections(fields[3]);
   if (!collections) return Undecodable(chaincode, kFields[3].first);
-  definition.collections = std::move(*collections);
+  definition.collections = std::move(collections);
   return definition;
 }
 
@@ -200,13 +161,13 @@ Result<std::optional<ChaincodeDefinition>> ChaincodeDefinitions::ReadLegacy(Byte
   }
   const auto package = Value(kLegacyNamespace, std::string(chaincode) + "~collection");
   if (!package) return std::unexpected(package.error());
-  auto collections = ParseCollections(*package);
+  auto collections = ShareCollections(*package);
   if (!collections) return Undecodable(chaincode, "the collections");
   ChaincodeDefinition definition{.is_legacy = true,
                                  .plugin = std::string(entry->plugin),
                                  .policy = std::string(entry->policy),
                                  .version = std::string(entry->version),
-                                 .collections = std::move(*collections)};
+                                 .collections = std::move(collections)};
   if (!legacy_only_ && entry->plugin == kBuiltInPlugin && !entry->policy.empty() &&
       msp::IsSignaturePolicy(entry->policy)) {
     definition.policy = wire::FieldWriter().Element(1, entry->policy).Take();

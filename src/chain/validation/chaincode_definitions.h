@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "state/block_step.h"
 #include "state/state_reader.h"
+#include "validation/collection_table.h"
 
 namespace grapevine::validation {
 
@@ -20,16 +21,6 @@ inline constexpr base::ByteView kLifecycleNamespace = "_lifecycle";
 inline constexpr base::ByteView kLegacyNamespace = "lscc";  // where definitions were before application capability V2_0
 inline constexpr base::ByteView kImplicitCollectionPrefix = "_implicit_org_";
 inline constexpr base::ByteView kBuiltInPlugin = "vscc";  // judges transactions by these rules
-
-struct CollectionDefinition {
-  std::string endorsement_policy;   // common.ApplicationPolicy; empty: that of the chaincode
-  std::uint64_t block_to_live = 0;  // 0: for ever
-  std::string member_policy{};      // common.SignaturePolicyEnvelope: the collection's members
-};
-using CollectionDefinitions = std::map<std::string, CollectionDefinition, std::less<>>;
-
-// peer.CollectionConfigPackage. Nothing if it does not decode.
-std::optional<CollectionDefinitions> ParseCollections(base::ByteView package);
 
 // ChaincodeData, an entry of `lscc`. Borrows from it.
 struct LegacyChaincode {
@@ -49,10 +40,10 @@ struct ChaincodeDefinition {
   std::string plugin;
   std::string policy;   // common.ApplicationPolicy; of a channel below V2_0 common.SignaturePolicyEnvelope
   std::string version;  // what peers advertise: a legacy chaincode's version, else the sequence
-  CollectionDefinitions collections;
+  CollectionTablePtr collections = ShareCollections({});  // It is never null.
 
   bool HasCollection(base::ByteView name) const {
-    return (!is_legacy && name.starts_with(kImplicitCollectionPrefix)) || collections.contains(name);
+    return (!is_legacy && name.starts_with(kImplicitCollectionPrefix)) || collections->contains(name);
   }
 };
 

@@ -171,8 +171,8 @@ Result<msp::PolicyPtr> EndorsementJudge::PolicyOfCollection(const Question& ques
   if (collection.starts_with(kImplicitCollectionPrefix)) {
     return policies_.ImplicitCollection(std::string(collection.substr(kImplicitCollectionPrefix.size())));
   }
-  const auto found = question.definition.collections.find(collection);
-  if (found == question.definition.collections.end()) {
+  const auto found = question.definition.collections->find(collection);
+  if (found == question.definition.collections->end()) {
     return msp::MakeRejectingPolicy("of collection " + std::string(collection));
   }
   const std::string& own_policy = found->second.endorsement_policy;

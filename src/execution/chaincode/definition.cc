@@ -163,10 +163,18 @@ Result<std::optional<Definition>> ReadDefinition(const ReadKey& get, const std::
   return Definition{.sequence = *sequence, .parameters = std::move(*parameters)};
 }
 
-Result<::protos::CollectionConfigPackage> ReadCollections(const ReadKey& get, const std::string& name) {
-  ::protos::CollectionConfigPackage collections;
-  if (auto read = ReadMessage(get, name, kCollections, collections); !read) return std::unexpected(read.error());
-  return collections;
+Result<validation::CollectionTablePtr> ReadCollections(const ReadKey& get, const std::string& name) {
+  const auto metadata = ReadMetadata(get, kDefinitions, name);
+  if (!metadata) return std::unexpected(metadata.error());
+  if (!*metadata) return validation::ShareCollections({});
+  for (const char* field : {kSequence, kEndorsementInfo, kValidationInfo}) {
+    if (const auto value = get(FieldKey(kDefinitions, name, field)); !value) return std::unexpected(value.error());
+  }
+  const auto package = ReadField(get, kDefinitions, name, kCollections);
+  if (!package) return std::unexpected(package.error());
+  if (auto table = validation::ShareCollections(package->bytes())) return table;
+  return base::Fail(base::ErrorCode::kInvalid, "could not unmarshal state for key {}",
+                    FieldKey(kDefinitions, name, kCollections));
 }
 
 Result<void> WriteDefinition(const ReadKey& get, const WriteKey& put, const std::string& name,

@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "peer/collection.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"
+#include "validation/collection_table.h"
 
 namespace grapevine::chaincode {
 
@@ -39,8 +40,9 @@ inline constexpr base::ByteView kDefinitionPrefix = "namespaces/metadata/";
 // These read the public state. Sequence 0 means that the chaincode is not defined.
 base::Result<std::int64_t> ReadSequence(const ReadKey& get, const std::string& name);
 base::Result<std::optional<Definition>> ReadDefinition(const ReadKey& get, const std::string& name);
-// Reads only the collections, of which a chaincode without a definition has none.
-base::Result<::protos::CollectionConfigPackage> ReadCollections(const ReadKey& get, const std::string& name);
+// Returns the collections, of which a chaincode without a definition has none. It reads the same keys as
+// ReadDefinition, because a transaction's read set must name them.
+base::Result<validation::CollectionTablePtr> ReadCollections(const ReadKey& get, const std::string& name);
 // Only what changes is written.
 base::Result<void> WriteDefinition(const ReadKey& get, const WriteKey& put, const std::string& name,
                                    const Definition& definition);

@@ -31,41 +31,27 @@ StaticCollectionConfig ImplicitCollection(const std::string& organization, const
 }
 
 Result<void> Collections::Load() {
-  if (is_loaded_) return {};
+  if (defined_ != nullptr) return {};
   if (is_outdated_) {
     has_refused_ = true;
     return Fail(ErrorCode::kUnavailable, "the new definition of the collections of chaincode {} is not validated yet",
                 chaincode_);
   }
-  if (chaincode_ != kLifecycleNamespace) {
-    const auto definition = chaincode::ReadDefinition(
-        [this](const std::string& key) { return ValueOf(simulation_.Get(kLifecycleNamespace, key)); }, chaincode_);
-    if (!definition) return std::unexpected(definition.error());
-    if (*definition) {
-      for (const protos::CollectionConfig& config : (*definition)->parameters.collections.config()) {
-        defined_[config.static_collection_config().name()] = config.static_collection_config();
-      }
-    }
-  }
-  is_loaded_ = true;
+  const auto get = [this](const std::string& key) { return ValueOf(simulation_.Get(kLifecycleNamespace, key)); };
+  const auto table = chaincode_ == kLifecycleNamespace ? validation::ShareCollections({})
+                                                       : chaincode::ReadCollections(get, chaincode_);
+  if (!table) return std::unexpected(table.error());
+  defined_ = *table;
   return {};
 }
 
-Result<std::optional<StaticCollectionConfig>> Collections::Find(const std::string& collection) {
-  if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
-  if (const auto found = defined_.find(collection); found != defined_.end()) return found->second;
-  if (!collection.starts_with(kImplicitCollectionPrefix)) return std::nullopt;
-  const std::string organization = collection.substr(kImplicitCollectionPrefix.size());
-  if (!config_.application_organizations().contains(organization)) return std::nullopt;
-  StaticCollectionConfig implicit;
-  implicit.set_name(collection);
-  return implicit;
-}
-
 Result<void> Collections::CheckExists(const std::string& collection) {
-  const auto found = Find(collection);
-  if (!found) return std::unexpected(found.error());
-  if (*found) return {};
+  if (auto loaded = Load(); !loaded) return loaded;
+  if (defined_->contains(collection)) return {};
+  if (collection.starts_with(kImplicitCollectionPrefix) &&
+      config_.application_organizations().contains(collection.substr(kImplicitCollectionPrefix.size()))) {
+    return {};
+  }
   return Fail(ErrorCode::kNotFound, "collection [{}] not defined in the collection config for chaincode [{}]",
               collection, chaincode_);
 }
@@ -73,22 +59,20 @@ Result<void> Collections::CheckExists(const std::string& collection) {
 Result<Collections::Permission> Collections::PermissionOf(const std::string& collection, Signers signers) {
   if (const auto known = permissions_.find(collection); known != permissions_.end()) return known->second;
   if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
-  const auto defined = defined_.find(collection);
-  if (defined == defined_.end() && !collection.starts_with(kImplicitCollectionPrefix)) {
+  const auto defined = defined_->find(collection);
+  if (defined == defined_->end() && !collection.starts_with(kImplicitCollectionPrefix)) {
     return Fail(ErrorCode::kNotFound, "collection {}/{}/{} could not be found", config_.channel_id(), chaincode_,
                 collection);
   }
   Permission permission;
-  if (defined != defined_.end() && (defined->second.member_only_read() || defined->second.member_only_write())) {
+  if (defined != defined_->end() && (defined->second.member_only_read || defined->second.member_only_write)) {
     // Borrowed for the moment.
     const msp::MspManagerPtr manager(std::shared_ptr<const void>(), &config_.msp_manager());
-    const auto policy =
-        msp::MakeSignaturePolicy(defined->second.member_orgs_policy().signature_policy().SerializeAsString(), manager,
-                                 msp::PolicyVersions::kAll);
+    const auto policy = msp::MakeSignaturePolicy(defined->second.member_policy, manager, msp::PolicyVersions::kAll);
     if (!policy) return std::unexpected(policy.error());
     const bool is_member = (*policy)->EvaluateSigners(signers).has_value();
-    permission.read = is_member || !defined->second.member_only_read();
-    permission.write = is_member || !defined->second.member_only_write();
+    permission.read = is_member || !defined->second.member_only_read;
+    permission.write = is_member || !defined->second.member_only_write;
   }
   permissions_[collection] = permission;
   return permission;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <span>
 #include <string>
 
@@ -12,6 +11,7 @@
 #include "endorsement/simulation.h"
 #include "msp/channel_config.h"
 #include "peer/collection.pb.h"
+#include "validation/collection_table.h"
 
 namespace grapevine::endorsement {
 
@@ -40,9 +40,6 @@ class Collections {
   base::Result<void> CheckRead(const std::string& collection, Signers signers);
   base::Result<void> CheckWrite(const std::string& collection, Signers signers);
 
-  // Nothing if there is no such collection. Of implicit ones only the name is given.
-  base::Result<std::optional<protos::StaticCollectionConfig>> Find(const std::string& collection);
-
   // Makes every look-up fail with kUnavailable, because a later block has another definition. Call it first.
   void SetOutdated() { is_outdated_ = true; }
   // Returns whether a look-up has failed for that reason.
@@ -61,10 +58,9 @@ class Collections {
   Simulation& simulation_;
   const msp::ChannelConfig& config_;
   const std::string chaincode_;
-  bool is_loaded_ = false;
   bool is_outdated_ = false;
   bool has_refused_ = false;
-  std::map<std::string, protos::StaticCollectionConfig, std::less<>> defined_;
+  validation::CollectionTablePtr defined_;  // It is null until Load has succeeded.
   std::map<std::string, Permission, std::less<>> permissions_;
 };
 

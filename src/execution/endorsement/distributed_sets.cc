@@ -24,8 +24,8 @@ Result<std::vector<DistributedSet>> DescribeSets(const state::StateReader& state
           [&](const std::string& key) { return ValueOf(state.Get(validation::kLifecycleNamespace, key)); },
           set.chaincode);
       if (!collections) return std::unexpected(collections.error());
-      for (const protos::CollectionConfig& config : collections->config()) {
-        if (config.static_collection_config().name() == set.collection) *package.add_config() = config;
+      if (const auto found = (*collections)->find(set.collection); found != (*collections)->end()) {
+        package.add_config()->ParseFromString(found->second.config);
       }
     }
     described.push_back({.chaincode = std::move(set.chaincode),

@@ -206,7 +206,7 @@ void PolicyExplainer::AddPolicy(const PolicyFailure& failure, json& explanation)
   } else if (collection.starts_with(validation::kImplicitCollectionPrefix)) {
     explanation["policy"] =
         required.ImplicitCollection(collection.substr(validation::kImplicitCollectionPrefix.size()));
-  } else if (const auto found = definition->collections.find(collection); found != definition->collections.end()) {
+  } else if (const auto found = definition->collections->find(collection); found != definition->collections->end()) {
     explanation["policy"] = required.Application(found->second.endorsement_policy);
   }
   explanation["couldEndorse"] = required.Lacking(block_->signers[failure.transaction].endorsers);

@@ -152,10 +152,10 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
 base::Result<json> DescribePrivateLoss(const PrivateDataFacts& facts, const privatedata::CollectionName& collection) {
   if (!facts.store->IsOpen()) return PrivateStoreIsOpening();
   const auto state = facts.shown->AtOneMoment();
-  const auto package =
-      state ? state->CollectionsFor(collection.first, state->height()) : std::unexpected(state.error());
-  if (!package) return std::unexpected(package.error());
-  if (!privatedata::FindCollection(*package, collection.second)) {
+  const auto terms =
+      state ? privatedata::FindCollection(*state, collection, state->height()) : std::unexpected(state.error());
+  if (!terms) return std::unexpected(terms.error());
+  if (!*terms) {
     return base::Fail(base::ErrorCode::kNotFound, "chaincode '{}' has no collection '{}' in channel {}",
                       collection.first, collection.second, facts.channel);
   }

@@ -197,15 +197,8 @@ TEST_F(PrivateBookkeepingTest, EveryKindOfPrincipalNamesItsOrganisation) {
   }
   const auto read = [&] { return ReadCollection(package.SerializeAsString(), "c"); };
   EXPECT_EQ(read().value().organizations, (std::vector<std::string>{"A", "B", "C", "D"}));
-  CollectionTable table(package.SerializeAsString());
-  EXPECT_EQ(table.Find("c").value().organizations, read().value().organizations);
-  EXPECT_EQ(&table.Find("c"), &table.Find("c")) << "the terms are decoded once";
-  EXPECT_FALSE(table.Find("other"));
-  EXPECT_TRUE(table.Find("_implicit_org_A").value().IsMember("A"));
-  EXPECT_TRUE(CollectionTable(package.SerializeAsString() + "\xff").Names().empty());
   policy.clear_identities();
   EXPECT_FALSE(read());
-  EXPECT_FALSE(CollectionTable(package.SerializeAsString()).Find("c"));
   config.clear_member_orgs_policy();
   EXPECT_THAT(read().error().message, HasSubstr("no member policy"));
   EXPECT_THAT(ReadCollection("\xff", "c").error().message, HasSubstr("does not decode"));

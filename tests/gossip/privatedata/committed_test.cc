@@ -1,5 +1,6 @@
 // Committed private data of a complete node
 // that knows what its blocks mean.
+#include "follower/empty_state.h"
 #include "follower/trusted_blocks.h"
 #include "ledger/rwset/rwset.pb.h"
 #include "privatedata/private_data_world.h"
@@ -260,7 +261,8 @@ TEST_F(CommittedTest, AStateThatIsBehindAdmitsNoFormerMember) {
 }
 
 TEST(ImplicitCollection, IsShownInEventsToItsOrganisationOnly) {
-  const CollectionTerms terms = FindCollection("", "_implicit_org_Org1MSP").value();
+  const CollectionTerms terms =
+      FindCollection(follower::testing::EmptyState(), {"cc", "_implicit_org_Org1MSP"}, 1).value().value();
   EXPECT_TRUE(terms.member_only_read);
   EXPECT_TRUE(terms.IsMember(kOrg1));
   EXPECT_FALSE(terms.IsMember(kOrg2));

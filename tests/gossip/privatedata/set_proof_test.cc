@@ -52,7 +52,6 @@ TEST_F(SetProofTest, ABlockContradictsAllThatItDoesNotProveAndASnapshotOnlyItsOw
     EXPECT_EQ(CompareSet(one.copy, in_snapshot_).is_wrong, one.contradicts_snapshot);
   }
   EXPECT_TRUE(HasKeys(a_) && HasKeys(Policy('c')) && !HasKeys("\x0a" + a_.substr(1)));
-  EXPECT_TRUE(in_block_.Names(Hash("c")) && !in_block_.Names(Hash("d")));
   EXPECT_EQ(WrittenKeyHashes(whole_), (std::vector{Hash("a"), Hash("b")}));
 }
 

@@ -47,12 +47,12 @@ Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint6
       if (!earlier) return std::unexpected(earlier.error());
       const auto later = chain.CollectionsFor(chaincode, block + 1);
       if (!later) return std::unexpected(later.error());
-      CollectionTable earlier_table(*earlier);
-      CollectionTable later_table(*later);
-      for (const std::string& name : earlier_table.Names()) {
-        const auto& before = earlier_table.Find(name);
-        const auto& after = later_table.Find(name);
-        if (before && !before->IsMember(organization) && after && after->IsMember(organization)) return true;
+      const auto before = validation::ShareCollections(*earlier);
+      const auto after = validation::ShareCollections(*later);
+      if (before == nullptr || after == nullptr) continue;
+      for (const auto& [name, terms] : *after) {
+        if (terms.IsMember(organization) && before->contains(name) && !before->at(name).IsMember(organization))
+          return true;
       }
     }
   }

@@ -200,8 +200,7 @@ Result<std::shared_ptr<const follower::JudgedState>> HeldState::Freeze() const {
 }
 
 Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t block) const {
-  if (!collections_) collections_.emplace(*this);
-  return collections_->PackageBefore(chaincode, block);
+  return collections_.PackageBefore(chaincode, block);
 }
 
 Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteView collection, ByteView key) const {
@@ -214,19 +213,19 @@ Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteV
 Result<void> HeldState::CheckPrivateQuery(ByteView chaincode, ByteView collection, const std::string& caller) const {
   if (!sets_ || sets_->guard() == nullptr) return {};
   const std::string& own = sets_->guard()->organization;
-  auto package = CollectionsFor(chaincode, height());
-  if (!package) return std::unexpected(package.error());
-  auto terms = FindCollection(*package, collection);
-  if (!terms || terms->IsMember(own)) return {};
+  const CollectionName name(chaincode, collection);
+  auto terms = FindCollection(*this, name, height());
+  if (!terms) return std::unexpected(terms.error());
+  if (!*terms || (*terms)->IsMember(own)) return {};
   const auto keys = KeysOf(chaincode, collection, {}, 1);
   if (!keys) return std::unexpected(keys.error());
   if (keys->empty()) return {};
-  const auto definitions = collections_->DefinedIn(chaincode);
+  const auto definitions = collections_.DefinedIn(chaincode);
   if (!definitions) return std::unexpected(definitions.error());
-  for (auto block = definitions->begin(); !terms || !(terms->IsMember(own) || terms->IsMember(caller)); ++block) {
+  for (auto block = definitions->begin(); !*terms || !((*terms)->IsMember(own) || (*terms)->IsMember(caller));
+       ++block) {
     if (block == definitions->end()) return {};
-    if (package = CollectionsFor(chaincode, *block + 1); !package) return std::unexpected(package.error());
-    terms = FindCollection(*package, collection);
+    if (terms = FindCollection(*this, name, *block + 1); !terms) return std::unexpected(terms.error());
   }
   return base::Fail(base::ErrorCode::kUnavailable,
                     "this peer's organisation {} is no member of collection '{}', so the answer would lack rows: ask a "

@@ -86,7 +86,7 @@ class HeldState : public follower::JudgedBlocks {
 
  private:
   std::optional<CommittedReader> sets_;
-  mutable std::optional<follower::CollectionHistory> collections_;
+  mutable follower::CollectionHistory collections_{*this};
 };
 
 }  // namespace grapevine::privatedata

@@ -39,18 +39,11 @@ void AddUnseen(CollectionGaps& gaps, const GatherProgress& progress, std::uint64
   AddUnseen(gaps, progress.next, height);
 }
 
-Result<std::optional<CollectionTerms>> FindPresentTerms(const follower::JudgedState& state,
-                                                        const CollectionName& collection) {
-  const auto package = state.CollectionsFor(collection.first, state.height());
-  if (!package) return std::unexpected(package.error());
-  return FindCollection(*package, collection.second);
-}
-
 // Returns the collection's blockToLive if a policy may have renewed the lifetime of one of its keys, and else 0.
 Result<std::uint64_t> FindRenewedLifetime(const follower::JudgedState& state, const CollectionName& collection) {
   const auto has_policies = state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
   if (!has_policies) return std::unexpected(has_policies.error());
-  const auto terms = *has_policies ? FindPresentTerms(state, collection) : std::nullopt;
+  const auto terms = *has_policies ? FindCollection(state, collection, state.height()) : std::nullopt;
   if (!terms) return std::unexpected(terms.error());
   return *terms ? (*terms)->block_to_live : 0;
 }
@@ -129,7 +122,7 @@ Result<bool> HasEveryChange(const CommittedReader& sets, const follower::JudgedS
   const auto gaps = FindGaps(sets, state, collection);
   if (!gaps) return std::unexpected(gaps.error());
   if (!gaps->is_empty()) return false;
-  const auto terms = FindPresentTerms(state, collection);
+  const auto terms = FindCollection(state, collection, state.height());
   if (!terms) return std::unexpected(terms.error());
   if (!*terms || !(*terms)->IsMember(sets.guard()->organization)) return false;
   if ((*terms)->block_to_live == 0) return true;
@@ -184,15 +177,9 @@ class LackingKeys {
   // Ends the search unless the organisation is a member. The others have no right to the values.
   Result<void> CheckMembership() {
     if (is_member_) return {};
-    const auto package = state_.CollectionsFor(collection_.first, state_.height());
-    if (!package) return std::unexpected(package.error());
-    is_member_ = sets_.guard()->packages.Change([&](auto& packages) {
-      auto known = packages.find(collection_.first);
-      if (known == packages.end() || known->second.first != *package)
-        known = packages.insert_or_assign(collection_.first, std::pair(*package, CollectionTable(*package))).first;
-      const auto& terms = known->second.second.Find(collection_.second);
-      return terms && terms->IsMember(sets_.guard()->organization);
-    });
+    const auto terms = FindCollection(state_, collection_, state_.height());
+    if (!terms) return std::unexpected(terms.error());
+    is_member_ = *terms && (*terms)->IsMember(sets_.guard()->organization);
     is_over_ = !*is_member_;
     return {};
   }

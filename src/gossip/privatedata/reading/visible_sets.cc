@@ -21,7 +21,7 @@ namespace {
 
 using HeldSets = std::map<SetPlace, std::string>;
 
-// Remembers the verdict on each collection of a block, and its terms for as long as later blocks have the same ones.
+// Remembers the verdict on each collection of a block.
 class Visibility {
  public:
   Visibility(const CommittedReader& reader, follower::JudgedState& chain, const IsMemberBy& is_member)
@@ -74,21 +74,15 @@ class Visibility {
  private:
   struct Known {
     std::optional<std::uint64_t> block;
-    std::string package;
-    std::optional<CollectionTerms> terms;
     bool is_visible = false;
   };
 
   Result<bool> IsVisible(const SetPlace& place) {
     Known& known = known_[CollectionOf(place)];
     if (known.block == place.block) return known.is_visible;
-    auto package = chain_.CollectionsFor(place.chaincode, place.block);
-    if (!package) return std::unexpected(package.error());
-    if (!known.block || known.package != *package) {
-      known.package = std::move(*package);
-      known.terms = FindCollection(known.package, place.collection);
-    }
-    const auto& terms = known.terms;
+    const auto found = FindCollection(chain_, CollectionOf(place), place.block);
+    if (!found) return std::unexpected(found.error());
+    const std::optional<CollectionTerms>& terms = *found;
     known.block = place.block;
     known.is_visible =
         terms && (reader_.IsInOutage(place.block) || !HasExpired(place.block, terms->block_to_live, chain_.height())) &&

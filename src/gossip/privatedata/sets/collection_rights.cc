@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <limits>
-#include <utility>
+#include <optional>
 
 #include "validation/chaincode_definitions.h"
 
@@ -22,9 +22,9 @@ base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, st
   for (const std::uint64_t time : {block, std::numeric_limits<std::uint64_t>::max()}) {
     // A definition that the world state has not reached yet may have removed members.
     if (std::min(time, stored_height_) > chain_.height()) continue;
-    const auto package = chain_.CollectionsFor(name.first, time);
-    if (!package) return std::unexpected(package.error());
-    const auto& terms = tables_.try_emplace(*package, *package).first->second.Find(name.second);
+    const auto found = FindCollection(chain_, name, time);
+    if (!found) return std::unexpected(found.error());
+    const std::optional<CollectionTerms>& terms = *found;
     if (!terms || std::ranges::find(rights.policies, terms->member_policy) != rights.policies.end()) continue;
     rights.policies.push_back(terms->member_policy);
     rights.block_to_live = terms->block_to_live;
@@ -44,7 +44,9 @@ base::Result<std::vector<CollectionName>> ListCollections(const follower::Judged
   for (const std::string& chaincode : *chaincodes) {
     const auto package = chain.CollectionsFor(chaincode, UINT64_MAX);
     if (!package) return std::unexpected(package.error());
-    for (std::string& name : CollectionTable(*package).Names()) collections.emplace_back(chaincode, std::move(name));
+    if (const auto table = validation::ShareCollections(*package)) {
+      for (const auto& [name, terms] : *table) collections.emplace_back(chaincode, name);
+    }
     collections.emplace_back(chaincode, std::string(validation::kImplicitCollectionPrefix) + organization);
   }
   return collections;

@@ -2,8 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,7 +29,7 @@ struct CollectionRights {
   std::uint64_t ExpiresWith(std::uint64_t block) const;
 };
 
-// Remembers what it has looked up. One job.
+// Serves one job, and borrows the chain.
 class RightsFinder {
  public:
   // While the chain is below `stored_height`, the present members of a collection are not known, and have no rights.
@@ -44,7 +42,6 @@ class RightsFinder {
  private:
   follower::JudgedState& chain_;
   std::uint64_t stored_height_;
-  std::map<std::string, CollectionTable> tables_;  // The keys are the serialised packages.
 };
 
 // Lists the collections that are defined now, and the organisation's implicit collection of each chaincode.

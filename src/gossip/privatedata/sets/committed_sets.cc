@@ -7,13 +7,6 @@
 
 namespace grapevine::privatedata {
 
-bool CommittedSet::Names(base::ByteView key_hash) const {
-  for (base::ByteView rest = key_hashes; !rest.empty(); rest.remove_prefix(std::min(key_hash.size(), rest.size()))) {
-    if (rest.starts_with(key_hash)) return true;
-  }
-  return false;
-}
-
 std::vector<CommittedSet> FindCommittedSets(const validation::Transaction& transaction) {
   std::vector<CommittedSet> sets;
   if (transaction.type != ::common::ENDORSER_TRANSACTION || !transaction.results) return sets;

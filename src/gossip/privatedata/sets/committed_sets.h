@@ -17,8 +17,6 @@ struct CommittedSet {
   base::ByteView hash;                         // SHA-256 of the private read-write set
   std::vector<const state::KeyWrite*> writes;  // with hashes instead of key and value
   std::string key_hashes;                      // all keys that the private set names, 32 bytes each
-
-  bool Names(base::ByteView key_hash) const;
 };
 
 // Returns the sets of an endorser transaction, valid or not, including collections that it only read. Other

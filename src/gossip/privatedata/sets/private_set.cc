@@ -5,6 +5,7 @@
 
 #include "crypto/hash.h"
 #include "ledger/varint.h"
+#include "validation/read_fields.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::privatedata {
@@ -37,6 +38,16 @@ PlainWrite ReadWrite(ByteView write) {
 }
 
 }  // namespace
+
+base::Result<void> CheckPrivateSet(ByteView rwset) {
+  if (rwset.empty()) return base::Fail(base::ErrorCode::kInvalid, "the private read-write set is empty");
+  const bool decodes = validation::ReadFields(rwset, [](const wire::Field& part) {  // a read, write or range
+    return part.type != wire::WireType::kBytes ||
+           validation::ReadFields(part.bytes, [](const wire::Field&) { return true; });
+  });
+  if (decodes) return {};
+  return base::Fail(base::ErrorCode::kInvalid, "the private read-write set does not decode");
+}
 
 std::vector<std::string> WrittenKeyHashes(ByteView rwset) {
   std::vector<std::string> hashes;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/result.h"
 #include "privatedata/sets/committed_sets.h"
 
 namespace grapevine::privatedata {
@@ -23,6 +24,9 @@ std::vector<base::ByteView> SplitHashes(base::ByteView hashes);
 
 // Something about the key with this hash.
 using KeyTest = std::function<bool(base::ByteView key_hash)>;
+
+// Fails with kInvalid unless `rwset` is a serialised kvrwset.KVRWSet with content.
+base::Result<void> CheckPrivateSet(base::ByteView rwset);
 
 // Returns the hashes of the keys that a serialised kvrwset.KVRWSet writes.
 std::vector<std::string> WrittenKeyHashes(base::ByteView rwset);

@@ -7,8 +7,6 @@ namespace grapevine::privatedata {
 
 using base::ByteView;
 
-namespace {
-
 void AppendName(std::string& out, ByteView name) {
   ledger::AppendOrderPreserving(out, name.size());
   out += name;
@@ -21,8 +19,6 @@ std::optional<std::string> TakeName(ByteView& in) {
   in.remove_prefix(*size);
   return name;
 }
-
-}  // namespace
 
 std::string PlaceKey(const SetPlace& place) {
   return VersionKey(place.block, place.transaction) + CollectionKey({place.chaincode, place.collection});

@@ -47,6 +47,10 @@ inline constexpr std::uint32_t kAwaitedField = 7;
 // This note beside the blocks has a height that the store has reached, so that its loss is noticed.
 inline constexpr const char* kStoreHeightNote = "grapevine_private_data";
 
+// A name is stored behind its length.
+void AppendName(std::string& out, base::ByteView name);
+std::optional<std::string> TakeName(base::ByteView& in);
+
 std::string PlaceKey(const SetPlace& place);
 std::optional<SetPlace> TakePlace(base::ByteView& in);
 

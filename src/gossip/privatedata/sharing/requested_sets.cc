@@ -179,8 +179,8 @@ Result<FoundSets> FindSets(const SetReaders& readers, const WantedSets& wanted, 
     auto sets = readers.pushed.Find(named->name, named->hash);
     if (!sets) return std::unexpected(sets.error());
     for (StoredSet& set : *sets) {
-      auto policy = MemberPolicy(set.collection_configs, digest.collection);
-      if (policy) found.sets.push_back({digest, std::move(set), {std::move(*policy)}});
+      auto terms = ReadCollection(set.collection_configs, digest.collection);
+      if (terms) found.sets.push_back({digest, std::move(set), {std::move(terms->member_policy)}});
     }
   }
   return found;

@@ -436,8 +436,7 @@ Result<bool> CommittedStore::Miss(const SetPlace& place, const MissingRecord& re
     }
   }
   ++UseOf(place).missing;
-  Describe(place, record.facts);
-  batch_.Put(Key(kMissingKind, NewestFirstKey(place)), EncodeMissing(record));
+  Note(place, record);
   return true;
 }
 

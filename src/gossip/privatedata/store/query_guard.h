@@ -6,10 +6,8 @@
 #include <set>
 #include <string>
 #include <tuple>
-#include <utility>
 
 #include "base/worker_shared.h"
-#include "privatedata/sets/collection_policy.h"
 #include "privatedata/sets/set_keys.h"
 
 namespace grapevine::privatedata {
@@ -30,8 +28,6 @@ struct QueryGuard {
   bool accepts_every_loss = false;
   std::string organization;
   base::WorkerShared<std::map<CollectionName, QueryVerdict>> verdicts;
-  // This has each chaincode's last package of collections, as it is stored and decoded.
-  base::WorkerShared<std::map<std::string, std::pair<std::string, CollectionTable>>> packages;
 };
 
 }  // namespace grapevine::privatedata

@@ -8,6 +8,8 @@
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
 #include "privatedata/sets/collection_policy.h"
+#include "privatedata/sets/private_set.h"
+#include "privatedata/sets/set_keys.h"
 #include "privatedata/sets/set_proof.h"
 #include "privatedata/store/committed_store.h"
 #include "privatedata/store/copied_index.h"
@@ -32,28 +34,17 @@ constexpr std::size_t kKeysOfSet = 3;
 constexpr std::size_t kMaxConfigs = 1000;
 constexpr std::size_t kMaxConfigBytes = 10'000;
 
-void AppendText(std::string& out, ByteView text) {
-  ledger::AppendOrderPreserving(out, text.size());
-  out += text;
-}
-
 std::string NamePart(const SetName& name) {
   std::string id;
-  AppendText(id, name.tx_id);
-  AppendText(id, name.chaincode);
-  AppendText(id, name.collection);
-  return id;
+  AppendName(id, name.tx_id);
+  return id + CollectionKey({name.chaincode, name.collection});
 }
 
 std::optional<SetName> NameIn(ByteView id) {
-  SetName name;
-  for (std::string* const part : {&name.tx_id, &name.chaincode, &name.collection}) {
-    const auto size = ledger::TakeOrderPreserving(id);
-    if (!size || *size > id.size()) return std::nullopt;
-    *part = id.substr(0, *size);
-    id.remove_prefix(*size);
-  }
-  return name;
+  auto tx_id = TakeName(id);
+  auto collection = tx_id ? TakeCollection(id) : std::nullopt;
+  if (!collection) return std::nullopt;
+  return SetName{std::move(*tx_id), std::move(collection->first), std::move(collection->second)};
 }
 
 std::string AgeKey(const std::string& prefix, std::uint64_t height) {
@@ -112,10 +103,6 @@ std::optional<PushedSet> AssembleSet(ByteView id, ByteView config_record, ByteVi
                    .sender = {}};
 }
 
-std::unexpected<base::Error> CorruptRecord(ByteView key) {
-  return Fail(ErrorCode::kCorrupt, "the store of private data has a record that does not decode: {}", base::ToHex(key));
-}
-
 }  // namespace
 
 // ---- Reading
@@ -137,7 +124,7 @@ Result<std::vector<StoredSet>> TransientReader::Find(const SetName& name,
     return true;
   });
   if (!scanned) return std::unexpected(scanned.error());
-  if (malformed) return CorruptRecord(kind + NamePart(name));
+  if (malformed) return Undecodable(base::ToHex(kind + NamePart(name)));
   return found;
 }
 
@@ -151,28 +138,12 @@ Result<std::optional<std::string>> TransientReader::Read(const std::string& id) 
 }
 
 Result<void> TransientReader::ForEach(const std::function<Result<void>(const PushedSet&)>& visit) const {
-  const std::string kind = prefix_ + kConfigKind;
-  std::set<SetName> names;
-  auto scanned = index_.Scan(kind, [&](ByteView key, ByteView) {
-    if (auto name = NameIn(key.substr(kind.size()))) names.insert(std::move(*name));
-    return true;
+  const std::string channel = prefix_.substr(0, prefix_.size() - 1);
+  return WalkKeys(index_, prefix_ + kConfigKind, [&](ByteView id) -> Result<void> {
+    const auto set = ReadPushedSet(index_, channel, std::string(id));
+    if (!set) return std::unexpected(set.error());
+    return *set ? visit(**set) : Result<void>();
   });
-  if (!scanned) return scanned;
-  for (const SetName& name : names) {
-    const auto sets = Find(name, std::nullopt);
-    if (!sets) return std::unexpected(sets.error());
-    for (const StoredSet& set : *sets) {
-      auto content = Read(set.id);
-      if (!content) return std::unexpected(content.error());
-      if (!*content) continue;
-      auto visited = visit({.name = name,
-                            .rwset = base::Bytes(std::move(**content)),
-                            .collection_configs = set.collection_configs,
-                            .sender = {}});
-      if (!visited) return visited;
-    }
-  }
-  return {};
 }
 
 std::vector<PushedChange> FindPushedChanges(const std::string& channel, const base::IndexBatch& batch) {
@@ -293,7 +264,7 @@ Result<void> TransientStore::Load() {
     return record.has_value();
   });
   if (!scanned) return scanned;
-  if (!malformed.empty()) return CorruptRecord(malformed);
+  if (!malformed.empty()) return Undecodable(base::ToHex(malformed));
   const auto unerased = index_.Get(prefix_ + kUnerasedKind);
   if (!unerased) return std::unexpected(unerased.error());
   garbage_ = *unerased ? Garbage::kNew : Garbage::kNone;
@@ -332,8 +303,8 @@ Result<bool> TransientStore::TakeGarbage(bool earlier_is_gone) {
 Result<crypto::Digest> TransientStore::CheckConfig(const PushedSet& set) {
   const auto known = configs_.find(set.name.collection);
   if (known != configs_.end() && known->second.first == set.collection_configs.view()) return known->second.second;
-  if (const auto policy = MemberPolicy(set.collection_configs, set.name.collection); !policy) {
-    return std::unexpected(policy.error());
+  if (const auto terms = ReadCollection(set.collection_configs, set.name.collection); !terms) {
+    return std::unexpected(terms.error());
   }
   const crypto::Digest digest = crypto::Sha256(set.collection_configs);
   if (set.collection_configs.size() > kMaxConfigBytes) return digest;
@@ -411,7 +382,7 @@ Result<std::vector<TransientStore::AgeRecord>> TransientStore::RecordsOf(const S
     const auto age = index_.Get(key);
     if (!age) return std::unexpected(age.error());
     auto record = ParseAgeRecord(ByteView(key).substr(prefix_.size() + 1), age->value_or(""));
-    if (!*age || !record) return CorruptRecord(key);
+    if (!*age || !record) return Undecodable(base::ToHex(key));
     records.push_back(std::move(*record));
   }
   return records;

@@ -86,9 +86,9 @@ class TermsReader {
     if (!definition.HasCollection(name.collection)) {
       return Fail(ErrorCode::kNotFound, "chaincode '{}' has no collection '{}'", name.chaincode, name.collection);
     }
-    const auto defined = definition.collections.find(name.collection);
-    return defined == definition.collections.end() ? policies_.Members(1, {OwnerOf(name.collection)})
-                                                   : policies_.Signature(defined->second.member_policy);
+    const auto defined = definition.collections->find(name.collection);
+    return defined == definition.collections->end() ? policies_.Members(1, {OwnerOf(name.collection)})
+                                                    : policies_.Signature(defined->second.member_policy);
   }
 
   // Adds a collection, and returns the policy that writes to it must satisfy.
@@ -97,8 +97,8 @@ class TermsReader {
     const auto members = MembersOf(definition, {.chaincode = call.name(), .collection = collection});
     if (!members) return members;
     if (!call.no_private_reads()) terms_.readers.push_back(*members);
-    const auto defined = definition.collections.find(collection);
-    if (defined == definition.collections.end()) return policies_.ImplicitCollection(OwnerOf(collection));
+    const auto defined = definition.collections->find(collection);
+    if (defined == definition.collections->end()) return policies_.ImplicitCollection(OwnerOf(collection));
     const std::string& policy = defined->second.endorsement_policy;
     return definition.is_legacy || policy.empty() ? own : policies_.Application(policy);
   }

@@ -234,10 +234,9 @@ Result<std::map<std::string, follower::HashedKey>> FindKeysWithoutSet(const priv
 
 // Only a key with a limited lifetime and a policy can outlive its set.
 Result<bool> MayOutliveSets(const follower::JudgedState& state, const CollectionName& collection) {
-  const auto package = state.CollectionsFor(collection.first, state.height());
-  if (!package) return std::unexpected(package.error());
-  const auto terms = privatedata::FindCollection(*package, collection.second);
-  if (!terms || terms->block_to_live == 0) return false;
+  const auto terms = privatedata::FindCollection(state, collection, state.height());
+  if (!terms) return std::unexpected(terms.error());
+  if (!*terms || (*terms)->block_to_live == 0) return false;
   return state.MayHaveMetadata(state::HashedNamespace(collection.first, collection.second));
 }
 

@@ -67,13 +67,11 @@ Result<StateOwner> FindStateOwner(const DevWorld& world, const DevNodes& nodes, 
   const auto read = [&](const std::string& key) {
     return endorsement::ValueOf(blocks.Get(validation::kLifecycleNamespace, key));
   };
-  const auto defined = blocks.Get(validation::kLifecycleNamespace, "namespaces/metadata/" + name);
+  const auto defined = chaincode::ReadDefinition(read, name);
   if (!defined) return std::unexpected(defined.error());
   if (!*defined)
     return Fail(ErrorCode::kNotFound, "no chaincode '{}' is defined in channel '{}'", Printable(name), channel);
-  auto collections = chaincode::ReadCollections(read, name);
-  if (!collections) return std::unexpected(collections.error());
-  owner.collections = std::move(*collections);
+  owner.collections = (*defined)->parameters.collections;
   return owner;
 }
 

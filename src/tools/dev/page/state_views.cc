@@ -40,7 +40,7 @@ std::vector<std::string> BrowsedCollections(const BrowsedLedger& ledger, const s
   if (ledger.local() == nullptr) return names;
   validation::ChaincodeDefinitions definitions(ledger.blocks, state::StateDatabase::kLevelDb, false);
   if (const auto* const definition = definitions.Find(chaincode).value_or(nullptr)) {
-    for (const auto& [name, unused] : definition->collections) names.push_back(name);
+    for (const auto& [name, unused] : *definition->collections) names.push_back(name);
   }
   for (const std::string& organization : ledger.organizations) {
     const std::string name = std::string(validation::kImplicitCollectionPrefix) + organization;
@@ -118,10 +118,10 @@ Result<json> ListHeldKeys(const BrowsedLedger& ledger, const LedgerQuestion& que
   const auto not_held = Fail(ErrorCode::kNotFound, "this peer holds only the hashes: go back to the first page");
   if (ledger.local() == nullptr || !ledger.private_sets || ledger.private_sets->guard() == nullptr) return not_held;
   const auto held = privatedata::HeldState(*ledger.local(), ledger.private_sets).Freeze();
-  const auto package = held ? (*held)->CollectionsFor(question.chaincode, UINT64_MAX) : std::unexpected(held.error());
-  if (!package) return std::unexpected(package.error());
-  const auto terms = privatedata::FindCollection(*package, question.collection);
-  if (!terms || !terms->IsMember(ledger.private_sets->guard()->organization)) return not_held;
+  const auto terms = held ? privatedata::FindCollection(**held, {question.chaincode, question.collection}, UINT64_MAX)
+                          : std::unexpected(held.error());
+  if (!terms) return std::unexpected(terms.error());
+  if (!*terms || !(*terms)->IsMember(ledger.private_sets->guard()->organization)) return not_held;
   const auto scan = [&](ByteView start, ByteView end, const VisitStoredKey& visit) {
     return (*held)->ScanPrivate(question.chaincode, question.collection, start, end, [&](ByteView key, ByteView value) {
       return visit(key, {.version = {}, .value = std::string(value), .metadata = {}});
