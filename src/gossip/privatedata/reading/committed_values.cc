@@ -200,7 +200,8 @@ Result<std::shared_ptr<const follower::JudgedState>> HeldState::Freeze() const {
 }
 
 Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t block) const {
-  return collections_.PackageBefore(chaincode, block);
+  if (!collections_) collections_.emplace(*this);
+  return collections_->PackageBefore(chaincode, block);
 }
 
 Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteView collection, ByteView key) const {
@@ -220,7 +221,7 @@ Result<void> HeldState::CheckPrivateQuery(ByteView chaincode, ByteView collectio
   const auto keys = KeysOf(chaincode, collection, {}, 1);
   if (!keys) return std::unexpected(keys.error());
   if (keys->empty()) return {};
-  const auto definitions = collections_.DefinedIn(chaincode);
+  const auto definitions = follower::CollectionHistory(*this).DefinedIn(chaincode);
   if (!definitions) return std::unexpected(definitions.error());
   for (auto block = definitions->begin(); !*terms || !((*terms)->IsMember(own) || (*terms)->IsMember(caller));
        ++block) {

@@ -86,7 +86,7 @@ class HeldState : public follower::JudgedBlocks {
 
  private:
   std::optional<CommittedReader> sets_;
-  mutable follower::CollectionHistory collections_{*this};
+  mutable std::optional<follower::CollectionHistory> collections_;
 };
 
 }  // namespace grapevine::privatedata
