@@ -52,7 +52,7 @@ void ExpectSampleLimits(const config::Configuration& configuration) {
   EXPECT_EQ(configuration.gateway_broadcast_timeout, sample.gateway_broadcast_timeout);
 }
 
-// Install scripts append these keys, and a key must not appear twice, so the file has them only as comments.
+// Install scripts append these keys, and a key must not have two values, so the file has them only as comments.
 TEST(PackagingTest, TheCommentedLimitsAreThoseOfFabricsSampleAndCanBeAppended) {
   std::ifstream file(kPackaging / "core.yaml");
   std::string text;
