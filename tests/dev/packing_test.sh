@@ -74,8 +74,8 @@ put src/index.ts
 manifest dist/main.js '"build": "tsc"'
 refuses "main.js' is missing"
 
-echo "Node.js: a project without a build keeps its output, and a registry is not dropped"
-manifest dist/old.js
+echo "Node.js: a project without a build installs nothing and keeps its output, and a registry is not dropped"
+manifest dist/old.js '' '"dependencies": {"unobtainable": "1"}'
 put dist/data.json && put dist/key.pem && put out/a.js && put out/passwords
 echo '**/out/*' >>../.gitignore
 put .npmrc '@company:registry=https://registry.invalid' '//registry.invalid/:_authToken=secret'
