@@ -22,8 +22,10 @@ constexpr base::Duration kPatience = std::chrono::seconds(30);
 
 }  // namespace
 
-Registrations::Registrations(const base::Environment& environment, base::Server& server)
+Registrations::Registrations(const base::Environment& environment, base::Server& server, Admit admit)
     : environment_(environment),
+      address_(server.address()),
+      admit_(std::move(admit)),
       method_(
           server.ServeStream(kRegister, [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); })) {}
 
@@ -38,7 +40,14 @@ base::Handle Registrations::Expect(const std::string& package_id, base::Bytes ce
   }));
 }
 
+void Registrations::Refuse(base::Stream& stream, const base::Error& reason) const {
+  environment_.log.Warn("a chaincode at {} is refused: {}", stream.peer().address, reason.message);
+  stream.Finish({.code = base::StatusCode::kPermissionDenied, .message = reason.message, .details = {}});
+}
+
 void Registrations::Accept(std::unique_ptr<base::Stream> stream) {
+  if (const auto admitted = admit_ ? admit_(stream->peer().address, address_) : Result<void>(); !admitted)
+    return Refuse(*stream, admitted.error());
   if (callers_.size() >= kMaxCallers) {
     return stream->Finish(
         {.code = base::StatusCode::kResourceExhausted, .message = "too many chaincodes register", .details = {}});
@@ -56,11 +65,7 @@ void Registrations::Hear(std::uint64_t number, const Result<base::Bytes>& messag
   if (!message) return;
   std::unique_ptr<HeldStream>& stream = caller.mapped().stream;
   const auto package_id = Check(*message, stream->peer());
-  if (!package_id) {
-    environment_.log.Warn("a chaincode at {} is refused: {}", stream->peer().address, package_id.error().message);
-    return stream->Finish(
-        {.code = base::StatusCode::kPermissionDenied, .message = package_id.error().message, .details = {}});
-  }
+  if (!package_id) return Refuse(*stream, package_id.error());
   stream->SetReceiveLimit(base::Stream::kTransportLimit);
   auto expected = expected_.extract(*package_id);
   expected ? expected.mapped().registered(std::move(stream)) : others_(*package_id, std::move(stream));

@@ -21,8 +21,11 @@ class Registrations {
   // Gets a stream on which the chaincode registers itself.
   using Registered = std::move_only_function<void(std::unique_ptr<HeldStream>)>;
 
-  // Serves the method from now on. `server` must outlive it.
-  Registrations(const base::Environment& environment, base::Server& server);
+  // Decides by the two addresses of its connection whether a program may register. The error says why it may not.
+  using Admit = std::function<base::Result<void>(const base::Endpoint& client, const base::Endpoint& server)>;
+
+  // Serves the method from now on. `server` must outlive it. Without `admit`, every connection is heard.
+  Registrations(const base::Environment& environment, base::Server& server, Admit admit = {});
 
   // Takes the next chaincode that says that it is this package, and that shows this certificate (DER) if there is one.
   // Others are refused, and hear why. Destroying the handle ends the expectation; one for each package at a time.
@@ -44,11 +47,14 @@ class Registrations {
   };
 
   void Accept(std::unique_ptr<base::Stream> stream);
+  void Refuse(base::Stream& stream, const base::Error& reason) const;
   void Hear(std::uint64_t number, const base::Result<base::Bytes>& message);
   // The package's id, if it may register.
   base::Result<std::string> Check(const base::Bytes& message, const base::PeerInfo& peer) const;
 
   base::Environment environment_;
+  const base::Endpoint address_;
+  const Admit admit_;
   std::map<std::string, Expected> expected_;  // by package id
   Unexpected others_;                         // null: they are refused
   std::map<std::uint64_t, Caller> callers_;

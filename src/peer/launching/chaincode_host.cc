@@ -151,10 +151,12 @@ Result<void> ChaincodeHost::Start() {
                                            .processes = std::move(processes),
                                            .values = configuration_.chaincode.service_values,
                                            .docker = docker_.get()});
-  if (is_development()) {
+  if (is_development() && !parts_.admit) {
     environment_.log.Warn(
         "development mode: any program that reaches {} can register as any chaincode, installed or not, without TLS",
         ChaincodeListenAddress(configuration_));
+  }
+  if (is_development()) {
     development_ = std::make_unique<chaincode::DevelopmentLauncher>(
         environment_, chaincode::DevelopmentLauncher::Parts{.registrations = *registrations_,
                                                             .packages = packages_,
@@ -200,7 +202,7 @@ Result<void> ChaincodeHost::Listen() {
   if (!server) return base::Wrap(server.error(), "peer.chaincodeListenAddress '{}'", wanted);
   server_ = std::move(*server);
   setup.address = named->ends_with(":0") ? HostPart(*named) + PortPart(server_->address()) : *named;
-  registrations_ = std::make_unique<chaincode::Registrations>(environment_, *server_);
+  registrations_ = std::make_unique<chaincode::Registrations>(environment_, *server_, parts_.admit);
   environment_.log.Info("chaincodes that builders start connect to {}", setup.address);
   if (setup.authority == nullptr && !is_development() && !IsThisMachineOnly(wanted)) {
     environment_.log.Warn(

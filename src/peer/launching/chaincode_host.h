@@ -27,6 +27,7 @@ struct ChaincodeHostParts {
   base::Workers& resolvers;  // may be left behind with a name that nobody answers for
   base::FileSystem& files;
   std::shared_ptr<const rpc::IoThreads> io_threads = nullptr;  // as in rpc::ClientOptions
+  chaincode::Registrations::Admit admit = {};                  // It is optional, and guards the port of chaincodes.
 };
 
 // Where chaincodes connect that builders start, or in development mode their developer. Empty if there can be none.

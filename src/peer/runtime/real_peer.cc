@@ -234,7 +234,8 @@ Result<void> RealPeer::Open() {
   if (!crossings) return base::Wrap(crossings.error(), "grapevine.ioThreads");
   if (!crossings->empty()) io_threads_ = std::make_shared<rpc::IoThreads>(*crossings);
   auto chaincodes = ChaincodeHost::Open(base::WithLogger(MakeEnvironment(), "chaincode"),
-                                        {host_.loop, host_.workers, host_.files, io_threads_}, configuration_);
+                                        {host_.loop, host_.workers, host_.files, io_threads_, hooks_.admit_chaincode},
+                                        configuration_);
   if (!chaincodes) return std::unexpected(chaincodes.error());
   chaincode_host_ = std::move(*chaincodes);
   if (auto opened = OpenChannels(); !opened) return opened;

@@ -78,6 +78,8 @@ struct RealPeerHooks : PeerHooks {
   // These change how chaincodes are run and how applications are served, as a development network does to observe them.
   std::function<void(chaincode::ChaincodeConfig&)> chaincode_config = {};
   std::function<void(node::MoreServices&)> services_config = {};
+  // Decides which programs may register at the port of chaincodes.
+  chaincode::Registrations::Admit admit_chaincode = {};
   // Returns a server that wraps the peer's own, and on which the services for applications register. The peer owns it
   // while it listens, also while it replaces those services.
   std::function<std::unique_ptr<base::Server>(base::Server&)> application_server = {};

@@ -9,6 +9,7 @@
 #include "client/printable.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/control/proposal_guard.h"
+#include "dev/control/socket_owner.h"
 #include "dev/dev_addresses.h"
 #include "dev/dev_files.h"
 #include "dev/page/ledger_page.h"
@@ -105,6 +106,8 @@ runtime::PeerHost DevNodes::HostOf(DevLog& log) const {
 }
 
 Result<void> DevNodes::Start() {
+  if (!KnowsSocketOwners())
+    world_.Say("Warning: this kernel does not tell who owns a socket, so any local user can register as a chaincode");
   page_token_ = MakePageToken();
   if (auto put = PutFile(world_.layout.page_query(), "?token=" + page_token_, kSecretFile); !put) return put;
   auto log = OpenLog(world_.plan.orderer().name, "orderer", nullptr);
@@ -169,6 +172,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
       return IsInMaintenance(channel) ? 0 : height(channel);
     };
   };
+  hooks.admit_chaincode = AdmitOwnChaincode;
   DialNodesLocally(world_.plan, world_.keys, hooks);
   hooks.configuration = [this, index](const std::string&, node::AppliedConfiguration& applied) {
     DropLaterAnchors(world_.plan, index, applied.join.anchor_peers);
@@ -192,7 +196,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   node.hosted = std::move(*hosted);
   Result<void> started = peer(index).Start();
   if (started) started = node.hosted->Listen();
-  node.last_warning.clear();  // every start warns of the development mode
+  node.last_warning.clear();  // A warning of the start does not explain a later wait.
   return started;
 }
 
@@ -206,12 +210,13 @@ void DevNodes::AddPage(std::size_t index, runtime::OperationsOptions& options, r
   };
   const bool is_exposed = world_.plan.is_exposed();
   const PageAccess access{.token = page_token_, .is_exposed = is_exposed, .admits_owner = !is_exposed};
-  AddLedgerPage({.world = world_,
-                 .calls = calls_,
-                 .peers = list_peers,
-                 .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
-                 .access = access},
-                options, sources);
+  AddLedgerPage(
+      {.world = world_,
+       .calls = calls_,
+       .peers = list_peers,
+       .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
+       .access = access},
+      options, sources);
   PageRoutes(world_.waiter.loop(), sources.routes, access).AddImmediate("builds", [this](const base::HttpRequest&) {
     return PageResponse(options_.gate.Describe());
   });

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "client/waiter.h"
+#include "dev/control/socket_owner.h"
 #include "dev/dev_ports.h"
 #include "os/worker_pool.h"
 #include "rpc/client.h"
@@ -74,6 +75,9 @@ base::Result<void> RunServiceBridge(const std::string& peer, const std::string& 
   base::Handle hint = loop.After(kBridgeHintDelay, [&] {
     std::cerr << "Waiting for the service to listen, without TLS, at CHAINCODE_SERVER_ADDRESS=" + address + "\n";
   });
+  // Another user could listen at the port first.
+  while (!waiter.is_interrupted() && !IsOwnService(address))
+    loop.RunUntil([&] { return waiter.is_interrupted(); }, kBridgeRetry);
   BridgeSide service_side;
   BridgeSide peer_side;
   if (dial(address, service_side) && dial(peer, peer_side)) {

@@ -182,7 +182,7 @@ test("a CA's port that is taken does not stop the network", async (t) => {
 
 // Only root can run a client as another user.
 if (process.getuid() === 0) {
-  test('another user needs the token for the web UI, and a secret that is not well known for the CA', async (t) => {
+  test('another user needs the token for the web UI, and a secret that is not well known for the CA, and cannot be a chaincode', async (t) => {
     const network = await Network.start(t, ['--orgs', '1']);
     const application = new Application(network);
     await application.enroll('admin', 'adminpw');
@@ -197,5 +197,13 @@ if (process.getuid() === 0) {
     const enrol = (uid, login) => ask(uid, '-X', 'POST', '-u', login, `https://127.0.0.1:${port}/enroll`);
     assert.deepEqual([enrol(0, 'admin:adminpw'), enrol(other, 'admin:adminpw'), enrol(other, `ann:${secret}`)], ['400', '401', '400']);
     await network.says(/the secret of 'admin' is well known/);
+    // The stream has one empty message, so a client that is admitted is told that it does not register itself.
+    const settings = fs.readFileSync(path.join(network.folder, 'grapevine-dev/nodes/peer0.org1.example.com/core.yaml'), 'utf8');
+    const register = (uid) => spawnSync('curl', ['-si', '--noproxy', '*', '--http2-prior-knowledge', '-H', 'content-type: application/grpc', '--data-binary', '@-',
+      `http://${/chaincodeListenAddress: (\S+)/.exec(settings)[1]}/protos.ChaincodeSupport/Register`], { uid, cwd: '/', input: Buffer.alloc(5), encoding: 'utf8' });
+    register(0);
+    await network.says(/is refused: it does not register itself/);
+    register(other);
+    await network.says(/is refused: it is not a process of the user who has started the development network/);
   });
 }

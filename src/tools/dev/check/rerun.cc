@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/access_table.h"
+#include "dev/control/socket_owner.h"
 #include "dev/dev_files.h"
 #include "dev/dev_nodes.h"
 #include "os/remove_folder.h"
@@ -72,7 +73,7 @@ Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
 }
 
 void Rerun::Accept(std::unique_ptr<base::Stream> stream) {
-  if (stream_ != nullptr) return;
+  if (stream_ != nullptr || !AdmitOwnChaincode(stream->peer().address, server_->address())) return;
   const auto over = [this](const std::string& reason) {
     if (!is_finished_) timer_ = environment_.executor.After(kExitTimeout, [this, reason] { Exited(reason); });
   };

@@ -32,9 +32,7 @@ bool ReadSocketEnd(const base::Endpoint& endpoint, int family, std::uint32_t* ad
   return inet_pton(family, parts->host.c_str(), address) == 1;
 }
 
-}  // namespace
-
-std::optional<uid_t> FindSocketOwner(const base::Endpoint& client, const base::Endpoint& server) {
+std::optional<uid_t> FindOwnerInState(const base::Endpoint& client, const base::Endpoint& server, std::uint8_t state) {
   NetlinkMessage<inet_diag_req_v2> request{};
   request.header.nlmsg_len = sizeof(request);
   request.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
@@ -53,14 +51,45 @@ std::optional<uid_t> FindSocketOwner(const base::Endpoint& client, const base::E
   NetlinkMessage<inet_diag_msg> answer{};
   if (std::cmp_less(recv(kernel.descriptor(), &answer, sizeof(answer), 0), sizeof(answer))) return std::nullopt;
   // The kernel names root as the owner of a closed socket, and falls back on a listener at the client's port.
-  if (answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY || answer.body.idiag_state != TCP_ESTABLISHED)
-    return std::nullopt;
+  if (answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY || answer.body.idiag_state != state) return std::nullopt;
   return answer.body.idiag_uid;
 }
 
+std::optional<uid_t> FindListenerOwner(const base::Endpoint& address) {
+  return FindOwnerInState(address, "0.0.0.0:0", TCP_LISTEN);
+}
+
+bool IsThisUserOrRoot(std::optional<uid_t> user) { return user == geteuid() || user == uid_t{0}; }
+
+bool FindsOwnListener() {
+  const auto listener = rpc::Listen("127.0.0.1:0");
+  return listener && FindListenerOwner(rpc::LocalAddress(*listener).ToString()) == geteuid();
+}
+
+}  // namespace
+
+std::optional<uid_t> FindSocketOwner(const base::Endpoint& client, const base::Endpoint& server) {
+  return FindOwnerInState(client, server, TCP_ESTABLISHED);
+}
+
 bool IsOwnerOrRoot(const base::Endpoint& client, const base::Endpoint& server) {
-  const std::optional<uid_t> user = FindSocketOwner(client, server);
-  return user == geteuid() || user == uid_t{0};
+  return IsThisUserOrRoot(FindSocketOwner(client, server));
+}
+
+bool KnowsSocketOwners() {
+  static const bool knows = FindsOwnListener();
+  return knows;
+}
+
+base::Result<void> AdmitOwnChaincode(const base::Endpoint& client, const base::Endpoint& server) {
+  if (!KnowsSocketOwners() || IsOwnerOrRoot(client, server)) return {};
+  return base::Fail(base::ErrorCode::kDenied,
+                    "it is not a process of the user who has started the development network: run it as user {}",
+                    geteuid());
+}
+
+bool IsOwnService(const base::Endpoint& address) {
+  return !KnowsSocketOwners() || IsThisUserOrRoot(FindListenerOwner(address));
 }
 
 }  // namespace grapevine::app

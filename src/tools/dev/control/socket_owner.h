@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "base/result.h"
 #include "base/transport.h"
 
 namespace grapevine::app {
@@ -15,5 +16,14 @@ std::optional<uid_t> FindSocketOwner(const base::Endpoint& client, const base::E
 
 // Returns whether that user is the one of this process, or root, as which port forwarders often run.
 bool IsOwnerOrRoot(const base::Endpoint& client, const base::Endpoint& server);
+
+// Returns whether the kernel tells the owners of sockets at all; some sandboxes and emulators do not. Only the first
+// call asks it, so that a later lack of file descriptors cannot turn a check off.
+bool KnowsSocketOwners();
+
+// A chaincode gets calls with their transient data, so it must be a process of this user or of root. These check one
+// that has dialled `server`, and one that listens at an address of IPv4. They pass all unless KnowsSocketOwners.
+base::Result<void> AdmitOwnChaincode(const base::Endpoint& client, const base::Endpoint& server);
+bool IsOwnService(const base::Endpoint& address);
 
 }  // namespace grapevine::app
