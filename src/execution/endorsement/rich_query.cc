@@ -49,8 +49,8 @@ class RichRows final : public RowSource {
         query_(std::move(query)),
         find_(std::move(find)),
         max_(max),
-        max_ranked_(max + find_.skip()),
-        to_skip_(find_.skip()) {}
+        max_ranked_(max + skip()),
+        to_skip_(skip()) {}
 
   // Opens the best source of the rows behind find_.after(). Call it first.
   Result<void> Open() {
@@ -132,6 +132,7 @@ class RichRows final : public RowSource {
     return query_.collection.empty() ? 0 : std::hash<ByteView>()(value);
   }
 
+  std::uint64_t skip() const { return query_.skips ? find_.skip() : 0; }
   bool is_over() const { return is_scanned_ && ranked_taken_ == ranked_.size(); }
   bool has_room() const { return !part_.is_exhausted() && rows_.size() < rows_ahead_; }
   bool is_reading() const { return !is_scanned_ && !is_group_over_; }
@@ -255,7 +256,7 @@ class RichRows final : public RowSource {
   }
 
   std::string BookmarkBehind(ByteView key, const Document& document) const {
-    if (is_ranked_ || find_.skip() > 0) return {};
+    if (is_ranked_ || skip() > 0) return {};
     // A document of a stand-in that does not match may lie anywhere in the order of the rows.
     if (source_.stand_in && !find_.is_by_key()) return {};
     const auto place = find_.is_by_key() ? Place{.id = std::string(key)} : find_.PlaceOf(key, document);

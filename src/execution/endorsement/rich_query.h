@@ -52,6 +52,7 @@ struct RichQuery {
   // Whenever Prepare returns false, this optional text is a bookmark behind the last document that was read. It is
   // empty if the query cannot be resumed there, because it sorts or skips rows. It must outlive the rows.
   std::string* resumption = nullptr;
+  bool skips = true;  // If false, the query's "skip" is ignored.
 };
 
 // `max` rows at most. The state is read in parts: a range of the index that the query uses, or of one that can stand in

@@ -94,7 +94,8 @@ Result<json> RunDirectQuery(const follower::JudgedState& state, const DirectQuer
                               .text = query.text,
                               .bookmark = query.bookmark,
                               .report = report,
-                              .resumption = &resumption};
+                              .resumption = &resumption,
+                              .skips = query.bookmark.empty()};  // The first part has skipped the rows.
   if (query.indexes != nullptr && query.indexes->contains("")) rich.indexes = query.indexes->at("");
   const auto rows = endorsement::RichQueryOf(simulation, rich, query.max_rows + 1);
   if (!rows) return ExplainWrongQuery(query.text, rows.error());
