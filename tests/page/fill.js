@@ -44,7 +44,7 @@ function signerOf(mspId, folder) {
   return { identity: message({ 1: mspId, 2: firstFile('signcerts') }), sign };
 }
 
-function envelopeOf({ client, peer, channel, chaincode }, { args, reads = [], writes, owners = {}, event }) {
+function envelopeOf({ client, peer, channel, chaincode }, { args, reads = [], privateReads = {}, writes, owners = {}, event }) {
   const nonce = crypto.randomBytes(24);
   const id = sha256(nonce, client.identity).toString('hex');
   const name = message({ 2: chaincode, 3: '1' });
@@ -53,7 +53,8 @@ function envelopeOf({ client, peer, channel, chaincode }, { args, reads = [], wr
   const proposal = message({ 1: message({ 1: message({ 2: name, 3: message({ 1: args }) }) }) });
   const set = message({ 1: reads.map((key) => message({ 1: key })), 3: Object.entries(writes).map(([key, value]) => message({ 1: key, 3: value })),
     4: Object.entries(owners).map(([key, mspId]) => message({ 1: key, 2: message({ 1: 'VALIDATION_PARAMETER', 2: peerPolicy(mspId) }) })) });
-  const action = message({ 1: message({ 2: message({ 1: chaincode, 2: set }) }),
+  const hashed = Object.entries(privateReads).map(([collection, key]) => message({ 1: collection, 2: message({ 1: message({ 1: sha256(Buffer.from(key)) }) }) }));
+  const action = message({ 1: message({ 2: message({ 1: chaincode, 2: set, 3: hashed }) }),
     2: event && message({ 1: chaincode, 2: id, 3: event[0], 4: event[1] }), 3: message({ 1: 200 }), 4: name });
   const response = message({ 1: sha256(channelHeader, signatureHeader, proposal), 2: action });
   const endorsement = message({ 1: peer.identity, 2: peer.sign(Buffer.concat([response, peer.identity])) });
@@ -63,7 +64,8 @@ function envelopeOf({ client, peer, channel, chaincode }, { args, reads = [], wr
 }
 
 // Submits what `make` returns for 0 to count - 1: {args, writes: {key: value}, reads: keys that were absent, event: [name,
-// payload], owners: {key: the MSP id in its policy}}. `variables` are those of `grapevine dev env`.
+// payload], owners: {key: the MSP id in its policy}, privateReads: {collection: a key that was absent}}.
+// `variables` are those of `grapevine dev env`.
 // Returns the ids when the orderer has accepted all.
 async function fill(variables, chaincode, count, make) {
   const parties = { channel: variables.CHANNEL_NAME, chaincode,

@@ -113,6 +113,7 @@ test('a remote ledger', { timeout: 600_000 }, async (t) => {
     for (const words of [['tx', ids[19]], ['state', 'get', 'lots', 'last', '--history'], ['state', 'list', 'lots'], ['state', 'query', 'lots', '{"selector":{"n":69}}']]) {
       assert.equal(remote(...words), network.run(...words));
     }
+    assert.match(remote('tx', ids[19]), new RegExp(`\nconflict +it has read 'last' \\(not there\\), but block .* changed that key\nchanged by ${ids[18]}\n`));
     assert.throws(() => runOutside({ ...network.env, ...network.variables, CORE_PEER_ADDRESS: network.variables.ORDERER_ADDRESS }, 'tx', ids[0]), /lists no channels/);
     const { next } = JSON.parse(remote('state', 'list', 'lots', '--limit', '1', '--json'));
     assert.equal(remote('state', 'list', 'lots', '--start', next), 'last\t{"n":69}\n');

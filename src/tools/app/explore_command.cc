@@ -43,7 +43,11 @@ Result<json> DescribeExplored(const std::string& only, const LedgerQuestion& que
 Result<json> AnswerRemotely(const LedgerView& view, const LedgerQuestion& question, PeerClient& peer) {
   const auto remote = RemoteLedger::Open(peer, question.channel, question.height);
   if (!remote) return std::unexpected(remote.error());
-  return view.answer({.blocks = **remote, .bounds = kRemoteBounds, .remote = remote->get()}, question);
+  return view.answer({.blocks = **remote,
+                      .bounds = kRemoteBounds,
+                      .remote = remote->get(),
+                      .delivered_sets = DeliveredPrivateSets(peer, question.channel)},
+                     question);
 }
 
 struct ExploreOptions {

@@ -7,6 +7,7 @@
 #include "client/printable.h"
 #include "client/remote_ledger.h"
 #include "host/admin_protocol.h"
+#include "host/conflict_explainer.h"
 #include "host/moved_socket.h"
 #include "host/policy_explainer.h"
 #include "host/transaction_report.h"
@@ -25,7 +26,8 @@ base::Result<json> AskAboutTransaction(PeerClient& peer, const ChosenClient& cho
     if (found) return found;
   }
   const auto ledger = RemoteLedger::Open(peer, channel);
-  return ledger ? DescribeTransaction(**ledger, channel, id, false) : std::unexpected(ledger.error());
+  if (!ledger) return std::unexpected(ledger.error());
+  return DescribeTransaction(**ledger, channel, id, false, {ledger->get(), DeliveredPrivateSets(peer, channel)});
 }
 
 }  // namespace
@@ -33,9 +35,10 @@ base::Result<json> AskAboutTransaction(PeerClient& peer, const ChosenClient& cho
 std::string DescribeInvalid(PeerClient& peer, const ChosenClient& chosen, const std::string& channel,
                             const std::string& id, std::uint8_t code) {
   std::string reason = validation::DescribeOutcome(code);
-  if (IsPolicyFailure(code)) {
-    const auto found = AskAboutTransaction(peer, chosen, channel, id);
-    if (found) reason = found->value("policyFailure", json::object()).value("text", reason);
+  if (IsPolicyFailure(code) || IsConflict(code)) {
+    const json found = AskAboutTransaction(peer, chosen, channel, id).value_or(json::object());
+    reason = found.value("policyFailure", json::object()).value("text", reason);
+    if (!found.value("conflicts", json::array()).empty()) reason += "; " + found["conflicts"][0].value("text", "");
   }
   return fmt::format("{}: {}", validation::CodeName(code), reason);
 }

@@ -8,8 +8,8 @@
 
 namespace grapevine::app {
 
-// Returns "CODE: reason". After a failed endorsement policy it asks the peer which one that was, by its admin socket if
-// there is one. It gives the general reason if the peer does not tell. Blocks on the network.
+// Returns "CODE: reason". After a failed endorsement policy or a conflict it asks the peer for the cause, by its admin
+// socket if there is one. It gives the general reason if the peer does not tell. Blocks on the network.
 std::string DescribeInvalid(PeerClient& peer, const ChosenClient& chosen, const std::string& channel,
                             const std::string& id, std::uint8_t code);
 

@@ -7,6 +7,7 @@
 #include "app/subcommands.h"
 #include "client/remote_ledger.h"
 #include "host/admin_protocol.h"
+#include "host/conflict_explainer.h"
 #include "host/moved_socket.h"
 #include "host/state_report.h"
 #include "host/transaction_report.h"
@@ -92,7 +93,10 @@ Result<json> LedgerSource::CallAsUser(std::string_view method, const json& reque
   }
   const auto ledger = RemoteLedger::Open(*peer_, channel);
   if (!ledger) return std::unexpected(ledger.error());
-  if (method == kAdminTransaction) return DescribeTransaction(**ledger, channel, text("id"), request["whole"] == true);
+  if (method == kAdminTransaction) {
+    return DescribeTransaction(**ledger, channel, text("id"), request["whole"] == true,
+                               {ledger->get(), DeliveredPrivateSets(*peer_, channel)});
+  }
   if (method == kAdminKeys) return DescribeKeys(**ledger, {channel, text("chaincode"), text("prefix"), text("start")});
   return DescribeKey(**ledger, {channel, text("chaincode"), text("key"), request["history"] == true});
 }

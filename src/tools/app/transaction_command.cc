@@ -70,6 +70,11 @@ void PrintTransaction(const json& transaction, std::ostream& out) {
   fmt::print(out, "{}: {} ({})\n", valid ? "valid" : "invalid", transaction.value("reason", ""),
              transaction.value("codeName", ""));
   if (transaction.contains("policyFailure")) PrintPolicyFailure(transaction["policyFailure"], out);
+  for (const json& conflict : transaction.value("conflicts", json::array())) {
+    PrintFact(out, "conflict", conflict.value("text", ""));
+    PrintFact(out, "changed by", conflict.value("changedBy", json::object()).value("id", ""));
+  }
+  PrintFact(out, "note", transaction.value("conflictNote", ""));
   fmt::print(out, "where      block {}, transaction {} of channel {}\n", transaction.value("block", std::uint64_t{0}),
              transaction.value("transaction", std::uint64_t{0}), Printable(transaction.value("channel", "")));
   if (const std::string time = transaction.value("time", ""); !time.empty()) {

@@ -9,6 +9,7 @@
 
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
+#include "host/conflict_explainer.h"
 #include "host/policy_explainer.h"
 #include "host/transaction_report.h"
 #include "ledger/block.h"
@@ -52,6 +53,8 @@ std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, 
   const base::ByteView codes = view->metadata.at(ledger::kTransactionsFilterSlot);
   std::vector<TickedTransaction> ticked;
   std::optional<PolicyExplainer> explainer;
+  // A line has one conflict. It gets no private key's name, because a purge could not remove that.
+  ConflictExplainer conflicts(blocks, {}, {.further_blocks = 0, .conflicts = 1});
   for (std::size_t i = 0; i < std::min(view->transactions.size(), codes.size()); ++i) {
     const auto code = static_cast<std::uint8_t>(codes[i]);
     ticked.push_back({.id = ledger::TransactionId(view->transactions[i]), .code = code, .line = {}});
@@ -66,6 +69,8 @@ std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, 
       if (!explainer) explainer.emplace(blocks);
       reason = explainer->Explain({number, i}).value("text", "");
     }
+    if (IsConflict(code) && transaction.results)
+      reason = conflicts.Explain(*transaction.results, {number, i}, code).Text(code);
     ticked.back().line =
         fmt::format("block {}  {}  {}  {}", number, Printable(transaction.id.substr(0, kShownIdCharacters)),
                     ShownValue(call, kShownCallBytes),

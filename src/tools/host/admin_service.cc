@@ -16,6 +16,7 @@
 #include "host/admin_call.h"
 #include "host/admin_protocol.h"
 #include "host/admin_report.h"
+#include "host/conflict_explainer.h"
 #include "host/private_data_report.h"
 #include "host/relay_report.h"
 #include "host/stalled_siblings.h"
@@ -283,9 +284,14 @@ void AdminService::AnswerFromState(const CallPtr& call, const std::string& chann
 void AdminService::Transaction(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
   const bool is_whole = EntryOf(*call, "whole") == json(true);
-  AnswerFromState(call, channel, [channel, is_whole, id = TextOf(*call, "id")](const follower::JudgedBlocks& blocks) {
-    return DescribeTransaction(blocks, channel, id, is_whole);
-  });
+  node::ChannelPeer* const joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  ConflictSources sources;
+  if (joined != nullptr && joined->private_data() != nullptr)
+    sources.private_sets = StoredPrivateSets(joined->private_data()->reader());
+  AnswerFromState(call, channel,
+                  [channel, is_whole, sources, id = TextOf(*call, "id")](const follower::JudgedBlocks& blocks) {
+                    return DescribeTransaction(blocks, channel, id, is_whole, sources);
+                  });
 }
 
 void AdminService::State(const CallPtr& call) {

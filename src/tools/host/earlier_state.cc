@@ -1,7 +1,6 @@
 #include "host/earlier_state.h"
 
 #include "client/remote_ledger.h"
-#include "host/transaction_report.h"
 #include "validation/chaincode_definitions.h"
 
 namespace grapevine::app {
@@ -20,17 +19,13 @@ std::pair<ByteView, ByteView> ChaincodeAndCollection(ByteView name_space) {
   return {name_space.substr(0, end), end == ByteView::npos ? "" : name_space.substr(end + separator.size())};
 }
 
-bool HoldsDefinitions(ByteView name_space) {
-  return name_space == validation::kLifecycleNamespace || name_space == validation::kLegacyNamespace;
-}
-
 }  // namespace
 
-EarlierState::EarlierState(const follower::JudgedState& blocks, EarlierStateBounds bounds)
+EarlierState::EarlierState(const follower::JudgedState& blocks, SearchBounds bounds)
     : remote_(dynamic_cast<const RemoteLedger*>(&blocks)),
       frozen_(remote_ == nullptr ? blocks.Freeze().value_or(nullptr) : nullptr),
       blocks_(frozen_ == nullptr ? blocks : *frozen_),
-      bounds_(bounds) {}
+      changes_(blocks_, bounds) {}
 
 void EarlierState::MoveTo(std::uint64_t block) {
   block_ = block;
@@ -137,62 +132,16 @@ Result<std::string> EarlierState::SearchMetadata(const Key& key, std::uint64_t b
 
 Result<const EarlierState::Change*> EarlierState::FindChange(const Key& key, state::Version before,
                                                              std::uint64_t oldest, std::size_t percent) const {
-  const auto exceeds = [percent](std::size_t used, std::size_t bound) { return used * 100 >= bound * percent; };
   for (std::uint64_t number = before.block + (before.transaction > 0 ? 1 : 0); number-- > oldest;) {
-    const bool may_read = !exceeds(by_block_.size(), bounds_.blocks) && !exceeds(read_bytes_, bounds_.bytes) &&
-                          (remote_ == nullptr || !remote_->is_overdue());
-    if (exceeds(visits_++, bounds_.visits) || (!may_read && !by_block_.contains(number)))
-      return Fail(ErrorCode::kExhausted, "the search has ended at block {}", number);
-    if (auto read = ReadChanges(number); !read) return std::unexpected(read.error());
-    const Changes& changes = by_block_.at(number);
-    const auto of_key = changes.find(key);
-    if (of_key == changes.end()) continue;
+    const auto block = changes_.Read(number, percent);
+    if (!block) return std::unexpected(block.error());
+    const auto of_key = (*block)->changes.find(key);
+    if (of_key == (*block)->changes.end()) continue;
     for (auto change = of_key->second.rbegin(); change != of_key->second.rend(); ++change) {
       if (change->version < before) return &*change;
     }
   }
   return nullptr;
-}
-
-void EarlierState::AddChanges(const std::string& name_space, const auto& set, state::Version version,
-                              Changes& changes) {
-  std::map<ByteView, Change> written;
-  for (const state::KeyWrite& write : set.writes) {
-    Change& change = written[write.key];
-    change.deletes = change.deletes || write.is_delete;
-    change.value = HoldsDefinitions(name_space) ? write.value : "";
-  }
-  for (const state::MetadataWrite& write : set.metadata_writes) written[write.key].metadata = write.Stored();
-  for (const state::KeyRead& read : set.reads) {
-    const auto change = written.find(read.key);
-    if (change == written.end()) continue;
-    // A false block of a remote peer must not lead the search in a circle.
-    if (read.version < version) change->second.previous = read.version;
-    change->second.creates = !read.version;
-  }
-  for (auto& [key, change] : written) {
-    change.version = version;
-    changes[Key(name_space, key)].push_back(std::move(change));
-  }
-}
-
-Result<void> EarlierState::ReadChanges(std::uint64_t number) const {
-  if (by_block_.contains(number)) return {};
-  const auto block = BrowsedBlock::Read(blocks_, number);
-  if (!block) return std::unexpected(block.error());
-  read_bytes_ += block->bytes.size();
-  Changes& changes = by_block_[number];
-  for (std::size_t i = 0; i < block->codes.size(); ++i) {
-    if (block->code(i) != 0) continue;
-    const validation::Transaction transaction = validation::ParseTransaction(block->view.transactions[i]);
-    if (!transaction.results) continue;
-    for (const state::NamespaceSet& set : transaction.results->namespaces) {
-      AddChanges(std::string(set.name), set, {number, i}, changes);
-      for (const state::CollectionSet& collection : set.collections)
-        AddChanges(state::HashedNamespace(set.name, collection.name), collection, {number, i}, changes);
-    }
-  }
-  return {};
 }
 
 }  // namespace grapevine::app

@@ -12,22 +12,14 @@
 #include <vector>
 
 #include "follower/judged_blocks.h"
+#include "host/block_changes.h"
 
 namespace grapevine::app {
-
-class RemoteLedger;
-
-// All searches of one EarlierState together stay within these bounds.
-struct EarlierStateBounds {
-  std::size_t blocks = 2000;
-  std::size_t bytes = 32UL << 20;
-  std::size_t visits = 1'000'000;  // of blocks, including those that were read before
-};
 
 // Serves one job. Calls block on the disk or the network. `blocks` must outlive it.
 class EarlierState final : public state::StateReader {
  public:
-  EarlierState(const follower::JudgedState& blocks, EarlierStateBounds bounds);
+  EarlierState(const follower::JudgedState& blocks, SearchBounds bounds);
 
   // Shows the state before this block from now on.
   void MoveTo(std::uint64_t block);
@@ -44,22 +36,8 @@ class EarlierState final : public state::StateReader {
   base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
 
  private:
-  using Key = std::pair<std::string, std::string>;  // A private key has its HashedNamespace and its hash.
-  // What a valid transaction did to a key.
-  struct Change {
-    state::Version version;
-    bool deletes = false;
-    std::optional<std::string> value{};  // Its text is kept only for definitions.
-    std::optional<std::string> metadata{};
-    std::optional<state::Version> previous{};  // The transaction has read the key in this version.
-    bool creates = false;                      // It has read that the key did not exist.
-
-    // Returns the place before which the search for the key's previous change continues.
-    state::Version Next() const {
-      return previous ? state::Version{previous->block, previous->transaction + 1} : version;
-    }
-  };
-  using Changes = std::map<Key, std::vector<Change>>;
+  using Key = BlockChanges::Key;
+  using Change = BlockChanges::Change;
 
   base::Result<std::string> FindValue(const Key& key) const;
   base::Result<std::string> FindMetadata(const Key& key) const;
@@ -68,19 +46,14 @@ class EarlierState final : public state::StateReader {
   // Returns the key's last change before a place and from block `oldest` on, or null. It uses `percent` of the bounds.
   base::Result<const Change*> FindChange(const Key& key, state::Version before, std::uint64_t oldest,
                                          std::size_t percent = 100) const;
-  base::Result<void> ReadChanges(std::uint64_t number) const;
-  static void AddChanges(const std::string& name_space, const auto& set, state::Version version, Changes& changes);
 
   const RemoteLedger* const remote_;
   const std::shared_ptr<const follower::JudgedState> frozen_;
   const follower::JudgedState& blocks_;
-  const EarlierStateBounds bounds_;
+  mutable BlockChanges changes_;
   std::uint64_t block_ = 0;
   mutable bool has_guessed_ = false;
-  mutable std::map<Key, std::string> found_;           // the values and metadata before `block_`
-  mutable std::map<std::uint64_t, Changes> by_block_;  // the blocks that were read
-  mutable std::size_t read_bytes_ = 0;
-  mutable std::size_t visits_ = 0;
+  mutable std::map<Key, std::string> found_;  // the values and metadata before `block_`
 };
 
 }  // namespace grapevine::app

@@ -21,7 +21,7 @@ inline bool IsPolicyFailure(std::uint8_t code) {
 // it.
 class PolicyExplainer {
  public:
-  explicit PolicyExplainer(const follower::JudgedState& blocks, EarlierStateBounds bounds = {})
+  explicit PolicyExplainer(const follower::JudgedState& blocks, SearchBounds bounds = {})
       : blocks_(blocks), state_(blocks, bounds) {}
 
   // Returns {"text": all in one sentence, "failed": the policy's name, "kind": "chaincode", "collection", "key" or

@@ -8,6 +8,7 @@
 #include "base/utc_time.h"
 #include "client/printable.h"
 #include "common/common.pb.h"
+#include "host/conflict_explainer.h"
 #include "host/feed_position.h"
 #include "host/policy_explainer.h"
 #include "host/transaction_decoder.h"
@@ -169,11 +170,11 @@ std::string TimeOf(const validation::Transaction& transaction) {
 }
 
 Result<json> DescribeTransaction(const follower::JudgedState& blocks, const std::string& channel,
-                                 const std::string& typed_id, bool is_whole) {
+                                 const std::string& typed_id, bool is_whole, const ConflictSources& sources) {
   std::string position = typed_id;
   std::ranges::replace(position, '.', ':');
   if (const auto place = ParseFeedPosition(position); place && position.contains(':'))
-    return DescribeTransactionAt(blocks, channel, {place->block, place->transaction}, is_whole);
+    return DescribeTransactionAt(blocks, channel, {place->block, place->transaction}, is_whole, sources);
   const auto* const local = dynamic_cast<const follower::JudgedBlocks*>(&blocks);
   const std::string id = local != nullptr ? CompleteTransactionId(*local, typed_id) : typed_id;
   const auto location = id.empty() ? Fail(ErrorCode::kNotFound, "no id") : blocks.FindTransaction(id);
@@ -182,11 +183,11 @@ Result<json> DescribeTransaction(const follower::JudgedState& blocks, const std:
                 blocks.height());
   }
   if (!location) return std::unexpected(location.error());
-  return DescribeTransactionAt(blocks, channel, {location->block, location->index}, is_whole);
+  return DescribeTransactionAt(blocks, channel, {location->block, location->index}, is_whole, sources);
 }
 
 Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
-                                   state::Version place, bool is_whole) {
+                                   state::Version place, bool is_whole, const ConflictSources& sources) {
   const auto block = BrowsedBlock::ReadAt(blocks, place);
   if (!block) return std::unexpected(block.error());
   const ByteView envelope = block->view.transactions[place.transaction];
@@ -206,6 +207,8 @@ Result<json> DescribeTransactionAt(const follower::JudgedState& blocks, const st
   if (transaction.type != ::common::CONFIG) AddInvocation(transaction, description);
   AddDecoded(blocks, place.block, transaction, description);
   if (IsPolicyFailure(code)) description["policyFailure"] = PolicyExplainer(blocks).Explain(place);
+  if (IsConflict(code) && transaction.results)
+    ConflictExplainer(blocks, sources).Explain(*transaction.results, place, code).AddTo(description);
   if (is_whole) AddWholeContent(envelope, transaction, description);
   return description;
 }

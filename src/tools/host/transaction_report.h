@@ -13,6 +13,8 @@
 
 namespace grapevine::app {
 
+struct ConflictSources;
+
 // A validated block, taken apart. The views borrow from the bytes, which copies share.
 struct BrowsedBlock {
   base::Bytes bytes;
@@ -29,9 +31,10 @@ struct BrowsedBlock {
 // Returns the JSON that admin_protocol.h describes, for the first transaction with this id, or with the only id
 // that begins so, or at "BLOCK.TRANSACTION". kNotFound says up to which height it was looked for. Blocks on the disk.
 base::Result<nlohmann::json> DescribeTransaction(const follower::JudgedState& blocks, const std::string& channel,
-                                                 const std::string& typed_id, bool is_whole);
+                                                 const std::string& typed_id, bool is_whole,
+                                                 const ConflictSources& sources);
 base::Result<nlohmann::json> DescribeTransactionAt(const follower::JudgedState& blocks, const std::string& channel,
-                                                   state::Version place, bool is_whole);
+                                                   state::Version place, bool is_whole, const ConflictSources& sources);
 // {"mspId", "subject"} of a serialised identity; both empty if it is none. An anonymous one also has the "unit" and
 // "role" that it claims.
 nlohmann::json DescribeIdentity(base::ByteView serialized);

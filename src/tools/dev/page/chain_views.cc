@@ -149,7 +149,8 @@ Result<json> ViewNewestTransactions(const BrowsedLedger& ledger) {
 
 Result<json> ViewWhole(const BrowsedLedger& ledger, const LedgerQuestion& question) {
   const auto place = FindAskedPlace(ledger, question);
-  return place ? DescribeTransactionAt(ledger.blocks, question.channel, *place, true) : std::unexpected(place.error());
+  if (!place) return std::unexpected(place.error());
+  return DescribeTransactionAt(ledger.blocks, question.channel, *place, true, ledger.conflict_sources());
 }
 
 Result<json> ViewTransaction(const BrowsedLedger& ledger, const LedgerQuestion& question) {

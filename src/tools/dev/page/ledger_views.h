@@ -18,6 +18,7 @@
 #include "base/result.h"
 #include "client/peer_client.h"
 #include "follower/judged_blocks.h"
+#include "host/conflict_explainer.h"
 #include "privatedata/store/committed_store.h"
 
 namespace grapevine::app {
@@ -37,16 +38,18 @@ struct LedgerViewBounds {
   std::size_t read_blocks = 1000;
 };
 
-class RemoteLedger;
-
 // One channel at one peer. It serves one request.
 struct BrowsedLedger {
   const follower::JudgedState& blocks;
   std::optional<privatedata::CommittedReader> private_sets{};  // nothing: the peer holds none
   std::vector<std::string> organizations{};                    // the channel's MSP ids, for implicit collections
   LedgerViewBounds bounds{};
-  RemoteLedger* remote = nullptr;  // It is `blocks`, if they are read over the network.
+  RemoteLedger* remote = nullptr;   // It is `blocks`, if they are read over the network.
+  ReadPrivateSet delivered_sets{};  // A remote peer gives these to the user.
 
+  ConflictSources conflict_sources() const {
+    return {remote, private_sets ? StoredPrivateSets(*private_sets) : delivered_sets};
+  }
   // Tells whether a scan is overdue, and would have to wait for this block.
   bool PausesAt(std::uint64_t block) const;
   // Returns null if the ledger is read over the network, which offers neither collections nor a search for ids.

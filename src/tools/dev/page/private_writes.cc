@@ -2,9 +2,7 @@
 
 #include <utility>
 
-#include "crypto/hash.h"
 #include "privatedata/reading/committed_values.h"
-#include "wire/field_reader.h"
 
 namespace grapevine::app {
 
@@ -15,33 +13,11 @@ std::string HashText(ByteView hash) {
   return "hash " + base::ToHex(hash.substr(0, kShownHashBytes)) + "...";
 }
 
-PrivateWrites::Writes PrivateWrites::ParseWrites(ByteView set) const {
-  // These are fields of kvrwset.KVRWSet. A KVWrite and a KVMetadataWrite both begin with their key.
-  constexpr std::uint32_t kWritesField = 3;
-  constexpr std::uint32_t kMetadataWritesField = 4;
-  Writes writes;
-  for (wire::FieldReader entries(set); entries.Next();) {
-    const bool has_value = entries.field().IsBytes(kWritesField);
-    if (!has_value && !entries.field().IsBytes(kMetadataWritesField)) continue;
-    ByteView key;
-    ByteView value;
-    for (wire::FieldReader parts(entries.field().bytes); parts.Next();) {
-      if (parts.field().IsBytes(1)) key = parts.field().bytes;
-      if (parts.field().IsBytes(3)) value = parts.field().bytes;
-    }
-    if (only_key_ && key != *only_key_) continue;
-    Write& write = writes[crypto::Sha256(key).ToString()];
-    write.key = key;
-    if (has_value) write.value = value;
-  }
-  return writes;
-}
-
 const PrivateWrites::Write* PrivateWrites::Find(ByteView chaincode, ByteView collection, const state::Version& place,
                                                 ByteView key_hash) {
   if (!ledger_.private_sets) return nullptr;
   const auto [known, is_new] = sets_.try_emplace({std::string(chaincode), std::string(collection), place});
-  Writes& writes = known->second;
+  NamedWrites& writes = known->second;
   if (is_new) {
     constexpr std::size_t kLookupCostInBytes = 500;
     const auto held = ledger_.private_sets->Read({.block = place.block,
@@ -51,7 +27,7 @@ const PrivateWrites::Write* PrivateWrites::Find(ByteView chaincode, ByteView col
     read_bytes_ += kLookupCostInBytes;
     if (!held || !*held) return nullptr;
     read_bytes_ += (*held)->size();
-    writes = ParseWrites(**held);
+    writes = ParseNamedWrites(**held, only_key_);
   }
   const auto found = writes.find(key_hash);
   return found == writes.end() ? nullptr : &found->second;

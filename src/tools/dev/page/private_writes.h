@@ -9,16 +9,14 @@
 #include <utility>
 
 #include "dev/page/ledger_views.h"
+#include "host/private_sets.h"
 
 namespace grapevine::app {
 
 // Serves one job, and reads each private set once. Calls block on the disk. `ledger` must outlive it.
 class PrivateWrites {
  public:
-  struct Write {
-    std::string key;
-    std::optional<std::string> value;  // nothing: only the key's policy was written; empty: the key was deleted
-  };
+  using Write = NamedWrite;
 
   // If `only_key` is set, no other key is found, and the other keys of a set are neither hashed nor copied.
   explicit PrivateWrites(const BrowsedLedger& ledger, std::optional<std::string> only_key = std::nullopt)
@@ -40,13 +38,9 @@ class PrivateWrites {
   bool is_exhausted() const { return read_bytes_ >= ledger_.bounds.private_read_bytes; }
 
  private:
-  using Writes = std::map<std::string, Write, std::less<>>;  // by the hash of the key
-
-  Writes ParseWrites(base::ByteView set) const;
-
   const BrowsedLedger& ledger_;
   const std::optional<std::string> only_key_;
-  std::map<std::tuple<std::string, std::string, state::Version>, Writes> sets_;
+  std::map<std::tuple<std::string, std::string, state::Version>, NamedWrites> sets_;
   std::size_t read_bytes_ = 0;
 };
 

@@ -3,16 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "client/printable.h"
-#include "client/remote_ledger.h"
 #include "dev/calls/shown_text.h"
 #include "host/transaction_decoder.h"
 #include "msp/serialized_identity.h"
-#include "state/read_check.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/key_change.h"
 
@@ -30,21 +27,6 @@ std::string VersionText(const std::optional<state::Version>& version) {
 std::string PolicyOfKey(const state::MetadataWrite& write) {
   const std::string policy = validation::KeyPolicyIn(write.Stored());
   return policy.empty() ? "no policy of its own" : "policy " + SignaturePolicyText(policy);
-}
-
-// Returns a key that the transaction at `place` has written, and that the range does not show as it was left there.
-// `later` has the keys that later transactions have written, and gets those of this one. A long range has no rows to
-// compare, so every write in it counts.
-std::optional<ByteView> FindMissedWrite(const state::NamespaceSet& set, state::Version place,
-                                        const state::RangeQuery& range, std::set<std::string>& later) {
-  for (const state::KeyWrite& write : set.writes) {
-    const bool is_before_end =
-        range.exhausted ? range.end_key.empty() || write.key < range.end_key : write.key <= range.end_key;
-    if (write.key < range.start_key || !is_before_end || !later.emplace(write.key).second) continue;
-    const auto row = std::ranges::find(range.rows, write.key, &state::KeyRead::key);
-    if (range.summary || (row == range.rows.end() ? !write.is_delete : row->version < place)) return write.key;
-  }
-  return {};
 }
 
 // Tells whether the page can get the value as a whole JSON object or array.
@@ -99,6 +81,7 @@ json TransactionDescriber::Describe(const validation::Transaction& transaction, 
                                     std::uint8_t code) {
   place_ = place;
   code_ = code;
+  changers_.clear();
   described_ = Summarize(transaction, place, code);
   for (const char* list : {"reasons", "endorsers", "arguments", "reads", "writes"}) described_[list] = json::array();
   if (code != 0) described_["reasons"].push_back(validation::DescribeOutcome(code));
@@ -117,6 +100,7 @@ json TransactionDescriber::Describe(const validation::Transaction& transaction, 
   const std::string response = ResponseOf(transaction);
   if (!response.empty()) described_["response"] = Shown(response);
   if (!transaction.results) return std::move(described_);
+  if (IsConflict(code)) ExplainConflicts(*transaction.results);
   for (const state::NamespaceSet& set : transaction.results->namespaces) {
     // Every transaction reads the definition of its chaincode, which matters only if that has changed.
     const bool is_routine =
@@ -138,60 +122,39 @@ void TransactionDescriber::ExplainPolicyFailure() {
   if (held != nullptr) failure["key"] = ShownKey(held->key, ledger_.bounds.linked_key_bytes);
 }
 
+void TransactionDescriber::ExplainConflicts(const state::ReadWriteSet& results) {
+  if (!conflicts_) conflicts_.emplace(ledger_.blocks, ledger_.conflict_sources());
+  const ConflictExplanation found = conflicts_->Explain(results, place_, code_);
+  found.AddTo(described_);
+  for (std::size_t i = 0; i < found.conflicts.size(); ++i) {
+    const ReadConflict& conflict = found.conflicts[i];
+    described_["reasons"].push_back(conflict.Text());
+    if (conflict.key && conflict.key->size() <= ledger_.bounds.linked_key_bytes)
+      described_["conflicts"][i]["link"] = TypedKey(*conflict.key);
+    changers_[conflict.read != nullptr ? static_cast<const void*>(conflict.read) : conflict.range] =
+        conflict.changed_by;
+  }
+}
+
+void TransactionDescriber::MarkIfOutdated(const void* read, json& row) const {
+  const auto changer = changers_.find(read);
+  if (changer != changers_.end()) row.update({{"stale", true}, {"changedBy", PlaceText(changer->second)}});
+}
+
 void TransactionDescriber::AddReads(const state::NamespaceSet& set, bool is_routine) {
   const std::size_t max_bytes = ledger_.bounds.linked_key_bytes;
   for (const state::KeyRead& read : set.reads) {
-    const auto change = code_ == state::kMvccReadConflict ? FindLaterChange(set.name, read) : std::nullopt;
-    if (change && Takes("reasons")) {
-      described_["reasons"].push_back(fmt::format("it has read '{}' ({}), but {} changed that key",
-                                                  ShownKey(read.key, max_bytes), VersionText(read.version),
-                                                  VersionText(change)));
-    }
-    if ((!change && is_routine) || !Takes("reads")) continue;
+    if ((is_routine && !changers_.contains(&read)) || !Takes("reads")) continue;
     json& row = AddRow("reads", set.name, {}, LinkToKey(read.key, ledger_.bounds), VersionText(read.version));
-    row["stale"] = change.has_value();
     if (read.version) row["version"] = PlaceText(*read.version);
-    if (change) row["changedBy"] = PlaceText(*change);
+    MarkIfOutdated(&read, row);
   }
   for (const state::RangeQuery& range : set.range_queries) {
     if (!Takes("reads")) continue;
     json& row = AddRow("reads", set.name, {},
                        {{"key", ShownKey(range.start_key, max_bytes) + " ... " + ShownKey(range.end_key, max_bytes)}},
                        range.summary ? "a long range" : fmt::format("a range of {} keys", range.rows.size()));
-    if (code_ == state::kPhantomReadConflict) ExplainPhantom(set.name, range, row);
-  }
-}
-
-// Goes back through the valid transactions before this one, as far as the bounds allow.
-void TransactionDescriber::ExplainPhantom(ByteView chaincode, const state::RangeQuery& range, json& row) {
-  constexpr std::size_t kMaxTransactionsOfRange = 200;
-  const LedgerViewBounds& bounds = ledger_.bounds;
-  const std::size_t most = std::min(searched_transactions_ + kMaxTransactionsOfRange, bounds.examined_transactions);
-  std::set<std::string> later;
-  for (std::uint64_t number = place_.block + 1; number-- > 0;) {
-    if (searched_transactions_ >= most || searched_bytes_ >= bounds.read_bytes) return;
-    if (++searched_blocks_ > bounds.read_blocks || ledger_.PausesAt(number)) return;
-    if (ledger_.remote != nullptr)
-      ledger_.remote->Approach(number, number - std::min<std::uint64_t>(number, bounds.rows));
-    const auto block = BrowsedBlock::Read(ledger_.blocks, number);
-    if (!block) return;
-    searched_bytes_ += block->bytes.size();
-    for (std::size_t i = number == place_.block ? place_.transaction : block->codes.size(); i-- > 0;
-         ++searched_transactions_) {
-      if (block->code(i) != 0) continue;
-      const validation::Transaction earlier = validation::ParseTransaction(block->view.transactions[i]);
-      if (!earlier.results) continue;
-      const auto set = std::ranges::find(earlier.results->namespaces, chaincode, &state::NamespaceSet::name);
-      const state::Version place{number, i};
-      const auto key =
-          set == earlier.results->namespaces.end() ? std::nullopt : FindMissedWrite(*set, place, range, later);
-      if (!key) continue;
-      row["stale"] = true;
-      row["changedBy"] = PlaceText(place);
-      described_["reasons"].push_back(fmt::format("it has read a range in which {} changed '{}'", VersionText(place),
-                                                  ShownKey(*key, bounds.linked_key_bytes)));
-      return;
-    }
+    MarkIfOutdated(&range, row);
   }
 }
 
@@ -237,11 +200,13 @@ void TransactionDescriber::AddCollection(ByteView chaincode, const state::Collec
   };
   for (const state::KeyRead& read : collection.reads) {
     if (is_routine || !Takes("reads")) continue;
-    const auto* const held = read.version && !private_.is_exhausted()
-                                 ? private_.Find(chaincode, collection.name, *read.version, read.key)
-                                 : nullptr;
+    const auto changer = changers_.find(&read);
+    const auto written = read.version || changer == changers_.end() ? read.version : changer->second;
+    const auto* const held =
+        written && !private_.is_exhausted() ? private_.Find(chaincode, collection.name, *written, read.key) : nullptr;
     json& row = AddRow("reads", chaincode, collection.name, name_of(read.key, held), VersionText(read.version));
     if (read.version) row["version"] = PlaceText(*read.version);
+    MarkIfOutdated(&read, row);
   }
   for (const state::KeyWrite& write : collection.writes) {
     if (!Takes("writes")) continue;
@@ -262,25 +227,6 @@ void TransactionDescriber::AddCollection(ByteView chaincode, const state::Collec
     const auto* const held = private_.Find(chaincode, collection.name, place_, write.key);
     AddRow("writes", chaincode, collection.name, name_of(write.key, held), PolicyOfKey(write));
   }
-}
-
-// Returns the last change of a key before this transaction, if the transaction has read something else.
-std::optional<state::Version> TransactionDescriber::FindLaterChange(ByteView chaincode, const state::KeyRead& read) {
-  if (ledger_.local() == nullptr) return std::nullopt;
-  const follower::JudgedBlocks& blocks = *ledger_.local();
-  if (blocks.state() == nullptr || ++searched_keys_ > ledger_.bounds.examined_keys) return std::nullopt;
-  std::optional<state::Version> last;
-  const auto scanned = blocks.state()->HistoryFrom(chaincode, read.key, place_, [&](const state::Version& version) {
-    last = version;
-    return false;
-  });
-  if (!scanned || !last || last == read.version) return std::nullopt;
-  if (read.version) return last;
-  // Whether that change deleted the key is written only in its transaction, which is parsed as a whole.
-  constexpr std::size_t kMaxParsedTransactions = 20;
-  if (++parsed_transactions_ > kMaxParsedTransactions) return std::nullopt;
-  const auto changes = blocks.ReadChanges(chaincode, read.key, {&*last, 1});
-  return changes && !changes->empty() && changes->front().value ? last : std::nullopt;
 }
 
 // A few identities sign everything, and reading a certificate takes long.

@@ -34,12 +34,12 @@ class TransactionDescriber {
 
  private:
   void ExplainPolicyFailure();
+  void ExplainConflicts(const state::ReadWriteSet& results);
+  void MarkIfOutdated(const void* read, nlohmann::json& row) const;
   void AddReads(const state::NamespaceSet& set, bool is_routine);
   void AddWrites(const state::NamespaceSet& set);
   void AddEarlierValue(const state::NamespaceSet& set, base::ByteView key, nlohmann::json& row);
   void AddCollection(base::ByteView chaincode, const state::CollectionSet& collection, bool is_routine);
-  std::optional<state::Version> FindLaterChange(base::ByteView chaincode, const state::KeyRead& read);
-  void ExplainPhantom(base::ByteView chaincode, const state::RangeQuery& range, nlohmann::json& row);
   const std::string& NameOf(base::ByteView identity);
   std::string Shown(base::ByteView value, bool is_protobuf = false) const;
   // Tells whether the list takes another entry, and counts it as left out if not.
@@ -51,12 +51,10 @@ class TransactionDescriber {
   const BrowsedLedger& ledger_;
   PrivateWrites private_;
   std::optional<PolicyExplainer> policies_;
+  std::optional<ConflictExplainer> conflicts_;
+  // The transactions that have outdated this one's reads, by the address of each KeyRead or RangeQuery.
+  std::map<const void*, state::Version> changers_;
   std::map<std::string, std::string> names_;  // by serialised identity
-  std::size_t searched_keys_ = 0;
-  std::size_t parsed_transactions_ = 0;
-  std::size_t searched_transactions_ = 0;
-  std::size_t searched_bytes_ = 0;
-  std::size_t searched_blocks_ = 0;
   std::size_t compared_writes_ = 0;
   std::size_t compared_bytes_ = 0;
   state::Version place_;
