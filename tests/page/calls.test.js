@@ -67,21 +67,32 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
   };
 
   await t.test('the form submits a function of the metadata as the chosen user', async () => {
-    network.run('dev', 'user', 'add', 'alice');
     await browser.open(`${network.page}/#call`);
     await browser.shows('#list', /Create\(id: string, farm: string\) Count\(query: string\) Echo\(\) <img src=x>/);
     await browser.settled();
     assert.match(await ask(`${network.page}/ledger/calls.json`), /"calls":\[\]/);
     await type('argument', 'lot7', 'west');
+    network.run('dev', 'user', 'add', 'alice');
+    await browser.shows('select[name=user]', /alice/);
     await type('user', 'alice (Org1MSP)');
-    await browser.click('button', 'Submit');
-    await browser.shows('#outcome', /Outcome valid .*"owner": "alice.*Written lot7 .*in block \d+/);
+    await tab('Calls', '#list', /No chaincode has been called/);
+    await browser.run(() => globalThis.history.back());
+    await browser.shows('#detail', /farm: string/);
+    await browser.run(() => globalThis.document.getElementsByName('argument')[1].focus());
+    await browser.send('Input.dispatchKeyEvent', { type: 'keyDown', key: 'Enter', text: '\r' });
+    await browser.shows('#outcome', /Outcome valid .*"owner": "alice.*Written lot7 .*Event Created lot7 .*in block \d+/);
+    assert.equal(await browser.run(() => globalThis.document.activeElement.value), 'west');
     assert.match(network.run('state', 'get', 'lots', 'lot7'), /west/);
     await fitsScreens('call');
+    await browser.click('button', 'Evaluate');
+    await browser.shows('#outcome', /Outcome answered .*Event, not sent Created lot7/);
     await type('function', 'Echo');
-    await browser.click('button', 'Add transient');
-    await type('key', 'k');
-    await type('value', '\u00e4');
+    for (let i = 0; i < 2; ++i) await browser.click('button', 'Add transient');
+    await type('key', 'k', 'k');
+    await type('value', '\u00e4', '');
+    await browser.click('button', 'Evaluate');
+    await browser.shows('#outcome', /Two transient entries have the key 'k'/);
+    await type('key', 'k', 'a');
     await browser.click('button', 'Evaluate');
     await browser.shows('#outcome', /Outcome answered Response \S*-6b-c3a4 .*Called by alice/);
     await type('function', '<b>');
@@ -143,6 +154,9 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
         assert.deepEqual([...first.entries, ...query(text, '--bookmark', first.bookmark).entries].map(({ value }) => JSON.parse(value).kg), expected);
       }
     }
+    const skipping = '{"selector":{"odd":1},"fields":["kg"],"skip":3}';
+    const start = query(skipping, '--limit', '7');
+    assert.deepEqual([...start.entries, ...query(skipping, '--bookmark', start.bookmark).entries].map(({ value }) => JSON.parse(value).kg), odd.slice(3));
     const sorted = query('{"selector":{},"sort":[{"kg":"desc"}]}', '--limit', '1');
     assert.deepEqual([sorted.entries[0].key, sorted.sortLacksIndex], ['lot119', true]);
     assert.throws(() => query('{"selector":\n{kg:1}}'), /line 2, column 2/);
@@ -188,11 +202,30 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     fs.writeFileSync(manifest, settings.replace('"index.js"', '"dist/index.js"').replace('"start"', '"build": "echo \'<b>wrong</b>\' && false", "start"'));
     await browser.shows('#builds', /^Chaincode lots does not build\. Its old code still answers.*<b>wrong<\/b>/);
     await fitsScreens('broken');
-    fs.writeFileSync(source, good.replace("text('query')", "text('selector')"));
+    fs.writeFileSync(source, `throw new Error('at the start');${good}`);
     fs.writeFileSync(manifest, settings);
+    await browser.shows('#builds', /^Chaincode lots fails to start\. Its calls fail/);
+    fs.writeFileSync(source, good.replace("text('query')", "text('selector')"));
     await browser.shows('#list', /Count\(selector: string\)/);
     await browser.shows('#builds', /^$/);
     assert.equal(await browser.run(() => globalThis.document.getElementsByName('argument')[0].value), 'typed');
+  });
+
+  await t.test('held blocks are named, and the page stays live with more calls than it has connections', async () => {
+    network.run('dev', 'hold');
+    await browser.shows('#hold', /^Blocks are held\. /);
+    await browser.click('#list a', 'Create');
+    for (let i = 1; i <= 7; ++i) {
+      await browser.settled();
+      await type('argument', `held${i}`, 'south');
+      await browser.click('button', 'Submit');
+      await browser.shows('#outcome', new RegExp(`Outcome submitted .*Event, to be sent Created held${i}`));
+    }
+    await browser.shows('#hold', /with 7 transactions/);
+    await fitsScreens('held');
+    network.run('dev', 'release');
+    await browser.shows('#outcome', /Outcome valid .*Event Created held7/);
+    await browser.shows('#hold', /^$/);
   });
 
   await t.test('explore shows the ledger to the holder of its token, and cannot call', async () => {
@@ -205,8 +238,8 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     assert.match(await ask(`${origin}/ledger/send.json${search}`, {}, callOf()), /^404 /);
     await browser.open(explorer.page);
     await browser.shows('#tabs', /^Ledger State Channel$/);
-    for (const [title, pattern] of [['Overview', /lots 13 0/], ['Transactions', /Import\(part0\).*Written lot7/], ['Blocks', /0 configuration .*Data hash/], ['Events', /Created lot7/],
-      ['Keys', /lot049 .*History, newest first .*Import/], ['Chaincodes', /lots Version .*Approved by Org1MSP/], ['Members', /Org1MSP Anchor peers localhost.*Live peers localhost:\d+, height [1-9].*Orderers localhost/]]) {
+    for (const [title, pattern] of [['Overview', /lots 20 0/], ['Transactions', /Import\(part0\).*Written held7/], ['Blocks', /0 configuration .*Data hash/], ['Events', /Created lot7/],
+      ['Keys', /lot042 .*50 keys on this page .*History, newest first .*Create/], ['Chaincodes', /lots Version .*Approved by Org1MSP/], ['Members', /Org1MSP Anchor peers localhost.*Live peers localhost:\d+, height [1-9].*Orderers localhost/]]) {
       await tab(title, 'main', pattern);
       await fitsScreens(title);
     }
@@ -218,6 +251,10 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     assert.match(await ask(await browser.run(() => globalThis.document.querySelector('#detail [target]').href)), /^200 .*x{25000}/s);
     network.run('chaincode', 'invoke', 'lots', 'Create', 'lot8', 'east');
     await browser.shows('#list', /Create\(lot8, east\)/);
+    await tab('Chaincodes', '#list', /sequence 1 /);
+    fs.writeFileSync(path.join(folder, 'contract/collections_config.json'), '[{"name": "prices", "policy": "OR(\'Org1MSP.member\')", "requiredPeerCount": 0, "maxPeerCount": 0, "memberOnlyRead": true}]');
+    await browser.shows('#list', /sequence 2 .*Collections prices/);
+    await tab('Transactions', '#list', /Create\(lot8, east\)/);
     // This ledger seems endless, because each answer leads to the same block again.
     await browser.run(() => {
       const real = globalThis.fetch;
@@ -228,6 +265,7 @@ test('calls, queries and the explorer', { timeout: 800_000 }, async (t) => {
     assert.deepEqual(browser.problems, []);
     await network.stop();
     await browser.shows('#status', /Not live: cannot reach the peer/);
+    await tab('Keys', '#list', /This view cannot be read now: cannot reach the peer/);
     assert.deepEqual(await explorer.stop(), [0, null]);
   });
 

@@ -9,7 +9,7 @@ const path = require('node:path');
 const consumers = require('node:stream/consumers');
 const { test } = require('node:test');
 const { Browser } = require('./browser');
-const { fill } = require('./fill');
+const { fill, sha256 } = require('./fill');
 const { startNetwork } = require('./network');
 
 const [grapevine, chaincode, folder] = process.argv.slice(2);
@@ -27,7 +27,7 @@ chaincodes:
     channel: both
     path: ${JSON.stringify(chaincode)}
     policy: OR('Org1MSP.peer','Org2MSP.peer')
-    collections: [{name: prices, policy: "OR('Org2MSP.member')", requiredPeerCount: 0, maxPeerCount: 0}]
+    collections: [{name: prices, policy: "OR('Org2MSP.member')", requiredPeerCount: 0, maxPeerCount: 0, memberOnlyRead: true}]
   - {name: notes, channel: second, path: ${JSON.stringify(chaincode)}}
 `;
 
@@ -116,6 +116,10 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
   await t.test('a conflict leads to the transaction that came first', async () => {
     await browser.enter('select[name=Outcome]', 'invalid');
     await browser.shows('#detail', /^store Late Outcome MVCC_READ_CONFLICT .*it has read 'counter' \(not there\).*Not written counter lost/);
+    await browser.click('#detail a', "'counter'");
+    await browser.shows('#detail', /^counter .*History/);
+    await back();
+    await browser.shows('#detail', /^store Late/);
     await browser.click('#detail a', ', transaction ');
     await browser.shows('#detail', /^store Create .*count 59/);
   });
@@ -140,6 +144,9 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
     }
     await search('car1');
     await browser.shows('#list', /Key car10 value 10 both \/ store .*car19/);
+    await browser.open(`${network.page}/#search?channel=second&text=car1`);
+    await browser.click('#pages a', "Keys that contain 'car1' in both / store");
+    await browser.shows('main', /car10 .*car19 .* 10 keys /);
     await search('nothing');
     await browser.shows('#list', /Nothing was found for 'nothing'/);
   });
@@ -178,10 +185,29 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
   await t.test('a private value is shown by the peer that holds it', async () => {
     await browser.enter('select[name=Collection]', 'prices');
     await browser.shows('#list', /hash [0-9a-f]+\.\.\. \(this peer holds only its hash\)/);
+    await browser.enter('#tools input', 'price');
+    await browser.shows('#list', /^This peer has only hashes for 1 key, and cannot search/);
     await browser.enter('select[name=Peer]', 'peer0.org2.example.com');
     await browser.shows('#detail', /^price1 .*Collection prices .* 4711 History, newest first .*store putpvt.* 4711/);
     await browser.click('#detail .change a', 'Block');
     await browser.shows('#detail', /Written store, collection prices price1 4711/);
+  });
+
+  await t.test('a conflict on a private key has its name only for members of the collection', async () => {
+    const [id] = await fill(network.variables, 'store', 1, () => ({ args: ['Peek'], privateReads: { prices: 'price1' }, writes: { seen: '1' } }));
+    const sentence = (name) => new RegExp(`it has read ${name} of collection prices \\(not there\\), but block \\d+, transaction 0 changed that key`);
+    const hash = `the key with the hash ${sha256(Buffer.from('price1')).toString('hex', 0, 8)}\\.\\.\\.`;
+    for (const [org, name] of [[1, hash], [2, "'price1'"]]) {
+      await browser.open(`${network.page}/#transactions?peer=peer0.org${org}.example.com&id=${id}`);
+      await browser.shows('#detail', sentence(name));
+      for (const remote of [[], ['--user', 'User1']]) assert.match(network.run('tx', id, '--org', `Org${org}`, ...remote), sentence(name));
+    }
+    // The user's organisation counts, even at a peer that has the name.
+    const member = JSON.parse(network.run('dev', 'env', 'Org2', '--json')).CORE_PEER_ADDRESS;
+    const told = network.run('tx', id, '-c', 'both', '--org', 'Org1', '--user', 'User1', '--address', member, '--whole');
+    assert.match(told, sentence(hash));
+    assert.doesNotMatch(told, /price1/);
+    assert.doesNotMatch(await get('transactions.json'), /'price1' of collection/);
   });
 
   await t.test('writes and histories mark the changed fields, as text', async () => {
@@ -256,9 +282,14 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
     }
   });
 
-  await t.test('the page of the network is one click away', async () => {
+  await t.test('the page of the network is one click away, and keeps the peer and the channel', async () => {
+    await browser.open(`${network.page}/#members?channel=both&peer=peer0.org2.example.com`);
     await Promise.all([once(browser, 'Page.loadEventFired'), browser.view('Network')]);
     await browser.shows('header', /knows of its network Ledger and calls/);
+    await browser.shows('#hint', /Org2MSP/);
+    await Promise.all([once(browser, 'Page.loadEventFired'), browser.run(() => globalThis.document.getElementById('ledger').click())]);
+    await browser.shows('#list', /Anchor peers/);
+    assert.equal(await browser.run(() => globalThis.document.querySelector('select[name=Peer]').value), 'peer0.org2.example.com');
     assert.match(await get('network.json', { Host: 'proxy.example.com' }), /^200 /);
     assert.deepEqual(browser.problems, []);
   });

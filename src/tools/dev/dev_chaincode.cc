@@ -178,6 +178,7 @@ Result<void> DevChaincode::PrepareBuild() {
 void DevChaincode::BeginBuild() {
   state_ = BuildState::kBuilding;
   build_output_.clear();
+  has_failed_to_start_ = false;
   if (built_ && *built_) edited_.clear();
   edited_.merge(watch_->BeginBuild());
   Result<void> prepared = is_managed() ? PrepareBuild() : Result<void>();
@@ -282,6 +283,8 @@ void DevChaincode::Conclude(const Result<void>& outcome, const DevNodes& nodes, 
   if (build_output_.size() > kMaxBuildOutput)
     build_output_.replace(kMaxBuildOutput, std::string::npos, "... (the network's terminal has the rest)\n");
   failure_ = is_broken ? PrintableLines(build_output_ + outcome.error().message) : "";
+  failed_step_ = has_failed_to_start_ ? "start" : "definition";
+  if (!built_ || !*built_) failed_step_ = "build";
   state_ = is_broken ? BuildState::kBroken : BuildState::kCurrent;
   ++builds_;
 }
@@ -463,6 +466,7 @@ Result<void> DevChaincode::AwaitRunning(const DevNodes& nodes) {
 Result<void> DevChaincode::AwaitProcesses(const DevNodes& nodes) {
   is_running_ = false;
   if (!is_managed()) return {};
+  has_failed_to_start_ = true;
   const base::Handle notes = NoteWhileWaiting(
       world_.waiter.loop(), [this] { world_.Say("Waiting for chaincode " + name() + " to connect to its peers"); });
   for (const std::size_t i : Peers(nodes)) {
@@ -480,6 +484,7 @@ Result<void> DevChaincode::AwaitProcesses(const DevNodes& nodes) {
         name(), running.FailureOf(package_id_));
   }
   is_running_ = true;
+  has_failed_to_start_ = false;
   return {};
 }
 

@@ -44,6 +44,8 @@ class DevChaincode {
   BuildState state() const { return has_changed() ? BuildState::kBuilding : state_; }
   // Returns the printable output and error of the last build that has ended, if that has failed.
   const std::string& failure() const { return failure_; }
+  // Names the step of that failure: "build", "definition" or "start".
+  const char* failed_step() const { return failed_step_; }
   std::uint64_t builds() const { return builds_; }
   // Whether its processes have connected, after the last launch that was awaited.
   bool is_running() const { return is_running_; }
@@ -108,6 +110,8 @@ class DevChaincode {
   BuildState state_ = BuildState::kBuilding;
   std::string build_output_;
   std::string failure_;
+  const char* failed_step_ = "build";
+  bool has_failed_to_start_ = false;  // since the last build began
   std::uint64_t builds_ = 0;
   base::Handle build_;
   base::Handle slow_build_;

@@ -214,6 +214,7 @@ void DevNodes::AddPage(std::size_t index, runtime::OperationsOptions& options, r
       {.world = world_,
        .calls = calls_,
        .peers = list_peers,
+       .held = [this] { return holds_blocks_ ? std::optional(CountWaitingTransactions(*this)) : std::nullopt; },
        .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
        .access = access},
       options, sources);

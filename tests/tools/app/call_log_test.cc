@@ -202,6 +202,17 @@ TEST_F(CallLogTest, TheDetailsHaveTheRowsOfQueriesAndNoTransientValue) {
   EXPECT_THAT(log_.Describe(0), ::testing::Not(HasSubstr("secret")));
 }
 
+TEST_F(CallLogTest, TheDetailsHaveTheTextOfAPolicy) {
+  const std::string rule = Fields().Bytes(2, Fields().Integer(1, 1).Element(2, "\x08\x00"s).Take()).Take();
+  const std::string peer = Fields().Bytes(2, Fields().Bytes(1, "Org2MSP").Integer(2, 3).Take()).Take();
+  const std::string entry = Fields().Bytes(2, Fields().Bytes(2, rule).Bytes(3, peer).Take()).Take();
+  Ran ran{.exchanges = {Ask(Request::GET_STATE_METADATA, "k"), Ask(Request::PUT_STATE_METADATA, "k")}};
+  ran.exchanges[1].request.set_payload(Fields().Bytes(1, "k").Bytes(4, entry).Take());
+  Execute("one", "1", std::move(ran));
+  EXPECT_EQ(Details(0)["reads"][0]["text"], "none");
+  EXPECT_EQ(Details(0)["writes"][0]["text"], "OR('Org2MSP.peer')");
+}
+
 TEST_F(CallLogTest, APurgeRemovesTheValueAndTheTransientData) {
   const auto storing = [](const std::string& key) {
     Ran ran{.exchanges = {Ask(Request::PUT_STATE, key)}, .payload = key};

@@ -104,6 +104,13 @@ function showSource() {
 
 const kindsOfPeers = () => [...new Set(record.peers.map((peer) => peer.kind))].sort().join();
 
+// The web UI of a development network names its channel and its peer in the fragment.
+function chooseFromAddress() {
+  const named = new URLSearchParams(location.hash.split('?')[1]);
+  if (named.has('channel')) view.channel = Math.max(0, record.channels.indexOf(named.get('channel')));
+  if (named.has('peer')) view.peer = record.peers.findIndex((peer) => peer?.name === named.get('peer'));
+}
+
 function take(answer) {
   const follows = view.playing && isAtEnd();
   const generation = record.generation;
@@ -117,6 +124,7 @@ function take(answer) {
   }
   if (record.source.live && (follows || generation === 0)) view.time = record.time;
   if (kinds !== kindsOfPeers()) drawLegend();
+  if (generation === 0) chooseFromAddress();
   showSource();
   refresh();
 }
@@ -208,6 +216,6 @@ if (embedded.startsWith('{')) {
   watch();
   // A development network has this page at /network, and its ledger at /.
   document.getElementById('ledger').hidden = !location.pathname.endsWith('/network');
-  document.getElementById('ledger').search = location.search;
+  Object.assign(document.getElementById('ledger'), {search: location.search, hash: location.hash});
 }
 requestAnimationFrame(drawFrame);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "dev/calls/shown_text.h"
+#include "host/transaction_decoder.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {
@@ -222,9 +223,10 @@ std::string DescribeResult(const LedgerAccess& access, bool is_write, std::size_
       return "called";
     case AccessKind::kPurge:
       return "purged";
+    case AccessKind::kPolicy:
+      return access.value.empty() ? "none" : ShownValue(SignaturePolicyText(access.value), max_bytes);
     case AccessKind::kKey:
     case AccessKind::kHash:
-    case AccessKind::kPolicy:
       break;
   }
   return !access.value.empty() ? ShownValue(access.value, max_bytes) : is_write ? "deleted" : "not there";

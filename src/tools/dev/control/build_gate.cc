@@ -86,7 +86,8 @@ std::string BuildGate::Describe() const {
                        {"answers", one.is_running()},
                        {"build", one.builds()},
                        {"source", one.source()}};
-    if (one.state() == BuildState::kBroken) all[one.name()]["message"] = one.failure();
+    if (one.state() == BuildState::kBroken)
+      all[one.name()].update({{"message", one.failure()}, {"failedStep", one.failed_step()}});
   }
   return CompactJson(all);
 }

@@ -32,7 +32,8 @@ class BuildGate {
   // Passes the waiting calls on. It runs the loop while the gateways have no room for more.
   void EndRound();
   void DropWaiting() { waiting_.clear(); }
-  // Returns {NAME: {"state", "message", "answers", "build", "source"}}. Commands read it in DevLayout::builds().
+  // Returns {NAME: {"state", "message", "failedStep", "answers", "build", "source"}}. Commands read it in
+  // DevLayout::builds().
   std::string Describe() const;
 
  private:

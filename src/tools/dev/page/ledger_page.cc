@@ -83,6 +83,7 @@ json DescribeOverview(const LedgerPageSources& page, const HttpRequest& request)
     }
   }
   overview["stamp"] = stamp;
+  if (const auto held = page.held()) overview["held"] = *held;
   return overview;
 }
 
@@ -208,7 +209,8 @@ Result<json> DescribeCallInput(const CallLog& calls, const std::string& number) 
   return input;
 }
 
-Result<json> SendPageCall(const PageCall& call, PeerClient& peer) {
+// While blocks are held, waiting for the commit would take up one of the few connections that a browser makes.
+Result<json> SendPageCall(const PageCall& call, bool is_held, PeerClient& peer) {
   const auto shown = [max_bytes = LedgerViewBounds().whole_value_bytes](const std::string& result) {
     return result.size() <= max_bytes && IsText(result) ? result : ShownValue(result, max_bytes);
   };
@@ -216,6 +218,11 @@ Result<json> SendPageCall(const PageCall& call, PeerClient& peer) {
     const auto result = peer.Evaluate(call.request);
     if (!result) return std::unexpected(result.error());
     return json{{"result", shown(*result)}};
+  }
+  if (is_held) {
+    const auto submitted = peer.SubmitWithoutWaiting(call.request);
+    if (!submitted) return std::unexpected(submitted.error());
+    return json{{"result", shown(submitted->result)}, {"id", submitted->id}};
   }
   const auto committed = peer.Submit(call.request);
   if (!committed) return std::unexpected(committed.error());
@@ -253,7 +260,7 @@ void AddUserRoutes(const std::shared_ptr<const LedgerPageSources>& page, PageRou
     call->request.channel = question.channel;
     const auto profile = ProfileOfCaller(world, *call, world.plan.peers[world.plan.PeerIndex(peer->name)]);
     if (!profile) return std::unexpected(profile.error());
-    return PeerJob{*profile, std::bind_front(SendPageCall, std::move(*call))};
+    return PeerJob{*profile, std::bind_front(SendPageCall, std::move(*call), page->held().has_value())};
   };
   routes.AddJob("send", send, "POST");
 }

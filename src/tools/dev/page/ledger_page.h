@@ -9,7 +9,9 @@
 // PageAccess says who may ask.
 #pragma once
 
+#include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +34,8 @@ struct LedgerPageSources {
   const CallLog& calls;
   // Returns all peers of the network, so that the page has every channel. The first one serves the page.
   std::function<std::vector<BrowsedPeer>()> peers;
+  // Returns the number of transactions that wait for a block, or nothing unless blocks are held.
+  std::function<std::optional<std::size_t>()> held;
   // Differs from that of every earlier page at the same address, whose chains may have been other ones.
   std::string generation{};
   PageAccess access{};

@@ -165,6 +165,7 @@ Result<json> ListHashedKeys(const BrowsedLedger& ledger, const LedgerQuestion& q
       break;
     }
     const auto* const held = writes.Find(question.chaincode, question.collection, hashed.version, key_hash);
+    if (!question.text.empty() && held == nullptr) answer["unnamed"] = answer.value("unnamed", 0) + 1;
     if (!question.text.empty() && (held == nullptr || !held->key.contains(question.text))) continue;
     const auto value = writes.FindCurrent(question.chaincode, question.collection, key_hash, hashed);
     answer["rows"].push_back(KeyRow(held != nullptr ? LinkToKey(held->key, bounds) : json{{"key", HashText(key_hash)}},

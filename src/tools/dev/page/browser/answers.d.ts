@@ -14,18 +14,20 @@ interface Part<Row> {
   next?: string;
   height?: number;
   first?: number; // the ledger's first block
+  unnamed?: number; // private keys that a filter has passed over, because the peer has only their hashes
 }
 
 interface Overview {
   explorer?: boolean; // the server is `grapevine explore`
   generation: string; // changes with each start, save and restore
   stamp: number; // changes with the chosen channel's ledgers
+  held?: number; // the transactions that wait while `dev hold` holds the blocks
   channels: string[];
   peers: { name: string; height: number }[]; // in the chosen channel
 }
 
 /** `build` grows whenever a build has ended. `answers` tells whether a broken chaincode's old code still answers. */
-type Build = { state: 'current' | 'building' | 'broken'; build: number; message?: string; answers?: boolean };
+type Build = { state: 'current' | 'building' | 'broken'; build: number; failedStep?: 'build' | 'definition' | 'start'; message?: string; answers?: boolean };
 
 interface Block {
   number: number;
@@ -85,6 +87,16 @@ interface PolicyFailure {
   note?: string;
 }
 
+/** host/conflict_explainer.h explains it. */
+interface Conflict {
+  text: string;
+  chaincode: string;
+  collection?: string;
+  key?: string;
+  link?: string; // the key as requests take it
+  changedBy: { block: number; transaction: number };
+}
+
 interface Transaction extends TransactionRow {
   definition?: { name: string; version: string; sequence: number; initRequired: boolean; packageId?: string; policy: string;
     endorsementPlugin: string; validationPlugin: string; collections: CollectionDefinition[] };
@@ -92,6 +104,8 @@ interface Transaction extends TransactionRow {
     note?: string; leftOut?: number };
   reasons: string[];
   policyFailure?: PolicyFailure;
+  conflicts?: Conflict[];
+  conflictNote?: string;
   endorsers: string[];
   arguments: string[];
   reads: Access[];
@@ -194,6 +208,7 @@ type Users = { users: { name: string; mspId: string; domain: string }[]; peers: 
 /** The first argument is the function. All arguments and transient values are in base64. */
 type CallInput = { arguments: string[]; transient: Record<string, string>; init: boolean };
 type SentCall = CallInput & { chaincode: string; mspId: string; user: string; endorsers: string[]; submit: boolean };
+/** A transaction has no block and code yet if blocks are held. */
 type CallResult = { result: string; id?: string; block?: number; codeName?: string };
 type ContractFunction = { name: string; parameters: string[]; evaluates: boolean };
 

@@ -1,5 +1,5 @@
 // The view of the calls that chaincodes have had since the network started, in all channels.
-import {accessText, callText, policyFacts} from './chain.mjs';
+import {accessText, callText, failureFacts} from './chain.mjs';
 import {choice, code, counted, facts, indented, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {calls, findingFacts} from './known_calls.mjs';
 import {indexText} from './query.mjs';
@@ -42,19 +42,21 @@ export function callDetails(visit, [call, transaction], result) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, call.chaincode);
   const written = (/** @type {Access} */ one) => accessText(visit,
     {...one, before: call.reads?.find(({place, key}) => place === one.place && key === one.key)?.text}, call.chaincode, call.writes?.length === 1);
+  const [writesTitle, eventTitle] = call.state === 'valid' ? ['Written', 'Event']
+    : ['endorsed', 'submitted'].includes(call.state) ? ['To be written', 'Event, to be sent'] : ['Not written', call.state === 'undone' ? 'Event, undone' : 'Event, not sent'];
   return [make('h2', {}, callText(call)), facts([
-    ['Outcome', stateText(call), transaction?.policyFailure ? transaction.codeName : call.error, call.panic && span('bad', call.panic), ...(transaction?.reasons.slice(1) ?? [])],
-    ...policyFacts(transaction?.policyFailure),
+    ['Outcome', stateText(call), transaction?.policyFailure || transaction?.conflicts?.length ? transaction.codeName : call.error, call.panic && span('bad', call.panic)],
+    ...failureFacts(visit, transaction),
     ...findingFacts(call),
     ['Response', result && make('pre', {}, indented(result))],
     ['Arguments', ...call.arguments.map((argument) => valueText(argument || '""'))],
     ['Transient data', ...(call.transient ?? []).map(code)],
     ['Again', !call.detailsDropped && link(visit.address('call', {channel: call.channel, chaincode: call.chaincode, repeat: call.number}), 'Repeat, or copy as a command')],
     ['Rich queries', ...(call.queries ?? []).map((plan) => `${counted(plan.documentsRead, 'document')} read; index: ${indexText(plan)}`)],
-    [call.state === 'valid' ? 'Written' : ['endorsed', 'submitted'].includes(call.state) ? 'To be written' : 'Not written', ...(call.writes ?? []).map(written)],
+    [writesTitle, ...(call.writes ?? []).map(written)],
     ['Read', ...(call.reads ?? []).map(access)],
     ['Response', !result && call.response && valueText(call.response, !call.writes?.length)],
-    ['Event', call.event && code(call.event)],
+    [eventTitle, call.event && code(call.event)],
     // The network has escaped the colours and the tabs.
     ['Output', call.output && make('pre', {}, call.output.replace(/\\u001b\[[\d;]*m/g, '').replace(/^\\t/gm, '  '))],
     ['Left out', (call.leftOut ?? 0) > 0 && counted(call.leftOut ?? 0, 'more row'),
@@ -79,8 +81,8 @@ export async function showCalls(visit) {
   const {only = '', chaincode = '', function: called = '', from = 'Infinity', call: named} = visit.query;
   const passes = Object.hasOwn(callFilters, only) ? callFilters[only] : () => true;
   const ofChaincode = [...calls.values()].filter((call) => chaincode === '' || call.chaincode === chaincode);
-  const all = ofChaincode.filter((call) => call.number <= Number(from) && passes(call) && (called === '' || call.function === called))
-    .sort((a, b) => b.number - a.number);
+  const matching = ofChaincode.filter((call) => passes(call) && (called === '' || call.function === called));
+  const all = matching.filter((call) => call.number <= Number(from)).sort((a, b) => b.number - a.number);
   const rows = all.slice(0, PAGE_ROWS);
   const number = named === undefined ? rows[0]?.number : Number(named);
   /** @type {import('./elements.mjs').Column<CallRow>[]} */
@@ -95,7 +97,8 @@ export async function showCalls(visit) {
   visit.fill('list', rows, () => [rows.length === 0 ? note(calls.size === 0 ? 'No chaincode has been called since the network started.' : 'There is no such call.')
     : table(callColumns.toSpliced(2, 0, ...channel), rows, (call) => visit.with({call: call.number}), calls.get(number))]);
   const next = all[PAGE_ROWS]?.number.toString();
-  visit.fill('pages', next, () => visit.pageLinks('from', next, ['Newest', 'Older'], {call: undefined}));
+  visit.fill('pages', [next, matching.length], () => [...visit.pageLinks('from', next, ['Newest', 'Older'], {call: undefined}),
+    matching.length > 0 && span('muted total', counted(matching.length, 'call'))]);
   if (number === undefined) return visit.fill('detail', null, () => []);
   await visit.attempt('detail', async () => {
     const known = await readCall(number);

@@ -18,7 +18,7 @@ export const placeLink = (visit, place) => link(visit.address('transactions', {a
 /** @type {(row: {chaincode?: string, function?: string}, summary?: string) => HTMLElement} */
 export function callText(row, summary) {
   if (row.chaincode === undefined) return span('muted', 'configuration');
-  return span('', span('muted', `${row.chaincode} `), row.function, summary && span('muted', `(${summary})`));
+  return span('wraps', span('muted', `${row.chaincode} `), row.function, summary && span('muted', `(${summary})`));
 }
 
 // Shows a key that was read or written. Its chaincode is named only if it is another one than was called. `open` unfolds a new value.
@@ -32,16 +32,35 @@ export function accessText(visit, access, called, open) {
 }
 
 /** @type {(row: TransactionRow) => HTMLElement} */
-const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad', row.codeName));
+const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad code-name', ...row.codeName.split(/(?<=_)/).flatMap((word) => [word, make('wbr', {})])));
 
-/** @type {(failure: PolicyFailure | undefined) => Fact[]} */
-export const policyFacts = (failure) => (failure === undefined ? [] : [
+/** @type {(visit: Visit, conflict: Conflict) => HTMLElement} The key and the earlier transaction in the peer's sentence become links. */
+function conflictText(visit, {text, chaincode, collection, key, link: typed, changedBy}) {
+  const earlier = placeLink(visit, placeOf(changedBy));
+  const place = earlier.textContent ?? '';
+  const quoted = `'${key}'`;
+  /** @type {(part: string) => Content[]} */
+  const withPlace = (part) => (part.includes(place) ? [part.slice(0, part.lastIndexOf(place)), earlier, part.slice(part.lastIndexOf(place) + place.length)] : [part]);
+  const at = key === undefined ? -1 : text.indexOf(quoted);
+  if (at < 0) return span('', ...withPlace(text));
+  const hasView = typed !== undefined && visit.hasState && !(collection && visit.overview.explorer);
+  const named = hasView ? link(visit.address('keys', {chaincode, collection, key: typed}), quoted) : quoted;
+  return span('', ...withPlace(text.slice(0, at)), named, ...withPlace(text.slice(at + quoted.length)));
+}
+
+/** @type {(visit: Visit, transaction: Transaction | undefined) => Fact[]} Returns the facts about why a transaction is invalid. */
+export const failureFacts = (visit, transaction) => [
+  ['Conflict', ...(transaction?.conflicts ?? []).map((conflict) => conflictText(visit, conflict)), transaction?.conflictNote],
+  ...(transaction?.policyFailure ? policyFacts(transaction.policyFailure) : [])];
+
+/** @type {(failure: PolicyFailure) => Fact[]} */
+const policyFacts = (failure) => [
   ['Failed', failure.kind === 'changedKey' ? failure.text : failure.failed, failure.keyHash && failure.key && span('', 'The key is ', keyText(failure.key))],
   ['It requires', failure.policy && code(failure.policy)],
-  ['Counted', failure.policy && (failure.endorsedBy?.join(', ') || 'no endorsement')],
-  ['Not counted', ...failure.ignored ?? []],
+  ['It has only', failure.policy && (failure.endorsedBy?.join(', ') || 'no valid endorsement')],
+  ['Ignored', ...failure.ignored ?? []],
   ['Could have endorsed', failure.couldEndorse?.join(', ')],
-  ['Note', failure.note]]);
+  ['Note', failure.note]];
 
 /** @type {(collection: CollectionDefinition) => HTMLElement} The names are those of a collections file. */
 const collectionText = ({name, policy, ...settings}) => span('', span('key', name), ...Object.entries({policy, ...settings}).map(([setting, value]) =>
@@ -72,8 +91,8 @@ function transactionDetails(visit, transaction) {
   const accesses = [[transaction.valid ? 'Written' : 'Not written', ...transaction.writes.map(access)], ['Read', ...transaction.reads.map(access)]];
   const whole = routeAddress('whole', {channel: visit.channel, peer: visit.query.peer, from: placeOf(transaction)});
   return [make('h2', {}, callText(transaction)), facts([
-    ['Outcome', outcomeText(transaction), ...transaction.reasons.slice(transaction.policyFailure?.failed ? 1 : 0)],
-    ...policyFacts(transaction.policyFailure),
+    ['Outcome', outcomeText(transaction), !transaction.policyFailure?.failed && transaction.reasons[0]],
+    ...failureFacts(visit, transaction),
     ...findingFacts(call),
     ...systemFacts(transaction),
     ['Arguments', ...transaction.arguments.slice(transaction.definition ? 1 : 0).map((argument) => valueText(argument || '""'))],
@@ -135,9 +154,10 @@ export async function showTransactions(visit) {
     visit.fill('list', [rows, isComplete], () => [
       rows.length > 0 && table(isEvents ? eventColumns : transactionColumns, rows, (row) => visit.with(naming(row)), chosen),
       rows.length === 0 && isComplete && note(isEvents ? 'No valid transaction has set an event' : 'There is no such transaction', isWhole ? '.' : ' in the blocks that were searched.')]);
-    visit.fill('pages', [next, isComplete], () => (isComplete ? [...visit.pageLinks('from', next, ['Newest', isPaused ? 'Continue' : 'Older'], unchosen),
+    visit.fill('pages', [next, isComplete, rows.length], () => (isComplete ? [...visit.pageLinks('from', next, ['Newest', isPaused ? 'Continue' : 'Older'], unchosen),
       isPaused && span('warning', `Not searched yet: the blocks ${count(first)} to ${count(Number.parseInt(next, 10))}.`),
-      next === undefined && first > 0 && span('muted', `Not searched: the blocks before ${count(first)}, which a snapshot has replaced.`)]
+      next === undefined && first > 0 && span('muted', `Not searched: the blocks before ${count(first)}, which a snapshot has replaced.`),
+      visit.total('from', {rows, next}, isEvents ? 'event' : 'transaction')]
       : [span('muted', `Searching, at block ${count(Number.parseInt(next ?? '0', 10))}\u2026`)]));
     if (!isNamed && rows.length === 0) visit.fill('detail', null, () => []);
   };
@@ -169,7 +189,7 @@ async function showBlock(visit, number, listed) {
 /** @type {import('./elements.mjs').Column<Block>[]} */
 const blockColumns = [
   {title: 'Block', className: 'number', cell: (block) => count(block.number)},
-  {title: 'Content', className: 'grow', cell: (block) => span('', block.configuration ? 'configuration' : counted(block.transactions, 'transaction'),
+  {title: 'Content', className: 'grow', cell: (block) => span('wraps', block.configuration ? 'configuration' : counted(block.transactions, 'transaction'),
     block.invalid > 0 && span('bad', `, ${count(block.invalid)} invalid`))},
   {title: 'Time', cell: (block) => timeText(block.time)},
   {title: 'Bytes', className: 'number wide', cell: (block) => count(block.bytes)},
@@ -181,11 +201,11 @@ export async function showBlocks(visit) {
   const {from, block: named} = visit.query;
   visit.fill('tools', null, () => []);
   /** @type {(part: Part<Block>) => void} */
-  const showList = ({rows, next}) => {
+  const showList = ({rows, next, height = 0, first = 0}) => {
     const chosen = named === undefined ? rows[0] : rows.find((block) => String(block.number) === named);
     visit.fill('list', rows, () => [rows.length === 0 ? note('There is no such block.')
       : table(blockColumns, rows, (block) => visit.with({block: block.number, rest: undefined}), chosen)]);
-    visit.fill('pages', next, () => visit.pageLinks('from', next, ['Newest', 'Older'], {block: undefined, rest: undefined}));
+    visit.fill('pages', [next, height], () => [...visit.pageLinks('from', next, ['Newest', 'Older'], {block: undefined, rest: undefined}), span('muted total', counted(height - first, 'block'))]);
   };
   const {rows} = await visit.list('blocks', {from}, showList, (block) => String(block.number));
   const number = named ?? rows[0]?.number;

@@ -1,10 +1,11 @@
 // The view of a chaincode's keys, and the search.
 import {callText, naming, placeLink} from './chain.mjs';
-import {choice, code, count, facts, indented, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
+import {choice, code, count, counted, facts, indented, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
 import {calls} from './known_calls.mjs';
 import {changedValue} from './values.mjs';
 
 const MIN_ID_CHARACTERS = 8; // The terminal shows so many.
+const MAX_KEY_LINKS = 8; // A search offers the keys of so many chaincodes.
 
 /** @type {(visit: Visit, chaincode: string, key: string) => Promise<void>} */
 async function showKey(visit, chaincode, key) {
@@ -40,9 +41,9 @@ function keyTools(visit, {chaincodes, chaincode, collections}) {
     event.preventDefault();
     location.hash = visit.address('keys', {chaincode, collection, text: input.value});
   };
-  return [choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('keys', {chaincode: value})),
+  return [choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('keys', {chaincode: value, text})),
     (collections.length > 0 || collection !== '') && choice('Collection', [['', 'none (public)'], ...optionsOf(collections)], collection,
-      (value) => visit.address('keys', {chaincode, collection: value})),
+      (value) => visit.address('keys', {chaincode, collection: value, text})),
     make('form', {onsubmit: filter}, input)];
 }
 
@@ -71,12 +72,15 @@ export async function showKeys(visit) {
   const showList = (part, isComplete) => {
     const rows = sorted(part.rows);
     const chosen = key === undefined ? rows[0] : rows.find((row) => row.link === key);
-    visit.fill('list', [rows, isComplete], () => [
+    const {unnamed = 0} = part;
+    visit.fill('list', [rows, isComplete, unnamed], () => [
       rows.length > 0 && table(keyColumns, rows, (row) => row.link && visit.with({chaincode, key: row.link, changes: undefined}), chosen),
-      rows.length === 0 && isComplete && note((part.next ?? start) !== undefined ? 'No key was found in the part that was searched.' : text === undefined ? 'There are no keys.' : `No key contains '${text}'.`)]);
-    visit.fill('pages', [part.next, isComplete], () => (!isComplete ? [span('muted', 'Searching\u2026')] : [
+      unnamed > 0 && note(`This peer has only hashes for ${counted(unnamed, 'key')}, and cannot search those. Choose a peer that holds the collection.`),
+      rows.length + unnamed === 0 && isComplete && note((part.next ?? start) !== undefined ? 'No key was found in the part that was searched.' : text === undefined ? 'There are no keys.' : `No key contains '${text}'.`)]);
+    visit.fill('pages', [part.next, isComplete, rows.length], () => (!isComplete ? [span('muted', 'Searching\u2026')] : [
       ...visit.pageLinks('start', part.next, ['First', 'Next'], {chaincode, key: undefined, changes: undefined}),
-      collection !== undefined && /^[0-9a-f]+$/.test(String(part.next ?? start)) && span('muted', 'Private keys are divided into pages by their hashes.')]));
+      collection !== undefined && /^[0-9a-f]+$/.test(String(part.next ?? start)) && span('muted', 'Private keys are divided into pages by their hashes.'),
+      visit.total('start', part, 'key')]));
   };
   const show = (/** @type {string} */ shown) => visit.attempt('detail', () => showKey(visit, chaincode, shown));
   const [{rows}] = await Promise.all([visit.list('keys', {chaincode, collection, text, start, first: 'plain'}, showList), key !== undefined && show(key)]);
@@ -107,6 +111,18 @@ const hitColumns = [
   {title: 'Where', cell: (hit) => hit.where},
 ];
 
+/** @type {(visit: Visit, answers: (Found & {channel: string})[]) => Promise<HTMLElement[]>} Links to the chaincodes in which keys were found, or else to all of the channel. */
+async function containingLinks(visit, answers) {
+  const {text} = visit.query;
+  let places = answers.flatMap(({channel, keys}) => keys.map(({chaincode, collection}) => ({channel, chaincode, collection})));
+  if (places.length === 0) {
+    const {chaincodes} = /** @type {Chaincodes} */ (await visit.ask('chaincodes', {}).catch(() => ({chaincodes: []}))); // A reader may not list them.
+    places = chaincodes.map((chaincode) => ({channel: visit.channel, chaincode, collection: undefined}));
+  }
+  const named = new Map(places.map((place) => [[place.channel !== visit.channel && place.channel, place.chaincode, place.collection].filter(Boolean).join(' / '), place]));
+  return [...named].slice(0, MAX_KEY_LINKS).map(([name, place]) => link(visit.address('keys', {...place, text}), `Keys that contain '${text}' in ${name} \u203a`));
+}
+
 // Searches the chosen channel, and in `dev` the others. A single hit takes the place of the search in the browser's history.
 /** @type {(visit: Visit) => Promise<void>} */
 export async function showSearch(visit) {
@@ -135,7 +151,8 @@ export async function showSearch(visit) {
     : note(`Nothing was found for '${text}'${coversKeys && !notSearched ? '' : ' in what was searched'}.`),
   notSearched && note(`Not searched: ${notSearched}.`),
   !coversKeys && note(link(visit.address('transactions', {writes: text}), `Search the blocks for writes of the key '${text}' \u203a`))]);
-  visit.fill('pages', answers, () => [answers.some(({more}) => more) && span('muted', 'There are more keys.'),
+  const containing = visit.hasState ? await containingLinks(visit, answers) : [];
+  visit.fill('pages', [answers, containing.length], () => [answers.some(({more}) => more) && span('muted', 'There are more keys.'),
     ...answers.map(({channel, next}) => next && link(visit.address('search', {channel, text, chaincode: next}), `Continue with chaincode ${next} \u203a`)),
-    visit.hasState && link(visit.address('keys', {text}), `Keys that contain '${text}' \u203a`)]);
+    ...containing]);
 }

@@ -4,7 +4,7 @@ import {showCallForm, updateOutcome} from './call_form.mjs';
 import {hasFailed, showCalls} from './calls.mjs';
 import {showBlocks, showTransactions} from './chain.mjs';
 import {showDefinitions, showMembers} from './channel.mjs';
-import {byId, choice, count, counted, link, make, optionsOf, span} from './elements.mjs';
+import {byId, choice, code, count, counted, link, make, optionsOf, span} from './elements.mjs';
 import {showKeys, showSearch} from './keys.mjs';
 import {calls, refusals, updateCalls} from './known_calls.mjs';
 import {showQuery} from './query.mjs';
@@ -14,18 +14,30 @@ const POLL_INTERVAL = 500; // milliseconds
 const EXPLORER_POLL_INTERVAL = 2000; // The peer logs each request.
 const MEMBERS_INTERVAL = 5000; // Peers come and go without a block.
 
-/** @type {Map<string, {title: string, show: (visit: Visit) => Promise<void>, needs?: 'dev' | 'state', ignoresBlocks?: boolean}>} */
+/** @type {(visit: Visit) => Overview} */
+const ledgerState = (visit) => visit.overview;
+/** @type {(visit: Visit) => Promise<unknown>} */
+const formState = async (visit) => [visit.builds, await visit.ask('users', {})];
+
+/**
+ * @typedef {object} View
+ * @property {string} title
+ * @property {(visit: Visit) => Promise<void>} show
+ * @property {'dev' | 'state'} [needs]
+ * @property {(visit: Visit) => unknown} [follows] The view is shown again when this changes. By default it follows the ledger and the calls.
+ */
+/** @type {Map<string, View>} */
 const views = new Map([
   ['overview', {title: 'Overview', show: showActivity}],
   ['calls', {title: 'Calls', show: showCalls, needs: 'dev'}],
-  ['call', {title: 'New call', show: showCallForm, needs: 'dev', ignoresBlocks: true}],
+  ['call', {title: 'New call', show: showCallForm, needs: 'dev', follows: formState}],
   ['transactions', {title: 'Transactions', show: showTransactions}],
-  ['keys', {title: 'Keys', show: showKeys, needs: 'state'}],
-  ['query', {title: 'Query', show: showQuery, needs: 'state', ignoresBlocks: true}],
+  ['keys', {title: 'Keys', show: showKeys, needs: 'state', follows: ledgerState}],
+  ['query', {title: 'Query', show: showQuery, needs: 'state', follows: () => null}],
   ['events', {title: 'Events', show: showTransactions}],
-  ['blocks', {title: 'Blocks', show: showBlocks}],
-  ['chaincodes', {title: 'Chaincodes', show: showDefinitions, ignoresBlocks: true}],
-  ['members', {title: 'Members', show: showMembers, ignoresBlocks: true}],
+  ['blocks', {title: 'Blocks', show: showBlocks, follows: ledgerState}],
+  ['chaincodes', {title: 'Chaincodes', show: showDefinitions, follows: (visit) => [visit.overview, visit.builds]}],
+  ['members', {title: 'Members', show: showMembers, follows: () => Math.floor(performance.now() / MEMBERS_INTERVAL)}],
   ['search', {title: 'Search', show: showSearch}],
 ]);
 
@@ -62,13 +74,25 @@ async function firstView(visit) {
   return chaincodes.size === 1 && chaincodes.has('_lifecycle') ? 'call' : 'overview';
 }
 
+const BUILD_FAILURES = {build: 'does not build', definition: 'cannot be defined', start: 'fails to start'};
+
 /** @type {(entry: [string, Build]) => HTMLElement | false} */
-const brokenBuildText = ([name, {state, message, answers}]) => state === 'broken' && make('details', {open: true},
-  make('summary', {}, span('bad', `Chaincode ${name} does not build. `), answers ? 'Its old code still answers.' : 'Its calls fail.'), make('pre', {}, message));
+const brokenBuildText = ([name, {state, failedStep = 'build', message, answers}]) => state === 'broken' && make('details', {open: true},
+  make('summary', {}, span('bad', `Chaincode ${name} ${BUILD_FAILURES[failedStep]}. `), answers ? 'Its old code still answers.' : 'Its calls fail.'), make('pre', {}, message));
+
+/** @type {(waiting: number) => Content[]} */
+const holdText = (waiting) => [span('warning', 'Blocks are held'), waiting > 0 && `, with ${counted(waiting, 'transaction')}`, '. ',
+  code('grapevine dev cut'), ' makes a block, and ', code('grapevine dev release'), ' ends the hold.'];
+
+/** @type {(names: string[]) => [string, string][]} Leaves out a domain that all peers share, so that their names fit a phone. */
+function peerOptions(names) {
+  const domain = /\.[^.]+\.[^.]+$/.exec(names[0])?.[0];
+  return domain && names.every((name) => name.endsWith(domain)) ? names.map((name) => [name, name.slice(0, -domain.length)]) : optionsOf(names);
+}
 
 /** @param {Visit} visit */
 function showHead(visit) {
-  const {view, channel, query, overview: {channels, peers}} = visit;
+  const {view, channel, query, overview: {channels, peers, held}} = visit;
   const peer = peers.find(({name}) => name === query.peer) ?? peers[0];
   const failures = [...calls.values()].filter(hasFailed).length;
   const warnings = [...calls.values()].reduce((sum, call) => sum + (call.warnings?.length ?? 0), 0);
@@ -82,11 +106,12 @@ function showHead(visit) {
   const chaincode = siblings === TABS.State ? query.chaincode : undefined;
   fillRegion('views', [view, channel, query.peer, chaincode], () => [
     ...siblings.map((name) => make('a', {href: visit.address(name, {chaincode}), ariaCurrent: name === view ? 'page' : null}, views.get(name)?.title)),
-    siblings === TABS.Channel && !visit.overview.explorer && link(`network${location.search}`, 'Network')]);
+    siblings === TABS.Channel && !visit.overview.explorer && link(`network${location.search}${visit.address('members')}`, 'Network')]);
   fillRegion('choices', [view, channel, query, channels, peers.map(({name}) => name)], () => [
     choice('Channel', optionsOf(channels), channel, (value) => visit.address(view === 'calls' || view === 'search' ? 'transactions' : view, {channel: value})),
-    peers.length > 1 && choice('Peer', optionsOf(peers.map(({name}) => name)), peer.name, (value) => visit.with({peer: value}))]);
+    peers.length > 1 && choice('Peer', peerOptions(peers.map(({name}) => name)), peer.name, (value) => visit.with({peer: value}))]);
   fillRegion('refusals', refusals, () => refusals.map((line) => make('p', {}, span('bad', 'Fabric would refuse '), line)));
+  fillRegion('hold', [held], () => (held === undefined ? [] : holdText(held)));
   const builds = Object.entries(visit.builds);
   fillRegion('builds', builds, () => builds.map(brokenBuildText));
   const building = builds.filter(([, {state}]) => state === 'building').map(([name]) => name).join(', ');
@@ -94,9 +119,8 @@ function showHead(visit) {
     : [span('wide', visit.overview.explorer && `${peer.name} \u00b7 read-only \u00b7 `, peer && 'Live \u00b7 '), peer && `height ${count(peer.height)}`]));
 }
 
-/** @type {(isNavigation: boolean) => Promise<void>} Asks what has changed, and shows the address again if anything has. */
-async function refresh(isNavigation) {
-  const navigation = isNavigation ? ++navigations : navigations;
+/** @type {(navigation: number, isNavigation: boolean) => Promise<void>} Asks what has changed, and shows the address again if anything has. */
+async function refresh(navigation, isNavigation) {
   if (isNavigation && current) current.isOver = true;
   const {view, query} = readAddress();
   /** @type {Overview} */
@@ -107,14 +131,14 @@ async function refresh(isNavigation) {
   if (!overview.explorer) visit.builds = await request('builds', {});
   visit.hasState = offers.get(visit.channel) ?? true;
   if (!isOffered(visit, view)) visit.view = await firstView(visit);
+  const follows = views.get(visit.view)?.follows;
+  const data = JSON.stringify([visit.view, overview.generation, follows ? await follows(visit) : [overview, callsState]]);
   if (navigation !== navigations) return;
   // The address keeps the choice, so that the first call does not take the form away.
   if (visit.view !== view) history.replaceState(null, '', visit.with({}));
   showHead(visit);
   if (visit.view === 'call') void updateOutcome();
   panels.dataset.view = visit.view;
-  const period = visit.view === 'members' && Math.floor(performance.now() / MEMBERS_INTERVAL);
-  const data = JSON.stringify(views.get(visit.view)?.ignoresBlocks ? [overview.generation, period, ['call', 'chaincodes'].includes(visit.view) && visit.builds] : [visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
   if (current && !current.isOver && !current.hasError && data === currentData) return;
   currentData = data;
   if (current) current.isOver = true;
@@ -127,12 +151,27 @@ async function refresh(isNavigation) {
   panels.ariaBusy = 'false';
 }
 
+/** @type {(last: Visit, message: string) => void} Opens the address with what the network has last said, and says why it is empty. */
+function showUnanswered(last, message) {
+  const {view, query} = readAddress();
+  const visit = Object.assign(new Visit(isOffered(last, view) ? view : last.view, query, last.overview), {hasState: last.hasState, builds: last.builds});
+  current = visit;
+  showHead(visit);
+  panels.dataset.view = visit.view;
+  for (const region of /** @type {const} */ (['tools', 'pages', 'detail'])) visit.fill(region, null, () => []);
+  visit.fill('list', message, () => [make('p', {className: 'note bad'}, `This view cannot be read now: ${message}`)]);
+  panels.ariaBusy = 'false';
+}
+
 /** @param {boolean} isNavigation */
 async function refreshOrReport(isNavigation) {
+  const navigation = isNavigation ? ++navigations : navigations;
   try {
-    await refresh(isNavigation);
+    await refresh(navigation, isNavigation);
   } catch (error) {
+    if (navigation !== navigations) return;
     const message = error instanceof Error ? error.message : String(error);
+    if (isNavigation && current) showUnanswered(current, message);
     fillRegion('status', message, () => [span('bad', `Not live: ${message}`)]);
     // The next answer shows everything again.
     if (current) current.isOver = true;

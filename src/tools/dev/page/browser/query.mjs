@@ -26,11 +26,22 @@ const planFacts = (plan) => facts([['Rows', count(plan.entries.length)], ['Docum
     !plan.keepsIndexes && "Indexes need CouchDB's rules, and the chaincode at this peer."],
   ['Suggested index', plan.suggestedIndex && span('', 'Save it as a .json file in ', code('META-INF/statedb/couchdb/indexes'), make('pre', {}, indented(plan.suggestedIndex)))]]);
 
+/** @type {{query: string | undefined, editor: HTMLTextAreaElement} | undefined} */
+let lastEditor;
+
+/** @type {(query: string | undefined) => HTMLTextAreaElement} What was typed stays until the address names another query. */
+function editorOf(query) {
+  if (lastEditor === undefined || lastEditor.query !== query) {
+    lastEditor = {query, editor: make('textarea', {name: 'query', value: query ?? '{"selector": {}}', ariaLabel: 'Rich query', spellcheck: false})};
+  }
+  return lastEditor.editor;
+}
+
 /** @param {Visit} visit */
 export async function showQuery(visit) {
   const {query, run = '0'} = visit.query;
   const {chaincodes, chaincode} = /** @type {Chaincodes} */ (await visit.ask('chaincodes', {chaincode: visit.query.chaincode}));
-  const editor = make('textarea', {name: 'query', value: query ?? '{"selector": {}}', ariaLabel: 'Rich query', spellcheck: false});
+  const editor = editorOf(query);
   visit.fill('tools', chaincodes, () => [editor, choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('query', {chaincode: value, query: editor.value})),
     button('Run', () => { location.hash = visit.address('query', {chaincode, query: editor.value, run: (Number(run) || 0) + 1}); }, 'primary')]);
   visit.fill('detail', null, () => []);
@@ -52,5 +63,5 @@ export async function showQuery(visit) {
       : table(resultColumns(found.entries, query ?? ''), found.entries, (row) => row.link && visit.address('keys', {chaincode, key: row.link}))]);
     visit.fill('detail', found, () => [make('h2', {}, 'Plan'), planFacts(found)]);
   }
-  visit.fill('pages', false, () => visit.pageLinks('bookmark', found.bookmark, ['First', 'Continue']));
+  visit.fill('pages', false, () => [...visit.pageLinks('bookmark', found.bookmark, ['First', 'Continue']), visit.total('bookmark', {rows: found.entries, next: found.bookmark}, 'row')]);
 }

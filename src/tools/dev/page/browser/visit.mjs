@@ -1,5 +1,5 @@
 // One attempt to show what the page's address names: it asks the network, makes addresses, and fills the page's regions.
-import {byId, link, make} from './elements.mjs';
+import {byId, counted, link, make, span} from './elements.mjs';
 
 export const PAGE_ROWS = 50;
 const ANSWER_TIMEOUT = 8000; // milliseconds
@@ -37,6 +37,14 @@ export async function request(route, query, call, timeout = ANSWER_TIMEOUT) {
 /** @type {Map<string, string>} What each region was made from. */
 const shownData = new Map();
 
+/** @type {(region: HTMLElement, former: Element) => void} Gives the focus to the element that is most like the one that had it. */
+function restoreFocus(region, former) {
+  const alike = [...region.querySelectorAll(former.tagName)];
+  const sharing = (/** @type {string} */ name) => alike.find((one) => one.hasAttribute(name) && one.getAttribute(name) === former.getAttribute(name));
+  const again = alike.find((one) => one === former) ?? sharing('name') ?? sharing('href') ?? alike.find((one) => one.textContent === former.textContent) ?? region;
+  if (again instanceof HTMLElement) again.focus({preventScroll: true});
+}
+
 // Replaces a region only if its data has changed, so that selections and what is being typed stay. The focus stays, too.
 /** @type {(id: string, data: unknown, build: () => Content[]) => void} */
 export function fillRegion(id, data, build) {
@@ -44,11 +52,9 @@ export function fillRegion(id, data, build) {
   if (shownData.get(id) === text) return;
   shownData.set(id, text);
   const region = byId(id);
-  const identify = (/** @type {Element} */ element) => element.getAttribute('name') ?? element.getAttribute('href');
-  const focused = document.activeElement && region.contains(document.activeElement) ? identify(document.activeElement) : null;
+  const focused = document.activeElement !== region && region.contains(document.activeElement) && document.activeElement;
   region.replaceChildren(...make('div', {}, ...build()).childNodes);
-  const again = focused === null ? undefined : [...region.querySelectorAll('a, input, select')].find((one) => identify(one) === focused);
-  if (again instanceof HTMLElement) again.focus({preventScroll: true});
+  if (focused) restoreFocus(region, focused);
 }
 
 /** @type {{name: string, stamp: number, part: Part<unknown>} | undefined} The list that was last read to its end. */
@@ -144,7 +150,7 @@ export class Visit {
         if (known === undefined) show(part, false);
         /** @type {Part<Row>} */
         const more = await this.ask(route, {...query, since, [route === 'keys' ? 'start' : 'from']: part.next});
-        part = {...part, rows: [...part.rows, ...more.rows], next: more.next, first: more.first};
+        part = {...part, rows: [...part.rows, ...more.rows], next: more.next, first: more.first, unnamed: (part.unnamed ?? 0) + (more.unnamed ?? 0)};
       }
       if (since !== undefined && known && part.next === undefined) part = {...part, rows: [...part.rows, ...known.rows], next: known.next, first: known.first};
       if (placeOf && part.rows.length > wanted) part = {...part, rows: part.rows.slice(0, wanted), next: placeOf(part.rows[wanted])};
@@ -164,5 +170,15 @@ export class Visit {
   pageLinks(cursor, next, [first, following], forgotten = {}) {
     return [this.query[cursor] !== undefined && link(this.with({...forgotten, [cursor]: undefined}), `\u00ab ${first}`),
       next !== undefined && link(this.with({...forgotten, [cursor]: next}), `${following} \u203a`)];
+  }
+
+  /**
+   * Says how many rows a list has, or else its page.
+   * @param {string} cursor the argument that says where a page begins
+   * @param {Part<unknown>} part
+   * @param {string} noun
+   */
+  total(cursor, {rows, next}, noun) {
+    return rows.length > 0 && span('muted total', counted(rows.length, noun), (next ?? this.query[cursor]) !== undefined && ' on this page');
   }
 }
