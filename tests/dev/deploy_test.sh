@@ -36,7 +36,7 @@ pack() {
 }
 printf '%s\n' "$2" "$PWD" > location
 for label in one two three; do pack $label grapevine-dev location; done
-echo "[{\"name\": \"prices\", \"policy\": \"OR('Org1MSP.member', 'Org2MSP.member')\"}]" > 'the collections.json'
+echo "[{\"name\": \"prices\", \"policy\": \"OR('Org1MSP.member', 'Org2MSP.member')\", \"memberOnlyRead\": true}]" > 'the collections.json'
 
 echo "Bad input is refused before anything is approved"
 before=$(height)
@@ -53,7 +53,11 @@ sed s/Org2/Org9/ 'the collections.json' > stranger.json
 expect 1 "member 'Org9MSP' is not part of the channel" store=one.tgz --collections stranger.json
 mkdir src && touch src/index.js && pack broken node src
 expect 1 'has not installed the package.*could not build chaincode' store=broken.tgz
-expect 1 'needs confirmation.*of Org1MSP lacks the package' store=one.tgz --address "$CORE_PEER_ADDRESS"
+expect 1 'needs confirmation.*of Org1MSP lacks the package' store=one.tgz --address "$CORE_PEER_ADDRESS" --yes
+sed 's/, "memberOnlyRead": true//' 'the collections.json' > unstated.json
+expect 1 "'prices' in .*unstated.json must state memberOnlyRead" store=one.tgz --collections unstated.json --yes
+expect 1 'needs confirmation.*prices is added.*only their users may read.*for ever' store=one.tgz --collections 'the collections.json'
+expect 1 'is installed at none of these peers' "store=one:$(printf %064d 0)"
 expect 0 'steps +install at [^,]*, install at [^,]*, approve.Nothing was done' store=one.tgz --dry-run
 [ "$(height)" = "$before" ] || fail "a transaction was sent"
 
@@ -61,8 +65,14 @@ echo "Each organisation needs one command, and a repeat sends nothing"
 expect 2 'Not approved yet by Org2MSP, Org3MSP' store=one.tgz --policy "store=OR('Org1MSP.peer', 'Org2MSP.peer')"
 printed=$(grep -e '--org Org2MSP' <<< "$said")
 expect 2 'steps +none' store=one.tgz --policy "OR('Org1MSP.peer', 'Org2MSP.peer')"
-expect 1 'another definition by Org1MSP \(policy' store=one.tgz --org Org2
-eval "$printed"
+expect 1 'another definition by Org1MSP \(the policy changes' store=one.tgz --org Org2 --policy "OR('Org2MSP.peer')"
+expect 1 'add --adopt [0-9a-f]{32}.*adopts the pending definition of Org1MSP' store=one.tgz --org Org2 --yes
+said=$(grapevine chaincode status store --org Org2)
+[[ $said =~ pending\ +version\ 1.0,\ sequence\ 1.*Org1MSP\ with\ (one:[0-9a-f]+).*(--adopt\ [0-9a-f]+) && $printed = *"${BASH_REMATCH[2]} "* ]] || fail "$said"
+first_package=${BASH_REMATCH[1]}
+mkdir stale && (cd stale && printf '%s\n' "$2" / > location && pack one grapevine-dev location)
+expect 1 "but Org1MSP has approved the package $first_package" store=stale/one.tgz --org Org2 --adopt "${BASH_REMATCH[2]#* }"
+eval "expect 0 'Committed sequence 1.*The chaincode answers' ${printed#*deploy}"
 grapevine chaincode invoke store put a first
 expect 0 'Approved sequence 1' store=one.tgz --org Org3
 before=$(height)
@@ -74,12 +84,16 @@ expect 1 'needs confirmation.*collection prices is added' store=two.tgz --collec
 exec 3< <(grapevine chaincode deploy store=two.tgz --collections 'the collections.json' --yes --wait)
 waiting=$!
 while read -r line <&3 && [[ $line != 'Waiting for the approval'* ]]; do [[ $line != *'--org Org2MSP' ]] || printed=$line; done
-eval "$printed --yes"
+eval "$printed"
 wait $waiting
 grapevine chaincode invoke store putpvt prices a --transient value=secret
 [[ $(grapevine chaincode status store) = *"OR('Org1MSP.peer','Org2MSP.peer')"* ]] || fail "the policy was reset"
 echo '[]' > none.json
-expect 1 'would refuse the definition: .*previously defined collections' store=two.tgz --collections none.json --yes
+expect 0 'steps +none.*lacks committed collections, which stay: prices' store=two.tgz --collections none.json
+
+echo "A peer that the upgrade has left behind says so"
+until grapevine node status --org Org3 | grep "'store' is no longer executed, because the organisation has not approved sequence 2"; do sleep 0.1; done
+expect 0 'Approved sequence 2.*The chaincode answers' store=two.tgz --org Org3
 
 echo "Three organisations that deploy new code at once end with one sequence"
 commands=()
@@ -91,21 +105,63 @@ for command in "${commands[@]}"; do wait "$command" || fail "$(cat Org?.log)"; d
 [ "$(sequence store)" = 3 ] || fail "$(cat Org?.log)"
 [ "$(grapevine chaincode query store getpvt prices a --org Org2)" = secret ] || fail "the collection is gone"
 
+echo "A chaincode that cannot be launched is an error, and an installed package is the way back"
+mkdir dead && (cd dead && printf '%s\n' /bin/false "$PWD" > location && pack dead grapevine-dev location)
+expect 2 'Approved sequence 4' store=dead/dead.tgz
+expect 1 'sequence 4 of store is committed, but does not answer.*could not launch.*here that is store=three:' store=dead/dead.tgz --org Org2
+expect 1 'steps +none.*does not answer' store=dead/dead.tgz --org Org2
+expect 0 'is deployed' store=dead/dead.tgz --org Org2 --skip-query
+[[ $(grapevine chaincode status store --org Org2) = *"earlier"*"sequence 1"*"deploy store=$first_package"* ]] || fail "no earlier definition"
+expect 0 'Approved sequence 4' store=dead/dead.tgz --org Org3 --skip-query
+expect 2 'Approved sequence 5' "store=$first_package" --org Org2
+expect 0 'collections +prices.*Committed sequence 5.*The chaincode answers' "store=$first_package" --org Org3
+
 echo "A repeat names a peer that lacks the package"
 expect 2 'Approved sequence 1' lone=one.tgz --version 2.0 --init-required --policy "AND('Org1MSP.peer', 'Org3MSP.peer')"
 pack four grapevine-dev location
-expect 2 'replaces the pending approval.*Approved sequence 1' lone=four.tgz --address "$CORE_PEER_ADDRESS" --yes
-expect 2 'steps +none.*note +the peer [^ ]* of Org1MSP lacks the package' lone=four.tgz --address "$CORE_PEER_ADDRESS"
+expect 2 'replaces the pending approval.*Approved sequence 1' lone=four.tgz --address "$CORE_PEER_ADDRESS" --only-named-peers
+expect 2 'steps +none.*note +the peer [^ ]* of Org1MSP lacks the package' lone=four.tgz --address "$CORE_PEER_ADDRESS" --only-named-peers
 
 echo "The printed command has the pending options, and the commit waits for those who must endorse"
 printed=$(grep -e '--org Org2MSP' <<< "$said")
 eval "expect 2 'The commit is held back.*Not approved yet by Org3MSP' ${printed#*deploy}"
-expect 0 'version 2.0, sequence 1, Init required.*Committed sequence 1' lone=four.tgz --org Org3 \
+expect 0 'version 2.0, sequence 1, Init required.*Committed sequence 1.*awaits Init' lone=four.tgz --org Org3 \
   --version 2.0 --init-required --policy "AND('Org1MSP.peer', 'Org3MSP.peer')"
 
 echo "A service has the package that peers derive from its address"
 expect 0 'start it at service.invalid:9999 with CHAINCODE_ID=remote:[0-9a-f]{64}.*Init required' remote=service.invalid:9999 --init-required --dry-run
 expect 2 'must be running at service.invalid:9999.*deploy remote=YOUR_HOST:PORT ' remote=service.invalid:9999
+
+echo "The project's file gives the path and a first definition"
+mkdir -p project/{.git,code/lib}
+echo code > project/code/lib/chaincode.jar
+cat > project/grapevine-dev.yaml <<'END'
+organizations: [{msp_id: Org1MSP, peers: [peer0.org1.test]}]
+channels: [one, two]
+chaincodes:
+  - {name: filed, path: code, policy: "OR('Org2MSP.peer')", init_required: true, collections: ../the collections.json}
+  - {name: inline, collections: [{name: open, policy: "OR('Org1MSP.member')"}]}
+  - {name: twice, channel: one, init_required: true}
+  - {name: twice, channel: two}
+END
+filed="grapevine-dev.yaml:4.*Init required.*policy +OR\('Org2MSP.peer'\).*collections +prices"
+expect 0 "$filed" renamed=project/code --dry-run
+cd project/code
+expect 0 "$filed" filed --dry-run
+expect 1 'yaml:5: the entry has no .path.' inline
+expect 1 "'open' in .*yaml:5 must state memberOnlyRead" inline=service.invalid:9999 --yes
+expect 1 'define the chaincode differently: add an entry for it in channel mychannel' twice=service.invalid:9999
+cd ../..
+
+if command -v npm > /dev/null; then
+  echo "A folder for Node.js is started before it is approved, without the administrator's variables"
+  mkdir script
+  echo '{"name": "script", "version": "1.0.0", "scripts": {"start": "node index.js"}}' > script/package.json
+  echo "throw new Error('keys at ' + process.env.CORE_PEER_MSPCONFIGPATH);" > script/index.js
+  expect 1 'keys at undefined.*nothing was done, because the chaincode does not start' script
+  echo "require('net').connect(process.argv.at(-1).split(':')[1], '127.0.0.1');" > script/index.js
+  expect 2 'starts on this machine.*Approved sequence 1' script --org Org2
+fi
 
 echo "Equal sources give an equal package, wherever they are and whatever is ignored"
 package_of() { expect 0 'package +(jar:[0-9a-f]+)' "jar=$1" --dry-run && package=${BASH_REMATCH[1]}; }

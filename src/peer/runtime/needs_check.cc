@@ -94,4 +94,12 @@ std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer) {
   return node::FindUnmetNeeds(channels, abilities, is_complete);
 }
 
+std::vector<std::string> ListLeftBehind(RealPeer& peer, const std::string& channel) {
+  if (peer.chaincodes() == nullptr || peer.node() == nullptr) return {};
+  const node::ChannelNeeds* const needs = peer.chaincodes()->FindNeeds(channel);
+  const node::ChannelPeer* const joined = peer.node()->FindChannel(channel);
+  if (needs == nullptr || joined == nullptr || joined->serving().state != node::ServingState::kServing) return {};
+  return node::FindLeftBehind(*needs, *peer.chaincode_host().packages().list());
+}
+
 }  // namespace grapevine::runtime

@@ -30,4 +30,7 @@ config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::
 // Returns the list of a running peer. Call it on the peer's executor.
 std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer);
 
+// Returns the lines of node::FindLeftBehind, unless the channel is catching up. Call it on the peer's executor.
+std::vector<std::string> ListLeftBehind(RealPeer& peer, const std::string& channel);
+
 }  // namespace grapevine::runtime

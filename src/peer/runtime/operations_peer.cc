@@ -90,6 +90,9 @@ std::vector<FailedCheck> CheckHealth(RealPeer& peer) {
     if (const std::string rollback = peer.DescribeRollback(name); !rollback.empty()) {
       failed.push_back({.component = "endorser", .reason = "channel " + name + ": " + rollback});
     }
+    for (const std::string& line : ListLeftBehind(peer, name)) {
+      failed.push_back({.component = "chaincode", .reason = "channel " + name + ": " + line});
+    }
   }
   for (const node::UnmetNeed& need : ListUnmetNeeds(peer)) {
     if (!need.is_certain) continue;

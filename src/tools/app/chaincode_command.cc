@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "app/client_choice.h"
+#include "app/deploy/status_details.h"
 #include "app/invalid_transaction.h"
 #include "app/subcommands.h"
 #include "client/chaincode_status.h"
@@ -198,6 +199,7 @@ Result<void> ShowChaincodeStatus(const ChaincodeCaller& caller) {
   if (!status) return std::unexpected(status.error());
   const json builds = ReadDevBuilds(FindCalledNetwork(caller.options.client, caller.chosen));
   for (json& one : (*status)["chaincodes"]) {
+    AddStatusDetails(caller.peer, caller.request.channel, !caller.request.chaincode.empty(), one);
     if (const auto build = builds.find(one.value("name", "")); build != builds.end()) one["build"] = *build;
   }
   caller.options.json ? fmt::print(caller.context.out, "{}\n", PrintableJson(*status))

@@ -89,6 +89,37 @@ Result<json> DescribeOneChaincode(LifecycleClient& lifecycle, const std::string&
   return chaincode;
 }
 
+void PrintStatusRow(std::ostream& out, const char* name, const std::string& text) {
+  if (!text.empty()) fmt::print(out, "  {:<12} {}\n", name, Printable(text));
+}
+
+std::string SummarizeTerms(const json& terms) {
+  const auto collections = terms.value("collections", std::vector<std::string>());
+  return fmt::format("version {}, sequence {}{}, policy {}{}{}", terms.value("version", ""), terms.value("sequence", 0),
+                     terms.value("initRequired", false) ? ", Init required" : "", terms.value("policy", ""),
+                     collections.empty() ? "" : ", collections ", fmt::join(collections, ", "));
+}
+
+void PrintOtherDefinitions(const json& chaincode, std::ostream& out) {
+  const auto named = [](const std::string& package_id) { return package_id.empty() ? "no package" : package_id; };
+  for (const json& pending : chaincode.value("pending", json::array())) {
+    PrintStatusRow(out, "pending", SummarizeTerms(pending));
+    for (const auto& approval : pending["packages"].items())
+      PrintStatusRow(out, "", fmt::format("approved by {} with {}", approval.key(), named(approval.value())));
+    PrintStatusRow(out, "", "to agree, deploy with --adopt " + pending.value("digest", ""));
+  }
+  if (chaincode.contains("unread"))
+    PrintStatusRow(out, "note", "further approvals may be pending: " + chaincode.value("unread", ""));
+  for (const json& earlier : chaincode.value("earlier", json::array())) {
+    PrintStatusRow(out, "earlier", SummarizeTerms(earlier));
+    const std::string package_id = earlier.value("packageId", "");
+    PrintStatusRow(out, "",
+                   package_id.empty()
+                       ? "approved with no package"
+                       : fmt::format("to go back, deploy {}={}", chaincode.value("name", ""), package_id));
+  }
+}
+
 }  // namespace
 
 json DescribeTerms(const ChaincodeTerms& terms) {
@@ -97,6 +128,7 @@ json DescribeTerms(const ChaincodeTerms& terms) {
   json described = {{"sequence", terms.sequence()},
                     {"version", terms.version()},
                     {"policy", ApplicationPolicyText(terms.validation_parameter())},
+                    {"initRequired", terms.init_required()},
                     {"collections", json::array()}};
   for (const auto& collection : collections.config()) {
     const protos::StaticCollectionConfig& config = collection.static_collection_config();
@@ -135,9 +167,7 @@ Result<json> DescribeChaincodeStatus(PeerClient& peer, const std::string& channe
 }
 
 void PrintChaincodeStatus(const json& status, std::ostream& out) {
-  const auto row = [&](const char* name, const std::string& text) {
-    if (!text.empty()) fmt::print(out, "  {:<12} {}\n", name, Printable(text));
-  };
+  const auto row = [&](const char* name, const std::string& text) { PrintStatusRow(out, name, text); };
   auto unused = status.value("installed", std::vector<std::string>());
   for (const json& chaincode : status["chaincodes"]) {
     const json build = chaincode.value("build", json::object());
@@ -157,6 +187,7 @@ void PrintChaincodeStatus(const json& status, std::ostream& out) {
     std::erase(unused, package);
     row("package", package);
     row("missing", chaincode.value("missing", ""));
+    PrintOtherDefinitions(chaincode, out);
     row("build", build.value("state", ""));
     if (build.contains("message")) fmt::print(out, "{}\n", PrintableLines(build.value("message", "")));
   }

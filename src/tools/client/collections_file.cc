@@ -148,7 +148,7 @@ Result<void> ReadCollection(const ordered_json& described, protos::StaticCollect
 
 }  // namespace
 
-Result<std::string> ParseCollections(std::string text) {
+Result<std::string> ParseCollections(std::string text, std::set<std::string>* without_read_rule) {
   text = chaincode::DecodeJson(text);
   ordered_json list;
   try {
@@ -165,6 +165,8 @@ Result<std::string> ParseCollections(std::string text) {
     if (auto read = ReadCollection(described, collection); !read) {
       return base::Wrap(read.error(), "collection {} ('{}')", package.config_size(), collection.name());
     }
+    if (without_read_rule != nullptr && MemberReader(described).Find("memberOnlyRead").is_null())
+      without_read_rule->insert(collection.name());
   }
   return package.SerializeAsString();
 }

@@ -120,13 +120,24 @@ Result<LifecycleClient::Readiness> LifecycleClient::CheckReadiness(const Chainco
   const auto answer =
       Ask<::lifecycle::CheckCommitReadinessResult>(channel_, "CheckCommitReadiness", terms.SerializeAsString());
   if (!answer) return std::unexpected(answer.error());
-  Readiness readiness{.approvals = {answer->approvals().begin(), answer->approvals().end()}, .mismatches = {}};
+  Readiness readiness{.approvals = {answer->approvals().begin(), answer->approvals().end()},
+                      .mismatches = {},
+                      .reports_mismatches = !answer->mismatches().empty()};
   for (const auto& [msp_id, parts] : answer->mismatches()) {
     // A peer names the whole record if the organisation has no approval for this sequence.
     if (parts.items().empty() || parts.items(0) == "ChaincodeParameters") continue;
     readiness.mismatches[msp_id] = {parts.items().begin(), parts.items().end()};
   }
   return readiness;
+}
+
+Result<std::string> LifecycleClient::Download(const std::string& package_id) {
+  ::lifecycle::GetInstalledChaincodePackageArgs question;
+  question.set_package_id(package_id);
+  const auto answer = Ask<::lifecycle::GetInstalledChaincodePackageResult>("", "GetInstalledChaincodePackage",
+                                                                           question.SerializeAsString());
+  if (!answer) return std::unexpected(answer.error());
+  return answer->chaincode_install_package();
 }
 
 Result<void> LifecycleClient::Install(std::string package) {

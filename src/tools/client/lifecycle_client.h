@@ -55,8 +55,9 @@ class LifecycleClient {
   struct Readiness {
     std::map<std::string, bool> approvals;
     // These are the parts in which an organisation's approval differs: EndorsementInfo, ValidationInfo or Collections.
-    // Fabric's peers before 3.0 do not report them, so another approval looks like none.
     std::map<std::string, std::vector<std::string>> mismatches;
+    // Fabric's peers before 3.0 report none, so that another approval looks like a missing one.
+    bool reports_mismatches = false;
   };
 
   // `peer` must outlive it.
@@ -72,6 +73,9 @@ class LifecycleClient {
   base::Result<std::optional<Approved>> FindApproved(const std::string& name, std::int64_t sequence = 0);
   // Returns whether the organisations have approved these terms, which must have the next sequence.
   base::Result<Readiness> CheckReadiness(const ChaincodeTerms& terms);
+
+  // Returns the bytes of an installed package.
+  base::Result<std::string> Download(const std::string& package_id);
 
   base::Result<void> Install(std::string package);
   base::Result<void> Approve(const ChaincodeTerms& terms, const std::string& package_id);

@@ -192,6 +192,7 @@ json DescribeChannel(runtime::RealPeer& peer, const std::string& name) {
   std::vector<std::string> warnings = peer.CertificateWarnings(name);
   if (!status.block_damage.empty()) warnings.push_back(status.block_damage);
   if (!status.agreement_trouble.empty()) warnings.push_back(status.agreement_trouble);
+  for (std::string& line : runtime::ListLeftBehind(peer, name)) warnings.push_back(std::move(line));
   AddSiblingWarnings(peer, name, status.leader, warnings);
   if (std::string supplied = channel->rescue_trouble(); !supplied.empty()) warnings.push_back(std::move(supplied));
   if (const runtime::FabricErasureWatch* const erasure = peer.fabric_erasure()) {

@@ -17,7 +17,7 @@ case_deploy() {
   report deploy "so it does if its approval or its commit is still being ordered" survives_kills_in_flight
   report deploy "three organisations that deploy at once end with one sequence, five times" deploy_at_once
   report deploy "a command waits for others while its peer restarts" waits_through_restart
-  report deploy "a different approval is reported as far as the peer tells" reports_difference
+  report deploy "a different approval is read from the blocks, and not adopted unasked" reports_difference
   report deploy "the commit leaves out an approver whose peer has died" commits_without_dead_peer
   rm "$WORK/nodes"
 }
@@ -80,7 +80,7 @@ deploys_starter() {
     echo "${STARTER:-typescript}; both folders give one package"
 }
 upgrades_starter() {
-  echo "[{\"name\": \"prices\", \"policy\": \"OR('Org1MSP.member', 'Org2MSP.member')\"}]" > "$WORK/assets/collections_config.json"
+  echo "[{\"name\": \"prices\", \"policy\": \"OR('Org1MSP.member', 'Org2MSP.member')\", \"memberOnlyRead\": true}]" > "$WORK/assets/collections_config.json"
   deploy 1 'needs confirmation.*prices is added' org1 "$WORK/assets" && deploy 2 'Approved sequence 2' org1 "$WORK/assets" --yes &&
     deploy 0 'Committed sequence 2' org2 "$WORK/assets" --yes && is_valid org2 assets Create boat &&
     as_admin peer0.org2 lifecycle chaincode querycommitted -C "$CHANNEL" -n assets -O json | grep -o prices
@@ -159,14 +159,10 @@ waits_through_restart() {
   wait $pid && grep deployed "$log"
 }
 
-# Fabric 2 does not tell another approval from none.
 reports_difference() {
   deploy 2 'Approved sequence 6' org1 "race=$CC_ADDR" --policy "OR('Org1MSP.peer')" --yes && wait_deploy_heights &&
-    deploy 1 'another definition by Org1MSP \(policy' org3 "race=$CC_ADDR" --sequence 6 || return
-  case $("$BIN/peer" version) in
-    *'Version: v2.'* | *'Version: 2.'*) deploy 0 'Not approved yet by Org1MSP' org2 "race=$CC_ADDR" --sequence 6 --dry-run && echo "only by Grapevine's peer" ;;
-    *) deploy 1 'another definition by Org1MSP \(policy' org2 "race=$CC_ADDR" --sequence 6 && echo "by both" ;;
-  esac
+    deploy 1 'adopts the pending definition of Org1MSP' org3 "race=$CC_ADDR" --sequence 6 --yes &&
+    deploy 1 'adopts the pending definition of Org1MSP' org2 "race=$CC_ADDR" --sequence 6 --yes && echo "by both"
 }
 wait_deploy_heights() { PEERS=$DEPLOY_PEERS wait_heights > /dev/null; }
 

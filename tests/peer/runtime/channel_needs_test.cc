@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "chaincode/definition.h"
+#include "crypto/hash.h"
 #include "runtime/fabric_import_world.h"
 #include "runtime/needs_check.h"
 #include "state/memory_state.h"
@@ -175,6 +176,33 @@ TEST_F(ChannelNeedsTest, AnUnjoinedChannelIsNotSearchedBeforeEachStart) {
   std::filesystem::create_directories(configuration_.data_folder + "/grapevine");
   std::ofstream(configuration_.data_folder + "/grapevine/incarnation") << "1";
   EXPECT_THAT(Check(), IsEmpty());
+}
+
+TEST_F(ChannelNeedsTest, APeerWithOnlyAnEarlierPackageIsLeftBehindUntilTheChaincodeIsGivenUp) {
+  state::BlockChanges changes;
+  const auto nothing = [](const auto&) { return std::optional<std::string>(); };
+  const auto put = [&](const std::string& key, const std::string& value) {
+    changes.updates["_lifecycle"].keys.Set({.key = key, .value = value});
+    return base::Result<void>();
+  };
+  const auto put_hash = [&](const std::string& key, const std::string& value) {
+    changes.updates[state::HashedNamespace("_lifecycle", "_implicit_org_Org1MSP")].keys.Set(
+        {.key = crypto::Sha256(key).ToString(), .value = crypto::Sha256(value).ToString()});
+    return base::Result<void>();
+  };
+  ASSERT_TRUE(chaincode::WriteDefinition(nothing, put, "basic", {.sequence = 3, .parameters = {}}));
+  const auto after_approving = [&](std::int64_t sequence, const std::string& package_id, const std::string& installed) {
+    EXPECT_TRUE(chaincode::WriteApproval(nothing, put_hash, "basic", sequence, {}, package_id));
+    state::MemoryState approved;
+    approved.Apply(changes);
+    return node::FindLeftBehind(node::ReadChannelNeeds(approved, config_, "Org1MSP").value(),
+                                chaincode::PackageList().With("unrelated:0", "unrelated").With(installed, "basic"));
+  };
+  EXPECT_THAT(after_approving(1, "basic:1", "basic:1"), ElementsAre(HasSubstr("has not approved sequence 3")));
+  EXPECT_THAT(after_approving(1, "basic:1", "basic:0"), IsEmpty());
+  EXPECT_THAT(after_approving(3, "basic:3", "basic:1"), ElementsAre(HasSubstr("lacks the package of sequence 3")));
+  EXPECT_THAT(after_approving(3, "basic:1", "basic:1"), IsEmpty());
+  EXPECT_THAT(after_approving(3, "", "basic:1"), IsEmpty());
 }
 
 TEST_F(ChannelNeedsTest, PluginsOfTheCurrentDefinitionAreWarnings) {

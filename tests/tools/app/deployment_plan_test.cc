@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/deploy/chaincode_probe.h"
 #include "client/collections_file.h"
 #include "client/policy_signers.h"
 #include "client/policy_text.h"
@@ -20,6 +21,7 @@
 namespace grapevine::app {
 namespace {
 
+using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -56,6 +58,7 @@ class DeploymentPlanTest : public ::testing::Test {
   }
   LifecycleClient::Readiness ReadinessOf(const ChaincodeTerms& terms) const {
     LifecycleClient::Readiness readiness;
+    readiness.reports_mismatches = reports_mismatches_;
     for (const char* id : {"A", "B", "C"}) {
       const auto approval = ApprovalOf(id, terms.sequence());
       readiness.approvals[id] = approval && approval->terms.SerializeAsString() == terms.SerializeAsString();
@@ -73,7 +76,14 @@ class DeploymentPlanTest : public ::testing::Test {
     facts.own_committed = ApprovalOf(id, sequence);
     facts.own_next = ApprovalOf(id, sequence + 1);
     facts.next = ReadinessOf(NextTerms(wish, facts));
-    return PlanDeployment(wish, facts);
+    for (const auto& [key, approval] : approvals_) {
+      if (key.first == id || key.second < sequence || !reads_blocks_) continue;
+      (key.second == sequence ? facts.others_committed : facts.others_next)[key.first] = approval;
+    }
+    const auto adopted = AdoptDefinition(wish, facts);
+    if (!adopted) return std::unexpected(adopted.error());
+    facts.next = ReadinessOf(NextTerms(*adopted, facts));
+    return PlanDeployment(*adopted, facts);
   }
 
   // Takes the plan's first step, and returns its name; an empty one if there is none.
@@ -94,6 +104,7 @@ class DeploymentPlanTest : public ::testing::Test {
     for (;;) {
       const auto plan = Plan(id, wish);
       if (!plan) return plan.error().message;
+      if (!plan->beyond_yes.empty()) return plan->beyond_yes.front();
       wish = PinWish(wish, plan->terms);
       const std::string step = Step(id, wish, *plan);
       if (step.empty()) return fmt::format("{}", fmt::join(steps, ", "));
@@ -113,6 +124,10 @@ class DeploymentPlanTest : public ::testing::Test {
     wish.collections = ParseCollections(json).value();
     return wish;
   }
+  DeploymentWish Adopting(const std::string& id, std::int64_t sequence, DeploymentWish wish) const {
+    wish.digest = DefinitionDigest(approvals_.at({id, sequence}).terms);
+    return wish;
+  }
   static DeploymentWish At(std::int64_t sequence, DeploymentWish wish) {
     wish.sequence = sequence;
     return wish;
@@ -122,6 +137,7 @@ class DeploymentPlanTest : public ::testing::Test {
   std::optional<ChaincodeTerms> committed_;
   std::map<std::pair<std::string, std::int64_t>, LifecycleClient::Approved> approvals_;
   bool reports_mismatches_ = true;
+  bool reads_blocks_ = true;
 };
 
 TEST_F(DeploymentPlanTest, TheSecondOrganizationCommitsAndTheThirdApprovesTheCommittedSequence) {
@@ -200,11 +216,11 @@ TEST_F(DeploymentPlanTest, ChangesOfPolicyAndCollectionsNeedConfirmationOnce) {
   EXPECT_EQ(Deploy("A", wish), "approve 2");
   EXPECT_THAT(Plan("A", wish)->changes, IsEmpty());
   EXPECT_EQ(Plan("B", wish)->changes.size(), 4U);
-  EXPECT_THAT(Plan("A", At(2, Code("new")))->changes,
-              ::testing::Contains(HasSubstr("pending approval of A, the policy")));
+  EXPECT_THAT(Plan("A", At(2, Code("new")))->changes, Contains(HasSubstr("pending approval of A, the policy")));
 }
 
 TEST_F(DeploymentPlanTest, AnotherOrganizationsDifferentApprovalStopsItUnlessThatIsIgnored) {
+  reads_blocks_ = false;
   const DeploymentWish abandoned = WithPolicy(Code("code"), "OR('A.peer')");
   EXPECT_EQ(Deploy("A", abandoned), "approve 1");
   DeploymentWish wish = Code("code");
@@ -219,11 +235,128 @@ TEST_F(DeploymentPlanTest, AnotherOrganizationsDifferentApprovalStopsItUnlessTha
   EXPECT_EQ(Deploy("A", Code("code")), "approve 1");
 }
 
-TEST_F(DeploymentPlanTest, APeerThatReportsNoMismatchesShowsADifferentApprovalAsMissing) {
-  reports_mismatches_ = false;
+TEST_F(DeploymentPlanTest, APendingDefinitionIsOfferedAndOnlyItsDigestAdoptsIt) {
+  reports_mismatches_ = false;  // The blocks suffice.
   EXPECT_EQ(Deploy("A", WithPolicy(Code("code"), "OR('A.peer')")), "approve 1");
-  EXPECT_EQ(Deploy("B", Code("code")), "approve 1");
-  EXPECT_THAT(Plan("B", Code("code"))->missing, ElementsAre("A", "C"));
+  approvals_[{"A", 1}].terms.set_validation_plugin("own");
+  const DeploymentWish adopting = Adopting("A", 1, Code("code"));
+  EXPECT_THAT(Plan("B", Code("code"))->changes, ElementsAre("this adopts the pending definition of A",
+                                                            HasSubstr("to OR('A.peer')"), HasSubstr("escc and own")));
+  EXPECT_THAT(Deploy("B", Code("code")), HasSubstr("add --adopt " + adopting.digest));
+  EXPECT_THAT(Deploy("B", WithPolicy(Code("code"), "OR('B.peer')")),
+              HasSubstr("another definition by A (the policy changes from OR('B.peer') to OR('A.peer')"));
+  EXPECT_THAT(Deploy("B", At(2, adopting)), HasSubstr("no pending or committed definition"));
+  EXPECT_EQ(Deploy("B", adopting), "approve 1, commit 1");
+  EXPECT_EQ(committed_->validation_plugin(), "own");
+  EXPECT_EQ(Deploy("B", adopting), "");
+  EXPECT_EQ(Deploy("C", adopting), "approve 1");
+}
+
+TEST_F(DeploymentPlanTest, ADigestAdoptsNothingOnceItsApprovalIsReplaced) {
+  DeployAtAll(Code("old"));
+  EXPECT_EQ(Deploy("A", WithPolicy(Code("old"), "OR('A.peer', 'B.peer')")), "approve 2");
+  const DeploymentWish adopting = Adopting("A", 2, Code("old"));
+  EXPECT_EQ(Deploy("B", Code("old")), "");
+  EXPECT_THAT(Plan("B", Code("old"))->notes, ElementsAre(HasSubstr("--adopt " + adopting.digest)));
+  EXPECT_EQ(Deploy("A", WithPolicy(Code("old"), "OR('A.peer')")), "approve 2");
+  EXPECT_THAT(Deploy("B", adopting), HasSubstr("it may have been replaced"));
+}
+
+TEST_F(DeploymentPlanTest, AnotherPackageWithTheSameLabelStopsItUnlessThatIsMeant) {
+  DeployAtAll(Code("cc:1"));
+  EXPECT_EQ(Deploy("A", Code("cc:2")), "approve 2");
+  DeploymentWish stale = Adopting("A", 2, Code("cc:1"));
+  EXPECT_THAT(Deploy("B", stale), HasSubstr("gives the package cc:1, but A has approved the package cc:2"));
+  const auto note = ElementsAre("A has approved the package cc:2");
+  EXPECT_THAT(Plan("B", Code("other:1")).value().notes, note);
+  DeploymentWish service = stale;
+  service.is_service = true;
+  EXPECT_THAT(Plan("B", service).value().notes, note);
+  stale.has_own_package = true;
+  EXPECT_TRUE(Plan("B", stale).value().commits);
+  EXPECT_EQ(Deploy("B", Code("cc:2")), "approve 2, commit 2");
+  EXPECT_THAT(Deploy("C", Code("cc:1")), HasSubstr("`--sequence 3` proposes this code"));
+  approvals_[{"A", 2}].package_id = approvals_[{"B", 2}].package_id = "";
+  EXPECT_THAT(Plan("C", Code("cc:1")).value().notes, Contains("A has approved no package"));
+  reads_blocks_ = false;
+  EXPECT_THAT(Plan("C", Code("cc:1")).value().notes, Contains(HasSubstr("the package of A is not compared")));
+}
+
+TEST_F(DeploymentPlanTest, ApprovalsThatCrossedWithDifferentCodeAreNotCommitted) {
+  EXPECT_EQ(Deploy("A", Code("cc:1")), "approve 1");
+  approvals_[{"B", 1}] = {approvals_[{"A", 1}].terms, "cc:2"};
+  EXPECT_EQ(Deploy("A", Code("cc:1")), "");
+  EXPECT_THAT(Plan("A", Code("cc:1"))->hold_reason, HasSubstr("until B approves the same package"));
+  EXPECT_EQ(Deploy("C", Code("cc:1")), "approve 1, commit 1");
+}
+
+TEST_F(DeploymentPlanTest, TheProjectGivesAFirstDefinitionAndLaterOnlyNotes) {
+  DeploymentWish wish = Code("old");
+  wish.project = {"dev.yaml:3", ParseApplicationPolicy("OR('A.peer')").value(), true};
+  EXPECT_EQ(Plan("A", WithPolicy(wish, "OR('B.peer')"))->terms.validation_parameter(),
+            ParseApplicationPolicy("OR('B.peer')"));
+  DeployAtAll(wish);
+  EXPECT_EQ(committed_->validation_parameter(), wish.project->policy);
+  EXPECT_TRUE(committed_->init_required());
+  EXPECT_THAT(Plan("A", wish)->notes, IsEmpty());
+  wish.project = {"dev.yaml:3", ParseApplicationPolicy("OR('C.peer')").value(), false};
+  EXPECT_EQ(Deploy("A", wish), "");
+  EXPECT_THAT(Plan("A", wish)->notes,
+              ElementsAre(HasSubstr("dev.yaml:3 has another policy, OR('C.peer')"), HasSubstr("init_required: false")));
+}
+
+TEST_F(DeploymentPlanTest, ANewCollectionIsConfirmedWithItsReadersAndMustStateThem) {
+  DeploymentWish wish = Code("old");
+  wish.collections =
+      ParseCollections(R"x([{"name": "p", "policy": "OR('A.member')", "MemberOnlyRead": true, "blockToLive": 5},
+      {"name": "q", "policy": "OR('B.member')"}])x",
+                       &wish.without_read_rule)
+          .value();
+  EXPECT_THAT(Deploy("A", wish), HasSubstr("the new collection 'q'"));
+  DeploymentWish stated = wish;
+  stated.without_read_rule.clear();
+  EXPECT_THAT(Plan("A", stated)->changes,
+              ElementsAre(::testing::ContainsRegex("p is added.*A.member.*only their users may read.*for 5 blocks"),
+                          ::testing::ContainsRegex("q is added.*ALL users of the channel may read.*for ever")));
+  DeployAtAll(stated);
+  wish.package_id = "new";
+  EXPECT_EQ(Deploy("A", wish), "approve 2");
+}
+
+TEST_F(DeploymentPlanTest, CommittedCollectionsStayWhenTheFileLacksThem) {
+  const auto with = [](const std::string& package, const std::string& names) {
+    std::vector<std::string> entries;
+    for (const char name : names)
+      entries.push_back(fmt::format(R"x({{"name": "{}", "policy": "OR('A.member')"}})x", name));
+    return WithCollections(Code(package), fmt::format("[{}]", fmt::join(entries, ",")));
+  };
+  DeployAtAll(with("new", "qp"));
+  EXPECT_EQ(Deploy("A", with("new", "")), "");
+  EXPECT_THAT(Plan("A", with("old", "p"))->changes, IsEmpty());
+  EXPECT_THAT(Plan("A", with("old", "p"))->notes, ElementsAre(HasSubstr("which stay: q")));
+  DeployAtAll(with("old", "rp"));
+  EXPECT_EQ(committed_->collections(), with("old", "qpr").collections);
+  EXPECT_EQ(Deploy("A", with("old", "rp")), "");
+}
+
+TEST_F(DeploymentPlanTest, ARepeatedCommitLeavesOutOnlyTheOrganizationThatHasFailed) {
+  (*application().mutable_groups())["AB"] = application().groups().at("C");
+  SetSignatures(application(), "LifecycleEndorsement", "OutOf(2, 'A.peer', 'AB.peer', 'C.peer')");
+  EXPECT_THAT(ChooseCommitEndorsers({"A", "AB", "C"}, {.msp_id = "C", .channel = channel_}, "peer.A.test:1 (AB): gone"),
+              ElementsAre("A", "C"));
+}
+
+TEST(ChaincodeProbe, OnlyThePeersOwnErrorsMeanThatTheChaincodeHasNotAnswered) {
+  using enum ProbeOutcome::Kind;
+  const auto kind_of = [](const std::string& message) { return InterpretProbeError(message).kind; };
+  const std::string failed = "error in simulation: failed to execute transaction 1f: ";
+  EXPECT_EQ(kind_of("unknown function"), kAnswers);
+  EXPECT_EQ(kind_of("error in simulation: transaction returned with failure: Error: no such contract"), kAnswers);
+  EXPECT_EQ(kind_of(failed + "could not launch chaincode cc:1f: container exited with 1"), kFails);
+  EXPECT_EQ(kind_of(failed + "error sending: chaincode stream terminated"), kFails);
+  EXPECT_EQ(kind_of(failed + "invalid invocation: chaincode 'cc' has not been initialized for this version"),
+            kAwaitsInit);
+  EXPECT_EQ(kind_of("make sure the chaincode cc has been successfully defined on channel c and try again"), kNotReady);
 }
 
 TEST_F(DeploymentPlanTest, UnchangedCodeJoinsAPendingSequenceOnlyIfThatIsNamed) {

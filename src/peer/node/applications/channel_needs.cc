@@ -16,6 +16,21 @@
 namespace grapevine::node {
 namespace {
 
+constexpr std::int64_t kMaxEarlierSequences = 100;
+
+base::Result<std::vector<std::string>> ReadEarlierPackages(const chaincode::ReadKey& hashes, const std::string& name,
+                                                           std::int64_t committed) {
+  std::vector<std::string> packages;
+  for (std::int64_t sequence = committed - 1; sequence > 0 && committed - sequence <= kMaxEarlierSequences;
+       --sequence) {
+    auto package = chaincode::ReadPackageHash(hashes, name, sequence);
+    if (!package) return std::unexpected(package.error());
+    if (*package == chaincode::HashOfPackageValue("")) break;
+    if (*package) packages.push_back(std::move(**package));
+  }
+  return packages;
+}
+
 bool HasCurrentLifecycle(const msp::ChannelConfig& config) {
   return validation::RulesOf(config) >= validation::Rules::kV2_0;
 }
@@ -137,13 +152,18 @@ base::Result<ChannelNeeds> ReadChannelNeeds(const state::StateReader& state, msp
     if (!mismatches) return std::unexpected(mismatches.error());
     auto package = chaincode::ReadPackageHash(hashes, name, definition.sequence);
     if (!package) return std::unexpected(package.error());
-    if (!mismatches->empty() || *package == chaincode::HashOfPackageValue("")) package->reset();
+    const bool is_given_up = *package == chaincode::HashOfPackageValue("");
+    if (!mismatches->empty() || is_given_up) package->reset();
+    auto earlier = ReadEarlierPackages(hashes, name, is_given_up ? 0 : definition.sequence);
+    if (!earlier) return std::unexpected(earlier.error());
     auto next_package = chaincode::ReadPackageHash(hashes, name, definition.sequence + 1);
     if (!next_package) return std::unexpected(next_package.error());
     needs.chaincodes[name] = {.validation_plugin = definition.parameters.validation.validation_plugin(),
                               .endorsement_plugin = definition.parameters.endorsement.endorsement_plugin(),
                               .package_hash = std::move(*package),
-                              .next_package_hash = std::move(*next_package)};
+                              .next_package_hash = std::move(*next_package),
+                              .sequence = definition.sequence,
+                              .earlier_package_hashes = std::move(*earlier)};
   }
   return needs;
 }
@@ -184,6 +204,23 @@ std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const Peer
     }
   }
   return unmet;
+}
+
+std::vector<std::string> FindLeftBehind(const ChannelNeeds& needs, const chaincode::PackageList& installed) {
+  const auto is_installed = [&](const std::string& hash) { return installed.FindByHash(hash) != nullptr; };
+  std::vector<std::string> lines;
+  for (const auto& [name, one] : needs.chaincodes) {
+    const auto earlier = std::ranges::find_if(one.earlier_package_hashes, is_installed);
+    if (earlier == one.earlier_package_hashes.end() || (one.package_hash && installed.Find(one.package_hash, name, "")))
+      continue;
+    lines.push_back(fmt::format(
+        "chaincode '{}' is no longer executed, because {} sequence {}; run `grapevine chaincode deploy` for this peer, "
+        "or {}",
+        name, one.package_hash ? "this peer lacks the package of" : "the organisation has not approved", one.sequence,
+        one.package_hash ? "remove its earlier packages, such as " + *installed.FindByHash(*earlier)
+                         : "approve that sequence without a package to give the chaincode up"));
+  }
+  return lines;
 }
 
 }  // namespace grapevine::node

@@ -2,6 +2,7 @@
 // `node prepare`, the status and /troubles all show this one list. Any thread may call these functions.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -23,6 +24,10 @@ struct ChaincodeNeeds {
   // This is the hash of the package id with which the peer's organisation has approved the definition, if it has.
   std::optional<std::string> package_hash{};
   std::optional<std::string> next_package_hash{};  // This is the same for the next sequence.
+  std::int64_t sequence = 0;
+  // These are the hashes of the packages that the organisation has approved for earlier sequences. An approval without
+  // a package ends the list, because with that the organisation has given the chaincode up.
+  std::vector<std::string> earlier_package_hashes{};
 };
 
 struct ChannelNeeds {
@@ -62,5 +67,9 @@ struct UnmetNeed {
 // the needs of some channel are unknown or outdated; a package that seems unused is then only a warning.
 std::vector<UnmetNeed> FindUnmetNeeds(const NeedsByChannel& channels, const PeerAbilities& peer,
                                       bool is_complete = true);
+
+// Returns a line, with the remedy, for each chaincode that the peer has an earlier package of, and does not execute
+// since an upgrade. That is no obstacle to a take-over, so it is not among the unmet needs.
+std::vector<std::string> FindLeftBehind(const ChannelNeeds& needs, const chaincode::PackageList& installed);
 
 }  // namespace grapevine::node

@@ -5,22 +5,24 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <filesystem>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 
 #include "app/client_choice.h"
+#include "app/deploy/deploy_request.h"
 #include "app/deploy/deployment.h"
+#include "app/deploy/trial_start.h"
 #include "app/subcommands.h"
+#include "app/temporary_folder.h"
 #include "base/ascii.h"
 #include "base/escaping.h"
+#include "chaincode/package.h"
 #include "client/chaincode_status.h"
-#include "dev/chaincode_choice.h"
+#include "dev/dev_files.h"
 #include "dev/running_networks.h"
 #include "os/worker_pool.h"
-#include "validation/system_chaincodes.h"
 
 namespace grapevine::app {
 
@@ -36,70 +38,17 @@ constexpr int kStatusApprovalsMissing = 2;
 struct DeployOptions {
   ClientArguments client;
   std::vector<std::string> addresses;
-  std::string chaincode;  // NAME[@CHANNEL]=PATH, or PATH
-  std::optional<std::string> policy;
-  std::optional<std::string> collections;
+  DeployArguments arguments;
   std::set<std::string> allowed_keys;
-  DeploymentWish wish;  // the options that need no parsing
+  unsigned search_seconds = ApprovalSearch::kDefaultLimit.count();
+  bool is_only_named = false;
+  bool skips_trial_start = false;
+  bool skips_query = false;
   bool is_confirmed = false;
   bool waits = false;
   bool is_dry_run = false;
   bool json = false;
 };
-
-// The options after their files have been read.
-struct DeployRequest {
-  DeploymentWish wish;
-  std::string channel;  // empty: not named
-  std::string typed_source;
-  std::string source;
-  std::string policy_text;  // These two are empty if their options are omitted.
-  std::string collections_file;
-};
-
-Result<DeployRequest> ReadDeployRequest(const DeployOptions& options) {
-  const std::size_t equals = options.chaincode.find('=');
-  DeployRequest request{options.wish, options.client.channel, options.chaincode.substr(equals + 1), {}, {}, {}};
-  request.source = IsServiceAddress(request.typed_source) ? request.typed_source : UserPath(request.typed_source);
-  std::error_code ignored;
-  if (request.typed_source.empty() ||
-      (!IsServiceAddress(request.source) && !std::filesystem::exists(request.source, ignored))) {
-    return Fail(ErrorCode::kNotFound,
-                "there is no folder or package '{}'; write NAME=PATH, or NAME=HOST:PORT for a service",
-                request.typed_source);
-  }
-  const std::string meant = equals == std::string::npos ? std::filesystem::path(request.source).filename().string()
-                                                        : options.chaincode.substr(0, equals);
-  const std::size_t at = meant.find('@');
-  const std::string& name = request.wish.name = meant.substr(0, at);
-  if (!validation::IsChaincodeName(name))
-    return Fail(ErrorCode::kInvalid, "'{}' {}; write NAME=PATH", name, kChaincodeNameRule);
-  if (at != std::string::npos) {
-    if (!request.channel.empty() && request.channel != meant.substr(at + 1))
-      return Fail(ErrorCode::kInvalid, "{} and -c {} name different channels", meant, request.channel);
-    request.channel = meant.substr(at + 1);
-  }
-  // These options may begin with NAME=, as those of `dev` do.
-  const auto value_of = [&](const std::string& typed) {
-    return typed.starts_with(name + "=") || typed.starts_with(meant + "=") ? typed.substr(typed.find('=') + 1) : typed;
-  };
-  if (options.policy) {
-    request.policy_text = value_of(*options.policy);
-    const auto policy = ParseApplicationPolicy(request.policy_text);
-    if (!policy) return base::Wrap(policy.error(), "--policy");
-    request.wish.policy = *policy;
-  }
-  if (options.collections) request.collections_file = value_of(*options.collections);
-  const std::string file =
-      options.collections ? UserPath(request.collections_file) : OwnCollectionsFile({.source = request.source});
-  if (options.collections || std::filesystem::exists(file, ignored)) {
-    const auto collections = ReadCollectionsFile(file);
-    if (!collections) return std::unexpected(collections.error());
-    request.wish.collections = *collections;
-    request.wish.collections_file = file;
-  }
-  return request;
-}
 
 struct DeployPeers {
   std::vector<ClientProfile> profiles;
@@ -149,7 +98,7 @@ Result<DeployPeers> ChooseDeployPeers(const DeployOptions& options, const Deploy
   return peers;
 }
 
-// Quotes a word only as far as a shell needs it, so that a policy stays readable.
+// Quotes a word only as far as a shell needs it, so that it stays readable.
 std::string QuotedForShell(const std::string& word) {
   const auto has_only = [&](std::string_view others) {
     return std::ranges::all_of(
@@ -162,31 +111,17 @@ std::string QuotedForShell(const std::string& word) {
 
 // Returns the command with which another organisation approves the same definition.
 std::string CommandOfOthers(const DeployRequest& request, const DeploymentPlan& plan, const std::string& channel) {
-  const DeploymentWish& wish = request.wish;
-  const ChaincodeTerms& terms = plan.terms;
   // Each organisation runs a service of its own.
-  const std::string source = IsServiceAddress(request.source) ? "YOUR_HOST:PORT" : request.typed_source;
-  std::vector<std::string> words = {wish.name + "=" + source, "-c", channel, "--sequence",
-                                    std::to_string(terms.sequence())};
-  // An option that is omitted here may have its value from the pending approval, which others cannot see.
-  if (wish.version || terms.version() != plan.defaults.version())
-    words.insert(words.end(), {"--version", terms.version()});
-  if (!request.policy_text.empty()) {
-    words.insert(words.end(), {"--policy", request.policy_text});
-  } else if (terms.validation_parameter() != plan.defaults.validation_parameter()) {
-    words.insert(words.end(), {"--policy", ApplicationPolicyText(terms.validation_parameter())});
-  }
-  if (!request.collections_file.empty()) {
-    words.insert(words.end(), {"--collections", request.collections_file});
-  } else if (!wish.collections && terms.collections() != plan.defaults.collections()) {
-    words.insert(words.end(), {"--collections", "THE_APPROVED_FILE"});
-  }
-  if (wish.is_init_required || terms.init_required() != plan.defaults.init_required())
-    words.emplace_back(terms.init_required() ? "--init-required" : "--init-required=false");
-  if (!plan.differing.empty()) words.emplace_back("--ignore-other-approvals");
-  std::string command = "grapevine chaincode deploy";
-  for (const std::string& word : words) command += " " + QuotedForShell(word);
-  return command;
+  const std::string source = request.kind == DeployRequest::Source::kService ? "YOUR_HOST:PORT" : request.typed_source;
+  return fmt::format("grapevine chaincode deploy {} -c {} --sequence {} --adopt {}",
+                     QuotedForShell(request.wish.name + (source.empty() ? "" : "=") + source), QuotedForShell(channel),
+                     plan.terms.sequence(), DefinitionDigest(plan.terms));
+}
+
+// Peers dial the address in a package's connection.json, and start nothing.
+bool IsPackageOfService(const DeployedPackage& package) {
+  const auto parsed = chaincode::ParsePackage(package.bytes);
+  return parsed && chaincode::ReadCodeFile(parsed->code, "connection.json");
 }
 
 std::vector<DeploymentStep> ListPlannedSteps(const DeploymentPlan& plan) {
@@ -203,17 +138,19 @@ struct DeploySession {
   const DeployRequest& request;
   const DeployPeers& peers;
   Deployment& deployment;
+  Waiter& waiter;
   const SayLine& say;
   CommandContext& context;
 
   const std::string& msp_id() const { return peers.profiles.front().msp_id; }
 
-  void PrintPlan(const DeploymentPlan& plan, const DeployedPackage& package) const {
+  void PrintPlan(const DeploymentWish& wish, const DeploymentPlan& plan, const DeployedPackage& package) const {
     const json terms = DescribeTerms(plan.terms);
     const auto row = [&](const char* name, const std::string& text) {
-      if (!text.empty()) say(fmt::format("  {:<12} {}", name, text));
+      if (!text.empty()) say(fmt::format("  {:<12} {}", name, Printable(text)));
     };
     say(fmt::format("{} in channel {}, as {}", plan.terms.name(), deployment.channel(), msp_id()));
+    if (wish.project) row("project", wish.project->place);
     row("package", package.id);
     if (package.is_service)
       row("service", fmt::format("start it at {} with CHAINCODE_ID={}", request.source, package.id));
@@ -231,11 +168,14 @@ struct DeploySession {
   }
 
   Result<void> Confirm(const DeploymentPlan& plan) const {
-    if (plan.changes.empty() || options.is_confirmed) return {};
-    if (isatty(STDIN_FILENO) == 0) {
-      return Fail(ErrorCode::kInvalid,
-                  "nothing was done, because this needs confirmation; add --yes if it is meant:\n  {}",
-                  fmt::join(plan.changes, "\n  "));
+    if (plan.changes.empty()) return {};
+    if (options.is_confirmed || isatty(STDIN_FILENO) == 0) {
+      // A digest names all of a definition, so it confirms its changes.
+      if (plan.beyond_yes.empty() && (options.is_confirmed || !request.wish.digest.empty())) return {};
+      return Fail(
+          ErrorCode::kInvalid, "nothing was done, because this needs confirmation; {}:\n  {}",
+          plan.beyond_yes.empty() ? "add --yes if it is meant" : fmt::format("{}", fmt::join(plan.beyond_yes, "; ")),
+          fmt::join(plan.changes, "\n  "));
     }
     context.err << "Go on? [y/N] " << std::flush;
     std::string answer;
@@ -265,7 +205,7 @@ struct DeploySession {
       if (std::exchange(last, command) != command) say("  " + command);
     }
     for (const auto& [other, parts] : plan.differing)
-      say(fmt::format("{} has approved another definition, which differs in: {}", other, parts));
+      say(fmt::format("{} has approved another definition: {}", other, parts));
   }
 
   void PrintJson(const DeploymentPlan& plan, const DeploymentPlan& first, const std::string& package_id) const {
@@ -280,6 +220,7 @@ struct DeploySession {
                    {"packageId", package_id},
                    {"dryRun", options.is_dry_run},
                    {"definition", DescribeTerms(plan.terms)},
+                   {"digest", DefinitionDigest(plan.terms)},
                    {"committed", plan.is_committed},
                    {"steps", json::array()},
                    {"changes", first.changes},
@@ -295,22 +236,59 @@ struct DeploySession {
     fmt::print(context.out, "{}\n", PrintableJson(report));
   }
 
-  Result<void> Deploy(const DeployedPackage& package) const {
-    DeploymentWish wish = request.wish;
-    wish.package_id = package.id;
-    auto first = deployment.Plan(wish);
-    if (!first) return std::unexpected(first.error());
-    PrintPlan(*first, package);
-    Result<DeploymentPlan> left = first;
-    if (!options.is_dry_run) {
-      if (auto confirmed = Confirm(*first); !confirmed) return confirmed;
-      wish = PinWish(std::move(wish), first->terms);
-      left = deployment.Run(wish, package, /*waits=*/false);
+  // Fails unless the committed chaincode answers at each peer, or has a reason not to, which becomes a note.
+  Result<void> CheckAnswers(const DeploymentWish& wish, const std::string& earlier_package,
+                            DeploymentPlan& plan) const {
+    using enum ProbeOutcome::Kind;
+    const ProbeOutcome outcome = deployment.Probe(wish);
+    if (outcome.kind == kAnswers) {
+      say("The chaincode answers");
+      return {};
     }
-    if (left && !left->is_committed && options.waits && !options.is_dry_run) {
+    if (outcome.kind == kAwaitsInit || (outcome.kind == kFails && wish.is_service)) {
+      plan.notes.push_back(
+          outcome.kind == kFails
+              ? "the service does not answer yet at " + outcome.reason
+              : fmt::format("the chaincode awaits Init: `grapevine chaincode invoke {} --init FUNCTION`", wish.name));
+      say("Note: " + plan.notes.back());
+      return {};
+    }
+    std::string advice =
+        fmt::format("The peer's log may tell more. The query was {}; --skip-query omits it.", kProbedFunction);
+    if (outcome.kind == kFails && !earlier_package.empty() && earlier_package != wish.package_id) {
+      advice += fmt::format("\nTo go back, each organisation deploys its earlier package; here that is {}={}",
+                            wish.name, earlier_package);
+    }
+    return Fail(ErrorCode::kUnavailable, "sequence {} of {} is committed, but does not answer at {}\n{}",
+                plan.terms.sequence(), wish.name, outcome.reason, advice);
+  }
+
+  // Takes the plan's steps, and returns the plan that is left.
+  Result<DeploymentPlan> CarryOut(DeploymentWish wish, const DeploymentPlan& plan,
+                                  const DeployedPackage& package) const {
+    Result<void> done = Confirm(plan);
+    if (done && plan.approves && !options.skips_trial_start) done = TryToStart(package, msp_id(), waiter, say);
+    if (!done) return std::unexpected(done.error());
+    const std::string earlier_package = deployment.running_package();
+    wish = PinWish(std::move(wish), plan.terms);
+    // The plan has shown every definition that differs, and the administrator has chosen this one.
+    if (!plan.differing.empty()) wish.ignores_other_approvals = true;
+    auto left = deployment.Run(wish, package, /*waits=*/false);
+    if (left && !left->is_committed && options.waits) {
       PrintMissing(*left);
       left = deployment.Run(wish, package, /*waits=*/true);
     }
+    if (left && left->is_committed && !options.skips_query) done = CheckAnswers(wish, earlier_package, *left);
+    return done ? left : std::unexpected(done.error());
+  }
+
+  Result<void> Deploy(DeploymentWish wish, const DeployedPackage& package) const {
+    wish.package_id = package.id;
+    wish.is_service = IsPackageOfService(package);
+    const auto first = deployment.Plan(wish, {std::chrono::seconds(options.search_seconds), options.is_only_named});
+    if (!first) return std::unexpected(first.error());
+    PrintPlan(wish, *first, package);
+    const auto left = options.is_dry_run ? first : CarryOut(wish, *first, package);
     if (!left) return std::unexpected(left.error());
     say(options.is_dry_run ? "Nothing was done, because this is a dry run."
                            : fmt::format("Sequence {} of {} is {}.", left->terms.sequence(), wish.name,
@@ -322,10 +300,25 @@ struct DeploySession {
     if (!left->is_committed && !options.is_dry_run) context.status = kStatusApprovalsMissing;
     return {};
   }
+
+  // An installed package gets the same checks as any other file.
+  Result<DeployedPackage> MakePackage() const {
+    const auto make = [&](const std::string& source) {
+      return MakeDeployedPackage(request.wish.name, source, options.allowed_keys, waiter, say);
+    };
+    if (request.kind != DeployRequest::Source::kInstalledPackage) return make(request.source);
+    const auto bytes = deployment.Download(request.source);
+    if (!bytes) return std::unexpected(bytes.error());
+    const auto folder = TemporaryFolder::Make("package");
+    if (!folder) return std::unexpected(folder.error());
+    const std::string file = (*folder)->path() + "/installed.tar.gz";
+    if (auto put = PutFile(file, *bytes); !put) return std::unexpected(put.error());
+    return make(file);
+  }
 };
 
 Result<void> RunDeploy(const DeployOptions& options, CommandContext& context) {
-  const auto request = ReadDeployRequest(options);
+  const auto request = ReadDeployRequest(options.arguments, options.client.channel);
   if (!request) return std::unexpected(request.error());
   const auto peers = ChooseDeployPeers(options, *request, context.err);
   if (!peers) return std::unexpected(peers.error());
@@ -338,9 +331,37 @@ Result<void> RunDeploy(const DeployOptions& options, CommandContext& context) {
   // A wrong identity or address is told before a build that may take minutes.
   const auto deployment = Deployment::Connect(waiter, workers, peers->profiles, peers->channel, say);
   if (!deployment) return std::unexpected(deployment.error());
-  const auto package = MakeDeployedPackage(request->wish.name, request->source, options.allowed_keys, waiter, say);
+  const auto wish = CompleteWish(*request, (*deployment)->channel());
+  if (!wish) return std::unexpected(wish.error());
+  const DeploySession session{options, *request, *peers, **deployment, waiter, say, context};
+  const auto package = session.MakePackage();
   if (!package) return std::unexpected(package.error());
-  return DeploySession{options, *request, *peers, **deployment, say, context}.Deploy(*package);
+  return session.Deploy(*wish, *package);
+}
+
+void AddDeployDefinitionOptions(CLI::App& command, DeployArguments& arguments) {
+  DeploymentWish& wish = arguments.wish;
+  command
+      .add_option("--policy", arguments.policy,
+                  "Its endorsement policy (default: as committed, else the project's, else a majority)")
+      ->type_name("POLICY");
+  command
+      .add_option("--collections", arguments.collections,
+                  "Its private data collections (default: the project's, else as committed)")
+      ->type_name("FILE");
+  command.add_option("--version", wish.version, "Its version (default: as committed, else 1.0)")->type_name("TEXT");
+  command.add_flag_function(
+      "--init-required", [&wish](std::int64_t count) { wish.is_init_required = count > 0; },
+      "Require a call of Init first; --init-required=false ends that (default: as committed)");
+  command.add_option("--sequence", wish.sequence, "Approve this sequence: the committed or the next one")
+      ->type_name("NUMBER");
+  command.add_option("--adopt", wish.digest, "Approve the definition that another organisation has approved")
+      ->type_name("DIGEST")
+      ->excludes("--policy", "--collections", "--version", "--init-required");
+  command.add_flag("--ignore-other-approvals", wish.ignores_other_approvals,
+                   "Approve although another organisation has approved a different definition");
+  command.add_flag("--own-package", wish.has_own_package,
+                   "Go on although other organisations have approved another package");
 }
 
 }  // namespace
@@ -349,26 +370,24 @@ void AddDeployCommand(CLI::App& chaincode, CommandContext& context) {
   CLI::App& command =
       *chaincode.add_subcommand("deploy", "Package, install, approve and commit a chaincode, as one organisation");
   const auto options = std::make_shared<DeployOptions>();
-  command.add_option("CHAINCODE", options->chaincode, "A folder, a package, or a service's HOST:PORT")
-      ->type_name("NAME=PATH")
+  command
+      .add_option("CHAINCODE", options->arguments.chaincode,
+                  "A folder, a package, an installed package's id, or a service's HOST:PORT (default: as in "
+                  "grapevine-dev.yaml)")
+      ->type_name("NAME[=SOURCE]")
       ->required();
   command.add_option(kChannelOption, options->client.channel, "Name of the channel (default: the peer's only one)")
       ->type_name("CHANNEL");
-  command.add_option("--policy", options->policy, "Its endorsement policy (default: as committed, else a majority)")
-      ->type_name("POLICY");
+  AddDeployDefinitionOptions(command, options->arguments);
   command
-      .add_option("--collections", options->collections,
-                  "Its private data collections (default: collections_config.json in its folder, else as committed)")
-      ->type_name("FILE");
-  command.add_option("--version", options->wish.version, "Its version (default: as committed, else 1.0)")
-      ->type_name("TEXT");
-  command.add_flag_function(
-      "--init-required", [options](std::int64_t count) { options->wish.is_init_required = count > 0; },
-      "Require a call of Init first; --init-required=false ends that (default: as committed)");
-  command.add_option("--sequence", options->wish.sequence, "Approve this sequence: the committed or the next one")
+      .add_option("--search-seconds", options->search_seconds,
+                  "How long to search the blocks for approvals (default: 20)")
       ->type_name("NUMBER");
-  command.add_flag("--ignore-other-approvals", options->wish.ignores_other_approvals,
-                   "Approve although another organisation has approved a different definition");
+  command.add_flag("--only-named-peers", options->is_only_named,
+                   "Leave the organisation's other peers without the package");
+  command.add_flag("--skip-trial-start", options->skips_trial_start,
+                   "Do not start a Node.js folder here before approving it");
+  command.add_flag("--skip-query", options->skips_query, "Do not ask the committed chaincode for an answer");
   command.add_option("--allow-key", options->allowed_keys, "A file in the package whose private key may be installed")
       ->type_name("FILE")
       ->allow_extra_args(false);
@@ -385,7 +404,7 @@ void AddDeployCommand(CLI::App& chaincode, CommandContext& context) {
       ->allow_extra_args(false);
   command.footer(
       "It takes only the steps that are missing, so repeating it is safe.\n"
-      "The exit status is 0 if the definition is committed, 2 if it needs further approvals, and 1 after an error.\n"
+      "The exit status is 0 if it is committed and answers, 2 if it needs further approvals, and 1 after an error.\n"
       "Examples:\n"
       "  grapevine chaincode deploy assets=. --dry-run\n"
       "  grapevine chaincode deploy assets=. --address peer0:7051 --address peer1:7051 --wait\n"

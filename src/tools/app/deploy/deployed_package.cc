@@ -44,14 +44,16 @@ Result<void> CheckDeployable(const check::BuiltChaincode& chaincode) {
 }
 
 Result<std::string> PackSourceFolder(const std::string& name, const std::string& folder, Waiter& waiter,
-                                     const SayLine& say, std::set<std::string>& allowed_keys) {
-  const auto scratch = TemporaryFolder::Make("deploy");
+                                     const SayLine& say, std::set<std::string>& allowed_keys,
+                                     std::optional<NodeBuild>& build) {
+  auto scratch = TemporaryFolder::Make("deploy");
   if (!scratch) return std::unexpected(scratch.error());
   auto package = PackFolder(folder, FullPath((*scratch)->path()), waiter, say);
   if (!package) return std::unexpected(package.error());
   const check::BuiltChaincode& chaincode = package->built;
   if (auto checked = CheckDeployable(chaincode); !checked) return std::unexpected(checked.error());
   for (const std::string& problem : check::ReadBuildProblems(chaincode, "stale-output")) say("Warning: " + problem);
+  if (!package->clean_copy.empty()) build = NodeBuild{std::move(*scratch), package->clean_copy, chaincode.output};
   allowed_keys.merge(package->brought_back);
   auto code = PackArchive(package->files, kCodeOwner);
   if (!code) return code;
@@ -74,8 +76,9 @@ Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::
   std::error_code ignored;
   const bool is_service = IsServiceAddress(source);
   const bool is_folder = std::filesystem::is_directory(source, ignored);
+  std::optional<NodeBuild> build;
   auto bytes = is_service  ? runtime::MakeServicePackage(name, source)
-               : is_folder ? PackSourceFolder(name, FullPath(source), waiter, say, allowed_keys)
+               : is_folder ? PackSourceFolder(name, FullPath(source), waiter, say, allowed_keys, build)
                            : ReadPlainFile(source, "the package");
   if (!bytes) return std::unexpected(bytes.error());
   const auto parsed = chaincode::ParsePackage(*bytes);
@@ -90,7 +93,8 @@ Result<DeployedPackage> MakeDeployedPackage(const std::string& name, const std::
                 is_folder ? "list each such file in .grapevineignore, as `!FILE` if the chaincode needs it"
                           : "pack it again without them, or name each one that the chaincode needs with --allow-key");
   }
-  return DeployedPackage{.id = parsed->id, .bytes = std::move(*bytes), .is_service = is_service};
+  return DeployedPackage{
+      .id = parsed->id, .bytes = std::move(*bytes), .is_service = is_service, .build = std::move(build)};
 }
 
 }  // namespace grapevine::app

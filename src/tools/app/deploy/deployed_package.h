@@ -2,9 +2,12 @@
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
+#include "app/temporary_folder.h"
 #include "client/waiter.h"
 
 namespace grapevine::app {
@@ -12,10 +15,18 @@ namespace grapevine::app {
 // Gets a line for the user, which may have any bytes.
 using SayLine = std::function<void(const std::string& line)>;
 
+// The clean copy in which a project for Node.js was built, and the builder's output. Both are inside `scratch`.
+struct NodeBuild {
+  std::unique_ptr<TemporaryFolder> scratch;
+  std::string source;
+  std::string output;
+};
+
 struct DeployedPackage {
   std::string id;
   std::string bytes;
   bool is_service = false;  // It names the address of a service, which the user has to start.
+  std::optional<NodeBuild> build{};
 };
 
 // Tells whether `source` has the form HOST:PORT, and is no file or folder.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "app/client_choice.h"
+#include "chaincode/package.h"
 #include "client/unknown_outcome.h"
 #include "dev/dev_world.h"
 #include "endorsement/definition_check.h"
@@ -23,17 +24,6 @@ namespace {
 
 // The facts are read again if a definition is committed between two of the queries.
 constexpr int kMaxFactReadings = 3;
-
-// Returns the approvers without those that an earlier attempt has failed at, as far as the rest is enough.
-std::vector<std::string> ChooseCommitEndorsers(std::set<std::string> approvers, const LifecycleFacts& facts,
-                                               const std::string& errors) {
-  for (const std::string& msp_id : std::set(approvers)) {
-    if (msp_id == facts.msp_id || !errors.contains(msp_id)) continue;
-    approvers.erase(msp_id);
-    if (!CanCommit(approvers, facts)) approvers.insert(msp_id);
-  }
-  return {approvers.begin(), approvers.end()};
-}
 
 }  // namespace
 
@@ -108,10 +98,30 @@ Result<void> Deployment::ReadFacts(const DeploymentWish& wish) {
   auto readiness = lifecycle.CheckReadiness(NextTerms(wish, facts_));
   if (!readiness) return std::unexpected(readiness.error());
   facts_.next = std::move(*readiness);
+  facts_.gap.clear();
+  std::set<std::string> approvers;
+  if (facts_.committed && !RunsCommitted(facts_))
+    approvers = ListPossibleApprovers({facts_.committed->approvals, {}, /*reports_mismatches=*/true});
+  if (auto found = FindOthersApprovals(wish.name, sequence, std::move(approvers), facts_.others_committed); !found)
+    return found;
+  return FindOthersApprovals(wish.name, sequence + 1, ListPossibleApprovers(facts_.next), facts_.others_next);
+}
+
+Result<void> Deployment::FindOthersApprovals(const std::string& name, std::int64_t sequence,
+                                             std::set<std::string> wanted, ApprovalsById& found) {
+  found.clear();
+  wanted.erase(facts_.msp_id);
+  if (wanted.empty()) return {};
+  ApprovalSearch& search = searches_.try_emplace(sequence, channel_, name, sequence).first->second;
+  const base::Handle notes = NoteWhileWaiting(waiter_.loop(), [&] { say_("Searching the blocks for approvals"); });
+  if (auto searched = search.Update(gateway(), wanted, scope_.search_limit); !searched) return searched;
+  if (!search.gap().empty()) facts_.gap = search.gap();
+  found = search.approvals();
+  std::erase_if(found, [&](const auto& approval) { return !wanted.contains(approval.first); });
   return {};
 }
 
-Result<DeploymentPlan> Deployment::Replan(const DeploymentWish& wish) {
+Result<void> Deployment::Refresh(const DeploymentWish& wish) {
   Result<void> read = ReadChannel();
   for (int readings = 1; read; ++readings) {
     read = ReadFacts(wish);
@@ -123,7 +133,32 @@ Result<DeploymentPlan> Deployment::Replan(const DeploymentWish& wish) {
   for (const Peer& peer : peers_) {
     if (!peer.has_package) facts_.peers_without_package.push_back(peer.client->profile().address);
   }
-  return PlanDeployment(wish, facts_);
+  return {};
+}
+
+void Deployment::Reconnect(Peer& peer) {
+  auto client = PeerClient::Connect(waiter_, workers_, peer.client->profile());
+  if (client) peer.client = std::move(*client);
+}
+
+// A wait for other organisations may be longer than the peer runs, so with `waits` it outlasts an outage.
+Result<DeploymentPlan> Deployment::Replan(const DeploymentWish& wish, bool waits) {
+  for (;;) {
+    const auto read = Refresh(wish);
+    if (read) return PlanDeployment(wish, facts_);
+    if (!waits || read.error().code != ErrorCode::kUnavailable) return std::unexpected(read.error());
+    SayOnce("Waiting for the peer " + read.error().message);
+    if (auto paused = Pause(kWaitInterval); !paused) return std::unexpected(paused.error());
+    Reconnect(peers_.front());
+  }
+}
+
+Result<DeploymentWish> Deployment::Adopt(const DeploymentWish& wish) {
+  for (const base::SteadyTime deadline = waiter_.loop().Now() + kDigestLimit;;) {
+    if (auto read = Refresh(wish); !read) return std::unexpected(read.error());
+    auto adopted = AdoptDefinition(wish, facts_);
+    if (adopted || waiter_.loop().Now() >= deadline || !Pause(kPollInterval)) return adopted;
+  }
 }
 
 Result<void> Deployment::CheckTerms(const ChaincodeTerms& terms) const {
@@ -141,7 +176,8 @@ Result<void> Deployment::CheckTerms(const ChaincodeTerms& terms) const {
               ApplicationPolicyText(terms.validation_parameter()), channel_, fmt::join(members, ", "));
 }
 
-std::vector<std::string> Deployment::FindPeersLeftOut(const std::string& package_id) {
+// A further peer that has the package joins the deployment, so that it is probed too.
+std::vector<std::string> Deployment::FindPeersLeftOut(const DeploymentPlan& plan, const std::string& package_id) {
   const auto discovered = gateway().DiscoverPeers(channel_);
   if (!discovered) {
     say_(fmt::format("Warning: discovery does not tell whether {} has further peers: {}", facts_.msp_id,
@@ -154,28 +190,56 @@ std::vector<std::string> Deployment::FindPeersLeftOut(const std::string& package
     ClientProfile profile = gateway().profile();
     profile.address = other.endpoint;
     profile.server_name.clear();
-    const auto client = PeerClient::Connect(waiter_, workers_, profile);
+    auto client = PeerClient::Connect(waiter_, workers_, profile);
     const auto installed = client ? LifecycleClient(**client, "").Installed() : std::unexpected(client.error());
-    if (installed && std::ranges::count(*installed, package_id) > 0) continue;
-    lines.push_back(fmt::format("the peer {} of {} {}, and cannot endorse without it; name it with a further --address",
+    if (installed && std::ranges::count(*installed, package_id) > 0) {
+      if (!scope_.is_only_named) peers_.push_back({std::move(*client), other.identity, /*has_package=*/true});
+      continue;
+    }
+    // A peer announces a sequence only if it has the package that the organisation has approved for it.
+    const auto announced = other.chaincodes.find(plan.terms.name());
+    if (!installed && !plan.approves && announced != other.chaincodes.end() &&
+        announced->second == std::to_string(plan.terms.sequence()))
+      continue;
+    lines.push_back(fmt::format("the peer {} of {} {}, and cannot endorse without it",
                                 other.endpoint.empty() ? "without an external endpoint" : other.endpoint, facts_.msp_id,
                                 installed ? "lacks the package" : "cannot be asked whether it has the package"));
   }
   return lines;
 }
 
-Result<DeploymentPlan> Deployment::Plan(const DeploymentWish& wish) {
+Result<std::string> Deployment::Download(const std::string& package_id) {
+  for (const Peer& peer : peers_) {
+    LifecycleClient lifecycle(*peer.client, "");
+    const auto installed = lifecycle.Installed();
+    if (installed && std::ranges::count(*installed, package_id) == 0) continue;
+    auto bytes = installed ? lifecycle.Download(package_id) : std::unexpected(installed.error());
+    if (!bytes) return base::Wrap(bytes.error(), "{}", peer.client->profile().address);
+    if (chaincode::PackageId(package_id.substr(0, package_id.rfind(':')), *bytes) == package_id) return bytes;
+    return Fail(ErrorCode::kInvalid, "{} has sent another package than {}", peer.client->profile().address, package_id);
+  }
+  return Fail(ErrorCode::kNotFound,
+              "the package {} is installed at none of these peers: name one that has it with a further --address",
+              package_id);
+}
+
+Result<DeploymentPlan> Deployment::Plan(const DeploymentWish& wish, const DeploymentScope& scope) {
+  scope_ = scope;
   for (Peer& peer : peers_) {
     const auto installed = LifecycleClient(*peer.client, "").Installed();
     if (!installed) return base::Wrap(installed.error(), "{}", peer.client->profile().address);
     peer.has_package = std::ranges::count(*installed, wish.package_id) > 0;
   }
-  auto plan = Replan(wish);
+  const auto adopted = Adopt(wish);
+  if (!adopted) return std::unexpected(adopted.error());
+  auto plan = adopted->terms ? Replan(*adopted, /*waits=*/false) : PlanDeployment(wish, facts_);
   if (!plan) return plan;
   if (auto good = plan->is_committed || !plan->approves ? Result<void>() : CheckTerms(plan->terms); !good)
     return std::unexpected(good.error());
-  for (std::string& line : FindPeersLeftOut(wish.package_id))
-    (plan->approves ? plan->changes : plan->notes).push_back(std::move(line));
+  const std::vector<std::string> left_out = FindPeersLeftOut(*plan, wish.package_id);
+  for (const std::string& line : left_out) (scope.is_only_named ? plan->notes : plan->changes).push_back(line);
+  if (!left_out.empty() && !scope.is_only_named)
+    plan->beyond_yes.emplace_back("name each peer with a further --address, or add --only-named-peers");
   return plan;
 }
 
@@ -265,54 +329,80 @@ void Deployment::SayOnce(const std::string& line) {
   if (std::exchange(last_line_, line) != line) say_(line);
 }
 
-// A wait for other organisations may be longer than the peer runs.
-Result<DeploymentPlan> Deployment::ReplanAfterOutage(const DeploymentWish& wish) {
-  for (;;) {
-    auto plan = Replan(wish);
-    if (plan || plan.error().code != ErrorCode::kUnavailable) return plan;
-    SayOnce("Waiting for the peer " + plan.error().message);
-    if (auto paused = Pause(kWaitInterval); !paused) return std::unexpected(paused.error());
-    auto client = PeerClient::Connect(waiter_, workers_, gateway().profile());
-    if (client) peers_.front().client = std::move(*client);
+Deployment::Stage Deployment::StageOf(const DeploymentPlan& plan) {
+  if (plan.approves) return Stage::kApprove;
+  if (plan.commits) return Stage::kCommit;
+  return plan.is_committed ? Stage::kDeployed : Stage::kAwaitOthers;
+}
+
+// Submits the plan's step until it is valid, or is not missing any more because another command has taken it.
+Result<void> Deployment::TakeStep(const DeploymentWish& wish, DeploymentPlan plan, bool waits) {
+  const base::SteadyTime deadline = waiter_.loop().Now() + kRetryLimit;
+  for (std::string errors;;) {
+    const auto failure = SubmitStep(plan, wish.package_id, errors);
+    if (!failure) return {};
+    errors += failure->error.message + "\n";
+    if (auto paused = Pause(kPollInterval); !paused) return paused;
+    auto next = Replan(wish, waits);
+    if (!next) return std::unexpected(next.error().code == ErrorCode::kUnavailable ? failure->error : next.error());
+    if (StageOf(*next) != StageOf(plan)) return {};
+    if (!failure->may_pass || waiter_.loop().Now() >= deadline) return std::unexpected(failure->error);
+    SayOnce("Trying again, because " + failure->error.message);
+    plan = std::move(*next);
   }
 }
 
 Result<DeploymentPlan> Deployment::Run(const DeploymentWish& wish, const DeployedPackage& package, bool waits) {
   if (auto installed = Install(package); !installed) return std::unexpected(installed.error());
-  std::optional<Failure> failure;
-  base::SteadyTime deadline;
-  std::string errors;  // of all attempts at the present step
-  for (bool is_first = true;; is_first = false) {
-    auto plan = waits ? ReplanAfterOutage(wish) : Replan(wish);
-    if (!plan && failure && plan.error().code == ErrorCode::kUnavailable) return std::unexpected(failure->error);
+  for (;;) {
+    auto plan = Replan(wish, waits);
     if (!plan) return plan;
-    if (is_approved_ && plan->approves) {
+    const Stage before = std::exchange(stage_, StageOf(*plan));
+    if (stage_ == Stage::kApprove && before != Stage::kStart)
       return Fail(ErrorCode::kInvalid, "another command has replaced the approval of {} meanwhile", facts_.msp_id);
+    if (stage_ == Stage::kDeployed && (before != Stage::kStart || !steps_.empty())) AwaitAnnouncement(*plan);
+    if (stage_ == Stage::kDeployed || (stage_ == Stage::kAwaitOthers && !waits)) return plan;
+    if (stage_ == Stage::kAwaitOthers) {
+      SayOnce(plan->missing.empty() ? plan->hold_reason
+                                    : fmt::format("Waiting for the approval of {}", fmt::join(plan->missing, ", ")));
     }
-    // A step that has failed is no error if it is not missing any more, because another command has taken it.
-    if (!plan->approves && !std::exchange(is_approved_, true)) failure.reset();
-    if (!plan->approves && !plan->commits) {
-      if (plan->is_committed && (!is_first || !steps_.empty())) AwaitAnnouncement(*plan);
-      if (plan->is_committed || !waits) return plan;
-      failure.reset();
-      SayOnce(fmt::format("Waiting for the approval of {}", fmt::join(plan->missing, ", ")));
-      if (auto paused = Pause(kWaitInterval); !paused) return std::unexpected(paused.error());
-      continue;
-    }
-    if (!failure) {
-      deadline = waiter_.loop().Now() + kRetryLimit;
-      errors.clear();
-    } else if (!failure->may_pass || waiter_.loop().Now() >= deadline) {
-      return std::unexpected(failure->error);
-    } else {
-      SayOnce("Trying again, because " + failure->error.message);
-    }
-    failure = SubmitStep(*plan, wish.package_id, errors);
-    is_approved_ = is_approved_ || !failure;
-    if (!failure) continue;
-    errors += failure->error.message;
-    if (auto paused = Pause(kPollInterval); !paused) return std::unexpected(paused.error());
+    const auto done = stage_ == Stage::kAwaitOthers ? Pause(kWaitInterval) : TakeStep(wish, std::move(*plan), waits);
+    if (!done) return std::unexpected(done.error());
   }
+}
+
+// A peer that is behind would answer with the earlier code, so its definition and its approval are read first.
+ProbeOutcome Deployment::ProbeAt(PeerClient& peer, const DeploymentWish& wish) const {
+  using enum ProbeOutcome::Kind;
+  LifecycleClient lifecycle(peer, channel_);
+  const auto committed = lifecycle.FindCommitted(wish.name);
+  if (!committed) return {kNotReady, committed.error().message};
+  const std::int64_t sequence = *committed ? (*committed)->terms.sequence() : 0;
+  if (sequence > wish.sequence) return {kUnknown, fmt::format("sequence {} has replaced it meanwhile", sequence)};
+  if (sequence < wish.sequence) return {kNotReady, fmt::format("it has sequence {}", sequence)};
+  // The approval is private data, which a peer may lack although it executes the package.
+  const auto approved = lifecycle.FindApproved(wish.name, sequence).value_or(std::nullopt);
+  if (approved && approved->package_id != wish.package_id) return {kNotReady, "it has another approval"};
+  return ProbeChaincode(peer, channel_, wish.name, PeerClient::kCallTimeout);
+}
+
+ProbeOutcome Deployment::Probe(const DeploymentWish& wish) {
+  using enum ProbeOutcome::Kind;
+  ProbeOutcome result;
+  for (Peer& peer : peers_) {
+    const std::string address = peer.client->profile().address;
+    const base::Handle notes = NoteWhileWaiting(waiter_.loop(), [&] { say_("Waiting for an answer at " + address); });
+    const base::SteadyTime deadline = waiter_.loop().Now() + kRetryLimit;
+    ProbeOutcome outcome = ProbeAt(*peer.client, wish);
+    while (outcome.kind == kNotReady && waiter_.loop().Now() < deadline && Pause(kPollInterval)) {
+      Reconnect(peer);
+      outcome = ProbeAt(*peer.client, wish);
+    }
+    if (outcome.kind == kAnswers) continue;
+    result = {outcome.kind, address + ": " + outcome.reason};
+    if (outcome.kind != kAwaitsInit) break;
+  }
+  return result;
 }
 
 }  // namespace grapevine::app

@@ -2,6 +2,9 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <cctype>
+#include <ranges>
 #include <utility>
 
 #include "client/policy_signers.h"
@@ -30,30 +33,73 @@ std::string NameApprovedPackage(const LifecycleClient::Approved& approval) {
   return approval.package_id.empty() ? "no package" : "the package " + approval.package_id;
 }
 
-ChaincodeTerms ApplyWish(const DeploymentWish& wish, ChaincodeTerms terms) {
-  if (wish.version) terms.set_version(*wish.version);
-  // Other tools encode the same policy with other bytes, which is no change.
-  if (wish.policy && ApplicationPolicyText(*wish.policy) != ApplicationPolicyText(terms.validation_parameter()))
-    terms.set_validation_parameter(*wish.policy);
-  if (wish.collections) terms.set_collections(*wish.collections);
-  if (wish.is_init_required) terms.set_init_required(*wish.is_init_required);
-  return terms;
-}
-
-// Returns the committed terms, or else Fabric's defaults, with the next sequence.
-ChaincodeTerms UnchangedTerms(const std::string& name, const LifecycleFacts& facts) {
-  ChaincodeTerms terms = facts.committed ? facts.committed->terms : DefaultTerms(name);
-  terms.set_sequence(terms.sequence() + 1);
-  return terms;
-}
-
-std::map<std::string, protos::StaticCollectionConfig> CollectionsByName(const ChaincodeTerms& terms) {
+protos::CollectionConfigPackage ParseCollectionPackage(const std::string& bytes) {
   protos::CollectionConfigPackage package;
-  package.ParseFromString(terms.collections());
+  package.ParseFromString(bytes);
+  return package;
+}
+
+std::map<std::string, protos::StaticCollectionConfig> CollectionsByName(const std::string& bytes) {
+  const protos::CollectionConfigPackage package = ParseCollectionPackage(bytes);
   std::map<std::string, protos::StaticCollectionConfig> collections;
   for (const auto& one : package.config())
     collections[one.static_collection_config().name()] = one.static_collection_config();
   return collections;
+}
+
+// Returns the names of the collections in `all` that are not in `some`.
+std::vector<std::string> CollectionsBeyond(const std::string& all, const std::string& some) {
+  const auto known = CollectionsByName(some);
+  std::vector<std::string> names;
+  for (const auto& [name, unused] : CollectionsByName(all)) {
+    if (!known.contains(name)) names.push_back(name);
+  }
+  return names;
+}
+
+std::string CommittedCollections(const LifecycleFacts& facts) {
+  return facts.committed ? facts.committed->terms.collections() : "";
+}
+
+// A channel never removes a collection. If `wished` lacks one, the committed order stays, and new collections follow.
+std::string KeepCommittedCollections(const std::string& wished, const std::string& committed) {
+  if (CollectionsBeyond(committed, wished).empty()) return wished;
+  protos::CollectionConfigPackage kept = ParseCollectionPackage(committed);
+  const protos::CollectionConfigPackage stated = ParseCollectionPackage(wished);
+  const auto name_of = [](const protos::CollectionConfig& one) { return one.static_collection_config().name(); };
+  std::map<std::string, int> places;
+  for (int i = 0; i < kept.config_size(); ++i) places[name_of(kept.config(i))] = i;
+  for (const protos::CollectionConfig& one : stated.config()) {
+    const auto place = places.extract(name_of(one));
+    *(place.empty() ? kept.add_config() : kept.mutable_config(place.mapped())) = one;
+  }
+  return kept.SerializeAsString();
+}
+
+ChaincodeTerms ApplyWish(const DeploymentWish& wish, const LifecycleFacts& facts, ChaincodeTerms terms) {
+  if (wish.terms) {
+    const std::int64_t sequence = terms.sequence();
+    terms = *wish.terms;
+    terms.set_sequence(sequence);
+    return terms;
+  }
+  if (wish.version) terms.set_version(*wish.version);
+  // Other tools encode the same policy with other bytes, which is no change.
+  if (wish.policy && ApplicationPolicyText(*wish.policy) != ApplicationPolicyText(terms.validation_parameter()))
+    terms.set_validation_parameter(*wish.policy);
+  if (wish.collections) terms.set_collections(KeepCommittedCollections(*wish.collections, CommittedCollections(facts)));
+  if (wish.is_init_required) terms.set_init_required(*wish.is_init_required);
+  return terms;
+}
+
+// Returns the committed terms, or else the project's or Fabric's defaults, with the next sequence.
+ChaincodeTerms UnchangedTerms(const DeploymentWish& wish, const LifecycleFacts& facts) {
+  ChaincodeTerms terms = facts.committed ? facts.committed->terms : DefaultTerms(wish.name);
+  terms.set_sequence(terms.sequence() + 1);
+  if (facts.committed || !wish.project) return terms;
+  if (wish.project->policy) terms.set_validation_parameter(*wish.project->policy);
+  terms.set_init_required(wish.project->is_init_required);
+  return terms;
 }
 
 // Returns the settings other than the members, by their names in a collections file.
@@ -67,15 +113,27 @@ std::map<std::string, std::string> CollectionSettings(const protos::StaticCollec
           {"endorsementPolicy", policy.empty() ? "none" : policy}};
 }
 
+std::string DescribeNewCollection(const protos::StaticCollectionConfig& collection) {
+  const auto users = [](bool only_members) { return only_members ? "only their users" : "ALL users of the channel"; };
+  const std::string policy = ApplicationPolicyText(collection.endorsement_policy().SerializeAsString());
+  return fmt::format(
+      "the collection {} is added, for {}: {} may read, {} may write{}, and values are kept for {}; it can never be "
+      "removed",
+      collection.name(), PolicyText(collection.member_orgs_policy().signature_policy()),
+      users(collection.member_only_read()), users(collection.member_only_write()),
+      policy.empty() ? "" : " with the endorsement policy " + policy,
+      collection.block_to_live() == 0 ? "ever" : fmt::format("{} blocks", collection.block_to_live()));
+}
+
 std::vector<std::string> DescribeCollectionChanges(const ChaincodeTerms& from, const ChaincodeTerms& to) {
   std::vector<std::string> changes;
   if (from.collections() == to.collections()) return changes;
-  auto before = CollectionsByName(from);
-  for (const auto& [name, collection] : CollectionsByName(to)) {
+  auto before = CollectionsByName(from.collections());
+  for (const auto& [name, collection] : CollectionsByName(to.collections())) {
     const std::string members = PolicyText(collection.member_orgs_policy().signature_policy());
     const auto old = before.extract(name);
     if (old.empty()) {
-      changes.push_back(fmt::format("the collection {} is added, for {}; it can never be removed", name, members));
+      changes.push_back(DescribeNewCollection(collection));
       continue;
     }
     if (const std::string earlier = PolicyText(old.mapped().member_orgs_policy().signature_policy());
@@ -107,6 +165,8 @@ std::vector<std::string> DescribeTermChanges(const ChaincodeTerms& from, const C
   }
   if (from.init_required() != to.init_required())
     changes.push_back(fmt::format("Init is {} required", to.init_required() ? "now" : "no longer"));
+  if (from.endorsement_plugin() != to.endorsement_plugin() || from.validation_plugin() != to.validation_plugin())
+    changes.push_back(fmt::format("the plugins change to {} and {}", to.endorsement_plugin(), to.validation_plugin()));
   return changes;
 }
 
@@ -120,6 +180,22 @@ std::string NameMismatches(const std::vector<std::string>& parts) {
   return fmt::format("{}", fmt::join(named, "; "));
 }
 
+// Returns how each other organisation's approval of the next sequence differs from `terms`, by MSP id.
+std::map<std::string, std::string> FindDifferingApprovals(const ChaincodeTerms& terms, const LifecycleFacts& facts) {
+  std::map<std::string, std::string> differing;
+  for (const auto& [msp_id, parts] : facts.next.mismatches) {
+    if (msp_id != facts.msp_id) differing[msp_id] = NameMismatches(parts);
+  }
+  for (const auto& [msp_id, approval] : facts.others_next) {
+    if (HaveEqualFields(terms, approval.terms)) continue;
+    differing[msp_id] =
+        fmt::format("{}; --adopt {} takes it",
+                    fmt::join(DescribeTermChanges(terms, approval.terms, "", /*names_version=*/true), ", and "),
+                    DefinitionDigest(approval.terms));
+  }
+  return differing;
+}
+
 // Tells whether the wish is about the committed sequence, and not about the next one.
 Result<bool> StaysAtCommitted(const DeploymentWish& wish, const LifecycleFacts& facts, const ChaincodeTerms& next) {
   const std::int64_t current = next.sequence() - 1;
@@ -128,12 +204,11 @@ Result<bool> StaysAtCommitted(const DeploymentWish& wish, const LifecycleFacts& 
     if (!is_equal) return false;
     // A pending approval that is not wished any more is replaced, because another organisation could commit it.
     if (facts.own_next && !IsApprovalOf(facts.own_next, wish.package_id, next)) return false;
-    const auto& own = facts.own_committed;
-    if (IsApprovalOf(own, wish.package_id, next)) return true;
+    if (IsApprovalOf(facts.own_committed, wish.package_id, next)) return true;
     // An organisation that has proposed this package for the next sequence stays with that.
     if (facts.own_next) return false;
     // New code gets a new sequence, so that all organisations change to it in one block.
-    return !own || own->package_id.empty() || !HaveEqualFields(own->terms, next);
+    return !RunsCommitted(facts);
   }
   if (*wish.sequence == next.sequence()) return false;
   if (*wish.sequence != current || !facts.committed) {
@@ -167,8 +242,63 @@ void NoteUnknownOrganizations(const LifecycleFacts& facts, DeploymentPlan& plan)
   }
 }
 
-void PlanCommittedSequence(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
-  SortApprovals(facts.committed->approvals, facts.msp_id, plan);
+// Notes what the definition does not take from the project's files.
+void NoteProjectDifferences(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
+  const ChaincodeTerms& terms = plan.terms;
+  const std::string stated = wish.collections.value_or(terms.collections());
+  if (KeepCommittedCollections(stated, CommittedCollections(facts)) != terms.collections()) {
+    plan.notes.push_back(fmt::format("the adopted collections differ from those in {}", wish.collections_file));
+  } else if (const auto kept = CollectionsBeyond(terms.collections(), stated); !kept.empty()) {
+    plan.notes.push_back(
+        fmt::format("{} lacks committed collections, which stay: {}", wish.collections_file, fmt::join(kept, ", ")));
+  }
+  if (!wish.project) return;
+  const ProjectTerms& project = *wish.project;
+  if (project.policy && !wish.policy &&
+      ApplicationPolicyText(*project.policy) != ApplicationPolicyText(terms.validation_parameter())) {
+    plan.notes.push_back(fmt::format("{} has another policy, {}; --policy proposes it", project.place,
+                                     ApplicationPolicyText(*project.policy)));
+  }
+  if (!wish.is_init_required && project.is_init_required != terms.init_required()) {
+    plan.notes.push_back(fmt::format("{0} has init_required: {1}; --init-required={1} proposes it", project.place,
+                                     project.is_init_required));
+  }
+}
+
+// Compares the package with those of the other approvers, and returns the organisations that have other code. Only a
+// package with the same label is expected to be the same.
+Result<std::set<std::string>> ComparePackages(const DeploymentWish& wish, const ApprovalsById& others,
+                                              const LifecycleFacts& facts, DeploymentPlan& plan) {
+  const auto label_of = [](const std::string& id) { return id.substr(0, id.rfind(':')); };
+  std::map<std::string, std::string> differing;
+  bool is_shared = false;
+  for (const std::string& msp_id : plan.approvers) {
+    if (msp_id == facts.msp_id) continue;
+    const auto other = others.find(msp_id);
+    if (other == others.end()) {
+      plan.notes.push_back(fmt::format("the package of {} is not compared, because its approval was not found{}{}",
+                                       msp_id, facts.gap.empty() ? "" : ": ", facts.gap));
+      continue;
+    }
+    const std::string& package_id = other->second.package_id;
+    is_shared = is_shared || package_id == wish.package_id;
+    if (package_id == wish.package_id) continue;
+    plan.notes.push_back(fmt::format("{} has approved {}", msp_id, NameApprovedPackage(other->second)));
+    if (!wish.is_service && !wish.has_own_package && label_of(package_id) == label_of(wish.package_id))
+      differing[msp_id] = plan.notes.back();
+  }
+  const auto msp_ids = std::views::keys(differing);
+  if (differing.empty() || is_shared || !plan.approves) return std::set<std::string>(msp_ids.begin(), msp_ids.end());
+  return Fail(ErrorCode::kInvalid,
+              "this source gives the package {}, but {} for sequence {}. With different code, endorsements may never "
+              "match. Check out the same sources, or add --own-package if the difference is meant{}",
+              wish.package_id, fmt::join(std::views::values(differing), ", and "), plan.terms.sequence(),
+              plan.is_committed
+                  ? fmt::format("; `--sequence {}` proposes this code as an upgrade", plan.terms.sequence() + 1)
+                  : "");
+}
+
+void NotePendingSequence(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
   if (facts.own_next && !IsApprovalOf(facts.own_next, wish.package_id, plan.terms)) {
     auto parts = DescribeTermChanges(plan.terms, facts.own_next->terms, "", /*names_version=*/true);
     parts.insert(parts.begin(), "it has " + NameApprovedPackage(*facts.own_next));
@@ -178,34 +308,91 @@ void PlanCommittedSequence(const DeploymentWish& wish, const LifecycleFacts& fac
         plan.terms.sequence() + 1, facts.msp_id, fmt::join(parts, ", and ")));
     return;
   }
+  const auto differing = FindDifferingApprovals(plan.terms, facts);
   std::set<std::string> proposers;
   for (const auto& [msp_id, has_approved] : facts.next.approvals) {
-    if (has_approved || facts.next.mismatches.contains(msp_id)) proposers.insert(msp_id);
+    if (has_approved) proposers.insert(msp_id);
   }
   if (facts.own_next) proposers.insert(facts.msp_id);
-  if (proposers.empty()) return;
-  plan.notes.push_back(
-      fmt::format("sequence {0} is pending, approved by {1}; `--sequence {0}` approves it with this package",
-                  plan.terms.sequence() + 1, fmt::join(proposers, ", ")));
+  if (!proposers.empty()) {
+    plan.notes.push_back(
+        fmt::format("sequence {0} is pending, approved by {1}; `--sequence {0}` approves it with this package",
+                    plan.terms.sequence() + 1, fmt::join(proposers, ", ")));
+  }
+  for (const auto& [msp_id, parts] : differing) {
+    plan.notes.push_back(fmt::format("sequence {} is pending, approved by {} with another definition: {}",
+                                     plan.terms.sequence() + 1, msp_id, parts));
+  }
+}
+
+Result<void> PlanCommittedSequence(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
+  SortApprovals(facts.committed->approvals, facts.msp_id, plan);
+  NotePendingSequence(wish, facts, plan);
+  if (RunsCommitted(facts)) return {};
+  const auto compared = ComparePackages(wish, facts.others_committed, facts, plan);
+  return compared ? Result<void>() : std::unexpected(compared.error());
+}
+
+// Sets `commits`, or the reason against it. Only an organisation that has approved the committed sequence endorses.
+void DecideCommit(const std::set<std::string>& with_other_code, const LifecycleFacts& facts, DeploymentPlan& plan) {
+  if (!CanCommit(plan.approvers, facts)) return;
+  std::set<std::string> agreeing = plan.approvers;
+  for (const std::string& msp_id : with_other_code) agreeing.erase(msp_id);
+  if (!CanEndorse(plan.approvers, plan.terms, facts)) {
+    plan.hold_reason = fmt::format(
+        "The commit is held back: with the approvals of {} alone, no transaction could satisfy the policy {}.",
+        fmt::join(plan.approvers, ", "), ApplicationPolicyText(plan.terms.validation_parameter()));
+  } else if (!CanCommit(agreeing, facts) || !CanEndorse(agreeing, plan.terms, facts)) {
+    plan.hold_reason = fmt::format(
+        "The commit is held back until {} approves the same package; --own-package commits with different ones.",
+        fmt::join(with_other_code, ", "));
+  }
+  plan.commits = plan.hold_reason.empty();
+}
+
+// Fabric's default lets every user of the channel read through a member's peer, so the choice must be explicit.
+Result<void> CheckReadRules(const DeploymentWish& wish, const LifecycleFacts& facts, const ChaincodeTerms& terms) {
+  for (const std::string& name : CollectionsBeyond(terms.collections(), CommittedCollections(facts))) {
+    if (wish.terms || !wish.without_read_rule.contains(name)) continue;
+    return Fail(ErrorCode::kInvalid,
+                "the new collection '{}' in {} must state memberOnlyRead: true lets only its members' users read it, "
+                "and false all users of the channel",
+                name, wish.collections_file);
+  }
+  return {};
+}
+
+void ListChanges(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
+  ChaincodeTerms before = UnchangedTerms(wish, facts);
+  // The options of an own first definition need no confirmation, but its collections do.
+  if (!facts.committed && !wish.terms) {
+    before = plan.terms;
+    before.clear_collections();
+  }
+  const std::string file = wish.terms ? "" : wish.collections_file;
+  plan.changes = DescribeTermChanges(before, plan.terms, file, /*names_version=*/wish.terms.has_value());
+  if (facts.own_next) {
+    for (const std::string& change :
+         DescribeTermChanges(facts.own_next->terms, plan.terms, file, /*names_version=*/!wish.version))
+      plan.changes.push_back(fmt::format("compared with the pending approval of {}, {}", facts.msp_id, change));
+  }
+  if (!wish.is_offered) return;
+  std::set<std::string> proposers = plan.approvers;
+  proposers.erase(facts.msp_id);
+  plan.changes.insert(plan.changes.begin(),
+                      fmt::format("this adopts the pending definition of {}", fmt::join(proposers, ", ")));
+  plan.beyond_yes.push_back(
+      fmt::format("to adopt that definition, add --adopt {}; if it is abandoned, add --ignore-other-approvals",
+                  DefinitionDigest(plan.terms)));
 }
 
 Result<void> PlanNextSequence(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
   SortApprovals(facts.next.approvals, facts.msp_id, plan);
-  std::vector<std::string> differences;
-  for (const auto& [msp_id, parts] : facts.next.mismatches) {
-    if (msp_id == facts.msp_id) continue;
-    plan.differing[msp_id] = NameMismatches(parts);
-    differences.push_back(fmt::format("{} ({})", msp_id, plan.differing[msp_id]));
-  }
-  plan.commits = CanCommit(plan.approvers, facts);
-  // Only an organisation that has approved the committed sequence endorses.
-  if (plan.commits && !CanEndorse(plan.approvers, plan.terms, facts)) {
-    plan.commits = false;
-    plan.hold_reason = fmt::format(
-        "The commit is held back: with the approvals of {} alone, no transaction could satisfy the policy {}.",
-        fmt::join(plan.approvers, ", "), ApplicationPolicyText(plan.terms.validation_parameter()));
-  }
-  if (!HaveEqualFields(plan.terms, ApplyWish(wish, plan.defaults)))
+  plan.differing = FindDifferingApprovals(plan.terms, facts);
+  const auto with_other_code = ComparePackages(wish, facts.others_next, facts, plan);
+  if (!with_other_code) return std::unexpected(with_other_code.error());
+  DecideCommit(*with_other_code, facts, plan);
+  if (!HaveEqualFields(plan.terms, ApplyWish(wish, facts, UnchangedTerms(wish, facts))))
     plan.notes.push_back(fmt::format("omitted options are as in the pending approval of {}", facts.msp_id));
   if (!plan.approves) return {};
   if (facts.own_next && facts.own_next->package_id != wish.package_id) {
@@ -214,28 +401,72 @@ Result<void> PlanNextSequence(const DeploymentWish& wish, const LifecycleFacts& 
   }
   const bool has_own_terms = facts.own_next && HaveEqualFields(facts.own_next->terms, plan.terms);
   if (has_own_terms) return {};  // Only the package changes.
-  if (!differences.empty() && !wish.ignores_other_approvals) {
+  if (!plan.differing.empty() && !wish.ignores_other_approvals) {
+    std::vector<std::string> differences;
+    for (const auto& [msp_id, parts] : plan.differing) differences.push_back(fmt::format("{} ({})", msp_id, parts));
     return Fail(ErrorCode::kInvalid,
-                "sequence {} is approved with another definition by {}. Ask for their options, and use the same. If "
-                "that approval is abandoned, add --ignore-other-approvals",
-                plan.terms.sequence(), fmt::join(differences, ", "));
+                "sequence {} is approved with another definition by {}. Agree on one; if that approval is abandoned, "
+                "add --ignore-other-approvals{}{}",
+                plan.terms.sequence(), fmt::join(differences, ", "),
+                facts.gap.empty() ? "" : ". Some approvals are unread: ", facts.gap);
   }
-  if (facts.committed)
-    plan.changes =
-        DescribeTermChanges(facts.committed->terms, plan.terms, wish.collections_file, /*names_version=*/false);
-  if (!facts.own_next) return {};
-  for (const std::string& change :
-       DescribeTermChanges(facts.own_next->terms, plan.terms, wish.collections_file, /*names_version=*/!wish.version)) {
-    plan.changes.push_back(fmt::format("compared with the pending approval of {}, {}", facts.msp_id, change));
+  ListChanges(wish, facts, plan);
+  return CheckReadRules(wish, facts, plan.terms);
+}
+
+Result<DeploymentWish> AdoptByDigest(DeploymentWish wish, const LifecycleFacts& facts) {
+  std::vector<ChaincodeTerms> known;
+  if (facts.committed) known.push_back(facts.committed->terms);
+  if (facts.own_next) known.push_back(facts.own_next->terms);
+  for (const auto& [unused, approval] : facts.others_next) known.push_back(approval.terms);
+  const auto named = std::ranges::find(known, wish.digest, DefinitionDigest);
+  if (named == known.end() || wish.sequence.value_or(named->sequence()) != named->sequence()) {
+    return Fail(ErrorCode::kNotFound, "no pending or committed definition of {} has the digest {}{}: {}", wish.name,
+                wish.digest, wish.sequence ? fmt::format(" and sequence {}", *wish.sequence) : "",
+                facts.gap.empty()
+                    ? "it may have been replaced; look at `grapevine chaincode status " + wish.name + "`"
+                    : facts.gap + ". Raise --search-seconds, or give the definition's options instead of --adopt");
   }
-  return {};
+  wish.ignores_other_approvals = true;
+  return PinWish(std::move(wish), *named);
+}
+
+// Tells whether the text has this MSP id, and not only a longer id or a host name that contains it.
+bool NamesOrganization(const std::string& text, const std::string& msp_id) {
+  const auto continues = [&](std::size_t at) {
+    return at < text.size() &&
+           (std::isalnum(static_cast<unsigned char>(text[at])) != 0 || std::string_view(".-_").contains(text[at]));
+  };
+  for (std::size_t at = text.find(msp_id); at != std::string::npos; at = text.find(msp_id, at + 1)) {
+    if ((at == 0 || !continues(at - 1)) && !continues(at + msp_id.size())) return true;
+  }
+  return false;
 }
 
 }  // namespace
 
 ChaincodeTerms NextTerms(const DeploymentWish& wish, const LifecycleFacts& facts) {
-  // The command that is printed for others names its sequence, and must mean the same for all of them.
-  return ApplyWish(wish, facts.own_next && !wish.sequence ? facts.own_next->terms : UnchangedTerms(wish.name, facts));
+  return ApplyWish(wish, facts, facts.own_next && !wish.sequence ? facts.own_next->terms : UnchangedTerms(wish, facts));
+}
+
+bool RunsCommitted(const LifecycleFacts& facts) {
+  const auto& own = facts.own_committed;
+  return facts.committed && own && !own->package_id.empty() && HaveEqualFields(own->terms, facts.committed->terms);
+}
+
+Result<DeploymentWish> AdoptDefinition(DeploymentWish wish, const LifecycleFacts& facts) {
+  if (!wish.digest.empty()) return AdoptByDigest(std::move(wish), facts);
+  const ChaincodeTerms own = NextTerms(wish, facts);
+  if (wish.ignores_other_approvals || facts.own_next || facts.others_next.empty() ||
+      StaysAtCommitted(wish, facts, own).value_or(true))
+    return wish;
+  const ChaincodeTerms& pending = facts.others_next.begin()->second.terms;
+  const auto is_pending = [&](const auto& other) { return HaveEqualFields(other.second.terms, pending); };
+  if (HaveEqualFields(own, pending) || !HaveEqualFields(ApplyWish(wish, facts, pending), pending) ||
+      !std::ranges::all_of(facts.others_next, is_pending))
+    return wish;
+  wish.is_offered = true;
+  return PinWish(std::move(wish), pending);
 }
 
 Result<DeploymentPlan> PlanDeployment(const DeploymentWish& wish, const LifecycleFacts& facts) {
@@ -244,26 +475,30 @@ Result<DeploymentPlan> PlanDeployment(const DeploymentWish& wish, const Lifecycl
   if (!stays) return std::unexpected(stays.error());
   DeploymentPlan plan{.terms = *stays ? facts.committed->terms : next,
                       .is_committed = *stays,
-                      .defaults = UnchangedTerms(wish.name, facts),
                       .installs_at = facts.peers_without_package};
   const auto& own = *stays ? facts.own_committed : facts.own_next;
   plan.approves = !IsApprovalOf(own, wish.package_id, plan.terms);
   NoteUnknownOrganizations(facts, plan);
-  if (*stays) {
-    PlanCommittedSequence(wish, facts, plan);
-  } else if (auto planned = PlanNextSequence(wish, facts, plan); !planned) {
-    return std::unexpected(planned.error());
-  }
+  NoteProjectDifferences(wish, facts, plan);
+  const auto planned = *stays ? PlanCommittedSequence(wish, facts, plan) : PlanNextSequence(wish, facts, plan);
+  if (!planned) return std::unexpected(planned.error());
   return plan;
 }
 
 DeploymentWish PinWish(DeploymentWish wish, const ChaincodeTerms& terms) {
-  wish.version = terms.version();
-  wish.policy = terms.validation_parameter();
-  wish.collections = terms.collections();
-  wish.is_init_required = terms.init_required();
+  wish.terms = terms;
   wish.sequence = terms.sequence();
   return wish;
+}
+
+std::vector<std::string> ChooseCommitEndorsers(std::set<std::string> approvers, const LifecycleFacts& facts,
+                                               const std::string& errors) {
+  for (const std::string& msp_id : std::set(approvers)) {
+    if (msp_id == facts.msp_id || !NamesOrganization(errors, msp_id)) continue;
+    approvers.erase(msp_id);
+    if (!CanCommit(approvers, facts)) approvers.insert(msp_id);
+  }
+  return {approvers.begin(), approvers.end()};
 }
 
 bool CanCommit(const std::set<std::string>& msp_ids, const LifecycleFacts& facts) {

@@ -193,6 +193,7 @@ class FolderPacker {
 
   Result<void> PackNode() {
     prefix_ = scratch_ + "/copy";
+    package_.clean_copy = prefix_ + folder_.native();
     const fs::path top = FindNodeWorkspace(folder_);
     ChaincodeFiles project(folder_, top, "", scratch_);
     NeedNodeFiles(project, folder_);
@@ -215,7 +216,7 @@ class FolderPacker {
     }
     for (const std::string& file : project::SplitAt(SourceTextOf(package_.built.output + "/needed"), "\n"))
       list_ += "needs " + WithOriginalPaths(file) + "\n";
-    if (done = Collect(project, NodeLayout(prefix_ + folder_.native())); !done) return done;
+    if (done = Collect(project, NodeLayout(package_.clean_copy)); !done) return done;
     return CheckLibrarySources(top);
   }
 
@@ -225,7 +226,7 @@ class FolderPacker {
     if (auto written = WriteBuilder(output + "/builder"); !written) return written;
     base::Program compile{.path = "/usr/bin/env",
                           .arguments = {"GRAPEVINE_CLEAN_COPY=" + prefix_, "/bin/sh", output + "/builder/bin/compile",
-                                        prefix_ + folder_.native(), output},
+                                        package_.clean_copy, output},
                           .variables = {}};
     for (const auto& [variable, unused] : runtime::ReadProcessEnvironment()) compile.variables.push_back(variable);
     runtime::PosixProcesses processes(waiter_.loop());

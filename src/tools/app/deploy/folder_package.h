@@ -23,6 +23,7 @@ struct FolderPackage {
   PackedFiles files{};
   std::set<std::string> brought_back{};  // These files are named as !PATTERN in .grapevineignore.
   check::BuiltChaincode built{};         // Its output folder has the builder, its findings and the package's list.
+  std::string clean_copy{};              // For Node.js, this folder has the built files and the libraries.
 };
 
 // Both folders are absolute and without links. `scratch` is empty, and the caller removes it. `say` gets the build's
