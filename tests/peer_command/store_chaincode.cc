@@ -1,6 +1,7 @@
 // A chaincode with four functions of tests/interop's labcc, which needs no library of Fabric:
 //   put KEY VALUE, get KEY, putpvt COLLECTION KEY (with the transient field "value"), getpvt COLLECTION KEY
-// It also has rangepvt COLLECTION END, which lists the first rows before that key.
+// It also has rangepvt COLLECTION END, which lists the first rows before that key, del KEY, delpvt and purgepvt
+// COLLECTION KEY, and guard KEY and guardpvt COLLECTION KEY, which give the key a policy that any endorser satisfies.
 #include <chrono>
 #include <cstdlib>
 #include <memory>
@@ -8,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "common/policies.pb.h"
 #include "ledger/varint.h"
 #include "os/event_loop.h"
 #include "os/worker_pool.h"
@@ -75,7 +77,7 @@ class StoreChaincode final : public base::StreamHandler {
     protos::ChaincodeInput input;
     input.ParseFromString(message.payload());
     const std::string function = input.args_size() > 0 ? input.args(0) : "";
-    const int needed = function == "get" ? 1 : 2;
+    const int needed = function == "get" || function == "del" || function == "guard" ? 1 : 2;
     if (input.args_size() <= needed) {
       return Complete(message, "",
                       fmt::format("{} needs {} arguments, got {}", function, needed, input.args_size() - 1));
@@ -96,6 +98,23 @@ class StoreChaincode final : public base::StreamHandler {
       get.set_key(key);
       get.set_collection(collection);
       return Send(message, ChaincodeMessage::GET_STATE, get.SerializeAsString());
+    }
+    if (function.starts_with("del") || function == "purgepvt") {
+      protos::DelState del;
+      del.set_key(key);
+      del.set_collection(collection);
+      return Send(message, function == "purgepvt" ? ChaincodeMessage::PURGE_PRIVATE_DATA : ChaincodeMessage::DEL_STATE,
+                  del.SerializeAsString());
+    }
+    if (function.starts_with("guard")) {
+      common::SignaturePolicyEnvelope policy;
+      policy.mutable_rule()->mutable_n_out_of()->set_n(0);
+      protos::PutStateMetadata guard;
+      guard.set_key(key);
+      guard.set_collection(collection);
+      guard.mutable_metadata()->set_metakey("VALIDATION_PARAMETER");
+      guard.mutable_metadata()->set_value(policy.SerializeAsString());
+      return Send(message, ChaincodeMessage::PUT_STATE_METADATA, guard.SerializeAsString());
     }
     protos::PutState put;
     put.set_key(key);

@@ -116,23 +116,32 @@ class SnapshotWriter {
     return FinishCounted(pair, pair.items(), hashes);
   }
 
-  // Peers keep them as if all were defined in `lscc`.
   Result<void> WriteCollections(const JudgedBlocks& blocks, std::map<std::string, std::string>& hashes) {
     CollectionHistory history(blocks);
     const auto chaincodes = history.Chaincodes();
     if (!chaincodes) return std::unexpected(chaincodes.error());
-    std::map<std::string, std::string> packages;
+    std::vector<state::CollectionPackage> packages;
     for (const std::string& chaincode : *chaincodes) {
       const auto defined = history.DefinedIn(chaincode);
       if (!defined) return std::unexpected(defined.error());
       for (const std::uint64_t number : *defined) {
         auto package = history.PackageBefore(chaincode, number + 1);
         if (!package) return std::unexpected(package.error());
-        std::string key("slscc\0", 6);
-        key += chaincode + "~collection";
-        state::AppendNumber(key, ~number);
-        if (!package->empty()) packages[std::move(key)] = std::move(*package);
+        packages.push_back({chaincode, number, std::move(*package)});
       }
+    }
+    return WriteCollections(packages, hashes);
+  }
+
+  // Peers keep them as if all were defined in `lscc`.
+  Result<void> WriteCollections(const std::vector<state::CollectionPackage>& collections,
+                                std::map<std::string, std::string>& hashes) {
+    std::map<std::string, ByteView> packages;
+    for (const state::CollectionPackage& package : collections) {
+      std::string key("slscc\0", 6);
+      key += package.chaincode + "~collection";
+      state::AppendNumber(key, ~package.block);
+      if (!package.content.empty()) packages[std::move(key)] = package.content;
     }
     SnapshotPairWriter pair(files_, folder_, kCollectionsPair);
     for (const auto& [key, package] : packages) {
@@ -143,6 +152,15 @@ class SnapshotWriter {
     return FinishCounted(pair, packages.size(), hashes);
   }
 
+  Result<SnapshotInfo> Finish(SnapshotInfo info) {
+    auto written = WriteText(kSignableFile, SignableText(info));
+    if (written) written = WriteText(kAdditionalFile, AdditionalText(info));
+    if (written) written = files_.SyncFolder(folder_);
+    if (!written) return std::unexpected(written.error());
+    return info;
+  }
+
+ private:
   Result<void> WriteText(const char* name, const std::string& text) {
     const auto file = files_.OpenForAppend(folder_ + "/" + name);
     if (!file) return std::unexpected(file.error());
@@ -150,7 +168,6 @@ class SnapshotWriter {
     return (*file)->Sync();
   }
 
- private:
   // Keeps the outcome of a visitor's step, and returns whether the visitor should go on.
   bool GoesOn(Result<void>& outcome, Result<void> step) const {
     outcome = std::move(step);
@@ -197,11 +214,22 @@ Result<SnapshotInfo> WriteSnapshot(base::FileSystem& files, const std::string& f
   info.previous_block_hash = std::move(*previous_hash);
   auto written = writer.WriteIds(until_then, info.files);
   if (written) written = writer.WriteCollections(until_then, info.files);
-  if (written) written = writer.WriteText(kSignableFile, SignableText(info));
-  if (written) written = writer.WriteText(kAdditionalFile, AdditionalText(info));
-  if (written) written = files.SyncFolder(folder);
-  if (!written) return std::unexpected(written.error());
-  return info;
+  return written ? writer.Finish(std::move(info)) : std::unexpected(written.error());
+}
+
+Result<SnapshotInfo> WriteSnapshotOfState(base::FileSystem& files, const std::string& folder, SnapshotInfo info,
+                                          const state::StateStore& store, SnapshotPairWriter& ids,
+                                          const std::vector<state::CollectionPackage>& collections,
+                                          const std::stop_token& stop) {
+  SnapshotWriter writer(files, folder, stop);
+  auto savepoint = writer.WriteState(store, state::StateDatabase::kLevelDb, info.files);
+  if (!savepoint) return std::unexpected(savepoint.error());
+  info.last_block = savepoint->block;
+  info.last_block_hash = std::move(savepoint->block_hash);
+  info.commit_hash = std::move(savepoint->commit_hash);
+  auto written = FinishCounted(ids, ids.items(), info.files);
+  if (written) written = writer.WriteCollections(collections, info.files);
+  return written ? writer.Finish(std::move(info)) : std::unexpected(written.error());
 }
 
 }  // namespace grapevine::follower

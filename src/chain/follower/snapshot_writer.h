@@ -3,10 +3,12 @@
 
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "base/files.h"
 #include "base/result.h"
 #include "follower/judged_blocks.h"
+#include "follower/snapshot_files.h"
 #include "follower/snapshot_info.h"
 
 namespace grapevine::follower {
@@ -17,5 +19,13 @@ namespace grapevine::follower {
 base::Result<SnapshotInfo> WriteSnapshot(base::FileSystem& files, const std::string& folder, const std::string& channel,
                                          state::StateDatabase database, const JudgedBlocks& blocks,
                                          const std::stop_token& stop = {});
+
+// Writes the snapshot of a state that has no ledger, for this program's own import: the values stay as they are, also
+// under CouchDB's rules. `ids` has got the chain's transaction ids, in any order. Of `info`, only the channel, the
+// database and the previous block's hash count. Errors are as above.
+base::Result<SnapshotInfo> WriteSnapshotOfState(base::FileSystem& files, const std::string& folder, SnapshotInfo info,
+                                                const state::StateStore& store, SnapshotPairWriter& ids,
+                                                const std::vector<state::CollectionPackage>& collections,
+                                                const std::stop_token& stop);
 
 }  // namespace grapevine::follower

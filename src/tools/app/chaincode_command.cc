@@ -215,6 +215,7 @@ Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction acti
   ClientArguments client = options.client;
   client.channel = request->channel;
   client.chaincode = request->chaincode;
+  client.only_reads = action != &InvokeChaincode;
   const auto chosen =
       ChooseClient(client, runtime::ReadProcessEnvironment(), action == &ShowChaincodeStatus ? "Admin" : "User1");
   if (!chosen) return std::unexpected(chosen.error());
@@ -309,14 +310,7 @@ void AddClientOptions(CLI::App& command, ClientArguments& client) {
   command.add_option("--user", client.user, "Its user: User1, Admin, or one of `dev user add`")->type_name("NAME");
   command.add_option("--folder", client.folder, "Folder of that network")->type_name("FOLDER");
   command.add_option("--config", client.config, "core.yaml of a peer on this machine")->type_name("FILE");
-  command.add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")
-      ->type_name("HOST:PORT");
-  command.add_option("--tls-root", client.given.tls_root_file, "Its TLS CA (default: $CORE_PEER_TLS_ROOTCERT_FILE)")
-      ->type_name("FILE");
-  command.add_option("--msp", client.given.msp_folder, "The user's MSP folder (default: $CORE_PEER_MSPCONFIGPATH)")
-      ->type_name("FOLDER");
-  command.add_option("--msp-id", client.given.msp_id, "The user's organisation (default: $CORE_PEER_LOCALMSPID)")
-      ->type_name("MSPID");
+  AddPeerOptions(command, client);
 }
 
 void AddChaincodeCommand(CLI::App& app, CommandContext& context) {

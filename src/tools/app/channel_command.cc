@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "app/peer_choice.h"
+#include "app/ledger_source.h"
 #include "app/reconfig/commands.h"
 #include "app/subcommands.h"
 #include "client/printable.h"
@@ -24,7 +24,7 @@ using nlohmann::json;
 namespace {
 
 struct ChannelOptions {
-  NodeTarget target;
+  LedgerTarget target;
   std::string block;     // -b
   std::string snapshot;  // --snapshot
   std::string position;  // fetch
@@ -59,9 +59,10 @@ Result<void> Join(const ChannelOptions& options, std::ostream& out) {
 }
 
 Result<void> List(const ChannelOptions& options, std::ostream& out) {
-  return PrintAnswer(options.target, CallNode(options.target, kAdminChannels, "{}"), out, [&](const json& channels) {
+  const auto answer = LedgerSource(options.target).Call(kAdminChannels, json::object());
+  return PrintAnswer(options.target, answer, out, [&](const json& channels) {
     fmt::print(out, "Channels peers has joined:\n");
-    for (const json& name : channels["channels"]) fmt::print(out, "{}\n", name.get<std::string>());
+    for (const json& name : channels["channels"]) fmt::print(out, "{}\n", Printable(name.get<std::string>()));
     for (const std::string& name : channels.value("paused", std::vector<std::string>())) {
       fmt::print(out, "{} is paused: {}\n", name, DescribeResuming(name));
     }
@@ -69,22 +70,23 @@ Result<void> List(const ChannelOptions& options, std::ostream& out) {
 }
 
 Result<void> GetInfo(const ChannelOptions& options, std::ostream& out) {
-  return PrintAnswer(
-      options.target, CallNode(options.target, kAdminGetInfo, ForChannel(options)), out, [&](const json& info) {
-        // The line of Fabric's command, for scripts that read it.
-        fmt::print(out, "Blockchain info: {{\"height\":{},\"currentBlockHash\":\"{}\",\"previousBlockHash\":\"{}\"}}\n",
-                   info.value("height", 0), info.value("currentBlockHash", ""), info.value("previousBlockHash", ""));
-      });
+  LedgerSource source(options.target);
+  const auto target = source.WithChannel();
+  if (!target) return std::unexpected(target.error());
+  return PrintAnswer(*target, source.Call(kAdminGetInfo, {{"channel", target->channel}}), out, [&](const json& info) {
+    // The line of Fabric's command, for scripts that read it.
+    fmt::print(out, "Blockchain info: {{\"height\":{},\"currentBlockHash\":\"{}\",\"previousBlockHash\":\"{}\"}}\n",
+               info.value("height", 0), info.value("currentBlockHash", ""), info.value("previousBlockHash", ""));
+  });
 }
 
 Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
-  const auto client = ConnectTo(options.target);
-  if (!client) return std::unexpected(client.error());
-  const json request = {{"channel", options.target.channel}, {"position", options.position}};
-  const auto block = (*client)->Call(kAdminFetch, base::Bytes(CompactJson(request)));
+  LedgerSource source(options.target);
+  const auto target = source.WithChannel();
+  const auto block = target ? source.Fetch(options.position) : std::unexpected(target.error());
   if (!block) return std::unexpected(block.error());
   const std::string path =
-      options.output.empty() ? fmt::format("{}_{}.block", options.target.channel, options.position) : options.output;
+      options.output.empty() ? fmt::format("{}_{}.block", target->channel, options.position) : options.output;
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
   file.write(block->data(), static_cast<std::streamsize>(block->size()));
   file.close();
@@ -92,7 +94,7 @@ Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
   if (options.target.json) {
     fmt::print(out, "{}\n", PrintableJson({{"file", path}, {"bytes", block->size()}}));
   } else {
-    fmt::print(out, "block {} of channel {} is in {}\n", options.position, options.target.channel, path);
+    fmt::print(out, "block {} of channel {} is in {}\n", options.position, target->channel, path);
   }
   return {};
 }
@@ -127,14 +129,10 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
     context.OnRun(*command, [&context, options, run] { return run(*options, context.out); });
     return command;
   };
-  const auto add_for_channel = [&](const char* name, const char* description, auto run) {
-    CLI::App* command = add(name, description, [run](ChannelOptions chosen, std::ostream& out) -> Result<void> {
-      auto target = ChooseChannel(chosen.target);
-      if (!target) return std::unexpected(target.error());
-      chosen.target = std::move(*target);
-      return run(chosen, out);
-    });
-    AddChannelOption(*command, options->target);
+  const auto add_reading = [&](const char* name, const char* description, auto run) {
+    CLI::App* command = channel->add_subcommand(name, description);
+    AddLedgerOptions(*command, options->target);
+    context.OnRun(*command, [&context, options, run] { return run(*options, context.out); });
     return command;
   };
   CLI::App* join = add("join", "Join a channel", Join);
@@ -144,9 +142,10 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
   join->add_option("--snapshot", options->snapshot, "Folder with a peer's snapshot, instead of a block")
       ->type_name("DIR")
       ->excludes(block);
-  add("list", "Show the channels of the peer", List);
-  add_for_channel("getinfo", "Show height and hashes of a channel's ledger", GetInfo);
-  CLI::App* fetch = add_for_channel("fetch", "Write a block of the peer's ledger to a file", Fetch);
+  add_reading("list", "Show the channels of the peer", List);
+  AddChannelOption(*add_reading("getinfo", "Show height and hashes of a channel's ledger", GetInfo), options->target);
+  CLI::App* fetch = add_reading("fetch", "Write a block of the peer's ledger to a file", Fetch);
+  AddChannelOption(*fetch, options->target);
   fetch->add_option("BLOCK", options->position, "newest, oldest, config or a number")->required();
   fetch->add_option("FILE", options->output, "File to write (default: CHANNEL_BLOCK.block)");
   AddTailCommand(*channel, context);

@@ -5,6 +5,7 @@
 #include <array>
 #include <filesystem>
 
+#include "base/escaping.h"
 #include "config/source.h"
 #include "dev/running_networks.h"
 #include "os/read_file.h"
@@ -194,6 +195,17 @@ std::optional<config::Pkcs11Keys> FindUserToken(const std::string& path,
 
 }  // namespace
 
+void AddPeerOptions(CLI::App& command, ClientArguments& client) {
+  command.add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")
+      ->type_name("HOST:PORT");
+  command.add_option("--tls-root", client.given.tls_root_file, "Its TLS CA (default: $CORE_PEER_TLS_ROOTCERT_FILE)")
+      ->type_name("FILE");
+  command.add_option("--msp", client.given.msp_folder, "The user's MSP folder (default: $CORE_PEER_MSPCONFIGPATH)")
+      ->type_name("FOLDER");
+  command.add_option("--msp-id", client.given.msp_id, "The user's organisation (default: $CORE_PEER_LOCALMSPID)")
+      ->type_name("MSPID");
+}
+
 void AddProfileOptions(CLI::App& command, ClientArguments& client) {
   command.add_option("--profile", client.connection_profile, "Connection profile with the peer")->type_name("FILE");
   command.add_option("--peer", client.peer, "Its name there (default: the first)")
@@ -251,8 +263,27 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   if (is_plain) chosen.profile.tls_root_file = chosen.profile.tls_root_pem = "";
   if (needs_tls && !chosen.profile.has_tls())
     return Fail(ErrorCode::kNotFound, "grpcs:// needs the peer's TLS CA: set --tls-root");
+  const bool is_named = names_network || !(arguments.config + given->address).empty();
+  if (!is_named && !arguments.only_reads) {
+    const std::string& address = chosen.profile.address;
+    if (auto meant = CheckForkIsNotMeant(address, "--address " + address, !chosen.channel.empty()); !meant)
+      return std::unexpected(meant.error());
+  }
   chosen.profile.token = FindUserToken(arguments.config, environment);
   return chosen;
+}
+
+Result<void> CheckForkIsNotMeant(const std::string& target, const std::string& options, bool is_development) {
+  for (const RunningNetwork& fork : ListOwnForks()) {
+    const auto has_target = [&](const DevNode& peer) { return fork.plan.Address(peer.port) == target; };
+    if (is_development && (fork.forked_peer != target || std::ranges::any_of(fork.plan.peers, has_target))) continue;
+    return Fail(
+        ErrorCode::kDenied,
+        "a fork runs for this project, but the shell's variables name {}, so nothing was sent. For the fork add "
+        "--folder {}; for the real network add {}",
+        Printable(target), Printable(base::QuoteForShell(fork.layout.root)), Printable(options));
+  }
+  return {};
 }
 
 std::vector<std::string> ListOwnProfilePeers(const std::string& connection_profile) {
@@ -261,18 +292,6 @@ std::vector<std::string> ListOwnProfilePeers(const std::string& connection_profi
   };
   const std::string text = runtime::ReadFile(connection_profile, "the connection profile").value_or("");
   return project::ReadYaml(text, connection_profile, list).value_or(std::vector<std::string>());
-}
-
-Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer) {
-  const auto payload = peer.Propose({.channel = {}, .chaincode = "cscc", .arguments = {"GetChannels"}});
-  if (!payload) return std::unexpected(payload.error());
-  protos::ChannelQueryResponse joined;
-  joined.ParseFromString(*payload);
-  std::vector<std::string> names;
-  for (const protos::ChannelInfo& channel : joined.channels()) names.push_back(channel.channel_id());
-  if (names.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel: `grapevine channel join -b BLOCK`");
-  std::ranges::sort(names);
-  return names;
 }
 
 }  // namespace grapevine::app

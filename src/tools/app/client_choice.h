@@ -4,7 +4,7 @@
 #include <string>
 
 #include "app/command_context.h"
-#include "client/peer_client.h"
+#include "client/remote_blocks.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {
@@ -19,9 +19,12 @@ struct ClientArguments {
   std::string channel{};  // these two choose among the channels and peers of a development network
   std::string chaincode{};
   std::string connection_profile{};
-  std::string peer{};  // in that profile
+  std::string peer{};       // in that profile
+  bool only_reads = false;  // The command changes nothing in the network, so CheckForkIsNotMeant does not apply.
 };
 
+// Adds --address, --tls-root, --msp and --msp-id.
+void AddPeerOptions(CLI::App& command, ClientArguments& client);
 void AddProfileOptions(CLI::App& command, ClientArguments& client);
 
 struct ChosenClient {
@@ -39,10 +42,13 @@ base::Result<ChosenClient> ChooseClient(const ClientArguments& arguments,
                                         const runtime::ProcessEnvironment& environment,
                                         const std::string& default_user);
 
+// Fails with kDenied while a fork runs or starts for this project. Call it before a command changes `target`, which the
+// variables alone have chosen. `options` would name that target. If the target is a peer of a development network, only
+// a fork of that very peer counts.
+base::Result<void> CheckForkIsNotMeant(const std::string& target, const std::string& options,
+                                       bool is_development = false);
+
 // Returns the names of the peers that a connection profile lists for its client's organisation, if it can be read.
 std::vector<std::string> ListOwnProfilePeers(const std::string& connection_profile);
-
-// Returns the names in order. kNotFound if there is none.
-base::Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer);
 
 }  // namespace grapevine::app

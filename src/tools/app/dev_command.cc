@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "app/client_choice.h"
 #include "app/init_command.h"
 #include "app/subcommands.h"
 #include "base/duration.h"
@@ -29,6 +30,9 @@ struct DevArguments {
   bool json = false;
   std::string state;  // of save and restore
   DevUserRequest user;
+  bool forks = false;
+  ForkWishes fork;
+  ClientArguments forked_peer;
 };
 
 Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out) {
@@ -55,8 +59,27 @@ Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, c
   return {};
 }
 
+// With --fork, --channel names the real channel.
+Result<void> WishFork(DevArguments& arguments) {
+  DevWishes& wishes = arguments.options.wishes;
+  if (wishes.channels.size() > 1)
+    return base::Fail(base::ErrorCode::kInvalid, "--fork continues one channel: give --channel at most once");
+  ForkWishes& fork = wishes.fork.emplace(arguments.fork);
+  if (!wishes.channels.empty()) fork.channel = std::exchange(wishes.channels, {}).front();
+  arguments.forked_peer.only_reads = true;
+  arguments.forked_peer.channel = fork.channel;
+  fork.choose_peer = [client = arguments.forked_peer]() -> Result<ClientProfile> {
+    const auto chosen = ChooseClient(client, runtime::ReadProcessEnvironment(), "User1");
+    if (!chosen) return std::unexpected(chosen.error());
+    return chosen->profile;
+  };
+  return {};
+}
+
 Result<int> StartDevNetwork(DevArguments& arguments, const CommandContext& context) {
   DevNetworkOptions& options = arguments.options;
+  if (auto wished = arguments.forks ? WishFork(arguments) : Result<void>(); !wished)
+    return std::unexpected(wished.error());
   if (!arguments.block_time.empty()) {
     const auto time = base::ParseDuration(arguments.block_time);
     if (!time || base::LacksUnit(arguments.block_time) || *time <= base::Duration::zero()) {
@@ -152,6 +175,21 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
       ->type_name("DURATION");
 }
 
+void AddForkOptions(CLI::App& dev, DevArguments& arguments) {
+  CLI::Option* const fork =
+      dev.add_flag("--fork", arguments.forks, "Continue a real channel, whose blocks are read at any of its peers")
+          ->excludes("--state", "--org", "--orgs");
+  dev.add_option("--at", arguments.fork.block, "Begin with the state after this block (default: the newest)")
+      ->check(CLI::Validator(CLI::NonNegativeNumber).description(""))
+      ->type_name("BLOCK");
+  dev.add_flag("--private", arguments.fork.with_private_data, "Copy the private values that the user may read, too");
+  AddPeerOptions(dev, arguments.forked_peer);
+  AddProfileOptions(dev, arguments.forked_peer);
+  fork->group("Forking");
+  for (const char* name : {"--at", "--private", "--address", "--tls-root", "--msp", "--msp-id", "--profile", "--peer"})
+    dev.get_option(name)->needs(fork)->group("Forking");
+}
+
 void GroupNetworkOptions(CLI::App& dev) {
   const auto group = [&dev](const char* title, std::initializer_list<const char*> names) {
     for (const char* name : names) dev.get_option(name)->group(title);
@@ -232,6 +270,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const dev = app.add_subcommand("dev", "Run a whole network for developing chaincodes and applications");
   const auto arguments = std::make_shared<DevArguments>();
   AddNetworkOptions(*dev, *arguments);
+  AddForkOptions(*dev, *arguments);
   GroupNetworkOptions(*dev);
   AddDevNewCommand(*dev, context);
   project::AddInitCommand(*dev, context);
@@ -242,6 +281,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
       "  grapevine dev --chaincode basic=./chaincode\n"
       "  grapevine dev --chaincode basic=./chaincode --port 0 --run 'npm test'\n"
       "  grapevine dev --org hosp1MSP --org hosp2MSP -c patients -c bills --chaincode basic@bills=./chaincode\n"
+      "  grapevine dev --chaincode basic=./chaincode --fork -c mychannel --at 1000\n"
       "  grapevine dev --chaincode basic=./chaincode --state snapshots/completed/mychannel/1000");
   dev->callback([&context, arguments, dev] {
     if (!dev->get_subcommands().empty()) return;

@@ -56,7 +56,9 @@ struct ExploreOptions {
 };
 
 base::Result<void> Explore(const ExploreOptions& options, std::ostream& out) {
-  const auto chosen = ChooseClient(options.client, runtime::ReadProcessEnvironment(), "User1");
+  ClientArguments client = options.client;
+  client.only_reads = true;
+  const auto chosen = ChooseClient(client, runtime::ReadProcessEnvironment(), "User1");
   if (!chosen) return std::unexpected(chosen.error());
   runtime::EventLoop loop;
   Waiter waiter(loop);

@@ -5,6 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "app/subcommands.h"
+#include "base/ascii.h"
+#include "base/base64.h"
 #include "client/remote_ledger.h"
 #include "host/admin_protocol.h"
 #include "host/conflict_explainer.h"
@@ -16,6 +18,36 @@ namespace grapevine::app {
 
 using base::Result;
 using nlohmann::json;
+
+namespace {
+
+Result<RemoteBlock> ReadRemotePosition(const RemoteBlocks& blocks, const std::string& position) {
+  if (position == "config") return blocks.ReadConfig();
+  if (position == "oldest") {
+    const auto first = blocks.FindFirstBlock();
+    return first ? blocks.Read(*first) : std::unexpected(first.error());
+  }
+  if (position == "newest") {
+    const auto info = blocks.ReadInfo();
+    return info ? blocks.Read(info->height - 1) : std::unexpected(info.error());
+  }
+  if (const auto number = base::ParseNumber<std::uint64_t>(position)) return blocks.Read(*number);
+  return base::Fail(base::ErrorCode::kInvalid, "'{}' is not a block: expected oldest, newest, config or a number",
+                    position);
+}
+
+Result<json> DescribeRemoteChain(const RemoteBlocks& blocks, const std::string& channel) {
+  const auto info = blocks.ReadInfo();
+  const auto first = info ? blocks.FindFirstBlock() : std::unexpected(info.error());
+  if (!first) return std::unexpected(first.error());
+  return json{{"channel", channel},
+              {"height", info->height},
+              {"firstBlock", *first},
+              {"currentBlockHash", base::EncodePaddedBase64(info->newest.own)},
+              {"previousBlockHash", base::EncodePaddedBase64(info->newest.previous)}};
+}
+
+}  // namespace
 
 void AddLedgerOptions(CLI::App& command, LedgerTarget& target) {
   AddClientOptions(command, target.client);
@@ -31,6 +63,7 @@ LedgerSource::LedgerSource(LedgerTarget target)
   ClientArguments& client = target_.client;
   std::tie(client.config, client.folder, client.organization, client.channel, client.chaincode) =
       std::tie(target_.config, target_.folder, target_.organization, target_.channel, target_.chaincode);
+  client.only_reads = true;
   const auto environment = runtime::ReadProcessEnvironment();
   const auto has = [&](const char* name) { return !runtime::ReadVariable(environment, name).empty(); };
   // The core.yaml of `dev env` still leads to a socket when CORE_PEER_ADDRESS has been set to another peer.
@@ -51,12 +84,18 @@ LedgerSource::LedgerSource(LedgerTarget target)
 }
 
 Result<NodeTarget> LedgerSource::WithChannel() {
-  if (!is_remote_ || !target_.channel.empty()) return is_remote_ ? target_ : ChooseChannel(target_);
+  if (!is_remote_) {
+    auto chosen = ChooseChannel(target_);
+    if (chosen) static_cast<NodeTarget&>(target_) = *chosen;
+    return chosen;
+  }
+  if (!target_.channel.empty()) return target_;
   const auto joined = Call(kAdminChannels, json::object());
   if (!joined) return std::unexpected(joined.error());
   const json& names = joined->at("channels");
   if (names.size() == 1) target_.channel = names.front().get<std::string>();
   if (!target_.channel.empty()) return target_;
+  if (names.empty()) return base::Fail(base::ErrorCode::kNotFound, "the peer is in no channel");
   return base::Fail(base::ErrorCode::kInvalid, "name the channel with -c: the peer is in {}",
                     Printable(CompactJson(names)));
 }
@@ -68,21 +107,44 @@ Result<json> LedgerSource::Call(const char* method, const json& request) {
   return answer;
 }
 
-Result<json> LedgerSource::CallAsUser(std::string_view method, const json& request) {
-  if (peer_ == nullptr) {
-    const auto chosen = ChooseClient(target_.client, runtime::ReadProcessEnvironment(), "User1");
-    auto peer = chosen ? PeerClient::Connect(waiter_, workers_, chosen->profile) : std::unexpected(chosen.error());
-    if (!peer) return std::unexpected(peer.error());
-    peer_ = std::move(*peer);
-    if (target_.channel.empty()) target_.channel = chosen->channel;
+Result<base::Bytes> LedgerSource::Fetch(const std::string& position) {
+  if (is_remote_) {
+    const auto blocks = Blocks();
+    const auto block = blocks ? ReadRemotePosition(*blocks, position) : std::unexpected(blocks.error());
+    if (!block) return base::Fail(block.error().code, "{}", Printable(block.error().message));
+    return block->bytes;
   }
+  const auto client = ConnectTo(target_);
+  if (!client) return std::unexpected(client.error());
+  return (*client)->Call(kAdminFetch, base::Bytes(CompactJson({{"channel", target_.channel}, {"position", position}})));
+}
+
+Result<RemoteBlocks> LedgerSource::Blocks() {
+  if (auto connected = Connect(); !connected) return std::unexpected(connected.error());
+  return RemoteBlocks(*peer_, target_.channel);
+}
+
+Result<void> LedgerSource::Connect() {
+  if (peer_ != nullptr) return {};
+  const auto chosen = ChooseClient(target_.client, runtime::ReadProcessEnvironment(), "User1");
+  auto peer = chosen ? PeerClient::Connect(waiter_, workers_, chosen->profile) : std::unexpected(chosen.error());
+  if (!peer) return std::unexpected(peer.error());
+  peer_ = std::move(*peer);
+  if (target_.channel.empty()) target_.channel = chosen->channel;
+  return {};
+}
+
+Result<json> LedgerSource::CallAsUser(std::string_view method, const json& request) {
+  if (auto connected = Connect(); !connected) return std::unexpected(connected.error());
   const std::string& channel = target_.channel;
   const auto text = [&](const char* name) { return request.value(name, ""); };
   if (method == kAdminChannels) {
     const auto names = ListPeerChannels(*peer_);
+    if (!names && names.error().code == base::ErrorCode::kNotFound) return json{{"channels", json::array()}};
     if (!names) return base::Wrap(names.error(), "the peer lists no channels for this user; name one with -c");
     return json{{"channels", *names}};
   }
+  if (method == kAdminGetInfo) return DescribeRemoteChain(RemoteBlocks(*peer_, channel), channel);
   if (method == kAdminQuery) {
     json answer;
     const auto asked = AskState(*peer_, channel,

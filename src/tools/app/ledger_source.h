@@ -1,5 +1,5 @@
-// Where `tx` and `state` read a ledger: at a peer's admin socket, or as a user of any peer, chosen as for `explore`
-// (docs/develop/ledger.md#choosing-a-peer).
+// Where `tx`, `state` and the reading commands of `channel` find a ledger: at a peer's admin socket, or as a user of
+// any peer, chosen as for `explore` (docs/develop/ledger.md#choosing-a-peer).
 #pragma once
 
 #include "app/client_choice.h"
@@ -22,10 +22,18 @@ class LedgerSource {
   const std::vector<std::string>& planned_channels() const { return local_.planned_channels; }
   // Returns the target with its channel, as ChooseChannel does.
   base::Result<NodeTarget> WithChannel();
-  // Answers kAdminChannels, kAdminTransaction, kAdminState, kAdminKeys and kAdminQuery.
+  // Answers kAdminChannels, kAdminGetInfo, kAdminTransaction, kAdminState, kAdminKeys and kAdminQuery.
   base::Result<nlohmann::json> Call(const char* method, const nlohmann::json& request);
+  // Returns the block of the chosen channel at a position of kAdminFetch.
+  base::Result<base::Bytes> Fetch(const std::string& position);
+
+  // These are for a remote peer. The reader is valid until Disconnect, after which the next call connects again.
+  base::Result<RemoteBlocks> Blocks();
+  void Disconnect() { peer_.reset(); }
+  Waiter& waiter() { return waiter_; }
 
  private:
+  base::Result<void> Connect();
   base::Result<nlohmann::json> CallAsUser(std::string_view method, const nlohmann::json& request);
 
   LedgerTarget target_;

@@ -48,7 +48,8 @@ Result<std::optional<ChosenPeer>> ChooseDevPeer(const NodeTarget& target, const 
                                     .organization = target.organization,
                                     .user = {},
                                     .channel = target.channel,
-                                    .chaincode = target.chaincode},
+                                    .chaincode = target.chaincode,
+                                    .only_reads = true},
                                    environment, kDevAdmin);
   if (!client && !target.organization.empty()) return std::unexpected(client.error());
   if (!client || client->channel.empty()) return std::nullopt;
@@ -84,7 +85,9 @@ Result<ChosenPeer> ChoosePeer(const NodeTarget& target) {
 
 Result<void> CheckOwnPeer(const NodeTarget& target) {
   const auto peer = ChoosePeer(target);
-  return peer && !peer->planned_channels.empty() ? CheckOwnNetwork(target.folder) : Result<void>();
+  if (!peer || !(target.socket + target.config).empty()) return {};
+  if (!peer->planned_channels.empty()) return CheckOwnNetwork(target.folder);
+  return CheckForkIsNotMeant(peer->socket, "--socket " + peer->socket);
 }
 
 }  // namespace grapevine::app

@@ -22,8 +22,8 @@ struct ChosenPeer {
 // on the disk; errors say what is missing.
 base::Result<ChosenPeer> ChoosePeer(const NodeTarget& target);
 
-// Fails with kDenied if that peer is in another project's development network, which the user has not named. Commands
-// call this before they change a peer.
+// Fails with kDenied if that peer is in another project's development network, which the user has not named, or as
+// CheckForkIsNotMeant does. Commands call this before they change a peer.
 base::Result<void> CheckOwnPeer(const NodeTarget& target);
 
 }  // namespace grapevine::app

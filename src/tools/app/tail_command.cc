@@ -7,12 +7,14 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
+#include <vector>
 
+#include "app/ledger_source.h"
 #include "app/output_end.h"
 #include "app/subcommands.h"
 #include "client/printable.h"
 #include "host/admin_protocol.h"
-#include "host/feed_position.h"
+#include "host/transaction_lines.h"
 
 namespace grapevine::app {
 
@@ -26,7 +28,7 @@ namespace {
 constexpr base::Duration kPauseBetweenTries = std::chrono::seconds(1);
 
 struct TailOptions {
-  NodeTarget target;
+  LedgerTarget target;
   std::string from;       // the text that the user typed
   std::string resume;     // path
   std::string chaincode;  // empty: all
@@ -58,9 +60,11 @@ Result<TailAnswer> ReadAnswer(const base::Bytes& answer) {
 
 class Tail {
  public:
-  Tail(const TailOptions& options, CommandContext& context) : options_(options), context_(context), end_(context.out) {}
+  Tail(const TailOptions& options, LedgerSource& source, CommandContext& context)
+      : options_(options), source_(source), context_(context), end_(context.out) {}
 
   Result<void> Run() {
+    if (source_.is_remote()) return RunRemotely();
     if (const auto begun = Begin(); !begun) return EndedBy(begun.error());
     for (bool waits = false;; waits = !options_.no_wait || position_.block < stored_height_) {
       const auto answer = Ask(waits);
@@ -80,10 +84,62 @@ class Tail {
     return std::unexpected(error);
   }
 
+  Result<void> RunRemotely() {
+    Waiter& waiter = source_.waiter();
+    std::vector<std::unique_ptr<base::IoWatch>> watches;
+    for (const int descriptor : {end_.stop(), end_.output()}) {
+      if (descriptor < 0) continue;
+      watches.push_back(waiter.loop().Watch(descriptor, [&waiter](base::IoReady) { waiter.Interrupt(); }));
+      watches.back()->SetInterest(/*readable=*/descriptor == end_.stop(), /*writable=*/false);
+    }
+    if (const auto begun = Begin(); !begun) return EndedBy(begun.error());
+    for (;;) {
+      const Result<void> read = ReadRemoteBlocks();
+      if (read) return {};
+      if (!IsAway(read.error().code)) return EndedBy({read.error().code, Printable(read.error().message)});
+      source_.Disconnect();
+      if (!AwaitReturn(read.error())) return {};
+    }
+  }
+
+  // Each print waits for the disk, so the lines of blocks that exist already are printed together.
+  Result<void> ReadRemoteBlocks() {
+    const auto blocks = source_.Blocks();
+    if (!blocks) return std::unexpected(blocks.error());
+    FeedQuestion question{.channel = options_.target.channel, .chaincode = options_.chaincode, .from = position_};
+    const RemoteRange range{
+        .first = position_.block, .last = options_.no_wait ? stored_height_ - 1 : UINT64_MAX, .waits = true};
+    std::string text;
+    std::size_t read_bytes = 0;
+    return blocks->ReadRange(range, [&](const RemoteBlock& block) -> Result<bool> {
+      is_away_ = false;
+      const auto lines = TransactionLinesOf(block.view, question);
+      if (!lines) return std::unexpected(lines.error());
+      text += lines->text;
+      question.from = lines->next;
+      read_bytes += block.bytes.size();
+      if (question.from.block < stored_height_ && read_bytes < FeedBounds().answer_bytes) return true;
+      read_bytes = 0;
+      const auto printed = Take({.lines = base::Bytes(std::exchange(text, {})), .next = question.from});
+      return printed && *printed ? !end_.Await(base::Duration::zero()) : printed;
+    });
+  }
+
+  // Pauses before the next try. Returns false if the command is told to end meanwhile.
+  bool AwaitReturn(const base::Error& absence) {
+    if (!std::exchange(is_away_, true)) {
+      fmt::print(context_.err, "Waiting for the peer: {}\n", Printable(absence.message));
+      context_.err.flush();
+    }
+    return !end_.Await(kPauseBetweenTries);
+  }
+
   // Connects, and finds out where to begin. What is wrong now is told at once.
   Result<void> Begin() {
-    if (auto connected = Connect(); !connected) return connected;
-    const auto info = CallNode(*client_, kAdminGetInfo, CompactJson({{"channel", options_.target.channel}}));
+    if (auto connected = source_.is_remote() ? Result<void>() : Connect(); !connected) return connected;
+    const json request = {{"channel", options_.target.channel}};
+    const auto info = source_.is_remote() ? source_.Call(kAdminGetInfo, request)
+                                          : CallNode(*client_, kAdminGetInfo, CompactJson(request));
     if (!info) return std::unexpected(info.error());
     stored_height_ = info->value("height", std::uint64_t{0});
     const auto position = FindPosition(info->value("firstBlock", std::uint64_t{0}), stored_height_);
@@ -147,11 +203,7 @@ class Tail {
       }
       if (!IsAway(answer.error().code)) return std::unexpected(answer.error());
       client_.reset();
-      if (!std::exchange(is_away_, true)) {
-        fmt::print(context_.err, "Waiting for the peer: {}\n", answer.error().message);
-        context_.err.flush();
-      }
-      if (end_.Await(kPauseBetweenTries)) return Fail(ErrorCode::kCancelled, "ended");
+      if (!AwaitReturn(answer.error())) return Fail(ErrorCode::kCancelled, "ended");
     }
   }
 
@@ -171,6 +223,7 @@ class Tail {
   }
 
   const TailOptions& options_;
+  LedgerSource& source_;
   CommandContext& context_;
   OutputEnd end_;
   std::unique_ptr<AdminClient> client_;
@@ -184,7 +237,7 @@ class Tail {
 void AddTailCommand(CLI::App& channel, CommandContext& context) {
   CLI::App* tail = channel.add_subcommand("tail", "Print each transaction as a line of JSON, and wait for more");
   const auto options = std::make_shared<TailOptions>();
-  AddTargetOptions(*tail, options->target);
+  AddLedgerOptions(*tail, options->target);
   AddChannelOption(*tail, options->target);
   tail->add_option(
           "--from", options->from,
@@ -198,11 +251,12 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
   tail->add_flag("--no-wait", options->no_wait, "Exit after the last committed transaction instead of waiting");
   context.OnRun(*tail, [&context, options]() -> Result<void> {
     options->target.chaincode = options->chaincode;
-    auto target = ChooseChannel(options->target);
+    LedgerSource source(options->target);
+    auto target = source.WithChannel();
     if (!target) return std::unexpected(target.error());
-    options->target = std::move(*target);
+    static_cast<NodeTarget&>(options->target) = std::move(*target);
     context.checks_its_output = true;
-    return Tail(*options, context).Run();
+    return Tail(*options, source, context).Run();
   });
   tail->footer(
       "Each line has the position of its transaction. A program that stores both together can resume exactly after\n"

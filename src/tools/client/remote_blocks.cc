@@ -256,6 +256,18 @@ std::vector<base::Bytes> RemoteBlocks::ReadBatch(const std::set<std::uint64_t>& 
   return blocks;
 }
 
+Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer) {
+  const auto payload = peer.Propose({.channel = {}, .chaincode = "cscc", .arguments = {"GetChannels"}});
+  if (!payload) return std::unexpected(payload.error());
+  protos::ChannelQueryResponse joined;
+  joined.ParseFromString(*payload);
+  std::vector<std::string> names;
+  for (const protos::ChannelInfo& channel : joined.channels()) names.push_back(channel.channel_id());
+  if (names.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel: `grapevine channel join -b BLOCK`");
+  std::ranges::sort(names);
+  return names;
+}
+
 std::uint64_t FirstBlockInRefusal(const base::Error& error) {
   constexpr ByteView kFirstBlock = "First available block = [";
   const std::string& message = error.message;

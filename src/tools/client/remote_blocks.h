@@ -1,5 +1,5 @@
 // The one reader of the blocks of a remote peer or orderer, Grapevine's or Fabric's. It sends nothing but requests to
-// Deliver and queries of `qscc`.
+// Deliver and queries of `qscc` and `cscc`.
 #pragma once
 
 #include <cstdint>
@@ -72,6 +72,9 @@ class RemoteBlocks {
   const ClientUser& user_;
   const std::string channel_;
 };
+
+// Returns the names in order. kNotFound if there is none.
+base::Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer);
 
 // Returns the first block that a peer names when `qscc` refuses an earlier one, or 0 for any other error.
 std::uint64_t FirstBlockInRefusal(const base::Error& error);

@@ -55,6 +55,16 @@ Result<void> RewriteState(const SnapshotSource& original, const SnapshotSource& 
 
 }  // namespace
 
+Result<DevPlan> PlanForRealChannel(const msp::ChannelConfig& config) {
+  std::vector<std::string> msp_ids;
+  for (const auto& [msp_id, unused] : config.application_organizations()) msp_ids.push_back(msp_id);
+  if (msp_ids.empty() || msp_ids.size() > kMaxDevOrganizations) {
+    return base::Fail(ErrorCode::kInvalid, "the channel has {} organisations; a development network has 1 to {}",
+                      msp_ids.size(), kMaxDevOrganizations);
+  }
+  return TestNetworkPlan(msp_ids, {config.channel_id()});
+}
+
 Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& folder) {
   const SnapshotSource snapshot{.files = &files, .folder = folder};
   const auto info = follower::ReadSnapshotInfo(snapshot);
@@ -68,16 +78,10 @@ Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& fold
   if (!info) return base::Wrap(info.error(), "--state");
   const auto config = follower::ReadSnapshotConfig(snapshot, info->channel);
   if (!config) return base::Wrap(config.error(), "--state");
-  std::vector<std::string> msp_ids;
-  for (const auto& [msp_id, unused] : (*config)->application_organizations()) msp_ids.push_back(msp_id);
-  if (msp_ids.empty() || msp_ids.size() > kMaxDevOrganizations) {
-    return base::Fail(ErrorCode::kInvalid,
-                      "--state: the channel has {} organisations; a development network has 1 to {}", msp_ids.size(),
-                      kMaxDevOrganizations);
-  }
-  DevPlan plan = TestNetworkPlan(msp_ids, {info->channel});
-  plan.has_couchdb_rules = info->database == state::StateDatabase::kCouchDb;
-  plan.snapshot_hash = follower::SnapshotHash(*info);
+  auto plan = PlanForRealChannel(**config);
+  if (!plan) return base::Wrap(plan.error(), "--state");
+  plan->has_couchdb_rules = info->database == state::StateDatabase::kCouchDb;
+  plan->snapshot_hash = follower::SnapshotHash(*info);
   return plan;
 }
 
@@ -113,7 +117,7 @@ Result<std::string> AdoptSnapshot(base::FileSystem& files, const std::string& fr
       std::exchange(info->last_block_hash, msp::ParseBlock(serialized)->header.Hash().ToString());
   if (done) done = PutFile(to + "/" + follower::kSignableFile, follower::SignableText(*info));
   if (done) done = PutFile(to + "/" + follower::kAdditionalFile, follower::AdditionalText(*info));
-  if (!done) return base::Wrap(done.error(), "--state");
+  if (!done) return base::Wrap(done.error(), "the real channel's state");
   return serialized;
 }
 

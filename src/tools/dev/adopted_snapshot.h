@@ -6,8 +6,12 @@
 
 #include "base/files.h"
 #include "dev/dev_plan.h"
+#include "msp/channel_config.h"
 
 namespace grapevine::app {
+
+// Returns the test network's plan with the name and the MSP ids of a real channel.
+base::Result<DevPlan> PlanForRealChannel(const msp::ChannelConfig& config);
 
 // Returns the plan that fits the snapshot in `folder`: its channel, its MSP ids, its database's rules.
 base::Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& folder);

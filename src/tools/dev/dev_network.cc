@@ -37,14 +37,22 @@ Result<std::unique_ptr<DevNetwork>> DevNetwork::Start(Waiter& waiter, DevNetwork
 Result<std::unique_ptr<DevNetwork>> DevNetwork::Prepare(Waiter& waiter, DevNetworkOptions options,
                                                         std::ostream& terminal) {
   std::unique_ptr<DevNetwork> network(new DevNetwork(waiter, std::move(options), terminal));
-  auto setup = SetUp(network->files_, network->options_.wishes);
+  if (network->options_.wishes.fork) network->fork_ = std::make_unique<ForkSource>(waiter);
+  auto setup = SetUp(network->files_, network->options_.wishes, network->fork_.get());
   if (!setup) return std::unexpected(setup.error());
   network->setup_ = std::move(*setup);
+  if (network->setup_.is_continued) network->fork_.reset();
+  if (const auto& fork = network->setup_.plan.fork) {
+    if (auto marked = network->setup_.entry->PublishFork(fork->peer); !marked) return std::unexpected(marked.error());
+  }
   return network;
 }
 
 Result<void> DevNetwork::Launch() {
-  Result<void> done = WriteFiles();
+  Result<void> done = runtime::RemoveFolder(ForkFolder(setup_.layout));  // A killed start may have left it.
+  if (done && fork_) done = fork_->Fetch(world_);
+  if (done) done = WriteFiles();
+  if (done && fork_) done = fork_->GivePrivateData(world_, setup_.snapshot_channel);
   if (done && options_.is_checked) done = check::WriteClockScript(setup_.layout);
   if (done) BeginBuilds();
   if (done) done = StartNodes();
@@ -130,6 +138,9 @@ Result<void> DevNetwork::StartNodes() {
   if (done && !setup_.is_continued) done = BeginChannels();
   genesis_blocks_.clear();
   if (done) done = nodes_->AwaitReady(false);
+  if (done && fork_) done = fork_->AwaitPrivateData(world_, *nodes_, setup_.snapshot_channel);
+  fork_.reset();
+  if (done && setup_.plan.fork) GreetFork(world_, setup_.is_continued);
   for (const DevChannel& channel : setup_.plan.channels) {
     if (done && setup_.is_continued) done = nodes_->ExchangePrivateData(channel.name);
   }
@@ -143,7 +154,7 @@ Result<void> DevNetwork::StartNodes() {
 }
 
 Result<void> DevNetwork::BeginChannels() {
-  const std::string& snapshot = options_.wishes.snapshot;
+  const std::string snapshot = fork_ ? fork_->snapshot() : options_.wishes.snapshot;
   const std::string adopted = setup_.layout.nodes() + "/snapshot";
   for (auto& [channel, block] : genesis_blocks_) {
     auto first = channel != setup_.snapshot_channel ? Result<std::string>(block)

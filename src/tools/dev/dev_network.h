@@ -17,6 +17,7 @@
 #include "dev/dev_revocation.h"
 #include "dev/dev_setup.h"
 #include "dev/dev_users.h"
+#include "dev/fork/fork_source.h"
 #include "dev/saved_states.h"
 #include "dev/transaction_ticker.h"
 #include "launching/posix_processes.h"
@@ -110,6 +111,7 @@ class DevNetwork {
   const DevNetworkOptions options_;
   runtime::PosixFileSystem files_;
   DevSetup setup_;
+  std::unique_ptr<ForkSource> fork_;  // It exists until the peers have the state of a new fork.
   DevKeys keys_;
   std::map<std::string, std::string> genesis_blocks_;  // by channel, until the nodes have joined
   runtime::WorkerPool workers_;

@@ -114,6 +114,14 @@ struct DevCopy {
   std::string place{};
 };
 
+// The place in a real chain at which a fork begins.
+struct DevFork {
+  std::string peer{};  // its address
+  std::string channel{};
+  std::uint64_t block = 0;  // This is the last block whose changes the fork has.
+  bool has_private_data = false;
+};
+
 // A complete plan has at least one peer, orderer and channel. Each channel has a peer, and every name that it uses
 // refers to something in the plan.
 struct DevPlan {
@@ -130,7 +138,8 @@ struct DevPlan {
   bool has_couchdb_rules = false;
   std::string configtx{};       // the path of the project's configtx.yaml, or empty
   std::string configtx_hash{};  // the hash of that file when the chain was created
-  std::string snapshot_hash{};  // the hash of the snapshot that the chain starts from, or empty
+  std::string snapshot_hash{};  // the hash of the snapshot or forked block that the chain starts from, or empty
+  std::optional<DevFork> fork{};
 
   std::string listen_address = "127.0.0.1";
   std::vector<std::string> hosts{};  // TLS certificates have all of these, and the first one is announced.

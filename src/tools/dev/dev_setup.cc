@@ -9,6 +9,7 @@
 #include "dev/dev_addresses.h"
 #include "dev/dev_channels.h"
 #include "dev/dev_files.h"
+#include "dev/fork/fork_source.h"
 #include "dev/plan_file.h"
 #include "dev/stored_plan.h"
 #include "os/read_file.h"
@@ -154,50 +155,76 @@ Result<void> CheckFlags(const DevWishes& wishes) {
   return {};
 }
 
-// The flags vary the test network. What they leave open is taken from the snapshot, or from the folder's chain.
-Result<void> PlanByFlags(base::FileSystem& files, const DevWishes& wishes, const std::optional<DevPlan>& stored,
-                         DevSetup& setup) {
-  if (auto checked = CheckFlags(wishes); !checked) return checked;
-  Result<DevPlan> model = stored.value_or(DevPlan{.channels = {{.name = "mychannel"}}});
-  if (!wishes.snapshot.empty()) model = PlanForSnapshot(files, wishes.snapshot);
-  if (!model) return std::unexpected(model.error());
+Result<void> CheckKeptFork(const ForkWishes& wanted, const DevPlan& stored, const DevLayout& layout) {
+  const auto& kept = stored.fork;
+  if (kept && (wanted.channel.empty() || wanted.channel == kept->channel) &&
+      wanted.block.value_or(kept->block) == kept->block && (kept->has_private_data || !wanted.with_private_data)) {
+    return {};
+  }
+  return Fail(ErrorCode::kInvalid,
+              "--fork: the chain in '{}' is {}: name another --folder, or replace that chain with --fresh", layout.root,
+              kept ? DescribeFork(*kept) : "no fork");
+}
+
+// Returns the plan that fits the real channel of --state or of a new --fork, and otherwise nothing.
+Result<std::optional<DevPlan>> PlanForRealState(base::FileSystem& files, const DevWishes& wishes, ForkSource* fork,
+                                                const std::optional<DevPlan>& stored, const DevSetup& setup) {
+  if (!wishes.snapshot.empty()) return PlanForSnapshot(files, wishes.snapshot);
+  if (!wishes.fork) return std::nullopt;
+  if (stored) {
+    if (auto same = CheckKeptFork(*wishes.fork, *stored, setup.layout); !same) return std::unexpected(same.error());
+    return std::nullopt;
+  }
+  auto plan = fork->Plan(*wishes.fork, setup.plan.channels);
+  if (!plan) return base::Wrap(plan.error(), "--fork");
+  plan->has_couchdb_rules = setup.plan.has_couchdb_rules || wishes.wants_couchdb;  // No block tells the database.
+  return plan;
+}
+
+// The flags vary the test network. What they leave open is taken from the real channel, or from the folder's chain.
+void PlanByFlags(const DevWishes& wishes, const std::optional<DevPlan>& real, const std::optional<DevPlan>& stored,
+                 DevSetup& setup) {
+  const DevPlan model = real.value_or(stored.value_or(DevPlan{.channels = {{.name = "mychannel"}}}));
   std::vector<std::string> msp_ids = wishes.msp_ids;
   if (msp_ids.empty()) {
     const std::size_t count =
-        wishes.organizations.value_or(model->peers.empty() ? kDefaultOrganizations : model->peers.size());
+        wishes.organizations.value_or(model.peers.empty() ? kDefaultOrganizations : model.peers.size());
     for (std::size_t i = 0; i < count; ++i) {
-      msp_ids.push_back(i < model->peers.size() ? model->peers[i].msp_id : fmt::format("Org{}MSP", i + 1));
+      msp_ids.push_back(i < model.peers.size() ? model.peers[i].msp_id : fmt::format("Org{}MSP", i + 1));
     }
   }
   std::vector<std::string> channels = wishes.channels;
-  for (const DevChannel& channel : model->channels) {
+  for (const DevChannel& channel : model.channels) {
     if (wishes.channels.empty()) channels.push_back(channel.name);
   }
   setup.plan = TestNetworkPlan(msp_ids, channels);
-  setup.plan.has_couchdb_rules = model->has_couchdb_rules;
-  setup.plan.snapshot_hash = model->snapshot_hash;
-  if (!wishes.snapshot.empty()) setup.snapshot_channel = channels.front();
-  return {};
+  setup.plan.has_couchdb_rules = model.has_couchdb_rules;
+  setup.plan.snapshot_hash = model.snapshot_hash;
+  setup.plan.fork = model.fork;
+  if (real) setup.snapshot_channel = channels.front();
 }
 
 // The project's file gives the names and users, and a snapshot the state of one channel. A chain that began with a
-// snapshot goes on without --state.
-Result<void> AddSnapshotToProject(base::FileSystem& files, const DevWishes& wishes,
-                                  const std::optional<DevPlan>& stored, DevSetup& setup) {
+// snapshot goes on without --state or --fork.
+Result<void> AddSnapshotToProject(const std::optional<DevPlan>& real, const std::optional<DevPlan>& stored,
+                                  DevSetup& setup) {
   DevPlan& plan = setup.plan;
-  const auto real = wishes.snapshot.empty() ? stored.value_or(DevPlan()) : PlanForSnapshot(files, wishes.snapshot);
-  if (!real) return std::unexpected(real.error());
-  if (real->snapshot_hash.empty()) return {};
-  plan.snapshot_hash = real->snapshot_hash;
-  if (std::exchange(plan.has_couchdb_rules, real->has_couchdb_rules) && !real->has_couchdb_rules)
-    setup.warnings.emplace_back("the snapshot is from a peer without CouchDB, so this network answers no rich queries");
-  if (wishes.snapshot.empty()) return {};
+  const DevPlan model = real.value_or(stored.value_or(DevPlan()));
+  if (model.snapshot_hash.empty()) return {};
+  plan.snapshot_hash = model.snapshot_hash;
+  plan.fork = model.fork;
+  if (std::exchange(plan.has_couchdb_rules, model.has_couchdb_rules) && !model.has_couchdb_rules) {
+    setup.warnings.emplace_back(
+        plan.fork ? "the fork began without CouchDB's rules, so it answers no rich queries"
+                  : "the snapshot is from a peer without CouchDB, so this network answers no rich queries");
+  }
+  if (!real) return {};
   const DevChannel& origin = real->channels.front();
   const auto channel = plan.channels.size() == 1 ? plan.channels.begin()
                                                  : std::ranges::find(plan.channels, origin.name, &DevChannel::name);
   if (channel == plan.channels.end()) {
-    return Fail(ErrorCode::kInvalid, "--state: the snapshot is of channel {}: add that to the project's `channels`",
-                origin.name);
+    return Fail(ErrorCode::kInvalid, "{} is of channel {}: add that to the project's `channels`",
+                plan.fork ? "--fork: the fork" : "--state: the snapshot", origin.name);
   }
   setup.snapshot_channel = channel->name;
   for (const std::string& msp_id : origin.members) {
@@ -231,17 +258,20 @@ Result<void> ContinueChain(const DevPlan& stored, const DevWishes& wishes, DevSe
   return {};
 }
 
-Result<void> SettlePlan(base::FileSystem& files, const DevWishes& wishes, const std::string& file, DevSetup& setup) {
-  Result<void> done = file.empty() ? Result<void>() : PlanByFile(file, wishes, setup);
+Result<void> SettlePlan(base::FileSystem& files, const DevWishes& wishes, ForkSource* fork, const std::string& file,
+                        DevSetup& setup) {
+  Result<void> done = file.empty() ? CheckFlags(wishes) : PlanByFile(file, wishes, setup);
   if (done && setup.is_kept) done = TakeFolder(files, setup);
   if (!done) return done;
   const auto stored = setup.is_kept && !wishes.is_fresh ? ReadStoredPlan(setup.layout) : std::nullopt;
   if (!stored) return std::unexpected(stored.error());
-  if (file.empty()) done = PlanByFlags(files, wishes, *stored, setup);
+  const auto real = PlanForRealState(files, wishes, fork, *stored, setup);
+  if (!real) return std::unexpected(real.error());
+  if (file.empty()) PlanByFlags(wishes, *real, *stored, setup);
   setup.plan.has_couchdb_rules = setup.plan.has_couchdb_rules || wishes.wants_couchdb;
-  if (done) done = ChooseAddresses(wishes.listen_address, wishes.hosts, setup.plan);
+  done = ChooseAddresses(wishes.listen_address, wishes.hosts, setup.plan);
   if (done) done = CompleteChannels(setup.configtx, setup.plan);
-  if (done && !file.empty()) done = AddSnapshotToProject(files, wishes, *stored, setup);
+  if (done && !file.empty()) done = AddSnapshotToProject(*real, *stored, setup);
   if (done) done = ChooseChaincodes(wishes.chaincodes, setup.plan);
   if (done && wishes.first_port) done = AssignPorts(*wishes.first_port, setup.plan);
   return done && *stored ? ContinueChain(**stored, wishes, setup) : done;
@@ -249,14 +279,14 @@ Result<void> SettlePlan(base::FileSystem& files, const DevWishes& wishes, const 
 
 }  // namespace
 
-Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes) {
+Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes, ForkSource* fork) {
   DevSetup setup;
   const std::string file = FindPlanFile(wishes);
   setup.layout = {
       .root = FullPath(wishes.folder.empty() ? std::filesystem::path(file).parent_path() / "." : wishes.folder.c_str()),
       .is_project = !file.empty()};
   setup.is_kept = !wishes.folder.empty() || !file.empty() || setup.layout.root.ends_with("/test-network");
-  if (auto settled = SettlePlan(files, wishes, file, setup); !settled) return std::unexpected(settled.error());
+  if (auto settled = SettlePlan(files, wishes, fork, file, setup); !settled) return std::unexpected(settled.error());
   if (setup.is_kept && !setup.is_continued && !wishes.snapshot.empty() &&
       FullPath(wishes.snapshot).starts_with(FullPath(setup.layout.nodes()) + "/")) {
     return Fail(ErrorCode::kInvalid,

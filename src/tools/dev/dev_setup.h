@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,16 @@
 #include "project/configtx.h"
 
 namespace grapevine::app {
+
+class ForkSource;
+
+struct ForkWishes {
+  // It is called only if blocks must be fetched, so a kept fork starts without access to the real network.
+  std::function<base::Result<ClientProfile>()> choose_peer{};
+  std::string channel{};                 // empty: the peer's only one, or its only one among the project's
+  std::optional<std::uint64_t> block{};  // nothing: the newest
+  bool with_private_data = false;
+};
 
 // What the developer leaves open is as the plan's file says. Without a file it is as the folder's chain has it, or else
 // as in Fabric's test network.
@@ -33,6 +44,7 @@ struct DevWishes {
   ChaincodeArguments chaincodes{};
   std::string listen_address{};  // empty: loopback
   std::vector<std::string> hosts{};
+  std::optional<ForkWishes> fork{};
 };
 
 // Holds ports and folder against other networks.
@@ -42,14 +54,15 @@ struct DevSetup {
   project::Configtx configtx;
   bool is_kept = false;          // the folder stays when the network ends
   bool is_continued = false;     // the nodes have the channels already
-  std::string snapshot_channel;  // This channel gets the state of --state.
+  std::string snapshot_channel;  // This channel gets the state of --state or --fork.
   std::vector<std::string> warnings;
   std::unique_ptr<NetworkEntry> entry;  // `dev stop` waits for its end, which follows that of the ports and the lock
   std::unique_ptr<PortReservation> ports;
   std::unique_ptr<base::FolderLock> lock;
 };
 
-// Blocks on the disk. Errors name the remedy, and leave the chain in the folder as it is.
-base::Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes);
+// Blocks on the disk. Errors name the remedy, and leave the chain in the folder as it is. `fork` is needed if the
+// wishes have one, and plans it unless the folder has it already.
+base::Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes, ForkSource* fork = nullptr);
 
 }  // namespace grapevine::app

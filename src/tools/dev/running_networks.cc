@@ -43,6 +43,7 @@ constexpr char kFolderFile[] = "/folder";
 constexpr char kStartingFile[] = "/starting";  // It names the folder, too, but from the beginning.
 constexpr char kProcessFile[] = "/process";
 constexpr char kOriginFile[] = "/origin";
+constexpr char kForkFile[] = "/fork";
 constexpr char kCommandFile[] = "/command";  // It exists for a network of --run.
 constexpr int kMaxEntriesOfPort = 1000;      // networks in namespaces of their own can have equal ports
 constexpr base::Duration kStopTimeout = std::chrono::minutes(1);
@@ -100,10 +101,20 @@ std::vector<RunningNetwork> ListRunning(const std::string& entries, NetworkStage
                        .process = process.value_or(0),
                        .is_ready = is_ready,
                        .runs_command = access((entry + kCommandFile).c_str(), F_OK) == 0,
-                       .origin = runtime::ReadFile(entry + kOriginFile, "an entry").value_or("")});
+                       .origin = runtime::ReadFile(entry + kOriginFile, "an entry").value_or(""),
+                       .forked_peer = runtime::ReadFile(entry + kForkFile, "an entry").value_or("")});
   }
   std::ranges::sort(running, {}, [](const RunningNetwork& network) { return network.layout.root; });
   return running;
+}
+
+// Returns the length of the network's folder or origin, whichever is nearer above `wanted`, or 0 if neither is above
+// it.
+std::size_t DepthAbove(const std::string& wanted, const RunningNetwork& network) {
+  const auto above = [&](const std::string& path) {
+    return !path.empty() && (wanted + "/").starts_with(path == "/" ? path : path + "/") ? path.size() : 0;
+  };
+  return std::max(above(network.layout.root), above(network.origin));
 }
 
 Result<std::string> CallNetwork(const RunningNetwork& network, const char* method, const std::string& request) {
@@ -183,6 +194,8 @@ Result<void> NetworkEntry::PublishStart(const std::string& folder, bool runs_com
   return put ? PutFile(path_ + kStartingFile, folder) : put;
 }
 
+Result<void> NetworkEntry::PublishFork(const std::string& peer) const { return PutFile(path_ + kForkFile, peer); }
+
 Result<void> NetworkEntry::Publish(const std::string& folder) const {
   const auto put = PutFile(path_ + kProcessFile, std::to_string(getpid()));
   return put ? PutFile(path_ + kFolderFile, folder) : put;
@@ -215,12 +228,7 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
   if (!entries) return std::unexpected(entries.error());
   if (const char* const named = std::getenv("GRAPEVINE_DEV"); folder.empty() && named != nullptr) folder = named;
   const std::string wanted = FullPath(folder.empty() ? "." : folder);
-  const auto depth = [&](const RunningNetwork& network) {
-    const auto above = [&](const std::string& path) {
-      return !path.empty() && (wanted + "/").starts_with(path == "/" ? path : path + "/") ? path.size() : 0;
-    };
-    return std::max(above(network.layout.root), above(network.origin));
-  };
+  const auto depth = [&](const RunningNetwork& network) { return DepthAbove(wanted, network); };
   const auto nearness = [&](const RunningNetwork& network) {
     return std::tuple(depth(network), network.layout.root == wanted, !network.runs_command,
                       network.is_ready || stage != NetworkStage::kReady);
@@ -245,6 +253,16 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
     folders.push_back(one.layout.root + (one.origin.empty() ? "" : " (started in " + one.origin + ")"));
   return Fail(ErrorCode::kInvalid, "several development networks run; name one with --folder or GRAPEVINE_DEV: {}",
               fmt::join(folders, ", "));
+}
+
+std::vector<RunningNetwork> ListOwnForks() {
+  const char* const named = std::getenv("GRAPEVINE_DEV");
+  auto forks = ListRunningNetworks(NetworkStage::kStartingOrReady).value_or(std::vector<RunningNetwork>());
+  std::erase_if(forks, [&](const RunningNetwork& network) {
+    const bool is_named = named != nullptr && *named != 0 && FullPath(named) == network.layout.root;
+    return network.forked_peer.empty() || (!is_named && DepthAbove(FullPath("."), network) == 0);
+  });
+  return forks;
 }
 
 Result<void> CheckOwnNetwork(const std::string& folder, NetworkStage stage) {

@@ -28,6 +28,8 @@ class NetworkEntry {
   std::string socket() const;
   // Lets `dev stop` find the network before it is ready. `runs_command` stands for --run.
   base::Result<void> PublishStart(const std::string& folder, bool runs_command) const;
+  // Marks the network as a fork of the peer with this address. Call it before PublishStart.
+  base::Result<void> PublishFork(const std::string& peer) const;
   // Lets all commands find the network, whose files are in `folder`.
   base::Result<void> Publish(const std::string& folder) const;
   // Has this group of processes ended, too, if this process is killed. A child may call it between fork and exec.
@@ -53,6 +55,7 @@ struct RunningNetwork {
   bool is_guessed = false;    // FindRunningNetwork has chosen it, although the user may mean another one.
   bool is_foreign = false;    // It is guessed, and was neither started nor has its folder in or above the working one.
   std::string origin{};       // the working folder in which it was started, if it tells that
+  std::string forked_peer{};  // This address is empty unless the network is a fork.
 };
 
 enum class NetworkStage { kReady, kStartingOrReady };
@@ -69,6 +72,10 @@ base::Result<std::vector<RunningNetwork>> ListRunningNetworks(NetworkStage stage
 // started in the working folder or nearest above it, else the only one. In a tie, networks of --run lose, because their
 // own commands have GRAPEVINE_DEV. kNotFound if there is none, kInvalid if there are several to choose from.
 base::Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage = NetworkStage::kReady);
+
+// Returns the forks, ready or starting, that GRAPEVINE_DEV names, or that run or were started in the working folder or
+// above it.
+std::vector<RunningNetwork> ListOwnForks();
 
 // Fails with kDenied if that network belongs to another project. Commands call this before they change or stop one.
 // They find the network again, and report the errors of that search.

@@ -63,6 +63,12 @@ DevPlan ReadCurrentPlanFormat(const json& read) {
                .configtx_hash = read.at("configtx")};
   plan.listen_address = read.value("listen", plan.listen_address);
   plan.hosts = read.value("hosts", plan.hosts);
+  if (const auto fork = read.find("fork"); fork != read.end()) {
+    plan.fork = DevFork{.peer = fork->at("peer"),
+                        .channel = fork->at("channel"),
+                        .block = fork->at("block"),
+                        .has_private_data = fork->at("private")};
+  }
   for (const json& organization : read.at("organizations")) {
     plan.organizations.push_back({.msp_id = organization.at("mspId"),
                                   .name = organization.at("name"),
@@ -154,6 +160,10 @@ std::string PlanText(const DevPlan& plan) {
                {"chaincodes", json::array()}};
   if (plan.is_exposed()) text["listen"] = plan.listen_address;
   if (!plan.hosts.empty()) text["hosts"] = plan.hosts;
+  if (const auto& fork = plan.fork) {
+    text["fork"] = {
+        {"peer", fork->peer}, {"channel", fork->channel}, {"block", fork->block}, {"private", fork->has_private_data}};
+  }
   for (const DevOrganization& organization : plan.organizations) {
     text["organizations"].push_back({{"mspId", organization.msp_id},
                                      {"name", organization.name},

@@ -62,26 +62,30 @@ void AddEffects(const validation::Transaction& transaction, json& line) {
 
 class LinesReader {
  public:
-  LinesReader(const follower::JudgedBlocks& blocks, const FeedQuestion& question, const FeedBounds& bounds)
-      : blocks_(blocks), question_(question), bounds_(bounds) {
+  LinesReader(const FeedQuestion& question, const FeedBounds& bounds) : question_(question), bounds_(bounds) {
     lines_.next = question.from;
   }
 
-  Result<FeedLines> Read() {
-    while (lines_.next.block < blocks_.height() && !is_full()) {
-      if (auto read = ReadRun(); !read) return std::unexpected(read.error());
+  Result<FeedLines> Read(const follower::JudgedBlocks& blocks) {
+    while (lines_.next.block < blocks.height() && !is_full()) {
+      if (auto read = ReadRun(blocks); !read) return std::unexpected(read.error());
     }
+    return std::move(lines_);
+  }
+
+  Result<FeedLines> Read(const ledger::BlockView& block) {
+    if (auto added = AddBlock(block); !added) return std::unexpected(added.error());
     return std::move(lines_);
   }
 
  private:
   bool is_full() const { return lines_.text.size() >= bounds_.answer_bytes || read_bytes_ >= bounds_.read_bytes; }
 
-  Result<void> ReadRun() {
+  Result<void> ReadRun(const follower::JudgedBlocks& blocks) {
     const std::uint64_t first = lines_.next.block;
     // BrowsedBlock explains why the ledger lacks a block.
-    if (first < blocks_.first_block()) return std::unexpected(BrowsedBlock::Read(blocks_, first).error());
-    const auto run = blocks_.ReadRun(first, UINT64_MAX, std::min(ledger::kRunBytes, bounds_.read_bytes - read_bytes_));
+    if (first < blocks.first_block()) return std::unexpected(BrowsedBlock::Read(blocks, first).error());
+    const auto run = blocks.ReadRun(first, UINT64_MAX, std::min(ledger::kRunBytes, bounds_.read_bytes - read_bytes_));
     if (!run) return std::unexpected(run.error());
     read_bytes_ += run->bytes;
     for (const ledger::BlockView& block : run->blocks) {
@@ -135,7 +139,6 @@ class LinesReader {
     return creator->second;
   }
 
-  const follower::JudgedBlocks& blocks_;
   const FeedQuestion& question_;
   const FeedBounds& bounds_;
   std::map<std::string, json> creators_;
@@ -147,7 +150,11 @@ class LinesReader {
 
 Result<FeedLines> ReadTransactionLines(const follower::JudgedBlocks& blocks, const FeedQuestion& question,
                                        const FeedBounds& bounds) {
-  return LinesReader(blocks, question, bounds).Read();
+  return LinesReader(question, bounds).Read(blocks);
+}
+
+Result<FeedLines> TransactionLinesOf(const ledger::BlockView& block, const FeedQuestion& question) {
+  return LinesReader(question, {.answer_bytes = SIZE_MAX}).Read(block);
 }
 
 }  // namespace grapevine::app

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "follower/judged_blocks.h"
 #include "host/feed_position.h"
+#include "ledger/block.h"
 
 namespace grapevine::app {
 
@@ -31,5 +32,7 @@ struct FeedLines {
 // which databases refuse. Blocks on the disk.
 base::Result<FeedLines> ReadTransactionLines(const follower::JudgedBlocks& blocks, const FeedQuestion& question,
                                              const FeedBounds& bounds = {});
+// Returns the lines of a block with validation codes, which is that of `question.from`. It does not block.
+base::Result<FeedLines> TransactionLinesOf(const ledger::BlockView& block, const FeedQuestion& question);
 
 }  // namespace grapevine::app

@@ -21,6 +21,7 @@
 #include "dev/control/cut_blocks.h"
 #include "dev/dev_files.h"
 #include "dev/dev_package.h"
+#include "dev/fork/forked_state.h"
 #include "dev/plan_file.h"
 #include "msp/certificate.h"
 #include "orderer/configuration.pb.h"
@@ -224,6 +225,48 @@ TEST_F(DevNetworkTest, AMemberReadsTheBlocksOfAPeerOrAnOrderer) {
   const RemoteBlocks orderer(*connection.value(), client->user(), "mychannel");
   EXPECT_EQ(orderer.ReadInfo().value().newest.own, peer.ReadInfo().value().newest.own);
   EXPECT_EQ(orderer.ReadConfig().value().view.header.Hash().ToString(), peer.Read(1).value().view.header.previous_hash);
+}
+
+TEST_F(DevNetworkTest, AForkTakesNoWrongValueOrCodeAndAnInterruptedOneLeavesNothing) {
+  ASSERT_EQ(Start({.msp_ids = {"Org1MSP"}, .chaincodes = {.chaincodes = {"store=" + store_}}}), "");
+  ASSERT_EQ(Submit("Org1", {"mychannel", "store", {"putpvt", "_implicit_org_Org1MSP", "a"}, {{"value", "secret"}}}),
+            "code 0");
+  const auto client = network_->Connect("Org1", "").value();
+  std::vector<RemoteBlock> blocks;
+  ASSERT_TRUE(RemoteBlocks(*client, "mychannel")
+                  .ReadRange({.last = 3, .with_private_data = true}, [&](const RemoteBlock& block) {
+                    blocks.push_back(block);
+                    return true;
+                  }));
+  const auto fork = [&]() -> std::string {
+    const auto folder = TemporaryFolder::Make("fork").value();
+    const auto state =
+        ForkedState::Open(network_->world().files, folder->path(), "mychannel", state::StateDatabase::kLevelDb).value();
+    if (const auto applied = state->Apply(blocks); !applied) return applied.error().message;
+    return fmt::format("lacks {}", state->Finish({}).value().at({"store", "_implicit_org_Org1MSP"}).lacking);
+  };
+  EXPECT_EQ(fork(), "lacks 0");
+  std::string altered = blocks.back().private_data.at(0).ToString();
+  blocks.back().private_data[0] = base::Bytes(altered.replace(altered.find("secret"), 1, "S"));
+  EXPECT_EQ(fork(), "lacks 1");
+  ledger::BlockView& view = blocks.back().view;
+  view.metadata[ledger::kTransactionsFilterSlot] = "\x0b";
+  const base::Bytes borrowed = std::exchange(blocks.back().bytes, base::Bytes(ledger::SerializeBlock(view)));
+  EXPECT_THAT(fork(), ::testing::HasSubstr("block 3 has the commit hash"));
+
+  const auto kept = TemporaryFolder::Make("kept").value();
+  const std::string earlier = kept->path() + "/grapevine-dev/network.json";
+  ASSERT_TRUE(PutFile(earlier, "an earlier chain"));
+  Waiter waiter(loop_);
+  const ForkWishes wishes{.choose_peer = [&] { return client->profile(); }};
+  auto prepared = DevNetwork::Prepare(
+      waiter, {.wishes = {.folder = kept->path(), .first_port = 0, .is_fresh = true, .fork = wishes}}, terminal_);
+  waiter.Interrupt();
+  EXPECT_EQ(prepared.value()->Launch().error().code, base::ErrorCode::kCancelled);
+  prepared->reset();
+  EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("The fork was interrupted"));
+  EXPECT_FALSE(std::filesystem::exists(kept->path() + "/grapevine-dev/fork"));
+  EXPECT_EQ(ReadPlainFile(earlier, "the plan").value(), "an earlier chain");
 }
 
 TEST_F(DevNetworkTest, PoliciesAndAclsAreThoseOfTheProjectsConfigtx) {

@@ -84,6 +84,7 @@ Result<std::unique_ptr<ChannelAccess>> ChannelAccess::Open(AccessOptions options
 Result<void> ChannelAccess::Choose(bool writes, std::ostream& err) {
   const runtime::ProcessEnvironment environment = runtime::ReadProcessEnvironment();
   ClientArguments client = options_.client;
+  client.only_reads = !writes || !options_.orderers.empty();  // A named orderer gets the update, whatever the peer is.
   auto chosen = ChooseClient(client, environment, kDevAdmin);
   // A user who names an orderer and keys does not mean a development network that happens to run.
   has_peer_ = chosen && (options_.orderers.empty() || chosen->has_named_peer || client.given.msp_folder.empty());

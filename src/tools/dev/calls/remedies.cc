@@ -53,7 +53,9 @@ constexpr std::array kKnownErrors = std::to_array<KnownError>({
      "call as a user of a member of the collection (--org), or change the file of --collections"},
     {"private data matching public hash version is not available", "",
      "only members of the collection have the value, so let their peers execute it (`chaincode query --org`, "
-     "`chaincode invoke --endorser`); a network from --state has only the hashes"},
+     "`chaincode invoke --endorser`); a network from --state, or a fork without --private, has only the hashes"},
+    {"this peer lacks a value of collection", "",
+     "a network from --state, or a fork without --private, has only the hashes of earlier private values"},
     {"did not match schema", " is required",
      R"(Go's contract API requires even a field with omitempty, unless it has the tag metadata:",optional")"},
     {"open ", ": no such file or directory",

@@ -8,6 +8,7 @@
 #include "chaincode/definition.h"
 #include "client/printable.h"
 #include "crypto/hash.h"
+#include "dev/calls/remedies.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/dev_authorities.h"
 #include "endorsement/collections.h"
@@ -316,7 +317,10 @@ Result<json> DescribePrivateKeys(const DevWorld& world, const DevNodes& nodes, c
   const auto sets = (*joined)->private_data()->reader().PinnedAt(follower.shown().height);
   const auto held = privatedata::HeldState(follower.shown_blocks(), sets).Freeze();
   if (!held) return std::unexpected(held.error());
-  return ScanPrivateKeys(**held, question, collection);
+  auto keys = ScanPrivateKeys(**held, question, collection);
+  if (const auto remedy = keys ? "" : FindRemedy(keys.error().message); !remedy.empty())
+    return Fail(keys.error().code, "{}; {}", keys.error().message, remedy);
+  return keys;
 }
 
 Result<protos::CollectionConfigPackage> ReadCommittedCollections(const DevWorld& world, const DevNodes& nodes,

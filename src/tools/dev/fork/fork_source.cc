@@ -1,0 +1,228 @@
+#include "dev/fork/fork_source.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "client/printable.h"
+#include "dev/adopted_snapshot.h"
+#include "dev/dev_nodes.h"
+#include "dev/fork/forked_state.h"
+#include "node/channel_peer.h"
+#include "os/remove_folder.h"
+#include "privatedata/store/imported_sets.h"
+#include "storage/data_folder.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// One group of blocks is applied while the next one arrives.
+constexpr std::size_t kForkGroupBytes = 4UL << 20;
+constexpr base::Duration kForkProgressInterval = std::chrono::seconds(3);
+
+Result<std::string> ChooseForkedChannel(PeerClient& peer, const std::vector<DevChannel>& planned) {
+  auto names = ListPeerChannels(peer);
+  if (!names) return base::Wrap(names.error(), "the peer lists no channels for this user; name one with -c");
+  std::vector<std::string> meant = *names;
+  std::erase_if(meant, [&](const std::string& name) {
+    return names->size() > 1 && std::ranges::count(planned, name, &DevChannel::name) == 0;
+  });
+  if (meant.size() == 1) return meant.front();
+  return Fail(ErrorCode::kInvalid, "which channel? Name one with -c: {}", fmt::join(*names, ", "));
+}
+
+Result<DevPlan> PlanAfterBlock(const RemoteBlocks& blocks, std::uint64_t number) {
+  const auto last = blocks.Read(number);
+  const auto config_number = last ? ledger::LastConfigNumber(last->view) : std::unexpected(last.error());
+  const auto block = config_number ? blocks.Read(*config_number) : std::unexpected(config_number.error());
+  const auto config = block ? msp::ChannelConfig::FromBlock(block->bytes) : std::unexpected(block.error());
+  auto plan = config ? PlanForRealChannel(**config) : std::unexpected(config.error());
+  if (plan) plan->snapshot_hash = last->view.header.Hash().ToHex();
+  return plan;
+}
+
+// Reads the sets that wait in a running peer's store.
+struct WaitingSetsReader : privatedata::CommittedReader {
+  Result<std::optional<std::uint64_t>> FindBlock(const std::string& channel, std::uint64_t first) const {
+    return privatedata::ImportedSets(*index_, channel).FindBlock(first);
+  }
+};
+
+// Returns whether the peer has taken all imported sets. None waits below block `first`, which it raises.
+Result<bool> HasTakenImports(const DevNodes& nodes, std::size_t peer, const std::string& channel,
+                             std::uint64_t& first) {
+  const privatedata::PrivateData* store = nullptr;
+  if (nodes.FindFollower(peer, channel) != nullptr)
+    store = nodes.peer(peer).node()->FindChannel(channel)->private_data();
+  if (store == nullptr) return Fail(ErrorCode::kUnavailable, "it no longer serves the channel");
+  if (store->health().is_failing()) return Fail(ErrorCode::kIo, "{}", store->health().trouble());
+  const auto block = WaitingSetsReader{store->reader()}.FindBlock(channel, first);
+  if (!block) return std::unexpected(block.error());
+  first = block->value_or(first);
+  return !block->has_value();
+}
+
+}  // namespace
+
+ForkSource::ForkSource(Waiter& waiter) : waiter_(waiter), workers_(waiter.loop(), 1) {}
+
+ForkSource::~ForkSource() { stop_.request_stop(); }
+
+std::string ForkSource::snapshot() const { return state_->snapshot(); }
+
+Result<DevPlan> ForkSource::Plan(const ForkWishes& wishes, const std::vector<DevChannel>& planned) {
+  const auto profile = wishes.choose_peer();
+  auto peer = profile ? PeerClient::Connect(waiter_, workers_, *profile) : std::unexpected(profile.error());
+  if (!peer) return std::unexpected(peer.error());
+  peer_ = std::move(*peer);
+  const auto channel = wishes.channel.empty() ? ChooseForkedChannel(*peer_, planned) : wishes.channel;
+  if (!channel) return std::unexpected(channel.error());
+  const RemoteBlocks blocks(*peer_, *channel);
+  const auto info = blocks.ReadInfo();
+  const auto first = info ? blocks.FindFirstBlock() : std::unexpected(info.error());
+  if (!first) return std::unexpected(first.error());
+  if (*first > 0) {
+    return Fail(ErrorCode::kNotFound,
+                "{} began with a snapshot, and lacks the blocks below {}: name a peer that has all blocks, or begin "
+                "with a snapshot of this one and --state",
+                profile->address, *first);
+  }
+  fork_ = {.peer = profile->address,
+           .channel = *channel,
+           .block = wishes.block.value_or(info->height - 1),
+           .has_private_data = wishes.with_private_data};
+  auto plan = PlanAfterBlock(blocks, fork_.block);
+  if (plan) plan->fork = fork_;
+  return plan;
+}
+
+Result<void> ForkSource::Fetch(const DevWorld& world) {
+  const std::string folder = ForkFolder(world.layout);
+  folder_ =
+      base::Handle([folder] { static_cast<void>(runtime::RemoveFolder(folder)); });  // The next start tries again.
+  if (auto made = world.files.MakeFolder(folder); !made) return made;
+  std::error_code error;
+  std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
+  if (error) return Fail(ErrorCode::kIo, "cannot keep other users out of '{}': {}", folder, error.message());
+  auto state =
+      ForkedState::Open(world.files, folder, fork_.channel,
+                        world.plan.has_couchdb_rules ? state::StateDatabase::kCouchDb : state::StateDatabase::kLevelDb);
+  if (!state) return std::unexpected(state.error());
+  state_ = std::move(*state);
+  Result<void> done = ReadBlocks(world);
+  peer_.reset();
+  if (done) done = WriteSnapshot(world);
+  if (done) return {};
+  if (waiter_.is_interrupted()) world.Say("The fork was interrupted, and nothing of it is kept");
+  if (done.error().message.contains("commit hash") && !world.plan.has_couchdb_rules)
+    done.error().message += "; if the real peers use CouchDB, add --couchdb";
+  return Fail(done.error().code, "--fork: {}; nothing of the fork is kept", Printable(done.error().message));
+}
+
+Result<void> ForkSource::AwaitApplied() {
+  auto waited = waiter_.Until([this] { return applied_.has_value(); }, Waiter::kForever, "the disk");
+  return waited ? applied_.value_or(waited) : waited;
+}
+
+Result<void> ForkSource::ReadBlocks(const DevWorld& world) {
+  world.Say(fmt::format("Reading blocks 0 to {} of channel {} at {}", fork_.block, fork_.channel, fork_.peer));
+  const base::SteadyTime begun = waiter_.loop().Now();
+  base::SteadyTime shown = begun;
+  std::vector<RemoteBlock> group;
+  std::size_t bytes = 0;
+  std::size_t group_end = kForkGroupBytes;
+  const auto describe = [&](std::uint64_t count) {
+    shown = waiter_.loop().Now();
+    return fmt::format("Read {} of {} blocks, {:.1f} MB, in {:.2f} s", count, fork_.block + 1,
+                       static_cast<double>(bytes) / 1e6, std::chrono::duration<double>(shown - begun).count());
+  };
+  const auto take = [&](const RemoteBlock& block) -> Result<bool> {
+    const std::uint64_t number = block.view.header.number;
+    if (waiter_.loop().Now() >= shown + kForkProgressInterval) world.Say(describe(number));
+    group.push_back(block);
+    bytes += block.bytes.size();
+    for (const auto& [index, sets] : block.private_data) bytes += sets.size();
+    if (bytes < group_end && number < fork_.block) return true;
+    group_end = bytes + kForkGroupBytes;
+    if (auto applied = AwaitApplied(); !applied) return std::unexpected(applied.error());
+    applied_.reset();
+    job_ = workers_.Run(
+        base::WorkKind::kBlock, [this, blocks = std::exchange(group, {})] { return state_->Apply(blocks); },
+        [this](Result<void> applied) { applied_ = std::move(applied); });
+    return true;
+  };
+  Result<void> done = RemoteBlocks(*peer_, fork_.channel)
+                          .ReadRange({.last = fork_.block, .with_private_data = fork_.has_private_data}, take);
+  if (done) done = AwaitApplied();
+  if (done) world.Say(describe(fork_.block + 1));
+  return done;
+}
+
+Result<void> ForkSource::WriteSnapshot(const DevWorld& world) {
+  const base::Handle notes = NoteWhileWaiting(waiter_.loop(), [&] { world.Say("Writing the state of the fork"); });
+  const auto finish = [this](auto done) {
+    return workers_.Run(base::WorkKind::kBlock, [this] { return state_->Finish(stop_.get_token()); }, std::move(done));
+  };
+  const auto collections = waiter_.For<ForkedState::PrivateKeysByCollection>(finish, Waiter::kForever, "the disk");
+  if (!collections) return std::unexpected(collections.error());
+  for (const auto& [name, keys] : *collections) {
+    if (keys.lacking == 0) continue;
+    world.Say(fmt::format(
+        "Warning: the fork lacks {} of {} values of collection {} of {}, so reading them and all queries of it fail: "
+        "{}",
+        keys.lacking, keys.live, name.second, name.first,
+        fork_.has_private_data ? "--private gets only what this peer still has and this user's organisation may read"
+                               : "--private copies them"));
+  }
+  return {};
+}
+
+Result<void> ForkSource::GivePrivateData(const DevWorld& world, const std::string& channel) const {
+  if (!fork_.has_private_data) return {};
+  for (const std::string& name : world.plan.channel(channel).peers) {
+    const auto data = runtime::DataFolder::Open(world.files, world.layout.Node(name) + "/data");
+    const std::string& organization = world.plan.peers[world.plan.PeerIndex(name)].msp_id;
+    const auto copied =
+        data ? state_->CopyPrivateData(organization, channel, (*data)->private_data()) : std::unexpected(data.error());
+    if (!copied) return base::Wrap(copied.error(), "--private: {}", name);
+  }
+  return {};
+}
+
+// A peer takes the values when it looks at the keys of its snapshot, which it does in the background.
+Result<void> ForkSource::AwaitPrivateData(const DevWorld& world, const DevNodes& nodes,
+                                          const std::string& channel) const {
+  if (!fork_.has_private_data) return {};
+  const base::Handle notes =
+      NoteWhileWaiting(waiter_.loop(), [&] { world.Say("Waiting: the peers store the private values"); });
+  for (const std::size_t i : nodes.PeersIn(channel)) {
+    Result<bool> taken = false;
+    std::uint64_t first = 0;
+    const auto is_over = [&] { return (taken = HasTakenImports(nodes, i, channel, first)).value_or(true); };
+    if (auto waited = waiter_.Until(is_over, Waiter::kForever, "a peer"); !waited) return waited;
+    if (!taken) return base::Wrap(taken.error(), "--private: {}", world.plan.peers[i].name);
+  }
+  return {};
+}
+
+std::string DescribeFork(const DevFork& fork) {
+  return Printable(fmt::format("a fork of channel {} after block {}, read at {} {} --private", fork.channel, fork.block,
+                               fork.peer, fork.has_private_data ? "with" : "without"));
+}
+
+void GreetFork(const DevWorld& world, bool is_continued) {
+  const DevFork fork = world.plan.fork.value_or(DevFork());
+  world.Say("This network is " + DescribeFork(fork) + (is_continued ? "; --fresh --fork reads the blocks again" : ""));
+  if (fork.has_private_data)
+    world.Say("Warning: '" + world.layout.own() +
+              "' has real private values, which later purges and expiry in the real channel do not reach");
+}
+
+}  // namespace grapevine::app
