@@ -1,4 +1,4 @@
-// Answers questions about a configuration that need not be legal. The functions are pure. Internal to the library.
+// Answers questions about a configuration that need not be legal. The functions are pure.
 #pragma once
 
 #include <string>

@@ -224,10 +224,14 @@ TEST_F(ChannelChangeTest, LastingHarmIsFound) {
               ElementsAre(HasSubstr("administrator of Org1MSP")));
   EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Writers", "OR('Org1MSP.member')")).lasting,
               ElementsAre(HasSubstr("orderers of OrdererMSP")));
-  Begin(FirstConfiguration(1));
   known_.block_signers = {Orderers().nodes[0].SerializedIdentity().ToString()};
   EXPECT_THAT(HarmOf(AddRevocationLists(draft_, "OrdererMSP", ListRevoking(Orderers(), Orderers().nodes[0]))).lasting,
               ElementsAre(HasSubstr("peers would refuse the blocks")));
+  known_.block_signers.insert(Orderers().nodes[1].SerializedIdentity().ToString());
+  const Harm one_of_two =
+      HarmOf(AddRevocationLists(draft_, "OrdererMSP", ListRevoking(Orderers(), Orderers().nodes[0])));
+  EXPECT_THAT(one_of_two.lasting, IsEmpty());
+  EXPECT_THAT(one_of_two.passing, ElementsAre(HasSubstr("peers would refuse the blocks")));
 }
 
 TEST_F(ChannelChangeTest, AFaultThatTheChannelHasAlreadyBlocksNoOtherChange) {
@@ -278,12 +282,21 @@ TEST_F(ChannelChangeTest, EndpointsFollowTheirOrderersAndTheCapability) {
   EXPECT_THAT(Endpoints(), IsEmpty());
   ASSERT_TRUE(AddCapability(draft_, "channel", "V3_0"));
   ASSERT_TRUE(RemoveOrderer(draft_, {.address = "127.0.0.1:7010"}));
+  ASSERT_TRUE(AddOrderer(draft_, {.address = "127.0.0.1:7010",
+                                  .omits_endpoint = true,
+                                  .server_certificate = Orderers().nodes[1].tls_certificate}));
   ASSERT_TRUE(AlterOrderer(draft_, {.address = "localhost:1", .new_address = "127.0.0.1:3"}));
   EXPECT_THAT(Endpoints(), ElementsAre("127.0.0.1:7000", "127.0.0.1:7020", "127.0.0.1:2"));
 }
 
 TEST_F(ChannelChangeTest, BftGetsItsOptionsAndItsBlockValidation) {
   BeginWithBft();
+  const auto revoke = [&](std::size_t i) {
+    return AddRevocationLists(draft_, "OrdererMSP", ListRevoking(Orderers(), Orderers().nodes[i]));
+  };
+  EXPECT_THAT(HarmOf(revoke(0)).passing, ElementsAre(HasSubstr("127.0.0.1:7000 do not count")));
+  ASSERT_TRUE(revoke(0));
+  EXPECT_THAT(HarmOf(revoke(1)).lasting, ElementsAre(HasSubstr("BlockValidation")));
   EXPECT_THAT(HarmOf(SetBatchTimeout(draft_, "20s")).lasting, ElementsAre(HasSubstr("request_complain_timeout")));
   ASSERT_TRUE(SetBatchTimeout(draft_, "1s"));
   EXPECT_THAT(

@@ -243,6 +243,8 @@ void AddOrdererChanges(const ChangeTable& table) {
   for (CLI::App* command : {&add, &remove, &move})
     command->add_option("--endpoint", typed.endpoint, "Where it serves peers, if that is another address")
         ->type_name("HOST:PORT");
+  add.add_flag("--no-endpoint", typed.omits_endpoint, "Leave the endpoint for a repeat, once it has joined")
+      ->excludes("--endpoint");
   move.add_option("--new-endpoint", typed.new_endpoint, "Where it will serve them")->type_name("HOST:PORT");
   for (CLI::App* command : {&add, &move, &renew}) {
     command->add_option("--tls-cert", typed.server_certificate, "Its TLS certificate")->type_name("FILE");

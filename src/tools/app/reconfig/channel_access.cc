@@ -19,7 +19,6 @@
 #include "dev/running_networks.h"
 #include "ledger/varint.h"
 #include "msp/block.h"
-#include "msp/pem.h"
 
 namespace grapevine::app::reconfig {
 
@@ -42,6 +41,17 @@ bool MayReadBlocks(const ChannelRules& rules, const ClientUser& user) {
   const msp::IdentityPtr member = FindMember(*rules.config, user.identity());
   const char* const policy = rules.config->in_maintenance() ? "/Channel/Orderer/Readers" : "/Channel/Readers";
   return member != nullptr && rules.config->policies().Get(policy)->EvaluateSigners(std::array{member});
+}
+
+void AddSignersOfNewestBlock(const RemoteBlocks& blocks, std::set<std::string>& signers) {
+  const auto info = blocks.ReadInfo();
+  const auto block = info ? blocks.Read(info->height - 1) : std::unexpected(info.error());
+  const auto view = block ? msp::ParseBlock(block->bytes) : std::unexpected(block.error());
+  if (!view || view->metadata.empty()) return;
+  const msp::BlockMetadata metadata = msp::ParseBlockMetadata(view->metadata.front()).value_or(msp::BlockMetadata());
+  for (const auto& signature : metadata.signatures) {
+    signers.emplace(ledger::BytesField(signature.signature_header, ::common::SignatureHeader::kCreatorFieldNumber));
+  }
 }
 
 }  // namespace
@@ -227,19 +237,13 @@ Result<ChannelRulesPtr> ChannelAccess::ReadNewest() {
               profile_.address, (*rules)->tree.sequence(), (*ordered)->tree.sequence(), kOrdererAdvice);
 }
 
-std::vector<std::string> ChannelAccess::FindBlockSigners() {
-  if (orderer_ == nullptr && peer_ == nullptr) return {};
-  const RemoteBlocks blocks =
-      orderer_ != nullptr ? RemoteBlocks(*orderer_, *user_, channel_) : RemoteBlocks(*peer_, channel_);
-  const auto info = blocks.ReadInfo();
-  const auto block = info ? blocks.Read(info->height - 1) : std::unexpected(info.error());
-  const auto view = block ? msp::ParseBlock(block->bytes) : std::unexpected(block.error());
-  if (!view || view->metadata.empty()) return {};
-  const msp::BlockMetadata metadata = msp::ParseBlockMetadata(view->metadata.front()).value_or(msp::BlockMetadata());
-  std::vector<std::string> signers;
-  for (const auto& signature : metadata.signatures)
-    signers.emplace_back(
-        ledger::BytesField(signature.signature_header, ::common::SignatureHeader::kCreatorFieldNumber));
+// Each of Raft's orderers signs its own copy of a block.
+std::set<std::string> ChannelAccess::FindBlockSigners() {
+  std::set<std::string> signers;
+  for (std::size_t index = 0; index < orderers_.size(); ++index) {
+    if (const auto orderer = DialOrderer(index)) AddSignersOfNewestBlock({**orderer, *user_, channel_}, signers);
+  }
+  if (signers.empty() && peer_ != nullptr) AddSignersOfNewestBlock({*peer_, channel_}, signers);
   return signers;
 }
 

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <ostream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,8 +33,8 @@ class ChannelAccess {
   base::Result<ordering::ChannelRulesPtr> Read();
   // Works like Read, but first waits for a peer that is behind an orderer that can be reached.
   base::Result<ordering::ChannelRulesPtr> ReadNewest();
-  // Returns the serialised signers of the newest block, or nothing if that cannot be read.
-  std::vector<std::string> FindBlockSigners();
+  // Returns the serialised signers of the newest block at each orderer that answers, or else at the peer.
+  std::set<std::string> FindBlockSigners();
   // Returns the committed definitions, if there is a peer that tells them.
   std::optional<std::vector<ChaincodeTerms>> FindChaincodes();
   // Sends an update that leads from `current` to `next`, and returns when a block has it.

@@ -143,7 +143,8 @@ class Signing {
     if (!missing_.empty() && further_.sufficient.empty())
       return Fail(ErrorCode::kInvalid, "no signers can authorise this update, because nobody satisfies {}",
                   fmt::join(MissingPolicies(), " and "));
-    known.block_signers = access_.FindBlockSigners();
+    if (proposal_.update.content.write_set().groups().contains(kOrdererGroup))
+      known.block_signers = access_.FindBlockSigners();
     if (LosesOrganization(current(), *next_)) known.chaincodes = access_.FindChaincodes();
     harm_ = FindHarm(current(), *next_, known);
     changes_ = DescribeConfigChanges(current().tree.channel_group(), next_->tree.channel_group());

@@ -71,7 +71,7 @@ class FaultFinder {
       if (!modifiers.contains(path)) Passing("nobody can satisfy {}, until an update changes it", path);
     }
     CheckOrderersRights();
-    CheckOrderersAddresses();
+    CheckConsenterList();
     CheckBatches();
     CheckAcls();
     if (!msp::KnowsCapabilitiesOf(channel_)) {
@@ -157,10 +157,15 @@ class FaultFinder {
       Passing("only orderers satisfy /Channel/Writers, until one's own key sends an update that changes that");
   }
 
-  void CheckOrderersAddresses() {
+  void CheckConsenterList() {
     const std::vector<Consenter> consenters = ListConsenters(channel_);
     if (consenters.empty()) Lasting("the channel would have no consenter");
     for (const Consenter& consenter : consenters) {
+      if (IsBft(channel_) &&
+          FindMember(*rules_.config, msp::SerializeIdentity(consenter.msp_id(), consenter.identity())) == nullptr) {
+        Passing("the signatures of the orderer {} do not count, until `orderer renew` gives it a valid identity",
+                AddressOf(consenter));
+      }
       if (!FindTlsOwner(channel_, consenter.server_tls_cert()).empty()) continue;
       Lasting("no TLS CA would vouch for the orderer {}; renew or remove it first", AddressOf(consenter));
     }
@@ -271,15 +276,19 @@ void CheckBlockSignersStay(const ChannelRules& current, const ChannelRules& next
     const msp::IdentityPtr member = FindMember(*rules.config, identity);
     return member != nullptr && rules.config->policies().Get(kBlockValidationPath)->EvaluateSigners(std::array{member});
   };
+  std::vector<std::string> refused;
+  bool keeps_one = false;
   for (const std::string& identity : known.block_signers) {
-    if (!accepts(current, identity) || accepts(next, identity)) continue;
-    const std::string text = fmt::format("peers would refuse the blocks of {}, which has signed the newest one",
-                                         NameOf(*FindMember(*current.config, identity)));
-    if (next.consenters.size() == 1) {
-      harm.lasting.push_back(text + "; give it a new certificate first, and let it write a block");
-    } else {
-      harm.passing.push_back(text + ", until it has a new certificate or has left");
-    }
+    keeps_one = keeps_one || accepts(next, identity);
+    if (accepts(current, identity) && !accepts(next, identity))
+      refused.push_back(NameOf(*FindMember(*current.config, identity)));
+  }
+  if (refused.empty()) return;
+  const std::string text = fmt::format("peers would refuse the blocks of {}", fmt::join(refused, ", "));
+  if (keeps_one) {
+    harm.passing.push_back(text + ", until each has a new certificate or has left");
+  } else {
+    harm.lasting.push_back(text + "; restart each with a new certificate first, and let it write a block");
   }
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,8 +14,8 @@ namespace grapevine::app::reconfig {
 
 // What the configuration does not tell.
 struct Surroundings {
-  std::vector<msp::IdentityPtr> signers;     // of the update, with the user who is about to sign
-  std::vector<std::string> block_signers{};  // the serialised identities that have signed a recent block
+  std::vector<msp::IdentityPtr> signers;  // of the update, with the user who is about to sign
+  std::set<std::string> block_signers{};  // the serialised identities that have signed a recent block
   // The committed definitions are needed only if an organisation leaves. Not set: they could not be read.
   std::optional<std::vector<ChaincodeTerms>> chaincodes{};
 };

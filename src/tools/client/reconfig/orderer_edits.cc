@@ -193,6 +193,10 @@ Result<void> AddOrderer(Draft& draft, const OrdererEdit& edit) {
     draft.notes.emplace_back(
         "afterwards, join the orderer with the newest configuration block: `osnadmin channel join`");
   }
+  if (edit.omits_endpoint) return {};
+  if (is_new)
+    draft.notes.emplace_back(
+        "calls that reach its endpoint fail until it has joined; --no-endpoint leaves that for a repeat");
   AddEndpoint(draft.channel, added.msp_id(), edit.endpoint.empty() ? edit.address : edit.endpoint);
   return {};
 }

@@ -13,7 +13,8 @@ struct OrdererEdit {
   std::string address;     // the consenter's HOST:PORT
   std::string endpoint{};  // where it serves peers; default: its address, else the only endpoint with its host
   std::string new_address{};
-  std::string new_endpoint{};  // default: the new address, or its host with the endpoint's own port
+  std::string new_endpoint{};   // default: the new address, or its host with the endpoint's own port
+  bool omits_endpoint = false;  // The consenter is added without one.
   // These three are texts with a certificate in PEM.
   std::string server_certificate{};
   std::string client_certificate{};  // default: the server's, unless the consenter has had two different ones
