@@ -17,6 +17,7 @@
 #               and wan, alone, which needs OWN_NETWORK=1
 #               and consortium, alone, which starts twenty peers
 #               and deploy, alone, which needs npm, and starts three organisations
+#               and changes, alone, which starts three Raft orderers, or those of BFT=1
 #               and mixed, alone, which starts ten peers of one organisation
 #               and departed, alone, which stops all Fabric peers
 #               and gossip_alone, alone, which needs the target gossip_member
@@ -76,6 +77,7 @@ if [ -z "$CASES" ]; then
   [ -z "$failed" ] || { echo "groups that failed: $failed"; exit 1; }
   exit 0
 fi
+[ "$CASES" != changes ] || [ "${BFT:-0}" = 1 ] || export RAFT_CLUSTER=1
 [ "$CASES" != dev_orderer ] || export DEV_ORDERER=$GRAPEVINE
 
 WORK=$(mktemp -d)
