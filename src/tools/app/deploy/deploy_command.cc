@@ -5,19 +5,17 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <iostream>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 
 #include "app/client_choice.h"
+#include "app/confirmation.h"
 #include "app/deploy/deploy_request.h"
 #include "app/deploy/deployment.h"
 #include "app/deploy/trial_start.h"
 #include "app/subcommands.h"
 #include "app/temporary_folder.h"
-#include "base/ascii.h"
-#include "base/escaping.h"
 #include "chaincode/package.h"
 #include "client/chaincode_status.h"
 #include "dev/dev_files.h"
@@ -98,17 +96,6 @@ Result<DeployPeers> ChooseDeployPeers(const DeployOptions& options, const Deploy
   return peers;
 }
 
-// Quotes a word only as far as a shell needs it, so that it stays readable.
-std::string QuotedForShell(const std::string& word) {
-  const auto has_only = [&](std::string_view others) {
-    return std::ranges::all_of(
-        word, [&](unsigned char c) { return std::isalnum(c) != 0 || others.contains(static_cast<char>(c)); });
-  };
-  if (!word.empty() && has_only("_-+=.,:/@")) return word;
-  if (has_only("_-+=.,:/@'() ")) return '"' + word + '"';
-  return base::QuoteForShell(word);
-}
-
 // Returns the command with which another organisation approves the same definition.
 std::string CommandOfOthers(const DeployRequest& request, const DeploymentPlan& plan, const std::string& channel) {
   // Each organisation runs a service of its own.
@@ -177,12 +164,7 @@ struct DeploySession {
           plan.beyond_yes.empty() ? "add --yes if it is meant" : fmt::format("{}", fmt::join(plan.beyond_yes, "; ")),
           fmt::join(plan.changes, "\n  "));
     }
-    context.err << "Go on? [y/N] " << std::flush;
-    std::string answer;
-    std::getline(std::cin, answer);
-    answer = base::ToLower(base::Trim(answer));
-    if (answer == "y" || answer == "yes") return {};
-    return Fail(ErrorCode::kCancelled, "nothing was done");
+    return AskToGoOn(context.err);
   }
 
   // Returns the commands of the missing organisations, by MSP id.

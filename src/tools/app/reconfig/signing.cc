@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "app/reconfig/confirmation.h"
+#include "app/confirmation.h"
 #include "client/reconfig/config_parts.h"
 #include "client/reconfig/harm.h"
 #include "client/reconfig/rehearsal.h"

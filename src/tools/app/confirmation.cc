@@ -1,4 +1,4 @@
-#include "app/reconfig/confirmation.h"
+#include "app/confirmation.h"
 
 #include <fmt/ranges.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 #include "base/ascii.h"
 #include "base/escaping.h"
 
-namespace grapevine::app::reconfig {
+namespace grapevine::app {
 
 base::Result<void> Confirm(const std::vector<std::string>& matters, bool is_confirmed, std::ostream& err) {
   if (matters.empty() || is_confirmed) return {};
@@ -19,6 +19,10 @@ base::Result<void> Confirm(const std::vector<std::string>& matters, bool is_conf
                       "nothing was done, because this needs confirmation; add --yes if it is meant:\n  {}",
                       fmt::join(matters, "\n  "));
   }
+  return AskToGoOn(err);
+}
+
+base::Result<void> AskToGoOn(std::ostream& err) {
   err << "Go on? [y/N] " << std::flush;
   std::string answer;
   std::getline(std::cin, answer);
@@ -37,4 +41,4 @@ std::string QuotedForShell(const std::string& word) {
   return base::QuoteForShell(word);
 }
 
-}  // namespace grapevine::app::reconfig
+}  // namespace grapevine::app
