@@ -39,6 +39,8 @@ ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedStat
       end_(index_.is_by_key() && range.end.empty() ? prefix_ + '\xff' : ValueEntryStart(prefix_, range.end)),
       removed_(sets.removed(), index_.collection, state.height()) {
   if (fields_) collator_.emplace();
+  // A range of keys is answered 100 rows at a time, so one seek serves its first answer.
+  if (index_.is_by_key() && !range.end.empty()) entries_at_once_ = kMaxEntriesAtOnce;
   if (sets.heights_ != nullptr && !fields_) exact_ = sets.heights_->exact()->ViewAt(state.height());
 }
 
