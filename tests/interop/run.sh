@@ -45,7 +45,7 @@ INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # Each group begins with its value of LEADER. The case config removes an organisation, so no case can follow it.
 DEFAULT_GROUPS=("election join transfer election storage traps config" "static judgement latecomers snapshots"
   "static privatedata collections" "static applications queries listeners gateway discovery" "static endorsing token"
-  "static replacement" "static turns" "static checkpoints" "static relay" "election upgrade")
+  "static replacement" "static turns" "static checkpoints" "static relay" "static explore" "election upgrade")
 GRAPEVINE='' CASES='' SOAK='' KEEP=''
 while [ $# -gt 0 ]; do
   case $1 in

@@ -1,5 +1,5 @@
 // Where `tx`, `state` and the reading commands of `channel` find a ledger: at a peer's admin socket, or as a user of
-// any peer, chosen as for `explore` (docs/develop/ledger.md#choosing-a-peer).
+// any peer, chosen as for `explore` (docs/reference/client-commands.md#choosing-a-peer).
 #pragma once
 
 #include "app/client_choice.h"

@@ -1,4 +1,4 @@
-// Finds the peer whose admin socket a command calls (docs/develop/ledger.md#the-admin-socket).
+// Finds the peer whose admin socket a command calls (docs/reference/client-commands.md#the-admin-socket).
 #pragma once
 
 #include <string>

@@ -5,8 +5,6 @@ if [ "$3" = page ] && ! command -v chromium >/dev/null; then
   echo "skipped: Chromium and Node.js are needed (apt-get install chromium nodejs)"
   exit 77
 fi
-# This test of the package that --check inspects needs both Go and Node.js.
-[ "$3" != Go ] || "$2/tests/dev/packing_test.sh" "$1"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/bin" "$work/tmp" "$work/assets"

@@ -1,4 +1,4 @@
-// Finds what channels need and this peer lacks (docs/operate/migration.md#what-a-channel-needs). `node check`,
+// Finds what channels need and this peer lacks (docs/reference/take-over.md#what-a-channel-needs). `node check`,
 // `node prepare`, the status and /troubles all show this one list. Any thread may call these functions.
 #pragma once
 
