@@ -332,6 +332,22 @@ TEST_F(GathererTest, ADuplicateAfterThePurgeOfItsKeyIsNotMissingAndBringsNoValue
   EXPECT_EQ(Use().missing, 0U);
 }
 
+// Within a block, an invalid transaction does not make a later one with its id a duplicate.
+TEST_F(GathererTest, AValidRepeatAfterAPurgeInTheSameBlockKeepsItsValue) {
+  const PrivateWrite write{"key", "current"};
+  const std::string transaction = PrivateTransaction("write", {{kCollection, {write}}});
+  const PrivateWrite purge{.key = "key", .is_delete = true, .is_purge = true};
+  Push("write", WriteSet({write}));
+  Push("purge", WriteSet({purge}));
+  chain_.AddUnsigned({transaction, PrivateTransaction("purge", {{kCollection, {purge}}}), transaction}, {0});
+  Gather();
+  ASSERT_EQ(Held(1, 2), WriteSet({write}));
+
+  Push("write", WriteSet({write}));
+  ASSERT_TRUE(gatherer_->LookAgain(*chain_.View(chain_.height()), "write", kNow));
+  EXPECT_EQ(Held(1, 2), WriteSet({write}));
+}
+
 TEST_F(GathererTest, WhatIsPushedAfterTheCommitIsUsed) {
   chain_.AddUnsigned({testing::TransactionWith("tx", "price")});
   EXPECT_EQ(Gather().missing.size(), 1U);

@@ -108,10 +108,12 @@ void SetUpdate::IndexKeys() {
 }
 
 // A duplicate was endorsed before the first transaction with its id, so each purge since that one applies to it too.
+// But if the first one is in the same block and invalid, this transaction can be valid, and its values are current.
 SetPlace SetUpdate::FindFirstPlace() {
   const auto first = chain_.FindTransaction(record_.tx_id);
   if (!first && first.error().code != base::ErrorCode::kNotFound) error_ = std::unexpected(first.error());
-  return first ? std::min(place_, SetPlace{first->block, first->index, place_.chaincode, place_.collection}) : place_;
+  if (!first || first->block >= place_.block) return place_;
+  return {first->block, first->index, place_.chaincode, place_.collection};
 }
 
 Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
