@@ -145,7 +145,7 @@ class FolderReader {
         broken_ = base::Error{certificate.error().code, fmt::format("{}/{}: {}; correct or remove the file", subfolder,
                                                                     name, certificate.error().message)};
       }
-      if (DecodePem(block->rest)) {
+      if (!subfolder.starts_with("tls") && DecodePem(block->rest)) {
         warnings_.push_back(fmt::format(
             "{}/{}: of several PEM blocks only the first counts, as in Fabric; give each certificate a file of its own",
             subfolder, name));

@@ -8,9 +8,11 @@
 #include <utility>
 
 #include "base/error_cause.h"
+#include "msp/certificate_bundle.h"
 #include "msp/msp.h"
 #include "msp/msp_config.pb.h"
 #include "msp/msp_state.h"
+#include "msp/pem.h"
 
 namespace grapevine::msp {
 namespace {
@@ -156,6 +158,17 @@ class Setup {
     return {};
   }
 
+  // Fabric checks only the first certificate of a TLS entry, but its connections trust all of them.
+  template <typename Field>
+  static void AddBundled(const Field& field, std::vector<CertificatePtr>& authorities) {
+    for (const std::string& pem : field) {
+      const auto first = DecodePem(pem);
+      for (CertificatePtr& further : ReadBundle(first ? first->rest : base::ByteView())) {
+        if (!Contains(authorities, *further)) authorities.push_back(std::move(further));
+      }
+    }
+  }
+
   Result<void> ReadTlsAuthorities() {
     auto roots = ParseCertificates(config_.tls_root_certs(), "tls_root_certs");
     if (!roots) return std::unexpected(roots.error());
@@ -170,6 +183,8 @@ class Setup {
     };
     if (auto good = check(*roots, "tls_root_certs"); !good) return good;
     if (auto good = check(*intermediates, "tls_intermediate_certs"); !good) return good;
+    AddBundled(config_.tls_root_certs(), *roots);
+    AddBundled(config_.tls_intermediate_certs(), *intermediates);
     state_.tls_roots = std::move(*roots);
     state_.tls_intermediates = std::move(*intermediates);
     return {};
