@@ -31,15 +31,29 @@ ends_with 1 'needs confirmation' sign all.pb --org Org2
 ends_with 1 'not for other' sign all.pb --org Org2 -c other --yes
 ends_with 2 'signed by +Admin@org1' sign all.pb --org Org2 --yes
 ends_with 2 'signed by.*Org2MSP' change capability channel V3_0 --yes --out all.pb
-ends_with 1 "others' signatures" change batch-size 20 --out all.pb
+ends_with 1 'has another update' change batch-size 20 --out all.pb
 ends_with 0 'has the change' sign all.pb --org OrdererMSP --yes
 ends_with 0 'already' sign all.pb
 
 ends_with 2 OrdererMSP change batch-size 20
+# A second proposal gets another file, and a repeat finds its own.
+ends_with 2 'is in mychannel-update-2.pb' change batch-size 21
+ends_with 2 'is in mychannel-update-2.pb' change batch-size 21
+ends_with 1 'has another update' change batch-size 21 --out mychannel-update.pb
 ends_with 0 'has the change' change batch-size 30 --org OrdererMSP
 cp mychannel-update.pb before.pb
-ends_with 1 'does not fit' sign mychannel-update.pb --org OrdererMSP --yes
+ends_with 1 '"outcome": "refused".*does not fit.*make the change again' sign mychannel-update.pb --org OrdererMSP --yes --json
 cmp mychannel-update.pb before.pb
+
+# An administrator who is no writer gets a file, which a client submits.
+writers=/Channel/Application/Org1MSP/Writers
+ends_with 1 'needs confirmation.*administrators of Org1MSP lose' change policy $writers "OR('Org1MSP.client')"
+ends_with 0 'has the change' change policy $writers "OR('Org1MSP.client')" --yes
+ends_with 2 'clients of Org1MSP: +grapevine channel sign back.pb' change policy $writers "OR('Org1MSP.member')" --out back.pb
+ends_with 0 'has the change' sign back.pb --user User1 --yes
+
+ends_with 1 'did you mean Org2MSP' change remove-org Org2
+ends_with 0 'Nothing was removed' change remove-org Org7MSP
 
 # The last signer removes its own organisation, and so cannot read the block.
 ends_with 2 '' change remove-org Org2MSP

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <string_view>
+#include <utility>
 
 #include "msp/msp_principal.pb.h"
 
@@ -10,34 +11,50 @@ namespace grapevine::app {
 
 namespace {
 
-bool CanSatisfyRule(const HasSigner& has_signer, const common::SignaturePolicyEnvelope& policy,
-                    const common::SignaturePolicy& rule) {
+// As in Fabric, every part of a rule takes the first unused signer that fits, and a part that fails gives its own back.
+bool CanSatisfyRule(const HasSigner& has_signer, std::vector<HasSigner>& unused,
+                    const common::SignaturePolicyEnvelope& policy, const common::SignaturePolicy& rule) {
   if (!rule.has_n_out_of()) {
-    return rule.signed_by() >= 0 && rule.signed_by() < policy.identities_size() &&
-           has_signer(policy.identities(rule.signed_by()));
+    if (rule.signed_by() < 0 || rule.signed_by() >= policy.identities_size()) return false;
+    const common::MSPPrincipal& principal = policy.identities(rule.signed_by());
+    if (has_signer(principal)) return true;
+    const auto found = std::ranges::find_if(unused, [&](const HasSigner& fits) { return fits(principal); });
+    if (found == unused.end()) return false;
+    unused.erase(found);
+    return true;
   }
-  const auto holds = [&](const common::SignaturePolicy& part) { return CanSatisfyRule(has_signer, policy, part); };
-  return std::count_if(rule.n_out_of().rules().begin(), rule.n_out_of().rules().end(), holds) >= rule.n_out_of().n();
+  int satisfied = 0;
+  for (const common::SignaturePolicy& part : rule.n_out_of().rules()) {
+    std::vector<HasSigner> rest = unused;
+    if (!CanSatisfyRule(has_signer, rest, policy, part)) continue;
+    unused = std::move(rest);
+    ++satisfied;
+  }
+  return satisfied >= rule.n_out_of().n();
 }
 
 // `path` is relative to the group.
-bool CanSatisfyInGroup(const HasSigner& has_signer, const common::ConfigGroup& group, const std::string& path) {
+bool CanSatisfyInGroup(const HasSigner& has_signer, const std::vector<HasSigner>& individuals,
+                       const common::ConfigGroup& group, const std::string& path) {
   if (const std::size_t slash = path.find('/'); slash != std::string::npos) {
     const auto child = group.groups().find(path.substr(0, slash));
-    return child != group.groups().end() && CanSatisfyInGroup(has_signer, child->second, path.substr(slash + 1));
+    return child != group.groups().end() &&
+           CanSatisfyInGroup(has_signer, individuals, child->second, path.substr(slash + 1));
   }
   const auto found = group.policies().find(path);
   if (found == group.policies().end()) return false;
   const common::Policy& policy = found->second.policy();
   if (policy.type() == common::Policy::SIGNATURE) {
     common::SignaturePolicyEnvelope signatures;
-    return signatures.ParseFromString(policy.value()) && CanSatisfyRule(has_signer, signatures, signatures.rule());
+    std::vector<HasSigner> unused = individuals;
+    return signatures.ParseFromString(policy.value()) &&
+           CanSatisfyRule(has_signer, unused, signatures, signatures.rule());
   }
   common::ImplicitMetaPolicy meta;
   if (policy.type() != common::Policy::IMPLICIT_META || !meta.ParseFromString(policy.value())) return false;
   std::size_t satisfied = 0;
-  for (const auto& [unused, child] : group.groups()) {
-    if (CanSatisfyInGroup(has_signer, child, meta.sub_policy())) ++satisfied;
+  for (const auto& [name, child] : group.groups()) {
+    if (CanSatisfyInGroup(has_signer, individuals, child, meta.sub_policy())) ++satisfied;
   }
   // A group without children satisfies every rule.
   if (satisfied == group.groups().size()) return true;
@@ -65,16 +82,22 @@ std::set<std::string> OrganizationsIn(const common::SignaturePolicyEnvelope& pol
 }
 
 bool CanSatisfy(const std::set<std::string>& msp_ids, const common::SignaturePolicyEnvelope& policy) {
-  return CanSatisfyRule(AnyRoleOf(msp_ids), policy, policy.rule());
+  std::vector<HasSigner> none;
+  return CanSatisfyRule(AnyRoleOf(msp_ids), none, policy, policy.rule());
 }
 
 bool CanSatisfy(const std::set<std::string>& msp_ids, const common::ConfigGroup& channel, const std::string& path) {
   return CanSatisfyWith(AnyRoleOf(msp_ids), channel, path);
 }
 
-bool CanSatisfyWith(const HasSigner& has_signer, const common::ConfigGroup& channel, const std::string& path) {
+bool CanSatisfyWith(const HasSigner& has_signer, const common::ConfigGroup& channel, const std::string& path,
+                    const std::vector<HasSigner>& individuals) {
   constexpr std::string_view kRoot = "/Channel/";
-  return path.starts_with(kRoot) && CanSatisfyInGroup(has_signer, channel, path.substr(kRoot.size()));
+  return path.starts_with(kRoot) && CanSatisfyInGroup(has_signer, individuals, channel, path.substr(kRoot.size()));
+}
+
+bool CanSatisfyAlone(const HasSigner& individual, const common::ConfigGroup& channel, const std::string& path) {
+  return CanSatisfyWith([](const common::MSPPrincipal&) { return false; }, channel, path, {individual});
 }
 
 }  // namespace grapevine::app

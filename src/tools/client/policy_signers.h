@@ -5,6 +5,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "common/configtx.pb.h"
 #include "common/policies.pb.h"
@@ -21,6 +22,11 @@ bool CanSatisfy(const std::set<std::string>& msp_ids, const common::ConfigGroup&
 
 // Tells whether there is a signer for a principal. It is called for every principal that the policy refers to.
 using HasSigner = std::function<bool(const common::MSPPrincipal& principal)>;
-bool CanSatisfyWith(const HasSigner& has_signer, const common::ConfigGroup& channel, const std::string& path);
+// `has_signer` stands for any number of signers. Each of `individuals` is one more, who counts once in a signature
+// rule.
+bool CanSatisfyWith(const HasSigner& has_signer, const common::ConfigGroup& channel, const std::string& path,
+                    const std::vector<HasSigner>& individuals = {});
+// Tells whether one signature satisfies the policy, as that of a request or of a block of Raft must.
+bool CanSatisfyAlone(const HasSigner& individual, const common::ConfigGroup& channel, const std::string& path);
 
 }  // namespace grapevine::app

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "base/bytes.h"
 #include "msp/msp_principal.pb.h"
 
 namespace grapevine::app {
@@ -174,16 +175,22 @@ class PolicyParser {
   common::SignaturePolicyEnvelope policy_;
 };
 
+std::string PrincipalText(const common::MSPPrincipal& principal) {
+  constexpr std::size_t kShownCertifierBytes = 8;
+  const auto kind = principal.principal_classification();
+  common::MSPRole role;
+  if (kind == common::MSPPrincipal::ROLE && role.ParseFromString(principal.principal()))
+    return fmt::format("'{}.{}'", role.msp_identifier(), base::ToLower(common::MSPRole::MSPRoleType_Name(role.role())));
+  common::OrganizationUnit unit;
+  if (kind != common::MSPPrincipal::ORGANIZATION_UNIT || !unit.ParseFromString(principal.principal())) return "'?'";
+  return fmt::format("OU '{}' of {} (CA chain {}...)", unit.organizational_unit_identifier(), unit.msp_identifier(),
+                     base::ToHex(unit.certifiers_identifier().substr(0, kShownCertifierBytes)));
+}
+
 std::string RuleText(const common::SignaturePolicy& rule, const common::SignaturePolicyEnvelope& policy) {
   if (!rule.has_n_out_of()) {
-    common::MSPRole role;
     const int index = rule.signed_by();
-    if (index < 0 || index >= policy.identities_size() ||
-        policy.identities(index).principal_classification() != common::MSPPrincipal::ROLE ||
-        !role.ParseFromString(policy.identities(index).principal())) {
-      return "'?'";
-    }
-    return fmt::format("'{}.{}'", role.msp_identifier(), base::ToLower(common::MSPRole::MSPRoleType_Name(role.role())));
+    return index < 0 || index >= policy.identities_size() ? "'?'" : PrincipalText(policy.identities(index));
   }
   std::vector<std::string> parts;
   for (const common::SignaturePolicy& part : rule.n_out_of().rules()) parts.push_back(RuleText(part, policy));

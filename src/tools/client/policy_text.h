@@ -18,7 +18,8 @@ inline constexpr std::size_t kMaxPolicyDepth = 32;
 // kInvalid says at which character the text stops making sense, and what is expected there.
 base::Result<common::SignaturePolicyEnvelope> ParsePolicyText(std::string_view text);
 
-// Writes a policy in the same language. A principal that is no role appears as '?'.
+// Writes a policy in the same language. An OU is described in words, and any other principal that is no role appears
+// as '?'.
 std::string PolicyText(const common::SignaturePolicyEnvelope& policy);
 
 }  // namespace grapevine::app

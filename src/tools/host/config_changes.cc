@@ -11,6 +11,7 @@
 #include "crypto/hash.h"
 #include "host/transaction_decoder.h"
 #include "msp/msp_config.pb.h"
+#include "msp/pem.h"
 #include "msp/revocation_list.h"
 #include "msp/serialized_identity.h"
 #include "wire/field_reader.h"
@@ -118,6 +119,18 @@ bool AddBftFacts(const std::string& path, const std::string& bytes, ConfigFacts&
   return true;
 }
 
+// A further block is marked, because it counts in a list of TLS CAs and not in the others.
+void AddFurtherBlockFacts(const std::string& path, const std::string& bytes, ConfigFacts& facts) {
+  int number = 0;
+  for (auto block = msp::DecodePem(bytes); block; block = msp::DecodePem(block->rest)) {
+    if (++number == 1) continue;
+    const auto certificate = msp::Certificate::FromDer(block->content);
+    facts.emplace(path, fmt::format("PEM block {} of an entry: {} {}", number, block->type,
+                                    certificate ? CertificateTitle(**certificate)
+                                                : fmt::format("(SHA-256 {}...)", ShortHashOf(block->content))));
+  }
+}
+
 // Unknown fields mean another type.
 void AddBytesFacts(const std::string& path, const std::string& bytes, ConfigFacts& facts) {
   if (path.ends_with("/MSP") && AddIdemixFacts(path, bytes, facts)) return;
@@ -127,6 +140,7 @@ void AddBytesFacts(const std::string& path, const std::string& bytes, ConfigFact
     AddMessageFacts(path, *message, facts);
   } else if (const auto certificate = msp::Certificate::FromPem(bytes)) {
     facts.emplace(path, CertificateTitle(**certificate));
+    AddFurtherBlockFacts(path, bytes, facts);
   } else if (const auto list = msp::RevocationList::Parse(bytes)) {
     facts.emplace(path, fmt::format("CRL (SHA-256 {}...)", ShortHashOf(bytes)));
     for (const std::string& serial : list->serials()) facts.emplace(path, "revoked serial number " + serial);
@@ -171,22 +185,49 @@ void AddMessageFacts(const std::string& path, const pb::Message& message, Config
   }
 }
 
-void AddGroupFacts(const std::string& path, const common::ConfigGroup& group, ConfigFacts& facts) {
+// A value, a policy or a mod_policy, with the facts that are shown of it.
+struct ShownElement {
+  std::string bytes;
+  ConfigFacts facts;
+};
+using ShownElements = std::map<std::string, ShownElement>;
+
+void AddShownElements(const std::string& path, const common::ConfigGroup& group, ShownElements& elements) {
+  const auto add_text = [&](const std::string& name, const std::string& bytes, const std::string& text) {
+    elements[name].bytes += bytes;
+    elements[name].facts.emplace(name, text);
+  };
   // Nearly every element is modified by "Admins", so only another policy is shown.
   const auto add_modifier = [&](const std::string& element, const std::string& policy) {
-    if (!policy.empty() && policy != "Admins") facts.emplace(element + "mod_policy", policy);
+    if (!policy.empty() && policy != "Admins") add_text(element + "mod_policy", policy, policy);
   };
   add_modifier(path, group.mod_policy());
-  for (const auto& entry : group.groups()) AddGroupFacts(path + entry.first + "/", entry.second, facts);
+  for (const auto& entry : group.groups()) AddShownElements(path + entry.first + "/", entry.second, elements);
   for (const auto& entry : group.values()) {
-    AddBytesFacts(path + entry.first, entry.second.value(), facts);
+    ShownElement& element = elements[path + entry.first];
+    element.bytes += entry.second.value();
+    AddBytesFacts(path + entry.first, entry.second.value(), element.facts);
     add_modifier(path + entry.first + "/", entry.second.mod_policy());
   }
   for (const auto& entry : group.policies()) {
+    const common::Policy& policy = entry.second.policy();
     if (entry.second.has_policy())
-      facts.emplace(path + "Policies/" + entry.first, ChannelPolicyText(entry.second.policy()));
+      add_text(path + "Policies/" + entry.first, policy.SerializeAsString(), ChannelPolicyText(policy));
     add_modifier(path + "Policies/" + entry.first + "/", entry.second.mod_policy());
   }
+}
+
+// An element gets its hash as a fact if nothing else tells it from the one in `others`.
+ConfigFacts ListShownFacts(const ShownElements& elements, const ShownElements& others) {
+  const ShownElement absent;
+  ConfigFacts facts;
+  for (const auto& [path, element] : elements) {
+    const ShownElement& other = others.contains(path) ? others.at(path) : absent;
+    facts.insert(element.facts.begin(), element.facts.end());
+    if (element.bytes != other.bytes && element.facts == other.facts)
+      facts.emplace(path, fmt::format("bytes with the SHA-256 {}...", ShortHashOf(element.bytes)));
+  }
+  return facts;
 }
 
 }  // namespace
@@ -209,10 +250,12 @@ std::string ChannelPolicyText(const common::Policy& policy) {
 }
 
 std::vector<json> DescribeConfigChanges(const common::ConfigGroup& before, const common::ConfigGroup& after) {
-  ConfigFacts old_facts;
-  ConfigFacts new_facts;
-  AddGroupFacts("", before, old_facts);
-  AddGroupFacts("", after, new_facts);
+  ShownElements old_elements;
+  ShownElements new_elements;
+  AddShownElements("", before, old_elements);
+  AddShownElements("", after, new_elements);
+  const ConfigFacts old_facts = ListShownFacts(old_elements, new_elements);
+  ConfigFacts new_facts = ListShownFacts(new_elements, old_elements);
   std::map<std::string, std::pair<json::array_t, json::array_t>> by_path;
   for (const auto& fact : old_facts) {
     if (new_facts.erase(fact) == 0) by_path[fact.first].first.emplace_back(Printable(fact.second));

@@ -2,7 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "app/random_changes.h"
 #include "base/base64.h"
@@ -17,11 +19,15 @@
 namespace grapevine::app::reconfig {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::Contains;
+using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
+using ::testing::SizeIs;
+using ::testing::StartsWith;
 
 class ChannelChangeTest : public ::testing::Test {
  protected:
@@ -72,6 +78,27 @@ class ChannelChangeTest : public ::testing::Test {
     Harm harm = FindHarm(*current_, *Rehearsed().next, known_);
     draft_ = {current_->tree.channel_group()};
     return harm;
+  }
+  std::string Difference() const {
+    return nlohmann::json(DescribeConfigChanges(current_->tree.channel_group(), draft_.channel)).dump();
+  }
+  // Changes Org1's MSP as other tools can.
+  void EditOwnMsp(const std::function<void(::msp::FabricMSPConfig&)>& edit) {
+    ConfigGroup& group = *FindOrganizations(draft_.channel, kApplicationGroup, "Org1MSP").front();
+    ::msp::FabricMSPConfig definition = MspOf(group);
+    edit(definition);
+    PutMsp(group, definition);
+  }
+  // Returns the certificate of a CA that Org1's root has signed. It begins a day after that root.
+  static std::string IssueAuthority(const testnet::Issuer& subject) {
+    const msp::CertificatePtr root = msp::Certificate::FromPem(Org(1).ca.certificate).value();
+    testnet::CertificateRequest request;
+    request.kind = testnet::CertificateKind::kAuthority;
+    request.subject = subject.name;
+    request.serial = "\x07";
+    request.not_before = root->not_before() + std::chrono::days(1);
+    request.not_after = root->not_after();
+    return testnet::IssueCertificate(request, subject.key, Org(1).ca.issuer);
   }
   std::vector<std::string> Endpoints() const {
     return RulesOf(draft_.channel)->config->orderer_organizations().begin()->second.addresses;
@@ -272,6 +299,119 @@ TEST_F(ChannelChangeTest, PassingHarmIsFound) {
       ElementsAre(HasSubstr("may order nothing")));
 }
 
+TEST_F(ChannelChangeTest, EveryCertificateOfATlsEntryIsShownTrustedAndRemovable) {
+  const auto trusted = [&] { return current_->config->msp_manager().Find("Org1MSP")->tls_roots().size(); };
+  EditOwnMsp([](auto& own) { *own.mutable_tls_root_certs(0) += Org(4).tls_ca.certificate; });
+  EXPECT_THAT(Difference(), AllOf(HasSubstr("PEM block 2"), HasSubstr(Org(4).tls_ca.issuer.name.common_name)));
+  Commit();
+  EXPECT_EQ(trusted(), 2U);
+  EXPECT_THAT(HarmOf(RemoveAuthorities(draft_, "Org1MSP", Org(4).tls_ca.certificate, true)).passing,
+              ElementsAre(HasSubstr(Org(4).tls_ca.issuer.name.common_name)));
+  ASSERT_TRUE(RemoveAuthorities(draft_, "Org1MSP", Org(1).tls_ca.certificate, true));
+  Commit();
+  EXPECT_THAT(ListMsps(draft_.channel).at("Org1MSP").tls_root_certs(), ElementsAre(Org(4).tls_ca.certificate));
+}
+
+TEST_F(ChannelChangeTest, TheDifferenceHasTheHashOfWhatItCannotShowAndTheNameOfAnOu) {
+  EditOwnMsp([](auto& own) { *own.mutable_root_certs(0) += "a remark\n"; });
+  EXPECT_THAT(Difference(), AllOf(HasSubstr(R"("Application/Org1MSP/MSP")"), HasSubstr("bytes with the SHA-256")));
+  ::common::OrganizationUnit unit;
+  unit.set_msp_identifier("Org1MSP");
+  unit.set_organizational_unit_identifier("sales");
+  unit.set_certifiers_identifier("\x12\x34");
+  ::common::SignaturePolicyEnvelope rule = ParsePolicyText("OR('Org1MSP.admin')").value();
+  rule.mutable_identities(0)->set_principal_classification(::common::MSPPrincipal::ORGANIZATION_UNIT);
+  rule.mutable_identities(0)->set_principal(unit.SerializeAsString());
+  ::common::Policy policy;
+  policy.set_type(::common::Policy::SIGNATURE);
+  policy.set_value(rule.SerializeAsString());
+  EXPECT_EQ(ChannelPolicyText(policy), "OR(OU 'sales' of Org1MSP (CA chain 1234...))");
+}
+
+TEST_F(ChannelChangeTest, ABundleOfTlsCasInAFolderIsSplit) {
+  msp::MspFolder folder = testnet::LocalMspFolder(Org(4), Org(4).admin());
+  folder["tlscacerts"].begin()->second += Org(4).ca.issuer.key.PrivatePem() + Org(2).tls_ca.certificate;
+  const ::msp::FabricMSPConfig definition = ReadPublicMsp(draft_, folder, "Org4MSP").value();
+  EXPECT_THAT(definition.tls_root_certs(), ElementsAre(Org(4).tls_ca.certificate, Org(2).tls_ca.certificate));
+  EXPECT_THAT(draft_.notes, IsEmpty());
+}
+
+TEST_F(ChannelChangeTest, OneSignerCountsOnce) {
+  const std::string two_orderers = "OutOf(2,'OrdererMSP.member','OrdererMSP.member')";
+  for (const char* path : {kWritersPath, kBlockValidationPath})
+    EXPECT_THAT(HarmOf(SetPolicy(draft_, path, two_orderers)).lasting, ElementsAre(HasSubstr(path)));
+  EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Writers", "MAJORITY Writers")).passing,
+              AllOf(SizeIs(3), Each(HasSubstr("lose /Channel/Writers"))));
+
+  const auto ask_for_two = [&] {
+    return HarmOf(SetPolicy(draft_, "/Channel/Application/Org1MSP/Admins", "AND('Org1MSP.admin','Org1MSP.admin')"));
+  };
+  EXPECT_THAT(ask_for_two().lasting, IsEmpty());
+  EditOwnMsp([](auto& own) {
+    own.clear_fabric_node_ous();
+    own.add_admins(Org(1).admin().certificate);
+    own.add_admins(Org(1).admin().certificate);
+  });
+  Commit();
+  EXPECT_THAT(ask_for_two().lasting,
+              ElementsAre(HasSubstr("nobody could satisfy /Channel/Application/Org1MSP/Admins")));
+  EditOwnMsp([](auto& own) { own.add_admins(Org(1).users[1].certificate); });
+  Commit();
+  EXPECT_THAT(ask_for_two().lasting, IsEmpty());
+}
+
+TEST_F(ChannelChangeTest, EachRoleThatLosesReadingOrWritingIsNamed) {
+  EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Org1MSP/Writers", "OR('Org1MSP.client')")).passing,
+              ElementsAre(StartsWith("administrators of Org1MSP lose /Channel/Writers")));
+  EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Org2MSP/Readers", "OR('Org2MSP.admin')")).passing,
+              ElementsAre(StartsWith("clients, peers of Org2MSP lose /Channel/Readers")));
+  EXPECT_THAT(HarmOf(SetPolicy(draft_, kReadersPath, "OR('OrdererMSP.member')")).passing,
+              AllOf(SizeIs(3), Each(StartsWith("administrators, clients, peers of Org"))));
+  EXPECT_THAT(HarmOf(SetPolicy(draft_, kReadersPath, "OR('Org1MSP.member')")).passing,
+              Contains(HasSubstr("orderers of OrdererMSP lose /Channel/Readers")));
+  EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Org1MSP/Writers", "OR('Org1MSP.member')")).passing,
+              IsEmpty());
+}
+
+TEST_F(ChannelChangeTest, APolicyWithoutSignersAndALongBatchTimeoutAreQuestioned) {
+  EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Admins", "OutOf(0,'Org1MSP.admin')")).passing,
+              ElementsAre(HasSubstr("needs no signature")));
+  EXPECT_THAT(HarmOf(SetBatchTimeout(draft_, "500h")).passing, ElementsAre(HasSubstr("may wait 500h")));
+  EXPECT_THAT(HarmOf(SetBatchTimeout(draft_, "10s")).passing, IsEmpty());
+}
+
+TEST_F(ChannelChangeTest, ACaThatInvalidatesTheCertificatesOfThePresentOneIsExplained) {
+  const std::string renewed = IssueAuthority(Org(1).ca.issuer);
+  EditOwnMsp([&](auto& own) { own.add_root_certs(renewed); });
+  EXPECT_THAT(Rehearse(*current_, Update(), kChangeTime).error().message, HasSubstr("msp FOLDER"));
+  EditOwnMsp([](auto& own) {
+    own.mutable_root_certs()->DeleteSubrange(0, 1);
+    own.clear_fabric_node_ous();
+    own.mutable_fabric_node_ous()->set_enable(true);
+    own.mutable_fabric_node_ous()->mutable_admin_ou_identifier()->set_organizational_unit_identifier("admin");
+  });
+  EXPECT_THAT(HarmOf({}).passing, Contains(HasSubstr("that begins before")));
+
+  const Harm harm = HarmOf(AddAuthorities(draft_, "Org1MSP", IssueAuthority(Org(4).ca.issuer), false));
+  EXPECT_THAT(harm.lasting, ElementsAre(HasSubstr("issues certificate authorities and may not issue identities")));
+  EXPECT_THAT(harm.passing, ElementsAre(HasSubstr("are refused")));
+}
+
+TEST_F(ChannelChangeTest, RemovingWhatIsAbsentFailsOnlyForANearMatch) {
+  for (const char* name : {"Org3", "org3msp"})
+    EXPECT_THAT(ErrorOf(RemoveOrganization(draft_, kApplicationGroup, name)), HasSubstr("did you mean Org3MSP"));
+  EXPECT_THAT(ErrorOf(RemoveOrderer(draft_, {.address = "127.0.0.1:7001"})), HasSubstr("but 127.0.0.1:7000"));
+  EXPECT_THAT(ErrorOf(RemoveAuthorities(draft_, "Org1MSP", IssueAuthority(Org(1).ca.issuer), false)),
+              HasSubstr("another with the subject"));
+  const auto lacks_target = [&](const base::Result<void>& done) {
+    return done && std::exchange(draft_.lacks_target, false);
+  };
+  EXPECT_TRUE(lacks_target(RemoveOrganization(draft_, kApplicationGroup, "Org4MSP")));
+  EXPECT_TRUE(lacks_target(RemoveOrderer(draft_, {.address = "elsewhere:7000"})));
+  EXPECT_TRUE(lacks_target(RemoveAuthorities(draft_, "Org1MSP", Org(2).ca.certificate, false)));
+  EXPECT_FALSE(Update().content.has_write_set());
+}
+
 TEST_F(ChannelChangeTest, EndpointsFollowTheirOrderersAndTheCapability) {
   ConfigGroup& organization = *FindOrganizations(draft_.channel, kOrdererGroup, "OrdererMSP").front();
   organization.mutable_values()->erase(kEndpointsValue);
@@ -300,7 +440,7 @@ TEST_F(ChannelChangeTest, BftGetsItsOptionsAndItsBlockValidation) {
   EXPECT_THAT(HarmOf(SetBatchTimeout(draft_, "20s")).lasting, ElementsAre(HasSubstr("request_complain_timeout")));
   ASSERT_TRUE(SetBatchTimeout(draft_, "1s"));
   EXPECT_THAT(
-      nlohmann::json(DescribeConfigChanges(current_->tree.channel_group(), draft_.channel)).dump(),
+      Difference(),
       HasSubstr(
           R"({"added":["1s"],"path":"Orderer/ConsensusType/metadata/request_batch_max_interval","removed":["200ms"]})"));
   const testnet::Member added = ChangedNetwork().Issue(Orderers(), testnet::Role::kOrderer, "fifth.example.com");
@@ -309,7 +449,7 @@ TEST_F(ChannelChangeTest, BftGetsItsOptionsAndItsBlockValidation) {
   Commit();
   EXPECT_EQ(ListConsenters(draft_.channel).back().id(), 5U);
   EXPECT_THAT(ChannelPolicyText(ChildOf(draft_.channel, kOrdererGroup).policies().at("BlockValidation").policy()),
-              ::testing::AllOf(::testing::StartsWith("OutOf(4, "), HasSubstr("fifth.example.com")));
+              AllOf(StartsWith("OutOf(4, "), HasSubstr("fifth.example.com")));
   ASSERT_TRUE(SetPolicy(draft_, kBlockValidationPath, "ANY Writers"));
   EXPECT_THAT(Rehearse(*current_, Update(), kChangeTime).error().message, HasSubstr("quorum of the consenters"));
 }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <functional>
 #include <random>
 #include <set>
@@ -91,7 +92,11 @@ inline void EditAtRandom(Draft& draft, std::mt19937_64& random) {
       },
       [&] { return AddAuthorities(draft, member.msp_id, SuccessorOf(member).ca.certificate, below(2) == 0); },
       [&] { return RemoveAuthorities(draft, member.msp_id, SuccessorOf(member).ca.certificate, false); },
-      [&] { return AddOrderer(draft, last); }, [&] { return RemoveOrderer(draft, last); },
+      [&] { return AddOrderer(draft, last); },
+      [&] {
+        const bool is_there = std::ranges::count(ListConsenters(draft.channel), last.address, AddressOf) > 0;
+        return is_there ? RemoveOrderer(draft, last) : base::Result<void>();
+      },
       // Only updates from other tools do the rest.
       [&] {
         own.set_mod_policy(below(2) == 0 ? "Admins" : "Writers");

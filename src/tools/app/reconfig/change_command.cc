@@ -46,7 +46,8 @@ Result<void> RunChange(const ChangeArguments& typed, const Edit& edit, CommandCo
   return SignAndSubmit(typed.signing, **access,
                        {.current = *current,
                         .update = ComputeUpdate((*access)->channel(), channel, draft.channel),
-                        .notes = draft.notes},
+                        .notes = draft.notes,
+                        .lacks_target = draft.lacks_target},
                        context);
 }
 
@@ -168,7 +169,7 @@ void AddSettingChanges(const ChangeTable& table) {
                   return SetPolicy(draft, given.name, given.value);
                 });
   Require(policy, "PATH", typed.name, "Such as /Channel/Application/Org1MSP/Writers");
-  Require(policy, "RULE", typed.value, "Such as \"OR('Org1MSP.client')\" or 'MAJORITY Admins'");
+  Require(policy, "RULE", typed.value, "Such as \"OR('Org1MSP.admin','Org1MSP.client')\" or 'MAJORITY Admins'");
   CLI::App& capability = table.Add("capability", "Add a capability", "capability application V2_5",
                                    [](Draft& draft, const ChangeArguments& given, const std::string&) {
                                      return AddCapability(draft, given.name, given.value);
@@ -262,7 +263,9 @@ void AddChangeCommand(CLI::App& channel, CommandContext& context) {
   CLI::App& change =
       *channel.add_subcommand("change", "Make and sign an update, and submit it if its signatures suffice");
   const auto typed = std::make_shared<ChangeArguments>();
-  change.add_option("--out", typed->signing.file, "The file for further signers (default: CHANNEL-update.pb)")
+  change
+      .add_option("--out", typed->signing.file,
+                  "The file for further signers (default: CHANNEL-update.pb, numbered if taken)")
       ->type_name("FILE");
   AddSigningOptions(change, typed->signing);
   AddSettingChanges({change, typed, context});
@@ -272,7 +275,7 @@ void AddChangeCommand(CLI::App& channel, CommandContext& context) {
   orderer.fallthrough()->require_subcommand(1)->footer(
       "Example:\n  grapevine channel change orderer renew orderer1.example.com:7050 --tls-cert server.crt");
   change.require_subcommand(1)->footer(
-      "The exit status is 0 if a block has the change, 2 if it needs further signatures, and 1 after an error.\n"
+      "The exit status is 0 if a block has the change, 2 if its file must go to others, and 1 after an error.\n"
       "Repeating a command is safe.\n"
       "Examples:\n"
       "  grapevine channel change anchor-peer peer0.org1.example.com:7051\n"

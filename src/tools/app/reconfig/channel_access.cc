@@ -115,8 +115,9 @@ Result<void> ChannelAccess::Choose(bool writes, std::ostream& err) {
   NameGuessedNetwork(client.folder, err);
   const auto network = FindRunningNetwork(client.folder);
   if (!network) return std::unexpected(network.error());
-  if (!options_.orderers.empty()) return {};
   const DevPlan& plan = network->plan;
+  for (const DevOrganization& organization : plan.organizations) development_msps_.insert(organization.msp_id);
+  if (!options_.orderers.empty()) return {};
   options_.orderers = {plan.Address(plan.orderer().port)};
   if (plan.has_tls) options_.orderer_tls_root = network->layout.TlsRoot(plan.organization(plan.orderer().msp_id));
   reads_at_peer_ = profile_.msp_id != plan.orderer().msp_id;

@@ -45,6 +45,8 @@ class ChannelAccess {
   const std::string& msp_id() const { return profile_.msp_id; }
   const ClientUser& user() const { return *user_; }
   bool is_development() const { return is_development_; }
+  // Tells whether the development network has the keys of an organisation.
+  bool HasKeysOf(const std::string& msp_id) const { return development_msps_.contains(msp_id); }
   base::WallTime now() { return loop_.WallNow(); }
 
  private:
@@ -67,6 +69,7 @@ class ChannelAccess {
   ClientProfile profile_;
   std::string channel_;
   bool is_development_ = false;
+  std::set<std::string> development_msps_;
   bool has_peer_ = false;
   bool reads_at_peer_ = false;
   std::optional<ClientUser> user_;

@@ -13,6 +13,7 @@
 #include "base/utc_time.h"
 #include "client/reconfig/consensus.h"
 #include "host/config_changes.h"
+#include "msp/certificate_bundle.h"
 #include "msp/config_values.h"
 #include "msp/revocation_list.h"
 #include "orderer/configuration.pb.h"
@@ -76,12 +77,15 @@ json DescribeCertificates(const ConfigGroup& channel, base::WallTime now) {
                             {"serial", one.serial()},
                             {"pem", PemOf(one)}});
   };
+  const auto add_bundle = [&](const std::string& owner, const char* use, const std::string& pem) {
+    for (const msp::CertificatePtr& one : msp::ReadBundle(pem)) add(owner, use, PemOf(*one));
+  };
   for (const auto& [msp_id, definition] : ListMsps(channel)) {
     for (const std::string& pem : definition.root_certs()) add(msp_id, "root CA", pem);
     for (const std::string& pem : definition.intermediate_certs()) add(msp_id, "intermediate CA", pem);
     for (const std::string& pem : definition.admins()) add(msp_id, "administrator", pem);
-    for (const std::string& pem : definition.tls_root_certs()) add(msp_id, "TLS root CA", pem);
-    for (const std::string& pem : definition.tls_intermediate_certs()) add(msp_id, "TLS intermediate CA", pem);
+    for (const std::string& pem : definition.tls_root_certs()) add_bundle(msp_id, "TLS root CA", pem);
+    for (const std::string& pem : definition.tls_intermediate_certs()) add_bundle(msp_id, "TLS intermediate CA", pem);
   }
   for (const Consenter& consenter : ListConsenters(channel)) {
     add(AddressOf(consenter), "orderer's TLS", consenter.server_tls_cert());

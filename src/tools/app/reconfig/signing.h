@@ -22,12 +22,13 @@ struct Proposal {
   ordering::ChannelRulesPtr current;
   SignedUpdate update;
   std::vector<std::string> notes{};
+  bool lacks_target = false;  // as in Draft
   // An update from a file always needs confirmation, and its file always gets the signature.
   bool is_from_file = false;
 };
 
-// Shows the update, signs it, and submits it or writes the file. Sets the status 2 if signatures are missing. After a
-// refusal, nothing is signed and no file has changed.
+// Shows the update, signs it, and submits it or writes the file. Sets the status 2 if signatures are missing, or if
+// the user may not submit. After a refusal, nothing is signed and no file has changed.
 base::Result<void> SignAndSubmit(const SigningOptions& options, ChannelAccess& access, Proposal proposal,
                                  CommandContext& context);
 

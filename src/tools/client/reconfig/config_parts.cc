@@ -1,11 +1,13 @@
 #include "client/reconfig/config_parts.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/ascii.h"
 #include "client/policy_text.h"
 #include "config/value.h"
+#include "msp/certificate_bundle.h"
 #include "msp/config_values.h"
 #include "msp/pem.h"
 #include "msp/pem_problem.h"
@@ -134,6 +136,25 @@ Result<std::vector<msp::CertificatePtr>> ReadCertificates(const std::string& tex
 }
 
 std::string PemOf(const msp::Certificate& certificate) { return msp::EncodePem("CERTIFICATE", certificate.der()); }
+
+std::vector<msp::CertificatePtr> ListAuthorities(const ::msp::FabricMSPConfig& definition, bool for_tls) {
+  std::vector<msp::CertificatePtr> authorities;
+  for (const auto* list : {for_tls ? &definition.tls_root_certs() : &definition.root_certs(),
+                           for_tls ? &definition.tls_intermediate_certs() : &definition.intermediate_certs()}) {
+    for (const std::string& pem : *list) {
+      if (for_tls) {
+        std::ranges::move(msp::ReadBundle(pem), std::back_inserter(authorities));
+      } else if (const auto first = msp::Certificate::FromPem(pem)) {
+        authorities.push_back(*first);
+      }
+    }
+  }
+  return authorities;
+}
+
+std::string SubjectAndKeyOf(const msp::Certificate& authority) {
+  return authority.subject() + authority.public_key().ski().ToHex();
+}
 
 bool HasTlsIssuer(const ::msp::FabricMSPConfig& definition, const std::string& pem) {
   std::vector<std::string> authorities(definition.tls_root_certs().begin(), definition.tls_root_certs().end());

@@ -37,6 +37,7 @@ inline constexpr char kBlockValidationPath[] = "/Channel/Orderer/BlockValidation
 struct Draft {
   ConfigGroup channel;
   std::vector<std::string> notes{};  // what the edits have done besides, or have left undone
+  bool lacks_target = false;         // An edit has not found what it was to remove.
 };
 
 // Both give a new element the mod_policy Admins.
@@ -72,6 +73,10 @@ std::map<std::string, ::msp::FabricMSPConfig> ListMsps(const ConfigGroup& channe
 // Returns the certificates in a text, without any other PEM block. There must be at least one.
 base::Result<std::vector<msp::CertificatePtr>> ReadCertificates(const std::string& text);
 std::string PemOf(const msp::Certificate& certificate);
+// Returns the root and intermediate CAs that count: all certificates of a TLS entry, and the first of another.
+std::vector<msp::CertificatePtr> ListAuthorities(const ::msp::FabricMSPConfig& definition, bool for_tls);
+// Returns a key that is the same for a CA and its renewal.
+std::string SubjectAndKeyOf(const msp::Certificate& authority);
 // Tells whether a TLS CA of the MSP has issued the certificate.
 bool HasTlsIssuer(const ::msp::FabricMSPConfig& definition, const std::string& pem);
 

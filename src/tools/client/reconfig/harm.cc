@@ -9,11 +9,13 @@
 #include <utility>
 
 #include "base/duration.h"
+#include "base/utc_time.h"
 #include "client/reconfig/consensus.h"
 #include "client/reconfig/signers.h"
 #include "delivery/orderer_endpoints.h"
 #include "msp/config_values.h"
 #include "msp/serialized_identity.h"
+#include "orderer/configuration.pb.h"
 #include "peer/collection.pb.h"
 #include "peer/configuration.pb.h"
 
@@ -29,6 +31,8 @@ namespace {
 constexpr std::uint32_t kMaxGrpcBytes = 100U << 20;
 // BFT's orderers refuse options with smaller batches than this.
 constexpr std::uint32_t kMinBftBatchBytes = 10U << 10;
+// Fabric's command line waits this long for a transaction's block by default.
+constexpr base::Duration kClientPatience = std::chrono::seconds(30);
 
 // These are the resources for which Fabric's peers read a channel's ACLs.
 constexpr std::array kAclResources = {"_lifecycle/CheckCommitReadiness",
@@ -59,7 +63,7 @@ constexpr std::array kAclResources = {"_lifecycle/CheckCommitReadiness",
 class FaultFinder {
  public:
   explicit FaultFinder(const ChannelRules& rules)
-      : rules_(rules), channel_(rules.tree.channel_group()), possible_(PossibleSigners(rules)) {}
+      : rules_(rules), channel_(rules.tree.channel_group()), possible_(rules) {}
 
   Harm Find() {
     std::set<std::string> modifiers;
@@ -99,7 +103,7 @@ class FaultFinder {
     found_.passing.push_back(fmt::format(form, std::forward<Arguments>(arguments)...));
   }
 
-  bool IsPossible(const std::string& path) const { return CanSatisfyWith(possible_, channel_, path); }
+  bool IsPossible(const std::string& path) const { return possible_.CanSatisfy(path); }
 
   void VisitGroup(const ConfigGroup& group, const std::string& path, std::set<std::string>& modifiers) {
     const auto add = [&](const std::string& name) {
@@ -124,7 +128,7 @@ class FaultFinder {
         Passing("{} names {}, which counts for nothing until it is added to the channel", path, msp_id);
       }
     }
-    if (is_in_leaf && CanSatisfy({}, channel_, path))
+    if ((is_in_leaf || policy.type() == ::common::Policy::SIGNATURE) && CanSatisfy({}, channel_, path))
       Passing("{} needs no signature at all, until an update changes it", path);
   }
 
@@ -140,20 +144,18 @@ class FaultFinder {
             principal.principal_classification() == MSPPrincipal::ROLE && role.ParseFromString(principal.principal());
         const bool fits = !is_role || role.role() == MSPRole::MEMBER || role.role() == MSPRole::ORDERER;
         return fits && (IsBft(channel_) && !is_role ? true : MspIdOfPrincipal(principal) == owner) &&
-               possible_(principal);
+               possible_.Has(principal);
       };
-      for (const char* path : {"/Channel/Writers", kBlockValidationPath}) {
-        if (CanSatisfyWith(is_orderer, channel_, path)) continue;
+      for (const std::string path : {kWritersPath, kBlockValidationPath}) {
+        const bool has_many = path == kBlockValidationPath && IsBft(channel_);
+        if (has_many ? CanSatisfyWith(is_orderer, channel_, path) : CanSatisfyAlone(is_orderer, channel_, path))
+          continue;
         Lasting("the orderers of {} would not satisfy {}, so no later update would reach the peers", owner, path);
       }
-      if (!CanSatisfyWith(is_orderer, channel_, "/Channel/Readers"))
-        Passing("the orderers of {} cannot fetch missed blocks, until they satisfy /Channel/Readers", owner);
     }
-    const auto is_user = [&](const MSPPrincipal& principal) {
-      MSPRole role;
-      return possible_(principal) && !(role.ParseFromString(principal.principal()) && role.role() == MSPRole::ORDERER);
-    };
-    if (!CanSatisfyWith(is_user, channel_, "/Channel/Writers"))
+    const auto writers = possible_.ListEntitled(kWritersPath);
+    const auto has_only_orderers = [](const auto& entry) { return entry.second == std::set<std::string>{kOrderers}; };
+    if (!writers.empty() && std::ranges::all_of(writers, has_only_orderers))
       Passing("only orderers satisfy /Channel/Writers, until one's own key sends an update that changes that");
   }
 
@@ -183,7 +185,13 @@ class FaultFinder {
       Lasting("the limit of {} bytes is below twice the configuration's size, so later updates would not fit", limit);
     if ((IsBft(channel_) ? size.absolute_max_bytes : size.preferred_max_bytes) > kMaxGrpcBytes)
       Passing("a full block would exceed 100 MiB, and stop each node until its limit for gRPC messages is raised");
-    if (!IsBft(channel_)) return;
+    if (!IsBft(channel_)) {
+      const std::string timeout =
+          ValueOf<::orderer::BatchTimeout>(ChildOf(channel_, kOrdererGroup), "BatchTimeout").timeout();
+      if (base::ParseDuration(timeout).value_or(base::Duration()) >= kClientPatience)
+        Passing("a transaction may wait {} for its block, so clients time out until an update lowers that", timeout);
+      return;
+    }
     if (size.absolute_max_bytes < std::max<std::uint64_t>({request_bytes, size.max_message_count, kMinBftBatchBytes}))
       Lasting("BFT's orderers stop at a byte limit below their count of transactions or their request_max_bytes");
     const std::string complaint = BftText(channel_, BftOption::kComplainTimeout);
@@ -209,35 +217,64 @@ class FaultFinder {
 
   const ChannelRules& rules_;
   const ConfigGroup& channel_;
-  const HasSigner possible_;
+  const PossibleSigners possible_;
   std::set<std::string> impossible_;
   Harm found_;
 };
 
-msp::IdentityPtr FindAgain(const ChannelRules& next, const msp::Identity& member) {
-  return member.is_anonymous()
-             ? nullptr
-             : FindMember(*next.config, msp::SerializeIdentity(member.msp_id(), PemOf(*member.certificate())));
-}
-
 // Only a signature proves that an organisation has the key of an administrator.
 void CheckAdministratorsStay(const ChannelRules& current, const ChannelRules& next, const Surroundings& known,
                              Harm& harm) {
-  std::map<std::string, bool> keeps_one;
+  std::set<std::string> keeps_one;
+  std::map<std::string, std::string> causes;
   for (const msp::IdentityPtr& signer : known.signers) {
     if (signer->is_anonymous() || !IsAdministrator(*current.config, *signer) ||
         next.config->msp_manager().Find(signer->msp_id()) == nullptr)
       continue;
-    const msp::IdentityPtr later = FindAgain(next, *signer);
-    keeps_one[signer->msp_id()] |= later != nullptr && IsAdministrator(*next.config, *later);
+    const auto later =
+        next.config->msp_manager().Deserialize(msp::SerializeIdentity(signer->msp_id(), PemOf(*signer->certificate())));
+    const auto valid = later ? (*later)->validation() : std::unexpected(later.error());
+    if (valid && IsAdministrator(*next.config, **later)) keeps_one.insert(signer->msp_id());
+    causes[signer->msp_id()] = valid ? "the certificate would lose that role" : valid.error().message;
   }
-  for (const auto& [msp_id, keeps] : keeps_one) {
-    if (!keeps)
+  for (const auto& [msp_id, cause] : causes) {
+    if (!keeps_one.contains(msp_id))
       harm.lasting.push_back(
-          fmt::format("no signer would still be an administrator of {}; make this change as an administrator whose "
-                      "certificate stays valid",
-                      msp_id));
+          fmt::format("no signer would still be an administrator of {} ({}); make this change as an administrator "
+                      "whose certificate stays valid",
+                      msp_id, cause));
   }
+}
+
+// A request has one signature, so each role is evaluated alone.
+void CheckRightsStay(const ChannelRules& current, const ChannelRules& next, Harm& harm) {
+  const PossibleSigners before(current);
+  const PossibleSigners after(next);
+  for (const std::string path : {kReadersPath, kWritersPath}) {
+    auto staying = after.ListEntitled(path);
+    for (auto& [msp_id, lost] : before.ListEntitled(path)) {
+      for (const std::string& role : staying[msp_id]) lost.erase(role);
+      if (path == kWritersPath) lost.erase(kOrderers);  // That harm lasts.
+      if (lost.empty() || next.config->msp_manager().Find(msp_id) == nullptr) continue;
+      harm.passing.push_back(
+          fmt::format("{} of {} lose {} and {}, until an update gives it back", fmt::join(lost, ", "), msp_id, path,
+                      path == kReadersPath ? "get no blocks from orderers" : "cannot submit transactions or updates"));
+    }
+  }
+}
+
+// Returns the CAs whose certificates an MSP accepts. A CA above an intermediate one may not issue identities.
+std::map<std::string, msp::CertificatePtr> ListIssuers(const ::msp::FabricMSPConfig& definition, bool for_tls) {
+  const std::vector<msp::CertificatePtr> all = ListAuthorities(definition, for_tls);
+  std::map<std::string, msp::CertificatePtr> issuers;
+  for (const msp::CertificatePtr& one : all) {
+    const auto is_below = [&](const msp::CertificatePtr& other) {
+      return SubjectAndKeyOf(*other) != SubjectAndKeyOf(*one) && other->issuer() == one->subject() &&
+             other->CheckSignatureFrom(*one);
+    };
+    if (for_tls || std::ranges::none_of(all, is_below)) issuers.emplace(SubjectAndKeyOf(*one), one);
+  }
+  return issuers;
 }
 
 void CheckAuthoritiesStay(const ChannelRules& current, const ChannelRules& next, Harm& harm) {
@@ -245,24 +282,17 @@ void CheckAuthoritiesStay(const ChannelRules& current, const ChannelRules& next,
   for (const auto& [msp_id, after] : ListMsps(next.tree.channel_group())) {
     const auto old = before.find(msp_id);
     if (old == before.end()) continue;
-    const auto list_keys = [](const ::msp::FabricMSPConfig& definition, bool for_tls) {
-      std::map<std::string, std::string> names;
-      for (const auto* list : {for_tls ? &definition.tls_root_certs() : &definition.root_certs(),
-                               for_tls ? &definition.tls_intermediate_certs() : &definition.intermediate_certs()}) {
-        for (const std::string& pem : *list) {
-          if (const auto one = msp::Certificate::FromPem(pem))
-            names[(*one)->subject() + (*one)->public_key().ski().ToHex()] = (*one)->common_name();
-        }
-      }
-      return names;
-    };
     for (const bool for_tls : {false, true}) {
-      const auto staying = list_keys(after, for_tls);
-      for (const auto& [key, name] : list_keys(old->second, for_tls)) {
-        if (!staying.contains(key))
-          harm.passing.push_back(
-              fmt::format("nodes and users of {} with a {}certificate from '{}' are refused, until they get a new one",
-                          msp_id, for_tls ? "TLS " : "", name));
+      const auto staying = ListIssuers(after, for_tls);
+      for (const auto& [key, issuer] : ListIssuers(old->second, for_tls)) {
+        // An MSP checks a chain at the time when its certificate begins, so a renewed CA must have begun by then.
+        const auto renewed = staying.find(key);
+        const bool stays = renewed != staying.end();
+        if (stays && (for_tls || renewed->second->not_before() <= issuer->not_before())) continue;
+        harm.passing.push_back(
+            fmt::format("nodes and users of {} with a {}certificate from '{}'{} are refused, until they get a new one",
+                        msp_id, for_tls ? "TLS " : "", issuer->common_name(),
+                        stays ? " that begins before " + base::FormatRfc3339(renewed->second->not_before()) : ""));
       }
     }
   }
@@ -401,6 +431,7 @@ Harm FindHarm(const ChannelRules& current, const ChannelRules& next, const Surro
   std::erase_if(harm.passing, [&](const std::string& text) { return std::ranges::count(old.passing, text) > 0; });
   std::ranges::sort(harm.passing);  // The groups of a configuration have no order.
   CheckAdministratorsStay(current, next, known, harm);
+  CheckRightsStay(current, next, harm);
   CheckAuthoritiesStay(current, next, harm);
   CheckBlockSignersStay(current, next, known, harm);
   CheckQuorumStays(current, next, harm);

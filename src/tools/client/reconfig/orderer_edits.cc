@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ascii.h"
 #include "client/reconfig/consensus.h"
 #include "msp/config_values.h"
 #include "msp/msp.h"
@@ -206,7 +207,12 @@ Result<void> RemoveOrderer(Draft& draft, const OrdererEdit& edit) {
   if (!consenters) return std::unexpected(consenters.error());
   const auto removed = std::ranges::find(*consenters, edit.address, AddressOf);
   if (removed == consenters->end()) {
+    const std::string host = base::ToLower(HostIn(edit.address)) + ".";
+    const auto is_near = [&](const Consenter& one) { return (base::ToLower(one.host()) + ".").starts_with(host); };
+    if (std::ranges::any_of(*consenters, is_near))
+      return Fail(ErrorCode::kInvalid, "{}", DescribeAbsence(*consenters, edit.address));
     draft.notes.push_back(DescribeAbsence(*consenters, edit.address));
+    draft.lacks_target = true;
     return {};
   }
   if (consenters->size() == 1) return Fail(ErrorCode::kInvalid, "{} is the channel's only consenter", edit.address);

@@ -8,6 +8,8 @@
 #include <functional>
 #include <utility>
 
+#include "base/ascii.h"
+#include "msp/certificate_bundle.h"
 #include "msp/config_values.h"
 #include "msp/msp_definition.h"
 #include "msp/pem.h"
@@ -96,12 +98,8 @@ void ForgetIdentityAuthority(Draft& draft, FabricMSPConfig& definition, const ms
   // An empty list would admit every OU.
   if (!units.empty()) *definition.mutable_organizational_unit_identifiers() = std::move(units);
   // A renewed CA has the key of the old one, and so its certificates stay valid.
-  for (const PemList* list : {&definition.root_certs(), &definition.intermediate_certs()}) {
-    for (const std::string& pem : *list) {
-      const auto other = msp::Certificate::FromPem(pem);
-      if (other && (*other)->subject() == authority.subject() && (*other)->public_key() == authority.public_key())
-        return;
-    }
+  for (const msp::CertificatePtr& other : ListAuthorities(definition, false)) {
+    if (SubjectAndKeyOf(*other) == SubjectAndKeyOf(authority)) return;
   }
   EraseFrom(*definition.mutable_admins(), [&](const std::string& pem) {
     const auto admin = msp::Certificate::FromPem(pem);
@@ -131,10 +129,54 @@ void AddListIfNew(FabricMSPConfig& definition, const std::string& bytes, const m
   if (!serials.empty()) definition.add_revocation_list(bytes);
 }
 
+// Gives each certificate of the TLS entries an entry of its own. A text without any stays, to be reported.
+void SplitTlsBundles(FabricMSPConfig& definition) {
+  std::set<std::string> seen;
+  for (PemList* list : {definition.mutable_tls_root_certs(), definition.mutable_tls_intermediate_certs()}) {
+    for (const std::string& pem : std::exchange(*list, PemList())) {
+      const std::vector<msp::CertificatePtr> bundle = msp::ReadBundle(pem);
+      if (bundle.empty()) list->Add(std::string(pem));
+      for (const msp::CertificatePtr& one : bundle) {
+        if (seen.insert(one->der()).second) list->Add(PemOf(*one));
+      }
+    }
+  }
+}
+
+// The other certificates of its entry stay.
+bool EraseTlsAuthority(FabricMSPConfig& definition, const msp::Certificate& authority) {
+  bool has_erased = false;
+  for (PemList* list : {definition.mutable_tls_root_certs(), definition.mutable_tls_intermediate_certs()}) {
+    for (std::string& pem : *list) {
+      std::vector<msp::CertificatePtr> bundle = msp::ReadBundle(pem);
+      if (std::erase_if(bundle, [&](const msp::CertificatePtr& one) { return one->tbs() == authority.tbs(); }) == 0)
+        continue;
+      has_erased = true;
+      pem.clear();
+      for (const msp::CertificatePtr& one : bundle) pem += PemOf(*one);
+    }
+    EraseFrom(*list, [](const std::string& pem) { return pem.empty(); });
+  }
+  return has_erased;
+}
+
+bool HasAuthorityNamedLike(const FabricMSPConfig& definition, const msp::Certificate& authority, bool for_tls) {
+  return std::ranges::any_of(ListAuthorities(definition, for_tls),
+                             [&](const msp::CertificatePtr& one) { return one->subject() == authority.subject(); });
+}
+
+// Returns "org3" for "Org3MSP" and for "Org3".
+std::string StemOfMspId(const std::string& msp_id) {
+  std::string stem = base::ToLower(msp_id);
+  if (stem.ends_with("msp")) stem.resize(stem.rfind("msp"));
+  return stem;
+}
+
 }  // namespace
 
 Result<void> KeepPublicParts(FabricMSPConfig& definition) {
   definition.clear_signing_identity();
+  SplitTlsBundles(definition);
   std::vector<std::string*> texts;
   for (PemList* list :
        {definition.mutable_root_certs(), definition.mutable_intermediate_certs(), definition.mutable_admins(),
@@ -225,9 +267,13 @@ Result<void> RemoveOrganization(Draft& draft, const char* section, const std::st
   }
   for (const std::string& name : removed) draft.channel.mutable_groups()->at(section).mutable_groups()->erase(name);
   if (!removed.empty()) return {};
+  if (!FindOrganizations(draft.channel, kOrdererGroup, msp_id).empty())
+    return Fail(ErrorCode::kInvalid, "{} is only in the ordering service; --ordering removes it from there", msp_id);
+  if (const auto near = std::ranges::find(others, StemOfMspId(msp_id), StemOfMspId); near != others.end())
+    return Fail(ErrorCode::kInvalid, "/Channel/{} has no {}; did you mean {}?", section, msp_id, *near);
   draft.notes.push_back(fmt::format("/Channel/{} has no {}, but {}", section, msp_id, fmt::join(others, ", ")));
-  if (FindOrganizations(draft.channel, kOrdererGroup, msp_id).empty()) return {};
-  return Fail(ErrorCode::kInvalid, "{} is only in the ordering service; --ordering removes it from there", msp_id);
+  draft.lacks_target = true;
+  return {};
 }
 
 Result<void> AddRevocationLists(Draft& draft, const std::string& msp_id, const std::string& file) {
@@ -270,16 +316,21 @@ Result<void> RemoveAuthorities(Draft& draft, const std::string& msp_id, const st
   return EditMsp(draft, msp_id, [&](FabricMSPConfig& definition) -> Result<void> {
     for (const msp::CertificatePtr& authority : *authorities) {
       if (!authority->is_ca()) return Fail(ErrorCode::kInvalid, "'{}' is not a CA", authority->subject_text());
-      const auto erase = [&](PemList* roots, PemList* others) {
-        const auto is_it = [&](const std::string& pem) { return IsCertificate(pem, *authority); };
-        return EraseFrom(*roots, is_it) || EraseFrom(*others, is_it);
-      };
-      const bool was_for_tls = erase(definition.mutable_tls_root_certs(), definition.mutable_tls_intermediate_certs());
-      if (!only_for_tls && erase(definition.mutable_root_certs(), definition.mutable_intermediate_certs())) {
-        ForgetIdentityAuthority(draft, definition, *authority);
-      } else if (!was_for_tls) {
-        draft.notes.push_back(fmt::format("{} has no such CA: '{}'", msp_id, authority->subject_text()));
+      const auto is_it = [&](const std::string& pem) { return IsCertificate(pem, *authority); };
+      const bool was_for_tls = EraseTlsAuthority(definition, *authority);
+      const bool was_root = !only_for_tls && EraseFrom(*definition.mutable_root_certs(), is_it);
+      const bool was_intermediate = !only_for_tls && EraseFrom(*definition.mutable_intermediate_certs(), is_it);
+      if (was_root || was_intermediate) ForgetIdentityAuthority(draft, definition, *authority);
+      if (was_for_tls || was_root || was_intermediate) continue;
+      if (HasAuthorityNamedLike(definition, *authority, true) ||
+          (!only_for_tls && HasAuthorityNamedLike(definition, *authority, false))) {
+        return Fail(ErrorCode::kInvalid,
+                    "{} does not have this certificate, but another with the subject '{}'; `grapevine channel config "
+                    "--json` prints that one",
+                    msp_id, authority->subject_text());
       }
+      draft.notes.push_back(fmt::format("{} has no such CA: '{}'", msp_id, authority->subject_text()));
+      draft.lacks_target = true;
     }
     return {};
   });

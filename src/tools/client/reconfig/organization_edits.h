@@ -1,7 +1,8 @@
 // Adds and removes a channel's organisations, and edits their MSPs. Pure functions; their errors are kInvalid.
 //
 // An MSP that is in both the application's and the orderers' group changes in both. Only certificates and revocation
-// lists are taken from a file, so a private key beside them never enters the configuration.
+// lists are taken from a file, so a private key beside them never enters the configuration. Removing what the channel
+// lacks is an error only if it has something with nearly that name.
 #pragma once
 
 #include <string>
@@ -15,7 +16,8 @@ namespace grapevine::app::reconfig {
 // Returns the definition of the folder's MSP. The files that it skips become notes of the draft.
 base::Result<::msp::FabricMSPConfig> ReadPublicMsp(Draft& draft, const msp::MspFolder& folder,
                                                    const std::string& msp_id);
-// Drops the signing identity, and everything but the first certificate of each text.
+// Drops the signing identity, and everything but the first certificate of each text. A bundle of TLS CAs is split into
+// one entry for each.
 base::Result<void> KeepPublicParts(::msp::FabricMSPConfig& definition);
 
 // Returns an organisation's group with the policies that Fabric's test network has.

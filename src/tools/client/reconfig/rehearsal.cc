@@ -1,6 +1,8 @@
 #include "client/reconfig/rehearsal.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "client/reconfig/consensus.h"
@@ -26,6 +28,32 @@ Result<void> CheckNoPrivateKey(const ChannelRules& current, const ChannelRules& 
   };
   if (has_key(current) || (!has_key(next) && !update.envelope.config_update().contains(kMark))) return {};
   return Fail(ErrorCode::kInvalid, "the update has a private key, which every member could read; replace that key");
+}
+
+// Returns the subjects of the CAs that an MSP has in two certificates with one key, each with its MSP id.
+std::set<std::string> ListDoubledAuthorities(const ConfigGroup& channel) {
+  std::set<std::string> doubled;
+  for (const auto& [msp_id, definition] : ListMsps(channel)) {
+    std::map<std::string, msp::CertificatePtr> first;
+    for (const msp::CertificatePtr& one : ListAuthorities(definition, false)) {
+      if (first.emplace(SubjectAndKeyOf(*one), one).first->second->tbs() != one->tbs())
+        doubled.insert(fmt::format("'{}' of {}", one->subject_text(), msp_id));
+    }
+  }
+  return doubled;
+}
+
+// An MSP refuses a certificate that has two chains.
+Result<void> CheckNoDoubledAuthority(const ConfigGroup& current, const ConfigGroup& next) {
+  const std::set<std::string> known = ListDoubledAuthorities(current);
+  for (const std::string& name : ListDoubledAuthorities(next)) {
+    if (known.contains(name)) continue;
+    return Fail(ErrorCode::kInvalid,
+                "the CA {} would have two certificates with one key, which makes the certificates that it issues "
+                "invalid; replace the old one with `grapevine channel change msp FOLDER`",
+                name);
+  }
+  return {};
 }
 
 Result<void> CheckConsenters(const ChannelRules& current, const ChannelRules& next, base::WallTime now) {
@@ -59,6 +87,8 @@ Result<Rehearsal> Rehearse(const ChannelRules& current, const SignedUpdate& upda
   if (!missing)
     return base::Wrap(missing.error(), "the update does not fit configuration {} of channel {}",
                       current.tree.sequence(), current.config->channel_id());
+  if (auto single = CheckNoDoubledAuthority(current.tree.channel_group(), tree.channel_group()); !single)
+    return std::unexpected(single.error());
   auto next = ordering::MakeRules(current.config->channel_id(), std::move(tree), &current);
   auto legal = next ? msp::CheckSuccession(current.tree, (*next)->tree) : std::unexpected(next.error());
   if (legal) legal = CheckConsenters(current, **next, now);

@@ -15,7 +15,8 @@ struct Rehearsal {
   std::vector<msp::MissingSignatures> missing;
 };
 
-// Fails with kInvalid if orderers would refuse the update whichever signatures it gets, or if it has a private key.
+// Fails with kInvalid if orderers would refuse the update whichever signatures it gets, if it has a private key, or if
+// it puts a renewed CA beside the old one.
 base::Result<Rehearsal> Rehearse(const ordering::ChannelRules& current, const SignedUpdate& update, base::WallTime now);
 
 }  // namespace grapevine::app::reconfig

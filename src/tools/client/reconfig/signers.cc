@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "client/reconfig/config_parts.h"
+#include "msp/config_values.h"
+#include "msp/serialized_identity.h"
 
 namespace grapevine::app::reconfig {
 
@@ -25,7 +27,7 @@ bool DefinesRole(const ::msp::FabricMSPConfig& definition, msp::MspVersion versi
   const bool has_new_roles = units.enable() && version >= msp::MspVersion::kV1_4_3;
   switch (role) {
     case MSPRole::ADMIN:
-      return !definition.admins().empty() || (has_new_roles && units.has_admin_ou_identifier());
+      return has_new_roles && units.has_admin_ou_identifier();
     case MSPRole::CLIENT:
       return has_old_roles && units.has_client_ou_identifier();
     case MSPRole::PEER:
@@ -125,18 +127,66 @@ FurtherSigners FindFurtherSigners(const ordering::ChannelRules& rules, const std
   return found;
 }
 
-HasSigner PossibleSigners(const ordering::ChannelRules& rules) {
-  return [&rules, msps = ListMsps(rules.tree.channel_group())](const MSPPrincipal& principal) {
-    const auto kind = principal.principal_classification();
-    if (kind == MSPPrincipal::IDENTITY) return FindMember(*rules.config, principal.principal()) != nullptr;
-    if (kind != MSPPrincipal::ROLE && kind != MSPPrincipal::ORGANIZATION_UNIT) return true;
-    const msp::Msp* owner = rules.config->msp_manager().Find(MspIdOfPrincipal(principal));
-    MSPRole role;
-    if (owner == nullptr || owner->is_idemix() || kind != MSPPrincipal::ROLE) return owner != nullptr;
-    const auto definition = msps.find(owner->id());
-    return definition == msps.end() || (role.ParseFromString(principal.principal()) &&
-                                        DefinesRole(definition->second, owner->version(), role.role()));
+PossibleSigners::PossibleSigners(const ordering::ChannelRules& rules)
+    : rules_(rules), msps_(ListMsps(rules.tree.channel_group())) {
+  for (const auto& [msp_id, definition] : msps_) {
+    std::set<std::string> seen;
+    for (const std::string& pem : definition.admins()) {
+      const msp::IdentityPtr admin = FindMember(*rules.config, msp::SerializeIdentity(msp_id, pem));
+      if (admin == nullptr || !seen.insert(admin->identifier()).second) continue;
+      listed_.emplace_back([&rules, admin](const MSPPrincipal& principal) {
+        return rules.config->msp_manager().CheckPrincipal(*admin, principal).has_value();
+      });
+    }
+  }
+}
+
+bool PossibleSigners::CanIssue(const MSPPrincipal& principal) const {
+  const auto kind = principal.principal_classification();
+  if (kind == MSPPrincipal::IDENTITY) return FindMember(*rules_.config, principal.principal()) != nullptr;
+  if (kind != MSPPrincipal::ROLE && kind != MSPPrincipal::ORGANIZATION_UNIT) return true;
+  const msp::Msp* owner = rules_.config->msp_manager().Find(MspIdOfPrincipal(principal));
+  MSPRole role;
+  if (owner == nullptr || owner->is_idemix() || kind != MSPPrincipal::ROLE) return owner != nullptr;
+  const auto definition = msps_.find(owner->id());
+  return definition == msps_.end() || (role.ParseFromString(principal.principal()) &&
+                                       DefinesRole(definition->second, owner->version(), role.role()));
+}
+
+bool PossibleSigners::IsListed(const MSPPrincipal& principal) const {
+  return std::ranges::any_of(listed_, [&](const HasSigner& fits) { return fits(principal); });
+}
+
+bool PossibleSigners::Has(const MSPPrincipal& principal) const { return CanIssue(principal) || IsListed(principal); }
+
+bool PossibleSigners::CanSatisfy(const std::string& path) const {
+  const auto can_issue = [this](const MSPPrincipal& principal) { return CanIssue(principal); };
+  return CanSatisfyWith(can_issue, rules_.tree.channel_group(), path, listed_);
+}
+
+std::map<std::string, std::set<std::string>> PossibleSigners::ListEntitled(const std::string& path) const {
+  std::map<std::string, std::set<std::string>> entitled;
+  const auto add = [&](const std::string& msp_id, MSPRole::MSPRoleType held, const char* name) {
+    const auto fits = [&](const MSPPrincipal& principal) {
+      if (MspIdOfPrincipal(principal) != msp_id) return false;
+      if (held == MSPRole::ADMIN && IsListed(principal)) return true;
+      MSPRole role;
+      return principal.principal_classification() == MSPPrincipal::ROLE &&
+             role.ParseFromString(principal.principal()) && (role.role() == MSPRole::MEMBER || role.role() == held) &&
+             CanIssue(principal);
+    };
+    if (CanSatisfyAlone(fits, rules_.tree.channel_group(), path)) entitled[msp_id].insert(name);
   };
+  for (const std::string section : {kApplicationGroup, kOrdererGroup}) {
+    for (const auto& entry : ChildOf(rules_.tree.channel_group(), section).groups()) {
+      const std::string msp_id = msp::MspIdOfGroup(entry.second);
+      add(msp_id, MSPRole::ADMIN, kAdministrators);
+      add(msp_id, MSPRole::CLIENT, "clients");
+      if (section == kApplicationGroup) add(msp_id, MSPRole::PEER, "peers");
+      if (section == kOrdererGroup) add(msp_id, MSPRole::ORDERER, kOrderers);
+    }
+  }
+  return entitled;
 }
 
 }  // namespace grapevine::app::reconfig

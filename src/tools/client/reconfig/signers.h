@@ -2,12 +2,14 @@
 // functions.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "client/policy_signers.h"
 #include "msp/config_update.h"
+#include "msp/msp_config.pb.h"
 #include "ordering/channel_rules.h"
 
 namespace grapevine::app::reconfig {
@@ -32,8 +34,29 @@ struct FurtherSigners {
 FurtherSigners FindFurtherSigners(const ordering::ChannelRules& rules, const std::vector<msp::IdentityPtr>& signers,
                                   const std::vector<msp::MissingSignatures>& missing);
 
-// Accepts the principals for which an MSP of the channel has or can issue a certificate. `rules` must outlive the
-// result.
-HasSigner PossibleSigners(const ordering::ChannelRules& rules);
+// The identities that the MSPs of a channel have or can issue. `rules` must outlive the object.
+class PossibleSigners {
+ public:
+  explicit PossibleSigners(const ordering::ChannelRules& rules);
+
+  bool Has(const ::common::MSPPrincipal& principal) const;
+  // Tells whether they satisfy a policy together. An administrator whom an MSP lists counts once.
+  bool CanSatisfy(const std::string& path) const;
+  // Returns for each MSP id the roles in which one signature satisfies a policy, such as "administrators".
+  std::map<std::string, std::set<std::string>> ListEntitled(const std::string& path) const;
+
+ private:
+  bool CanIssue(const ::common::MSPPrincipal& principal) const;
+  bool IsListed(const ::common::MSPPrincipal& principal) const;
+
+  const ordering::ChannelRules& rules_;
+  std::map<std::string, ::msp::FabricMSPConfig> msps_;
+  std::vector<HasSigner> listed_;  // one for each listed administrator
+};
+
+inline constexpr char kAdministrators[] = "administrators";
+inline constexpr char kOrderers[] = "orderers";
+inline constexpr char kReadersPath[] = "/Channel/Readers";
+inline constexpr char kWritersPath[] = "/Channel/Writers";
 
 }  // namespace grapevine::app::reconfig
