@@ -282,6 +282,15 @@ TEST_F(DeploymentPlanTest, AnotherPackageWithTheSameLabelStopsItUnlessThatIsMean
   EXPECT_THAT(Plan("C", Code("cc:1")).value().notes, Contains(HasSubstr("the package of A is not compared")));
 }
 
+TEST_F(DeploymentPlanTest, ADigestThatIsRepeatedWithNewCodeDoesNotChangeOneOrganizationAlone) {
+  DeployAtAll(Code("cc:1"));
+  DeploymentWish repeated = At(1, Adopting("A", 1, Code("cc:2")));
+  EXPECT_THAT(Deploy("B", repeated), HasSubstr("`--sequence 2` proposes this code as an upgrade, without --adopt"));
+  repeated.has_own_package = true;
+  EXPECT_EQ(Deploy("B", repeated), "approve 1");
+  EXPECT_EQ(Deploy("B", At(1, Adopting("A", 1, Code("cc:1")))), "approve 1");
+}
+
 TEST_F(DeploymentPlanTest, ApprovalsThatCrossedWithDifferentCodeAreNotCommitted) {
   EXPECT_EQ(Deploy("A", Code("cc:1")), "approve 1");
   approvals_[{"B", 1}] = {approvals_[{"A", 1}].terms, "cc:2"};

@@ -100,7 +100,7 @@ Result<void> Deployment::ReadFacts(const DeploymentWish& wish) {
   facts_.next = std::move(*readiness);
   facts_.gap.clear();
   std::set<std::string> approvers;
-  if (facts_.committed && !RunsCommitted(facts_))
+  if (facts_.committed && ComparesCommitted(wish, facts_))
     approvers = ListPossibleApprovers({facts_.committed->approvals, {}, /*reports_mismatches=*/true});
   if (auto found = FindOthersApprovals(wish.name, sequence, std::move(approvers), facts_.others_committed); !found)
     return found;

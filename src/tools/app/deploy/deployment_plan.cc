@@ -293,9 +293,9 @@ Result<std::set<std::string>> ComparePackages(const DeploymentWish& wish, const 
               "this source gives the package {}, but {} for sequence {}. With different code, endorsements may never "
               "match. Check out the same sources, or add --own-package if the difference is meant{}",
               wish.package_id, fmt::join(std::views::values(differing), ", and "), plan.terms.sequence(),
-              plan.is_committed
-                  ? fmt::format("; `--sequence {}` proposes this code as an upgrade", plan.terms.sequence() + 1)
-                  : "");
+              plan.is_committed ? fmt::format("; `--sequence {}` proposes this code as an upgrade{}",
+                                              plan.terms.sequence() + 1, wish.digest.empty() ? "" : ", without --adopt")
+                                : "");
 }
 
 void NotePendingSequence(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
@@ -328,7 +328,7 @@ void NotePendingSequence(const DeploymentWish& wish, const LifecycleFacts& facts
 Result<void> PlanCommittedSequence(const DeploymentWish& wish, const LifecycleFacts& facts, DeploymentPlan& plan) {
   SortApprovals(facts.committed->approvals, facts.msp_id, plan);
   NotePendingSequence(wish, facts, plan);
-  if (RunsCommitted(facts)) return {};
+  if (!ComparesCommitted(wish, facts)) return {};
   const auto compared = ComparePackages(wish, facts.others_committed, facts, plan);
   return compared ? Result<void>() : std::unexpected(compared.error());
 }
@@ -452,6 +452,10 @@ ChaincodeTerms NextTerms(const DeploymentWish& wish, const LifecycleFacts& facts
 bool RunsCommitted(const LifecycleFacts& facts) {
   const auto& own = facts.own_committed;
   return facts.committed && own && !own->package_id.empty() && HaveEqualFields(own->terms, facts.committed->terms);
+}
+
+bool ComparesCommitted(const DeploymentWish& wish, const LifecycleFacts& facts) {
+  return !RunsCommitted(facts) || (!wish.digest.empty() && facts.own_committed->package_id != wish.package_id);
 }
 
 Result<DeploymentWish> AdoptDefinition(DeploymentWish wish, const LifecycleFacts& facts) {

@@ -53,7 +53,7 @@ struct LifecycleFacts {
   LifecycleClient::Readiness next{};                         // the approvals of NextTerms, with every organisation
   std::vector<std::string> peers_without_package{};
   // These are the approvals of other organisations that were found in the blocks. Those of the committed sequence are
-  // needed only while RunsCommitted is false.
+  // needed only if ComparesCommitted is true.
   ApprovalsById others_committed{};
   ApprovalsById others_next{};
   std::string gap{};  // why some may not have been found
@@ -84,6 +84,10 @@ ChaincodeTerms NextTerms(const DeploymentWish& wish, const LifecycleFacts& facts
 
 // Tells whether the organisation has approved the committed definition with a package.
 bool RunsCommitted(const LifecycleFacts& facts);
+
+// Tells whether an approval of the committed sequence must have the package of the other organisations. That holds for
+// the first approval, and for a command with a digest that is repeated after the sources have changed.
+bool ComparesCommitted(const DeploymentWish& wish, const LifecycleFacts& facts);
 
 // Returns the wish for another organisation's definition if its digest names one, or if only one is pending and differs
 // in nothing that the wish states. Otherwise the wish stays as it is. kNotFound if no definition has the digest.
