@@ -22,6 +22,13 @@ namespace {
 constexpr std::size_t kMaxNamedFiles = 10;
 constexpr std::array kBuiltCodeEndings = {".js", ".cjs", ".mjs", ".map", ".d.ts", ".wasm", ".node", ".jar"};
 
+bool HasLoginInUrl(std::string_view line) {
+  const std::size_t scheme = line.find("://");
+  if (scheme == std::string_view::npos) return false;
+  line.remove_prefix(scheme + 3);
+  return line.substr(0, line.find_first_of("/ ")).contains('@');
+}
+
 bool IsSecretsFile(const fs::path& path) {
   const std::string name = path.filename();
   if (name != ".npmrc" && name != ".yarnrc.yml")
@@ -29,7 +36,8 @@ bool IsSecretsFile(const fs::path& path) {
   const std::string text = encoding::DecodeText(ReadPlainFile(path, "the settings").value_or(""));
   // npm ends a line at either character. A value such as ${NPM_TOKEN} only names a variable.
   return std::ranges::any_of(project::SplitAt(text, "\r\n"), [](const std::string& line) {
-    return (line.contains("_auth") || line.contains("_password") || line.contains("npmAuth")) && !line.contains("${");
+    return (line.contains("_auth") || line.contains("_password") || line.contains("npmAuth") || HasLoginInUrl(line)) &&
+           !line.contains("${");
   });
 }
 
