@@ -69,10 +69,11 @@ expect 1 'another definition by Org1MSP \(the policy changes' store=one.tgz --or
 expect 1 'add --adopt [0-9a-f]{32}.*adopts the pending definition of Org1MSP' store=one.tgz --org Org2 --yes
 said=$(grapevine chaincode status store --org Org2)
 [[ $said =~ pending\ +version\ 1.0,\ sequence\ 1.*Org1MSP\ with\ (one:[0-9a-f]+).*(--adopt\ [0-9a-f]+) && $printed = *"${BASH_REMATCH[2]} "* ]] || fail "$said"
-first_package=${BASH_REMATCH[1]}
+first_package=${BASH_REMATCH[1]} digest=${BASH_REMATCH[2]#* }
 mkdir stale && (cd stale && printf '%s\n' "$2" / > location && pack one grapevine-dev location)
-expect 1 "but Org1MSP has approved the package $first_package" store=stale/one.tgz --org Org2 --adopt "${BASH_REMATCH[2]#* }"
+expect 1 "but Org1MSP has approved the package $first_package" store=stale/one.tgz --org Org2 --adopt "$digest"
 eval "expect 0 'Committed sequence 1.*The chaincode answers' ${printed#*deploy}"
+expect 1 "but Org1MSP has approved the package $first_package" store=stale/one.tgz --org Org2 --adopt "$digest"
 grapevine chaincode invoke store put a first
 expect 0 'Approved sequence 1' store=one.tgz --org Org3
 before=$(height)
@@ -157,10 +158,17 @@ if command -v npm > /dev/null; then
   echo "A folder for Node.js is started before it is approved, without the administrator's variables"
   mkdir script
   echo '{"name": "script", "version": "1.0.0", "scripts": {"start": "node index.js"}}' > script/package.json
-  echo "throw new Error('keys at ' + process.env.CORE_PEER_MSPCONFIGPATH);" > script/index.js
-  expect 1 'keys at undefined.*nothing was done, because the chaincode does not start' script
+  echo "throw new Error('keys at ' + process.env.CORE_PEER_MSPCONFIGPATH + ', no proxy for ' + process.env.no_grpc_proxy);" > script/index.js
+  expect 1 'keys at undefined, no proxy for 127.0.0.1.*nothing was done, because the chaincode does not start' script
   echo "require('net').connect(process.argv.at(-1).split(':')[1], '127.0.0.1');" > script/index.js
+  echo "A clean checkout gets its libraries for that, although it has no build"
+  mkdir package && mv script/index.js package
+  echo '{"name": "dial", "version": "1.0.0"}' > package/package.json
+  tar -czf script/dial.tgz package
+  echo "require('dial');" > script/index.js
+  sed -i 's/}$/, "dependencies": {"dial": "dial.tgz"}}/' script/package.json
   expect 2 'starts on this machine.*Approved sequence 1' script --org Org2
+  [ ! -e script/node_modules ] || fail "the libraries are in the developer's folder"
 fi
 
 echo "Equal sources give an equal package, wherever they are and whatever is ignored"

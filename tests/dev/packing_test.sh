@@ -74,11 +74,16 @@ put src/index.ts
 manifest dist/main.js '"build": "tsc"'
 refuses "main.js' is missing"
 
-echo "Node.js: a project without a build installs nothing and keeps its output, and a registry is not dropped"
-manifest dist/old.js '' '"dependencies": {"unobtainable": "1"}'
+echo "Node.js: a project without a build keeps its output, and a registry is not dropped"
+manifest dist/old.js
 put dist/data.json && put dist/key.pem && put out/a.js && put out/passwords
 echo '**/out/*' >>../.gitignore
 put .npmrc '@company:registry=https://registry.invalid' '//registry.invalid/:_authToken=secret'
+packs dist/data.json dist/old.js out/a.js package-lock.json package.json
+sed -i /npmrc/d ../.gitignore
+put .npmrc 'registry=https://registry.invalid/@company'
+packs .npmrc dist/data.json dist/old.js out/a.js package-lock.json package.json
+put .npmrc 'registry=https://user:secret@registry.invalid'
 packs dist/data.json dist/old.js out/a.js package-lock.json package.json
 rm package-lock.json
 refuses 'names a registry'
