@@ -11,7 +11,7 @@ namespace grapevine::app {
 
 namespace {
 
-// As in Fabric, every part of a rule takes the first unused signer that fits, and a part that fails gives its own back.
+// Every part of a rule takes the first unused signer that fits, as in Fabric. A part that fails gives its own back.
 bool CanSatisfyRule(const HasSigner& has_signer, std::vector<HasSigner>& unused,
                     const common::SignaturePolicyEnvelope& policy, const common::SignaturePolicy& rule) {
   if (!rule.has_n_out_of()) {
