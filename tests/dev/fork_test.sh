@@ -53,7 +53,9 @@ invoke put gone 2
 invoke put guarded 3
 invoke guard guarded
 hide brief expired e
-for key in kept gone purged guarded; do hide prices $key "price of $key"; done
+for key in kept gone purged; do hide prices $key "price of $key"; done
+hide brief due d # It expires with the block after `earlier`.
+hide prices guarded "price of guarded"
 invoke guardpvt prices guarded
 earlier=$(($(height) - 1))
 keys --folder "$REAL" > earlier.json
@@ -99,14 +101,18 @@ is_earlier() {
   diff <(grapevine state list store --json) <(sed -n "1,$(grapevine state list store --json | wc -l)p" earlier.json)
   expect 0 '^price of gone$' chaincode query store getpvt prices gone
   expect 1 'not available' chaincode query store getpvt prices purged
+  expect 0 '^$' chaincode query store getpvt brief due
 }
 fork is_earlier --fork --private --at "$earlier" "${chaincode[@]}"
+grep -q 'keys of collection brief of store have expired' said
 grep -q 'lacks 1 of 4 values of collection prices' said
 
 echo "Without --private no value seems absent, and commands that write do not follow the variables to the real network"
 is_guarded() {
+  [ -z "$CORE_PEER_TLS_SERVERHOSTOVERRIDE" ] || fail "the fork's clients expect the real peer's name"
   expect 1 --private chaincode query store getpvt prices kept
-  expect 1 --private chaincode query store rangepvt prices z
+  expect 1 --private peer chaincode query -C trade -n store -c '{"Args": ["getpvt", "prices", "kept"]}'
+  expect 1 --private peer chaincode query -C trade -n store -c '{"Args": ["rangepvt", "prices", "z"]}'
   expect 1 --private state list store --collection prices
   invoke put kept forked
   local own=$GRAPEVINE_DEV
@@ -114,6 +120,7 @@ is_guarded() {
   export CORE_PEER_ADDRESS=$REAL_ADDRESS CORE_PEER_TLS_ROOTCERT_FILE=$REAL_ROOT CORE_PEER_MSPCONFIGPATH=$REAL_MSP
   expect 1 "--folder .?$own.*--address $REAL_ADDRESS" chaincode invoke store put kept slip
   expect 1 'a fork runs' chaincode deploy store=. --yes
+  expect 0 'dry run' chaincode deploy "cache=$REAL_ADDRESS" --dry-run --msp "${REAL_MSP/User1@/Admin@}"
   expect 1 'a fork runs' channel change batch-timeout 1s --yes
   expect 0 Org2MSP channel config
   GRAPEVINE_DEV=$REAL expect 1 'a fork runs' chaincode invoke store put kept slip
@@ -123,7 +130,7 @@ is_guarded() {
   expect 1 'needs 2 arguments' chaincode invoke store put kept --address "$REAL_ADDRESS"
   (cd / && expect 1 'needs 2 arguments' chaincode invoke store put kept)
 }
-fork is_guarded --fork "${chaincode[@]}"
+CORE_PEER_TLS_SERVERHOSTOVERRIDE=peer0.org1.example.com fork is_guarded --fork "${chaincode[@]}"
 
 echo "A kept fork needs no peer, and refuses to be another one"
 CORE_PEER_MSPCONFIGPATH=/nowhere fork is_newest --fork -c trade --folder kept
@@ -133,7 +140,14 @@ for other in '--at 3' '-c other'; do
 done
 expect 1 "has $before blocks" dev --fork --folder kept --fresh --at "$before"
 expect 1 "'other'" dev --fork -c other
+expect 1 'is not the number of a block' dev --fork --at -1
 [ -f kept/grapevine-dev/network.json ]
+
+echo "A start that fails after the blocks are read leaves no private value"
+mkdir broken
+touch broken/channel-artifacts
+expect 1 'Read .*channel-artifacts' dev --fork --private --port 0 --folder broken
+[ ! -e broken/grapevine-dev/nodes ] || fail "a failed fork has left its nodes' data"
 [ "$(height)" = "$before" ] || fail "the real network got a transaction"
 
 echo "A remote tail waits for new blocks, and ends at a signal"

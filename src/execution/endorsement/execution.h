@@ -49,6 +49,8 @@ class ExecutionObserver {
   // Is called with a serialised protos.SignedProposal that has not been checked yet. The result is called once, just
   // before the peer answers or when the caller gives up. Neither call may use the endorser.
   virtual Ended Begin(const base::Bytes& signed_proposal) = 0;
+  // May add to the message of a response without endorsement before the client gets it.
+  virtual void AmendRefusal(std::string& /*message*/) const {}
 };
 
 }  // namespace grapevine::endorsement

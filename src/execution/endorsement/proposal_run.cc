@@ -502,9 +502,12 @@ void ProposalRun::Respond(protos::Response response) {
 
 // Signed in the same job, also if private data must still be given away: until then nobody sees the signature.
 void ProposalRun::Finish() {
+  Outcome sent = record_ == nullptr ? std::exchange(outcome_, {}) : Outcome(outcome_);
+  if (record_ != nullptr && status_ >= kFirstFailure)
+    context_.config.observer->AmendRefusal(*sent.response.mutable_message());
   auto job = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, proposal = proposal_,
-              outcome = record_ == nullptr ? std::exchange(outcome_, {}) : Outcome(outcome_),
-              organization = context_.parts.msp->id(), implicit = context_.config.implicit_collections,
+              outcome = std::move(sent), organization = context_.parts.msp->id(),
+              implicit = context_.config.implicit_collections,
               endorser = is_evaluation_ || status_ >= kFirstFailure ? base::Bytes() : context_.parts.identity,
               sign = context_.parts.signing_workers == nullptr && !is_evaluation_
                          ? context_.parts.sign
@@ -617,7 +620,10 @@ void ProposalRun::Fail(std::string message) {
 
 void ProposalRun::Answer(protos::Response response) {
   status_ = response.status();
-  if (record_ != nullptr) Report(ErrorInResponse(response));
+  if (record_ != nullptr) {
+    Report(ErrorInResponse(response));
+    context_.config.observer->AmendRefusal(*response.mutable_message());
+  }
   protos::ProposalResponse answer;
   *answer.mutable_response() = std::move(response);
   base::Bytes serialized(answer.SerializeAsString());

@@ -7,6 +7,7 @@
 #include "app/client_choice.h"
 #include "app/init_command.h"
 #include "app/subcommands.h"
+#include "base/ascii.h"
 #include "base/duration.h"
 #include "base/escaping.h"
 #include "client/printable.h"
@@ -180,7 +181,9 @@ void AddForkOptions(CLI::App& dev, DevArguments& arguments) {
       dev.add_flag("--fork", arguments.forks, "Continue a real channel, whose blocks are read at any of its peers")
           ->excludes("--state", "--org", "--orgs");
   dev.add_option("--at", arguments.fork.block, "Begin with the state after this block (default: the newest)")
-      ->check(CLI::Validator(CLI::NonNegativeNumber).description(""))
+      ->check([](const std::string& text) {
+        return base::ParseNumber<std::uint64_t>(text) ? std::string() : "'" + text + "' is not the number of a block";
+      })
       ->type_name("BLOCK");
   dev.add_flag("--private", arguments.fork.with_private_data, "Copy the private values that the user may read, too");
   AddPeerOptions(dev, arguments.forked_peer);

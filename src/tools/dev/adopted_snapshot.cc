@@ -1,5 +1,6 @@
 #include "dev/adopted_snapshot.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -9,6 +10,8 @@
 #include "follower/snapshot_state_writer.h"
 #include "msp/block.h"
 #include "state/block_step.h"
+#include "state/memory_state.h"
+#include "validation/chaincode_definitions.h"
 
 namespace grapevine::app {
 
@@ -35,7 +38,7 @@ common::Block FollowingBlock(const std::string& genesis, const SnapshotInfo& inf
 }
 
 // Says whether a value stays, and may change it.
-using KeepValue = std::function<bool(const std::string& name_space, ByteView key, state::StoredValue& value)>;
+using KeepValue = std::function<Result<bool>(const std::string& name_space, ByteView key, state::StoredValue& value)>;
 
 // Replaces a pair of files of the copy by what `keep` makes of those of the original.
 Result<void> RewriteState(const SnapshotSource& original, const SnapshotSource& copy, const std::string& pair,
@@ -47,10 +50,36 @@ Result<void> RewriteState(const SnapshotSource& original, const SnapshotSource& 
   }
   follower::StatePairWriter writer(*copy.files, copy.folder, pair, /*as_text=*/false);
   auto read = follower::ReadSnapshotState(
-      original, pair, [&](const std::string& name_space, ByteView key, state::StoredValue value) {
-        return keep(name_space, key, value) ? writer.Add(name_space, key, value) : Result<void>();
+      original, pair, [&](const std::string& name_space, ByteView key, state::StoredValue value) -> Result<void> {
+        const auto stays = keep(name_space, key, value);
+        if (!stays) return std::unexpected(stays.error());
+        return *stays ? writer.Add(name_space, key, value) : Result<void>();
       });
   return read ? writer.Finish(info.files) : read;
+}
+
+// Leaves out the approvals, and the keys that expire with the block after the snapshot, which no peer validates.
+Result<void> RewriteHashedState(const SnapshotSource& original, const SnapshotSource& copy,
+                                const state::BlockChanges& defining, SnapshotInfo& info, AdoptedSnapshot& adopted) {
+  state::MemoryState defined;
+  defined.Apply(defining);
+  validation::ChaincodeDefinitions definitions(defined, info.database, /*legacy_only=*/false);
+  const std::string mark = state::HashedNamespace("", "");
+  const KeepValue keep = [&](const std::string& name_space, ByteView, state::StoredValue& value) -> Result<bool> {
+    const std::size_t end = name_space.find(mark);
+    if (end == std::string::npos) return true;  // The peers refuse such a snapshot.
+    const std::string chaincode = name_space.substr(0, end);
+    const std::string collection = name_space.substr(end + mark.size());
+    if (chaincode == validation::kLifecycleNamespace) return false;
+    const auto lives = definitions.BlockToLive(chaincode, collection);
+    if (!lives) return std::unexpected(lives.error());
+    if (*lives == 0 || *lives >= UINT64_MAX - value.version.block) return true;
+    const std::uint64_t expiry = value.version.block + *lives + 1;
+    std::uint64_t& first = adopted.first_expiry.try_emplace(collection + " of " + chaincode, expiry).first->second;
+    first = std::min(first, expiry);
+    return expiry != info.last_block + 1;
+  };
+  return RewriteState(original, copy, follower::kHashedStatePair, keep, info);
 }
 
 }  // namespace
@@ -85,8 +114,8 @@ Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& fold
   return plan;
 }
 
-Result<std::string> AdoptSnapshot(base::FileSystem& files, const std::string& from, const std::string& to,
-                                  const std::string& channel, const std::string& genesis) {
+Result<AdoptedSnapshot> AdoptSnapshot(base::FileSystem& files, const std::string& from, const std::string& to,
+                                      const std::string& channel, const std::string& genesis) {
   const SnapshotSource original{.files = &files, .folder = from};
   const SnapshotSource copy{.files = &files, .folder = to};
   auto info = follower::ReadSnapshotInfo(original);
@@ -96,29 +125,29 @@ Result<std::string> AdoptSnapshot(base::FileSystem& files, const std::string& fr
   common::Payload payload;
   envelope.ParseFromString(block.data().data(0));
   payload.ParseFromString(envelope.payload());
+  state::BlockChanges defining;
   const KeepValue with_configuration = [&](const std::string& name_space, ByteView key, state::StoredValue& value) {
+    if (name_space == validation::kLifecycleNamespace || name_space == validation::kLegacyNamespace)
+      defining.updates[name_space].keys.Set(key, value);
     if (!name_space.empty() || key != state::kConfigurationKey) return true;
     value.value = payload.data();
     value.version = {block.header().number(), 0};
     return true;
   };
-  const KeepValue without_approvals = [](const std::string& name_space, ByteView, state::StoredValue&) {
-    return !name_space.starts_with("_lifecycle$$");
-  };
 
+  AdoptedSnapshot adopted{.block = block.SerializeAsString()};
   Result<void> done = files.MakeFolder(to);
   if (done) done = follower::CopySnapshot(original, *info, files, to, {});
   if (done) done = RewriteState(original, copy, follower::kPublicStatePair, with_configuration, *info);
-  if (done) done = RewriteState(original, copy, follower::kHashedStatePair, without_approvals, *info);
-  std::string serialized = block.SerializeAsString();
+  if (done) done = RewriteHashedState(original, copy, defining, *info, adopted);
   info->channel = channel;
   info->last_block = block.header().number();
   info->previous_block_hash =
-      std::exchange(info->last_block_hash, msp::ParseBlock(serialized)->header.Hash().ToString());
+      std::exchange(info->last_block_hash, msp::ParseBlock(adopted.block)->header.Hash().ToString());
   if (done) done = PutFile(to + "/" + follower::kSignableFile, follower::SignableText(*info));
   if (done) done = PutFile(to + "/" + follower::kAdditionalFile, follower::AdditionalText(*info));
   if (!done) return base::Wrap(done.error(), "the real channel's state");
-  return serialized;
+  return adopted;
 }
 
 }  // namespace grapevine::app

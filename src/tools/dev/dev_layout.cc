@@ -73,6 +73,9 @@ DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const Dev
                             {"ORDERER_ADDRESS", plan.Address(plan.orderer().port)},
                             {"ORDERER_ADMIN_ADDRESS", plan.Address(plan.orderer_admin_port)},
                             {"ORDERER_CA", layout.TlsRoot(plan.organization(plan.orderer().msp_id))}};
+  // The shell may have this name for a real peer, and no certificate of this network would match it.
+  if (constexpr const char* kOverride = "CORE_PEER_TLS_SERVERHOSTOVERRIDE"; std::getenv(kOverride) != nullptr)
+    variables.emplace_back(kOverride, "");
   // Fabric's programs read their files in the working folder if the variable is not set.
   const char* const given = std::getenv("FABRIC_CFG_PATH");
   const bool has_own_files = access("core.yaml", F_OK) == 0 || access("configtx.yaml", F_OK) == 0;

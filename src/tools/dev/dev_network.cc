@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "client/printable.h"
 #include "dev/adopted_snapshot.h"
 #include "dev/connection_profiles.h"
 #include "dev/dev_channels.h"
@@ -52,14 +53,27 @@ Result<void> DevNetwork::Launch() {
   Result<void> done = runtime::RemoveFolder(ForkFolder(setup_.layout));  // A killed start may have left it.
   if (done && fork_) done = fork_->Fetch(world_);
   if (done) done = WriteFiles();
-  if (done && fork_) done = fork_->GivePrivateData(world_, setup_.snapshot_channel);
+  if (done && fork_) {
+    half_fork_ = base::Handle([this] {
+      std::error_code error;
+      if (!std::filesystem::exists(setup_.layout.plan_file(), error) && !error)
+        static_cast<void>(RemoveChain());  // The next start tries again.
+    });
+    done = fork_->GivePrivateData(world_, setup_.snapshot_channel);
+  }
   if (done && options_.is_checked) done = check::WriteClockScript(setup_.layout);
   if (done) BeginBuilds();
   if (done) done = StartNodes();
   if (done) done = authorities_.Start();
   if (done) done = StartChaincodes();
-  if (done) gate_.EndRound();
-  return done;
+  if (!done) return done;
+  for (const auto& [collection, block] : first_expiry_) {
+    if (block >= nodes_->height(setup_.snapshot_channel)) continue;
+    world_.Say(fmt::format("Warning: keys of collection {} have expired, because the start has added blocks",
+                           Printable(collection)));
+  }
+  gate_.EndRound();
+  return {};
 }
 
 // Writes keys, profiles and the nodes' files. An earlier chain is removed only after the project's files have proved
@@ -157,10 +171,12 @@ Result<void> DevNetwork::BeginChannels() {
   const std::string snapshot = fork_ ? fork_->snapshot() : options_.wishes.snapshot;
   const std::string adopted = setup_.layout.nodes() + "/snapshot";
   for (auto& [channel, block] : genesis_blocks_) {
-    auto first = channel != setup_.snapshot_channel ? Result<std::string>(block)
-                                                    : AdoptSnapshot(files_, snapshot, adopted, channel, block);
-    if (!first) return std::unexpected(first.error());
-    block = std::move(*first);
+    if (channel == setup_.snapshot_channel) {
+      auto real = AdoptSnapshot(files_, snapshot, adopted, channel, block);
+      if (!real) return std::unexpected(real.error());
+      block = std::move(real->block);
+      first_expiry_ = std::move(real->first_expiry);
+    }
     if (auto put = PutFile(setup_.layout.FirstBlock(channel), block); !put) return put;
   }
   if (const auto first = genesis_blocks_.extract(setup_.snapshot_channel)) {

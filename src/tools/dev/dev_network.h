@@ -112,6 +112,8 @@ class DevNetwork {
   runtime::PosixFileSystem files_;
   DevSetup setup_;
   std::unique_ptr<ForkSource> fork_;  // It exists until the peers have the state of a new fork.
+  base::Handle half_fork_;            // It removes the nodes' data if a new fork has not become a chain.
+  std::map<std::string, std::uint64_t> first_expiry_;  // AdoptSnapshot has found these at this start.
   DevKeys keys_;
   std::map<std::string, std::string> genesis_blocks_;  // by channel, until the nodes have joined
   runtime::WorkerPool workers_;

@@ -166,7 +166,8 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   if (!log) return std::unexpected(log.error());
   node.log = std::move(*log);
   runtime::RealPeerHooks hooks;
-  node.tap.emplace(calls_, planned.name, !options_.is_debugging).Attach(hooks);
+  const bool lacks_private_values = world_.plan.fork && !world_.plan.fork->has_private_data;
+  node.tap.emplace(calls_, planned.name, !options_.is_debugging, lacks_private_values).Attach(hooks);
   hooks.node_config = [this](node::NodeConfig& config) {
     config.channel.follower.ordered_height = [this](const std::string& channel) {
       return IsInMaintenance(channel) ? 0 : height(channel);

@@ -59,6 +59,7 @@ Result<DeployPeers> ChooseDeployPeers(const DeployOptions& options, const Deploy
   ClientArguments client = options.client;
   client.channel = request.channel;
   client.chaincode = request.wish.name;
+  client.only_reads = options.is_dry_run;
   if (!options.addresses.empty()) client.given.address = options.addresses.front();
   const runtime::ProcessEnvironment environment = runtime::ReadProcessEnvironment();
   const auto first = ChooseClient(client, environment, kDevAdmin);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "client/printable.h"
+#include "dev/calls/remedies.h"
 #include "runtime/real_peer.h"
 #include "services/gateway/proposal_request.h"
 #include "services/gateway/relayed_call.h"
@@ -31,6 +32,12 @@ bool PeerTap::ShouldReplace(const std::string& package_id, const std::string& tr
 endorsement::ExecutionObserver::Ended PeerTap::Begin(const base::Bytes& signed_proposal) {
   if (base::ByteView(signed_proposal).contains(kUnloggedCallKey)) return [](const auto&) {};
   return calls_.BeginAtPeer(peer_, signed_proposal);
+}
+
+// An application sees neither the terminal nor the remedies that `grapevine chaincode` adds.
+void PeerTap::AmendRefusal(std::string& message) const {
+  if (lacks_private_values_ && FindRemedy(message).contains("--private"))
+    message += " (this fork was made without --private)";
 }
 
 services::GatewayObserver::Ended PeerTap::Begin(std::string_view method, const base::Bytes& request) {

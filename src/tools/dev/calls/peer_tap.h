@@ -22,8 +22,11 @@ class PeerTap final : private chaincode::ChaincodeMonitor,
                       private services::GatewayObserver {
  public:
   // `calls` must outlive the tap, and the tap must outlive its peer.
-  PeerTap(CallLog& calls, std::string peer, bool replaces_stuck)
-      : calls_(calls), peer_(std::move(peer)), replaces_stuck_(replaces_stuck) {}
+  PeerTap(CallLog& calls, std::string peer, bool replaces_stuck, bool lacks_private_values)
+      : calls_(calls),
+        peer_(std::move(peer)),
+        replaces_stuck_(replaces_stuck),
+        lacks_private_values_(lacks_private_values) {}
   PeerTap(const PeerTap&) = delete;
   PeerTap& operator=(const PeerTap&) = delete;
 
@@ -34,11 +37,13 @@ class PeerTap final : private chaincode::ChaincodeMonitor,
   void AskedLate(const chaincode::Message& request) override { calls_.AskedLate(peer_, request); }
   bool ShouldReplace(const std::string& package_id, const std::string& transaction_id) override;
   ExecutionObserver::Ended Begin(const base::Bytes& signed_proposal) override;
+  void AmendRefusal(std::string& message) const override;
   GatewayObserver::Ended Begin(std::string_view method, const base::Bytes& request) override;
 
   CallLog& calls_;
   const std::string peer_;
   const bool replaces_stuck_;
+  const bool lacks_private_values_;  // The network is a fork without --private.
 };
 
 }  // namespace grapevine::app
