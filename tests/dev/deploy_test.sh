@@ -93,7 +93,9 @@ echo '[]' > none.json
 expect 0 'steps +none.*lacks committed collections, which stay: prices' store=two.tgz --collections none.json
 
 echo "A peer that the upgrade has left behind says so"
-until grapevine node status --org Org3 | grep "'store' is no longer executed, because the organisation has not approved sequence 2"; do sleep 0.1; done
+grep -m1 "'store' is no longer executed here" <(exec tail -n +1 -F --pid=$$ grapevine-dev/logs/peer0.org3.test.log)
+said=$(grapevine node status --org Org3) || true
+[[ $said = *"'store' is no longer executed, because the organisation has not approved sequence 2"* ]] || fail "$said"
 expect 0 'Approved sequence 2.*The chaincode answers' store=two.tgz --org Org3
 
 echo "Three organisations that deploy new code at once end with one sequence"

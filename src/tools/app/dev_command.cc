@@ -60,7 +60,7 @@ Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, c
   return {};
 }
 
-// With --fork, --channel names the real channel.
+// The option --channel names the real channel if --fork is given.
 Result<void> WishFork(DevArguments& arguments) {
   DevWishes& wishes = arguments.options.wishes;
   if (wishes.channels.size() > 1)

@@ -223,7 +223,7 @@ export async function showCallForm(visit) {
   // Transient data goes to the same organisations as before.
   const endorsers = past && Object.keys(input.transient).length > 0 ? [...new Set(past.peers.map((peer) => peers[peer]))] : [];
   const submit = past ? past.kind !== 'query' && past.state !== 'answered' : !chosen?.evaluates;
-  // Without metadata, each call may change the first function, which must not take the form away.
+  // Each call of a chaincode without metadata may change the first function, which must not take the form away.
   const origin = [visit.channel, chaincode, visit.query.repeat, declared || past ? input : visit.query.function, declared && chosen?.parameters];
   showForm(visit, origin, {...input, chaincode, user, mspId: '', endorsers, submit}, chosen?.parameters ?? [], names);
 }
