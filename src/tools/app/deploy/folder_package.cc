@@ -247,7 +247,7 @@ class FolderPacker {
     for (const fs::path& settings : {folder_ / ".npmrc", top / ".npmrc"}) {
       const auto names_registry = [](const std::string& line) {
         return line.find_first_of("#;") > line.find('=') && line.substr(0, line.find('=')).contains("registry") &&
-               !line.contains("//registry.npmjs.org") && !line.starts_with("//");
+               !line.starts_with("//");
       };
       if (files.contains("src/.npmrc") ||
           std::ranges::none_of(project::SplitAt(SourceTextOf(settings), "\r\n"), names_registry))
