@@ -155,8 +155,9 @@ TEST_F(ReadAttemptTest, LeavesDamageToTheWorker) {
 }
 
 TEST_F(ReadAttemptTest, LeavesLargeValuesToTheWorker) {
+  const std::string huge(50'000'000, 'v');  // NOLINT(bugprone-string-constructor): it must exceed the write buffer.
   // The first value is small in its table, because it is compressed.
-  for (const std::string& large : {std::string(100'000, 'v'), Noise(20'000), std::string(50'000'000, 'v')}) {
+  for (const std::string& large : {std::string(100'000, 'v'), Noise(20'000), huge}) {
     ASSERT_TRUE(index_->Discard());
     Put("a", small_);
     Put("large", large);
