@@ -29,7 +29,7 @@ using ::testing::Not;
 using ::testing::SizeIs;
 using ::testing::StartsWith;
 
-class ChannelChangeTest : public ::testing::Test {
+class ConfigEditTest : public ::testing::Test {
  protected:
   static const testnet::Organization& Org(std::size_t number) { return ChangedNetwork().organizations()[number - 1]; }
   static const testnet::Organization& Orderers() { return ChangedNetwork().orderer_organization(); }
@@ -109,7 +109,7 @@ class ChannelChangeTest : public ::testing::Test {
   Surroundings known_;
 };
 
-TEST_F(ChannelChangeTest, ARandomUpdateGivesTheWantedConfigurationAndIsRecognisedInIt) {
+TEST_F(ConfigEditTest, ARandomUpdateGivesTheWantedConfigurationAndIsRecognisedInIt) {
   for (const std::uint64_t seed : testing::Seeds(5)) {
     SCOPED_TRACE(seed);
     std::mt19937_64 random(seed);
@@ -126,7 +126,7 @@ TEST_F(ChannelChangeTest, ARandomUpdateGivesTheWantedConfigurationAndIsRecognise
   }
 }
 
-TEST_F(ChannelChangeTest, ARepeatedEditGivesNoUpdate) {
+TEST_F(ConfigEditTest, ARepeatedEditGivesNoUpdate) {
   const auto edit = [&] {
     const testnet::Member renewed = ChangedNetwork().Issue(Orderers(), testnet::Role::kOrderer, "renewed.example.com");
     for (const auto& done :
@@ -147,7 +147,7 @@ TEST_F(ChannelChangeTest, ARepeatedEditGivesNoUpdate) {
   EXPECT_FALSE(Update().content.has_write_set());
 }
 
-TEST_F(ChannelChangeTest, AFileCollectsSignaturesAndTheMissingSignersAreNamed) {
+TEST_F(ConfigEditTest, AFileCollectsSignaturesAndTheMissingSignersAreNamed) {
   ASSERT_TRUE(AddMember(draft_, Org(4)));
   SignedUpdate update = ParseUpdateFile(Update().envelope.config_update()).value();
   ASSERT_TRUE(AddSignature(update.envelope, UserOf(Org(2).admin())));
@@ -165,7 +165,7 @@ TEST_F(ChannelChangeTest, AFileCollectsSignaturesAndTheMissingSignersAreNamed) {
   EXPECT_FALSE(ParseUpdateFile(""));
 }
 
-TEST_F(ChannelChangeTest, NoPrivateKeyEntersAnUpdate) {
+TEST_F(ConfigEditTest, NoPrivateKeyEntersAnUpdate) {
   const std::string key = Org(4).ca.issuer.key.PrivatePem();
   msp::MspFolder folder = testnet::LocalMspFolder(Org(4), Org(4).admin());
   folder["cacerts"].begin()->second += key;
@@ -181,7 +181,7 @@ TEST_F(ChannelChangeTest, NoPrivateKeyEntersAnUpdate) {
   EXPECT_THAT(Rehearse(*current_, Update(), kChangeTime).error().message, HasSubstr("private key"));
 }
 
-TEST_F(ChannelChangeTest, AnOrganisationIsReadFromTheJsonOfConfigtxgen) {
+TEST_F(ConfigEditTest, AnOrganisationIsReadFromTheJsonOfConfigtxgen) {
   auto printed = nlohmann::json::parse(R"({"groups": {}, "mod_policy": "Admins", "version": "0",
     "policies": {"Admins": {"mod_policy": "Admins", "version": "0", "policy": {"type": 1, "value": {"version": 0,
       "identities": [{"principal": {"msp_identifier": "Org4MSP", "role": "ADMIN"}, "principal_classification": "ROLE"}],
@@ -197,7 +197,7 @@ TEST_F(ChannelChangeTest, AnOrganisationIsReadFromTheJsonOfConfigtxgen) {
   EXPECT_FALSE(ParseOrganizationJson("{}"));
 }
 
-TEST_F(ChannelChangeTest, ACaIsReplacedByAnAdministratorFromTheNewOne) {
+TEST_F(ConfigEditTest, ACaIsReplacedByAnAdministratorFromTheNewOne) {
   const testnet::Organization next = SuccessorOf(Org(1));
   ASSERT_TRUE(AddRevocationLists(draft_, "Org1MSP", ListRevoking(Org(1), Org(1).users[1])));
   ASSERT_TRUE(AddAuthorities(draft_, "Org1MSP", next.ca.certificate, false));
@@ -217,14 +217,14 @@ TEST_F(ChannelChangeTest, ACaIsReplacedByAnAdministratorFromTheNewOne) {
   EXPECT_NE(MemberOf(Org(1).admin()), nullptr);
 }
 
-TEST_F(ChannelChangeTest, AnMspInBothGroupsChangesInBoth) {
+TEST_F(ConfigEditTest, AnMspInBothGroupsChangesInBoth) {
   ASSERT_TRUE(AddMember(draft_, Orderers()));
   Commit();
   ASSERT_TRUE(AddRevocationLists(draft_, "OrdererMSP", ListRevoking(Orderers(), Orderers().nodes[3])));
   EXPECT_EQ(Rehearsed().missing.size(), 2U);
 }
 
-TEST_F(ChannelChangeTest, WrongArgumentsAreNamed) {
+TEST_F(ConfigEditTest, WrongArgumentsAreNamed) {
   EXPECT_THAT(ErrorOf(AddRevocationLists(draft_, "Org1MSP", ListRevoking(Org(2), Org(2).admin()))),
               HasSubstr("would revoke nothing"));
   EXPECT_THAT(ErrorOf(AddAuthorities(draft_, "Org1MSP", Org(2).admin().certificate, false)), HasSubstr("not a CA"));
@@ -240,7 +240,7 @@ TEST_F(ChannelChangeTest, WrongArgumentsAreNamed) {
               HasSubstr("cannot serve elsewhere:7000"));
 }
 
-TEST_F(ChannelChangeTest, LastingHarmIsFound) {
+TEST_F(ConfigEditTest, LastingHarmIsFound) {
   EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Org1MSP/Admins", "OR('Org1.admin')")).lasting,
               ElementsAre(HasSubstr("/Channel/Application/Org1MSP/Admins")));
   EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Admins", "MAJORITY Admin")).lasting,
@@ -261,7 +261,7 @@ TEST_F(ChannelChangeTest, LastingHarmIsFound) {
   EXPECT_THAT(one_of_two.passing, ElementsAre(HasSubstr("peers would refuse the blocks")));
 }
 
-TEST_F(ChannelChangeTest, AFaultThatTheChannelHasAlreadyBlocksNoOtherChange) {
+TEST_F(ConfigEditTest, AFaultThatTheChannelHasAlreadyBlocksNoOtherChange) {
   ASSERT_TRUE(SetPolicy(draft_, "/Channel/Application/Org3MSP/Admins", "OR('Org3.admin')"));
   ASSERT_TRUE(SetAcl(draft_, "event/Block", "Missing"));
   Commit();
@@ -270,7 +270,7 @@ TEST_F(ChannelChangeTest, AFaultThatTheChannelHasAlreadyBlocksNoOtherChange) {
   EXPECT_THAT(harm.passing, IsEmpty());
 }
 
-TEST_F(ChannelChangeTest, PassingHarmIsFound) {
+TEST_F(ConfigEditTest, PassingHarmIsFound) {
   EXPECT_THAT(HarmOf(SetAcl(draft_, "event/Block", "Auditors")).passing,
               ElementsAre(HasSubstr("/Channel/Application/Auditors")));
   EXPECT_THAT(HarmOf(SetAcl(draft_, "event/Blocks", "Writers")).passing, ElementsAre(HasSubstr("protects nothing")));
@@ -299,7 +299,7 @@ TEST_F(ChannelChangeTest, PassingHarmIsFound) {
       ElementsAre(HasSubstr("may order nothing")));
 }
 
-TEST_F(ChannelChangeTest, EveryCertificateOfATlsEntryIsShownTrustedAndRemovable) {
+TEST_F(ConfigEditTest, EveryCertificateOfATlsEntryIsShownTrustedAndRemovable) {
   const auto trusted = [&] { return current_->config->msp_manager().Find("Org1MSP")->tls_roots().size(); };
   EditOwnMsp([](auto& own) { *own.mutable_tls_root_certs(0) += Org(4).tls_ca.certificate; });
   EXPECT_THAT(Difference(), AllOf(HasSubstr("PEM block 2"), HasSubstr(Org(4).tls_ca.issuer.name.common_name)));
@@ -312,7 +312,7 @@ TEST_F(ChannelChangeTest, EveryCertificateOfATlsEntryIsShownTrustedAndRemovable)
   EXPECT_THAT(ListMsps(draft_.channel).at("Org1MSP").tls_root_certs(), ElementsAre(Org(4).tls_ca.certificate));
 }
 
-TEST_F(ChannelChangeTest, TheDifferenceHasTheHashOfWhatItCannotShowAndTheNameOfAnOu) {
+TEST_F(ConfigEditTest, TheDifferenceHasTheHashOfWhatItCannotShowAndTheNameOfAnOu) {
   EditOwnMsp([](auto& own) { *own.mutable_root_certs(0) += "a remark\n"; });
   EXPECT_THAT(Difference(), AllOf(HasSubstr(R"("Application/Org1MSP/MSP")"), HasSubstr("bytes with the SHA-256")));
   ::common::OrganizationUnit unit;
@@ -328,7 +328,7 @@ TEST_F(ChannelChangeTest, TheDifferenceHasTheHashOfWhatItCannotShowAndTheNameOfA
   EXPECT_EQ(ChannelPolicyText(policy), "OR(OU 'sales' of Org1MSP (CA chain 1234...))");
 }
 
-TEST_F(ChannelChangeTest, ABundleOfTlsCasInAFolderIsSplit) {
+TEST_F(ConfigEditTest, ABundleOfTlsCasInAFolderIsSplit) {
   msp::MspFolder folder = testnet::LocalMspFolder(Org(4), Org(4).admin());
   folder["tlscacerts"].begin()->second += Org(4).ca.issuer.key.PrivatePem() + Org(2).tls_ca.certificate;
   const ::msp::FabricMSPConfig definition = ReadPublicMsp(draft_, folder, "Org4MSP").value();
@@ -336,7 +336,7 @@ TEST_F(ChannelChangeTest, ABundleOfTlsCasInAFolderIsSplit) {
   EXPECT_THAT(draft_.notes, IsEmpty());
 }
 
-TEST_F(ChannelChangeTest, OneSignerCountsOnce) {
+TEST_F(ConfigEditTest, OneSignerCountsOnce) {
   const std::string two_orderers = "OutOf(2,'OrdererMSP.member','OrdererMSP.member')";
   for (const char* path : {kWritersPath, kBlockValidationPath})
     EXPECT_THAT(HarmOf(SetPolicy(draft_, path, two_orderers)).lasting, ElementsAre(HasSubstr(path)));
@@ -360,7 +360,7 @@ TEST_F(ChannelChangeTest, OneSignerCountsOnce) {
   EXPECT_THAT(ask_for_two().lasting, IsEmpty());
 }
 
-TEST_F(ChannelChangeTest, EachRoleThatLosesReadingOrWritingIsNamed) {
+TEST_F(ConfigEditTest, EachRoleThatLosesReadingOrWritingIsNamed) {
   EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Org1MSP/Writers", "OR('Org1MSP.client')")).passing,
               ElementsAre(StartsWith("administrators of Org1MSP lose /Channel/Writers")));
   EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Org2MSP/Readers", "OR('Org2MSP.admin')")).passing,
@@ -373,14 +373,14 @@ TEST_F(ChannelChangeTest, EachRoleThatLosesReadingOrWritingIsNamed) {
               IsEmpty());
 }
 
-TEST_F(ChannelChangeTest, APolicyWithoutSignersAndALongBatchTimeoutAreQuestioned) {
+TEST_F(ConfigEditTest, APolicyWithoutSignersAndALongBatchTimeoutAreQuestioned) {
   EXPECT_THAT(HarmOf(SetPolicy(draft_, "/Channel/Application/Admins", "OutOf(0,'Org1MSP.admin')")).passing,
               ElementsAre(HasSubstr("needs no signature")));
   EXPECT_THAT(HarmOf(SetBatchTimeout(draft_, "500h")).passing, ElementsAre(HasSubstr("may wait 500h")));
   EXPECT_THAT(HarmOf(SetBatchTimeout(draft_, "10s")).passing, IsEmpty());
 }
 
-TEST_F(ChannelChangeTest, ACaThatInvalidatesTheCertificatesOfThePresentOneIsExplained) {
+TEST_F(ConfigEditTest, ACaThatInvalidatesTheCertificatesOfThePresentOneIsExplained) {
   const std::string renewed = IssueAuthority(Org(1).ca.issuer);
   EditOwnMsp([&](auto& own) { own.add_root_certs(renewed); });
   EXPECT_THAT(Rehearse(*current_, Update(), kChangeTime).error().message, HasSubstr("msp FOLDER"));
@@ -397,7 +397,7 @@ TEST_F(ChannelChangeTest, ACaThatInvalidatesTheCertificatesOfThePresentOneIsExpl
   EXPECT_THAT(harm.passing, ElementsAre(HasSubstr("are refused")));
 }
 
-TEST_F(ChannelChangeTest, RemovingWhatIsAbsentFailsOnlyForANearMatch) {
+TEST_F(ConfigEditTest, RemovingWhatIsAbsentFailsOnlyForANearMatch) {
   for (const char* name : {"Org3", "org3msp"})
     EXPECT_THAT(ErrorOf(RemoveOrganization(draft_, kApplicationGroup, name)), HasSubstr("did you mean Org3MSP"));
   EXPECT_THAT(ErrorOf(RemoveOrderer(draft_, {.address = "127.0.0.1:7001"})), HasSubstr("but 127.0.0.1:7000"));
@@ -412,7 +412,7 @@ TEST_F(ChannelChangeTest, RemovingWhatIsAbsentFailsOnlyForANearMatch) {
   EXPECT_FALSE(Update().content.has_write_set());
 }
 
-TEST_F(ChannelChangeTest, EndpointsFollowTheirOrderersAndTheCapability) {
+TEST_F(ConfigEditTest, EndpointsFollowTheirOrderersAndTheCapability) {
   ConfigGroup& organization = *FindOrganizations(draft_.channel, kOrdererGroup, "OrdererMSP").front();
   organization.mutable_values()->erase(kEndpointsValue);
   PutAddresses(draft_.channel, kGlobalAddressesValue, {"127.0.0.1:7000", "127.0.0.1:7010", "127.0.0.1:7020"});
@@ -429,7 +429,7 @@ TEST_F(ChannelChangeTest, EndpointsFollowTheirOrderersAndTheCapability) {
   EXPECT_THAT(Endpoints(), ElementsAre("127.0.0.1:7000", "127.0.0.1:7020", "127.0.0.1:2"));
 }
 
-TEST_F(ChannelChangeTest, BftGetsItsOptionsAndItsBlockValidation) {
+TEST_F(ConfigEditTest, BftGetsItsOptionsAndItsBlockValidation) {
   BeginWithBft();
   const auto revoke = [&](std::size_t i) {
     return AddRevocationLists(draft_, "OrdererMSP", ListRevoking(Orderers(), Orderers().nodes[i]));
