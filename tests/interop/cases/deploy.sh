@@ -64,7 +64,7 @@ refuses_bad_input() {
   local before project=$WORK/broken
   before=$(orderer_height)
   mkdir -p "$project" && echo 'module broken' > "$project/go.mod" && echo 'package main; func main() { missing() }' > "$project/main.go"
-  echo "[{\"name\": \"a\", \"policy\": \"OR('Org9MSP.member')\"}]" > "$WORK/stranger.json"
+  echo "[{\"name\": \"a\", \"policy\": \"OR('Org9MSP.member')\", \"memberOnlyRead\": true}]" > "$WORK/stranger.json"
   deploy 1 'needs an administrator' org2 "cc=$CC_ADDR" --msp "$(user_dir Admin org1)/msp" --msp-id Org1MSP &&
     deploy 1 'cannot reach the peer' org2 "cc=$CC_ADDR" --address "127.0.0.1:$(port_of peer1.org2)" &&
     { ! command -v go > /dev/null || deploy 1 'has not installed the package.*could not build' org2 "$project"; } &&
