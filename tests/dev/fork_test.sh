@@ -101,11 +101,29 @@ is_earlier() {
   diff <(grapevine state list store --json) <(sed -n "1,$(grapevine state list store --json | wc -l)p" earlier.json)
   expect 0 '^price of gone$' chaincode query store getpvt prices gone
   expect 1 'not available' chaincode query store getpvt prices purged
+  # The start adds no block, even for a new chaincode and collection, so the value lives as long as in the real channel.
+  expect 0 "\"height\":$((EARLIER + 1))," channel getinfo
+  expect 1 'not available' chaincode query store getpvt brief due # Only its hash is left to copy.
+  expect 0 'is valid' chaincode invoke added putpvt brief new --transient value=n --endorser Org1MSP
   expect 0 '^$' chaincode query store getpvt brief due
+  expect 0 '^n$' chaincode query added getpvt brief new
 }
-fork is_earlier --fork --private --at "$earlier" "${chaincode[@]}"
-grep -q 'keys of collection brief of store have expired' said
+EARLIER=$earlier fork is_earlier --fork --private --at "$earlier" --chaincode "store=$2" --chaincode "added=$2" \
+  --collections added=../collections.json
 grep -q 'lacks 1 of 4 values of collection prices' said
+
+echo "A value expires with the same block as in the real channel"
+expires_in_time() {
+  keys | diff newest.json -
+  for key in first second; do
+    invoke put $key 1
+    expect 0 '^f$' chaincode query store getpvt brief fresh
+  done
+  invoke put third 1
+  expect 0 '^$' chaincode query store getpvt brief fresh
+}
+fork expires_in_time --fork --private "${chaincode[@]}" --policy "store=OR('Org1MSP.peer')"
+fork "invoke put first 1" --fork --at 0 "${chaincode[@]}"
 
 echo "Without --private no value seems absent, and commands that write do not follow the variables to the real network"
 is_guarded() {

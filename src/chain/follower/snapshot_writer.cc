@@ -133,15 +133,11 @@ class SnapshotWriter {
     return WriteCollections(packages, hashes);
   }
 
-  // Peers keep them as if all were defined in `lscc`.
   Result<void> WriteCollections(const std::vector<state::CollectionPackage>& collections,
                                 std::map<std::string, std::string>& hashes) {
     std::map<std::string, ByteView> packages;
     for (const state::CollectionPackage& package : collections) {
-      std::string key("slscc\0", 6);
-      key += package.chaincode + "~collection";
-      state::AppendNumber(key, ~package.block);
-      if (!package.content.empty()) packages[std::move(key)] = package.content;
+      if (!package.content.empty()) packages[SnapshotCollectionsKey(package)] = package.content;
     }
     SnapshotPairWriter pair(files_, folder_, kCollectionsPair);
     for (const auto& [key, package] : packages) {
@@ -193,6 +189,14 @@ Result<std::string> PreviousHashOf(const JudgedBlocks& blocks, std::uint64_t num
 }
 
 }  // namespace
+
+// Peers keep the collections as if all were defined in `lscc`.
+std::string SnapshotCollectionsKey(const state::CollectionPackage& package) {
+  std::string key("slscc\0", 6);
+  key += package.chaincode + "~collection";
+  state::AppendNumber(key, ~package.block);
+  return key;
+}
 
 Result<SnapshotInfo> WriteSnapshot(base::FileSystem& files, const std::string& folder, const std::string& channel,
                                    state::StateDatabase database, const JudgedBlocks& blocks,

@@ -28,4 +28,7 @@ base::Result<SnapshotInfo> WriteSnapshotOfState(base::FileSystem& files, const s
                                                 const std::vector<state::CollectionPackage>& collections,
                                                 const std::stop_token& stop);
 
+// Returns the item that precedes the package's content in kCollectionsPair.
+std::string SnapshotCollectionsKey(const state::CollectionPackage& package);
+
 }  // namespace grapevine::follower

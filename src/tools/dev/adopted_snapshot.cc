@@ -1,17 +1,21 @@
 #include "dev/adopted_snapshot.h"
 
-#include <algorithm>
 #include <functional>
 #include <utility>
 
 #include "common/common.pb.h"
+#include "crypto/hash.h"
 #include "dev/dev_files.h"
 #include "follower/snapshot_reader.h"
 #include "follower/snapshot_state_writer.h"
+#include "follower/snapshot_writer.h"
+#include "ledger/varint.h"
 #include "msp/block.h"
+#include "privatedata/sets/private_set.h"
+#include "privatedata/store/imported_sets.h"
 #include "state/block_step.h"
-#include "state/memory_state.h"
 #include "validation/chaincode_definitions.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::app {
 
@@ -23,64 +27,106 @@ using follower::SnapshotSource;
 
 namespace {
 
-// Makes the development network's genesis block follow the snapshot's last block.
-common::Block FollowingBlock(const std::string& genesis, const SnapshotInfo& info) {
+// Gives the development network's genesis block the place of the snapshot's last block.
+common::Block ReplacingBlock(const std::string& genesis, const SnapshotInfo& info) {
   common::Block block;
   block.ParseFromString(genesis);
-  block.mutable_header()->set_number(info.last_block + 1);
-  block.mutable_header()->set_previous_hash(info.last_block_hash);
+  block.mutable_header()->set_number(info.last_block);
+  block.mutable_header()->set_previous_hash(info.previous_block_hash);
   common::OrdererBlockMetadata value;
-  value.mutable_last_config()->set_index(info.last_block + 1);
+  value.mutable_last_config()->set_index(info.last_block);
   common::Metadata metadata;
   metadata.set_value(value.SerializeAsString());
   block.mutable_metadata()->set_metadata(0, metadata.SerializeAsString());
   return block;
 }
 
-// Says whether a value stays, and may change it.
-using KeepValue = std::function<Result<bool>(const std::string& name_space, ByteView key, state::StoredValue& value)>;
+std::string ImplicitCollectionOf(const std::string& organization) {
+  return std::string(validation::kImplicitCollectionPrefix) + organization;
+}
 
-// Replaces a pair of files of the copy by what `keep` makes of those of the original.
-Result<void> RewriteState(const SnapshotSource& original, const SnapshotSource& copy, const std::string& pair,
-                          const KeepValue& keep, SnapshotInfo& info) {
-  if (!info.files.contains(pair + ".data")) return {};
-  for (const std::string& name : {pair + ".data", pair + ".metadata"}) {
-    info.files.erase(name);
-    if (auto removed = copy.files->Remove(copy.folder + "/" + name); !removed) return removed;
+// Replaces pairs of files in the copy of a snapshot. The new keys come last, because the peers need no order.
+struct SnapshotRewriter {
+  SnapshotSource original;
+  SnapshotSource copy;
+  SnapshotInfo& info;
+
+  // Returns whether the snapshot has the pair.
+  Result<bool> RemovePair(const std::string& pair) const {
+    for (const std::string& name : {pair + ".data", pair + ".metadata"}) {
+      if (info.files.erase(name) == 0) return false;
+      if (auto removed = copy.files->Remove(copy.folder + "/" + name); !removed)
+        return std::unexpected(removed.error());
+    }
+    return true;
   }
-  follower::StatePairWriter writer(*copy.files, copy.folder, pair, /*as_text=*/false);
-  auto read = follower::ReadSnapshotState(
-      original, pair, [&](const std::string& name_space, ByteView key, state::StoredValue value) -> Result<void> {
-        const auto stays = keep(name_space, key, value);
-        if (!stays) return std::unexpected(stays.error());
-        return *stays ? writer.Add(name_space, key, value) : Result<void>();
-      });
-  return read ? writer.Finish(info.files) : read;
-}
 
-// Leaves out the approvals, and the keys that expire with the block after the snapshot, which no peer validates.
-Result<void> RewriteHashedState(const SnapshotSource& original, const SnapshotSource& copy,
-                                const state::BlockChanges& defining, SnapshotInfo& info, AdoptedSnapshot& adopted) {
-  state::MemoryState defined;
-  defined.Apply(defining);
-  validation::ChaincodeDefinitions definitions(defined, info.database, /*legacy_only=*/false);
-  const std::string mark = state::HashedNamespace("", "");
-  const KeepValue keep = [&](const std::string& name_space, ByteView, state::StoredValue& value) -> Result<bool> {
-    const std::size_t end = name_space.find(mark);
-    if (end == std::string::npos) return true;  // The peers refuse such a snapshot.
-    const std::string chaincode = name_space.substr(0, end);
-    const std::string collection = name_space.substr(end + mark.size());
-    if (chaincode == validation::kLifecycleNamespace) return false;
-    const auto lives = definitions.BlockToLive(chaincode, collection);
-    if (!lives) return std::unexpected(lives.error());
-    if (*lives == 0 || *lives >= UINT64_MAX - value.version.block) return true;
-    const std::uint64_t expiry = value.version.block + *lives + 1;
-    std::uint64_t& first = adopted.first_expiry.try_emplace(collection + " of " + chaincode, expiry).first->second;
-    first = std::min(first, expiry);
-    return expiry != info.last_block + 1;
-  };
-  return RewriteState(original, copy, follower::kHashedStatePair, keep, info);
-}
+  Result<void> CopyState(const std::string& pair, const follower::VisitValue& visit) const {
+    const auto had_pair = RemovePair(pair);
+    if (!had_pair) return std::unexpected(had_pair.error());
+    return *had_pair ? follower::ReadSnapshotState(original, pair, visit) : Result<void>();
+  }
+
+  Result<void> RewritePublicState(const std::string& configuration, const OwnSetup& own,
+                                  AdoptedLifecycle& lifecycle) const {
+    follower::StatePairWriter writer(*copy.files, copy.folder, follower::kPublicStatePair, /*as_text=*/false);
+    const auto add = [&](const std::string& name_space, ByteView key, state::StoredValue value) {
+      if (name_space.empty() && key == state::kConfigurationKey)
+        value = {.version = {info.last_block, 0}, .value = configuration, .metadata = {}};
+      return lifecycle.Take(name_space, key, value) ? Result<void>() : writer.Add(name_space, key, value);
+    };
+    Result<void> done = CopyState(follower::kPublicStatePair, add);
+    if (done) done = own.define(lifecycle);
+    for (const auto& [key, value] : lifecycle.keys()) {
+      if (done) done = writer.Add(validation::kLifecycleNamespace, key, value);
+    }
+    return done ? writer.Finish(info.files) : done;
+  }
+
+  Result<void> RewriteHashedState(const OwnSetup& own, const AdoptedLifecycle& lifecycle) const {
+    follower::StatePairWriter writer(*copy.files, copy.folder, follower::kHashedStatePair, /*as_text=*/false);
+    const std::string of_lifecycle = state::HashedNamespace(validation::kLifecycleNamespace, "");
+    const auto add = [&](const std::string& name_space, ByteView key, const state::StoredValue& value) {
+      return name_space.starts_with(of_lifecycle) ? Result<void>() : writer.Add(name_space, key, value);
+    };
+    Result<void> done = CopyState(follower::kHashedStatePair, add);
+    for (const std::string& organization : own.approvers) {
+      for (const auto& [key, value] : lifecycle.approvals()) {
+        if (!done) return done;
+        done = writer.Add(of_lifecycle + ImplicitCollectionOf(organization), crypto::Sha256(key).view(),
+                          {.version = {info.last_block, 0}, .value = crypto::Sha256(value).ToString(), .metadata = {}});
+      }
+    }
+    return done ? writer.Finish(info.files) : done;
+  }
+
+  // A peer takes the later of two entries with the same key.
+  Result<void> AddCollections(const std::vector<state::CollectionPackage>& packages) const {
+    const auto had_pair = RemovePair(follower::kCollectionsPair);
+    if (!had_pair) return std::unexpected(had_pair.error());
+    follower::SnapshotPairWriter writer(*copy.files, copy.folder, follower::kCollectionsPair);
+    Result<void> done =
+        *had_pair ? CopyItems(std::string(follower::kCollectionsPair) + ".data", writer) : Result<void>();
+    for (const state::CollectionPackage& package : packages) {
+      if (done) done = writer.Add(follower::SnapshotCollectionsKey(package));
+      if (done) done = writer.Add(package.content);
+    }
+    std::string count;
+    ledger::AppendVarint(count, writer.items() / 2);
+    return done ? writer.Finish(count, info.files) : done;
+  }
+
+  Result<void> CopyItems(const std::string& name, follower::SnapshotPairWriter& writer) const {
+    auto items = follower::SnapshotFileReader::Open(original, name);
+    if (!items) return std::unexpected(items.error());
+    for (auto more = items->HasMore(); !more || *more; more = items->HasMore()) {
+      const auto item = more ? items->ReadBytes() : std::unexpected(more.error());
+      if (!item) return std::unexpected(item.error());
+      if (auto added = writer.Add(*item); !added) return added;
+    }
+    return {};
+  }
+};
 
 }  // namespace
 
@@ -115,39 +161,45 @@ Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& fold
 }
 
 Result<AdoptedSnapshot> AdoptSnapshot(base::FileSystem& files, const std::string& from, const std::string& to,
-                                      const std::string& channel, const std::string& genesis) {
+                                      const OwnSetup& own) {
   const SnapshotSource original{.files = &files, .folder = from};
-  const SnapshotSource copy{.files = &files, .folder = to};
   auto info = follower::ReadSnapshotInfo(original);
-  if (!info) return std::unexpected(info.error());
-  const common::Block block = FollowingBlock(genesis, *info);
+  auto config = info ? msp::ChannelConfig::FromBlock(own.genesis) : std::unexpected(info.error());
+  if (!config) return std::unexpected(config.error());
+  const common::Block block = ReplacingBlock(own.genesis, *info);
   common::Envelope envelope;
   common::Payload payload;
   envelope.ParseFromString(block.data().data(0));
   payload.ParseFromString(envelope.payload());
-  state::BlockChanges defining;
-  const KeepValue with_configuration = [&](const std::string& name_space, ByteView key, state::StoredValue& value) {
-    if (name_space == validation::kLifecycleNamespace || name_space == validation::kLegacyNamespace)
-      defining.updates[name_space].keys.Set(key, value);
-    if (!name_space.empty() || key != state::kConfigurationKey) return true;
-    value.value = payload.data();
-    value.version = {block.header().number(), 0};
-    return true;
-  };
 
-  AdoptedSnapshot adopted{.block = block.SerializeAsString()};
+  AdoptedSnapshot adopted{.block = block.SerializeAsString(), .number = info->last_block};
+  AdoptedLifecycle lifecycle(std::move(*config), {adopted.number, 0});
+  const SnapshotRewriter rewriter{.original = original, .copy = {.files = &files, .folder = to}, .info = *info};
   Result<void> done = files.MakeFolder(to);
   if (done) done = follower::CopySnapshot(original, *info, files, to, {});
-  if (done) done = RewriteState(original, copy, follower::kPublicStatePair, with_configuration, *info);
-  if (done) done = RewriteHashedState(original, copy, defining, *info, adopted);
-  info->channel = channel;
-  info->last_block = block.header().number();
-  info->previous_block_hash =
-      std::exchange(info->last_block_hash, msp::ParseBlock(adopted.block)->header.Hash().ToString());
+  if (done) done = rewriter.RewritePublicState(payload.data(), own, lifecycle);
+  if (done) done = rewriter.RewriteHashedState(own, lifecycle);
+  if (done) done = rewriter.AddCollections(lifecycle.collections());
+  info->channel = own.channel;
+  info->last_block_hash = msp::ParseBlock(adopted.block)->header.Hash().ToString();
   if (done) done = PutFile(to + "/" + follower::kSignableFile, follower::SignableText(*info));
   if (done) done = PutFile(to + "/" + follower::kAdditionalFile, follower::AdditionalText(*info));
   if (!done) return base::Wrap(done.error(), "the real channel's state");
+  wire::FieldWriter approvals;
+  for (const auto& [key, value] : lifecycle.approvals())
+    approvals.Element(privatedata::kWritesField, wire::FieldWriter().Bytes(1, key).Bytes(3, value).Take());
+  adopted.approvals = approvals.Take();
   return adopted;
+}
+
+Result<void> ImportApprovals(const AdoptedSnapshot& adopted, const std::string& organization,
+                             const std::string& channel, base::KeyValueIndex& store) {
+  if (adopted.approvals.empty()) return {};
+  const privatedata::SetPlace place{adopted.number, 0, std::string(validation::kLifecycleNamespace),
+                                    ImplicitCollectionOf(organization)};
+  base::IndexBatch batch;
+  privatedata::ImportedSets(store, channel).Add(place, adopted.approvals, batch);
+  return store.Write(batch, /*sync=*/true);
 }
 
 }  // namespace grapevine::app

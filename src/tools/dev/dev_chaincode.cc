@@ -9,6 +9,7 @@
 
 #include "chaincode/package.h"
 #include "client/printable.h"
+#include "dev/adopted_lifecycle.h"
 #include "dev/chaincode_choice.h"
 #include "dev/control/direct_state.h"
 #include "dev/dev_files.h"
@@ -311,9 +312,9 @@ Result<std::optional<std::string>> DevChaincode::ChoosePolicy(const DevDefinitio
 }
 
 Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
-                                                 const std::optional<LifecycleClient::Committed>& committed) const {
+                                                 const std::optional<ChaincodeTerms>& committed) const {
   const DevDefinition& planned = *definition.planned;
-  ChaincodeTerms terms = committed ? committed->terms : DefaultTerms(name());
+  ChaincodeTerms terms = committed.value_or(DefaultTerms(name()));
   const auto imposed = ChoosePolicy(planned);
   if (!imposed) return std::unexpected(imposed.error());
   const std::string file = EarlierPolicyFile(world_.layout, planned);
@@ -323,7 +324,7 @@ Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
   if (!planned.version.empty()) terms.set_version(planned.version);
   if (definition.collections && definition.refusal.empty()) terms.set_collections(*definition.collections);
   if (planned.is_init_required || world_.plan.snapshot_hash.empty()) terms.set_init_required(planned.is_init_required);
-  if (!committed || !AreEqual(terms, committed->terms)) terms.set_sequence(terms.sequence() + 1);
+  if (!committed || !AreEqual(terms, *committed)) terms.set_sequence(terms.sequence() + 1);
   return terms;
 }
 
@@ -372,7 +373,7 @@ Result<void> DevChaincode::DefineIn(Definition& definition, DevNodes& nodes, con
   LifecycleClient lifecycle(**leading, planned.channel);
   const auto committed = lifecycle.FindCommitted(name());
   if (!committed) return std::unexpected(committed.error());
-  const auto terms = ChooseTerms(definition, *committed);
+  const auto terms = ChooseTerms(definition, committed->transform([](const auto& found) { return found.terms; }));
   if (!terms) return std::unexpected(terms.error());
   definition.version = terms->version();
   if (!std::exchange(definition.is_noted, true)) NoteTerms(definition, *terms);
@@ -391,6 +392,17 @@ Result<void> DevChaincode::DefineIn(Definition& definition, DevNodes& nodes, con
   }
   std::error_code ignored;  // a file that stays has the policy that is in force now
   if (is_managed() && !planned.policy) std::filesystem::remove(EarlierPolicyFile(world_.layout, planned), ignored);
+  return {};
+}
+
+Result<void> DevChaincode::DefineAtStart(const std::string& channel, AdoptedLifecycle& lifecycle) const {
+  for (const Definition& definition : definitions_) {
+    if (definition.planned->channel != channel || (is_managed() && package_.empty())) continue;
+    const auto committed = lifecycle.FindCommitted(name());
+    const auto terms = committed ? ChooseTerms(definition, *committed) : std::unexpected(committed.error());
+    const auto defined = terms ? lifecycle.Define(*terms, package_id_) : std::unexpected(terms.error());
+    if (!defined) return base::Wrap(defined.error(), "chaincode {}", name());
+  }
   return {};
 }
 

@@ -17,6 +17,8 @@
 
 namespace grapevine::app {
 
+class AdoptedLifecycle;
+
 // Returns the connection of a peer's administrator to that peer, by its index in the plan.
 using DevAdministrators = std::function<base::Result<PeerClient*>(std::size_t peer)>;
 
@@ -65,6 +67,9 @@ class DevChaincode {
   // Finds out whether the channels would accept its collections in the place of committed ones. If not, that is an
   // error with `is_strict`. Otherwise it warns, and Define keeps the committed ones.
   base::Result<void> CheckCollections(const DevNodes& nodes, bool is_strict);
+  // Writes what Define would approve and commit in `channel` into the state with which that begins. Precondition:
+  // AwaitBuild has returned.
+  base::Result<void> DefineAtStart(const std::string& channel, AdoptedLifecycle& lifecycle) const;
   // Installs, approves and commits what is not so already. What the plan leaves open is as the channel had it before
   // the network changed it.
   base::Result<void> Define(DevNodes& nodes, const DevAdministrators& administrators);
@@ -97,7 +102,7 @@ class DevChaincode {
   void NoteTerms(const Definition& definition, const ChaincodeTerms& terms) const;
   base::Result<std::optional<std::string>> ChoosePolicy(const DevDefinition& planned) const;
   base::Result<ChaincodeTerms> ChooseTerms(const Definition& definition,
-                                           const std::optional<LifecycleClient::Committed>& committed) const;
+                                           const std::optional<ChaincodeTerms>& committed) const;
   base::Result<void> InstallAndApprove(DevNodes& nodes, PeerClient& administrator, const std::string& channel,
                                        const ChaincodeTerms* terms) const;
   base::Result<void> DefineIn(Definition& definition, DevNodes& nodes, const DevAdministrators& administrators);

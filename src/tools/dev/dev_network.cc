@@ -5,12 +5,12 @@
 #include <set>
 #include <utility>
 
-#include "client/printable.h"
 #include "dev/adopted_snapshot.h"
 #include "dev/connection_profiles.h"
 #include "dev/dev_channels.h"
 #include "dev/dev_files.h"
 #include "dev/first_calls.h"
+#include "dev/imported_values.h"
 #include "dev/stored_plan.h"
 #include "os/processors.h"
 #include "os/remove_folder.h"
@@ -59,7 +59,6 @@ Result<void> DevNetwork::Launch() {
       if (!std::filesystem::exists(setup_.layout.plan_file(), error) && !error)
         static_cast<void>(RemoveChain());  // The next start tries again.
     });
-    done = fork_->GivePrivateData(world_, setup_.snapshot_channel);
   }
   if (done && options_.is_checked) done = check::WriteClockScript(setup_.layout);
   if (done) BeginBuilds();
@@ -67,11 +66,6 @@ Result<void> DevNetwork::Launch() {
   if (done) done = authorities_.Start();
   if (done) done = StartChaincodes();
   if (!done) return done;
-  for (const auto& [collection, block] : first_expiry_) {
-    if (block >= nodes_->height(setup_.snapshot_channel)) continue;
-    world_.Say(fmt::format("Warning: keys of collection {} have expired, because the start has added blocks",
-                           Printable(collection)));
-  }
   gate_.EndRound();
   return {};
 }
@@ -133,12 +127,17 @@ void DevNetwork::BeginBuilds() {
 }
 
 Result<void> DevNetwork::StartNodes() {
-  // Peers with an existing chain launch its chaincodes at once, and must not get the build of an earlier start.
+  const bool adopts = !setup_.is_continued && !setup_.snapshot_channel.empty();
+  // Peers with an existing chain launch its chaincodes at once, and must not get the build of an earlier start. A real
+  // channel's state gets approvals, which name the packages.
   for (DevChaincode& chaincode : chaincodes_) {
-    if (setup_.is_continued) static_cast<void>(chaincode.AwaitBuild());  // StartChaincodes reports the result.
+    if (!setup_.is_continued && !adopts) break;
+    auto built = chaincode.AwaitBuild();  // StartChaincodes reports other errors.
+    if (!built && world_.waiter.is_interrupted()) return built;
   }
   // Losing a chain that has no transaction yet does no harm, so joining does not wait for the disk to sync.
   if (!setup_.is_kept || !setup_.is_continued) throwaway_.emplace();
+  if (auto adopted = adopts ? AdoptRealState() : Result<void>(); !adopted) return adopted;
   const auto may_halt = [](const DevChaincode& chaincode) {
     return chaincode.is_debugged() || !chaincode.is_managed();
   };
@@ -152,13 +151,11 @@ Result<void> DevNetwork::StartNodes() {
   if (done && !setup_.is_continued) done = BeginChannels();
   genesis_blocks_.clear();
   if (done) done = nodes_->AwaitReady(false);
-  if (done && fork_) done = fork_->AwaitPrivateData(world_, *nodes_, setup_.snapshot_channel);
-  fork_.reset();
+  if (done && adopts) done = AwaitImports(world_, *nodes_, setup_.snapshot_channel);
   if (done && setup_.plan.fork) GreetFork(world_, setup_.is_continued);
   for (const DevChannel& channel : setup_.plan.channels) {
     if (done && setup_.is_continued) done = nodes_->ExchangePrivateData(channel.name);
   }
-  if (done && !setup_.is_continued) done = SkipInheritedFirstCalls(world_, *nodes_);
   if (setup_.is_kept) throwaway_.reset();
   if (!done && setup_.is_continued && done.error().code != ErrorCode::kIo) {
     return Fail(done.error().code, "{}; the logs are in '{}/logs', and --fresh begins a new chain",
@@ -167,21 +164,38 @@ Result<void> DevNetwork::StartNodes() {
   return done ? PutFile(setup_.layout.plan_file(), PlanText(setup_.plan)) : done;
 }
 
-Result<void> DevNetwork::BeginChannels() {
-  const std::string snapshot = fork_ ? fork_->snapshot() : options_.wishes.snapshot;
-  const std::string adopted = setup_.layout.nodes() + "/snapshot";
-  for (auto& [channel, block] : genesis_blocks_) {
-    if (channel == setup_.snapshot_channel) {
-      auto real = AdoptSnapshot(files_, snapshot, adopted, channel, block);
-      if (!real) return std::unexpected(real.error());
-      block = std::move(real->block);
-      first_expiry_ = std::move(real->first_expiry);
+// Writes the snapshot with which the peers join, and gives them its private values.
+Result<void> DevNetwork::AdoptRealState() {
+  const std::string& channel = setup_.snapshot_channel;
+  const auto define = [&](AdoptedLifecycle& lifecycle) {
+    Result<void> done = SkipInheritedFirstCalls(world_, channel, lifecycle);
+    for (const DevChaincode& chaincode : chaincodes_) {
+      if (done) done = chaincode.DefineAtStart(channel, lifecycle);
     }
+    return done;
+  };
+  OwnSetup own{.channel = channel, .genesis = genesis_blocks_.at(channel), .approvers = {}, .define = define};
+  for (const std::string& peer : setup_.plan.channel(channel).peers)
+    own.approvers.insert(setup_.plan.peers[setup_.plan.PeerIndex(peer)].msp_id);
+  const auto adopted =
+      AdoptSnapshot(files_, fork_ ? fork_->snapshot() : options_.wishes.snapshot, adopted_folder(), own);
+  if (!adopted) return std::unexpected(adopted.error());
+  genesis_blocks_[channel] = adopted->block;
+  auto imported = ImportAtPeers(world_, channel, [&](const std::string& organization, base::KeyValueIndex& store) {
+    const auto copied = fork_ ? fork_->CopyPrivateData(organization, channel, store) : Result<void>();
+    return copied ? ImportApprovals(*adopted, organization, channel, store) : copied;
+  });
+  fork_.reset();
+  return imported;
+}
+
+Result<void> DevNetwork::BeginChannels() {
+  for (const auto& [channel, block] : genesis_blocks_) {
     if (auto put = PutFile(setup_.layout.FirstBlock(channel), block); !put) return put;
   }
   if (const auto first = genesis_blocks_.extract(setup_.snapshot_channel)) {
-    if (auto joined = nodes_->Join({{first.key(), first.mapped()}}, adopted); !joined) return joined;
-    if (auto removed = runtime::RemoveFolder(adopted); !removed) return removed;
+    if (auto joined = nodes_->Join({{first.key(), first.mapped()}}, adopted_folder()); !joined) return joined;
+    if (auto removed = runtime::RemoveFolder(adopted_folder()); !removed) return removed;
   }
   return nodes_->Join(genesis_blocks_, "");
 }

@@ -95,6 +95,7 @@ class DevNetwork {
   void BeginBuilds();
   base::Result<void> StartNodes();
   base::Result<void> RemoveChain() const;
+  base::Result<void> AdoptRealState();
   base::Result<void> BeginChannels();
   base::Result<void> StartChaincodes();
   base::Result<void> DefineChaincodes(const DevChaincode* only = nullptr);
@@ -105,15 +106,15 @@ class DevNetwork {
   base::Result<void> ChangeData(bool replaces_chains, const std::function<base::Result<void>()>& change);
   // Refused collections are an error with --run or --state, because they predict a refused upgrade.
   bool needs_all_collections() const { return options_.needs_all_chaincodes || !setup_.plan.snapshot_hash.empty(); }
+  std::string adopted_folder() const { return setup_.layout.nodes() + "/snapshot"; }
   SavedStates states() const { return {setup_.layout, setup_.plan}; }
 
   // The order of the members matters: they are created in this order and destroyed in the reverse one.
   const DevNetworkOptions options_;
   runtime::PosixFileSystem files_;
   DevSetup setup_;
-  std::unique_ptr<ForkSource> fork_;  // It exists until the peers have the state of a new fork.
+  std::unique_ptr<ForkSource> fork_;  // It exists until the state of a new fork is adopted.
   base::Handle half_fork_;            // It removes the nodes' data if a new fork has not become a chain.
-  std::map<std::string, std::uint64_t> first_expiry_;  // AdoptSnapshot has found these at this start.
   DevKeys keys_;
   std::map<std::string, std::string> genesis_blocks_;  // by channel, until the nodes have joined
   runtime::WorkerPool workers_;

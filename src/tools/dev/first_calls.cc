@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "dev/control/direct_state.h"
+#include "dev/adopted_lifecycle.h"
 #include "dev/dev_files.h"
 #include "os/read_file.h"
 #include "validation/validation_code.h"
@@ -37,9 +37,11 @@ std::string FirstCallsFile(const DevWorld& world, const DevDefinition& chaincode
 
 }  // namespace
 
-Result<void> SkipInheritedFirstCalls(const DevWorld& world, const DevNodes& nodes) {
+Result<void> SkipInheritedFirstCalls(const DevWorld& world, const std::string& channel, const AdoptedLifecycle& real) {
   for (const DevDefinition& chaincode : world.plan.chaincodes) {
-    if (chaincode.calls.empty() || !ReadCommittedCollections(world, nodes, chaincode.channel, chaincode.name)) continue;
+    if (chaincode.calls.empty() || chaincode.channel != channel ||
+        !real.FindCommitted(chaincode.name).value_or(std::nullopt))
+      continue;
     world.Say(fmt::format("The snapshot has chaincode {} already, so its first calls are left out", chaincode.name));
     if (auto put = PutFile(FirstCallsFile(world, chaincode), fmt::format("{}\n", chaincode.calls.size())); !put)
       return put;

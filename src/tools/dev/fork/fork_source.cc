@@ -8,12 +8,8 @@
 
 #include "client/printable.h"
 #include "dev/adopted_snapshot.h"
-#include "dev/dev_nodes.h"
 #include "dev/fork/forked_state.h"
-#include "node/channel_peer.h"
 #include "os/remove_folder.h"
-#include "privatedata/store/imported_sets.h"
-#include "storage/data_folder.h"
 
 namespace grapevine::app {
 
@@ -46,27 +42,6 @@ Result<DevPlan> PlanAfterBlock(const RemoteBlocks& blocks, std::uint64_t number)
   auto plan = config ? PlanForRealChannel(**config) : std::unexpected(config.error());
   if (plan) plan->snapshot_hash = last->view.header.Hash().ToHex();
   return plan;
-}
-
-// Reads the sets that wait in a running peer's store.
-struct WaitingSetsReader : privatedata::CommittedReader {
-  Result<std::optional<std::uint64_t>> FindBlock(const std::string& channel, std::uint64_t first) const {
-    return privatedata::ImportedSets(*index_, channel).FindBlock(first);
-  }
-};
-
-// Returns whether the peer has taken all imported sets. None waits below block `first`, which it raises.
-Result<bool> HasTakenImports(const DevNodes& nodes, std::size_t peer, const std::string& channel,
-                             std::uint64_t& first) {
-  const privatedata::PrivateData* store = nullptr;
-  if (nodes.FindFollower(peer, channel) != nullptr)
-    store = nodes.peer(peer).node()->FindChannel(channel)->private_data();
-  if (store == nullptr) return Fail(ErrorCode::kUnavailable, "it no longer serves the channel");
-  if (store->health().is_failing()) return Fail(ErrorCode::kIo, "{}", store->health().trouble());
-  const auto block = WaitingSetsReader{store->reader()}.FindBlock(channel, first);
-  if (!block) return std::unexpected(block.error());
-  first = block->value_or(first);
-  return !block->has_value();
 }
 
 }  // namespace
@@ -184,32 +159,9 @@ Result<void> ForkSource::WriteSnapshot(const DevWorld& world) {
   return {};
 }
 
-Result<void> ForkSource::GivePrivateData(const DevWorld& world, const std::string& channel) const {
-  if (!fork_.has_private_data) return {};
-  for (const std::string& name : world.plan.channel(channel).peers) {
-    const auto data = runtime::DataFolder::Open(world.files, world.layout.Node(name) + "/data");
-    const std::string& organization = world.plan.peers[world.plan.PeerIndex(name)].msp_id;
-    const auto copied =
-        data ? state_->CopyPrivateData(organization, channel, (*data)->private_data()) : std::unexpected(data.error());
-    if (!copied) return base::Wrap(copied.error(), "--private: {}", name);
-  }
-  return {};
-}
-
-// A peer takes the values when it looks at the keys of its snapshot, which it does in the background.
-Result<void> ForkSource::AwaitPrivateData(const DevWorld& world, const DevNodes& nodes,
-                                          const std::string& channel) const {
-  if (!fork_.has_private_data) return {};
-  const base::Handle notes =
-      NoteWhileWaiting(waiter_.loop(), [&] { world.Say("Waiting: the peers store the private values"); });
-  for (const std::size_t i : nodes.PeersIn(channel)) {
-    Result<bool> taken = false;
-    std::uint64_t first = 0;
-    const auto is_over = [&] { return (taken = HasTakenImports(nodes, i, channel, first)).value_or(true); };
-    if (auto waited = waiter_.Until(is_over, Waiter::kForever, "a peer"); !waited) return waited;
-    if (!taken) return base::Wrap(taken.error(), "--private: {}", world.plan.peers[i].name);
-  }
-  return {};
+Result<void> ForkSource::CopyPrivateData(const std::string& organization, const std::string& channel,
+                                         base::KeyValueIndex& store) const {
+  return state_->CopyPrivateData(organization, channel, store);
 }
 
 std::string DescribeFork(const DevFork& fork) {

@@ -13,7 +13,6 @@
 
 namespace grapevine::app {
 
-class DevNodes;
 class ForkedState;
 struct RemoteBlock;
 
@@ -32,10 +31,9 @@ class ForkSource {
   // Reads the blocks into snapshot(), shows its progress, and disconnects. It writes only below ForkFolder.
   base::Result<void> Fetch(const DevWorld& world);
   std::string snapshot() const;
-  // These give the private values to the peers of the local `channel` before they start, and wait until they can be
-  // read there.
-  base::Result<void> GivePrivateData(const DevWorld& world, const std::string& channel) const;
-  base::Result<void> AwaitPrivateData(const DevWorld& world, const DevNodes& nodes, const std::string& channel) const;
+  // Adds the private values that `organization` may have to the store of a stopped peer, for its local `channel`.
+  base::Result<void> CopyPrivateData(const std::string& organization, const std::string& channel,
+                                     base::KeyValueIndex& store) const;
 
  private:
   base::Result<void> ReadBlocks(const DevWorld& world);
