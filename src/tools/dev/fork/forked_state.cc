@@ -13,6 +13,7 @@
 #include "privatedata/store/imported_sets.h"
 #include "privatedata/store/value_entries.h"
 #include "validation/collection_table.h"
+#include "validation/prepared_block.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -31,6 +32,8 @@ constexpr ByteView kProvedWrite = "p";     // The place of the key's version and
 constexpr std::uint32_t kKeyOfWrite = 1;
 constexpr std::uint32_t kValueOfWrite = 3;
 constexpr std::size_t kForkBatchBytes = 4UL << 20;
+// The disk gets only the last change that so many bytes of blocks make to a key.
+constexpr std::size_t kForkPendingBytes = 16UL << 20;
 
 std::string DeliveredWriteKey(ByteView hashed_namespace, ByteView key_hash) {
   return std::string(kDeliveredWrite).append(hashed_namespace).append(1, '\0').append(key_hash);
@@ -96,11 +99,10 @@ Result<std::unique_ptr<ForkedState>> ForkedState::Open(base::FileSystem& files, 
 }
 
 Result<void> ForkedState::Apply(const std::vector<RemoteBlock>& blocks) {
-  std::vector<state::BlockChanges> group;
   base::IndexBatch delivered;
   for (const RemoteBlock& block : blocks) {
-    const auto parsed = validation::ParsedBlock::Parse(block.bytes);
-    auto changes = parsed ? validator_.Replay(*parsed) : std::unexpected(parsed.error());
+    const auto parsed = validation::PreparedBlock::ParseValidated(block.bytes);
+    auto changes = parsed ? validator_.Replay(parsed->block) : std::unexpected(parsed.error());
     if (!changes) return std::unexpected(changes.error());
     for (const ByteView transaction : block.view.transactions) {
       const std::string id = ledger::TransactionId(transaction);
@@ -111,14 +113,24 @@ Result<void> ForkedState::Apply(const std::vector<RemoteBlock>& blocks) {
     }
     NoteCollections(*changes);
     info_.previous_block_hash = block.view.header.previous_hash;
-    changes->history = {};  // A snapshot has none.
     pending_.Apply(*changes);
-    group.push_back(std::move(*changes));
+    changes->updates.clear();
+    changes->expired.clear();
+    changes->history = {};  // A snapshot has none.
+    pending_blocks_.push_back(std::move(*changes));
+    pending_bytes_ += block.bytes.size();
   }
-  if (auto written = store_.Write(group, /*sync=*/false); !written) return written;
-  written_.Forget();
-  pending_ = state::MemoryState(written_);
+  if (auto written = pending_bytes_ < kForkPendingBytes ? Result<void>() : WritePending(); !written) return written;
   return values_->Write(delivered, /*sync=*/false);
+}
+
+Result<void> ForkedState::WritePending() {
+  if (pending_blocks_.empty()) return {};
+  for (const auto& [name_space, keys] : pending_.namespaces()) pending_blocks_.back().updates[name_space].keys = keys;
+  pending_ = state::MemoryState(written_);
+  pending_bytes_ = 0;
+  written_.Forget();
+  return store_.Write(std::exchange(pending_blocks_, {}), /*sync=*/false);
 }
 
 void ForkedState::NoteCollections(const state::BlockChanges& changes) {
@@ -138,6 +150,7 @@ void ForkedState::NoteCollections(const state::BlockChanges& changes) {
 }
 
 Result<ForkedState::PrivateKeysByCollection> ForkedState::Finish(const std::stop_token& stop) {
+  if (auto stored = WritePending(); !stored) return std::unexpected(stored.error());
   const auto written = follower::WriteSnapshotOfState(files_, snapshot(), info_, store_, ids_, collections_, stop);
   if (!written) return std::unexpected(written.error());
   info_ = *written;

@@ -47,6 +47,7 @@ class ForkedState {
  private:
   ForkedState(base::FileSystem& files, std::string folder, follower::SnapshotInfo info,
               std::unique_ptr<base::KeyValueIndex> index, std::unique_ptr<base::KeyValueIndex> values);
+  base::Result<void> WritePending();
   void NoteCollections(const state::BlockChanges& changes);
   base::Result<PrivateKeysByCollection> ProvePrivateValues(const std::stop_token& stop);
 
@@ -58,6 +59,8 @@ class ForkedState {
   state::StateStore store_{*index_};
   state::RememberedState written_{store_};
   state::MemoryState pending_{written_};
+  std::vector<state::BlockChanges> pending_blocks_;  // Only `pending_` has their keys.
+  std::size_t pending_bytes_ = 0;                    // This is the size of those blocks.
   validation::ChainJudge validator_;
   follower::SnapshotPairWriter ids_{files_, snapshot(), follower::kTransactionIdsPair};
   std::vector<state::CollectionPackage> collections_;  // oldest first
