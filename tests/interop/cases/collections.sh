@@ -21,7 +21,9 @@ case_collections() {
   report collections "Org2MSP is admitted to colorg1: its node gets what is older" admitted_later $two
   case $fabric_version in
     2.4.*) row collections "a key is purged" "not checked" "Fabric 2.4 cannot" ;;
-    *) report collections "a key is purged: no file of a node has its value" purged $one $two ;;
+    *)
+      report collections "a key is purged: no file of a node has its value" purged $one $two
+      report collections "a fork at a Fabric peer lacks a purged key, with and without --private" forks_after_purge ;;
   esac
   report collections "500 sets of 10 kB that only the endorser has: time from missing to there" pulled $one peer1.org1
   report collections "CPU of the node for a transaction without and with private data that it gets by push" costs $one peer1.org1
@@ -121,6 +123,23 @@ purged() { # purged NODE...
   allow_purges || return 1
   invoke '{"Args":["purgepvt","colpush","doomed"]}'
   for node in "$@"; do until_true 120 not grep -rqsa "$secret" "$DATA/$node" || return 1; done
+}
+in_fork() ( # in_fork SCRIPT OPTION...: prints the terminal of a fork at peer0.org1, in which the script runs
+  cli_env org1 "127.0.0.1:$(port_of peer0.org1)" "$ORG1_CA"
+  cd "$WORK" && "$GRAPEVINE" dev --fork -c "$CHANNEL" --port 0 --run "$1" "${@:2}" 2>&1 | tee -a "$LOGS/fork.log"
+)
+forks_after_purge() {
+  local key height after get="${GRAPEVINE@Q} state get $CC --collection colpush"
+  for key in forked purged; do
+    invoke "{\"Args\":[\"putpvt\",\"colpush\",\"$key\"]}" --transient "{\"value\":\"$(printf 'value of %s' $key | base64)\"}" --waitForEvent || return
+  done
+  read -r height _ < <(chain_of peer0.org1)
+  invoke '{"Args":["purgepvt","colpush","purged"]}' --waitForEvent || return
+  [[ $(in_fork "$get forked; $get purged" --private) =~ 'value of forked'.*"no key 'purged'" ]] || return
+  # Before the purge the key has a hash, but the peer no longer has its value. The warnings count the hashes.
+  [[ $(in_fork true --private --at $((height - 1))) =~ \ of\ ([0-9]+)' values of collection colpush' ]] || return
+  after=$((BASH_REMATCH[1] - 1))
+  [[ $(in_fork "$get forked") =~ "lacks $after of $after values of collection colpush".*Error.*--private ]]
 }
 joins_late() { # joins_late PEER NODE
   local took
