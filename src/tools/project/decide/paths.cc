@@ -16,6 +16,14 @@ namespace {
 constexpr std::size_t kMaxFoundCopies = 60;
 constexpr char kPeersTree[] = "peerOrganizations";
 
+// Says why a copy is listed. A copy that would overwrite files of the project is only proposed, whatever its reason.
+enum class CopyReason {
+  kOpened,           // The application opens the target.
+  kScript,           // A script makes the copy.
+  kUnreachedScript,  // A script that nothing was seen to call makes it, so it is only proposed.
+};
+
+// Returns "org1" for the folder crypto/peerOrganizations/org1.example.com.
 std::string LabelOf(const FoundOrganization& organization) { return CutAt(LastPartOf(organization.folder), '.').first; }
 
 // Returns the profile that the network writes, in the format of the file `like`.
@@ -62,7 +70,8 @@ std::vector<Candidate> WithLabels(const std::vector<Candidate>& keys, const Foun
   return filled;
 }
 
-// Lists a CA under the key that the application looks for, if that key has the organisation's label.
+// Lists a CA under the key that the application looks for, if that key has the organisation's label. For
+// example, certificateAuthorities['ca-org1'] makes ca-org1 the host of the CA of org1.example.com.
 void DecideCaKeys(const std::vector<Candidate>& keys, FoundNetwork& network) {
   Words unmet;
   for (const Candidate& key : keys) {
@@ -86,12 +95,14 @@ void DecideCaKeys(const std::vector<Candidate>& keys, FoundNetwork& network) {
     network.notes.push_back(fmt::format("TODO: write each of these keys as the `host` of a `ca`: {}.", SomeOf(unmet)));
 }
 
+// The examples have the organisations org1 and org2 in crypto/peerOrganizations. A * is an unknown part of a path.
 class PathDecision {
  public:
   PathDecision(const Evidence& evidence, FoundNetwork& network) : files_(evidence.files), network_(network) {
     for (const Candidate& path : evidence.application.paths) {
       if (path.place.rank != Rank::kDistant) opened_.push_back(path);
     }
+    // Other tools have profiles of their own, such as explorer/connection.json, and the application opens none of them.
     for (const std::string& path : files_.paths) {
       if (IsProfileName(path) && !IsOwn(path) && !IsInSamples(files_, path) &&
           !ContainsAny(path, {"explorer", "caliper", kPeersTree}))
@@ -99,6 +110,7 @@ class PathDecision {
     }
   }
 
+  // The first copy to a target wins, so better evidence comes first.
   void Decide(const std::vector<ScriptCommand>& commands) {
     for (const Candidate& path : opened_) TakeUserAndKeyName(path);
     for (const ScriptCommand& command : commands) TakeCopy(command, Rank::kScript);
@@ -125,18 +137,20 @@ class PathDecision {
       unmet_[path.place.rank == Rank::kApplication ? "TODO" : "GAP"].push_back(path.value + " in " + path.place.Text());
   }
 
-  void Copy(const std::string& from, const std::string& to, const std::string& note) {
+  void Copy(const std::string& from, const std::string& to, CopyReason reason, const std::string& note) {
     if (to.empty() || IsWithin(to, from) || ContainsAny("/" + to, {"*", "/.git", "/grapevine-dev"}) ||
         std::ranges::count(network_.copies, to, &FoundCopy::to) > 0)
       return;
     if (network_.copies.size() >= kMaxFoundCopies)
       return AddOnce(network_.notes, fmt::format("GAP: only the first {} copies are listed.", kMaxFoundCopies));
     const bool is_free = !files_.HasFile(to) && !files_.HasFolder(to);
-    const std::string proposal = note.starts_with("GUESS") ? "TODO: the application opens" : "GAP: scripts copy to";
-    network_.copies.push_back({from, to, is_free && !note.starts_with("TODO"),
+    const std::string proposal = reason == CopyReason::kOpened ? "TODO: the application opens" : "GAP: scripts copy to";
+    network_.copies.push_back({from, to, is_free && reason != CopyReason::kUnreachedScript,
                                is_free ? note : proposal + " these; remove the # to have them overwritten."});
   }
 
+  // The path peerOrganizations/org1.example.com/users/User2@org1.example.com/msp/keystore/key.pem gives org1 the user
+  // User2, and names all its key files key.pem. An organisation has only one such name, so another one gets a note.
   void TakeUserAndKeyName(const Candidate& path) {
     const Words parts = SplitAt(path.value, "/");
     const auto after = [&](const char* part) {
@@ -159,6 +173,19 @@ class PathDecision {
     }
   }
 
+  void CopyAsScript(const Place& script, const std::string& from, const std::string& to) {
+    if (script.tier() == Rank::kScript)
+      return Copy(from, to, CopyReason::kScript, script.file + " makes these copies.");
+    Copy(from, to, CopyReason::kUnreachedScript,
+         "TODO: if you use " + script.file + ", remove the # to get its copies.");
+  }
+
+  void CopyToOpened(const Candidate& opened, const std::string& from, const std::string& to) {
+    Copy(from, to, CopyReason::kOpened, fmt::format("GUESS: {} opens {}.", opened.place.Text(), opened.value));
+  }
+
+  // Lists what `cp` or `mv` takes from the files that the network writes, as in
+  // `cp crypto/peerOrganizations/*/connection-*.json app/`. Copies for Explorer and backups are left out.
   void TakeCopy(const ScriptCommand& command, Rank tier) {
     if (!IsOneOf(command.words[0], {"cp", "mv"}) || command.place.tier() != tier) return;
     Words paths = WordsFrom(command.words, 1);
@@ -172,19 +199,22 @@ class PathDecision {
       bool is_taken = false;
       for (const FoundOrganization& organization : network_.organizations) {
         for (const std::string& written : WrittenPaths(organization)) {
-          // A folder above an organisation's is copied as far as the network writes it.
+          // A folder above an organisation's is copied as far as the network writes it: `cp -r crypto app/`
+          // copies crypto/peerOrganizations/org1.example.com to app/crypto/peerOrganizations/org1.example.com.
           std::string match = written;
           while (written == organization.folder && DepthOf(match) > DepthOf(source)) match = ParentOf(match);
           if (!target || DepthOf(match) != DepthOf(source) || !MatchesGlob(source, match)) continue;
+          // The target is a folder in `cp ca.crt app/` and `cp *.crt certs`. It is the new name in `cp * key.pem`, in
+          // `cp -r msp/. app/` and in `cp -r msp app/msp`.
           const bool keeps_name =
               !paths[i].ends_with("/.") && LastPartOf(*target) != LastPartOf(match) &&
               (is_into || (source.contains('*') && !ContainsAny(LastPartOf(*target), {".", "_sk"})));
-          Copy(written, (keeps_name ? JoinPath(*target, LastPartOf(match)) : *target) + written.substr(match.size()),
-               tier == Rank::kScript ? command.place.file + " makes these copies."
-                                     : "TODO: if you use " + command.place.file + ", remove the # to get its copies.");
+          const std::string copy = keeps_name ? JoinPath(*target, LastPartOf(match)) : *target;
+          CopyAsScript(command.place, written, copy + written.substr(match.size()));
           is_taken = true;
         }
       }
+      // An unknown source may be one of the network's files if the target looks so, as in `cp "$KEY" app/wallet`.
       const bool may_be_key = !IsKnown(paths[i]) &&
                               ContainsAny(paths.back(), {".pem", "key", "wallet", "connection"}) &&
                               !paths.back().contains("Organizations/");
@@ -193,7 +223,8 @@ class PathDecision {
   }
 
   // A relative path begins at its file or at the working folder, which may be any folder above. The most likely
-  // meaning comes first: the one of which most exists.
+  // meaning comes first: the one of which most exists. In app/src/main.js, config/a.json means app/config/a.json
+  // if the project has app/config but not app/src/config. A path with an unknown beginning stays a pattern.
   Words Meanings(const Candidate& path) const {
     if (path.value.starts_with('*'))
       return {"*" + ReplaceAll(ReplaceAll(CutAt(path.value, '/').second, "../", ""), "//", "/")};
@@ -214,6 +245,9 @@ class PathDecision {
     return std::ranges::any_of(Meanings(path), [&](const std::string& one) { return MatchesGlob(one, target); });
   }
 
+  // If the application opens keys/peerOrganizations/org1.example.com/msp, the folders of all organisations with peers
+  // are copied to keys/peerOrganizations. That is done for one such tree, and only if the application is not known to
+  // open one that the network writes. Other trees and unknown domains get a note.
   void TakeTrees() {
     std::vector<Candidate> missing;
     bool is_any_met = false;
@@ -247,14 +281,13 @@ class PathDecision {
       }
       chosen = meanings[0];
       for (const FoundOrganization& one : network_.organizations) {
-        if (!one.peers.empty())
-          Copy(one.folder, chosen + "/" + LastPartOf(one.folder),
-               fmt::format("GUESS: {} opens {}.", tree.place.Text(), tree.value));
+        if (!one.peers.empty()) CopyToOpened(tree, one.folder, chosen + "/" + LastPartOf(one.folder));
       }
     }
   }
 
-  // Returns the organisation after which a profile is named, else the first one with peers.
+  // Returns the organisation after which a profile is named, else the first one with peers. The longest label wins,
+  // so connection-org12.json belongs to org12 and not to org1.
   const FoundOrganization& OwnerOfProfile(const std::string& path) const {
     return *std::ranges::max_element(network_.organizations, {}, [&](const FoundOrganization& one) {
       const std::string name = Folded(LastPartOf(path));
@@ -264,6 +297,8 @@ class PathDecision {
     });
   }
 
+  // Copies a profile to where the application opens one that nothing provides: config/connection-org2.json gets that of
+  // org2, and config/connection-*.json one for each organisation. A path whose folder is unknown gets a note.
   void TakeProfile(const Candidate& path) {
     const auto reaches = [&](const std::string& target) {
       return path.value.contains('/') ? Reaches(path, target) : MatchesGlob(path.value, LastPartOf(target));
@@ -284,14 +319,15 @@ class PathDecision {
     for (const FoundOrganization& one : network_.organizations) {
       if (one.peers.empty() || (!name.contains('*') && &one != &OwnerOfProfile(meanings[0]))) continue;
       const std::string own = ProfileOf(one, name);
-      Copy(own,
-           JoinPath(ParentOf(meanings[0]),
-                    MatchesGlob(name, LastPartOf(own)) ? LastPartOf(own) : ReplaceAll(name, "*", LabelOf(one))),
-           fmt::format("GUESS: {} opens {}.", path.place.Text(), path.value));
+      const std::string copy =
+          MatchesGlob(name, LastPartOf(own)) ? LastPartOf(own) : ReplaceAll(name, "*", LabelOf(one));
+      CopyToOpened(path, own, JoinPath(ParentOf(meanings[0]), copy));
     }
   }
 
-  // A committed profile works if it names this machine and refers to the network's certificates by their paths.
+  // A committed profile works if it names this machine and refers to the network's certificates by their paths. So
+  // `url: grpcs://localhost:7051` with `path: ../ca.crt` works, but an embedded certificate, `path: /home/ca.crt` and
+  // `path: ${HOME}/ca.crt` do not.
   bool IsUsableProfile(const std::string& path) const {
     const std::string text = files_.TextOf(path);
     if (text.contains("dial_timeout")) return true;  // This is the connection.json of a chaincode.
@@ -299,6 +335,8 @@ class PathDecision {
            !ContainsAny(text, {"BEGIN CERTIFICATE", ": /", ": \"/", ":\"/", "${"});
   }
 
+  // Lists the committed profiles that do not work, and names the folders with identities of another network, such as
+  // wallet/admin.id or keys/priv_sk.
   void ProposeForCommittedFiles() {
     for (const std::string& path : profiles_) {
       if (IsUsableProfile(path) || network_.profiles.size() == kMaxFoundCopies) continue;
