@@ -35,9 +35,12 @@ class ProcessLauncher {
   base::Handle Launch(BuiltPackage package, chaincode::Launcher::Launched launched);
 
  private:
+  struct Process;
   struct Attempt;
 
-  void Start(const std::shared_ptr<Attempt>& attempt, const std::string& run_folder);
+  base::Handle Prepare(Attempt& attempt);
+  void Start(Attempt& attempt, const std::string& run_folder);
+  void HandOver(Attempt& attempt, std::unique_ptr<chaincode::HeldStream> stream);
 
   base::Environment environment_;
   base::Processes& processes_;
