@@ -59,14 +59,17 @@ Result<void> SnapshotSets::Begin(CommittedStore& store, follower::JudgedState& c
 }
 
 Result<bool> SnapshotSets::ReadFiles(std::size_t max_keys, const CopyKey& copy) {
-  Result<void> copied;
+  Result<void> copied;  // Read passes this error on like its own, but it says nothing about the files.
   auto more = files_->Read(max_keys, [&](const std::string& name_space, ByteView key, const state::StoredValue& value) {
-    const auto name = collections_.find(name_space);
-    if (name == collections_.end()) return copied;
-    return copied = copy(name->second, {std::string(key), value.value, value.version.block, value.version.transaction});
+    if (const auto name = collections_.find(name_space); name != collections_.end())
+      copied = copy(name->second, {std::string(key), value.value, value.version.block, value.version.transaction});
+    return copied;
   });
-  if (!more || !*more) files_.reset();
-  if (more || !copied || !IsSnapshotUnusable(more.error())) return more;
+  if (!more.value_or(false)) files_.reset();
+  if (!copied) return std::unexpected(copied.error());
+  if (more.has_value()) return more;
+  if (!IsSnapshotUnusable(more.error())) return std::unexpected(more.error());
+  // The world state stands in for the damaged files, from its first key on.
   source_ = Source::kWorldState;
   return true;
 }
