@@ -196,8 +196,11 @@ TEST(CompactionTest, SteadyExpiryCausesOnePassAndOneRoundThroughTheCopyInEachInt
     world.scheduler().RunFor(3s);
     ASSERT_FALSE(compaction.is_done() && index.sets.empty()) << "a restart would forget the erasure";
   }
+  // Expired content is due a minute before its hour ends, at second 3540, and the last removal before that is at 3537.
+  // The next pass is due an equal time later, which is after the loop.
   EXPECT_EQ(index.sets, std::vector{ContentKeys("mychannel", {0, 3537})});
-  EXPECT_EQ(index.parts, 993);
+  // The round has erased the seven parts that the copy counted at its beginning, although the copy has more.
+  EXPECT_EQ(index.parts, 1000 - 7);
   world.scheduler().RunFor(1h);
   EXPECT_TRUE(compaction.is_done());
 }
