@@ -280,6 +280,20 @@ void GuardLogSpec(const DevWorld& world, const PageAccess& access, runtime::Oper
   };
 }
 
+// A route that the access table lacks is not served. It answers with the reason, so that its first use shows the slip.
+void RefuseUnlistedRoutes(std::map<std::string, PageRoute>& routes) {
+  for (auto& [name, route] : routes) {
+    const std::string path = name.substr(name.find('/'));  // The name may begin with a method.
+    if (config::FindAccessRule(config::Listener::kDevPage, path) != nullptr ||
+        config::FindAccessRule(config::Listener::kOperations, path) != nullptr)
+      continue;
+    route = [path](const HttpRequest&, RespondToPage respond) {
+      return RefusePage(respond,
+                        {ErrorCode::kInternal, path + " is not served: add its rule to config/access_table.cc"});
+    };
+  }
+}
+
 }  // namespace
 
 void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& options,
@@ -317,12 +331,7 @@ void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& o
     return PageResponse(number ? page->calls.Describe(*number) : "null");
   });
   AddUserRoutes(page, routes);
-  // A route that the table of access rules lacks is not served.
-  std::erase_if(sources.routes, [](const auto& route) {
-    const std::string path = route.first.substr(route.first.find('/'));
-    return config::FindAccessRule(config::Listener::kDevPage, path) == nullptr &&
-           config::FindAccessRule(config::Listener::kOperations, path) == nullptr;
-  });
+  RefuseUnlistedRoutes(sources.routes);
 }
 
 }  // namespace grapevine::app
