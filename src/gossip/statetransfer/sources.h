@@ -68,7 +68,7 @@ class Sources {
   static constexpr std::uint64_t kMaxBlocks = 16;  // more are never asked for
   // The most requests under way to one member. A Fabric peer queues 100 of all requesters together.
   static constexpr std::size_t kMaxRequests = 64;
-  // The bound for a member that has not answered yet, or has failed lately. Earlier releases queue no more than this.
+  // A member that has not answered yet, or has failed lately, gets only so many, because they may all time out.
   static constexpr std::size_t kMaxUnprovenRequests = 8;
 
   struct Record {

@@ -6,7 +6,6 @@
 //
 // Levels, in any case: DEBUG or PAYLOAD, INFO or NOTICE, WARN or WARNING, ERROR or CRITICAL, DPANIC, PANIC, FATAL.
 // Nothing here is logged above ERROR, so that the last three silence a logger. Nothing between two colons is INFO.
-// The names that loggers had in earlier releases, such as gossip.kvledger, select them too.
 #pragma once
 
 #include <functional>

@@ -167,9 +167,8 @@ void PrintMembers(const json& status, std::ostream& out) {
 // Returns "ready for applications", or why the peer is not.
 std::string DescribeReadiness(const json& status) {
   if (status.value("ready", false)) return "ready for applications";
-  const std::vector<std::string> unknown = {"the running peer is of an earlier release, which does not tell"};
-  return Printable(
-      fmt::format("not ready for applications: {}", fmt::join(status.value("notReadyBecause", unknown), "; ")));
+  const auto reasons = status.value("notReadyBecause", std::vector<std::string>());
+  return Printable(fmt::format("not ready for applications: {}", fmt::join(reasons, "; ")));
 }
 
 void PrintStatus(const json& status, std::ostream& out) {

@@ -58,7 +58,6 @@ void PrintLoss(const std::string& chaincode, const std::string& collection, cons
              loss.value("refusesQueries", false) ? "are refused" : "answer without them");
 }
 
-// An older peer reports none of these.
 void PrintProgress(const json& channel, std::ostream& out) {
   const bool is_comparing = channel.value("comparing", false);
   if (is_comparing || channel.contains("olderBlocks")) {
@@ -72,7 +71,7 @@ void PrintProgress(const json& channel, std::ostream& out) {
 }
 
 void PrintErasure(const json& unerased, std::ostream& out) {
-  bool is_erased = !unerased.empty();  // An older peer does not tell.
+  bool is_erased = !unerased.empty();  // A peer of release 0.7 does not tell.
   for (const auto& [kind, line] :
        {std::pair{"purged", "purged values are being erased from the disk"},
         {"expired", "expired values wait for their erasure from the disk"},

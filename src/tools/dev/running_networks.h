@@ -49,12 +49,12 @@ struct RunningNetwork {
   DevLayout layout;
   DevPlan plan;
   std::string socket;         // takes the calls of dev_protocol.h
-  pid_t process = 0;          // a network of an earlier release does not tell it
+  pid_t process = 0;          // It is 0 until the network is ready.
   bool is_ready = true;       // if not, the plan is empty, and the network can only be stopped
   bool runs_command = false;  // It was started with --run, as the networks of tests are.
   bool is_guessed = false;    // FindRunningNetwork has chosen it, although the user may mean another one.
   bool is_foreign = false;    // It is guessed, and was neither started nor has its folder in or above the working one.
-  std::string origin{};       // the working folder in which it was started, if it tells that
+  std::string origin{};       // the working folder in which it was started
   std::string forked_peer{};  // This address is empty unless the network is a fork.
 };
 

@@ -1,6 +1,5 @@
 #include "host/earlier_state.h"
 
-#include "client/remote_ledger.h"
 #include "validation/chaincode_definitions.h"
 
 namespace grapevine::app {
@@ -22,8 +21,7 @@ std::pair<ByteView, ByteView> ChaincodeAndCollection(ByteView name_space) {
 }  // namespace
 
 EarlierState::EarlierState(const follower::JudgedState& blocks, SearchBounds bounds)
-    : remote_(dynamic_cast<const RemoteLedger*>(&blocks)),
-      frozen_(remote_ == nullptr ? blocks.Freeze().value_or(nullptr) : nullptr),
+    : frozen_(blocks.Freeze().value_or(nullptr)),
       blocks_(frozen_ == nullptr ? blocks : *frozen_),
       changes_(blocks_, bounds) {}
 
@@ -85,8 +83,7 @@ Result<std::string> EarlierState::FindMetadata(const Key& key) const {
   if (!block_to_live) return std::unexpected(block_to_live.error());
   const auto present = blocks_.Get(key.first, key.second);
   std::string metadata = present && *present ? (*present)->metadata : "";
-  // The peers of earlier releases leave metadata out of their answers.
-  if (present && (remote_ == nullptr || !metadata.empty())) {
+  if (present) {
     if (*present && (*present)->version.block < block_) return metadata;
     if (*block_to_live == 0 && KeepsItsMetadata(key, *present)) return metadata;
   }

@@ -47,8 +47,7 @@ class EarlierState final : public state::StateReader {
   base::Result<const Change*> FindChange(const Key& key, state::Version before, std::uint64_t oldest,
                                          std::size_t percent = 100) const;
 
-  const RemoteLedger* const remote_;
-  const std::shared_ptr<const follower::JudgedState> frozen_;
+  const std::shared_ptr<const follower::JudgedState> frozen_;  // It is null for a remote ledger.
   const follower::JudgedState& blocks_;
   mutable BlockChanges changes_;
   std::uint64_t block_ = 0;
