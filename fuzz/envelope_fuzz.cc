@@ -4,7 +4,6 @@
 #include <cstdlib>
 
 #include "gossip/message.pb.h"
-#include "wire/comparison.h"
 #include "wire/envelope.h"
 #include "wire/message.h"
 #include "wire/tag.h"
@@ -39,7 +38,6 @@ void CheckPayload(const grapevine::base::Bytes& payload) {
   }
   CompareWithLibrary(payload, *message);
   HasLegalTag(*message);
-  Require(Compare(*message, *message, 0) != Replacement::kInvalidates);
   const grapevine::base::Bytes encoded = EncodeMessage(*message);
   const auto again = DecodeMessage(encoded);
   Require(again.has_value());

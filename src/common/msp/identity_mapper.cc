@@ -325,17 +325,6 @@ std::string IdentityMapper::OrganizationOf(const wire::PkiId& pki_id) const {
   return it == state_->records.end() ? std::string() : it->second.organization;
 }
 
-base::Handle IdentityMapper::Verify(const wire::PkiId& pki_id, base::Bytes signature, base::Bytes message,
-                                    Done<void> done) {
-  if (const auto found = state_->records.find(pki_id); found != state_->records.end()) {
-    state_->Touch(found->second);
-    return state_->crypto.Verify(found->second.identity, std::move(signature), std::move(message), std::move(done));
-  }
-  return state_->environment.executor.After(base::Duration(0), [pki_id, done = std::move(done)]() mutable {
-    done(Fail(ErrorCode::kNotFound, "there is no identity with PKI-ID {}", pki_id.Short()));
-  });
-}
-
 std::vector<IdentityMapper::Entry> IdentityMapper::List() const {
   std::vector<Entry> entries;
   for (const auto& record : state_->records) entries.push_back(State::EntryOf(record));

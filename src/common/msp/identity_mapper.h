@@ -52,8 +52,6 @@ class IdentityMapper {
   std::optional<Entry> Get(const wire::PkiId& pki_id);
   // Returns the identity's MSP id without marking it used; empty if it is unknown.
   std::string OrganizationOf(const wire::PkiId& pki_id) const;
-  // Get, then MessageCrypto::Verify. kNotFound if unknown.
-  base::Handle Verify(const wire::PkiId& pki_id, base::Bytes signature, base::Bytes message, Done<void> done);
   // Returns all entries in order of PKI-ID, without marking them used.
   std::vector<Entry> List() const;
 

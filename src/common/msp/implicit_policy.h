@@ -9,7 +9,8 @@
 
 namespace grapevine::msp {
 
-// Makes an implicit policy whose errors mention `name`, the name of the sub-policies.
+// Makes an implicit policy whose errors mention `name`, the name of the sub-policies. `sub_policies` has the
+// policy of that name of each direct child group, and MakeRejectingPolicy() where a child lacks it.
 PolicyPtr MakeImplicitMetaPolicy(ImplicitMetaRule rule, std::string name, std::vector<PolicyPtr> sub_policies,
                                  MspManagerPtr manager);
 

@@ -129,10 +129,6 @@ std::vector<IdentityPtr> AcceptedSigners(const DeserializeIdentity& deserialize,
 
 PolicyPtr MakeRejectingPolicy(std::string path) { return std::make_shared<const RejectingPolicy>(std::move(path)); }
 
-PolicyPtr MakeImplicitMetaPolicy(ImplicitMetaRule rule, std::vector<PolicyPtr> sub_policies, MspManagerPtr manager) {
-  return MakeImplicitMetaPolicy(rule, "", std::move(sub_policies), std::move(manager));
-}
-
 PolicyPtr MakeImplicitMetaPolicy(ImplicitMetaRule rule, std::string name, std::vector<PolicyPtr> sub_policies,
                                  MspManagerPtr manager) {
   const std::size_t threshold = Threshold(rule, sub_policies.size());

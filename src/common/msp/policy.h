@@ -49,8 +49,6 @@ base::Result<PolicyPtr> MakeSignaturePolicy(base::ByteView envelope, MspManagerP
 bool IsSignaturePolicy(base::ByteView envelope);
 
 enum class ImplicitMetaRule { kAny, kAll, kMajority };
-// `sub_policies`: the policy of that name of each direct child group, MakeRejectingPolicy() where a child lacks it.
-PolicyPtr MakeImplicitMetaPolicy(ImplicitMetaRule rule, std::vector<PolicyPtr> sub_policies, MspManagerPtr manager);
 
 // Denies everything: what stands for a policy that does not exist. `path` is for the message.
 PolicyPtr MakeRejectingPolicy(std::string path);

@@ -1,13 +1,8 @@
 #include "endorsement/endorsement_payload.h"
 
-#include "endorsement/answer_draft.h"
 #include "wire/decode.h"
 
 namespace grapevine::endorsement {
-
-std::string EndorsementPayload(const crypto::Digest& proposal_hash, const Outcome& outcome) {
-  return std::string(AnswerDraft(proposal_hash, outcome, {}, nullptr).payload());
-}
 
 base::Result<std::string> OwnEvent(base::ByteView event, const std::string& chaincode,
                                    const std::string& transaction_id) {

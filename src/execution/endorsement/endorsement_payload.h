@@ -20,9 +20,6 @@ struct Outcome {
   protos::Response response;  // with what this program does not know
 };
 
-// A serialised protos.ProposalResponsePayload.
-std::string EndorsementPayload(const crypto::Digest& proposal_hash, const Outcome& outcome);
-
 // The event of a chaincode, which cannot speak for others. kInvalid if it does not decode.
 base::Result<std::string> OwnEvent(base::ByteView event, const std::string& chaincode,
                                    const std::string& transaction_id);

@@ -139,10 +139,6 @@ Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, 
   return Fail(ErrorCode::kIo, "cannot rename '{}' to '{}': {}", scratch.folder, target.string(), error.message());
 }
 
-Result<void> KeepConnection(const std::string& folder, const std::string& package_id, const std::string& connection) {
-  return KeepConnection(folder, package_id, connection, kServiceBuilder);
-}
-
 Result<void> KeepConnection(const std::string& folder, const std::string& package_id, const std::string& connection,
                             const std::string& builder) {
   const BuildScratch scratch{folder + "/unfinished/" + FileNameOf(package_id)};

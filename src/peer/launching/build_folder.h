@@ -41,10 +41,7 @@ base::Result<void> FillScratch(const BuildScratch& scratch, const chaincode::Pac
 // not outlive the move.
 base::Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, const std::string& folder,
                              const std::string& package_id);
-// Keeps the filled-in connection.json of a service as the build of kServiceBuilder.
-base::Result<void> KeepConnection(const std::string& folder, const std::string& package_id,
-                                  const std::string& connection);
-// Keeps it as the build of the builder with this name.
+// Keeps the filled-in connection.json of a service as the build of the builder with this name.
 base::Result<void> KeepConnection(const std::string& folder, const std::string& package_id,
                                   const std::string& connection, const std::string& builder);
 // Adds the package's META-INF/statedb to a build of KeepConnection that lacks it, completely or not at all. If a

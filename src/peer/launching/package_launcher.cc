@@ -48,10 +48,6 @@ Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values,
 
 }  // namespace
 
-chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder) {
-  return BuildAndKeepServices(workers, std::move(values), std::move(folder), kServiceBuilder);
-}
-
 chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder,
                                       std::string builder) {
   return [&workers, values = std::move(values), folder = std::move(folder), builder = std::move(builder)](

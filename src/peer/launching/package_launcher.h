@@ -22,9 +22,7 @@ namespace grapevine::runtime {
 class DockerChaincodes;
 
 // Accepts services as chaincode::BuildServices does, and keeps in `folder`, that of the builders, what `values` have
-// filled in.
-chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder);
-// Keeps it under the name of this builder, instead of kServiceBuilder.
+// filled in, as a build of `builder`.
 chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder,
                                       std::string builder);
 // Asks the builders first; `others` gets what none of them takes. `builders` must outlive it.

@@ -7,6 +7,7 @@
 #include "ca/call.h"
 #include "ca/rights.h"
 #include "config/access_table.h"
+#include "config/value.h"
 
 namespace grapevine::ca {
 namespace {
@@ -93,7 +94,7 @@ Answer AnswerRefusal(const Request& request, const Refusal& refusal) {
 
 }  // namespace
 
-bool Call::is_forced() const { return ParseBoolean(base::ToLower(target.Argument("force"))).value_or(false); }
+bool Call::is_forced() const { return config::ParseBoolean(base::ToLower(target.Argument("force"))).value_or(false); }
 
 Authority::Authority(Settings settings, Issuer issuer, Registry registry)
     : settings_(std::move(settings)), issuer_(std::move(issuer)), registry_(std::move(registry)) {}

@@ -3,6 +3,7 @@
 #include "base/base64.h"
 #include "ca/call.h"
 #include "ca/rights.h"
+#include "config/value.h"
 
 namespace grapevine::ca {
 namespace {
@@ -96,8 +97,8 @@ Refusable<TimeFilter> ReadTimeFilter(const Call& call, const std::string& state,
     if (!*limit) return invalid(fmt::format("Invalid '{}' value: '{}' is no time, date or distance", key, text));
   }
   const std::string flag = base::ToLower(call.target.Argument("not" + state));
-  if (!flag.empty() && !ParseBoolean(flag)) return invalid(fmt::format("'not{}' is true or false", state));
-  filter.is_excluded = ParseBoolean(flag).value_or(false);
+  if (!flag.empty() && !config::ParseBoolean(flag)) return invalid(fmt::format("'not{}' is true or false", state));
+  filter.is_excluded = config::ParseBoolean(flag).value_or(false);
   if (filter.is_excluded && filter.period.is_given()) {
     return invalid(fmt::format("Can't specify {} time filter and the 'not{}' filter", noun, state));
   }

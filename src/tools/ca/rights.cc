@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/ascii.h"
+#include "config/value.h"
 
 namespace grapevine::ca {
 namespace {
@@ -51,7 +52,8 @@ std::string CheckReserved(const Identity& caller, const std::string& name, const
                           const Attributes& resulting) {
   const std::string own = ValueOf(caller.attributes, name);
   if (name == "hf.Revoker" || name == "hf.GenCRL" || name == "hf.AffiliationMgr" || name == "hf.IntermediateCA") {
-    if (!value.empty() && !ParseBoolean(value)) return fmt::format("{} is true or false, not '{}'", name, value);
+    if (!value.empty() && !config::ParseBoolean(value))
+      return fmt::format("{} is true or false, not '{}'", name, value);
     return CheckRight(caller, name);
   }
   const auto too_much = [&] {
@@ -75,18 +77,12 @@ std::string CheckReserved(const Identity& caller, const std::string& name, const
 
 }  // namespace
 
-std::optional<bool> ParseBoolean(std::string_view text) {
-  if (text == "1" || text == "t" || text == "T" || text == "true" || text == "True" || text == "TRUE") return true;
-  if (text == "0" || text == "f" || text == "F" || text == "false" || text == "False" || text == "FALSE") return false;
-  return std::nullopt;
-}
-
 bool IsWithin(std::string_view inner, std::string_view outer) {
   return outer.empty() || inner == outer || (inner.starts_with(outer) && inner[outer.size()] == '.');
 }
 
 std::string CheckRight(const Identity& caller, const std::string& right) {
-  if (ParseBoolean(ValueOf(caller.attributes, right)).value_or(false)) return {};
+  if (config::ParseBoolean(ValueOf(caller.attributes, right)).value_or(false)) return {};
   return fmt::format("'{}' lacks the attribute {}=true", caller.id, right);
 }
 

@@ -2,7 +2,6 @@
 // why something is not allowed, or an empty text.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,8 +11,6 @@ namespace grapevine::ca {
 
 inline constexpr char kRegistrarRoles[] = "hf.Registrar.Roles";
 
-// Reads the spellings of true and false that Go knows.
-std::optional<bool> ParseBoolean(std::string_view text);
 // Tells whether the affiliation `inner` is `outer` or lies below it.
 bool IsWithin(std::string_view inner, std::string_view outer);
 

@@ -150,8 +150,8 @@ TEST_F(AnonymousSignersTest, AnUndecidedEndorserStopsNoPolicyThatItCannotSatisfy
   peers.mutable_identities(0)->set_principal(wire::FieldWriter().Bytes(1, "Org3MSP").Integer(2, 3).Take());
   EXPECT_TRUE(CheckDecided(*Policy(peers.SerializeAsString()), *manager_, found));
   const msp::PolicyPtr members = Policy(AnyMemberOf({"Org3MSP"}));
-  EXPECT_FALSE(
-      CheckDecided(*msp::MakeImplicitMetaPolicy(msp::ImplicitMetaRule::kAny, {members}, manager_), *manager_, found));
+  EXPECT_FALSE(CheckDecided(*msp::MakeImplicitMetaPolicy(msp::ImplicitMetaRule::kAny, "", {members}, manager_),
+                            *manager_, found));
   EXPECT_FALSE(CheckDecided(*msp::MakeNoneOfPolicy("Endorsement", {members}, manager_), *manager_, found));
 }
 

@@ -247,19 +247,5 @@ TEST_F(IdentityMapperTest, HooksRunAsEventsAndMayUseTheMapper) {
   EXPECT_TRUE(purged_.empty()) << "unsubscribed";
 }
 
-TEST_F(IdentityMapperTest, VerifiesSignaturesOfKnownIdentities) {
-  Start();
-  authority_.SetReaders("channel", {"Org1MSP", "Org2MSP"});
-  const Bytes peer = authority_.Issue("Org2MSP", "peer");
-  const auto verify = [&](const std::string& message) {
-    return node_.Await<void>(
-        [&](auto done) { return mapper_->Verify(IdOf(peer), authority_.Sign(peer, "hello"), Bytes(message), done); });
-  };
-  EXPECT_EQ(verify("hello").error().code, base::ErrorCode::kNotFound);
-  ASSERT_TRUE(Put(peer).has_value());
-  EXPECT_TRUE(verify("hello").has_value());
-  EXPECT_FALSE(verify("goodbye").has_value());
-}
-
 }  // namespace
 }  // namespace grapevine::msp

@@ -10,6 +10,7 @@
 #include "common/policies.pb.h"
 #include "msp/certificate_maker.h"
 #include "msp/fixture_network.h"
+#include "msp/implicit_policy.h"
 #include "msp/msp_principal.pb.h"
 #include "msp/serialized_identity.h"
 
@@ -134,7 +135,7 @@ TEST_F(PolicyTest, ImplicitThresholds) {
     std::vector<PolicyPtr> sub_policies(static_cast<std::size_t>(it.satisfied), yes);
     sub_policies.resize(static_cast<std::size_t>(it.count), no);
     const auto accepts = [&](ImplicitMetaRule rule) {
-      return MakeImplicitMetaPolicy(rule, sub_policies, manager_)->Evaluate({}).has_value();
+      return MakeImplicitMetaPolicy(rule, "", sub_policies, manager_)->Evaluate({}).has_value();
     };
     EXPECT_EQ(accepts(ImplicitMetaRule::kAny), it.any);
     EXPECT_EQ(accepts(ImplicitMetaRule::kAll), it.all);

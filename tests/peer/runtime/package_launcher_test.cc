@@ -93,7 +93,7 @@ TEST_F(PackageLauncherTest, TheChaincodeSpeaksFirst) {
 
 // The launcher uses the installed package if it finds no build.
 TEST_F(PackageLauncherTest, ABuildWithADamagedConnectionFileCountsAsMissing) {
-  ASSERT_TRUE(KeepConnection(folder_, "basic:1", std::string(60, '\0')));
+  ASSERT_TRUE(KeepConnection(folder_, "basic:1", std::string(60, '\0'), kServiceBuilder));
   const auto build = FindBuild(folder_, "basic:1");
   ASSERT_FALSE(build);
   EXPECT_EQ(build.error().code, base::ErrorCode::kNotFound);

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "endorsement/endorsement_payload.h"
+#include "endorsement/answer_draft.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::services {
@@ -27,7 +27,7 @@ struct Simulated {
     outcome.event = FieldWriter().Bytes(4, event).Take();
     outcome.response.set_payload(response);
     outcome.response.set_message(message);
-    return endorsement::EndorsementPayload({}, outcome);
+    return std::string(endorsement::AnswerDraft({}, outcome, {}, nullptr).payload());
   }
 
   std::uint64_t read_in = 4;
