@@ -101,10 +101,9 @@ Result<void> ForkSource::Fetch(const DevWorld& world) {
   return Fail(done.error().code, "--fork: {}; nothing of the fork is kept", Printable(done.error().message));
 }
 
-Result<void> ForkSource::AwaitApplied() {
-  auto waited = waiter_.Until([this] { return applied_.has_value(); }, Waiter::kForever, "the disk");
-  return waited ? applied_.value_or(waited) : waited;
-}
+// The loop does not run meanwhile, so further blocks wait at the peer. Otherwise the stream would buffer its whole
+// window, and that costs more than applying the blocks.
+Result<void> ForkSource::AwaitApplied() { return applied_.valid() ? applied_.get() : Result<void>(); }
 
 Result<void> ForkSource::ReadBlocks(const DevWorld& world) {
   world.Say(fmt::format("Reading blocks 0 to {} of channel {} at {}", fork_.block, fork_.channel, fork_.peer));
@@ -127,10 +126,13 @@ Result<void> ForkSource::ReadBlocks(const DevWorld& world) {
     if (bytes < group_end && number < fork_.block) return true;
     group_end = bytes + kForkGroupBytes;
     if (auto applied = AwaitApplied(); !applied) return std::unexpected(applied.error());
-    applied_.reset();
-    job_ = workers_.Run(
-        base::WorkKind::kBlock, [this, blocks = std::exchange(group, {})] { return state_->Apply(blocks); },
-        [this](Result<void> applied) { applied_ = std::move(applied); });
+    const auto outcome = std::make_shared<std::promise<Result<void>>>();
+    applied_ = outcome->get_future();
+    auto apply = [this, outcome, blocks = std::exchange(group, {})] {
+      outcome->set_value(state_->Apply(blocks));
+      return true;
+    };
+    job_ = workers_.Run(base::WorkKind::kBlock, std::move(apply), [](bool) {});
     return true;
   };
   Result<void> done = RemoteBlocks(*peer_, fork_.channel)

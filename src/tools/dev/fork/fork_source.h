@@ -2,8 +2,8 @@
 // real network only through RemoteBlocks and ListPeerChannels, which send nothing but reads.
 #pragma once
 
+#include <future>
 #include <memory>
-#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -44,7 +44,7 @@ class ForkSource {
   DevFork fork_;
   base::Handle folder_;  // It removes the working folder, after the workers and the state have ended.
   std::unique_ptr<ForkedState> state_;
-  std::optional<base::Result<void>> applied_ = base::Result<void>();  // It is empty while a job applies blocks.
+  std::future<base::Result<void>> applied_;  // It is valid until the outcome of the last job is taken.
   std::stop_source stop_;
   runtime::WorkerPool workers_;
   base::Handle job_;
