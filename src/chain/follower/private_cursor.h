@@ -24,7 +24,7 @@ class PrivateCursor {
   virtual ~PrivateCursor() = default;
 
   // Returns the next row, and adds its work to `part`. Returns nothing after the last row, and if `part` is used up
-  // first. kUnavailable if the index was removed meanwhile.
+  // first. An error has the cause kRemovedIndex if the index was removed meanwhile.
   virtual base::Result<std::optional<Row>> Next(query::Effort& part) = 0;
   // Returns whether Next has reached the end of the range.
   virtual bool is_over() const = 0;

@@ -16,6 +16,10 @@ enum class ErrorCause {
   kShortHistory,      // A key's history may go on before the snapshot from which the peer joined.
   kRefusedUpdate,     // The orderers have signed a configuration block that does not follow from a valid update.
   kWouldWait,         // A ReadAttempt has given up.
+  kPutOff,            // A query's job has not begun for lack of memory. No chaincode gets this error.
+  kRemovedIndex,      // An index of a collection was removed while a query read it.
+  kPrivateQuery,      // An open query of a collection cannot go on at this peer for now.
+  kFailedBuild,       // A chaincode's own build has failed.
 };
 
 inline std::unexpected<Error> WithCause(ErrorCause cause, std::unexpected<Error> failure) {

@@ -29,8 +29,6 @@ namespace {
 constexpr base::Duration kScanWarningInterval = std::chrono::minutes(1);
 // A query that has waited for memory gets room for the rows that one job usually reads at most.
 constexpr std::size_t kBytesOfQueryJob = std::size_t{4} << 20;
-// A query's job ends with this error, which no chaincode gets, if it has not begun for lack of memory.
-constexpr char kJobPutOff[] = "the job waits for memory";
 
 // Adds a request to the record, and returns a responder that adds the answer, too.
 chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, const std::string& chaincode,
@@ -103,15 +101,11 @@ class RequestAnswer {
   // private data that this peer cannot answer for now.
   bool RefuseQuery(const base::Error& error) {
     if (error.code != ErrorCode::kUnavailable || requests_->collections().has_refused()) return false;
-    // Only the error tells whether a continued query is a private one.
     const base::ByteView collection = QueriedCollection(request_);
-    const bool names_collection = error.message.contains("collection '");
-    const bool is_continued =
-        request_.type == Message::QUERY_STATE_NEXT && (names_collection || error.message.contains("private data"));
-    if (collection.empty() && !is_continued) return false;
-    const std::string name = names_collection || is_continued ? "" : fmt::format("collection '{}': ", collection);
-    scope_->SetUnavailable(
-        fmt::format("{}{}{} (see `grapevine privatedata status`)", kRefusedQuery, name, error.message));
+    if (collection.empty() && error.cause != base::ErrorCause::kPrivateQuery) return false;
+    const std::string name = collection.empty() ? "" : fmt::format("collection '{}'", collection);
+    const std::string reason = error.message.contains(name) ? error.message : name + ": " + error.message;
+    scope_->SetUnavailable(fmt::format("{}{} (see `grapevine privatedata status`)", kRefusedQuery, reason));
     context_.environment.metrics
         .GetCounter("grapevine_private_refused_queries", "Ranges and queries of private data that the peer has refused",
                     {{"channel", scope_->config->channel_id()}, {"chaincode", requests_->chaincode()}})
@@ -133,14 +127,16 @@ class RequestAnswer {
     Searches& turns = is_scan ? context_.collection_scans : is_search_ ? context_.searches : context_.reads;
     const bool takes_turns = is_scan || is_search_ || (context_.config.max_reads > 0 && !IsWriteRequest(request_.type));
     const auto done = [this, is_first = request.has_value()](Result<QueryAnswer> answer) {
-      if (answer || answer.error().message != kJobPutOff) return Done(std::move(answer));
+      if (answer || answer.error().cause != base::ErrorCause::kPutOff) return Done(std::move(answer));
       memory_.Await((is_first ? 0 : requests_->queries().UnfinishedBytes()) + kBytesOfQueryJob,
                     [this, is_first] { Run(is_first ? std::optional(request_) : std::nullopt, /*has_room=*/true); });
     };
     auto job = [requests = requests_, request = std::move(request), report = report_,
                 is_overdrawn = IsQueryRequest(request_.type) && !has_room ? memory_.OverdrawnFlag()
                                                                           : nullptr]() -> Result<QueryAnswer> {
-      if (is_overdrawn != nullptr && *is_overdrawn) return base::Fail(ErrorCode::kExhausted, "{}", kJobPutOff);
+      if (is_overdrawn != nullptr && *is_overdrawn)
+        return base::WithCause(base::ErrorCause::kPutOff,
+                               base::Fail(ErrorCode::kExhausted, "the job waits for memory"));
       return request ? requests->Answer(*request, report) : requests->Continue();
     };
     pending_ =

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_cause.h"
 #include "endorsement/query_source.h"
 #include "query/advice.h"
 #include "query/find.h"
@@ -109,6 +110,7 @@ class RichRows final : public RowSource {
   }
 
   Result<bool> HasMore() override { return !rows_.empty(); }
+  bool IsPrivate() const override { return !query_.collection.empty(); }
 
   Result<std::string> Bookmark() override {
     if (last_) return query::WriteBookmark(*last_);
@@ -216,7 +218,8 @@ class RichRows final : public RowSource {
 
   // The private store has no snapshots, so an upgrade can remove an index while a query reads it.
   Result<void> ChangeIndex(const base::Error& error) {
-    if (error.code != ErrorCode::kUnavailable || !source_.reads_fields || ++changes_of_index_ > kMaxChangesOfIndex) {
+    if (error.cause != base::ErrorCause::kRemovedIndex || !source_.reads_fields ||
+        ++changes_of_index_ > kMaxChangesOfIndex) {
       return std::unexpected(error);
     }
     if (last_found_) find_.ContinueAfter(*last_found_);

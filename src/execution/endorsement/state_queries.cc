@@ -160,6 +160,8 @@ class PrivateRange final : public RowSource {
         end_(std::move(end)),
         max_(max) {}
 
+  bool IsPrivate() const override { return true; }
+
   Result<bool> Prepare() override {
     if (!std::exchange(is_opened_, true)) {
       auto opened = state_.OpenPrivate(chaincode_, collection_, {.columns = {}, .first = next_, .end = end_});
@@ -358,7 +360,7 @@ std::string StateQueries::Close(const std::string& id) {
 Result<QueryAnswer> StateQueries::Answer(const std::string& id) {
   current_ = id;
   Query& query = queries_.at(id);
-  const Result<bool> filled = query.failure ? std::unexpected(*query.failure) : Fill(query);
+  Result<bool> filled = query.failure ? std::unexpected(*query.failure) : Fill(query);
   // A chaincode that stops within the rows so far misses none, so only a request for further rows fails.
   if (!filled && RefusalOf(filled.error()) != QueryRefusal::kNone && !query.is_page && query.count > 0) {
     query.failure = filled.error();
@@ -366,6 +368,8 @@ Result<QueryAnswer> StateQueries::Answer(const std::string& id) {
     return std::exchange(query.answer, {}).Integer(2, 1).Bytes(3, id).Take();
   }
   if (!filled) {
+    if (query.rows->IsPrivate() && filled.error().code == ErrorCode::kUnavailable)
+      filled.error().cause = base::ErrorCause::kPrivateQuery;
     queries_.erase(id);
     return std::unexpected(filled.error());
   }

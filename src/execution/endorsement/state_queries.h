@@ -40,6 +40,8 @@ class RowSource {
   virtual bool HasInMemory(std::size_t /*rows*/) const { return false; }
   // Where the next page begins; empty if there is no further row.
   virtual base::Result<std::string> Bookmark() { return std::string(); }
+  // Returns whether the rows are those of a collection.
+  virtual bool IsPrivate() const { return false; }
   // Returns whether the next Prepare or Next reads a whole collection, because it has no index.
   bool is_about_to_scan() const { return is_about_to_scan_; }
 
@@ -78,7 +80,7 @@ class StateQueries {
  public:
   // A query with more than `total_limit` rows fails with the cause kQueryLimit: a page at once, and any other query
   // when the chaincode asks for the further rows. A query also fails as soon as the rows of one answer pass
-  // `max_answer_bytes`.
+  // `max_answer_bytes`. If a query of a collection fails with kUnavailable, the cause is kPrivateQuery.
   StateQueries(std::size_t total_limit, std::size_t max_answer_bytes)
       : total_limit_(total_limit), max_answer_bytes_(max_answer_bytes) {}
 

@@ -182,7 +182,8 @@ std::string PrincipalText(const common::MSPPrincipal& principal) {
   if (kind == common::MSPPrincipal::ROLE && role.ParseFromString(principal.principal()))
     return fmt::format("'{}.{}'", role.msp_identifier(), base::ToLower(common::MSPRole::MSPRoleType_Name(role.role())));
   common::OrganizationUnit unit;
-  if (kind != common::MSPPrincipal::ORGANIZATION_UNIT || !unit.ParseFromString(principal.principal())) return "'?'";
+  if (kind != common::MSPPrincipal::ORGANIZATION_UNIT || !unit.ParseFromString(principal.principal()))
+    return kUnknownPrincipal;
   return fmt::format("OU '{}' of {} (CA chain {}...)", unit.organizational_unit_identifier(), unit.msp_identifier(),
                      base::ToHex(unit.certifiers_identifier().substr(0, kShownCertifierBytes)));
 }
@@ -190,7 +191,7 @@ std::string PrincipalText(const common::MSPPrincipal& principal) {
 std::string RuleText(const common::SignaturePolicy& rule, const common::SignaturePolicyEnvelope& policy) {
   if (!rule.has_n_out_of()) {
     const int index = rule.signed_by();
-    return index < 0 || index >= policy.identities_size() ? "'?'" : PrincipalText(policy.identities(index));
+    return index < 0 || index >= policy.identities_size() ? kUnknownPrincipal : PrincipalText(policy.identities(index));
   }
   std::vector<std::string> parts;
   for (const common::SignaturePolicy& part : rule.n_out_of().rules()) parts.push_back(RuleText(part, policy));

@@ -18,8 +18,10 @@ inline constexpr std::size_t kMaxPolicyDepth = 32;
 // kInvalid says at which character the text stops making sense, and what is expected there.
 base::Result<common::SignaturePolicyEnvelope> ParsePolicyText(std::string_view text);
 
+inline constexpr char kUnknownPrincipal[] = "'?'";
+
 // Writes a policy in the same language. An OU is described in words, and any other principal that is no role appears
-// as '?'.
+// as kUnknownPrincipal.
 std::string PolicyText(const common::SignaturePolicyEnvelope& policy);
 
 }  // namespace grapevine::app

@@ -31,8 +31,9 @@ constexpr int kMaxDecodedCollections = 10'000;
 
 std::string DecodedPolicy(const common::SignaturePolicyEnvelope& policy) {
   const auto is_long = [](const auto& one) { return one.principal().size() > kMaxDecodedPrincipalBytes; };
-  const std::string text = std::ranges::any_of(policy.identities(), is_long) ? "'?'" : Printable(PolicyText(policy));
-  return text.contains("'?'") ? UndecodedText(policy.SerializeAsString()) : text;
+  const std::string text =
+      std::ranges::any_of(policy.identities(), is_long) ? kUnknownPrincipal : Printable(PolicyText(policy));
+  return text.contains(kUnknownPrincipal) ? UndecodedText(policy.SerializeAsString()) : text;
 }
 
 std::string DecodedPolicy(const common::ApplicationPolicy& policy) {

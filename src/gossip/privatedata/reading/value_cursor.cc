@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "crypto/hash.h"
 #include "ledger/varint.h"
 #include "privatedata/reading/completeness.h"
@@ -134,9 +135,10 @@ Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
       if (!is_usable) return std::unexpected(is_usable.error());
       if (auto whole = sets_.CheckNothingLost(index_.collection); !whole) return std::unexpected(whole.error());
       if (*is_usable) continue;
-      return base::Fail(base::ErrorCode::kUnavailable,
-                        "an index of collection '{}' has changed during the query: try again",
-                        index_.collection.second);
+      return base::WithCause(
+          base::ErrorCause::kRemovedIndex,
+          base::Fail(base::ErrorCode::kUnavailable,
+                     "an index of collection '{}' has changed during the query: try again", index_.collection.second));
     }
     Candidate candidate = std::move(candidates_.front());
     candidates_.pop_front();

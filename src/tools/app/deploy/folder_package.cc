@@ -12,6 +12,7 @@
 #include "app/deploy/chaincode_files.h"
 #include "app/deploy/clean_copy.h"
 #include "app/peer/run_tool.h"
+#include "base/error_cause.h"
 #include "client/source_files.h"
 #include "dev/dev_files.h"
 #include "encoding/decode.h"
@@ -30,6 +31,7 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kMaxQuotedBuildBytes = 1'000;
+constexpr char kBuildLineStart[] = "[build] ";
 // Fabric's `peer` leaves these out at any depth, but below src they are packages of Java.
 constexpr char kUnpackedInJava[] =
     "!/.mvn/\n*.class\ntarget/\nbuild/\nout/\n!/src/**/target/\n!/src/**/build/\n!/src/**/out/";
@@ -156,8 +158,9 @@ class FolderPacker {
   Result<FolderPackage> Pack() {
     Result<void> done = package_.type == "node" ? PackNode() : package_.type == "java" ? PackJava() : PackGo();
     if (done) done = PutFile(package_.built.output + check::kPackageList, list_);
-    if (!done) return Fail(done.error().code, "{}", WithOriginalPaths(done.error().message));
-    return std::move(package_);
+    if (done) return std::move(package_);
+    done.error().message = WithOriginalPaths(done.error().message);
+    return std::unexpected(done.error());
   }
 
  private:
@@ -230,14 +233,16 @@ class FolderPacker {
                           .variables = {}};
     for (const auto& [variable, unused] : runtime::ReadProcessEnvironment()) compile.variables.push_back(variable);
     runtime::PosixProcesses processes(waiter_.loop());
-    const auto said = [&](std::string_view line) { say_("[build] " + WithOriginalPaths(std::string(line))); };
+    const auto said = [&](std::string_view line) { say_(kBuildLineStart + WithOriginalPaths(std::string(line))); };
     const auto built = waiter_.For<void>([&](const auto& ended) { return processes.Start(compile, said, ended); },
                                          Waiter::kForever, "the build");
     if (built) return {};
-    return Fail(ErrorCode::kInvalid,
-                "'{}' cannot be built in a clean copy ({}): fix what the build says. If it needs a file that git "
-                "ignores, name that as `!PATH` in .grapevineignore",
-                folder_.native(), built.error().message);
+    return base::WithCause(
+        base::ErrorCause::kFailedBuild,
+        Fail(ErrorCode::kInvalid,
+             "'{}' cannot be built in a clean copy ({}): fix what the build says. If it needs a file that git "
+             "ignores, name that as `!PATH` in .grapevineignore",
+             folder_.native(), built.error().message));
   }
 
   // A peer that has neither a lock file nor the project's .npmrc asks the default registry for a private library.
@@ -327,14 +332,14 @@ Result<void> ListFolderPackage(const std::string& folder, const std::string& out
   Waiter waiter(loop);
   std::string said;
   const auto package = PackFolder(FullPath(folder), scratch, waiter, [&](const std::string& line) {
-    if (line.starts_with("[build]") && said.size() < kMaxQuotedBuildBytes) said += " " + line;
+    if (line.starts_with(kBuildLineStart) && said.size() < kMaxQuotedBuildBytes) said += " " + line;
   });
   std::string list;
   if (package) {
     list = ReadPlainFile(package->built.output + check::kPackageList, "the list").value_or("");
   } else {
-    const std::string& message = package.error().message;
-    list = "problem " + message + (message.contains("clean copy") ? "." + said : "");
+    const base::Error& error = package.error();
+    list = "problem " + error.message + (error.cause == base::ErrorCause::kFailedBuild ? "." + said : "");
     std::ranges::replace(list, '\n', ' ');
   }
   fs::remove_all(scratch, ignored);
