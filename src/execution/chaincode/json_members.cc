@@ -8,6 +8,7 @@
 
 #include "base/characters.h"
 #include "encoding/decode.h"
+#include "encoding/json_error.h"
 
 namespace grapevine::chaincode {
 namespace {
@@ -53,10 +54,10 @@ class PackageJsonBuilder final : public nlohmann::json_sax<nlohmann::ordered_jso
 
   bool parse_error(std::size_t /*position*/, const std::string& /*token*/, const Json::exception& error) override {
     // The rest of the parser's message quotes the file, which may hold a private key.
-    const base::ByteView message = error.what();
-    result_ = base::Fail(base::ErrorCode::kInvalid, "{}",
-                         message.contains("unexpected end of input") ? "unexpected end of JSON input"
-                                                                     : message.substr(0, message.find("; last read")));
+    const auto [id, reason, rest] = encoding::SplitJsonError(error.what());
+    result_ = reason.contains("unexpected end of input")
+                  ? base::Fail(base::ErrorCode::kInvalid, "unexpected end of JSON input")
+                  : base::Fail(base::ErrorCode::kInvalid, "{}{}", id, reason);
     return false;
   }
 

@@ -15,6 +15,7 @@
 #include "client/printable.h"
 #include "client/user_json.h"
 #include "config/edit_distance.h"
+#include "encoding/json_error.h"
 #include "peer/collection.pb.h"
 
 namespace grapevine::app {
@@ -154,8 +155,8 @@ Result<std::string> ParseCollections(std::string text, std::set<std::string>* wi
   try {
     list = ParseUserJson(text);
   } catch (const ordered_json::exception& error) {
-    const std::string_view reason = error.what();
-    return Fail(ErrorCode::kInvalid, "it is not JSON: {}", reason.substr(reason.find("] ") + 2));
+    const auto [id, reason, rest] = encoding::SplitJsonError(error.what());
+    return Fail(ErrorCode::kInvalid, "it is not JSON: {}{}", reason, rest);
   }
   if (!list.is_array() && !list.is_null())
     return Fail(ErrorCode::kInvalid, "it must be a list of collections: [{{\"name\": ...}}]");

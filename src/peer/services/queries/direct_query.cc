@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "encoding/json_error.h"
 #include "endorsement/rich_query.h"
 #include "ledger/varint.h"
 #include "query/advice.h"
@@ -32,9 +33,7 @@ std::unexpected<base::Error> ExplainWrongQuery(const std::string& text, const ba
       return Fail(error.code, R"(the query has no "selector"; write it like {{"selector":{{"owner":"Tom"}}}})");
     }
   } catch (const json::exception& mistake) {
-    // The rest of the library's message quotes the input, and may end within a character.
-    const std::string reason = TextBehind(mistake.what(), "] ");
-    return Fail(error.code, "the query is not JSON: {}", reason.substr(0, reason.find("; last read")));
+    return Fail(error.code, "the query is not JSON: {}", encoding::SplitJsonError(mistake.what()).reason);
   }
   const std::string place = query::LocateMistake(text, error.message);
   return Fail(error.code, "the query is wrong{}: {}", place.empty() ? "" : " at " + place,

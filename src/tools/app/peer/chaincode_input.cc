@@ -9,6 +9,7 @@
 #include "base/characters.h"
 #include "chaincode/json_members.h"
 #include "client/user_json.h"
+#include "encoding/json_error.h"
 
 namespace grapevine::app {
 
@@ -31,8 +32,8 @@ Result<void> CheckInputEncoding(std::string_view text) {
 }
 
 // The parser's own message is not shown, since it quotes the text.
-const char* RemedyOfSyntaxError(std::string_view reason) {
-  reason = reason.substr(0, reason.find("last read"));
+const char* RemedyOfSyntaxError(std::string_view message) {
+  const std::string_view reason = encoding::SplitJsonError(message).reason;
   if (reason.contains("surrogate")) return R"(a \u escape there is only half of a UTF-16 surrogate pair)";
   if (reason.contains("control character")) return R"(write line ends and tabs in a string as \n and \t)";
   if (reason.contains("backslash") || reason.contains("hex digits")) return R"(write a backslash in a string as \\)";

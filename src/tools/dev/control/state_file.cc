@@ -14,6 +14,7 @@
 #include "client/printable.h"
 #include "dev/calls/shown_text.h"
 #include "encoding/decode.h"
+#include "encoding/json_error.h"
 
 namespace grapevine::app {
 
@@ -74,7 +75,8 @@ class StateFileSplitter final : public nlohmann::json_sax<nlohmann::json> {
   bool parse_error(std::size_t /*position*/, const std::string& /*token*/,
                    const nlohmann::json::exception& cause) override {
     const std::string_view text = cause.what();
-    error = "it is not valid JSON: " + Printable(text.substr(text.find(' ') + 1, kShownEntryBytes));
+    error =
+        "it is not valid JSON: " + Printable(text.substr(encoding::SplitJsonError(text).id.size(), kShownEntryBytes));
     return false;
   }
 
