@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "follower/collection_history.h"
 #include "ledger/block.h"
 #include "ledger/block_run.h"
@@ -141,9 +142,8 @@ base::Error JudgedBlocks::ExplainMissing(base::ByteView id, base::Error error) c
   if (!is_earlier) return is_earlier.error();
   if (!*is_earlier) return error;
   return Fail(ErrorCode::kInvalid,
-              "details for the TXID [{}] not available. Ledger bootstrapped from a snapshot. First available block = "
-              "[{}]",
-              id, first_block())
+              "details for the TXID [{}] not available. Ledger bootstrapped from a snapshot. {}{}]", id,
+              texts::kFirstBlock, first_block())
       .error();
 }
 

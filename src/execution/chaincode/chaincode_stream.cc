@@ -6,6 +6,7 @@
 #include <chrono>
 #include <optional>
 
+#include "base/error_texts.h"
 #include "chaincode/chaincode_monitor.h"
 #include "peer/transaction.pb.h"
 #include "wire/decode.h"
@@ -223,10 +224,10 @@ base::Handle ChaincodeStream::Execute(Invocation invocation, base::Duration time
   const bool exists = transactions_.contains({invocation.channel, invocation.transaction_id});
   if (exists || message.size() > config_.max_message_bytes) {
     base::Error error{.code = ErrorCode::kExhausted,
-                      .message = exists
-                                     ? fmt::format("txid: {}({}) exists", invocation.transaction_id, invocation.channel)
-                                     : fmt::format("the invocation has {} bytes, chaincodes take {}", message.size(),
-                                                   config_.max_message_bytes)};
+                      .message = exists ? fmt::format("{}{}({}) exists", texts::kTransactionRuns,
+                                                      invocation.transaction_id, invocation.channel)
+                                        : fmt::format("the invocation has {} bytes, chaincodes take {}", message.size(),
+                                                      config_.max_message_bytes)};
     return environment_.executor.After({}, [ended = std::move(ended), error = std::move(error)]() mutable {
       ended(std::unexpected(std::move(error)));
     });
@@ -255,7 +256,7 @@ void ChaincodeStream::Begin(Transaction& transaction) {
   transaction.deadline = environment_.executor.Now() + transaction.timeout;
   transaction.timer = environment_.executor.After(transaction.timeout, [this, late = &transaction] {
     GiveUp(*late);
-    Remove(late->key())->End(Fail(ErrorCode::kTimeout, "timeout expired while executing transaction"));
+    Remove(late->key())->End(Fail(ErrorCode::kTimeout, "{} transaction", texts::kExecutionTimeout));
   });
   if (!abandoned_.empty() && abandoned_.contains({transaction.channel, transaction.id})) return;
   stream_->Send(base::Bytes(std::exchange(transaction.unsent, {})));
@@ -353,7 +354,7 @@ void ChaincodeStream::Respond(const Key& key, Message::Type request, Result<std:
   }
   if (payload) return stream_->Send(base::Bytes(EncodeMessage(Message::RESPONSE, *payload, key.id, key.channel)));
   const std::string text =
-      fmt::format("{} failed: transaction ID: {}: {}", NameOf(request), key.id, payload.error().message);
+      fmt::format("{} failed: {}: {}: {}", NameOf(request), texts::kTransactionId, key.id, payload.error().message);
   stream_->Send(base::Bytes(EncodeMessage(Message::ERROR, text, key.id, key.channel)));
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_texts.h"
 #include "chaincode/chaincode_monitor.h"
 
 namespace grapevine::chaincode {
@@ -234,7 +235,7 @@ void Chaincodes::Start(const std::string& id, const std::shared_ptr<Call>& call)
         if (!outcome && outcome.error().code == ErrorCode::kTimeout) metrics_.ExecutionTimedOut(id);
         auto ended = std::move(call->ended);
         EndIfUnused(id);
-        if (!outcome) return ended(base::Wrap(outcome.error(), "error sending"));
+        if (!outcome) return ended(base::Wrap(outcome.error(), "{}", texts::kSendingFailed));
         ended(std::move(outcome));
       });
 }

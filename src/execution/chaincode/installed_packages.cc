@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "chaincode/connection.h"
 #include "chaincode/definition.h"
 
@@ -72,7 +73,7 @@ Result<std::shared_ptr<const Package>> ParseNew(base::FileSystem& files, const s
   auto package = ParsePackage(bytes);
   if (!package) return base::Wrap(package.error(), "could not parse as a chaincode install package");
   if (ReadPackage(files, folder, package->id)) {  // a damaged file is replaced
-    return Fail(ErrorCode::kInvalid, "chaincode already successfully installed (package ID '{}')", package->id);
+    return Fail(ErrorCode::kInvalid, "chaincode {} (package ID '{}')", texts::kAlreadyInstalled, package->id);
   }
   return std::make_shared<const Package>(std::move(*package));
 }

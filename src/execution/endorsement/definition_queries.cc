@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
 #include "wire/field_writer.h"
@@ -82,8 +83,8 @@ Result<Mismatches> CheckNextDefinition(const DefinitionReaders& readers, const s
   const auto current = chaincode::ReadSequence(readers.definitions, name);
   if (!current) return std::unexpected(current.error());
   if (definition.sequence != *current + 1) {
-    return Fail(ErrorCode::kInvalid, "requested sequence is {}, but new definition must be sequence {}",
-                definition.sequence, *current + 1);
+    return Fail(ErrorCode::kInvalid, "requested sequence is {}, but new definition {} {}", definition.sequence,
+                texts::kWrongSequence, *current + 1);
   }
   return FindMismatches(readers, name, definition);
 }
@@ -135,8 +136,7 @@ Result<std::string> DescribeApproved(const DefinitionReaders& readers, const std
   const auto approval = ReadWhole(readers, name, sequence);
   if (!approval) return std::unexpected(approval.error());
   if (!*approval) {
-    return Fail(ErrorCode::kInvalid,
-                "could not fetch approved chaincode definition (name: '{}', sequence: '{}') on channel '{}'", name,
+    return Fail(ErrorCode::kInvalid, "{} (name: '{}', sequence: '{}') on channel '{}'", texts::kNoApproval, name,
                 sequence, readers.channel);
   }
   ::lifecycle::QueryApprovedChaincodeDefinitionResult result;

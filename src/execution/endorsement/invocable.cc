@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_texts.h"
 #include "chaincode/definition.h"
 #include "crypto/hash.h"
 #include "endorsement/stored_values.h"
@@ -148,8 +149,7 @@ Result<void> CheckInit(Simulation& simulation, const std::string& name, const In
     needs_init = !*initialized || (*initialized)->value != chaincode.version;
   }
   if (!is_init && needs_init) {
-    return Fail(ErrorCode::kInvalid,
-                "chaincode '{}' has not been initialized for this version, must call as init first", name);
+    return Fail(ErrorCode::kInvalid, "chaincode '{}' {}, must call as init first", name, texts::kNotInitialized);
   }
   if (!is_init) return {};
   if (!chaincode.init_required) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/error_texts.h"
 #include "endorsement/proposal.h"
 #include "endorsement/system_chaincode.h"
 #include "msp/certificate.h"
@@ -41,7 +42,7 @@ std::string ShortenForLog(std::string_view text, std::size_t max_bytes) {
 
 std::string ErrorForLog(const base::Logger& log, std::string_view error) {
   // Endorsers and gateways, also Fabric's, put one of these texts before the chaincode's.
-  const std::size_t begin = std::min(error.find("transaction returned with failure"), error.find("chaincode response"));
+  const std::size_t begin = std::min(error.find(texts::kChaincodeFailed), error.find(texts::kChaincodeResponse));
   const std::size_t separator = error.find_first_of(":,", begin);
   if (separator == std::string_view::npos || log.Enabled(base::LogLevel::kDebug)) return ShortenForLog(error);
   const std::size_t end = std::min(separator + 2, error.size());

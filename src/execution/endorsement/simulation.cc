@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/error_texts.h"
 #include "common/policies.pb.h"
 #include "crypto/hash.h"
 #include "endorsement/interest.h"
@@ -68,10 +69,9 @@ Result<std::optional<std::string>> Simulation::GetPrivate(ByteView name_space, B
     auto held = state_->ReadPrivate(name_space, collection, key);
     if (!held) return std::unexpected(held.error());
     if (!*held || (*held)->version != (*hashed)->version) {
-      return Fail(ErrorCode::kUnavailable,
-                  "private data matching public hash version is not available. Public hash version = {}, Private data "
-                  "version = {}",
-                  Describe((*hashed)->version), Describe(*held ? std::optional((*held)->version) : std::nullopt));
+      return Fail(ErrorCode::kUnavailable, "{}. Public hash version = {}, Private data version = {}",
+                  texts::kValueIsMissing, Describe((*hashed)->version),
+                  Describe(*held ? std::optional((*held)->version) : std::nullopt));
     }
     value = std::move((*held)->value);
   }

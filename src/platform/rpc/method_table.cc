@@ -5,6 +5,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/error_texts.h"
+
 namespace grapevine::rpc {
 
 using base::Bytes;
@@ -152,8 +154,9 @@ bool MethodTable::Dispatch(std::shared_ptr<StreamCore> request) {
                        .message = "the server is starting or stopping: try again later",
                        .details = {}});
     } else {
-      request->Finish(
-          {.code = StatusCode::kUnimplemented, .message = "unknown method " + request->method(), .details = {}});
+      request->Finish({.code = StatusCode::kUnimplemented,
+                       .message = fmt::format("{} {}", texts::kUnknownMethod, request->method()),
+                       .details = {}});
     }
     return false;
   }

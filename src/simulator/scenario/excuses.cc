@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "scenario/machines.h"
 
 namespace grapevine::scenario {
@@ -303,7 +304,7 @@ bool Excuses::MayDiffer(const ClientCall& call) const {
   if (call.method != ClientCall::Method::kEndorse || call.operation.is_private() || history_.endorsements == 1) {
     return false;
   }
-  if (!IsMerelyLate(call) && !call.status.message.contains("do not match")) return false;
+  if (!IsMerelyLate(call) && !call.status.message.contains(texts::kPayloadsDiffer)) return false;
   base::Duration oldest = call.started;
   for (const auto& [peer, troubles] : troubles_) oldest = std::min(oldest, CurrentUpTo(troubles.behind, call.started));
   return model_.HasChanged(call.operation, model_.HeightAt(oldest), model_.HeightAt(call.ended));
@@ -334,8 +335,8 @@ Excuse Excuses::ByChaincode(const ClientCall& call, std::uint64_t shown) const {
 Excuse Excuses::ByKnownLimit(const ClientCall& call) const {
   const bool executes = call.method == ClientCall::Method::kEvaluate || call.method == ClientCall::Method::kEndorse;
   if (!history_.is_strict || !executes || !call.operation.is_private() || call.peer.empty()) return {};
-  const bool is_removed = call.status.message.contains("later blocks have removed private data");
-  const bool has_waited = IsMerelyLate(call) || call.status.message.contains("the world state is not up to date");
+  const bool is_removed = call.status.message.contains(texts::kValuesWereRemoved);
+  const bool has_waited = IsMerelyLate(call) || call.status.message.contains(texts::kStateIsBehind);
   // A peer records a wait soon after it has got the block. Without that record, its next process shows the block,
   // because the earlier one may have shown it. Ranges then wait for the block's private data.
   const auto may_have_lost_wait = [&](const std::string& peer) {
@@ -379,7 +380,7 @@ Excuse Excuses::ForPrivateCall(const ClientCall& call, std::uint64_t shown) cons
   for (const std::string& executor : FirstChoices(call)) {
     // Fabric's peer chooses whose acknowledgements it needs, so any member can make it fail.
     if (call.method == ClientCall::Method::kEndorse && history_.acknowledgements > 0) {
-      const bool is_unacknowledged = call.status.message.contains("Failed disseminating");
+      const bool is_unacknowledged = call.status.message.contains(texts::kNotDisseminated);
       if (is_unacknowledged && MayHang(executor, ClientHistory::kHostilePeers, call.period())) {
         return kAcknowledgementIsMissing;
       }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "scenario/call_needs.h"
 #include "scenario/excuses.h"
 #include "scenario/figures.h"
@@ -100,9 +101,9 @@ class HistoryCheck {
     if (!limit) return;
     // Applications cause these failures themselves, at Fabric's peer too.
     const bool is_own_doing =
-        history_.is_strict
-            ? call.is_hasty && took >= call.timeout
-            : took >= call.timeout || (call.status.message.contains("do not match") && needs_.IsContended(call));
+        history_.is_strict ? call.is_hasty && took >= call.timeout
+                           : took >= call.timeout ||
+                                 (call.status.message.contains(texts::kPayloadsDiffer) && needs_.IsContended(call));
     if (took <= *limit && (call.status.ok() || is_own_doing)) return;
     if (excuses_.ByChaincode(call, shown)) return;
     if (const auto limit_met = excuses_.ByKnownLimit(call))

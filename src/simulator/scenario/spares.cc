@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/error_texts.h"
 #include "base/random.h"
 #include "scenario/event_kinds.h"
 #include "scenario/ledger_model.h"
@@ -69,7 +70,7 @@ std::vector<BrokenGuarantee> CheckSpares(const Scenario& scenario, const ClientH
     if (call.status.ok() || call.is_hasty || IsForbidden(history, call)) continue;
     if (call.peer == fault.machine || call.started <= fault.from + kTimeToNoticeFault) continue;
     // Endorsers also differ without any fault while a change of the call's keys is spreading.
-    if (call.status.message.contains("do not match") &&
+    if (call.status.message.contains(texts::kPayloadsDiffer) &&
         model.HasChanged(call.operation, model.HeightAt(call.started - kSpreadTime), model.HeightAt(call.ended))) {
       continue;
     }

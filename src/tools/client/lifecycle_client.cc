@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "base/error_texts.h"
 #include "client/policy_text.h"
 #include "validation/validation_code.h"
 
@@ -110,7 +111,7 @@ Result<std::optional<LifecycleClient::Approved>> LifecycleClient::FindApproved(c
   const auto answer = Ask<::lifecycle::QueryApprovedChaincodeDefinitionResult>(
       channel_, "QueryApprovedChaincodeDefinition", question.SerializeAsString());
   // Peers have no status of its own for an approval that is not there.
-  if (!answer && answer.error().message.contains("could not fetch approved chaincode definition")) return std::nullopt;
+  if (!answer && answer.error().message.contains(texts::kNoApproval)) return std::nullopt;
   if (!answer) return std::unexpected(answer.error());
   return Approved{.terms = CopyTerms<ChaincodeTerms>(name, *answer),
                   .package_id = answer->source().local_package().package_id()};

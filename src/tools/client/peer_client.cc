@@ -5,6 +5,7 @@
 #include <random>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "client/profile_files.h"
 #include "client/unknown_outcome.h"
 #include "common/common.pb.h"
@@ -58,7 +59,7 @@ bool IsFinalRefusal(const base::Status& status) {
   }
   return std::ranges::any_of(
       std::array{"BAD_REQUEST", "FORBIDDEN", "NOT_FOUND", "REQUEST_ENTITY_TOO_LARGE"},
-      [&](const char* name) { return status.message.contains(fmt::format("status={},", name)); });
+      [&](const char* name) { return status.message.contains(fmt::format("{}{},", texts::kOrderersStatus, name)); });
 }
 
 // Returns what the chaincode has answered in an endorsed transaction.
@@ -177,7 +178,8 @@ Result<std::optional<int>> PeerClient::FindOutcome(const std::string& channel, c
   const auto found =
       Propose({.channel = channel, .chaincode = "qscc", .arguments = {"GetTransactionByID", channel, id}});
   // Peers have no distinct status for an unknown transaction, so the message is matched.
-  if (!found && found.error().message.contains("no such transaction ID")) return std::nullopt;
+  if (!found && found.error().message.contains(std::string(texts::kNotInIndex) + texts::kTransactionId))
+    return std::nullopt;
   if (!found) return std::unexpected(found.error());
   int code = 0;
   bool has_envelope = false;

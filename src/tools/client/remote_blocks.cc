@@ -5,6 +5,7 @@
 #include <deque>
 #include <optional>
 
+#include "base/error_texts.h"
 #include "ledger/varint.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
@@ -269,7 +270,7 @@ Result<std::vector<std::string>> ListPeerChannels(PeerClient& peer) {
 }
 
 std::uint64_t FirstBlockInRefusal(const base::Error& error) {
-  constexpr ByteView kFirstBlock = "First available block = [";
+  constexpr ByteView kFirstBlock = texts::kFirstBlock;
   const std::string& message = error.message;
   std::uint64_t first = 0;
   if (const std::size_t found = message.find(kFirstBlock); found != std::string::npos)

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
+#include "base/error_texts.h"
 #include "client/lifecycle_client.h"
 #include "ledger/block.h"
 #include "peer/events.pb.h"
@@ -95,8 +96,9 @@ Result<base::Bytes> RemoteLedger::AskBlock(const char* function, ByteView argume
   }
   const std::string& message = answer.error().message;
   // Fabric's peer quotes an unknown hash as raw bytes, and then cannot encode its answer.
-  const bool quotes_hash = ByteView(function) == "GetBlockByHash" && message.contains("contains invalid UTF-8");
-  if (quotes_hash || message.contains("no such transaction ID") || message.contains("no such block hash"))
+  const bool quotes_hash = ByteView(function) == "GetBlockByHash" && message.contains(texts::kAnswerIsNotText);
+  const auto lacks = [&](const char* key) { return message.contains(std::string(texts::kNotInIndex) + key); };
+  if (quotes_hash || lacks(texts::kTransactionId) || lacks(texts::kBlockHash))
     answer.error().code = ErrorCode::kNotFound;
   first_block_ = std::max(first_block_, FirstBlockInRefusal(answer.error()));
   return std::unexpected(answer.error());

@@ -188,10 +188,10 @@ TEST_F(HistoryCheckTest, AnEndorsementNeedsAMajority) {
 }
 
 TEST_F(HistoryCheckTest, EndorsersMayDifferOnlyAboutAKeyThatHasJustChanged) {
-  Refuse(Add(Method::kEndorse, 10s, {Function::kTransfer, "a1", "a2"}), "do not match");
+  Refuse(Add(Method::kEndorse, 10s, {Function::kTransfer, "a1", "a2"}), "ProposalResponsePayloads do not match");
   EXPECT_EQ(Broken(), "");
-  Refuse(Add(Method::kEndorse, 10s, {Function::kTransfer, "a2", "a3"}), "do not match");
-  Refuse(Add(Method::kEndorse, 30s, {Function::kTransfer, "a1", "a2"}), "do not match");
+  Refuse(Add(Method::kEndorse, 10s, {Function::kTransfer, "a2", "a3"}), "ProposalResponsePayloads do not match");
+  Refuse(Add(Method::kEndorse, 30s, {Function::kTransfer, "a1", "a2"}), "ProposalResponsePayloads do not match");
   EXPECT_EQ(Broken(), "unprovokedFailures;unprovokedFailures;");
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "crypto/hash.h"
 #include "privatedata/reading/completeness.h"
 #include "privatedata/reading/value_cursor.h"
@@ -26,7 +27,7 @@ Result<std::optional<std::string>> ReadWrites(const CommittedReader& sets, ByteV
 }
 
 std::unexpected<base::Error> StoreIsOpening() {
-  return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened");
+  return base::Fail(base::ErrorCode::kUnavailable, "{}", texts::kStoreIsOpening);
 }
 
 }  // namespace

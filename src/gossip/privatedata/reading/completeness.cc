@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_texts.h"
 #include "privatedata/reading/value_finder.h"
 #include "privatedata/sets/collection_policy.h"
 #include "privatedata/store/query_guard.h"
@@ -364,10 +365,9 @@ Result<void> CheckQueryMayAnswer(const CommittedReader& sets, const follower::Ju
   if (!set) return std::unexpected(set.error());
   return base::Fail(
       base::ErrorCode::kUnavailable,
-      "this peer lacks a value of collection '{}' from block {}, transaction {}, so the answer could lack "
-      "rows: start a peer that has the value, write the key again, or run `grapevine privatedata "
-      "accept-loss`",
-      collection.second, (*lacking)->block,
+      "{} '{}' from block {}, transaction {}, so the answer could lack rows: start a peer that has the value, write "
+      "the key again, or run `grapevine privatedata accept-loss`",
+      texts::kCollectionLacksValue, collection.second, (*lacking)->block,
       *set && !(*set)->tx_id.empty() ? (*set)->tx_id : std::to_string((*lacking)->transaction));
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "comm/ack_summary.h"
 #include "privatedata/sharing/push_receivers.h"
 
@@ -246,8 +247,8 @@ void SetDistributor::StepEnded(std::uint64_t id) {
     return FindMembers(id);
   }
   if (failed > 0) {
-    return End(id, base::Fail(ErrorCode::kUnavailable, "Failed disseminating {} out of {} private dissemination plans",
-                              failed, plans));
+    return End(id, base::Fail(ErrorCode::kUnavailable, "{} {} out of {} private dissemination plans",
+                              texts::kNotDisseminated, failed, plans));
   }
   if (distribution.kept) return End(id, {});
   // What the disk says names paths: that is for the own log only.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/damage_mark.h"
+#include "base/error_texts.h"
 #include "ledger/varint.h"
 #include "privatedata/sets/set_proof.h"
 #include "privatedata/store/exact_index.h"
@@ -97,8 +98,8 @@ GatherProgress DecodeProgress(ByteView value) {
 }
 
 std::unexpected<base::Error> BeingRecovered() {
-  return Fail(ErrorCode::kUnavailable,
-              "this peer has lost private data, and is recovering it: ask another peer, or try again later");
+  return Fail(ErrorCode::kUnavailable, "{}, and is recovering it: ask another peer, or try again later",
+              texts::kValuesWereLost);
 }
 
 using MissingRecords = std::vector<std::pair<SetPlace, MissingRecord>>;

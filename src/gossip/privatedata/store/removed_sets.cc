@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/error_texts.h"
 #include "crypto/hash.h"
 #include "privatedata/store/exact_index.h"
 #include "privatedata/store/query_guard.h"
@@ -79,9 +80,8 @@ base::Result<void> RemovedValues::Update() {
     return true;
   });
   if (!is_complete) {
-    return base::Fail(base::ErrorCode::kUnavailable,
-                      "later blocks have removed private data of collection '{}': try again, or ask another peer",
-                      collection_.second);
+    return base::Fail(base::ErrorCode::kUnavailable, "{} of collection '{}': try again, or ask another peer",
+                      texts::kValuesWereRemoved, collection_.second);
   }
   for (; next < rwsets_.size(); ++next) std::ranges::copy(WrittenValuesOf(*rwsets_[next]), std::back_inserter(values_));
   return {};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error_cause.h"
+#include "base/error_texts.h"
 #include "endorsement/refused_query.h"
 #include "ledger/varint.h"
 #include "wire/field_writer.h"
@@ -72,8 +73,9 @@ EndorserAnswer Understand(const base::Result<base::UnaryResult>& answer, bool is
   }
   // A response without payload did not come from a chaincode.
   if (status == kInternalFailure && understood.payload.empty()) return Failure(StatusCode::kAborted, text);
-  understood.status = {
-      .code = StatusCode::kUnknown, .message = fmt::format("chaincode response {}, {}", status, text), .details = {}};
+  understood.status = {.code = StatusCode::kUnknown,
+                       .message = fmt::format("{} {}, {}", texts::kChaincodeResponse, status, text),
+                       .details = {}};
   understood.is_final = true;
   return understood;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "base/error_texts.h"
 #include "ledger/block.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
@@ -27,7 +28,8 @@ Result<std::string> BlockOrReason(const Result<base::Bytes>& block, const std::s
   if (block.error().code != ErrorCode::kNotFound) {
     return Fail(block.error().code, "Failed to get {} {}, error {}", what, text, block.error().message);
   }
-  return Fail(ErrorCode::kNotFound, "Failed to get {0} {1}, error no such {2} [{1}] in index", what, text, key);
+  return Fail(ErrorCode::kNotFound, "Failed to get {0} {1}, error {2}{3} [{1}] in index", what, text,
+              texts::kNotInIndex, key);
 }
 
 Result<base::Bytes> ReadByNumber(const follower::JudgedState& state, const std::string& argument) {
@@ -35,9 +37,8 @@ Result<base::Bytes> ReadByNumber(const follower::JudgedState& state, const std::
   if (!parsed) return Fail(ErrorCode::kInvalid, "Failed to parse the block number");
   const std::uint64_t number = *parsed == std::numeric_limits<std::uint64_t>::max() ? state.height() - 1 : *parsed;
   if (number >= state.first_block()) return state.Read(number);
-  return Fail(ErrorCode::kInvalid,
-              "cannot serve block [{}]. The ledger is bootstrapped from a snapshot. First available block = [{}]",
-              number, state.first_block());
+  return Fail(ErrorCode::kInvalid, "cannot serve block [{}]. The ledger is bootstrapped from a snapshot. {}{}]", number,
+              texts::kFirstBlock, state.first_block());
 }
 
 Result<std::string> GetBlockByNumber(const ChannelQuestion& question) {
@@ -46,12 +47,13 @@ Result<std::string> GetBlockByNumber(const ChannelQuestion& question) {
 }
 
 Result<std::string> GetBlockByHash(const ChannelQuestion& question) {
-  return BlockOrReason(question.state.ReadByHash(question.argument), question.argument, "block hash", "block hash");
+  return BlockOrReason(question.state.ReadByHash(question.argument), question.argument, "block hash",
+                       texts::kBlockHash);
 }
 
 Result<std::string> GetBlockByTransactionId(const ChannelQuestion& question) {
   return BlockOrReason(question.state.ReadByTransactionId(question.argument), question.argument, "block for txID",
-                       "transaction ID");
+                       texts::kTransactionId);
 }
 
 // Returns the protos.ProcessedTransaction of the first transaction with this id.
@@ -59,7 +61,7 @@ Result<std::string> GetTransaction(const ChannelQuestion& question) {
   const std::string& id = question.argument;
   const auto found = question.state.FindValidated(id);
   auto envelope = BlockOrReason(found ? question.state.ReadEnvelope(*found) : std::unexpected(found.error()), id,
-                                "transaction with id", "transaction ID");
+                                "transaction with id", texts::kTransactionId);
   if (!envelope) return envelope;
   return wire::FieldWriter().Element(1, *envelope).Integer(2, static_cast<std::uint8_t>(found->validation_code)).Take();
 }

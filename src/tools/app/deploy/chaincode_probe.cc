@@ -1,13 +1,15 @@
 #include "app/deploy/chaincode_probe.h"
 
+#include "base/error_texts.h"
+
 namespace grapevine::app {
 
 // Peers give their own failures the same status as a chaincode's errors, so Fabric's messages are matched.
 ProbeOutcome InterpretProbeError(const std::string& message) {
   using enum ProbeOutcome::Kind;
-  if (message.starts_with("make sure the chaincode ")) return {kNotReady, message};
-  if (!message.starts_with("error in simulation: ") || message.contains("transaction returned with failure")) return {};
-  return {message.contains("has not been initialized for this version") ? kAwaitsInit : kFails, message};
+  if (message.starts_with(texts::kUndefinedChaincode)) return {kNotReady, message};
+  if (!message.starts_with(texts::kSimulationFailed) || message.contains(texts::kChaincodeFailed)) return {};
+  return {message.contains(texts::kNotInitialized) ? kAwaitsInit : kFails, message};
 }
 
 ProbeOutcome ProbeChaincode(PeerClient& peer, const std::string& channel, const std::string& name,

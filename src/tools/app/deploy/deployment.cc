@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "app/client_choice.h"
+#include "base/error_texts.h"
 #include "chaincode/package.h"
 #include "client/unknown_outcome.h"
 #include "dev/dev_world.h"
@@ -125,7 +126,7 @@ Result<void> Deployment::Refresh(const DeploymentWish& wish) {
   Result<void> read = ReadChannel();
   for (int readings = 1; read; ++readings) {
     read = ReadFacts(wish);
-    if (read || readings == kMaxFactReadings || !read.error().message.contains("must be sequence")) break;
+    if (read || readings == kMaxFactReadings || !read.error().message.contains(texts::kWrongSequence)) break;
     read = {};
   }
   if (!read) return base::Wrap(read.error(), "{}", gateway().profile().address);
@@ -253,8 +254,8 @@ Result<void> Deployment::Install(const DeployedPackage& package) {
         waiter_.loop(), [&] { say_(fmt::format("{} is still building the package ({} s)", address, seconds())); });
     const auto done = LifecycleClient(*peer.client, "").Install(package.bytes);
     // A peer goes on building for a command that was killed.
-    if (!done && !done.error().message.contains("already successfully installed")) {
-      const bool is_late = done.error().message.contains("timeout expired");
+    if (!done && !done.error().message.contains(texts::kAlreadyInstalled)) {
+      const bool is_late = done.error().message.contains(texts::kExecutionTimeout);
       return WithAdvice(
           base::Wrap(done.error(), "{} has not installed the package", address).error(),
           is_late
@@ -283,9 +284,9 @@ std::optional<Deployment::Failure> Deployment::SubmitStep(const DeploymentPlan& 
   const auto outcome = gateway().Submit(request, [&](const std::string&) { is_sent = true; });
   if (!outcome) {
     std::string message = fmt::format("{} has failed: {}", what, outcome.error().message);
-    if (message.contains("unknown service") || message.contains("unknown method"))
+    if (message.contains(texts::kUnknownService) || message.contains(texts::kUnknownMethod))
       return Failure{{ErrorCode::kInvalid, message + "\nThe peer needs its gateway: set peer.gateway.enabled"}, false};
-    if (message.contains("any endorsing peers"))
+    if (message.contains(texts::kNoEndorsers))
       message += "\nThe peer must see a peer of each: are they running, and does the channel have anchor peers?";
     return Failure{{outcome.error().code, std::move(message)}, !is_sent};
   }

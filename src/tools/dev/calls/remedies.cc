@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "base/error_texts.h"
 #include "dev/calls/shown_text.h"
 #include "dev/dev_keys.h"
 
@@ -30,10 +31,15 @@ constexpr std::string_view kAddOrganization =
     "check the MSP id, or start the network with --org MSPID for each organisation, or with --orgs NUMBER";
 constexpr std::string_view kAddEndorsers = "let more organisations endorse";
 constexpr std::string_view kChangePolicy = "let more organisations endorse, or start the network with another --policy";
+constexpr std::string_view kAskMembers =
+    "only members of the collection have the value, so let their peers execute it (`chaincode query --org`, "
+    "`chaincode invoke --endorser`); a network from --state, or a fork without --private, has only the hashes";
+constexpr std::string_view kHasOnlyHashes =
+    "a network from --state, or a fork without --private, has only the hashes of earlier private values";
 constexpr std::string_view kUseDebugger =
     "look for an endless loop, or a wait that never ends; with --debug NAME a transaction may take a day";
 
-// The first entry that fits counts.
+// The first entry that fits counts. The test SourceTree.WritesThePhrasesThatItLooksFor finds each part's writer.
 constexpr std::array kKnownErrors = std::to_array<KnownError>({
     {"ENDORSEMENT_POLICY_FAILURE: the policy of chaincode _lifecycle ", "", kAddEndorsers},
     {"ENDORSEMENT_POLICY_FAILURE: the policy of chaincode ", "", kChangePolicy},
@@ -51,11 +57,8 @@ constexpr std::array kKnownErrors = std::to_array<KnownError>({
     {"collection ", " could not be found", kDefineCollection},
     {"tx creator does not have", "access permission on privatedata",
      "call as a user of a member of the collection (--org), or change the file of --collections"},
-    {"private data matching public hash version is not available", "",
-     "only members of the collection have the value, so let their peers execute it (`chaincode query --org`, "
-     "`chaincode invoke --endorser`); a network from --state, or a fork without --private, has only the hashes"},
-    {"this peer lacks a value of collection", "",
-     "a network from --state, or a fork without --private, has only the hashes of earlier private values"},
+    {texts::kValueIsMissing, "", kAskMembers},
+    {texts::kCollectionLacksValue, "", kHasOnlyHashes},
     {"did not match schema", " is required",
      R"(Go's contract API requires even a field with omitempty, unless it has the tag metadata:",optional")"},
     {"open ", ": no such file or directory",
@@ -77,13 +80,13 @@ constexpr std::array kKnownErrors = std::to_array<KnownError>({
     {"has no chain to a root certificate", "", std::string_view(kOtherKeysRemedy).substr(2)},
     {"MSP '", "' is not defined on the channel", kAddOrganization},
     {"the MSP ids of the channel are", "", kAddOrganization},
-    {"failed to find any endorsing peers for org(s)", "", kAddOrganization},
+    {texts::kNoEndorsers, "", kAddOrganization},
     {"no combination of peers can be derived", "", kChangePolicy},
     {"failed constructing descriptor", "", kChangePolicy},
     {"channel application capability of", "is required",
      "raise the capability in the `configtx` of grapevine-dev.yaml, and begin a new chain with --fresh"},
     {"ttribute '", "' was not found", "`grapevine dev user add NAME --attr NAME=VALUE` makes a user with attributes"},
-    {"timeout expired while executing transaction", "", kUseDebugger},
+    {texts::kExecutionTimeout, "", kUseDebugger},
     {"the call was given up after", "", kUseDebugger},
 });
 
@@ -100,14 +103,14 @@ bool IsAboutUnknownChannel(std::string_view error) { return FindRemedy(error) ==
 bool IsAboutUnknownChaincode(std::string_view error) { return FindRemedy(error) == kAddChaincode; }
 
 std::string ShownError(std::string_view error, std::string_view transaction_id) {
-  const std::array<std::string, 4> prefixes = {"error in simulation: ", "transaction returned with failure: ",
-                                               fmt::format("failed to execute transaction {}: ", transaction_id),
-                                               "error sending: "};
+  const std::array<std::string, 4> prefixes = {texts::kSimulationFailed, fmt::format("{}: ", texts::kChaincodeFailed),
+                                               fmt::format("{}{}: ", texts::kExecutionFailed, transaction_id),
+                                               fmt::format("{}: ", texts::kSendingFailed)};
   for (const std::string& prefix : prefixes) {
     if (error.starts_with(prefix)) error.remove_prefix(prefix.size());
   }
   std::string shown = ShownValue(error, kShownErrorBytes);
-  const std::string id = fmt::format("transaction ID: {}: ", transaction_id);
+  const std::string id = fmt::format("{}: {}: ", texts::kTransactionId, transaction_id);
   if (const std::size_t position = shown.find(id); position != std::string::npos) shown.erase(position, id.size());
   return shown;
 }
