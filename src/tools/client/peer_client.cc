@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <random>
+#include <sstream>
 #include <utility>
 
 #include "base/error_texts.h"
@@ -28,19 +29,25 @@ constexpr int kFirstErrorStatus = 400;
 constexpr int kStatusNotFound = 404;
 constexpr base::Duration kPeerListTimeout = std::chrono::seconds(5);
 
-// Returns the message of a status, followed by a line for each peer that its details name.
-std::string WithPeersFailures(const base::Status& status) {
+std::vector<::gateway::ErrorDetail> PeersFailuresIn(const base::Status& status) {
   constexpr std::uint32_t kDetails = 3;  // of google.rpc.Status
   constexpr std::uint32_t kValue = 2;    // of google.protobuf.Any
-  std::string text = status.message;
+  std::vector<::gateway::ErrorDetail> failures;
   for (wire::FieldReader details(status.details); details.Next();) {
+    ::gateway::ErrorDetail detail;
     if (!details.field().IsBytes(kDetails)) continue;
-    for (wire::FieldReader any(details.field().bytes); any.Next();) {
-      ::gateway::ErrorDetail detail;
-      if (!any.field().IsBytes(kValue) || !detail.ParseFromString(std::string(any.field().bytes))) continue;
-      if (text.contains(detail.message())) continue;
-      text += fmt::format("\n  {} ({}): {}", detail.address(), detail.msp_id(), detail.message());
-    }
+    if (detail.ParseFromString(std::string(ledger::BytesField(details.field().bytes, kValue))))
+      failures.push_back(std::move(detail));
+  }
+  return failures;
+}
+
+// Returns the message of a status, followed by a line for each peer that its details name.
+std::string WithPeersFailures(const base::Status& status) {
+  std::string text = status.message;
+  for (const ::gateway::ErrorDetail& detail : PeersFailuresIn(status)) {
+    if (text.contains(detail.message())) continue;
+    text += fmt::format("\n  {} ({}): {}", detail.address(), detail.msp_id(), detail.message());
   }
   return text;
 }
@@ -120,6 +127,15 @@ std::vector<DiscoveredPeer> ReadDiscoveredPeers(const ::discovery::PeerMembershi
 
 }  // namespace
 
+std::set<std::string> FailedOrganizations(const base::Status& status) {
+  std::set<std::string> failed;
+  for (const ::gateway::ErrorDetail& detail : PeersFailuresIn(status)) failed.insert(detail.msp_id());
+  if (!status.message.starts_with(texts::kNoEndorsers)) return failed;
+  std::istringstream list(status.message.substr(std::string_view(texts::kNoEndorsers).size()));
+  for (std::string msp_id; std::getline(list >> std::ws, msp_id, ',');) failed.insert(msp_id);
+  return failed;
+}
+
 PeerClient::PeerClient(base::Workers& workers, ClientProfile profile, ClientUser user,
                        std::unique_ptr<ClientConnection> connection)
     : workers_(workers), profile_(std::move(profile)), user_(std::move(user)), connection_(std::move(connection)) {}
@@ -141,6 +157,7 @@ Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Wo
 template <typename Response, typename Request>
 Result<Response> PeerClient::Call(const char* method, const Request& request) {
   const auto result = connection_->Call(method, request.SerializeAsString(), kCallTimeout);
+  last_status_ = result ? result->status : base::Status();
   if (!result) return std::unexpected(result.error());
   if (!result->status.ok()) return std::unexpected(ErrorOfStatus(result->status));
   Response response;

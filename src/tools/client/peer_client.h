@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,9 @@ struct DiscoveredPeer {
   auto operator<=>(const DiscoveredPeer&) const = default;
 };
 
+// Returns the MSP ids of the endorsers that a gateway's status reports as failed or as not found.
+std::set<std::string> FailedOrganizations(const base::Status& status);
+
 // Call Connect, then any of the other methods. The caller owns the client and uses it on the thread of the Waiter.
 // Every call blocks, and runs the waiter's event loop meanwhile. An error quotes the peer's message, and that of each
 // endorser that failed.
@@ -87,6 +91,8 @@ class PeerClient {
 
   // Returns the transaction id of the last request for the gateway, even if that has failed.
   const std::string& last_id() const { return last_id_; }
+  // Returns the gateway's status for the last request to evaluate, to endorse, or for a commit status.
+  const base::Status& last_status() const { return last_status_; }
   // Returns the serialised identity that has signed the last answer to Propose; answers without a channel have none.
   const std::string& last_endorser() const { return last_endorser_; }
   const ClientProfile& profile() const { return profile_; }
@@ -105,6 +111,7 @@ class PeerClient {
   const ClientUser user_;
   const std::unique_ptr<ClientConnection> connection_;
   std::string last_id_;
+  base::Status last_status_;
   std::string last_endorser_;
 };
 

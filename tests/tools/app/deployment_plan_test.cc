@@ -14,9 +14,11 @@
 
 #include "app/deploy/chaincode_probe.h"
 #include "client/collections_file.h"
+#include "client/peer_client.h"
 #include "client/policy_signers.h"
 #include "client/policy_text.h"
 #include "dev/chaincode_choice.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::app {
 namespace {
@@ -351,8 +353,23 @@ TEST_F(DeploymentPlanTest, CommittedCollectionsStayWhenTheFileLacksThem) {
 TEST_F(DeploymentPlanTest, ARepeatedCommitLeavesOutOnlyTheOrganizationThatHasFailed) {
   (*application().mutable_groups())["AB"] = application().groups().at("C");
   SetSignatures(application(), "LifecycleEndorsement", "OutOf(2, 'A.peer', 'AB.peer', 'C.peer')");
-  EXPECT_THAT(ChooseCommitEndorsers({"A", "AB", "C"}, {.msp_id = "C", .channel = channel_}, "peer.A.test:1 (AB): gone"),
+  EXPECT_THAT(ChooseCommitEndorsers({"A", "AB", "C"}, {.msp_id = "C", .channel = channel_}, {"AB"}),
               ElementsAre("A", "C"));
+}
+
+TEST(GatewayStatus, NamesFailedOrganizationsByItsDetailsOrByFabricsList) {
+  const auto detail = [](const std::string& msp_id) {
+    const std::string failure =
+        wire::FieldWriter().Bytes(1, "peer:1").Bytes(2, msp_id).Bytes(3, "BankMSP differs").Take();
+    return wire::FieldWriter().Bytes(3, wire::FieldWriter().Bytes(2, failure).Take()).Take();
+  };
+  const auto failed = [](const std::string& message, const std::string& details) {
+    return FailedOrganizations({.code = base::StatusCode::kAborted, .message = message, .details = details});
+  };
+  EXPECT_THAT(failed("BankMSP differs", detail("CentralBankMSP") + detail("ShopMSP")),
+              ElementsAre("CentralBankMSP", "ShopMSP"));
+  EXPECT_THAT(failed("failed to find any endorsing peers for org(s): CentralBankMSP, ShopMSP", ""),
+              ElementsAre("CentralBankMSP", "ShopMSP"));
 }
 
 TEST(ChaincodeProbe, OnlyThePeersOwnErrorsMeanThatTheChaincodeHasNotAnswered) {

@@ -271,13 +271,13 @@ Result<void> Deployment::Install(const DeployedPackage& package) {
 
 // Sends the plan's approval, or else its commit.
 std::optional<Deployment::Failure> Deployment::SubmitStep(const DeploymentPlan& plan, const std::string& package_id,
-                                                          const std::string& earlier_errors) {
+                                                          const std::set<std::string>& failed_organizations) {
   ChaincodeRequest request =
       plan.approves
           ? LifecycleRequest(channel_, "ApproveChaincodeDefinitionForMyOrg", ApprovalArgument(plan.terms, package_id))
           : LifecycleRequest(channel_, "CommitChaincodeDefinition", plan.terms.SerializeAsString());
   request.organizations =
-      plan.approves ? std::vector{facts_.msp_id} : ChooseCommitEndorsers(plan.approvers, facts_, earlier_errors);
+      plan.approves ? std::vector{facts_.msp_id} : ChooseCommitEndorsers(plan.approvers, facts_, failed_organizations);
   const std::string what = plan.approves ? "the approval" : "the commit";
   const base::Handle notes = NoteWhileWaiting(waiter_.loop(), [&] { say_("Waiting for the block with " + what); });
   bool is_sent = false;
@@ -339,10 +339,10 @@ Deployment::Stage Deployment::StageOf(const DeploymentPlan& plan) {
 // Submits the plan's step until it is valid, or is not missing any more because another command has taken it.
 Result<void> Deployment::TakeStep(const DeploymentWish& wish, DeploymentPlan plan, bool waits) {
   const base::SteadyTime deadline = waiter_.loop().Now() + kRetryLimit;
-  for (std::string errors;;) {
-    const auto failure = SubmitStep(plan, wish.package_id, errors);
+  for (std::set<std::string> failed;;) {
+    const auto failure = SubmitStep(plan, wish.package_id, failed);
     if (!failure) return {};
-    errors += failure->error.message + "\n";
+    failed.merge(FailedOrganizations(gateway().last_status()));
     if (auto paused = Pause(kPollInterval); !paused) return paused;
     auto next = Replan(wish, waits);
     if (!next) return std::unexpected(next.error().code == ErrorCode::kUnavailable ? failure->error : next.error());

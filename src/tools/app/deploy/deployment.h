@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -93,7 +94,7 @@ class Deployment {
   std::vector<std::string> FindPeersLeftOut(const DeploymentPlan& plan, const std::string& package_id);
   base::Result<void> Install(const DeployedPackage& package);
   std::optional<Failure> SubmitStep(const DeploymentPlan& plan, const std::string& package_id,
-                                    const std::string& earlier_errors);
+                                    const std::set<std::string>& failed_organizations);
   base::Result<void> TakeStep(const DeploymentWish& wish, DeploymentPlan plan, bool waits);
   ProbeOutcome ProbeAt(PeerClient& peer, const DeploymentWish& wish) const;
   void AwaitAnnouncement(const DeploymentPlan& plan);

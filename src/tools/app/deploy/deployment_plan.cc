@@ -3,7 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cctype>
 #include <ranges>
 #include <utility>
 
@@ -431,18 +430,6 @@ Result<DeploymentWish> AdoptByDigest(DeploymentWish wish, const LifecycleFacts& 
   return PinWish(std::move(wish), *named);
 }
 
-// Tells whether the text has this MSP id, and not only a longer id or a host name that contains it.
-bool NamesOrganization(const std::string& text, const std::string& msp_id) {
-  const auto continues = [&](std::size_t at) {
-    return at < text.size() &&
-           (std::isalnum(static_cast<unsigned char>(text[at])) != 0 || std::string_view(".-_").contains(text[at]));
-  };
-  for (std::size_t at = text.find(msp_id); at != std::string::npos; at = text.find(msp_id, at + 1)) {
-    if ((at == 0 || !continues(at - 1)) && !continues(at + msp_id.size())) return true;
-  }
-  return false;
-}
-
 }  // namespace
 
 ChaincodeTerms NextTerms(const DeploymentWish& wish, const LifecycleFacts& facts) {
@@ -496,9 +483,9 @@ DeploymentWish PinWish(DeploymentWish wish, const ChaincodeTerms& terms) {
 }
 
 std::vector<std::string> ChooseCommitEndorsers(std::set<std::string> approvers, const LifecycleFacts& facts,
-                                               const std::string& errors) {
+                                               const std::set<std::string>& failed) {
   for (const std::string& msp_id : std::set(approvers)) {
-    if (msp_id == facts.msp_id || !NamesOrganization(errors, msp_id)) continue;
+    if (msp_id == facts.msp_id || !failed.contains(msp_id)) continue;
     approvers.erase(msp_id);
     if (!CanCommit(approvers, facts)) approvers.insert(msp_id);
   }

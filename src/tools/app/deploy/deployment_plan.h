@@ -99,9 +99,9 @@ base::Result<DeploymentPlan> PlanDeployment(const DeploymentWish& wish, const Li
 // Returns the wish that asks for exactly these terms, so that later plans cannot choose others.
 DeploymentWish PinWish(DeploymentWish wish, const ChaincodeTerms& terms);
 
-// Returns the approvers without those that the errors of earlier attempts name, as far as the rest is enough.
+// Returns the approvers without those that have failed in earlier attempts, as far as the rest is enough.
 std::vector<std::string> ChooseCommitEndorsers(std::set<std::string> approvers, const LifecycleFacts& facts,
-                                               const std::string& errors);
+                                               const std::set<std::string>& failed);
 
 // Tells whether these organisations can commit a definition.
 bool CanCommit(const std::set<std::string>& msp_ids, const LifecycleFacts& facts);
