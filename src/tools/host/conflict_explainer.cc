@@ -102,18 +102,26 @@ const BlockChanges::Change* CompareRangeRead(const BlockChanges::Block& block, s
 
 }  // namespace
 
-std::string ReadConflict::Text() const {
+std::vector<ReadConflict::Part> ReadConflict::Parts() const {
   const auto text_of = [](const std::optional<state::Version>& version) {
     return version ? fmt::format("block {}, transaction {}", version->block, version->transaction) : "not there";
   };
-  std::string name = key ? "'" + ConflictName(*key) + "'"
-                         : "the key with the hash " + base::ToHex(read->key.substr(0, kConflictHashBytes)) + "...";
+  const Part changer{text_of(changed_by), "changer"};
+  const Part name = key ? Part{"'" + ConflictName(*key) + "'", "key"}
+                        : Part{"the key with the hash " + base::ToHex(read->key.substr(0, kConflictHashBytes)) + "..."};
   if (range != nullptr) {
-    return fmt::format("it has read a range in which {} changed {}{}", text_of(changed_by), name,
-                       is_certain ? "" : "; the range is too long to tell whether that change was the cause");
+    const Part doubt{is_certain ? "" : "; the range is too long to tell whether that change was the cause"};
+    return {{"it has read a range in which "}, changer, {" changed "}, name, doubt};
   }
-  if (!collection.empty()) name += " of collection " + ConflictName(collection);
-  return fmt::format("it has read {} ({}), but {} changed that key", name, text_of(read->version), text_of(changed_by));
+  const std::string place = collection.empty() ? "" : " of collection " + ConflictName(collection);
+  const Part version{fmt::format("{} ({}), but ", place, text_of(read->version))};
+  return {{"it has read "}, name, version, changer, {" changed that key"}};
+}
+
+std::string ReadConflict::Text() const {
+  std::string text;
+  for (const Part& part : Parts()) text += part.text;
+  return text;
 }
 
 std::string ConflictExplanation::Text(std::uint8_t code) const {

@@ -47,7 +47,13 @@ struct ReadConflict {
   std::string changed_by_id{};
   bool is_certain = true;  // A long range has no rows, so the change may be older than the read.
 
-  // Returns the explanation as one printable sentence.
+  // A part of the explanation. `link` is "key" for the key's name, "changer" for the earlier transaction, or empty.
+  struct Part {
+    std::string text;
+    const char* link = "";
+  };
+  std::vector<Part> Parts() const;
+  // Returns the parts as one printable sentence.
   std::string Text() const;
 };
 

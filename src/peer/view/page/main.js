@@ -142,8 +142,8 @@ async function ask(cursor) {
   // A development network that listens beyond loopback has its token in the page's address.
   const address = `network.json?since=${encodeURIComponent(cursor)}${location.search.replace('?', '&')}`;
   const response = await fetch(address, {signal: AbortSignal.timeout(8000), cache: 'no-store'});
-  if (response.status === 401) throw new Error('The peer shows its network only to clients with a certificate that it trusts');
-  if (!response.ok) throw new Error(`The peer answers with status ${response.status}`);
+  if (response.status === 401) throw new Error('The peer shows its network only to clients with a certificate that it trusts', {cause: response});
+  if (!response.ok) throw new Error(`The peer answers with status ${response.status}`, {cause: response});
   return response.json();
 }
 
@@ -164,7 +164,7 @@ async function watch() {
       showStatus(live);
     } catch (error) {
       silentSince ??= new Date().toLocaleTimeString('en-GB');
-      const reason = error.message.startsWith('The peer') ? error.message : 'The peer does not answer';
+      const reason = error.cause instanceof Response ? error.message : 'The peer does not answer';
       showStatus(`${reason} (since ${silentSince}; trying again)`, true);
       pause = POLL_IN_VAIN;
     }

@@ -129,6 +129,8 @@ void TransactionDescriber::ExplainConflicts(const state::ReadWriteSet& results) 
   for (std::size_t i = 0; i < found.conflicts.size(); ++i) {
     const ReadConflict& conflict = found.conflicts[i];
     described_["reasons"].push_back(conflict.Text());
+    for (const auto& [text, link] : conflict.Parts())
+      described_["conflicts"][i]["parts"].push_back(json::array({text, link}));
     if (conflict.key && conflict.key->size() <= ledger_.bounds.linked_key_bytes)
       described_["conflicts"][i]["link"] = TypedKey(*conflict.key);
     changers_[conflict.read != nullptr ? static_cast<const void*>(conflict.read) : conflict.range] =

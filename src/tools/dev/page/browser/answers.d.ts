@@ -89,10 +89,9 @@ interface PolicyFailure {
 
 /** host/conflict_explainer.h explains it. */
 interface Conflict {
-  text: string;
+  parts: [text: string, link: '' | 'key' | 'changer'][];
   chaincode: string;
   collection?: string;
-  key?: string;
   link?: string; // the key as requests take it
   changedBy: { block: number; transaction: number };
 }

@@ -35,17 +35,12 @@ export function accessText(visit, access, called, open) {
 const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad code-name', ...row.codeName.split(/(?<=_)/).flatMap((word) => [word, make('wbr', {})])));
 
 /** @type {(visit: Visit, conflict: Conflict) => HTMLElement} The key and the earlier transaction in the peer's sentence become links. */
-function conflictText(visit, {text, chaincode, collection, key, link: typed, changedBy}) {
-  const earlier = placeLink(visit, placeOf(changedBy));
-  const place = earlier.textContent ?? '';
-  const quoted = `'${key}'`;
-  /** @type {(part: string) => Content[]} */
-  const withPlace = (part) => (part.includes(place) ? [part.slice(0, part.lastIndexOf(place)), earlier, part.slice(part.lastIndexOf(place) + place.length)] : [part]);
-  const at = key === undefined ? -1 : text.indexOf(quoted);
-  if (at < 0) return span('', ...withPlace(text));
-  const hasView = typed !== undefined && visit.hasState && !(collection && visit.overview.explorer);
-  const named = hasView ? link(visit.address('keys', {chaincode, collection, key: typed}), quoted) : quoted;
-  return span('', ...withPlace(text.slice(0, at)), named, ...withPlace(text.slice(at + quoted.length)));
+function conflictText(visit, {parts, chaincode, collection, link: key, changedBy}) {
+  const hasView = key !== undefined && visit.hasState && !(collection && visit.overview.explorer);
+  return span('', ...parts.map(([text, target]) => {
+    if (target === 'changer') return placeLink(visit, placeOf(changedBy));
+    return target === 'key' && hasView ? link(visit.address('keys', {chaincode, collection, key}), text) : text;
+  }));
 }
 
 /** @type {(visit: Visit, transaction: Transaction | undefined) => Fact[]} Returns the facts about why a transaction is invalid. */
