@@ -141,6 +141,43 @@ TEST(SourceTree, ExamplesDoNotRunExitHandlersBesideWorkers) {
   EXPECT_EQ(Report(check, "examples/"), "");
 }
 
+// Returns the string literals of a source, each on a line. Adjacent literals are joined.
+std::string LiteralsOf(std::string_view source) {
+  std::string literals;
+  for (const Token& token : Lex(source)) {
+    if (token.kind == TokenKind::kLiteral && token.text.starts_with('"')) {
+      literals += token.text.substr(1, token.text.size() - 2);
+    } else if (!literals.ends_with('\n')) {
+      literals += '\n';
+    }
+  }
+  return literals;
+}
+
+// The remedies of `grapevine dev` and the page of a network look for phrases that are not in base/error_texts.h.
+TEST(SourceTree, WritesThePhrasesThatItLooksFor) {
+  const std::string remedies = "src/tools/dev/calls/remedies.cc";
+  std::string written;
+  for (const SourceFile& file : AllSources()) {
+    const bool is_cpp = file.path.ends_with(".cc") || file.path.ends_with(".h");
+    if (is_cpp && file.path.starts_with("src/") && file.path != remedies) written += LiteralsOf(file.text);
+  }
+  std::vector<std::string> phrases = {"\ncall: \n", "\nis over: \n", "\ndelivery\n", "\nPASSED"};
+  const std::string table = TextOf(testing::SourceFolder() / remedies);
+  const std::vector<Token> tokens = Lex(table);
+  for (std::size_t i = 0; i + 3 < tokens.size(); ++i) {
+    if (tokens[i].text != "{" || tokens[i + 1].kind != TokenKind::kLiteral) continue;
+    const std::string_view part = tokens[i + 1].text;
+    // Chaincodes' libraries write the first three. The tests of the policies' explanations have the fourth.
+    if (part.contains("schema") || part.contains("ttribute") || part == "\"open \"" || part.contains("_FAILURE: "))
+      continue;
+    for (const std::string_view text : {part, tokens[i + 3].text})
+      phrases.emplace_back(text.substr(1, text.size() - 2));
+  }
+  EXPECT_GT(phrases.size(), 40U);
+  for (const std::string& phrase : phrases) EXPECT_TRUE(written.contains(phrase)) << phrase;
+}
+
 TEST(SourceTree, LinksAndCitationsLeadSomewhere) {
   std::string report;
   for (const auto& [path, anchors] : AllPages()) {

@@ -11,8 +11,11 @@
 #include <string>
 #include <vector>
 
+#include "base/damage_mark.h"
+#include "base/error_cause.h"
 #include "database/rocksdb_index.h"
 #include "endorsement/rich_query.h"
+#include "endorsement/state_queries.h"
 #include "follower/private_cursor.h"
 #include "privatedata/reading/committed_values.h"
 #include "privatedata/store/compaction.h"
@@ -283,6 +286,33 @@ TEST_F(PrivateQueryTest, AQueryOutlivesTheIndexThatItReads) {
       EXPECT_EQ(Ask(std::make_shared<privatedata::HeldState>(Freeze(), reader_), text, 1000), rows);
       EXPECT_FALSE(HasIndex(Freeze(), narrow));
     }
+  }
+}
+
+TEST_F(PrivateQueryTest, AContinuedQueryThatCannotGoOnFailsAsAPrivateOne) {
+  Fill(0, 600, "ann");
+  Settle();
+  const auto state = std::make_shared<privatedata::HeldState>(Freeze(), reader_);
+  Simulation simulation(state, "tx");
+  StateQueries queries(1000, 1U << 20U);
+  const auto finish = [&](base::Result<QueryAnswer> answer) {
+    while (answer && !*answer) answer = queries.Continue();
+    return answer;
+  };
+  const RichQuery rich{.chaincode = "cc",
+                       .collection = "own",
+                       .text = R"({"selector":{"owner":"ann"}})",
+                       .bookmark = {},
+                       .indexes = indexes_};
+  ASSERT_TRUE(finish(queries.Open(PrivateRangeOf(*state, state::StateDatabase::kLevelDb, "cc", "own", "", "z", 1000))));
+  ASSERT_TRUE(finish(queries.Open(RichQueryOf(simulation, rich, 1000).value())));
+  base::IndexBatch damage;
+  damage.Put(std::string(base::kDamageMark), "new");
+  ASSERT_TRUE(index_.real->Write(damage, true));
+  for (const char* id : {"1", "2"}) {
+    auto answer = finish(queries.Next(id));
+    while (answer) answer = finish(queries.Next(id));
+    EXPECT_EQ(answer.error().cause, base::ErrorCause::kPrivateQuery) << answer.error().message;
   }
 }
 
