@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/inspection.h"
+#include "base/silence.h"
 
 namespace grapevine::comm {
 namespace {
@@ -228,6 +229,10 @@ base::Endpoint Comm::EndpointAfterReset(const wire::PkiId& pki_id) {
 base::Handle Comm::CheckSilentStreams(std::function<std::optional<wire::Envelope>(const wire::PkiId&)> question_for) {
   question_for_ = std::move(question_for);
   return base::Handle(lifetime_.Guard([this] { question_for_ = nullptr; }));
+}
+
+void Comm::CheckStreams(const wire::PkiId& pki_id) {
+  ForEachStreamOf(pki_id, [](PeerStream& stream) { stream.CheckAfter(base::Silence::kLimit + stream.round_trip()); });
 }
 
 std::optional<OutgoingMessage> Comm::QuestionFor(const wire::PkiId& pki_id) {

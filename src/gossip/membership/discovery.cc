@@ -160,8 +160,13 @@ void Discovery::SendHeartbeat() {
                         .originator = self_.pki_id,
                         .key = TreeKey(own_.timestamp())});
     if (watch_ == nullptr) return;
-    requester_.Ask(watch_->Due(environment_.executor.Now()), Requester::News::kYoung,
-                   watch_->needs_fresh_answers() ? kUrgentNonce : kRoutineNonce);
+    const base::SteadyTime now = environment_.executor.Now();
+    const std::vector<gossip::Peer> due = watch_->Due(now);
+    requester_.Ask(due, Requester::News::kYoung, watch_->needs_fresh_answers() ? kUrgentNonce : kRoutineNonce);
+    // If an overdue member's stream leads nowhere, the next request must take a new one.
+    for (const gossip::Peer& peer : due) {
+      if (watch_->IsOverdue(*roster_.table().Find(peer.pki_id), now)) parts_.comm.CheckStreams(peer.pki_id);
+    }
   }));
 }
 

@@ -21,6 +21,10 @@ std::vector<gossip::Peer> MemberWatch::Due(base::SteadyTime now) {
   return due;
 }
 
+bool MemberWatch::IsOverdue(const MemberRecord& member, base::SteadyTime now) const {
+  return now - member.last_seen >= std::max(config_.alive_expiration / 2, OverdueAfter(config_));
+}
+
 bool MemberWatch::NoteHeartbeat(const wire::PkiId& member, base::SteadyTime now) {
   Heartbeats& heartbeats = heartbeats_[member];
   const bool is_in_time = now - std::exchange(heartbeats.last, now) < config_.alive_expiration / 2;
@@ -37,8 +41,7 @@ void MemberWatch::AddDue(std::string_view organization, std::vector<const Member
   }
   Turn& turn = found->second;
   const MemberRecord* const next = members[turn.count % members.size()];
-  const base::Duration silence = std::max(config_.alive_expiration / 2, OverdueAfter(config_));
-  std::erase_if(members, [&](const MemberRecord* member) { return now - member->last_seen < silence; });
+  std::erase_if(members, [&](const MemberRecord* member) { return !IsOverdue(*member, now); });
   std::ranges::sort(members, [](const MemberRecord* one, const MemberRecord* other) {
     return one->last_seen != other->last_seen ? one->last_seen < other->last_seen
                                               : one->peer.pki_id < other->peer.pki_id;

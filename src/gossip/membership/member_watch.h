@@ -34,6 +34,8 @@ class MemberWatch {
 
   // Returns the members to ask now. Call it once per alive interval.
   std::vector<gossip::Peer> Due(base::SteadyTime now);
+  // Returns whether the member has been silent for so long that Due lists it each time.
+  bool IsOverdue(const MemberRecord& member, base::SteadyTime now) const;
   // Notes a heartbeat that a foreign member has pushed itself. Returns whether its heartbeats come so regularly that it
   // evidently sends them to all members.
   bool NoteHeartbeat(const wire::PkiId& member, base::SteadyTime now);
