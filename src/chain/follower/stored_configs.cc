@@ -33,11 +33,15 @@ Result<EarlierConfig> ReadConfigBefore(std::uint64_t number, ConfigLookup lookup
   for (std::uint64_t end = number; end > store.first_block(); --end) {
     const auto previous = store.reader().Read(end - 1);
     const auto view = previous ? ledger::ParseBlock(*previous) : std::unexpected(previous.error());
-    if (view && lookup == ConfigLookup::kBySearch && !ledger::IsConfigBlock(*view)) continue;
-    const auto named = view ? ledger::LastConfigNumber(*view) : std::unexpected(view.error());
-    if (!named) return std::unexpected(named.error());
-    if (*named < store.first_block()) break;
-    auto block = store.reader().Read(*named);
+    if (!view) return std::unexpected(view.error());
+    if (lookup == ConfigLookup::kBySearch && !ledger::IsConfigBlock(*view)) continue;
+    const std::uint64_t named = ledger::LastConfigNumber(*view).value_or(end - 1);
+    if (named < store.first_block()) break;
+    auto block = store.reader().Read(named);
+    if (block && !msp::Block(*block).is_config()) {
+      lookup = ConfigLookup::kBySearch;
+      continue;
+    }
     auto config = block ? msp::ChannelConfig::FromBlock(*block, relatives) : std::unexpected(block.error());
     if (!config) return std::unexpected(config.error());
     return EarlierConfig{std::move(*config), std::move(*block)};

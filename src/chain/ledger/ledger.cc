@@ -48,11 +48,12 @@ Result<std::optional<ConfigBlock>> FindSpareConfigBlock(const BlockStore& store,
   return ConfigBlock{block.view()->header.number, block.bytes()};
 }
 
-// An orderer must not bring an earlier configuration back by naming it in a block, so the index is asked too.
-std::optional<ConfigBlock> FindNewerConfigBlock(const BlockStore& store, std::uint64_t named) {
+// Returns the newest configuration block that the index knows, unless it is below `lowest`. An orderer must neither
+// bring an earlier configuration back nor stop the channel by what it names in a block.
+std::optional<ConfigBlock> FindIndexedConfigBlock(const BlockStore& store, std::uint64_t lowest) {
   const msp::Block spare(Bytes(store.reader().index().SpareConfigBlock().value_or(std::nullopt).value_or("")));
-  const std::uint64_t number = spare.is_config() ? spare.view()->header.number : 0;
-  if (number <= named || number >= store.height()) return std::nullopt;
+  const std::uint64_t number = spare.is_config() ? spare.view()->header.number : store.height();
+  if (number < lowest || number >= store.height()) return std::nullopt;
   const msp::Block stored(store.reader().Read(number).value_or(Bytes()));
   return stored.is_config() ? std::optional(ConfigBlock{number, stored.bytes()}) : std::nullopt;
 }
@@ -69,13 +70,14 @@ Result<std::optional<ConfigBlock>> FindConfigBlock(const BlockStore& store) {
     return Fail(ErrorCode::kCorrupt, "block {} is damaged: {}", store.height() - 1, last_view.error().message);
   }
   const auto number = LastConfigNumber(*last_view);
-  if (auto newer = FindNewerConfigBlock(store, number.value_or(0))) return newer;
+  if (auto newer = FindIndexedConfigBlock(store, number ? *number + 1 : 0)) return newer;
   if (!number || *number < store.first_block()) return std::nullopt;
   if (*number == last_view->header.number) return ConfigBlock{*number, *last};
   auto block = store.reader().Read(*number);
   if (!block) return std::unexpected(block.error());
   const auto view = ParseBlock(*block);
   if (view && IsConfigBlock(*view)) return ConfigBlock{*number, *block};
+  if (auto indexed = FindIndexedConfigBlock(store, 0)) return indexed;
   return Fail(ErrorCode::kCorrupt, "block {} names block {} as its configuration block, but that is none",
               last_view->header.number, *number);
 }

@@ -196,6 +196,31 @@ TEST_F(RefusedUpdateTest, ABlockThatNamesAnEarlierConfigurationNeitherBringsItBa
   EXPECT_EQ(Sequence(), 2U);
 }
 
+TEST_F(RefusedUpdateTest, ABlockThatNamesNoConfigurationBlockStopsNeitherTheChannelNorTheCheck) {
+  const auto offer = [&](const std::string& block) {
+    const std::uint64_t number = peer_->FindLedger("mychannel")->height();
+    world_.Offer(*peer_, number, block);
+    EXPECT_TRUE(world_.Reaches(*peer_, number + 1));
+    return msp::Block(base::Bytes(block)).hash();
+  };
+  // Block 2 names itself, and block 5 an ordinary block.
+  for (const std::uint64_t named : {2U, 4U}) {
+    const std::string previous = offer(world_.blocks.Next());
+    const std::uint64_t number = world_.blocks.height();
+    const msp::Block content(base::Bytes(world_.blocks.Next()));
+    offer(Sign({.number = number, .previous_hash = previous, .last_config = named}, content));
+    Restart();
+    ASSERT_NE(peer_->FindConfig("mychannel"), nullptr) << Troubles();
+    EXPECT_EQ(Sequence(), number / 3);
+
+    const std::string update = ValidUpdate(world_.blocks);
+    offer(update);
+    Restart();
+    EXPECT_EQ(peer_->FindLedger("mychannel")->reader().ReadNote(follower::kCheckedConfigNote).value_or(""),
+              base::ToHex(msp::Block(base::Bytes(update)).hash()));
+  }
+}
+
 // A take-over of a peer that has joined from a snapshot gives such a ledger. This snapshot is of block 10.
 TEST_F(RefusedUpdateTest, ASnapshotIsNoPredecessorOfTheBlocksThatItCovers) {
   const auto data = DataFolder::Open(world_.files, world_.folder / "taken").value();
