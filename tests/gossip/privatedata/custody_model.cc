@@ -33,9 +33,13 @@ bool HasExpiredAt(const Set& set, std::uint64_t written, std::uint64_t height) {
   return set.collection == "brief" && written != kNever && written + kBlockToLive + 1 < height;
 }
 
-bool HasEntry(const std::map<Place, std::string>& sets, const Entry& entry) {
-  const auto found = sets.find(entry.set->place());
+bool HasEntry(const std::map<Place, std::string>& sets, const Entry& entry, const Place& place) {
+  const auto found = sets.find(place);
   return found != sets.end() && found->second.contains(entry.bytes);
+}
+
+bool HasEntry(const std::map<Place, std::string>& sets, const Entry& entry) {
+  return HasEntry(sets, entry, entry.set->place());
 }
 
 bool HasValue(const std::map<char, std::string>& values, const Entry& entry) {
@@ -101,6 +105,10 @@ const Block& Model::Order(std::size_t network, std::vector<Transaction> transact
     const Transaction& transaction = block.transactions[i];
     if (transaction.members != 0) block.members = transaction.members;
     for (Set* set : transaction.sets) {
+      if (transaction.is_duplicate) {
+        set->duplicates.emplace(number, i, set->collection);
+        continue;
+      }
       set->block = number;
       set->index = i;
       if (!transaction.is_valid) continue;
@@ -117,6 +125,7 @@ std::vector<Place> Model::Places() const {
   std::set<Place> places;
   for (const Set& set : sets_) {
     if (set.block != kNever) places.insert(set.place());
+    places.insert(set.duplicates.begin(), set.duplicates.end());
   }
   return {places.begin(), places.end()};
 }
@@ -243,7 +252,7 @@ void Model::Rejoin(std::size_t peer, const Extent& ledger) {
 std::string Model::CheckProved(std::size_t peer, const Place& place, std::string rest) const {
   const std::size_t network = peers[peer].folder.ledger.network;
   for (const Set& set : sets_) {
-    if (set.block != std::get<0>(place) || set.network != network || set.place() != place) continue;
+    if (set.network != network || (set.place() != place && !set.duplicates.contains(place))) continue;
     const bool is_reordered = rest.size() == set.bytes.size() && rest != set.bytes;
     for (const Entry* entry : set.entries) {
       if (const auto at = rest.find(entry->bytes); at != std::string::npos) rest.erase(at, entry->bytes.size());
@@ -303,7 +312,7 @@ std::string Model::CheckListeners(std::size_t peer, const Observation& seen) con
   for (const std::uint64_t block : seen.given_blocks) {
     for (const Transaction& transaction : chains_[peers[peer].folder.ledger.network][block].transactions) {
       for (const Set* set : transaction.sets) {
-        if (!transaction.is_valid || !IsEntitled(peer, *set)) continue;
+        if (!transaction.is_valid || transaction.is_duplicate || !IsEntitled(peer, *set)) continue;
         for (const Entry* entry : Needed(peer, *set)) {
           if (entry->action != Action::kPut || HasEntry(seen.to_listeners, *entry)) continue;
           return Broken("8, a listener passes a missing value", peer, NameOf(*entry));
@@ -410,6 +419,9 @@ std::string Model::CheckMissing(std::size_t peer, const Observation& seen) const
       if (IsCurrent(*entry, height(set.network)) && !HasValue(seen.reads, *entry)) unexplained.erase(set.place());
     }
     for (const Entry* entry : Needed(peer, set)) {
+      std::erase_if(unexplained, [&](const Place& place) {
+        return set.duplicates.contains(place) && !HasEntry(seen.to_peers, *entry, place);
+      });
       if (HasEntry(seen.to_peers, *entry)) continue;
       unexplained.erase(set.place());
       if (entry->action != Action::kPut || !IsEntitled(peer, set) || seen.missing.contains(set.place())) continue;

@@ -62,6 +62,7 @@ struct Set {
   std::uint64_t block = kNever;
   std::uint64_t index = 0;
   std::uint64_t endorsed_at = kNever;  // The endorser's ledger had this height.
+  std::set<Place> duplicates{};        // The set's transaction was ordered again at these places.
 
   Place place() const { return {block, index, collection}; }
 };
@@ -71,6 +72,7 @@ struct Transaction {
   bool is_valid = true;
   std::vector<Set*> sets{};
   std::uint64_t members = 0;  // If this is not 0, the transaction defines the collections. Each peer has a bit.
+  bool is_duplicate = false;  // The transaction has been ordered before, so it changes nothing.
 };
 
 struct CurrentKey {

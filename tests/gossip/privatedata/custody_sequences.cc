@@ -124,6 +124,11 @@ class Player {
       Define(network, step.number);
     } else if (step.verb == "blocks") {
       for (std::uint64_t i = 0; i <= step.number; ++i) Order(network, model_.NewTransaction(network, ""));
+    } else if (step.verb == "duplicate") {
+      if (step.number >= sent_[network].size()) return true;
+      Transaction transaction = sent_[network][sent_[network].size() - 1 - step.number];
+      transaction.is_duplicate = true;
+      Order(network, std::move(transaction));
     } else if (!step.actions.empty()) {
       Transaction transaction = model_.NewTransaction(network, step.actions);
       transaction.is_valid = step.verb != "invalid";
@@ -131,6 +136,7 @@ class Player {
         model_.Endorse(step.peer, transaction, driver_->Endorse(step.peer, transaction, members_[network]));
       }
       if (step.verb == "abandon") return true;
+      sent_[network].push_back(transaction);
       // A policy gets a block of its own, because it conflicts with other writes of its key there.
       const bool sets_policy = step.actions.contains('~');
       if (sets_policy && !pending_[network].empty()) Order(network, model_.NewTransaction(network, ""));
@@ -245,6 +251,7 @@ class Player {
   Model model_;
   std::unique_ptr<Driver> driver_;
   std::array<std::vector<Transaction>, kNetworks> pending_;
+  std::array<std::vector<Transaction>, kNetworks> sent_;
   std::array<std::uint64_t, kNetworks> members_{};
   std::array<std::optional<Folder>, kPeers> backups_;
   std::array<bool, kPeers> has_strayed_{};
@@ -268,6 +275,7 @@ constexpr Verb kVerbs[] = {{"write", 20, 0},
                            {"endorse", 3, 0},
                            {"abandon", 2, 0, "hour"},
                            {"lose", 2, 0},
+                           {"duplicate", 3, 4},
                            {"blocks", 3, 3},
                            {"members", 4, 4},
                            {"cut", 2, 1, "heal"},

@@ -6,6 +6,7 @@
 //   write, invalid    The peer endorses a transaction, which is ordered.
 //   endorse, abandon  The peer endorses one that comes with the next block, or never.
 //   lose              A transaction is ordered whose private data no peer has.
+//   duplicate N       A transaction with private data is ordered again; 0 is the newest.
 //   blocks N          N + 1 blocks without private data are ordered.
 //   hour              More than an hour passes.
 //   members N         Bit 0 makes peer 1 a member of the collections, and bit 1 peer 2. It begins as 1.

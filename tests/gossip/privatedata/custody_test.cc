@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <list>
+#include <set>
 
 #include "follower/snapshot_import.h"
 #include "follower/snapshot_writer.h"
@@ -15,6 +16,7 @@
 #include "state/memory_state.h"
 #include "support/seeds.h"
 #include "validation/parsed_block.h"
+#include "validation/validation_code.h"
 
 namespace grapevine::custody {
 namespace {
@@ -231,6 +233,7 @@ class SimulatedPeers final : public Driver {
     std::vector<state::BlockChanges> changes;
     state::MemoryState state;
     std::string last_hash;
+    std::set<std::string> ids;
   };
   struct Copy {
     Extent extent;
@@ -289,8 +292,9 @@ class SimulatedPeers final : public Driver {
     chain.last_hash = block.view.header.Hash().ToString();
     state::CheckedBlock checked{number, chain.last_hash, {}, {}};
     for (const validation::Transaction& transaction : block.transactions) {
-      checked.transactions.push_back(
-          {state::kValid, number == 0 ? nullptr : &transaction.results.value(), transaction.data});
+      const bool is_new = number == 0 || chain.ids.emplace(transaction.id).second;
+      const auto code = is_new ? state::kValid : static_cast<std::uint8_t>(validation::Code::kDuplicateId);
+      checked.transactions.push_back({code, number == 0 ? nullptr : &transaction.results.value(), transaction.data});
     }
     const auto block_to_live = [](base::ByteView, base::ByteView name) { return name == "brief" ? kBlockToLive : 0; };
     chain.changes.push_back(ApplyBlock(checked, chain.state, state::StateDatabase::kLevelDb, block_to_live).value());
@@ -415,6 +419,22 @@ TEST(CustodyTest, AValueWithALaterPolicyArrivesAfterASnapshot) {
            "write 0 +x; blocks 0 2; write 0 ~x; blocks 0 1; snapshot 0; unjoin 1 1",
            // The only holder has the value from a snapshot itself.
            "members 0 3; write 0 +a; write 0 ~a; snapshot 0; unjoin 1 1; check; cut 0; unjoin 2 1",
+       }) {
+    EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
+  }
+}
+
+TEST(CustodyTest, ADuplicateKeepsNoPurgedOrExpiredValue) {
+  for (const char* sequence : {
+           "endorse 0 +a+b; endorse 0 !a; duplicate 0 1",
+           "write 0 +x; blocks 0 1; duplicate 0; blocks 0 1",
+           "write 0 +x; blocks 0 1; duplicate 0; snapshot 0; join-snapshot 0; blocks 0 1",
+           // The duplicate lacks its other key until that is purged too.
+           "lose 0 +a+b; write 0 !a; duplicate 0 1; write 0 !b",
+           // The transaction and the purge are before the snapshot.
+           "write 0 +a+b; write 0 !a; snapshot 0; unjoin 1 1; duplicate 0 1",
+           // The only copy is uncommitted, and the snapshot does not tell its place.
+           "members 0; endorse 0 +x; stop 0; lose 1 ~x; blocks 1; snapshot 1; join-snapshot 0; duplicate 0 1",
        }) {
     EXPECT_EQ(Play(MakeSimulatedPeers, sequence), "") << sequence;
   }

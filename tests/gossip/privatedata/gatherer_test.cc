@@ -332,6 +332,35 @@ TEST_F(GathererTest, ADuplicateAfterThePurgeOfItsKeyIsNotMissingAndBringsNoValue
   EXPECT_EQ(Use().missing, 0U);
 }
 
+TEST_F(GathererTest, ADuplicateInTheBlockOfItsTransactionAndOfAPurgeKeepsNoValue) {
+  const std::vector<PrivateWrite> writes{{"key", "secret"}, {"other", "stays"}};
+  const std::string transaction = PrivateTransaction("write", {{kCollection, writes}});
+  const PrivateWrite purge{.key = "key", .is_delete = true, .is_purge = true};
+  Push("write", WriteSet(writes));
+  Push("purge", WriteSet({purge}));
+  chain_.AddUnsigned({transaction, PrivateTransaction("purge", {{kCollection, {purge}}}), transaction}, {2});
+  EXPECT_TRUE(Gather().missing.empty());
+  EXPECT_EQ(Held(1, 2), WriteSet({writes[1]}));
+  EXPECT_FALSE(IsAnywhere("secret"));
+}
+
+// Fabric's peers keep the value in a duplicate's set, and serve it.
+TEST_F(GathererTest, AFetchedSetOfADuplicateBringsNoPurgedValueBack) {
+  const std::vector<PrivateWrite> writes{{"key", "secret"}, {"other", "stays"}};
+  const std::string transaction = PrivateTransaction("write", {{kCollection, writes}});
+  const PrivateWrite purge{.key = "key", .is_delete = true, .is_purge = true};
+  Push("purge", WriteSet({purge}));
+  chain_.AddUnsigned({transaction, PrivateTransaction("purge", {{kCollection, {purge}}}), transaction}, {2});
+  chain_.AddUnsigned({transaction}, {0});
+  const std::vector<MissingSet> missing = Gather().missing;
+  ASSERT_EQ(missing.size(), 3U);
+  for (const MissingSet& set : missing) {
+    EXPECT_TRUE(Complete(set, WriteSet(writes)));
+    EXPECT_EQ(Held(set.place.block, set.place.transaction), WriteSet({writes[1]}));
+  }
+  EXPECT_FALSE(IsAnywhere("secret"));
+}
+
 // Within a block, an invalid transaction does not make a later one with its id a duplicate.
 TEST_F(GathererTest, AValidRepeatAfterAPurgeInTheSameBlockKeepsItsValue) {
   const PrivateWrite write{"key", "current"};

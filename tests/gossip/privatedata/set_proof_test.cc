@@ -86,7 +86,7 @@ TEST_F(SetProofTest, APolicyExcusesASnapshotsValueOnlyIfThatIsHereOrOutdated) {
       CommittedStore store(index_, "mychannel");
       MissingRecord record;
       const SetPlace place = At(2);
-      SetUpdate update(store, chain, place, in_snapshot_, record);
+      SetUpdate update(store, chain, place, place, in_snapshot_, record);
       is_trusted ? update.NotePolicies(Policy('a')) : update.NoteClaimedPolicies(Policy('a'));
       const auto outcome = update.Finish(true);
       result = outcome && *outcome == SetUpdate::Outcome::kWhole;

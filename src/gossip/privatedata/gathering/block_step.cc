@@ -66,6 +66,31 @@ bool IsValid(const validation::ParsedBlock& block, std::size_t index) {
          metadata[ledger::kTransactionsFilterSlot][index] == static_cast<char>(validation::Code::kValid);
 }
 
+// Returns the place from which a set's purges and expiry count. A duplicate has the values of the first transaction
+// with its id, so they must go with those. If the snapshot has that transaction, its last block stands in.
+Result<SetPlace> FindOrigin(follower::JudgedState& chain, const validation::ParsedBlock& block, const SetPlace& place) {
+  if (IsValid(block, place.transaction)) return place;
+  const ByteView id = block.transactions[place.transaction].id;
+  auto first = chain.FindTransaction(id);
+  if (first && chain.first_block() > 0 && first->block >= chain.first_block()) {
+    first = chain.FindValidated(id);
+    if (first && first->validation_code == static_cast<std::int32_t>(validation::Code::kDuplicateId))
+      first = ledger::TransactionLocation{.block = chain.first_block() - 1};
+  }
+  if (!first)
+    return first.error().code == ErrorCode::kNotFound ? Result<SetPlace>(place) : std::unexpected(first.error());
+  return SetPlace{first->block, first->index, place.chaincode, place.collection};
+}
+
+// A duplicate in a later block gets no set if its values could outlive the first transaction's. That is so if they
+// expire, because a rejoin forgets the origin, or if the store has not seen all purges since the origin.
+bool MayGetSet(const SetPlace& origin, const SetPlace& place, const CollectionRights& rights, const GatherJob& job) {
+  if (origin.block == place.block) return true;
+  const GatherProgress& progress = *job.store.progress();
+  return rights.block_to_live == 0 && origin.block >= job.chain.first_block() &&
+         std::max(origin.block, progress.older) >= std::min(place.block, progress.older_end);
+}
+
 std::string HashValues(ByteView rwset) {
   std::string hashes;
   for (const WrittenValue& write : WrittenValuesOf(rwset)) {
@@ -135,12 +160,17 @@ Result<void> BlockStep::Look(std::uint64_t number) {
   if (job_.chain.IsPublic(number) && imported_.empty()) return RemoveStrays(number);
   const auto block = ReadParsed(job_.chain, number);
   if (!block) return std::unexpected(block.error());
+  std::vector<std::pair<SetPlace, CommittedSet>> duplicates;  // These wait for the block's purges.
   for (std::size_t i = 0; i < block->transactions.size(); ++i) {
     const validation::Transaction& transaction = block->transactions[i];
     for (const CommittedSet& set : FindCommittedSets(transaction)) {
       const SetPlace place{number, i, std::string(set.chaincode), std::string(set.collection)};
       if (set.key_hashes.empty() || !settled_.insert(place).second) continue;
-      if (auto looked = LookAt(transaction, set, place, IsValid(*block, i)); !looked) return looked;
+      if (!IsValid(*block, i) && names_.contains({std::string(transaction.id), place.chaincode, place.collection})) {
+        duplicates.emplace_back(place, set);
+      } else if (auto looked = LookAt(*block, set, place); !looked) {
+        return looked;
+      }
     }
     if (!transaction.results || !IsValid(*block, i)) continue;
     const auto admitted = IsAdmittedBy(transaction, number, job_.chain, job_.organization);
@@ -149,19 +179,26 @@ Result<void> BlockStep::Look(std::uint64_t number) {
   }
   Result<void> done = Write();
   if (done) done = RemoveStrays(number);
-  return done ? store_.Purge(FindPurges(*block)) : done;
+  if (done) done = store_.Purge(FindPurges(*block));
+  for (const auto& [place, set] : duplicates) {
+    if (done) done = LookAt(*block, set, place);
+  }
+  return done && !duplicates.empty() ? store_.Write() : done;
 }
 
-Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const CommittedSet& set,
-                               const SetPlace& place, bool is_valid) {
+Result<void> BlockStep::LookAt(const validation::ParsedBlock& block, const CommittedSet& set, const SetPlace& place) {
+  const validation::Transaction& transaction = block.transactions[place.transaction];
+  const bool is_valid = IsValid(block, place.transaction);
   const auto rights = job_.rights.Find({place.chaincode, place.collection}, place.block);
-  if (!rights) return std::unexpected(rights.error());
+  const auto origin = rights ? FindOrigin(job_.chain, block, place) : std::unexpected(rights.error());
+  if (!origin) return std::unexpected(origin.error());
   const SetName name{std::string(transaction.id), place.chaincode, place.collection};
   if (!names_.insert(name).second) {  // A repeated transaction gets its set from the first one, which must be stored.
     if (auto written = store_.Write(); !written) return written;
   }
   base::IndexBatch removal;
-  const auto pushed = job_.pushed.Take(name, set.hash, removal);
+  const bool may_get_set = MayGetSet(*origin, place, *rights, job_);
+  const auto pushed = may_get_set ? job_.pushed.Take(name, set.hash, removal) : TransientStore::Taken();
   if (!pushed) return std::unexpected(pushed.error());
   job_.gathered.wrong += pushed->wrong;
   if (pushed->wrong > 0 || (!pushed->content && !removal.changes.empty()))
@@ -171,7 +208,7 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
   MissingRecord record{.tx_id = name.tx_id,
                        .hash = std::string(set.hash),
                        .endorsers = {},
-                       .facts = {.key_hashes = set.key_hashes, .expires_with = rights->ExpiresWith(place.block)},
+                       .facts = {.key_hashes = set.key_hashes, .expires_with = rights->ExpiresWith(origin->block)},
                        .since = job_.now};
   const bool is_new = place.block >= std::max(progress.next, job_.trusted_height);
   const bool is_over = store_.IsOver(record.facts);
@@ -181,13 +218,13 @@ Result<void> BlockStep::LookAt(const validation::Transaction& transaction, const
     const auto use = store_.uses().find(CollectionOf(place));
     if (use != store_.uses().end() && use->second.held > 0) needs_later_state_ = true;
   }
-  const bool is_wanted = !is_over && is_member;
+  const bool is_wanted = !is_over && is_member && may_get_set;
   const bool has_copy = pushed->content || imported_.contains(place) || earlier_.contains(place);
   if (!is_wanted && !has_copy && !progress.is_comparing) return {};
   if (!transaction.id.empty() && transaction.id.size() <= kMaxSampledIdBytes && !std::exchange(has_sampled_, true)) {
     store_.SampleTransaction(place, transaction.id);
   }
-  SetUpdate update(store_, job_.chain, place, set, record);
+  SetUpdate update(store_, job_.chain, place, *origin, set, record);
   const auto was_committed = OfferWaiting(update, place, is_over);
   if (!was_committed) return std::unexpected(was_committed.error());
   if (pushed->content) update.Discard(*pushed->content, std::move(removal));
@@ -355,7 +392,7 @@ Result<void> BlockStep::LookAtSnapshotSet(const SetPlace& place, SnapshotKeys ke
   const bool is_over = store_.IsOver(record.facts);
   const bool is_member = rights->IsMember(job_.organization);
   if (auto noted = is_member ? NoteIfRemovedSince(place, is_over) : Result<void>(); !noted) return noted;
-  SetUpdate update(store_, job_.chain, place, committed.set(), record);
+  SetUpdate update(store_, job_.chain, place, place, committed.set(), record);
   if (auto offered = OfferWaiting(update, place, is_over); !offered) return std::unexpected(offered.error());
   if (is_member && !pushed.empty()) update.Offer(pushed);
   const auto outcome = update.Finish(is_member && !is_over);
@@ -415,9 +452,9 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
   if (!missing) return std::unexpected(missing.error());
   if (!*missing) return Receipt::kWhole;
   MissingRecord& record = **missing;
-  const auto take = [&](const CommittedSet& set) -> Result<Receipt> {
+  const auto take = [&](const CommittedSet& set, const SetPlace& origin) -> Result<Receipt> {
     if (auto written = store_.Write(); !written) return std::unexpected(written.error());
-    SetUpdate update(store_, job_.chain, place, set, record);
+    SetUpdate update(store_, job_.chain, place, origin, set, record);
     if (auto loaded = OfferWaiting(update, place, false); !loaded) return std::unexpected(loaded.error());
     const bool is_wrong = update.Offer(rwset).is_wrong;
     update.NoteClaimedPolicies(rwset);
@@ -426,7 +463,7 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
     if (*outcome == SetUpdate::Outcome::kWhole) return Receipt::kWhole;
     return is_wrong ? Receipt::kWrong : Receipt::kPartial;
   };
-  if (place.block < job_.chain.first_block()) return take(SetOfSnapshot(record).set());
+  if (place.block < job_.chain.first_block()) return take(SetOfSnapshot(record).set(), place);
   // The usual answer needs no block.
   if (crypto::Sha256(rwset).view() == record.hash && NamedKeyHashes(rwset) == record.facts.key_hashes &&
       HashValues(rwset) == record.value_hashes) {
@@ -436,7 +473,9 @@ Result<BlockStep::Receipt> BlockStep::Receive(const SetPlace& place, ByteView rw
   if (place.block >= job_.chain.height()) return Receipt::kPartial;  // The world state is being rebuilt.
   const auto set = FindInBlock(place);
   if (!set) return std::unexpected(set.error());
-  return *set ? take(**set) : Receipt::kWrong;
+  if (!*set) return Receipt::kWrong;
+  const auto origin = FindOrigin(job_.chain, *job_.received_block, place);
+  return origin ? take(**set, *origin) : std::unexpected(origin.error());
 }
 
 Result<std::optional<CommittedSet>> BlockStep::FindInBlock(const SetPlace& place) {
@@ -480,10 +519,12 @@ Result<void> BlockStep::TakeRenewed(const SetPlace& place, ByteView rwset) {
   const auto set = rights ? FindInBlock(place) : std::unexpected(rights.error());
   if (!set) return std::unexpected(set.error());
   if (!*set) return {};
+  const auto origin = FindOrigin(job_.chain, *job_.received_block, place);
+  if (!origin) return std::unexpected(origin.error());
   MissingRecord record;
-  record.facts = {.key_hashes = (*set)->key_hashes, .expires_with = rights->ExpiresWith(place.block)};
+  record.facts = {.key_hashes = (*set)->key_hashes, .expires_with = rights->ExpiresWith(origin->block)};
   if (!store_.IsOver(record.facts) || !rights->IsMember(job_.organization)) return {};
-  SetUpdate update(store_, job_.chain, place, **set, record);
+  SetUpdate update(store_, job_.chain, place, *origin, **set, record);
   if (auto loaded = update.Load(); !loaded) return std::unexpected(loaded.error());
   update.Offer(rwset);
   const auto outcome = update.Finish(/*is_wanted=*/false);

@@ -68,8 +68,7 @@ class BlockStep {
  private:
   base::Result<void> LookAtSnapshot(std::uint64_t number);
   base::Result<void> LookAtSnapshotSet(const SetPlace& place, SnapshotKeys keys, base::ByteView pushed = {});
-  base::Result<void> LookAt(const validation::Transaction& transaction, const CommittedSet& set, const SetPlace& place,
-                            bool is_valid);
+  base::Result<void> LookAt(const validation::ParsedBlock& block, const CommittedSet& set, const SetPlace& place);
   base::Result<void> NoteIfRemovedSince(const SetPlace& place, bool is_over);
   base::Result<void> LoadWaiting(std::uint64_t number);
   base::Result<bool> OfferWaiting(SetUpdate& update, const SetPlace& place, bool is_over);

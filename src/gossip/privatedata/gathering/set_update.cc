@@ -107,19 +107,15 @@ void SetUpdate::IndexKeys() {
   store_.Describe(place_, facts);
 }
 
-// A duplicate was endorsed before the first transaction with its id, so each purge since that one applies to it too.
-// But if the first one is in the same block and invalid, this transaction can be valid, and its values are current.
-SetPlace SetUpdate::FindFirstPlace() {
-  const auto first = chain_.FindTransaction(record_.tx_id);
-  if (!first && first.error().code != base::ErrorCode::kNotFound) error_ = std::unexpected(first.error());
-  if (!first || first->block >= place_.block) return place_;
-  return {first->block, first->index, place_.chaincode, place_.collection};
-}
-
 Result<SetUpdate::Outcome> SetUpdate::Finish(bool is_wanted) {
   const bool has_purges = store_.HasPurges(place_);
-  const KeyTest is_purged =
-      store_.PurgedKeysOf(has_purges && !record_.tx_id.empty() ? FindFirstPlace() : place_, error_);
+  const KeyTest is_purged = store_.PurgedKeysOf(origin_, error_);
+  // The store knows only the purges after a set's place, so a duplicate's record must not name earlier purged keys.
+  if (has_purges && origin_ != place_) {
+    record_.facts.key_hashes.clear();
+    for (const ByteView hash : SplitHashes(committed_.key_hashes))
+      record_.facts.key_hashes += is_purged(hash) ? "" : hash;
+  }
   // An invalid transaction can repeat the hash of another's set. Purges would not find the keys that it does not name.
   if (is_exact_ && NamedKeyHashes(content_) != committed_.key_hashes) {
     const std::vector<ByteView> hashes = SplitHashes(committed_.key_hashes);

@@ -21,10 +21,11 @@ namespace grapevine::privatedata {
 // errors of the store and of the chain.
 class SetUpdate {
  public:
-  // `committed` has no hash if it comes from a snapshot. `record` is stored if the set is missing.
-  SetUpdate(CommittedStore& store, follower::JudgedState& chain, const SetPlace& place, const CommittedSet& committed,
-            MissingRecord& record)
-      : store_(store), chain_(chain), place_(place), committed_(committed), record_(record) {}
+  // `committed` has no hash if it comes from a snapshot. `record` is stored if the set is missing. The purges from
+  // `origin` on apply, which is before `place` only for a duplicate.
+  SetUpdate(CommittedStore& store, follower::JudgedState& chain, const SetPlace& place, const SetPlace& origin,
+            const CommittedSet& committed, MissingRecord& record)
+      : store_(store), chain_(chain), place_(place), origin_(origin), committed_(committed), record_(record) {}
 
   // Reads the held set, and returns the part of it that the chain contradicts, which Finish removes.
   base::Result<std::string> Load();
@@ -56,11 +57,11 @@ class SetUpdate {
   bool IsWhole(const std::vector<const state::KeyWrite*>& needed, const KeyTest& is_purged) const;
   bool IsExcused(const state::KeyWrite& write);
   void IndexKeys();
-  SetPlace FindFirstPlace();
 
   CommittedStore& store_;
   follower::JudgedState& chain_;
   const SetPlace& place_;
+  const SetPlace& origin_;
   const CommittedSet& committed_;
   MissingRecord& record_;
   std::optional<std::string> held_;
