@@ -43,7 +43,7 @@ struct ValidatingPeer {
     options.channel.agreement = {.answer_timeout = 1s, .delay = 500ms, .recheck_interval = 2s};
     return options;
   }
-  node::ChannelPeer& channel() { return *peer.Find(kChannel); }
+  node::Channel& channel() { return *peer.Find(kChannel); }
   void Await(const std::function<bool()>& reached, const char* property) {
     Require(world.scheduler().RunUntil(reached, 10s), property);
   }

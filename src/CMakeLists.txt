@@ -105,7 +105,7 @@ if(PROJECT_IS_TOP_LEVEL)
   if(GRAPEVINE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     include(${PROJECT_SOURCE_DIR}/cmake/GrapevinePrecompile.cmake)
     # The headers that take longest to parse come first.
-    grapevine_precompile(runtime/real_peer.h node/channel_peer.h endorsement/endorser.h channel/gossip_service.h
+    grapevine_precompile(runtime/real_peer.h node/channel.h endorsement/endorser.h channel/gossip_service.h
       app/peer/peer_session.h client/peer_client.h comm/comm.h privatedata/store/committed_store.h ledger/ledger.h
       msp/channel_config.h msp/certificate.h base/transport.h base/log.h base/files.h project/project_files.h
       base/executor.h base/result.h base/bytes.h)

@@ -104,7 +104,7 @@ void MixedNetwork::SetOrdererReachable(std::size_t index, bool reachable) {
 }
 
 bool MixedNetwork::Pulls(std::size_t index) {
-  const node::ChannelPeer* const channel = peer(index).Find(kChannel);
+  const node::Channel* const channel = peer(index).Find(kChannel);
   return channel != nullptr && !channel->status().deliver.value_or(delivery::DeliverState()).endpoint.empty();
 }
 

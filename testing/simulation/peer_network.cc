@@ -5,8 +5,8 @@
 
 namespace grapevine::simulation {
 
-node::ChannelPeerConfig PeerNetworkOptions::Elected() {
-  node::ChannelPeerConfig config;
+node::ChannelSettings PeerNetworkOptions::Elected() {
+  node::ChannelSettings config;
   config.election.use_leader_election = true;
   config.state.enabled = true;
   return config;
@@ -37,7 +37,7 @@ std::string PeerNetwork::MspId(std::size_t organization) { return "Org" + std::t
 
 std::size_t PeerNetwork::AddPeer(std::size_t organization) { return AddPeer(organization, options_.channel); }
 
-std::size_t PeerNetwork::AddPeer(std::size_t organization, node::ChannelPeerConfig config) {
+std::size_t PeerNetwork::AddPeer(std::size_t organization, node::ChannelSettings config) {
   NodePeerOptions options{.name = "peer" + std::to_string(peers_.size()),
                           .organization = MspId(organization),
                           .gossip = options_.gossip,

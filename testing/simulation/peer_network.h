@@ -26,14 +26,14 @@ struct PeerNetworkOptions {
   std::size_t orderers = 1;
   std::string consensus_type = "etcdraft";
   channel::GossipConfig gossip{};
-  node::ChannelPeerConfig channel = Elected();  // every peer's, unless AddPeer gives another
+  node::ChannelSettings channel = Elected();  // every peer's, unless AddPeer gives another
   NetworkConfig network{};
   HostOptions host{};
   std::function<std::unique_ptr<follower::JudgedState>(const ledger::Ledger& ledger)> judge{};
   std::function<void(std::size_t index, NodePeerOptions& peer)> adjust{};  // This optional hook changes single peers.
 
   // Dynamic election and state transfer.
-  static node::ChannelPeerConfig Elected();
+  static node::ChannelSettings Elected();
 };
 
 // Peers are numbered through all organisations: those of Org1MSP first. The first of each organisation is its anchor
@@ -62,7 +62,7 @@ class PeerNetwork {
   void Start(std::size_t index);
   // Adds a peer to an organisation (from 0), not started; its index is the result.
   std::size_t AddPeer(std::size_t organization);
-  std::size_t AddPeer(std::size_t organization, node::ChannelPeerConfig config);
+  std::size_t AddPeer(std::size_t organization, node::ChannelSettings config);
 
   // `blocks` more in the ordered chain.
   void Order(std::size_t blocks = 1, std::size_t bytes = 200) { chain_.Order(blocks, bytes); }

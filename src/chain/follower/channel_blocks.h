@@ -11,7 +11,7 @@
 
 namespace grapevine::follower {
 
-// Applications get the judged blocks (JudgedChannel), other peers the stored ones. One executor. Every callback runs as
+// Applications get the judged blocks (ChannelView), other peers the stored ones. One executor. Every callback runs as
 // an event of its own; destroying a handle suppresses it.
 class ChannelBlocks {
  public:

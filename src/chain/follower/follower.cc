@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "follower/channel_view.h"
 #include "follower/collection_changes.h"
 #include "follower/dispute_note.h"
 #include "follower/index_writer.h"
-#include "follower/judged_channel.h"
 #include "follower/new_ledger_note.h"
 #include "follower/rebuild_check.h"
 #include "follower/shown_limit.h"
@@ -152,8 +152,7 @@ std::uint64_t Follower::collections_height(const std::string& chaincode) const {
       due > heights_.shown() && needed <= heights_.validated())
     return due;
   // Any other validated change revokes nothing, so calls wait for it no longer than for any other block.
-  return needed > (fell_behind_within(JudgedChannel::kCommitWait) ? heights_.shown() : heights_.validated()) ? needed
-                                                                                                             : 0;
+  return needed > (fell_behind_within(ChannelView::kCommitWait) ? heights_.shown() : heights_.validated()) ? needed : 0;
 }
 
 void Follower::HoldAt(std::uint64_t height) {

@@ -25,7 +25,7 @@ Endorser::Endorser(const base::Environment& environment, const EndorserConfig& c
           config)) {}
 Endorser::~Endorser() = default;
 
-void Endorser::AddChannel(const std::string& name, follower::JudgedChannel& channel) {
+void Endorser::AddChannel(const std::string& name, follower::ChannelView& channel) {
   context_->channels[name] = &channel;
 }
 
@@ -47,7 +47,7 @@ std::shared_ptr<const PackageIndexes> Endorser::FindIndexes(const std::string& c
 
 void Endorser::SetIndexSource(IndexSource source) { context_->index_source = std::move(source); }
 
-void Endorser::SetQueriedChannel(const std::string& name, follower::JudgedChannel* channel) {
+void Endorser::SetQueriedChannel(const std::string& name, follower::ChannelView* channel) {
   if (channel != nullptr) {
     context_->queried_channels[name] = channel;
   } else if (context_->queried_channels.erase(name) > 0) {

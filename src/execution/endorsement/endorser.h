@@ -19,7 +19,7 @@
 #include "endorsement/private_set_sink.h"
 #include "endorsement/purpose.h"
 #include "endorsement/system_chaincode.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"
@@ -100,7 +100,7 @@ class Endorser {
   Endorser& operator=(const Endorser&) = delete;
 
   // Starts endorsing on a channel, which is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, follower::JudgedChannel& channel);
+  void AddChannel(const std::string& name, follower::ChannelView& channel);
   // Stops endorsing on a channel. Its proposals are answered with UNAVAILABLE, including those in progress.
   void RemoveChannel(const std::string& name);
   // Lets `chaincode` answer under a system chaincode's name. It is borrowed until RemoveSystemChaincode.
@@ -109,7 +109,7 @@ class Endorser {
   // Lets proposals to system chaincodes name this channel, whether or not transactions are endorsed in it. `channel` is
   // borrowed until the next call with this name. Passing null ends the channel's proposals in progress with
   // UNAVAILABLE.
-  void SetQueriedChannel(const std::string& name, follower::JudgedChannel* channel);
+  void SetQueriedChannel(const std::string& name, follower::ChannelView* channel);
 
   // Endorses a serialised protos.SignedProposal. `done` runs once, in a later event, with the answer of
   // /protos.Endorser/ProcessProposal. Destroying the handle suppresses it.

@@ -53,19 +53,19 @@ struct EndorserContext {
   mutable Searches reads{config.max_reads};
   mutable Searches collection_scans{1};  // A collection without an index takes long to read, and tens of megabytes.
   mutable std::set<std::string> told_of_index{};  // the chaincodes whose missing index the log has named
-  std::map<std::string, follower::JudgedChannel*> channels{};
-  std::map<std::string, follower::JudgedChannel*> queried_channels{};
+  std::map<std::string, follower::ChannelView*> channels{};
+  std::map<std::string, follower::ChannelView*> queried_channels{};
   std::map<std::string, SystemChaincode*> system_chaincodes{};
   Endorser::IndexSource index_source{};
   mutable std::map<std::string, base::LogLimit> scan_warnings{};           // by chaincode
   mutable std::unordered_map<std::string_view, ProposalRun*> executing{};  // by transaction id, which the run owns
 
-  follower::JudgedChannel* Find(const std::string& channel) const {
+  follower::ChannelView* Find(const std::string& channel) const {
     const auto found = channels.find(channel);
     return found == channels.end() ? nullptr : found->second;
   }
   // Returns the channel in which a proposal to this chaincode is answered; null if there is none.
-  follower::JudgedChannel* FindFor(const std::string& chaincode, const std::string& channel) const {
+  follower::ChannelView* FindFor(const std::string& chaincode, const std::string& channel) const {
     if (executes() && !system_chaincodes.contains(chaincode)) return Find(channel);
     const auto found = queried_channels.find(channel);
     return found == queried_channels.end() ? Find(channel) : found->second;
@@ -96,7 +96,7 @@ struct Scope {
   std::string unavailable;            // why the proposal gets UNAVAILABLE; empty if it does not
   std::weak_ptr<AdmittedCall> call;   // empty without admission control, and in the scope of a called chaincode
   std::uint64_t collections_height =
-      0;  // follower::JudgedChannel::collections_height of all chaincodes when the scope began
+      0;  // follower::ChannelView::collections_height of all chaincodes when the scope began
   std::optional<CollectionChange> missed_change;  // The proposal must be executed again after this change.
   std::optional<base::Error> short_query;  // The proposal fails with this error, even if its chaincode ignores it.
   bool lacks_memory = false;               // Writes or reads were not kept, so the execution must be discarded.

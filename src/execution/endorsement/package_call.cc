@@ -77,7 +77,7 @@ void PackageCall::FindReferences() {
   }
   const std::string name = std::move(channels_.back());
   channels_.pop_back();
-  follower::JudgedChannel& channel = *context_.Find(name);
+  follower::ChannelView& channel = *context_.Find(name);
   using Invocable = Result<std::map<std::string, InvocableChaincode>>;
   const auto list = [config = channel.config(), organization = context_.parts.msp->id(),
                      packages = context_.installed()](const follower::JudgedState& state) -> Invocable {

@@ -469,7 +469,7 @@ void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
   const auto reached = [this](const Result<void>& outcome) {
     outcome ? Check(TargetOf(signed_proposal_)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
-  follower::JudgedChannel* const channel = context_.Find(change.channel);
+  follower::ChannelView* const channel = context_.Find(change.channel);
   auto waiting = channel != nullptr ? channel->RequireHeight(channel->collections_height(change.chaincode), reached)
                                     : std::nullopt;
   if (!waiting) return reached({});

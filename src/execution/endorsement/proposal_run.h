@@ -42,7 +42,7 @@ class ProposalRun {
 
  private:
   using CheckedProposal = std::expected<std::shared_ptr<const Proposal>, Refusal>;
-  using UseState = follower::JudgedChannel::UseState;
+  using UseState = follower::ChannelView::UseState;
 
   // What an endorsement says, and what its transaction needs.
   struct Endorsement {
@@ -125,14 +125,14 @@ class ProposalRun {
   bool is_evaluation_ = false;  // Only the response is needed.
   bool is_successful_ = false;
   bool has_awaited_change_ = false;  // The chaincode runs for the second time.
-  // These are follower::JudgedChannel::collections_height before the state was opened.
+  // These are follower::ChannelView::collections_height before the state was opened.
   std::uint64_t own_collections_height_ = 0;
   std::uint64_t any_collections_height_ = 0;
 
-  std::string channel_;                        // the channel that it names
-  follower::JudgedChannel* judged_ = nullptr;  // that channel; null if it is not served
-  msp::ChannelConfigPtr config_;               // that channel's configuration
-  msp::IdentityPtr known_;                     // the creator, if its earlier proposals were valid
+  std::string channel_;                      // the channel that it names
+  follower::ChannelView* judged_ = nullptr;  // that channel; null if it is not served
+  msp::ChannelConfigPtr config_;             // that channel's configuration
+  msp::IdentityPtr known_;                   // the creator, if its earlier proposals were valid
   std::shared_ptr<const Proposal> proposal_;
   std::shared_ptr<Scope> scope_;  // null without a simulation
   std::uint64_t height_ = 0;      // the height at which it is simulated

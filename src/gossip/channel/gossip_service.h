@@ -74,7 +74,7 @@ struct SendCriteria {
 
 using AcceptedMessages = comm::AcceptedMessages;
 
-// node::Node owns the service. Call Start, then JoinChannel for each channel, and again after each configuration
+// node::Incarnation owns the service. Call Start, then JoinChannel for each channel, and again after each configuration
 // update. Call UpdateLedgerHeight after each commit. Send with Gossip, GossipBlock or SendByCriteria, and receive with
 // Accept or dispatcher(). Invalid messages from other peers are dropped and counted.
 //

@@ -52,7 +52,7 @@ struct PrivateDataParts {
   std::function<bool()> is_current = {};
 };
 
-// node::ChannelPeer owns it, and calls HeightChanged as blocks are validated. The endorser calls Distribute. Private
+// node::Channel owns it, and calls HeightChanged as blocks are validated. The endorser calls Distribute. Private
 // data is committed after its block, in the background, so applications see the block only when IsAwaited allows it.
 // Failures of the store appear in health().
 //

@@ -1,20 +1,20 @@
-// What the parts of a ChannelPeer share.
+// What the parts of a Channel share.
 #pragma once
 
 #include <vector>
 
 #include "delivery/orderer_endpoints.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 
 namespace grapevine::node {
 
-// The references are members of the ChannelPeer, so `setup` always has the newest configuration. Use it on one
+// The references are members of the Channel, so `setup` always has the newest configuration. Use it on one
 // executor.
 struct ChannelContext {
   const base::Environment& environment;
-  const ChannelPeerParts& parts;
+  const ChannelParts& parts;
   const ChannelSetup& setup;
-  const ChannelPeerConfig& config;
+  const ChannelSettings& config;
 
   // Returns the channel's gossip, or null if it has been left.
   channel::Channel* FindChannel() const { return parts.gossip.FindChannel(setup.name); }

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/backoff.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 
 namespace grapevine::runtime {
 
@@ -20,7 +20,7 @@ constexpr base::Duration kErasureRoundPause = std::chrono::seconds(10);
 // Each attempt may read the Fabric peer's whole store, so the pauses between failed ones grow up to this.
 constexpr base::Duration kLongestErasurePause = std::chrono::minutes(10);
 
-std::uint64_t CountPurges(const node::ChannelPeer& channel) {
+std::uint64_t CountPurges(const node::Channel& channel) {
   std::uint64_t purges = 0;
   for (const auto& [name, use] : channel.private_data()->collections()) purges += use.purged;
   return purges;
@@ -33,7 +33,7 @@ FabricErasureWatch::FabricErasureWatch(base::Environment environment, Parts part
   tick_ = environment_.executor.After(kErasureTick, [this] { Tick(); });
 }
 
-bool FabricErasureWatch::IsPending(const std::string& name, const node::ChannelPeer& channel) const {
+bool FabricErasureWatch::IsPending(const std::string& name, const node::Channel& channel) const {
   const auto found = channels_.find(name);
   if (found == channels_.end()) return parts_.channels().contains(name);
   const Channel& own = found->second;
@@ -46,7 +46,7 @@ std::vector<std::string> FabricErasureWatch::TroublesOf(const std::string& name)
   return found == channels_.end() ? std::vector<std::string>() : found->second.outcome.troubles;
 }
 
-bool FabricErasureWatch::IsDue(const Channel& own, const node::ChannelPeer& channel) const {
+bool FabricErasureWatch::IsDue(const Channel& own, const node::Channel& channel) const {
   const base::SteadyTime now = environment_.executor.Now();
   if (channel.private_data()->gathered_to() == 0 || now < own.next_round) return false;
   return own.outcome.state != ErasureOutcome::State::kDone || !own.outcome.troubles.empty() ||
@@ -76,7 +76,7 @@ void FabricErasureWatch::Tick() {
   Work(last_channel_, *running.at(last_channel_));
 }
 
-void FabricErasureWatch::Work(const std::string& name, node::ChannelPeer& channel) {
+void FabricErasureWatch::Work(const std::string& name, node::Channel& channel) {
   Channel& own = channels_[name];
   const base::SteadyTime now = environment_.executor.Now();
   // Only a step that begins a round looks for expiry. Half of the time is left for the work.

@@ -12,7 +12,7 @@
 #include "storage/takeover/fabric_eraser.h"
 
 namespace grapevine::node {
-class ChannelPeer;
+class Channel;
 }  // namespace grapevine::node
 
 namespace grapevine::runtime {
@@ -25,7 +25,7 @@ class FabricErasureWatch {
     std::string organization;
     base::Duration erase_expired_within{};
     // Returns the running channels, which are valid until the end of the event.
-    std::function<std::map<std::string, node::ChannelPeer*>()> channels;
+    std::function<std::map<std::string, node::Channel*>()> channels;
     // Does one step on a worker.
     std::function<base::Result<ErasureOutcome>(ErasureSource&)> step;
   };
@@ -33,7 +33,7 @@ class FabricErasureWatch {
   FabricErasureWatch(base::Environment environment, Parts parts);
 
   // Returns whether the Fabric peer's files may still have a purged or expired value of this running channel.
-  bool IsPending(const std::string& name, const node::ChannelPeer& channel) const;
+  bool IsPending(const std::string& name, const node::Channel& channel) const;
   // Says where removed values of the channel stay until the operator acts.
   std::vector<std::string> TroublesOf(const std::string& name) const;
 
@@ -49,8 +49,8 @@ class FabricErasureWatch {
   };
 
   void Tick();
-  bool IsDue(const Channel& own, const node::ChannelPeer& channel) const;
-  void Work(const std::string& name, node::ChannelPeer& channel);
+  bool IsDue(const Channel& own, const node::Channel& channel) const;
+  void Work(const std::string& name, node::Channel& channel);
   void Worked(const std::string& name, std::uint64_t purges, base::Result<ErasureOutcome> outcome);
 
   base::Environment environment_;

@@ -81,7 +81,7 @@ std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer) {
                      peer.StoppedChannels().empty() && peer.LeftOutChannels().empty();
   for (const std::string& name : peer.Channels()) {
     const node::ChannelNeeds* const needs = peer.chaincodes()->FindNeeds(name);
-    const node::ChannelPeer* const channel = peer.node()->FindChannel(name);
+    const node::Channel* const channel = peer.node()->FindChannel(name);
     if (needs != nullptr) channels.emplace(name, *needs);
     is_complete = is_complete && needs != nullptr && channel != nullptr &&
                   channel->serving().state == node::ServingState::kServing;
@@ -97,7 +97,7 @@ std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer) {
 std::vector<std::string> ListLeftBehind(RealPeer& peer, const std::string& channel) {
   if (peer.chaincodes() == nullptr || peer.node() == nullptr) return {};
   const node::ChannelNeeds* const needs = peer.chaincodes()->FindNeeds(channel);
-  const node::ChannelPeer* const joined = peer.node()->FindChannel(channel);
+  const node::Channel* const joined = peer.node()->FindChannel(channel);
   if (needs == nullptr || joined == nullptr || joined->serving().state != node::ServingState::kServing) return {};
   return node::FindLeftBehind(*needs, *peer.chaincode_host().packages().list());
 }

@@ -67,7 +67,7 @@ std::vector<FailedCheck> CheckHealth(RealPeer& peer) {
     failed.push_back({.component = "token", .reason = std::move(trouble)});
   }
   for (const auto& name : peer.Channels()) {
-    const node::ChannelPeer* channel = peer.node()->FindChannel(name);
+    const node::Channel* channel = peer.node()->FindChannel(name);
     if (channel == nullptr) continue;
     const node::ChannelStatus status = channel->status();
     if (!status.obstacle.empty()) {

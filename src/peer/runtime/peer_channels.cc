@@ -132,7 +132,7 @@ class FolderHost final : public node::ChannelHost {
                         .channels = running,  // the others are found out later
                         .database = {}};
     if (parts_.configuration.validation.enabled) {
-      taker.database = node::ToChannelPeerConfig(parts_.configuration).follower.database;
+      taker.database = node::ToChannelSettings(parts_.configuration).follower.database;
     }
     return [&data = parts_.data, &disk = parts_.disk, from = std::move(folder), taker = std::move(taker),
             stop = parts_.stop]() -> Result<Draft> {
@@ -179,7 +179,7 @@ class FolderHost final : public node::ChannelHost {
     return applied;
   }
 
-  Result<void> Attach(node::Node& node, node::ChannelSetup setup) override {
+  Result<void> Attach(node::Incarnation& node, node::ChannelSetup setup) override {
     const std::string name = setup.name;
     const RealPeerHooks& hooks = parts_.hooks;
     setup.committed = [&hooks, name](std::uint64_t number) {

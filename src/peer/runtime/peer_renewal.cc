@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 #include "runtime/real_peer.h"
 #include "runtime/token/token.h"
 #include "runtime/token/token_work.h"
@@ -67,9 +67,9 @@ void RealPeer::Renew(PeerFiles files, Done done) {
   renewal_->is_draining = true;
   renewal_->is_serving = false;
   renewal_->look.Reset();
-  assembly_->endorse_gate().Close({}, [] {});
-  assembly_->gate().Close(kRenewalPatience, [this, files = std::move(files), next = std::move(*identity),
-                                             done = std::move(done)]() mutable {
+  core_->endorse_gate().Close({}, [] {});
+  core_->gate().Close(kRenewalPatience, [this, files = std::move(files), next = std::move(*identity),
+                                         done = std::move(done)]() mutable {
     renewal_->is_draining = false;
     Result<void> taken = TakeUp(std::move(files), std::move(next));
     AwaitSuccessor(host_.loop.Now());
@@ -86,9 +86,9 @@ Result<void> RealPeer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> iden
   }
   if (auto taken = TakeFiles(std::move(files), std::move(identity)); !taken) return taken;
   log_.Info("certificates and keys are read again{}", is_other_node ? ": the identity is taken up by a new start" : "");
-  assembly_->channels().CheckOwnCertificates();
+  core_->channels().CheckOwnCertificates();
   if (!is_other_node || !running()) return {};
-  assembly_->StopServices();
+  core_->StopServices();
   StopNode();
   return StartNode();
 }
@@ -96,9 +96,8 @@ Result<void> RealPeer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> iden
 std::map<std::string, std::size_t> RealPeer::FindKnown() const {
   std::map<std::string, std::size_t> known;
   if (!running() || chaincodes() == nullptr) return known;
-  for (const std::string& channel : assembly_->node()->Channels()) {
-    if (chaincodes()->Find(channel) != nullptr)
-      known[channel] = assembly_->node()->gossip().PeersOfChannel(channel).size();
+  for (const std::string& channel : core_->node()->Channels()) {
+    if (chaincodes()->Find(channel) != nullptr) known[channel] = core_->node()->gossip().PeersOfChannel(channel).size();
   }
   return known;
 }
@@ -117,7 +116,7 @@ void RealPeer::AwaitSuccessor(base::SteadyTime since) {
   if (!renewal_->is_serving && (waited >= kSuccessorPatience || knows(1))) {
     renewal_->is_serving = true;
     log_.Info("proposals are answered again after {} ms", waited / std::chrono::milliseconds(1));
-    assembly_->gate().Open();
+    core_->gate().Open();
   }
   renewal_->look = host_.loop.After(kBetweenLooksAtSuccessor, [this, since] { AwaitSuccessor(since); });
 }
@@ -125,8 +124,8 @@ void RealPeer::AwaitSuccessor(base::SteadyTime since) {
 void RealPeer::EndRenewal() {
   if (!renewal_) return;
   renewal_.reset();
-  assembly_->gate().Open();
-  assembly_->endorse_gate().Open();
+  core_->gate().Open();
+  core_->endorse_gate().Open();
 }
 
 }  // namespace grapevine::runtime

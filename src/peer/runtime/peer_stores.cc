@@ -3,7 +3,7 @@
 #include <mutex>
 #include <utility>
 
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 #include "runtime/fabric_erasure_watch.h"
 #include "runtime/private_store_upkeep.h"
 #include "runtime/real_peer.h"
@@ -28,10 +28,10 @@ std::vector<std::string> RelayedChannelsOf(RealPeer& peer) {
   return names;
 }
 
-std::map<std::string, node::ChannelPeer*> ChannelsWithPrivateDataOf(RealPeer& peer) {
-  std::map<std::string, node::ChannelPeer*> channels;
+std::map<std::string, node::Channel*> ChannelsWithPrivateDataOf(RealPeer& peer) {
+  std::map<std::string, node::Channel*> channels;
   for (const std::string& name : peer.running() ? peer.node()->Channels() : std::vector<std::string>()) {
-    node::ChannelPeer* const channel = peer.node()->FindChannel(name);
+    node::Channel* const channel = peer.node()->FindChannel(name);
     const follower::Follower* const follower = channel->follower();
     const bool validates = follower != nullptr && follower->work_state() != follower::FollowerState::kNotJudged;
     if (validates && channel->keeps_private_data()) channels[name] = channel;
@@ -51,24 +51,24 @@ void RealPeer::SuperviseStores() {
     const std::scoped_lock lock(inbox->mutex);
     if (!inbox->is_open) return;
     host_.loop.Post([this, inbox, error] {
-      if (inbox->is_open) assembly_->stores()->Handle(error);
+      if (inbox->is_open) core_->stores()->Handle(error);
     });
   };
   DataFolder* const data = data_.get();
   data->ReportErrorsTo(report);
-  assembly_->SuperviseStores({.probe_index = [data] { return data->block_index({}).Write({}, true); },
-                              .probe_private_data = [data] { return data->private_data().Write({}, true); },
-                              .probe_fabric_stores = hooks_.fabric_stores ? hooks_.fabric_stores(report) : nullptr,
-                              .check_private_data = [this] { private_upkeep_->Check(); },
-                              .private_data_troubles = [this] { return private_upkeep_->troubles(); },
-                              .is_index_damaged = [data] { return data->is_index_damaged(); },
-                              .mark_jobs = [this] { workers_.MarkJobs(); },
-                              .has_marked_jobs = [this] { return workers_.has_marked_jobs(); },
-                              .discard_index = [data] { return data->DiscardIndex(); }});
+  core_->SuperviseStores({.probe_index = [data] { return data->block_index({}).Write({}, true); },
+                          .probe_private_data = [data] { return data->private_data().Write({}, true); },
+                          .probe_fabric_stores = hooks_.fabric_stores ? hooks_.fabric_stores(report) : nullptr,
+                          .check_private_data = [this] { private_upkeep_->Check(); },
+                          .private_data_troubles = [this] { return private_upkeep_->troubles(); },
+                          .is_index_damaged = [data] { return data->is_index_damaged(); },
+                          .mark_jobs = [this] { workers_.MarkJobs(); },
+                          .has_marked_jobs = [this] { return workers_.has_marked_jobs(); },
+                          .discard_index = [data] { return data->DiscardIndex(); }});
 }
 
 std::vector<node::FailedCheck> RealPeer::StoreTroubles() const {
-  auto failed = assembly_->stores() != nullptr ? assembly_->stores()->troubles() : std::vector<node::FailedCheck>();
+  auto failed = core_->stores() != nullptr ? core_->stores()->troubles() : std::vector<node::FailedCheck>();
   if (fabric_erasure_ == nullptr) return failed;
   for (const std::string& name : Channels()) {
     for (const std::string& trouble : fabric_erasure_->TroublesOf(name)) {
@@ -82,7 +82,7 @@ void RealPeer::OpenPrivateData() {
   PrivateStoreUpkeep::Parts parts{.data = *data_,
                                   .stop = stop_.get_token(),
                                   .scrub_interval = configuration_.blocks.scrub_interval,
-                                  .on_recovered = [this] { assembly_->stores()->RecoverPrivateData(); },
+                                  .on_recovered = [this] { core_->stores()->RecoverPrivateData(); },
                                   .relayed_channels = [this] { return RelayedChannelsOf(*this); }};
   private_upkeep_ = std::make_unique<PrivateStoreUpkeep>(MakeEnvironment(), std::move(parts));
   private_upkeep_->Start(opens_in_background_);

@@ -2,7 +2,7 @@
 #include <chrono>
 #include <utility>
 
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 #include "runtime/fabric_erasure_watch.h"
 #include "runtime/private_store_upkeep.h"
 #include "runtime/real_peer.h"
@@ -19,17 +19,17 @@ constexpr base::Duration kHoldPatience = std::chrono::seconds(1);
 void RealPeer::HoldCalls(base::Task idle) {
   EndRenewal();
   held_chaincodes_ = chaincodes_->Retain();
-  assembly_->gate().Close(kHoldPatience, std::move(idle));
+  core_->gate().Close(kHoldPatience, std::move(idle));
 }
 
 void RealPeer::ReleaseCalls() {
   held_chaincodes_.Reset();
-  assembly_->gate().Open();
+  core_->gate().Open();
 }
 
 void RealPeer::Suspend() {
-  assembly_->EndDeclarations();
-  assembly_->StopServices();
+  core_->EndDeclarations();
+  core_->StopServices();
   StopNode();
 }
 
@@ -38,7 +38,7 @@ void RealPeer::CloseDataFolder() {
   private_upkeep_.reset();
   fabric_erasure_.reset();
   std::exchange(stop_, {}).request_stop();
-  assembly_->CloseStores();
+  core_->CloseStores();
   workers_.Wait();
   data_.reset();
 }

@@ -16,7 +16,7 @@
 #include "launching/service_package.h"
 #include "msp/endorsing_signer.h"
 #include "msp/pem.h"
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 #include "node/settings/config_channel.h"
 #include "node/settings/config_gossip.h"
 #include "node/settings/memory_budget.h"
@@ -203,9 +203,9 @@ RealPeer::RealPeer(PeerHost host, RealPeerOptions options)
       opens_in_background_(options.opens_in_background),
       workers_(host.workers),
       token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_.Renamed("bccsp_p11")) : nullptr),
-      assembly_(std::make_unique<node::PeerAssembly>(MakeEnvironment(), configuration_)) {
+      core_(std::make_unique<node::PeerCore>(MakeEnvironment(), configuration_)) {
   // Proposals and commit statuses wait for the newest block, so its validation must not wait for them.
-  workers_.HurryValidation([this] { return assembly_->is_in_use(); });
+  workers_.HurryValidation([this] { return core_->is_in_use(); });
 }
 
 RealPeer::~RealPeer() {
@@ -272,7 +272,7 @@ Result<void> RealPeer::OpenChannels() {
                                .disk = host_.files,
                                .stop = stop_.get_token(),
                                .taking_part = [this](const std::string& channel) { client_joins_.Follow(channel); }});
-  if (auto opened = assembly_->OpenChannels(std::move(host), opens_in_background_); !opened) return opened;
+  if (auto opened = core_->OpenChannels(std::move(host), opens_in_background_); !opened) return opened;
   client_joins_.WatchResets(*data_, workers_);
   return {};
 }
@@ -342,11 +342,11 @@ Result<void> RealPeer::Listen() {
   server_ = std::move(*server);
   logged_server_ = LogCalls(host_.loop, *server_, log_.Renamed(kCallLogger),
                             {services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end()});
-  serving_ = assembly_->Listen({.server = *logged_server_,
-                                .control = *server_,
-                                .processors = ProcessorsToUse(configuration_),
-                                .add_condition = [this](node::HostCondition& condition) { AddFaults(condition); },
-                                .wrap_server = Borrow(hooks_.application_server)});
+  serving_ = core_->Listen({.server = *logged_server_,
+                            .control = *server_,
+                            .processors = ProcessorsToUse(configuration_),
+                            .add_condition = [this](node::HostCondition& condition) { AddFaults(condition); },
+                            .wrap_server = Borrow(hooks_.application_server)});
   // An embedding program with these hooks may serve the orderer's methods itself.
   if (!configuration_.relay_enabled && !hooks_.network && !hooks_.application_server) {
     serving_ = RefuseRelayCalls(*server_, log_, std::move(serving_));
@@ -400,7 +400,7 @@ node::NodeConfig RealPeer::MakeNodeConfig(std::uint64_t last_incarnation) const 
   membership.endpoint = endpoint_;
   membership.last_incarnation = last_incarnation;
   config.listing = {.endpoint = external_endpoint_, .always = configuration_.always_listed};
-  config.channel = node::ToChannelPeerConfig(configuration_);
+  config.channel = node::ToChannelSettings(configuration_);
   node::ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
   config.channel.orderer_overrides = files_.overrides;
   node::MemoryBudget(configuration_).Fit(config);
@@ -459,8 +459,8 @@ void RealPeer::AddFaults(node::HostCondition& condition) const {
 
 Result<void> RealPeer::StartNode() {
   crypto_ = std::make_unique<msp::MspMessageCrypto>(MakeEnvironment(), *local_);
-  for (const auto& config : assembly_->channels().Configs()) crypto_->SetChannel(config->channel_id(), config);
-  assembly_->CreateNode(MakeNodeSetup());
+  for (const auto& config : core_->channels().Configs()) crypto_->SetChannel(config->channel_id(), config);
+  core_->CreateNode(MakeNodeSetup());
   pki_id_ = node()->pki_id();
   // The incarnation orders this run's gossip messages after those of earlier runs. It is stored before any peer hears
   // it, so that the next start after a crash uses a greater one, whatever the clock says.
@@ -472,17 +472,17 @@ Result<void> RealPeer::StartNode() {
   }
   durable_incarnation_ = incarnation;
   membership_changes_ = node()->gossip().membership().OnChange([this] { PersistIncarnation(); });
-  assembly_->StartNode(crypto_.get());
+  core_->StartNode(crypto_.get());
   const auto make_signer = [this]() -> node::FetchSigner {
     return {std::make_unique<msp::MspMessageCrypto>(MakeEnvironment(), *local_), local_->serialized_identity};
   };
-  assembly_->Declare({.files = host_.files,
-                      .orderers = *orderers_,
-                      .make_signer = make_signer,
-                      .packages = &chaincode_host_->packages(),
-                      .read_file = ReadDeclaredFile,
-                      .read_package = ReadDeclaredPackage,
-                      .read_authorities = ReadDeclaredAuthorities});
+  core_->Declare({.files = host_.files,
+                  .orderers = *orderers_,
+                  .make_signer = make_signer,
+                  .packages = &chaincode_host_->packages(),
+                  .read_file = ReadDeclaredFile,
+                  .read_package = ReadDeclaredPackage,
+                  .read_authorities = ReadDeclaredAuthorities});
   return {};
 }
 
@@ -526,12 +526,12 @@ void RealPeer::UseStoredChannels(channel::GossipConfig& config) {
 
 void RealPeer::StopNode() {
   membership_changes_.Reset();
-  assembly_->DestroyNode();
+  core_->DestroyNode();
   crypto_.reset();
 }
 
 void RealPeer::Kill() {
-  assembly_->EndDeclarations();
+  core_->EndDeclarations();
   StopNode();
   EndRenewal();
   chaincodes_.reset();
@@ -544,18 +544,18 @@ void RealPeer::Kill() {
 }
 
 void RealPeer::BeginDrain(base::Task done) {
-  if (!assembly_->is_listening()) return host_.loop.Post(std::move(done));
+  if (!core_->is_listening()) return host_.loop.Post(std::move(done));
   EndRenewal();
-  assembly_->BeginDrain(std::move(done));
+  core_->BeginDrain(std::move(done));
 }
 
 void RealPeer::Stop(base::Task done) {
-  if (!assembly_->is_listening()) return host_.loop.Post(std::move(done));
-  assembly_->EndDeclarations();
-  assembly_->StopServices();
+  if (!core_->is_listening()) return host_.loop.Post(std::move(done));
+  core_->EndDeclarations();
+  core_->StopServices();
   EndRenewal();
   membership_changes_.Reset();
-  assembly_->Stop(lifetime_.Guard([this, done = std::move(done)]() mutable {
+  core_->Stop(lifetime_.Guard([this, done = std::move(done)]() mutable {
     Kill();
     chaincode_host_->AwaitContainers(std::move(done));
   }));
@@ -578,7 +578,7 @@ base::Handle RealPeer::ReadBlock(const std::string& channel, std::uint64_t numbe
       done(Fail(ErrorCode::kNotFound, "the peer has not joined channel {}", channel));
     });
   }
-  const node::ChannelPeer* joined = running() ? node()->FindChannel(channel) : nullptr;
+  const node::Channel* joined = running() ? node()->FindChannel(channel) : nullptr;
   // Only the ledger reports an error for a block that it does not have.
   const bool is_stored = number >= ledger->first_block() && number < ledger->height();
   if (joined == nullptr || !is_stored) return ledger->ReadBlock(number, std::move(done));
@@ -589,44 +589,44 @@ base::Handle RealPeer::ReadBlock(const std::string& channel, std::uint64_t numbe
                             });
 }
 
-bool RealPeer::is_draining() const { return assembly_->is_draining(); }
-bool RealPeer::running() const { return assembly_->node() != nullptr; }
-node::Node* RealPeer::node() { return assembly_->node(); }
-const node::ChaincodeSupport* RealPeer::chaincodes() const { return assembly_->chaincodes(); }
-PeerReadiness* RealPeer::readiness() { return assembly_->readiness(); }
-const Declarations* RealPeer::declarations() const { return assembly_->declarations(); }
+bool RealPeer::is_draining() const { return core_->is_draining(); }
+bool RealPeer::running() const { return core_->node() != nullptr; }
+node::Incarnation* RealPeer::node() { return core_->node(); }
+const node::ChaincodeSupport* RealPeer::chaincodes() const { return core_->chaincodes(); }
+PeerReadiness* RealPeer::readiness() { return core_->readiness(); }
+const Declarations* RealPeer::declarations() const { return core_->declarations(); }
 
 base::Endpoint RealPeer::external_endpoint() const {
-  return running() ? assembly_->node()->gossip().Self().external_endpoint : base::Endpoint();
+  return running() ? core_->node()->gossip().Self().external_endpoint : base::Endpoint();
 }
 
 std::string RealPeer::token_trouble() const { return token_work_ ? token_work_->trouble() : ""; }
 
-bool RealPeer::HasChannel(const std::string& channel) const { return assembly_->channels().Has(channel); }
+bool RealPeer::HasChannel(const std::string& channel) const { return core_->channels().Has(channel); }
 void RealPeer::JoinChannel(base::Bytes block, Joined done) {
-  assembly_->channels().Join(std::move(block), std::move(done));
+  core_->channels().Join(std::move(block), std::move(done));
 }
 void RealPeer::JoinBySnapshot(std::string folder, Joined done) {
-  assembly_->channels().JoinBySnapshot(std::move(folder), std::move(done));
+  core_->channels().JoinBySnapshot(std::move(folder), std::move(done));
 }
 
-Result<void> RealPeer::LeaveChannel(const std::string& channel) { return assembly_->channels().Leave(channel); }
+Result<void> RealPeer::LeaveChannel(const std::string& channel) { return core_->channels().Leave(channel); }
 void RealPeer::LeaveChannel(const std::string& channel, Done done) {
-  assembly_->channels().Leave(channel, std::move(done));
+  core_->channels().Leave(channel, std::move(done));
 }
-std::vector<std::string> RealPeer::Channels() const { return assembly_->channels().Running(); }
-const std::map<std::string, base::Error>& RealPeer::StoppedChannels() const { return assembly_->channels().stopped(); }
-std::vector<std::string> RealPeer::OpeningChannels() const { return assembly_->channels().Opening(); }
-const std::map<std::string, std::string>& RealPeer::LeftOutChannels() const { return assembly_->channels().left_out(); }
-const std::vector<std::string>& RealPeer::PausedChannels() const { return assembly_->channels().paused(); }
+std::vector<std::string> RealPeer::Channels() const { return core_->channels().Running(); }
+const std::map<std::string, base::Error>& RealPeer::StoppedChannels() const { return core_->channels().stopped(); }
+std::vector<std::string> RealPeer::OpeningChannels() const { return core_->channels().Opening(); }
+const std::map<std::string, std::string>& RealPeer::LeftOutChannels() const { return core_->channels().left_out(); }
+const std::vector<std::string>& RealPeer::PausedChannels() const { return core_->channels().paused(); }
 std::vector<std::string> RealPeer::CertificateWarnings(const std::string& channel) const {
-  return assembly_->channels().CertificateWarnings(channel);
+  return core_->channels().CertificateWarnings(channel);
 }
 
-void RealPeer::WhenOpen(base::Task done) { assembly_->channels().WhenOpen(std::move(done)); }
-ledger::Ledger* RealPeer::FindLedger(const std::string& channel) { return assembly_->channels().FindLedger(channel); }
+void RealPeer::WhenOpen(base::Task done) { core_->channels().WhenOpen(std::move(done)); }
+ledger::Ledger* RealPeer::FindLedger(const std::string& channel) { return core_->channels().FindLedger(channel); }
 msp::ChannelConfigPtr RealPeer::FindConfig(const std::string& channel) const {
-  return assembly_->channels().FindConfig(channel);
+  return core_->channels().FindConfig(channel);
 }
 
 }  // namespace grapevine::runtime

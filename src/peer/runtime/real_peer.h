@@ -1,4 +1,4 @@
-// A real peer: it gives the assembled peer (node::PeerAssembly, whose core is "the node" below) sockets, TLS, X.509
+// A real peer: it gives the assembled peer (node::PeerCore, whose core is "the node" below) sockets, TLS, X.509
 // identities and ledgers on disk. It implements runtime::Peer, and adds what the `grapevine` program and the tests
 // need.
 #pragma once
@@ -23,7 +23,7 @@
 #include "msp/msp_message_crypto.h"
 #include "node/applications/application_services.h"
 #include "node/applications/call_gate.h"
-#include "node/node.h"
+#include "node/incarnation.h"
 #include "node/relay/orderer_services.h"
 #include "node/serving/failed_check.h"
 #include "os/tracked_workers.h"
@@ -42,7 +42,7 @@
 
 namespace grapevine::node {
 class Declarations;
-class PeerAssembly;
+class PeerCore;
 class PeerReadiness;
 struct HostCondition;
 struct NodeSetup;
@@ -188,7 +188,7 @@ class RealPeer final : public Peer {
   bool running() const;
   ChaincodeHost& chaincode_host() { return *chaincode_host_; }
   // Returns null unless the peer is running. Reload may replace the node.
-  node::Node* node();
+  node::Incarnation* node();
   // Returns the endpoint that is published to other organisations. It is empty if the peer is hidden from them or is
   // not running.
   base::Endpoint external_endpoint() const;
@@ -275,7 +275,7 @@ class RealPeer final : public Peer {
   std::unique_ptr<FabricErasureWatch> fabric_erasure_;
   CertificateWatch certificates_{MakeEnvironment()};
   std::unique_ptr<TokenWork> token_work_;  // null unless keys are in a token
-  std::unique_ptr<node::PeerAssembly> assembly_;
+  std::unique_ptr<node::PeerCore> core_;
   base::Handle store_reports_;
   std::unique_ptr<ChaincodeHost> chaincode_host_;
   ClientJoins client_joins_{host_.loop, *this, log_};

@@ -8,7 +8,7 @@
 #include <limits>
 
 #include "follower/follower.h"
-#include "node/node.h"
+#include "node/incarnation.h"
 #include "runtime/real_peer.h"
 #include "storage/data_folder.h"
 
@@ -52,7 +52,7 @@ std::string ResetWatch::Describe(const std::string& channel) const {
 void ResetWatch::Follow(const std::string& channel) {
   const auto reset = resets_.find(channel);
   if (reset == resets_.end()) return;
-  node::ChannelPeer* const joined = peer_.node()->FindChannel(channel);
+  node::Channel* const joined = peer_.node()->FindChannel(channel);
   if (joined == nullptr) return;
   follower::Follower* const follower = joined->follower();
   if (follower != nullptr) reset->second.next = follower->OnGrowth([this, channel] { Look(channel); });

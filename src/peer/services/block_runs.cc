@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "ledger/ledger.h"
 #include "services/relay/ordered_channel.h"
 
@@ -30,7 +30,7 @@ base::Handle VisitRunOfOneBlock(base::Workers& workers, follower::ChannelBlocks&
 
 base::Handle VisitRun(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
                       UseRun use, base::Task done) {
-  if (const auto* const judged = dynamic_cast<const follower::JudgedChannel*>(&channel)) {
+  if (const auto* const judged = dynamic_cast<const follower::ChannelView*>(&channel)) {
     return judged->ReadState(
         [first, last, use = std::move(use)](const follower::JudgedState& state) mutable {
           use(state.ReadRun(first, last, ledger::kRunBytes));

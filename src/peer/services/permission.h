@@ -8,7 +8,7 @@
 
 #include "base/environment.h"
 #include "endorsement/known_creators.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "msp/policy.h"
 #include "msp/proof_turns.h"
 #include "services/turns.h"
@@ -23,7 +23,7 @@ class Permission {
   // new configuration: the workers have others to serve besides.
   Permission(const base::Environment& environment, Turns& turns, msp::ProofTurns& proofs,
              const msp::ProofTurns::Client& connection, endorsement::KnownCreators& clients,
-             const follower::JudgedChannel& channel, std::string resource, msp::SignedData request)
+             const follower::ChannelView& channel, std::string resource, msp::SignedData request)
       : environment_(environment),
         turns_(turns),
         proofs_(proofs),
@@ -49,7 +49,7 @@ class Permission {
   msp::ProofTurns& proofs_;
   msp::ProofTurns::Client connection_;
   endorsement::KnownCreators& clients_;
-  const follower::JudgedChannel& channel_;
+  const follower::ChannelView& channel_;
   std::string resource_;
   msp::SignedData request_;
   bool granted_ = false;

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "follower/snapshot_writer.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 #include "node/settings/config_channel.h"
 #include "os/folder_draft.h"
 #include "os/posix_files.h"
@@ -60,7 +60,7 @@ SnapshotStore::SnapshotStore(base::FileSystem& files, const config::Configuratio
     : files_(files),
       root_(config::SnapshotsFolder(configuration)),
       requests_(SnapshotRequestsFolder(configuration.data_folder)),
-      database_(node::ToChannelPeerConfig(configuration).follower.database) {}
+      database_(node::ToChannelSettings(configuration).follower.database) {}
 
 void SnapshotStore::RemoveDrafts(const std::string& channel) {
   for (const char* place : {"temp", "completed"}) {  // earlier releases have their drafts in the latter

@@ -138,7 +138,7 @@ void CallMeter::LookClosely() {
     const auto has_peer = [&](const auto& entry) { return entry.second.peers.contains(machine.name); };
     if (!machine.running || machine.is_fabric || std::ranges::count_if(histories_, has_peer) != 1) continue;
     auto& [channel, history] = *std::ranges::find_if(histories_, has_peer);
-    node::ChannelPeer* const joined = machine.peer->Find(channel);
+    node::Channel* const joined = machine.peer->Find(channel);
     if (joined == nullptr || machine.obstacles > machine.partial_cuts) continue;
     history.probes[machine.name].push_back({Now(), machine.peer->is_ready(), joined->follower()->height()});
   }

@@ -174,9 +174,8 @@ class Checkup {
         const node::ChannelStatus status = At(i).peer->Find(channel_)->status();
         if (!status.leader && !status.deliver) followers.push_back(i);
         if (!status.leader || At(i).models_fabric || organization.peers == 1) continue;
-        is_pushed =
-            delivery::PassesBlocksOn(node::ToChannelPeerConfig(ConfigurationOf(organization, place - 1)).deliver,
-                                     stage_.chains().at(channel_).configuration.orderers);
+        is_pushed = delivery::PassesBlocksOn(node::ToChannelSettings(ConfigurationOf(organization, place - 1)).deliver,
+                                             stage_.chains().at(channel_).configuration.orderers);
       }
       if (is_pushed) targets.insert(targets.end(), followers.begin(), followers.end());
     }

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "config/configuration.h"
-#include "node/channels/channel_set.h"
+#include "node/channels/channel_table.h"
 #include "scenario/event_kinds.h"
 #include "scenario/machines.h"
 #include "scenario/settings.h"
@@ -57,7 +57,7 @@ class EventEffects {
       case kJoin:
         return Hit(Effect::kEmpty, {0s, event_.at});
       case kReadOnlyStart:
-        return Hit(Effect::kGone, {whole_.from, whole_.until + node::ChannelSet::kOpeningRetry});
+        return Hit(Effect::kGone, {whole_.from, whole_.until + node::ChannelTable::kOpeningRetry});
       case kDamage:
       case kLostVolume:
         return Hit(Effect::kEmpty, whole_);
@@ -69,7 +69,7 @@ class EventEffects {
       case kFailingStores:
       case kFullDisk:  // Fabric's peer ends if it cannot store a block.
         return Hit(Effect::kGone,
-                   {whole_.from, MayFailAnOpening() ? whole_.until + node::ChannelSet::kOpeningRetry : whole_.until});
+                   {whole_.from, MayFailAnOpening() ? whole_.until + node::ChannelTable::kOpeningRetry : whole_.until});
       case kLeave:  // Executions in the channel fail, which ends the chaincode that all channels share.
         return event_.channel == channel ? Hit(Effect::kGone, whole_)
                                          : Hit(Effect::kNoChaincode, {event_.at, event_.at + kStartTime});

@@ -58,7 +58,7 @@ void FindUnfinishedWork(const Stage& stage, const Stage::Machine& machine, Compl
     if (link.queued > 0 && !link.dialling) found.emplace(machine.name, "holds messages for " + link.endpoint);
   }
   for (const auto& [channel, state] : stage.chains()) {
-    node::ChannelPeer* const peer = machine.peer->Find(channel);
+    node::Channel* const peer = machine.peer->Find(channel);
     if (peer == nullptr) continue;
     if (peer->blocks().pending_bytes() > 0) found.emplace(machine.name, "holds blocks of " + channel);
     const node::ChannelStatus status = peer->status();
@@ -79,7 +79,7 @@ void FindWrongViews(const Stage& stage, const Stage::Machine& machine, const std
       if (!is_right)
         found.emplace(machine.name, fmt::format("is wrong about {}'s {} in {}", other.name, what, channel));
     };
-    const node::ChannelPeer* const joined = other.peer->Find(channel);
+    const node::Channel* const joined = other.peer->Find(channel);
     const auto member = std::ranges::find(members, id, [](const auto& known) { return known.peer.pki_id; });
     require((member != members.end()) == (joined != nullptr), "membership");
     if (member == members.end() || joined == nullptr || other.models_fabric) continue;

@@ -40,7 +40,7 @@ void NeighbourMeter::Committed(MachineIndex peer, const std::string& channel, st
   for (const MachineIndex index : neighbours_) {
     const Stage::Machine& neighbour = stage_.machines()[index];
     if (ours.is_fabric || neighbour.organization != ours.organization || !neighbour.peer->Leads(channel)) continue;
-    const node::ChannelPeer* const joined = ours.peer->Find(channel);
+    const node::Channel* const joined = ours.peer->Find(channel);
     if (joined == nullptr) return;
     const node::ChannelStatus status = joined->status();
     const bool is_rival = ours.elects && status.leader && stage_.Now() <= rivals_until_;

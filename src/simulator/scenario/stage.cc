@@ -202,7 +202,7 @@ simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization,
       .name = PeerName(organization, index),
       .organization = organization.name,
       .gossip = node::ToGossipConfig(core),
-      .channel = node::ToChannelPeerConfig(core),
+      .channel = node::ToChannelSettings(core),
       .is_relay = organization.supply == Supply::kRelays && index < organization.relays};
   options.host.log = machine.log.get();
   options.gossip.models_fabric = organization.models_fabric;

@@ -18,7 +18,7 @@ struct ApprovalOffer {
     constexpr base::Duration kBetweenOffers = 500ms;
     if (*is_stored) return;
     world.After(kBetweenOffers, *this);
-    node::ChannelPeer* const joined = peer.Find(channel);
+    node::Channel* const joined = peer.Find(channel);
     if (joined == nullptr) return;
     const auto done = [stored = is_stored](const base::Result<void>& result) {
       *stored = *stored || result.has_value();

@@ -13,12 +13,12 @@ void StateMeter::ForEach(Visit visit) const {
     for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
       const Stage::Machine& machine = stage_.machines()[i];
       if (!machine.peer || !machine.running) continue;
-      if (node::ChannelPeer* peer = machine.peer->Find(name)) visit(name, state, i, *peer);
+      if (node::Channel* peer = machine.peer->Find(name)) visit(name, state, i, *peer);
     }
   }
 }
 
-StateMeter::Standing StateMeter::StandingOf(const Stage::ChainState& state, node::ChannelPeer& peer, bool is_member) {
+StateMeter::Standing StateMeter::StandingOf(const Stage::ChainState& state, node::Channel& peer, bool is_member) {
   Standing standing{.unjudged = state.chain->height() - peer.follower()->height()};
   if (!is_member || !state.application) return standing;
   std::uint64_t held = 0;
@@ -30,7 +30,7 @@ StateMeter::Standing StateMeter::StandingOf(const Stage::ChainState& state, node
 
 bool StateMeter::AllIsJudged() const {
   bool all = true;
-  ForEach([&](const std::string&, const Stage::ChainState& state, MachineIndex index, node::ChannelPeer& peer) {
+  ForEach([&](const std::string&, const Stage::ChainState& state, MachineIndex index, node::Channel& peer) {
     if (!all || !stage_.IsReachable(index)) return;
     const Standing standing =
         StandingOf(state, peer, Has(state.private_members, stage_.machines()[index].organization));
@@ -40,7 +40,7 @@ bool StateMeter::AllIsJudged() const {
 }
 
 void StateMeter::LookClosely() {
-  ForEach([&](const std::string& name, const Stage::ChainState& state, MachineIndex index, node::ChannelPeer& peer) {
+  ForEach([&](const std::string& name, const Stage::ChainState& state, MachineIndex index, node::Channel& peer) {
     if (!Has(state.private_members, stage_.machines()[index].organization) &&
         std::ranges::any_of(peer.private_data()->collections(), [](const auto& entry) {
           return entry.first.first == kBank && entry.second.held + entry.second.expired > 0;
@@ -61,7 +61,7 @@ void StateMeter::AddTo(Figures& figures) const {
   bool is_judged = false;
   Figure unjudged;
   Figure missing;
-  ForEach([&](const std::string&, const Stage::ChainState& state, MachineIndex index, node::ChannelPeer& peer) {
+  ForEach([&](const std::string&, const Stage::ChainState& state, MachineIndex index, node::Channel& peer) {
     is_judged = true;
     const Stage::Machine& machine = stage_.machines()[index];
     if (!stage_.IsReachable(index)) return;

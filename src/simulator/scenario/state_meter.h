@@ -27,7 +27,7 @@ class StateMeter final : public Meter {
     std::uint64_t unjudged = 0;  // blocks
     std::uint64_t missing = 0;   // private sets
   };
-  static Standing StandingOf(const Stage::ChainState& state, node::ChannelPeer& peer, bool is_member);
+  static Standing StandingOf(const Stage::ChainState& state, node::Channel& peer, bool is_member);
   // Visits each peer in each channel whose transactions are judged.
   template <typename Visit>
   void ForEach(Visit visit) const;

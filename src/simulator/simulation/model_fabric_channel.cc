@@ -14,7 +14,7 @@ void ConfigureAsFabric(node::NodeConfig& config, bool is_strict) {
   config.gossip.channel.handles_blocks_once = true;
   config.gossip.channel.repair_attempts = 0;
   config.gossip.channel.max_uncommitted_blocks = 0;
-  node::ChannelPeerConfig& channel = config.channel;
+  node::ChannelSettings& channel = config.channel;
   channel.committer.window = std::max(channel.state.buffer_blocks, channel.state.batch_blocks + 1);
   channel.election.use_leader_election = channel.state.enabled = channel.state.rescue = false;
   if (!is_strict) return;
@@ -22,8 +22,8 @@ void ConfigureAsFabric(node::NodeConfig& config, bool is_strict) {
   channel.election.org_leader = false;
 }
 
-ModelFabricChannel::ModelFabricChannel(base::Environment environment, node::Node& node, std::string channel,
-                                       const node::ChannelPeerConfig& config, base::Duration election_delay,
+ModelFabricChannel::ModelFabricChannel(base::Environment environment, node::Incarnation& node, std::string channel,
+                                       const node::ChannelSettings& config, base::Duration election_delay,
                                        std::optional<ModelFabricDelivery::Setup> delivery)
     : environment_(std::move(environment)),
       node_(node),
@@ -54,7 +54,7 @@ void ModelFabricChannel::SetLeader(bool leads) {
   delivery_.reset();
   if (delivery_setup_) {
     if (leads) delivery_.emplace(node_, *delivery_setup_);
-  } else if (node::ChannelPeer* peer = node_.FindChannel(channel_)) {
+  } else if (node::Channel* peer = node_.FindChannel(channel_)) {
     peer->SetStaticLeader(leads);
   }
 }
@@ -72,7 +72,7 @@ void ModelFabricChannel::AwaitCheck() {
 void ModelFabricChannel::Request(std::uint64_t retries) {
   nonce_.reset();
   last_offer_.Reset();
-  node::ChannelPeer* const peer = node_.FindChannel(channel_);
+  node::Channel* const peer = node_.FindChannel(channel_);
   if (peer == nullptr || peer->blocks().next() >= goal_ || retries > state_config_.max_retries) return AwaitCheck();
   const std::uint64_t first = peer->blocks().next();
   const wire::StateRequest request{.start = first, .end = std::min(goal_ - 1, first + state_config_.batch_blocks)};
@@ -87,7 +87,7 @@ void ModelFabricChannel::Request(std::uint64_t retries) {
 
 // Unlike Fabric's peer, the model uses a late response. Otherwise it could never catch up behind a thin link.
 void ModelFabricChannel::HandleResponse(const wire::Message& message) {
-  node::ChannelPeer* const peer = node_.FindChannel(channel_);
+  node::Channel* const peer = node_.FindChannel(channel_);
   if (peer == nullptr || statetransfer::IsComparisonNonce(message.nonce)) return;
   for (const wire::BlockPayload& payload : message.As<wire::StateResponse>()->payloads) {
     last_offer_ = peer->blocks().Offer(payload.number, payload.block, ledger::BlockOrigin::kStateTransfer,

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "node/node.h"
+#include "node/incarnation.h"
 #include "simulation/model_fabric_delivery.h"
 #include "simulation/model_fabric_election.h"
 
@@ -20,8 +20,8 @@ class ModelFabricChannel {
  public:
   // `config` has the operator's settings. The peer joins the election after `election_delay`, or when it hears a
   // leader. Without `delivery`, it pulls blocks with Grapevine's client.
-  ModelFabricChannel(base::Environment environment, node::Node& node, std::string channel,
-                     const node::ChannelPeerConfig& config, base::Duration election_delay,
+  ModelFabricChannel(base::Environment environment, node::Incarnation& node, std::string channel,
+                     const node::ChannelSettings& config, base::Duration election_delay,
                      std::optional<ModelFabricDelivery::Setup> delivery);
   ModelFabricChannel(const ModelFabricChannel&) = delete;
   ModelFabricChannel& operator=(const ModelFabricChannel&) = delete;
@@ -38,7 +38,7 @@ class ModelFabricChannel {
   void HandleResponse(const wire::Message& message);
 
   base::Environment environment_;
-  node::Node& node_;
+  node::Incarnation& node_;
   std::string channel_;
   election::ElectionConfig election_config_;
   statetransfer::StateTransferConfig state_config_;

@@ -8,12 +8,12 @@
 
 namespace grapevine::simulation {
 
-ModelFabricDelivery::ModelFabricDelivery(node::Node& node, Setup setup) : node_(node), setup_(std::move(setup)) {
+ModelFabricDelivery::ModelFabricDelivery(node::Incarnation& node, Setup setup) : node_(node), setup_(std::move(setup)) {
   Connect();
 }
 
 void ModelFabricDelivery::Connect() {
-  const node::ChannelPeer* const peer = node_.FindChannel(setup_.context.channel);
+  const node::Channel* const peer = node_.FindChannel(setup_.context.channel);
   if (peer == nullptr || setup_.orderers.empty()) return;
   const std::uint64_t height = peer->ledger().height();
   if (!expected_ || !setup_.counts_blocks) expected_ = height;
@@ -24,7 +24,7 @@ void ModelFabricDelivery::Connect() {
 }
 
 void ModelFabricDelivery::OnBlock(std::uint64_t number, msp::Block block) {
-  node::ChannelPeer* const peer = node_.FindChannel(setup_.context.channel);
+  node::Channel* const peer = node_.FindChannel(setup_.context.channel);
   if (peer == nullptr) return;
   if (number != expected_) {
     return OnStreamFailed({.message = fmt::format("it sends block {}, not {}", number, expected_.value_or(0))});

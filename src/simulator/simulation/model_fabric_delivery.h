@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "delivery/orderer_stream.h"
-#include "node/node.h"
+#include "node/incarnation.h"
 
 namespace grapevine::simulation {
 
@@ -22,7 +22,7 @@ class ModelFabricDelivery final : private delivery::OrdererStreamUser {
     bool counts_blocks = true;
   };
 
-  ModelFabricDelivery(node::Node& node, Setup setup);
+  ModelFabricDelivery(node::Incarnation& node, Setup setup);
 
   // Returns the block that it expects and never asks for again, because the ledger has got it from another peer.
   std::optional<std::uint64_t> skipped_block() const { return skipped_; }
@@ -34,7 +34,7 @@ class ModelFabricDelivery final : private delivery::OrdererStreamUser {
   void OnBlock(std::uint64_t number, msp::Block block) override;
   void OnStreamFailed(delivery::DeliverFailure failure) override;
 
-  node::Node& node_;
+  node::Incarnation& node_;
   const Setup setup_;
   std::optional<std::uint64_t> expected_;
   std::optional<std::uint64_t> skipped_;

@@ -4,7 +4,7 @@
 
 #include "delivery/orderer_endpoints.h"
 #include "msp/block.h"
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 #include "node/serving/peer_readiness.h"
 #include "simulation/model_fabric_channel.h"
 #include "simulation/server_control.h"
@@ -68,7 +68,7 @@ class NodePeer::Storage final : public node::ChannelHost {
       if (!stored) return std::unexpected(stored.error());
       static_cast<void>(stored->ledger.store->Append({&channel.genesis, 1}));  // JoinIfMissing repeats a failed write.
     }
-    peer_.assembly_->channels().OpenNow(channel.name);
+    peer_.core_->channels().OpenNow(channel.name);
     return {};
   }
 
@@ -102,7 +102,7 @@ class NodePeer::Storage final : public node::ChannelHost {
     return peer_.channels_.at(name).configuration;
   }
 
-  base::Result<void> Attach(node::Node& node, node::ChannelSetup setup) override {
+  base::Result<void> Attach(node::Incarnation& node, node::ChannelSetup setup) override {
     const JoinedChannel& channel = peer_.channels_.at(setup.name);
     const std::string& name = channel.name;
     setup.committed = [&peer = peer_, name](std::uint64_t number) {
@@ -153,18 +153,18 @@ base::Result<void> NodePeer::OpenStores() {
   auto private_data = disk_.OpenIndex("private_data");
   if (!private_data) return std::unexpected(private_data.error());
   private_data_ = std::move(*private_data);
-  assembly_ = std::make_unique<node::PeerAssembly>(host_.environment(), configuration_);
-  assembly_->SuperviseStores({.probe_index = [store = index_.get()] { return store->Write({}, true); },
-                              .probe_private_data = [store = private_data_.get()] { return store->Write({}, true); }});
+  core_ = std::make_unique<node::PeerCore>(host_.environment(), configuration_);
+  core_->SuperviseStores({.probe_index = [store = index_.get()] { return store->Write({}, true); },
+                          .probe_private_data = [store = private_data_.get()] { return store->Write({}, true); }});
   const auto report = process_.emplace().Guard([this](const std::string& path, const base::Error& error) {
     using enum node::StoreKind;
     const node::StoreKind shared = path == "index" ? kBlockIndex : kPrivateData;
-    assembly_->stores()->Handle({path.starts_with("state/") ? kWorldState : shared, {}, error});
+    core_->stores()->Handle({path.starts_with("state/") ? kWorldState : shared, {}, error});
   });
   disk_.OnIndexError([this, report](const std::string& path, const base::Error& error) {
     host_.executor().Post(std::bind_front(report, path, error));
   });
-  return assembly_->OpenChannels(std::make_shared<Storage>(*this), /*in_background=*/false, options_.ledger);
+  return core_->OpenChannels(std::make_shared<Storage>(*this), /*in_background=*/false, options_.ledger);
 }
 
 base::Result<void> NodePeer::Start() {
@@ -192,21 +192,21 @@ base::Result<void> NodePeer::Start() {
     setup.relay = node::OrdererServicesConfig{.blocks = {}, .envelopes = {}, .check_reader = AdmitReader};
   control_ = std::make_unique<SimulatedServerControl>(world_.network(), host_);
   if (options_.applications) AddApplications(*options_.applications, setup);
-  serving_ = assembly_->Listen({.server = host_.server(),
-                                .control = *control_,
-                                .processors = options_.host.workers,
-                                .tracks_readiness = options_.applications.has_value()});
-  assembly_->CreateNode(std::move(setup));
+  serving_ = core_->Listen({.server = host_.server(),
+                            .control = *control_,
+                            .processors = options_.host.workers,
+                            .tracks_readiness = options_.applications.has_value()});
+  core_->CreateNode(std::move(setup));
   last_incarnation_ = node().gossip().membership().incarnation();
-  assembly_->StartNode(nullptr);
+  core_->StartNode(nullptr);
   if (declares_channels_) DeclareChannels();
   base::Result<void> outcome;
   for (const auto& [name, channel] : channels_) {
-    if (declares_channels_ || assembly_->channels().Has(name)) continue;
+    if (declares_channels_ || core_->channels().Has(name)) continue;
     if (auto joined = Storage(*this).JoinNow(channel); !joined) outcome = std::move(joined);
     JoinIfMissing(name);
   }
-  const auto& stopped = assembly_->channels().stopped();
+  const auto& stopped = core_->channels().stopped();
   return stopped.empty() ? outcome : std::unexpected(stopped.begin()->second);
 }
 
@@ -222,7 +222,7 @@ void NodePeer::DeclareChannels() {
   const auto make_signer = [this]() -> node::FetchSigner {
     return {std::make_unique<SimulatedCrypto>(host_.environment(), authority_, identity_), identity_};
   };
-  assembly_->Declare({.files = disk_, .orderers = *dialer_, .make_signer = make_signer});
+  core_->Declare({.files = disk_, .orderers = *dialer_, .make_signer = make_signer});
 }
 
 void NodePeer::AddApplications(const ApplicationOptions& applications, node::NodeSetup& setup) {
@@ -240,14 +240,14 @@ void NodePeer::AddApplications(const ApplicationOptions& applications, node::Nod
                                             .adjust = applications.adjust});
 }
 
-bool NodePeer::running() const { return assembly_ && assembly_->node() != nullptr; }
-node::Node& NodePeer::node() { return *assembly_->node(); }
-bool NodePeer::is_ready() { return running() && options_.applications && assembly_->readiness()->Check().empty(); }
+bool NodePeer::running() const { return core_ && core_->node() != nullptr; }
+node::Incarnation& NodePeer::node() { return *core_->node(); }
+bool NodePeer::is_ready() { return running() && options_.applications && core_->readiness()->Check().empty(); }
 
 void NodePeer::Drain(base::Task done) {
-  assembly_->BeginDrain([this, done = std::move(done)]() mutable {
+  core_->BeginDrain([this, done = std::move(done)]() mutable {
     fabric_channels_.clear();
-    assembly_->Stop([this, stopped = std::move(done)]() mutable {
+    core_->Stop([this, stopped = std::move(done)]() mutable {
       Crash(CrashKind::kProcess);
       stopped();
     });
@@ -255,7 +255,7 @@ void NodePeer::Drain(base::Task done) {
 }
 
 void NodePeer::Stop() {
-  if (assembly_) assembly_->StopServices();
+  if (core_) core_->StopServices();
   // Jobs that have begun go on.
   left_.push_back(std::move(index_));
   left_.push_back(std::move(private_data_));
@@ -270,7 +270,7 @@ void NodePeer::Destroy() {
   control_.reset();
   packages_.reset();
   launcher_.reset();
-  assembly_.reset();
+  core_.reset();
   closed_ledgers_.clear();
   index_.reset();
   private_data_.reset();
@@ -309,31 +309,31 @@ base::Result<void> NodePeer::Join(JoinedChannel channel) {
   if (!running()) return {};
   const auto joined = Storage(*this).JoinNow(channels_.at(name));
   JoinIfMissing(name);
-  const auto& stopped = assembly_->channels().stopped();
+  const auto& stopped = core_->channels().stopped();
   return stopped.contains(name) ? std::unexpected(stopped.at(name)) : joined;
 }
 
 // Acts as an administrator, who repeats a join that has failed.
 void NodePeer::JoinIfMissing(const std::string& name) {
-  if (!channels_.contains(name) || assembly_->channels().Has(name)) return;
-  assembly_->channels().JoinAs(name, channels_.at(name).genesis, [this, name](const base::Result<std::string>& joined) {
+  if (!channels_.contains(name) || core_->channels().Has(name)) return;
+  core_->channels().JoinAs(name, channels_.at(name).genesis, [this, name](const base::Result<std::string>& joined) {
     if (joined) return;
     host_.environment().log.Warn("{}", joined.error().message);
     join_retries_[name] =
-        host_.executor().After(node::ChannelSet::kOpeningRetry, [this, name] { JoinIfMissing(name); });
+        host_.executor().After(node::ChannelTable::kOpeningRetry, [this, name] { JoinIfMissing(name); });
   });
 }
 
 void NodePeer::Leave(const std::string& channel) {
   fabric_channels_.erase(channel);
-  if (assembly_) (void)assembly_->channels().Leave(channel);  // It fails only if the channel is not joined.
+  if (core_) (void)core_->channels().Leave(channel);  // It fails only if the channel is not joined.
   closed_ledgers_.erase(channel);
   channels_.erase(channel);
 }
 
 // Fabric's client for a BFT ordering service asks for the block that it expects, as Grapevine's does.
 void NodePeer::AddModel(const JoinedChannel& channel) {
-  const node::ChannelPeerConfig& config = options_.channel;
+  const node::ChannelSettings& config = options_.channel;
   const delivery::OrdererSources& sources = channel.configuration.orderers;
   std::optional<ModelFabricDelivery::Setup> delivery;
   if (options_.fabric_version > 0 && !delivery::IsByzantine(config.deliver, sources)) {
@@ -355,17 +355,17 @@ ModelFabricChannel* NodePeer::FindModel(const std::string& channel) {
 
 bool NodePeer::Leads(const std::string& channel) {
   const ModelFabricChannel* const model = FindModel(channel);
-  const node::ChannelPeer* const joined = Find(channel);
+  const node::Channel* const joined = Find(channel);
   return joined != nullptr && ((model != nullptr && model->is_delivering()) || joined->status().leader);
 }
 
 std::uint64_t NodePeer::height(const std::string& channel) const {
-  if (const auto* found = assembly_ ? assembly_->channels().FindLedger(channel) : nullptr) return found->height();
+  if (const auto* found = core_ ? core_->channels().FindLedger(channel) : nullptr) return found->height();
   return closed_ledgers_.contains(channel) ? closed_ledgers_.at(channel)->height() : 0;
 }
 
 const ledger::Ledger& NodePeer::ledger(const std::string& channel) const {
-  if (const auto* found = assembly_ ? assembly_->channels().FindLedger(channel) : nullptr) return *found;
+  if (const auto* found = core_ ? core_->channels().FindLedger(channel) : nullptr) return *found;
   return *closed_ledgers_.at(channel);
 }
 

@@ -1,4 +1,4 @@
-// Runs the assembled peer (node::PeerAssembly) on a simulated host, with its ledgers on a virtual disk.
+// Runs the assembled peer (node::PeerCore) on a simulated host, with its ledgers on a virtual disk.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include "config/configuration.h"
 #include "ledger/ledger.h"
 #include "node/applications/application_services.h"
-#include "node/node.h"
+#include "node/incarnation.h"
 #include "node/relay/orderer_services.h"
 #include "simulation/authority.h"
 #include "simulation/host.h"
@@ -24,7 +24,7 @@
 #include "simulation/world.h"
 
 namespace grapevine::node {
-class PeerAssembly;
+class PeerCore;
 struct NodeSetup;
 }  // namespace grapevine::node
 
@@ -52,7 +52,7 @@ struct NodePeerOptions {
   bool has_external_endpoint = true;
   std::vector<base::Endpoint> bootstrap{};
   channel::GossipConfig gossip{};  // endpoints and bootstrap are filled in
-  node::ChannelPeerConfig channel{};
+  node::ChannelSettings channel{};
   ledger::LedgerConfig ledger{};
   HostOptions host{};
   bool is_relay = false;  // gives blocks to other peers in the place of an orderer, where the configuration is there
@@ -112,10 +112,10 @@ class NodePeer {
   void Leave(const std::string& channel);
   void OnBlock(OnCommitted observer) { committed_ = std::move(observer); }
 
-  node::Node& node();
+  node::Incarnation& node();
   channel::GossipService& gossip() { return node().gossip(); }
   // Null if it is not joined, or its genesis block not durable yet.
-  node::ChannelPeer* Find(const std::string& channel) { return running() ? node().FindChannel(channel) : nullptr; }
+  node::Channel* Find(const std::string& channel) { return running() ? node().FindChannel(channel) : nullptr; }
   // Returns null unless the peer is a model of Fabric's, and takes part in the channel.
   ModelFabricChannel* FindModel(const std::string& channel);
   // Returns whether the peer is a static or elected leader in the channel.
@@ -171,7 +171,7 @@ class NodePeer {
   std::unique_ptr<chaincode::Launcher> launcher_;
   std::unique_ptr<chaincode::InstalledPackages> packages_;
   std::unique_ptr<base::ServerControl> control_;
-  std::unique_ptr<node::PeerAssembly> assembly_;
+  std::unique_ptr<node::PeerCore> core_;
   base::Handle serving_;
   std::optional<base::Lifetime> process_;
   base::Duration election_delay_{};

@@ -14,7 +14,7 @@
 #include "dev/dev_files.h"
 #include "dev/page/ledger_page.h"
 #include "dev/running_networks.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {
@@ -255,13 +255,13 @@ Result<void> DevNodes::Join(const std::map<std::string, std::string>& blocks, co
   return waited ? outcome : waited;
 }
 
-node::ChannelPeer* DevNodes::FindChannel(std::size_t index, const std::string& channel) const {
-  node::Node* const running = peer(index).node();
+node::Channel* DevNodes::FindChannel(std::size_t index, const std::string& channel) const {
+  node::Incarnation* const running = peer(index).node();
   return running == nullptr ? nullptr : running->FindChannel(channel);
 }
 
 follower::Follower* DevNodes::FindFollower(std::size_t index, const std::string& channel) const {
-  node::ChannelPeer* const joined = FindChannel(index, channel);
+  node::Channel* const joined = FindChannel(index, channel);
   return joined == nullptr ? nullptr : joined->follower();
 }
 

@@ -103,7 +103,7 @@ class DevNodes {
   // Says why a peer of the plan takes no part in a channel, and is empty if it does.
   std::string FindAbsence(std::size_t index, const std::string& channel) const;
   std::string FindTrouble(std::size_t index, const std::string& channel) const;
-  node::ChannelPeer* FindChannel(std::size_t index, const std::string& channel) const;
+  node::Channel* FindChannel(std::size_t index, const std::string& channel) const;
   std::string FindOwnObstacle(std::size_t index, const std::string& channel, bool has_chaincodes) const;
   std::string FindUnmetPeer(std::size_t index, const std::vector<std::size_t>& others) const;
   std::string FindUnknownPeer(std::size_t index, const std::vector<std::size_t>& others, const std::string& channel,

@@ -82,7 +82,7 @@ using SharedChannels = std::map<wire::PkiId, std::vector<Shared>>;
 SharedChannels FindShared(runtime::RealPeer& peer) {
   SharedChannels shared;
   for (const std::string& name : peer.Channels()) {
-    node::ChannelPeer* channel = peer.node()->FindChannel(name);
+    node::Channel* channel = peer.node()->FindChannel(name);
     if (channel == nullptr) continue;
     const auto status = channel->status();
     shared[peer.pki_id()].push_back({name, status.height, status.leader});
@@ -160,7 +160,7 @@ json DescribeChannel(runtime::RealPeer& peer, const std::string& name) {
                {"firstBlock", ledger.first_block()},
                {"currentBlockHash", base::EncodePaddedBase64(ledger.current_hash())}};
   if (const auto config = peer.FindConfig(name)) info["configSequence"] = config->sequence();
-  node::ChannelPeer* channel = peer.node() != nullptr ? peer.node()->FindChannel(name) : nullptr;
+  node::Channel* channel = peer.node() != nullptr ? peer.node()->FindChannel(name) : nullptr;
   if (channel == nullptr) return info;
   const auto status = channel->status();
   info["serving"] = {{"state", node::NameOf(channel->serving().state)}, {"reason", channel->serving().reason}};

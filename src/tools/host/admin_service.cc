@@ -23,7 +23,7 @@
 #include "host/state_report.h"
 #include "host/transaction_report.h"
 #include "msp/block.h"
-#include "node/channels/channel_set.h"
+#include "node/channels/channel_table.h"
 #include "node/settings/config_channel.h"
 #include "rpc/server.h"
 #include "runtime/fabric_erasure_watch.h"
@@ -82,9 +82,9 @@ json DescribeSnapshot(const runtime::MadeSnapshot& made) {
           {"commitHash", base::ToHex(made.info.commit_hash)}};
 }
 
-Result<node::ChannelPeer*> FindPrivateChannel(runtime::RealPeer& peer, const std::string& channel) {
+Result<node::Channel*> FindPrivateChannel(runtime::RealPeer& peer, const std::string& channel) {
   if (peer.FindLedger(channel) == nullptr) return std::unexpected(NotInChannel(peer, channel));
-  node::ChannelPeer* joined = peer.node() != nullptr ? peer.node()->FindChannel(channel) : nullptr;
+  node::Channel* joined = peer.node() != nullptr ? peer.node()->FindChannel(channel) : nullptr;
   if (joined != nullptr && joined->keeps_private_data() && joined->follower() != nullptr) return joined;
   return base::Fail(ErrorCode::kUnavailable, "this peer keeps no committed private data of the channel");
 }
@@ -186,7 +186,7 @@ void AdminService::GetInfo(const CallPtr& call) {
   // A ledger that was joined by snapshot may have no block yet.
   if (ledger->height() == ledger->first_block()) {
     json info = DescribeChannel(peer_, channel);
-    node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+    node::Channel* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
     if (joined != nullptr && joined->follower() != nullptr) {
       const follower::JudgedBlocks blocks = joined->follower()->blocks();
       if (blocks.beginning() != nullptr)
@@ -235,7 +235,7 @@ void AdminService::Leave(const CallPtr& call) {
 
 void AdminService::DismissDispute(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
-  node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  node::Channel* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
   if (joined == nullptr) return Refuse(*call, NotInChannel(peer_, channel));
   Answer(*call, json{{"dismissed", joined->DismissDispute()}});
 }
@@ -257,7 +257,7 @@ void AdminService::Peers(const CallPtr& call) {
 
 void AdminService::AnswerFromState(const CallPtr& call, const std::string& channel, Describe describe) {
   if (peer_.FindLedger(channel) == nullptr) return Refuse(*call, NotInChannel(peer_, channel));
-  node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  node::Channel* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
   if (joined == nullptr || joined->follower() == nullptr) {
     return Refuse(*call, {ErrorCode::kUnavailable,
                           "this peer does not validate transactions: grapevine.validation.enabled is false"});
@@ -284,7 +284,7 @@ void AdminService::AnswerFromState(const CallPtr& call, const std::string& chann
 void AdminService::Transaction(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
   const bool is_whole = EntryOf(*call, "whole") == json(true);
-  node::ChannelPeer* const joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  node::Channel* const joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
   ConflictSources sources;
   if (joined != nullptr && joined->private_data() != nullptr)
     sources.private_sets = StoredPrivateSets(joined->private_data()->reader());
@@ -328,7 +328,7 @@ void AdminService::Query(const CallPtr& call) {
 
 void AdminService::PrivateData(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
-  node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  node::Channel* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
   if (joined != nullptr && !joined->keeps_private_data()) {
     return Refuse(*call, {ErrorCode::kUnavailable, "this peer keeps no private data"});
   }
@@ -368,7 +368,7 @@ void AdminService::AcceptLoss(const CallPtr& call) {
 
 void AdminService::Snapshot(const CallPtr& call) {
   runtime::SnapshotOrder order{.channel = TextOf(*call, "channel"),
-                               .database = node::ToChannelPeerConfig(peer_.configuration()).follower.database,
+                               .database = node::ToChannelSettings(peer_.configuration()).follower.database,
                                .folder = TextOf(*call, "folder"),
                                .root = config::SnapshotsFolder(peer_.configuration())};
   const std::string channel = order.channel;

@@ -66,7 +66,7 @@ void AddCompleteness(const PrivateDataFacts& facts, const privatedata::MissingPl
 
 }  // namespace
 
-PrivateDataFacts FindPrivateDataFacts(node::ChannelPeer& peer, const channel::GossipService& gossip,
+PrivateDataFacts FindPrivateDataFacts(node::Channel& peer, const channel::GossipService& gossip,
                                       const std::string& channel) {
   const privatedata::PrivateData& data = *peer.private_data();
   PrivateDataFacts facts{.channel = channel,

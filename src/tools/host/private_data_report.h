@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 
 namespace grapevine::app {
 
@@ -29,7 +29,7 @@ struct PrivateDataFacts {
 };
 
 // The node keeps private data of the channel.
-PrivateDataFacts FindPrivateDataFacts(node::ChannelPeer& peer, const channel::GossipService& gossip,
+PrivateDataFacts FindPrivateDataFacts(node::Channel& peer, const channel::GossipService& gossip,
                                       const std::string& channel);
 
 // Returns the JSON that admin_protocol.h describes. Blocks on the disk.

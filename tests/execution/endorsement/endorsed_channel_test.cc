@@ -49,7 +49,7 @@ TEST_F(EndorsedChannelTest, TheStateHasEveryBlockThatWasThere) {
 TEST_F(EndorsedChannelTest, AfterAShortWaitTheValidatedStateIsRead) {
   StoreLast();
   const base::Handle opening = Open();
-  world_.scheduler.RunFor(2 * follower::JudgedChannel::kCommitWait);
+  world_.scheduler.RunFor(2 * follower::ChannelView::kCommitWait);
   EXPECT_EQ(outcome_, std::to_string(last_));
   channel_.follower().HeightChanged();  // too late
   world_.scheduler.RunFor(std::chrono::seconds(1));

@@ -8,8 +8,8 @@
 
 #include "base/environment.h"
 #include "endorsement/recorded_family.h"
+#include "follower/channel_view.h"
 #include "follower/follower.h"
-#include "follower/judged_channel.h"
 #include "follower/simulated_state_folder.h"
 #include "ledger/ledger.h"
 #include "node/applications/followed_channel.h"
@@ -45,7 +45,7 @@ class RecordedChannel {
 
   // Up to this block, which is there, with its private data. Throws if it cannot be.
   void CommitTo(std::uint64_t block);
-  follower::JudgedChannel& Of(const std::string& organization) { return *views_.at(organization); }
+  follower::ChannelView& Of(const std::string& organization) { return *views_.at(organization); }
   follower::Follower& follower() { return *follower_; }
   ledger::Ledger& ledger() { return *ledger_; }
 

@@ -18,7 +18,7 @@ PeerNetworkOptions IdleOptions() {
   PeerNetworkOptions options{.peers = {2, 1}};
   options.host.wall_offset = -14 * kMonth;  // certificates are valid all the time
   channel::GossipConfig& gossip = options.gossip;
-  node::ChannelPeerConfig& channel = options.channel;
+  node::ChannelSettings& channel = options.channel;
   for (base::Duration* interval :
        {&gossip.membership.alive_interval, &gossip.membership.alive_expiration, &gossip.membership.reconnect_interval,
         &gossip.membership.publish_cert_period, &gossip.membership.sync_interval,

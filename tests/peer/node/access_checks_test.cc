@@ -30,9 +30,9 @@ class AccessChecksTest : public ::testing::Test {
   using TestChannel = ordering::TestChannel;
   using Request = const msp::SignedData&;
 
-  struct Channel final : follower::JudgedChannel {
+  struct Channel final : follower::ChannelView {
     Channel(const base::Environment& environment, msp::ChannelConfigPtr first)
-        : JudgedChannel(
+        : ChannelView(
               environment, [] { return std::make_unique<follower::testing::EmptyState>(); }, [] { return 1; }),
           executor(environment.executor) {
       Configure(std::move(first));

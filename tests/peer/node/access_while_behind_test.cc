@@ -173,7 +173,7 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
   void ExpectOfAll(const std::function<::testing::Matcher<std::string>(const Service&)>& expected) {
     const std::vector<Service> services = Services();
     const std::vector<Outcome> outcomes = CallAll(services);
-    RunFor(follower::JudgedChannel::kMaxWait + 1s);
+    RunFor(follower::ChannelView::kMaxWait + 1s);
     for (std::size_t i = 0; i < services.size(); ++i) {
       EXPECT_THAT(outcomes[i](), expected(services[i])) << services[i].name;
     }

@@ -21,7 +21,7 @@ class BadSupplyTest : public ::testing::Test {
     net_->RunFor(30s);
   }
   void StartStaticLeaders() {
-    ChannelPeerConfig config;
+    ChannelSettings config;
     config.election.org_leader = true;
     config.state.enabled = false;
     config.deliver.block_gossip_enabled = false;
@@ -121,7 +121,7 @@ TEST_F(BadSupplyTest, AFollowerBehindASlowLineDoesNotTakeOver) {
 }
 
 TEST_F(BadSupplyTest, APushIsAnsweredThoughItsReceiverLosesATrial) {
-  ChannelPeerConfig config;
+  ChannelSettings config;
   config.election.org_leader = true;
   config.state.enabled = true;
   config.deliver.block_gossip_enabled = false;

@@ -6,7 +6,7 @@
 #include "channel/gossip_service.h"
 #include "config/check.h"
 #include "node/applications/chaincode_support.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 #include "node/settings/config_channel.h"
 #include "node/settings/config_gossip.h"
 
@@ -83,7 +83,7 @@ TEST(ConfigGossipTest, EveryKeyReachesItsLibrary) {
 }
 
 TEST(ConfigGossipTest, DefaultsOfPrivateDataAndQueriesAreThoseOfTheKeys) {
-  const privatedata::StoreConfig keys = ToChannelPeerConfig(config::Configuration{}).private_data;
+  const privatedata::StoreConfig keys = ToChannelSettings(config::Configuration{}).private_data;
   const privatedata::StoreConfig defaults;
   EXPECT_EQ(keys.pull_time, defaults.pull_time);
   EXPECT_EQ(keys.pull_margin_blocks, defaults.pull_margin_blocks);

@@ -5,7 +5,7 @@
 #include "follower/follower_world.h"
 #include "node/applications/gossip_members.h"
 #include "node/given_channel.h"
-#include "node/node.h"
+#include "node/incarnation.h"
 #include "node/serving/chain_heights.h"
 #include "simulation/orderer_dialer.h"
 #include "simulation/simulated_crypto.h"
@@ -40,7 +40,7 @@ class ListedNodeTest : public ::testing::Test {
     std::unique_ptr<base::KeyValueIndex> side_index = disk.OpenIndex("side_index").value();
     std::unique_ptr<ledger::Ledger> side_ledger =
         ledger::Ledger::Open(host.environment(), disk, *side_index, {"side_chain", kChannel, {}, {}}).value();
-    std::unique_ptr<Node> node;
+    std::unique_ptr<Incarnation> node;
   };
 
   ListedNodeTest() {
@@ -61,12 +61,12 @@ class ListedNodeTest : public ::testing::Test {
     NodeConfig config;
     config.gossip.membership.endpoint = machine.host.endpoint();
     config.listing = listing;
-    machine.node = std::make_unique<Node>(machine.host.environment(),
-                                          NodeParts{.transport = machine.host.transport(),
-                                                    .server = machine.host.server(),
-                                                    .crypto = machine.crypto,
-                                                    .orderers = machine.orderers},
-                                          machine.identity, config);
+    machine.node = std::make_unique<Incarnation>(machine.host.environment(),
+                                                 NodeParts{.transport = machine.host.transport(),
+                                                           .server = machine.host.server(),
+                                                           .crypto = machine.crypto,
+                                                           .orderers = machine.orderers},
+                                                 machine.identity, config);
     machine.node->Start();
     const channel::JoinMessage join{
         .organizations = {"Org1MSP", "Org2MSP"},
@@ -166,7 +166,7 @@ TEST_F(ListedNodeTest, APeerThatIsAlwaysListedIsNotWithdrawn) {
   Start(own_, {.endpoint = own_.host.endpoint(), .always = true}, &own_.state);
   Start(foreign_, {.endpoint = foreign_.host.endpoint(), .always = true}, nullptr);
   ASSERT_TRUE(Sees(10));
-  ChannelPeer& joined = *own_.node->FindChannel(kChannel);
+  Channel& joined = *own_.node->FindChannel(kChannel);
   joined.follower()->SetDispute("others differ", 5);
   EXPECT_FALSE(world_.scheduler().RunUntil([&] { return HeightSeen() == 0; }, 10s));
   EXPECT_EQ(joined.serving().state, ServingState::kDisputed);

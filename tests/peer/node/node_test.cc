@@ -1,7 +1,5 @@
 // Complete nodes on virtual time: they find one another, and blocks that enter at one reach every member of its
 // organisation, verified, in order and durable.
-#include "node/node.h"
-
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -13,6 +11,7 @@
 
 #include "msp/block.h"
 #include "node/given_channel.h"
+#include "node/incarnation.h"
 #include "simulation/authority.h"
 #include "simulation/node_peer.h"
 #include "simulation/simulated_block.h"

@@ -119,7 +119,7 @@ TEST(PacedPush, ALeaderThatRestartsContinuesWhereItsFollowersAre) {
 TEST(PacedPush, ARescueIsFastAndNamesAFabricPeerUntilItRestarts) {
   MixedNetwork network(1, {.programs = "gff", .leaders = MixedOptions::Leaders::kAll, .rescue = true});
   ASSERT_TRUE(network.Settle());
-  const ChannelPeer& rescuer = *network.peer(0).Find(kName);
+  const Channel& rescuer = *network.peer(0).Find(kName);
   network.SetOrdererReachable(1, false);
   network.Order(200);
   ASSERT_TRUE(CatchesUp(network, 10s));

@@ -6,7 +6,7 @@
 
 #include <utility>
 
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 #include "node/serving/chain_heights.h"
 #include "node/serving_node.h"
 #include "simulation/model_orderer.h"
@@ -97,7 +97,7 @@ class ReadyPeerTest : public ::testing::Test {
   std::map<std::string, StoredChannel> channels_;
   const config::Configuration configuration_{};
   HostCondition condition_;
-  PeerAssembly peer_{host_.environment(), configuration_};
+  PeerCore peer_{host_.environment(), configuration_};
   base::Handle listening_ =
       peer_.Listen({.server = host_.server(), .control = control_, .add_condition = [this](HostCondition& all) {
                       const auto stores = std::exchange(all, condition_).faults;

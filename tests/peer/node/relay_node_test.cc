@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/node.h"
+#include "node/incarnation.h"
 #include "node/relay/orderer_services.h"
 #include "services/relay_world.h"
 #include "simulation/orderer_dialer.h"
@@ -46,13 +46,13 @@ class RelayNodeTest : public ::testing::Test {
     NodeConfig config;
     config.gossip.membership.endpoint = host_.endpoint();
     config.channel.election.org_leader = true;
-    node_ = std::make_unique<Node>(host_.environment(),
-                                   NodeParts{.transport = host_.transport(),
-                                             .server = host_.server(),
-                                             .crypto = trusting_crypto_,
-                                             .orderers = dialer_,
-                                             .relay = &relay_},
-                                   identity_, config);
+    node_ = std::make_unique<Incarnation>(host_.environment(),
+                                          NodeParts{.transport = host_.transport(),
+                                                    .server = host_.server(),
+                                                    .crypto = trusting_crypto_,
+                                                    .orderers = dialer_,
+                                                    .relay = &relay_},
+                                          identity_, config);
     node_->Start();
   }
 
@@ -120,7 +120,7 @@ class RelayNodeTest : public ::testing::Test {
       ledger::Ledger::Open(host_.environment(), disk_, *index_, {"chain", "mychannel", {}, {}}).value();
   OrdererServices relay_{host_.environment(), host_.server(), dialer_};
   std::unique_ptr<QuietOrderer> orderer_;
-  std::unique_ptr<Node> node_;
+  std::unique_ptr<Incarnation> node_;
   std::unique_ptr<base::Connection> connection_;
 };
 

@@ -16,8 +16,8 @@
 #include "discovery/protocol.pb.h"
 #include "ledger/transaction_id.h"
 #include "node/given_channel.h"
+#include "node/incarnation.h"
 #include "node/join_message.h"
-#include "node/node.h"
 #include "node/relay/orderer_services.h"
 #include "services/gateway_world.h"
 #include "simulation/simulated_disk.h"
@@ -203,7 +203,7 @@ class ServingNode {
   ServingNode(const ServingNode&) = delete;
   ServingNode& operator=(const ServingNode&) = delete;
 
-  ChannelPeer& channel() { return *node_->FindChannel(kChannel); }
+  Channel& channel() { return *node_->FindChannel(kChannel); }
   std::uint64_t height() const { return ledger_->height(); }
   bool RunUntil(const std::function<bool()>& reached) { return world.scheduler().RunUntil(reached, 2min); }
   void RunFor(base::Duration duration) { world.scheduler().RunFor(duration); }
@@ -416,7 +416,7 @@ class ServingNode {
       {},
       {.transport = &host.transport(), .chaincodes = ChaincodeParts{.launcher = chaincode_, .packages = packages_}}};
   OrdererServices relay_{host.environment(), host.server(), dialer_};
-  std::optional<Node> node_;
+  std::optional<Incarnation> node_;
   base::Handle approval_;
   std::list<OtherPeer> others_;
   std::unique_ptr<base::Connection> connection_;

@@ -244,7 +244,7 @@ class WholePeers final : public Driver {
 
  private:
   struct Slot {
-    node::ChannelPeer& channel() const { return *peer->node()->FindChannel(kChannel); }
+    node::Channel& channel() const { return *peer->node()->FindChannel(kChannel); }
     std::uint64_t height() const { return peer->FindLedger(kChannel)->height(); }
 
     testing::KeptLog log;

@@ -109,7 +109,7 @@ class DamageWorld : public ::testing::Test {
     return text;
   }
 
-  static node::ChannelPeer* ChannelOf(RealPeer& peer) {
+  static node::Channel* ChannelOf(RealPeer& peer) {
     return peer.running() ? peer.node()->FindChannel("mychannel") : nullptr;
   }
 
@@ -179,7 +179,7 @@ class DamageWorld : public ::testing::Test {
 
   // Reads what chaincodes, queries and listeners get. There is no answer where the services would refuse or wait.
   Answers Ask(RealPeer& peer) const {
-    node::ChannelPeer* const channel = ChannelOf(peer);
+    node::Channel* const channel = ChannelOf(peer);
     if (channel == nullptr || node::FindRefusingState(*channel->follower())) return {};
     const privatedata::PrivateData& data = *channel->private_data();
     privatedata::HeldState state(channel->follower()->blocks(), data.reader());

@@ -69,7 +69,7 @@ class DamagedStoresTest : public DamageWorld {
       const bool is_own = kind.starts_with("grapevine-node");
       const bool is_right = Within(std::chrono::seconds(is_alone ? 10 : 120),
                                    [&] { return AnswersAll() && (!is_own || Troubles().empty()); });
-      const node::ChannelPeer* const channel = ChannelOf(*damaged_);
+      const node::Channel* const channel = ChannelOf(*damaged_);
       const bool is_named = !Troubles().empty() || (channel != nullptr && channel->status().missing_private_data > 0);
       EXPECT_TRUE(is_right || (is_alone && is_named)) << Troubles() << ::testing::PrintToString(world_.log.lines);
       EXPECT_THAT(wrong_, ::testing::IsEmpty());

@@ -133,7 +133,7 @@ class GrownStoreWorld : public ::testing::Test {
     return lost;
   }
 
-  node::ChannelPeer* channel() const {
+  node::Channel* channel() const {
     return peer_ && peer_->running() ? peer_->node()->FindChannel("mychannel") : nullptr;
   }
   std::string Troubles() const {

@@ -437,7 +437,7 @@ TEST_F(PeerTest, ServesTheConnectionsFromNowOnWithARenewedTlsCertificate) {
   auto files = world_.Files(organization, world_.network.peer(0, 0));
   const auto renewed = world_.network.Issue(organization, testnet::Role::kPeer, "renewed");
   files.tls.server = rpc::TlsIdentity::FromPem(renewed.tls_certificate, renewed.tls_key.PrivatePem()).value();
-  node::Node* const node = first->node();
+  node::Incarnation* const node = first->node();
   ASSERT_TRUE(first->Reload(files));
   EXPECT_EQ(first->node(), node);
 

@@ -57,7 +57,7 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
     }
   };
   GatewayWorld world;
-  follower::JudgedChannel channel(
+  follower::ChannelView channel(
       world.peer.environment(), [] { return std::make_unique<StateWithoutBlocks>(); }, [] { return 20; });
   channel.Advance({.height = 20, .config = nullptr});
   OutcomeReader outcomes(world.peer.environment(), channel);
@@ -82,7 +82,7 @@ TEST(CommitWatchTest, OneClientDoesNotMakeAPeerReadTheBlocksOnWhichItCatchesUp) 
   };
   GatewayWorld world;
   std::uint64_t height = 20;
-  follower::JudgedChannel channel(
+  follower::ChannelView channel(
       world.peer.environment(), [&] { return std::make_unique<GrowingState>(height); }, [&] { return height; });
   channel.Advance({.height = height, .config = nullptr});
   OutcomeReader outcomes(world.peer.environment(), channel);
@@ -111,13 +111,13 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
     const JudgedChain& chain;
   };
   // The first two jobs, which are the searches, take a second.
-  struct SlowSearchChannel final : follower::JudgedChannel {
+  struct SlowSearchChannel final : follower::ChannelView {
     explicit SlowSearchChannel(GatewayWorld& of)
-        : JudgedChannel(
+        : ChannelView(
               of.peer.environment(), [&of] { return std::make_unique<State>(of.chain); }, [] { return 0; }),
           world(of) {}
     base::Handle RunJob(StateTask job, base::Task done) const override {
-      if (++jobs > 2) return JudgedChannel::RunJob(std::move(job), std::move(done));
+      if (++jobs > 2) return ChannelView::RunJob(std::move(job), std::move(done));
       return world.peer.executor().After(1s, [this, job = std::move(job), done = std::move(done)]() mutable {
         job(State(world.chain));
         done();
@@ -184,7 +184,7 @@ class HeldBlockTest : public ::testing::Test {
 
   follower::testing::FollowerWorld world_{"policies"};
   std::size_t reads_ = 0;
-  std::optional<follower::JudgedChannel> channel_;
+  std::optional<follower::ChannelView> channel_;
   base::Handle growth_;
   std::optional<OutcomeReader> outcomes_;
   std::optional<CommitWatch> watch_;

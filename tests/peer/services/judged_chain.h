@@ -12,8 +12,8 @@
 
 #include "base/executor.h"
 #include "common/common.pb.h"
+#include "follower/channel_view.h"
 #include "follower/empty_state.h"
-#include "follower/judged_channel.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "services/done.h"
@@ -44,10 +44,10 @@ struct GivenState {
 };
 
 // Configuration blocks take effect as they are added. It counts reads and subscribers.
-class JudgedChain final : public follower::JudgedChannel {
+class JudgedChain final : public follower::ChannelView {
  public:
   explicit JudgedChain(const base::Environment& environment)
-      : JudgedChannel(
+      : ChannelView(
             environment,
             [this] {
               ++reads_;

@@ -15,9 +15,9 @@ namespace {
 using base::StatusCode;
 
 // Shows the state of a chain, and may have stored more blocks than that.
-struct CommittingChannel final : follower::JudgedChannel {
+struct CommittingChannel final : follower::ChannelView {
   CommittingChannel(const base::Environment& environment, JudgedChain& shown)
-      : JudgedChannel(environment, nullptr, [this] { return stored; }), chain(shown), stored(shown.height()) {
+      : ChannelView(environment, nullptr, [this] { return stored; }), chain(shown), stored(shown.height()) {
     Validate();
   }
   void Validate() { Advance({.height = stored, .config = chain.config()}); }

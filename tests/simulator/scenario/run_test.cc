@@ -161,7 +161,7 @@ TEST(ScenarioRun, TransactionsAreJudgedAndPrivateDataIsHeld) {
   for (const Stage::Machine& machine : stage.machines()) {
     if (!machine.peer) continue;
     SCOPED_TRACE(machine.name);
-    node::ChannelPeer* peer = machine.peer->Find("mychannel");
+    node::Channel* peer = machine.peer->Find("mychannel");
     ASSERT_NE(peer, nullptr);
     const follower::FollowerStatus status = peer->follower()->status();
     EXPECT_EQ(status.height, stage.HeightOf("mychannel")) << status.reason;

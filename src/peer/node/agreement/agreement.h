@@ -38,7 +38,7 @@ struct Agreement {
   std::string peer;  // the other peer's endpoint and organisation
 };
 
-// Runs from construction until destruction, on one executor; ChannelPeer owns it. After a commit, it starts a round: it
+// Runs from construction until destruction, on one executor; Channel owns it. After a commit, it starts a round: it
 // asks the next peer in turn for the newest block, and further peers if that one differs or cannot tell.
 //
 // Any difference raises an alarm. While other organisations outvote this peer, the channel is in dispute: the peer

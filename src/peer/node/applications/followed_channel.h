@@ -7,20 +7,20 @@
 #include <string>
 #include <utility>
 
+#include "follower/channel_view.h"
 #include "follower/follower.h"
-#include "follower/judged_channel.h"
 #include "node/serving/serving_state.h"
 #include "privatedata/reading/committed_values.h"
 
 namespace grapevine::node {
 
 // One executor.
-class FollowedChannel : public follower::JudgedChannel {
+class FollowedChannel : public follower::ChannelView {
  public:
   // Borrows the follower. Without `private_data` no private values are held.
   explicit FollowedChannel(follower::Follower& follower,
                            std::optional<privatedata::CommittedReader> private_data = std::nullopt)
-      : JudgedChannel(
+      : ChannelView(
             follower.environment(),
             [&follower, sets = std::move(private_data)] {
               return std::make_unique<privatedata::HeldState>(
@@ -35,7 +35,7 @@ class FollowedChannel : public follower::JudgedChannel {
 
   // Returns the newest stored configuration, so that a client that it revokes is refused while validation is behind.
   msp::ChannelConfigPtr config() const override {
-    msp::ChannelConfigPtr validated = JudgedChannel::config();
+    msp::ChannelConfigPtr validated = ChannelView::config();
     const msp::ChannelConfigPtr& stored = follower_.stored_config();
     return validated != nullptr && stored != nullptr && stored->sequence() >= validated->sequence() ? stored
                                                                                                     : validated;
@@ -63,7 +63,7 @@ class FollowedChannel : public follower::JudgedChannel {
   }
 
  private:
-  bool is_rebuilt() const { return follower_.shown().height < JudgedChannel::height(); }
+  bool is_rebuilt() const { return follower_.shown().height < ChannelView::height(); }
   std::optional<std::uint64_t> CurrentHeight() const {
     const std::optional<ServingState> refusal = FindRefusingState(follower_);
     // Calls wait for a recovery that has only a few blocks left, as after a restart.

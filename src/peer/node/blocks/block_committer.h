@@ -45,7 +45,7 @@ struct BlockCommitterConfig {
 // verified again if the epoch has changed by the time it is next. The epoch changes only when a configuration block is
 // durable, and no later block is appended before that. The owner then calls SetEpoch from Observers::committed.
 //
-// ChannelPeer owns it. Use it on one executor. `ledger` and `crypto` must outlive it.
+// Channel owns it. Use it on one executor. `ledger` and `crypto` must outlive it.
 class BlockCommitter final : public ledger::BlockSink {
  public:
   struct Observers {

@@ -14,7 +14,7 @@
 
 namespace grapevine::node {
 
-// Acts whenever a read of the ledger meets damage, and retries until it is repaired. ChannelPeer owns it. One executor.
+// Acts whenever a read of the ledger meets damage, and retries until it is repaired. Channel owns it. One executor.
 class BlockRepair {
  public:
   // The references are borrowed.

@@ -14,11 +14,11 @@
 #include "follower/rebuild_check.h"
 #include "ledger/block_maintenance.h"
 #include "ledger/ledger.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 
 namespace grapevine::node {
 
-// Runs from construction to destruction. Errors are logged and retried. ChannelPeer owns it. One executor.
+// Runs from construction to destruction. Errors are logged and retried. Channel owns it. One executor.
 class BlockUpkeep {
  public:
   // All channels together take one step in this time. A step seals one file, or scrubs kScrubStepBytes.

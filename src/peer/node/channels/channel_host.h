@@ -10,7 +10,7 @@
 
 #include "msp/msp_message_crypto.h"
 #include "node/channels/stored_channel.h"
-#include "node/node.h"
+#include "node/incarnation.h"
 
 namespace grapevine::node {
 
@@ -62,8 +62,8 @@ class ChannelHost {
   virtual AppliedConfiguration Describe(const std::string& name, const msp::ChannelConfigPtr& config,
                                         const std::vector<delivery::OrdererAddress>& declared) = 0;
 
-  // Adds the stores and the observer of blocks to `setup`, and calls Node::JoinChannel.
-  virtual base::Result<void> Attach(Node& node, ChannelSetup setup) = 0;
+  // Adds the stores and the observer of blocks to `setup`, and calls Incarnation::JoinChannel.
+  virtual base::Result<void> Attach(Incarnation& node, ChannelSetup setup) = 0;
   // Ends the trust of TLS in a channel whose ledger is about to be closed. The host may keep that for reading.
   virtual void Detach(const std::string& name, const std::shared_ptr<ledger::Ledger>& ledger) = 0;
 };

@@ -10,7 +10,7 @@
 #include "config/declared.h"
 #include "follower/snapshot_reader.h"
 #include "msp/block.h"
-#include "node/channels/channel_set.h"
+#include "node/channels/channel_table.h"
 
 namespace grapevine::node {
 
@@ -55,7 +55,7 @@ std::string DescribeDeclaredSource(const config::DeclaredChannel& declared) {
 }  // namespace
 
 Declarations::Declarations(base::Environment environment, const config::Configuration& configuration,
-                           ChannelSet& channels, DeclarationHost host)
+                           ChannelTable& channels, DeclarationHost host)
     : environment_(std::move(environment)), channels_(channels), host_(std::move(host)) {
   for (const auto& declared : configuration.declared_chaincodes) entries_.emplace_back().chaincode = &declared;
   for (const auto& declared : configuration.declared_channels) entries_.emplace_back().channel = &declared;
@@ -215,7 +215,7 @@ void Declarations::UseOrigin(Entry& entry, const Origin& origin) {
     return Run(entry, compare, [this, &entry](bool /*matches*/) { Succeed(entry); });
   }
   if (entry.was_joined) return Succeed(entry);
-  ChannelSet::Joined joined = lifetime_.Guard([this, &entry](const Result<std::string>& outcome) {
+  ChannelTable::Joined joined = lifetime_.Guard([this, &entry](const Result<std::string>& outcome) {
     if (outcome) base::MarkRecovery("declared-channel-joined");
     outcome ? Succeed(entry) : RetryLater(entry, outcome.error());
   });

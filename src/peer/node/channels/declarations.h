@@ -20,7 +20,7 @@
 
 namespace grapevine::node {
 
-class ChannelSet;
+class ChannelTable;
 
 // What declarations need from the peer's host. The references must outlive them.
 struct DeclarationHost {
@@ -46,7 +46,7 @@ class Declarations {
   static constexpr base::Duration kLongestCostlyRetry = std::chrono::minutes(5);  // for snapshots and builds
 
   // The references must outlive it.
-  Declarations(base::Environment environment, const config::Configuration& configuration, ChannelSet& channels,
+  Declarations(base::Environment environment, const config::Configuration& configuration, ChannelTable& channels,
                DeclarationHost host);
   ~Declarations();
   Declarations(const Declarations&) = delete;
@@ -97,7 +97,7 @@ class Declarations {
   void RetryLater(Entry& entry, const base::Error& error);
 
   const base::Environment environment_;
-  ChannelSet& channels_;
+  ChannelTable& channels_;
   const DeclarationHost host_;
   std::list<Entry> entries_;  // An entry is removed when it has succeeded.
   chaincode::PackageList packages_;

@@ -12,7 +12,7 @@
 
 namespace grapevine::node {
 
-// ChannelPeer owns it, constructs it once the channel's gossip is joined, and calls Update periodically. No method
+// Channel owns it, constructs it once the channel's gossip is joined, and calls Update periodically. No method
 // returns an error. Use it on one executor.
 class ChannelServing {
  public:

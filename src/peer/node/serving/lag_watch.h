@@ -8,7 +8,7 @@
 #include "base/environment.h"
 #include "channel/gossip_service.h"
 #include "delivery/rate_meter.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 
 namespace grapevine::node {
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 
 namespace grapevine::node {
 
@@ -21,7 +21,7 @@ bool IsOnItsWay(ServingState state) {
   return state == ServingState::kRecovering || state == ServingState::kCatchingUp || state == ServingState::kConnecting;
 }
 
-std::map<std::string, ServingStatus> FindServingStates(Node& node, const HostCondition& host) {
+std::map<std::string, ServingStatus> FindServingStates(Incarnation& node, const HostCondition& host) {
   node.SetHostFault(host.faults.empty() ? std::string() : host.faults.front().reason);
   node.UpdateServing();
   std::map<std::string, ServingStatus> channels;
@@ -34,7 +34,7 @@ std::map<std::string, ServingStatus> FindServingStates(Node& node, const HostCon
 
 }  // namespace
 
-PeerReadiness::PeerReadiness(base::Environment environment, PeerAssembly& peer, base::Server& server,
+PeerReadiness::PeerReadiness(base::Environment environment, PeerCore& peer, base::Server& server,
                              base::ServerControl& control)
     : environment_(std::move(environment)),
       peer_(peer),
@@ -74,7 +74,7 @@ std::vector<FailedCheck> PeerReadiness::FindReasons() {
   if (peer_.is_draining()) return {{.component = "drain", .reason = "the peer is stopping"}};
   if (peer_.node() == nullptr) return {{.component = "gossip", .reason = "the peer is not running"}};
   for (const std::string& name : served_) {
-    if (ChannelPeer* const channel = peer_.node()->FindChannel(name)) channel->ResumeServing();
+    if (Channel* const channel = peer_.node()->FindChannel(name)) channel->ResumeServing();
   }
   const HostCondition host = peer_.host_condition();
   const std::map<std::string, ServingStatus> channels = FindServingStates(*peer_.node(), host);

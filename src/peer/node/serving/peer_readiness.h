@@ -13,7 +13,7 @@
 
 namespace grapevine::node {
 
-class PeerAssembly;
+class PeerCore;
 
 // A peer first becomes ready when it has all that is declared and its channels serve, except those with a fault, so
 // that a rolling update waits for them. It then stays ready while any channel serves, because all peers often join a
@@ -24,7 +24,7 @@ class PeerReadiness {
   static constexpr base::Duration kRedirectInterval = std::chrono::seconds(5);
 
   // `peer`, `server` and `control` must outlive it.
-  PeerReadiness(base::Environment environment, PeerAssembly& peer, base::Server& server, base::ServerControl& control);
+  PeerReadiness(base::Environment environment, PeerCore& peer, base::Server& server, base::ServerControl& control);
   PeerReadiness(const PeerReadiness&) = delete;
   PeerReadiness& operator=(const PeerReadiness&) = delete;
 
@@ -37,7 +37,7 @@ class PeerReadiness {
   std::string FindPublicReason();
 
   base::Environment environment_;
-  PeerAssembly& peer_;
+  PeerCore& peer_;
   base::ServerControl& control_;
   std::set<std::string> served_;  // the joined channels that have served, also with an earlier node
   base::SteadyTime next_redirect_{};

@@ -4,12 +4,12 @@
 #include <limits>
 
 #include "node/applications/chaincode_support.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 
 namespace grapevine::node {
 
-ChannelPeerConfig ToChannelPeerConfig(const config::Configuration& configuration) {
-  ChannelPeerConfig config;
+ChannelSettings ToChannelSettings(const config::Configuration& configuration) {
+  ChannelSettings config;
   config.blocks = configuration.blocks;
   config.election = configuration.election;
   config.state = configuration.state;

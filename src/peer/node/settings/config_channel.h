@@ -5,12 +5,12 @@
 
 namespace grapevine::node {
 
-struct ChannelPeerConfig;
+struct ChannelSettings;
 struct ChaincodeSupportConfig;
 
 // Bounds that have no key keep the defaults of their libraries; the overrides of orderer addresses need files and are
 // left to the runtime. `configuration` has passed Check.
-ChannelPeerConfig ToChannelPeerConfig(const config::Configuration& configuration);
+ChannelSettings ToChannelSettings(const config::Configuration& configuration);
 ChaincodeSupportConfig ToChaincodeSupportConfig(const config::Configuration& configuration);
 
 }  // namespace grapevine::node

@@ -35,7 +35,7 @@ void MemoryBudget::Fit(delivery::DeliverServiceConfig& config) const {
 }
 
 void MemoryBudget::Fit(NodeConfig& config) const {
-  ChannelPeerConfig& channel = config.channel;
+  ChannelSettings& channel = config.channel;
   for (std::size_t* bound :
        {&config.gossip.comm.send_buffer_bytes, &config.gossip.channel.max_update_bytes,
         &channel.committer.max_pending_bytes, &channel.state_limits.max_pending_bytes,

@@ -7,7 +7,7 @@
 
 #include "config/configuration.h"
 #include "delivery/deliver_method.h"
-#include "node/node.h"
+#include "node/incarnation.h"
 
 namespace grapevine::node {
 

@@ -2,7 +2,7 @@
 #include <chrono>
 #include <utility>
 
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 #include "node/stores/store_supervisor.h"
 
 namespace grapevine::node {
@@ -13,8 +13,7 @@ namespace {
 constexpr base::Duration kIndexUsersInterval = std::chrono::milliseconds(10);
 
 // Adds what the channels say about their parts of a store.
-std::vector<std::string> ChannelTroublesOf(PeerAssembly& peer, StoreKind store,
-                                           std::vector<std::string> troubles = {}) {
+std::vector<std::string> ChannelTroublesOf(PeerCore& peer, StoreKind store, std::vector<std::string> troubles = {}) {
   if (peer.node() == nullptr) return troubles;
   for (const std::string& name : peer.node()->Channels()) {
     const ChannelStatus status = peer.node()->FindChannel(name)->status();
@@ -50,7 +49,7 @@ void StoreSupervisor::SetTreatments() {
 
 // A report about a closed state is outdated, or the follower gets the same error while it opens the state.
 void StoreSupervisor::RebuildState(const StoreError& report) {
-  ChannelPeer* const channel = peer_.node() != nullptr ? peer_.node()->FindChannel(report.channel) : nullptr;
+  Channel* const channel = peer_.node() != nullptr ? peer_.node()->FindChannel(report.channel) : nullptr;
   follower::Follower* const follower = channel != nullptr ? channel->follower() : nullptr;
   if (follower != nullptr && follower->blocks().is_open()) follower->Rebuild(report.error.message);
 }

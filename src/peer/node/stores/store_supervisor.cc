@@ -30,7 +30,7 @@ StoreNames NamesOfStore(StoreKind store) {
 
 }  // namespace
 
-StoreSupervisor::StoreSupervisor(base::Environment environment, PeerAssembly& peer, StoreHost host)
+StoreSupervisor::StoreSupervisor(base::Environment environment, PeerCore& peer, StoreHost host)
     : environment_(std::move(environment)),
       peer_(peer),
       host_(std::move(host)),

@@ -16,7 +16,7 @@
 
 namespace grapevine::node {
 
-class PeerAssembly;
+class PeerCore;
 
 // What the supervisor needs from the databases of the peer's host.
 struct StoreHost {
@@ -41,7 +41,7 @@ class StoreSupervisor {
  public:
   static constexpr base::Duration kProbeInterval = std::chrono::seconds(1);
 
-  StoreSupervisor(base::Environment environment, PeerAssembly& peer, StoreHost host);
+  StoreSupervisor(base::Environment environment, PeerCore& peer, StoreHost host);
   StoreSupervisor(const StoreSupervisor&) = delete;
   StoreSupervisor& operator=(const StoreSupervisor&) = delete;
 
@@ -81,7 +81,7 @@ class StoreSupervisor {
   void DiscardIndex();
 
   base::Environment environment_;
-  PeerAssembly& peer_;
+  PeerCore& peer_;
   const StoreHost host_;
   base::LogLimit log_limit_;
   std::map<StoreKind, Store> stores_;

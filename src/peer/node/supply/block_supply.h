@@ -17,7 +17,7 @@
 
 namespace grapevine::node {
 
-// ChannelPeer owns it. The constructor starts the election and state transfer, and the owner then calls Update at each
+// Channel owns it. The constructor starts the election and state transfer, and the owner then calls Update at each
 // SupplyConfig::interval. Errors appear in the status. Use it on one executor.
 class BlockSupply {
  public:

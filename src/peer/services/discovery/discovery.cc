@@ -30,7 +30,7 @@ class Discovery::Impl {
         method_(
             server.ServeUnary(kDiscover, [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
 
-  void AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members& members) {
+  void AddChannel(const std::string& name, follower::ChannelView& channel, const Members& members) {
     context_.channels.erase(name);
     context_.channels.emplace(name, DiscoveryChannel{.judged = channel, .members = members});
   }
@@ -78,7 +78,7 @@ Discovery::Discovery(const base::Environment& environment, base::Server& server,
     : impl_(std::make_unique<Impl>(environment, server, std::move(own), config, std::move(sources))) {}
 Discovery::~Discovery() = default;
 
-void Discovery::AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members& members) {
+void Discovery::AddChannel(const std::string& name, follower::ChannelView& channel, const Members& members) {
   impl_->AddChannel(name, channel, members);
 }
 void Discovery::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }

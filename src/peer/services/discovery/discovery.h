@@ -8,7 +8,7 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "msp/msp.h"
 #include "services/discovery/endorsement_layouts.h"
 #include "services/members.h"
@@ -55,7 +55,7 @@ class Discovery {
   Discovery& operator=(const Discovery&) = delete;
 
   // Starts serving a channel. All arguments are borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members& members);
+  void AddChannel(const std::string& name, follower::ChannelView& channel, const Members& members);
   // Calls that ask about it are answered with UNAVAILABLE.
   void RemoveChannel(const std::string& name);
 

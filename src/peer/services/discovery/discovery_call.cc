@@ -56,7 +56,7 @@ std::vector<Member> Listed(std::vector<Member> members) {
 }
 
 // Returns the height from which the members of the named collections are known.
-std::uint64_t CollectionsHeight(const protos::ChaincodeInterest& interest, const follower::JudgedChannel& channel) {
+std::uint64_t CollectionsHeight(const protos::ChaincodeInterest& interest, const follower::ChannelView& channel) {
   std::uint64_t height = 0;
   for (const protos::ChaincodeCall& call : interest.chaincodes()) {
     if (!call.collection_names().empty()) height = std::max(height, channel.collections_height(call.name()));
@@ -205,7 +205,7 @@ void DiscoveryCall::AnswerWhenCurrent(const discovery::Query& query, DiscoveryCh
   const auto answer = [this, &query, &channel](const Result<void>& reached) {
     reached ? AnswerAboutChannel(query, channel) : Refuse(StatusCode::kUnavailable, reached.error().message);
   };
-  follower::JudgedChannel& judged = channel.judged;
+  follower::ChannelView& judged = channel.judged;
   std::uint64_t needed = CollectionsHeight(query.peer_query().filter(), judged);
   for (const auto& interest : query.cc_query().interests())
     needed = std::max(needed, CollectionsHeight(interest, judged));

@@ -26,7 +26,7 @@ class AdmittedCall;
 namespace grapevine::services {
 
 struct DiscoveryChannel {
-  follower::JudgedChannel& judged;
+  follower::ChannelView& judged;
   const Members& members;
   MemberIdentities identities{};
 };
@@ -88,7 +88,7 @@ class DiscoveryCall {
   wire::FieldWriter response_;  // a discovery.Response
   bool has_logged_denial_ = false;
   // The channel of the present query, and the configuration that the client is checked against. Null without a channel.
-  const follower::JudgedChannel* checked_channel_ = nullptr;
+  const follower::ChannelView* checked_channel_ = nullptr;
   std::uint64_t checked_sequence_ = 0;
   base::Handle pending_;
 };

@@ -33,7 +33,7 @@ constexpr EventMethod kPrivateMethod{"/protos.Deliver/DeliverWithPrivateData", "
 // Provides the blocks of one channel in the form that one of the methods sends.
 class EventSource : public delivery::RunSource {
  public:
-  EventSource(const base::Environment& environment, BlockResponses& responses, follower::JudgedChannel& channel,
+  EventSource(const base::Environment& environment, BlockResponses& responses, follower::ChannelView& channel,
               const EventMethod& method)
       : environment_(environment), responses_(responses), channel_(channel), method_(method) {}
 
@@ -76,14 +76,14 @@ class EventSource : public delivery::RunSource {
  private:
   const base::Environment& environment_;
   BlockResponses& responses_;
-  follower::JudgedChannel& channel_;
+  follower::ChannelView& channel_;
   const EventMethod& method_;
 };
 
 // An event source with private data. Each client gets its own responses, because its rights decide their content.
 class PrivateEventSource final : public EventSource {
  public:
-  PrivateEventSource(const base::Environment& environment, BlockResponses& responses, follower::JudgedChannel& channel,
+  PrivateEventSource(const base::Environment& environment, BlockResponses& responses, follower::ChannelView& channel,
                      PrivateBlocks& private_blocks)
       : EventSource(environment, responses, channel, kPrivateMethod),
         private_responses_(environment, channel, private_blocks) {}
@@ -106,7 +106,7 @@ delivery::DeliverMethod ToDeliverMethod(const EventMethod& method) {
 }  // namespace
 
 struct BlockEvents::Served {
-  follower::JudgedChannel& channel;
+  follower::ChannelView& channel;
   std::list<EventSource> sources{};
   std::optional<PrivateEventSource> private_source{};
 };
@@ -120,7 +120,7 @@ BlockEvents::BlockEvents(const base::Environment& environment, base::Server& ser
 
 BlockEvents::~BlockEvents() = default;
 
-void BlockEvents::AddChannel(const std::string& name, follower::JudgedChannel& channel, PrivateBlocks* private_blocks) {
+void BlockEvents::AddChannel(const std::string& name, follower::ChannelView& channel, PrivateBlocks* private_blocks) {
   Served& served = *channels_.emplace(name, std::make_unique<Served>(channel)).first->second;
   for (const EventMethod& method : kMethods) {
     streams_.AddChannel(method.path, name, served.sources.emplace_back(environment_, responses_, channel, method));

@@ -10,7 +10,7 @@
 #include "base/transport.h"
 #include "delivery/deliver_method.h"
 #include "delivery/deliver_streams.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "services/events/block_responses.h"
 #include "services/events/private_blocks.h"
 
@@ -33,7 +33,7 @@ class BlockEvents {
   // Starts serving a channel. `channel` provides its validated blocks; it and `private_blocks` are borrowed until
   // RemoveChannel or destruction. Clients get NOT_FOUND for a channel that was not added, and also if they ask for
   // private data and `private_blocks` is null.
-  void AddChannel(const std::string& name, follower::JudgedChannel& channel, PrivateBlocks* private_blocks = nullptr);
+  void AddChannel(const std::string& name, follower::ChannelView& channel, PrivateBlocks* private_blocks = nullptr);
   // Stops serving a channel. Its listeners get NOT_FOUND.
   void RemoveChannel(const std::string& name);
   // Answers all current and future clients with SERVICE_UNAVAILABLE. Call it before the server shuts down.

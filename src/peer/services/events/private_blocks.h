@@ -14,7 +14,7 @@
 
 namespace grapevine::services {
 
-// Belongs to a JudgedChannel, and lives as long. One executor.
+// Belongs to a ChannelView, and lives as long. One executor.
 class PrivateBlocks {
  public:
   virtual ~PrivateBlocks() = default;

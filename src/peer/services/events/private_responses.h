@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "services/done.h"
 #include "services/events/private_blocks.h"
 
@@ -16,7 +16,7 @@ namespace grapevine::services {
 class PrivateResponses {
  public:
   // All borrowed.
-  PrivateResponses(const base::Environment& environment, follower::JudgedChannel& channel, PrivateBlocks& blocks)
+  PrivateResponses(const base::Environment& environment, follower::ChannelView& channel, PrivateBlocks& blocks)
       : environment_(environment), channel_(channel), blocks_(blocks) {}
 
   // Reads the serialised protos.DeliverResponse with block `first`, and those of following blocks up to `last` whose
@@ -29,7 +29,7 @@ class PrivateResponses {
                       Done<std::vector<base::Bytes>> done);
 
   const base::Environment& environment_;
-  follower::JudgedChannel& channel_;
+  follower::ChannelView& channel_;
   PrivateBlocks& blocks_;
 };
 

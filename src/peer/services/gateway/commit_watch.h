@@ -8,7 +8,7 @@
 #include <unordered_map>
 
 #include "base/environment.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "services/done.h"
 #include "services/gateway/outcome_reader.h"
 
@@ -19,7 +19,7 @@ namespace grapevine::services {
 class CommitWatch {
  public:
   // `channel` and `outcomes` are borrowed and must outlive this object.
-  CommitWatch(follower::JudgedChannel& channel, OutcomeReader& outcomes) : channel_(channel), outcomes_(outcomes) {}
+  CommitWatch(follower::ChannelView& channel, OutcomeReader& outcomes) : channel_(channel), outcomes_(outcomes) {}
 
   // `done` runs as soon as a judged block has the transaction, as an event of its own; of several the first counts.
   // Destroying the handle suppresses it. An error if blocks cannot be read.
@@ -43,7 +43,7 @@ class CommitWatch {
   void TellAll(const base::Error& error);
   void Forget(const std::string& transaction, std::uint64_t id);
 
-  follower::JudgedChannel& channel_;
+  follower::ChannelView& channel_;
   OutcomeReader& outcomes_;
   std::uint64_t next_id_ = 0;
   std::unordered_map<std::string, Waiters> waiting_;  // by transaction

@@ -167,7 +167,7 @@ void EndorseCall::FindOthersWhenCurrent() {
     FindOthers();
   };
   // Transient data goes only to the members of collections.
-  follower::JudgedChannel& judged = channel_.judged;
+  follower::ChannelView& judged = channel_.judged;
   const std::uint64_t needed = request_.has_transient_data ? judged.collections_height({}) : 0;
   auto waiting = needed > judged.height() && DependsOnCollections(Transaction(/*is_guess=*/false))
                      ? judged.RequireHeight(needed, find)

@@ -70,7 +70,7 @@ class Gateway::Impl {
     });
   }
 
-  void AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members* members,
+  void AddChannel(const std::string& name, follower::ChannelView& channel, const Members* members,
                   GatewaySources sources) {
     // A peer without channels has had no reason to meet other organisations.
     if (context_.channels.empty()) context_.started = context_.environment.executor.Now();
@@ -189,7 +189,7 @@ Gateway::Gateway(const base::Environment& environment, const GatewayParts& parts
     : impl_(std::make_unique<Impl>(base::WithLogger(environment, "gateway"), parts, std::move(identity), config)) {}
 Gateway::~Gateway() = default;
 
-void Gateway::AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members* members,
+void Gateway::AddChannel(const std::string& name, follower::ChannelView& channel, const Members* members,
                          GatewaySources sources) {
   impl_->AddChannel(name, channel, members, std::move(sources));
 }

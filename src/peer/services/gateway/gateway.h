@@ -11,7 +11,7 @@
 #include "base/environment.h"
 #include "base/transport.h"
 #include "delivery/orderer_sources.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "services/gateway/local_queries.h"
 #include "services/members.h"
 #include "services/queries/endorser.h"
@@ -69,7 +69,7 @@ struct GatewayParts {
 struct GatewaySources {
   // The channel's state, borrowed as long as the channel. It tells which endorsements a transaction needs. Null:
   // Endorse is passed on.
-  const follower::JudgedChannel* state = nullptr;
+  const follower::ChannelView* state = nullptr;
   std::function<OrderingService()> orderers = {};  // in force now; empty: Submit is passed on
 };
 
@@ -88,7 +88,7 @@ class Gateway {
 
   // Starts serving a channel. `channel` and `members` are borrowed until RemoveChannel or destruction. Without members
   // nothing can be passed on.
-  void AddChannel(const std::string& name, follower::JudgedChannel& channel, const Members* members,
+  void AddChannel(const std::string& name, follower::ChannelView& channel, const Members* members,
                   GatewaySources sources = {});
   // Calls that concern it end with UNAVAILABLE.
   void RemoveChannel(const std::string& name);

@@ -27,7 +27,7 @@
 namespace grapevine::services {
 
 struct GatewayChannel {
-  GatewayChannel(const base::Environment& environment, follower::JudgedChannel& channel, const Members* known,
+  GatewayChannel(const base::Environment& environment, follower::ChannelView& channel, const Members* known,
                  GatewaySources sources)
       : judged(channel),
         members(known),
@@ -41,9 +41,9 @@ struct GatewayChannel {
   bool IsBehind(const Member& peer) const { return peer.is_self ? is_behind() : progress.IsBehind(peer); }
   bool is_behind() const { return judged.height() < progress.height(); }
 
-  follower::JudgedChannel& judged;
+  follower::ChannelView& judged;
   const Members* members;                          // null: nothing is passed on
-  const follower::JudgedChannel* state;            // null: Endorse is passed on
+  const follower::ChannelView* state;              // null: Endorse is passed on
   std::function<OrderingService()> find_orderers;  // empty: Submit is passed on
   OutcomeReader outcomes;
   CommitWatch commits;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "services/done.h"
 #include "services/gateway/block_outcome.h"
 
@@ -27,7 +27,7 @@ struct Commit {
 class OutcomeReader {
  public:
   // `channel` is borrowed and must outlive it.
-  OutcomeReader(const base::Environment& environment, follower::JudgedChannel& channel)
+  OutcomeReader(const base::Environment& environment, follower::ChannelView& channel)
       : environment_(environment), channel_(channel) {}
 
   // Reads the outcome of block `number`, which is below the channel's height. `done` runs as an event of its own;
@@ -62,7 +62,7 @@ class OutcomeReader {
   void Complete(std::uint64_t first, const base::Result<Run>& run);
 
   base::Environment environment_;
-  follower::JudgedChannel& channel_;
+  follower::ChannelView& channel_;
   std::map<std::uint64_t, std::shared_ptr<Pending>> pending_;
   std::deque<BlockOutcomePtr> kept_;  // oldest first
   std::map<std::uint64_t, base::Bytes> held_;

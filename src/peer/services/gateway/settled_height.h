@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/executor.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 
 namespace grapevine::services {
 
@@ -12,7 +12,7 @@ namespace grapevine::services {
 class SettledHeight {
  public:
   // `executor` and the channel are borrowed and must outlive this object.
-  SettledHeight(const base::Executor& executor, const follower::JudgedChannel& channel)
+  SettledHeight(const base::Executor& executor, const follower::ChannelView& channel)
       : executor_(executor),
         channel_(channel),
         sampled_at_(executor.Now()),
@@ -34,7 +34,7 @@ class SettledHeight {
   static constexpr base::Duration kAge = std::chrono::seconds(10);
 
   const base::Executor& executor_;
-  const follower::JudgedChannel& channel_;
+  const follower::ChannelView& channel_;
   base::SteadyTime sampled_at_;
   std::uint64_t sample_;
   std::uint64_t settled_;

@@ -12,7 +12,7 @@
 #include "base/transport.h"
 #include "endorsement/endorser.h"
 #include "endorsement/endorser_metrics.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"
@@ -59,7 +59,7 @@ class ProposalService final : public LocalQueries {
   ProposalService& operator=(const ProposalService&) = delete;
 
   // Answers queries about a channel. `channel` is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, follower::JudgedChannel& channel) { system_.AddChannel(name, channel); }
+  void AddChannel(const std::string& name, follower::ChannelView& channel) { system_.AddChannel(name, channel); }
   // Proposals in the channel that are under way end with UNAVAILABLE.
   void RemoveChannel(const std::string& name) { system_.RemoveChannel(name); }
 

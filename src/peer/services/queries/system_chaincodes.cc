@@ -72,17 +72,17 @@ class SystemChaincodes::Reading {
         done_(std::move(done)) {}
 
  private:
-  follower::JudgedChannel* FindChannel() const {
+  follower::ChannelView* FindChannel() const {
     if (owner_lives_.expired()) return nullptr;
     const auto found = owner_.channels_.find(name_);
     return found == owner_.channels_.end() ? nullptr : found->second;
   }
 
   void Begin(bool needs_current) {
-    follower::JudgedChannel& channel = *FindChannel();
+    follower::ChannelView& channel = *FindChannel();
     if (!needs_current && !channel.is_disputed()) return Read(channel);
     auto waiting = channel.AwaitHeight(channel.current_height(), [this](const Result<void>& reached) {
-      const follower::JudgedChannel* const now = FindChannel();
+      const follower::ChannelView* const now = FindChannel();
       if (reached && now != nullptr) return Read(*now);
       End(ErrorResponse(reached ? kLeft : reached.error().message, kUnavailable));
     });
@@ -90,12 +90,12 @@ class SystemChaincodes::Reading {
     pending_ = std::move(*waiting);
   }
 
-  void Read(const follower::JudgedChannel& channel) {
+  void Read(const follower::ChannelView& channel) {
     const msp::ChannelConfigPtr config = channel.config();
     pending_ = channel.ReadState([query = query_, config, number = channel.config_number()](
                                      const follower::JudgedState& state) { return query(state, *config, number); },
                                  [this, config](protos::Response response) {
-                                   const follower::JudgedChannel* const now = FindChannel();
+                                   const follower::ChannelView* const now = FindChannel();
                                    if (now == nullptr) return End(ErrorResponse(kLeft, kUnavailable));
                                    // A configuration block that came meanwhile may have revoked the client, and the
                                    // state may already be newer.
@@ -132,7 +132,7 @@ SystemChaincodes::~SystemChaincodes() {
   }
 }
 
-void SystemChaincodes::AddChannel(const std::string& name, follower::JudgedChannel& channel) {
+void SystemChaincodes::AddChannel(const std::string& name, follower::ChannelView& channel) {
   channels_[name] = &channel;
   endorser_.SetQueriedChannel(name, &channel);
 }

@@ -9,7 +9,7 @@
 
 #include "base/environment.h"
 #include "endorsement/endorser.h"
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 #include "services/queries/channel_control.h"
 
 namespace grapevine::services {
@@ -28,7 +28,7 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
   SystemChaincodes& operator=(const SystemChaincodes&) = delete;
 
   // `channel` is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, follower::JudgedChannel& channel);
+  void AddChannel(const std::string& name, follower::ChannelView& channel);
   void RemoveChannel(const std::string& name);
   // Returns what clients are told if the peer is in the channel and has judged nothing of it yet.
   std::optional<std::string> DescribeUnready(const std::string& channel) const;
@@ -49,7 +49,7 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
   endorsement::Endorser& endorser_;
   const msp::MspPtr own_;
   ChannelControl* const control_;
-  std::map<std::string, follower::JudgedChannel*> channels_;
+  std::map<std::string, follower::ChannelView*> channels_;
   // Each rich query holds a copy until its job has ended, even if its client has left.
   const std::shared_ptr<const int> rich_queries_ = std::make_shared<const int>();
   base::Lifetime lifetime_;

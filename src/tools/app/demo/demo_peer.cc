@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/channel_peer.h"
+#include "node/channel.h"
 
 namespace grapevine::app {
 
@@ -151,7 +151,7 @@ void DemoPeer::SetCut(bool cut) {
   for (const auto& peer : comm.Peers()) comm.CloseConn(peer.pki_id);
 }
 
-node::ChannelPeer* DemoPeer::channel() const {
+node::Channel* DemoPeer::channel() const {
   return running() ? peer().node()->FindChannel(world_.genesis_config->channel_id()) : nullptr;
 }
 
@@ -177,7 +177,7 @@ std::uint64_t DemoPeer::height() const {
 }
 
 const follower::Follower* DemoPeer::follower() const {
-  node::ChannelPeer* joined = channel();
+  node::Channel* joined = channel();
   return joined == nullptr ? nullptr : joined->follower();
 }
 

@@ -86,7 +86,7 @@ class DemoPeer {
   DemoPeer(const DemoWorld& world, std::string name);
   runtime::RealPeerHooks MakeHooks(OnCommitted committed);
   // Null unless it runs and has joined.
-  node::ChannelPeer* channel() const;
+  node::Channel* channel() const;
 
   const DemoWorld& world_;
   std::string name_;

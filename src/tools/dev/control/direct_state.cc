@@ -16,7 +16,7 @@
 #include "endorsement/stored_values.h"
 #include "host/transaction_decoder.h"
 #include "host/transaction_report.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 #include "privatedata/reading/committed_values.h"
 #include "privatedata/sets/collection_policy.h"
 #include "state/couch_rules.h"
@@ -99,9 +99,9 @@ Result<CollectionHolders> FindCollectionHolders(const DevWorld& world, const Sta
 }
 
 // A peer can leave the channel whenever the loop runs, so the result must not be kept.
-Result<node::ChannelPeer*> FindServingChannel(const DevNodes& nodes, std::size_t peer, const std::string& channel) {
+Result<node::Channel*> FindServingChannel(const DevNodes& nodes, std::size_t peer, const std::string& channel) {
   if (nodes.FindFollower(peer, channel) != nullptr) {
-    node::ChannelPeer* const joined = nodes.peer(peer).node()->FindChannel(channel);
+    node::Channel* const joined = nodes.peer(peer).node()->FindChannel(channel);
     if (joined->private_data() != nullptr) return joined;
   }
   return Fail(ErrorCode::kUnavailable, "a peer no longer serves channel {}", channel);

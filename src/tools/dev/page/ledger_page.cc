@@ -16,7 +16,7 @@
 #include "dev/page/ledger_views.h"
 #include "dev/page/page_call.h"
 #include "dev/page/parameter_names.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 #include "os/read_file.h"
 #include "services/nested_fields.h"
 #include "validation/validation_code.h"
@@ -33,8 +33,8 @@ using nlohmann::json;
 namespace {
 
 // Returns null unless the peer validates the channel's blocks.
-node::ChannelPeer* FindBrowsedChannel(const BrowsedPeer& one, const std::string& channel) {
-  node::ChannelPeer* const joined = one.peer->node() == nullptr ? nullptr : one.peer->node()->FindChannel(channel);
+node::Channel* FindBrowsedChannel(const BrowsedPeer& one, const std::string& channel) {
+  node::Channel* const joined = one.peer->node() == nullptr ? nullptr : one.peer->node()->FindChannel(channel);
   return joined != nullptr && joined->follower() != nullptr ? joined : nullptr;
 }
 
@@ -74,7 +74,7 @@ json DescribeOverview(const LedgerPageSources& page, const HttpRequest& request)
     overview["channels"].push_back(channel);
     if (chosen.empty() ? overview["channels"].size() > 1 : channel != chosen) continue;
     for (const BrowsedPeer& one : peers | std::views::filter(is_member)) {
-      node::ChannelPeer& joined = *FindBrowsedChannel(one, channel);
+      node::Channel& joined = *FindBrowsedChannel(one, channel);
       overview["peers"].push_back({{"name", one.name}, {"height", joined.follower()->height()}});
       stamp += joined.follower()->height();
       if (joined.private_data() == nullptr) continue;
@@ -92,7 +92,7 @@ base::Handle AnswerView(const LedgerPageSources& page, const LedgerView& view, c
   const auto peer = ChooseBrowsedPeer(page, request);
   const auto question = ParseLedgerQuestion(request.arguments);
   if (!peer || !question) return RefusePage(respond, peer ? question.error() : peer.error());
-  node::ChannelPeer& joined = *FindBrowsedChannel(*peer, question->channel);
+  node::Channel& joined = *FindBrowsedChannel(*peer, question->channel);
   const follower::Follower& follower = *joined.follower();
   std::optional<privatedata::CommittedReader> private_sets;
   if (joined.private_data() != nullptr) private_sets = joined.private_data()->reader();
@@ -127,7 +127,7 @@ Result<json> DescribePackageIndexes(const LedgerPageSources& page, const HttpReq
 base::Handle AnswerNewest(const LedgerPageSources& page, const HttpRequest& request, RespondToPage respond) {
   const follower::Follower* follower = nullptr;
   for (const std::string& channel : BrowsedChannels(page)) {
-    node::ChannelPeer* const joined = FindBrowsedChannel(page.peers().front(), channel);
+    node::Channel* const joined = FindBrowsedChannel(page.peers().front(), channel);
     if (follower == nullptr && joined != nullptr) follower = joined->follower();
   }
   if (follower == nullptr || !page.access.Check(request)) {

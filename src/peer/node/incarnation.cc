@@ -1,4 +1,4 @@
-#include "node/node.h"
+#include "node/incarnation.h"
 
 #include <fmt/format.h>
 
@@ -19,7 +19,7 @@ NodeConfig WithListing(NodeConfig config) {
 
 }  // namespace
 
-Node::Node(base::Environment environment, NodeParts parts, base::Bytes identity, NodeConfig config)
+Incarnation::Incarnation(base::Environment environment, NodeParts parts, base::Bytes identity, NodeConfig config)
     : environment_(std::move(environment)),
       config_(WithListing(std::move(config))),
       parts_(parts),
@@ -36,7 +36,7 @@ Node::Node(base::Environment environment, NodeParts parts, base::Bytes identity,
   stray_pushes_ = privatedata::RefuseStrayPushes(environment_.metrics, gossip_);
 }
 
-void Node::Start() {
+void Incarnation::Start() {
   gossip_.Start();
   // Sign an alive message with the endpoint now. Applications get that message from discovery, and without other peers
   // nothing else would cause it to be signed.
@@ -48,14 +48,14 @@ void Node::Start() {
   UpdateServing();
 }
 
-void Node::UpdatePeriodically(base::Duration delay) {
+void Incarnation::UpdatePeriodically(base::Duration delay) {
   next_update_ = environment_.executor.After(delay, [this] {
     UpdateServing();
     UpdatePeriodically(config_.listing.interval);
   });
 }
 
-void Node::UpdateServing() {
+void Incarnation::UpdateServing() {
   const std::string fault = FindPeerFault();
   for (const auto& [name, channel] : channels_) channel->UpdateServing(fault);
   if (!config_.listing.endpoint.empty() && !config_.listing.always) UpdateListing();
@@ -63,7 +63,7 @@ void Node::UpdateServing() {
 
 // All channels share the disk, and a quiet one would notice its failure only with its next block. A disk that is merely
 // slow is no fault, because load causes that on all peers.
-std::string Node::FindPeerFault() const {
+std::string Incarnation::FindPeerFault() const {
   for (const auto& [name, channel] : channels_) {
     const base::Result<void>& health = channel->ledger().health();
     if (!health && health.error().code != base::ErrorCode::kTimeout) return health.error().message;
@@ -73,7 +73,7 @@ std::string Node::FindPeerFault() const {
 
 // The endpoint is published when the first channel needs it, and then stays. Without it the peer would lose the other
 // organisations, which it needs for private data and to compare its world state.
-void Node::UpdateListing() {
+void Incarnation::UpdateListing() {
   const bool has_listed =
       std::ranges::any_of(channels_, [](const auto& entry) { return IsListed(entry.second->serving().state); });
   const auto needs_endpoint = [](const auto& entry) { return entry.second->serving().needs_endpoint; };
@@ -90,7 +90,7 @@ void Node::UpdateListing() {
   listing_obstacle_ = fmt::format("channel {}: {}", name, channel->serving().reason);
 }
 
-base::Result<void> Node::JoinChannel(ChannelSetup setup) {
+base::Result<void> Incarnation::JoinChannel(ChannelSetup setup) {
   if (channels_.contains(setup.name)) {
     return base::Fail(base::ErrorCode::kInvalid, "channel '{}' is joined already", setup.name);
   }
@@ -98,17 +98,17 @@ base::Result<void> Node::JoinChannel(ChannelSetup setup) {
   setup.stopped = [this, name, stopped = std::move(setup.stopped)](const base::Error& reason) {
     StopChannel(name, stopped, reason);
   };
-  channels_.emplace(name, std::make_unique<ChannelPeer>(base::WithLogger(environment_, "gossip.service", name),
-                                                        ChannelPeerParts{.gossip = gossip_,
-                                                                         .crypto = parts_.crypto,
-                                                                         .orderers = parts_.orderers,
-                                                                         .services = parts_.services,
-                                                                         .identity = identity_,
-                                                                         .members = &members_,
-                                                                         .relay = parts_.relay,
-                                                                         .arrivals = &arrivals_,
-                                                                         .upkeep = &upkeep_},
-                                                        std::move(setup), config_.channel));
+  channels_.emplace(name, std::make_unique<Channel>(base::WithLogger(environment_, "gossip.service", name),
+                                                    ChannelParts{.gossip = gossip_,
+                                                                 .crypto = parts_.crypto,
+                                                                 .orderers = parts_.orderers,
+                                                                 .services = parts_.services,
+                                                                 .identity = identity_,
+                                                                 .members = &members_,
+                                                                 .relay = parts_.relay,
+                                                                 .arrivals = &arrivals_,
+                                                                 .upkeep = &upkeep_},
+                                                    std::move(setup), config_.channel));
   // Check soon, because the time for which a channel is up to date counts from its first check. The short delay lets
   // channels that are joined together share one check.
   if (!config_.listing.endpoint.empty() || parts_.services != nullptr)
@@ -116,12 +116,13 @@ base::Result<void> Node::JoinChannel(ChannelSetup setup) {
   return {};
 }
 
-void Node::LeaveChannel(const std::string& channel) {
+void Incarnation::LeaveChannel(const std::string& channel) {
   channels_.erase(channel);
   gossip_.LeaveChannel(channel);
 }
 
-void Node::StopChannel(const std::string& channel, const ChannelSetup::OnStopped& stopped, const base::Error& reason) {
+void Incarnation::StopChannel(const std::string& channel, const ChannelSetup::OnStopped& stopped,
+                              const base::Error& reason) {
   LeaveChannel(channel);
   if (stopped) {
     stopped(reason);
@@ -131,12 +132,12 @@ void Node::StopChannel(const std::string& channel, const ChannelSetup::OnStopped
   gossip_.SuspectPeers([] {});
 }
 
-ChannelPeer* Node::FindChannel(const std::string& channel) {
+Channel* Incarnation::FindChannel(const std::string& channel) {
   const auto found = channels_.find(channel);
   return found == channels_.end() ? nullptr : found->second.get();
 }
 
-std::vector<std::string> Node::Channels() const {
+std::vector<std::string> Incarnation::Channels() const {
   std::vector<std::string> names;
   for (const auto& [name, channel] : channels_) names.push_back(name);
   return names;

@@ -1,4 +1,4 @@
-#include "node/channel_peer.h"
+#include "node/channel.h"
 
 #include <fmt/format.h>
 
@@ -36,8 +36,7 @@ BlockCommitterConfig WithChannel(BlockCommitterConfig config, const std::string&
 
 }  // namespace
 
-ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, ChannelSetup setup,
-                         ChannelPeerConfig config)
+Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup setup, ChannelSettings config)
     : environment_(std::move(environment)),
       parts_(std::move(parts)),
       setup_(std::move(setup)),
@@ -92,13 +91,13 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
   responder_ = std::make_unique<statetransfer::StateResponder>(base::WithLogger(environment_, "gossip.state"),
                                                                std::move(responder), setup_.name, config_.state,
                                                                config_.state_limits);
-  supply_ = std::make_unique<BlockSupply>(context(), committer_, std::bind_front(&ChannelPeer::ReadBlocks, this));
+  supply_ = std::make_unique<BlockSupply>(context(), committer_, std::bind_front(&Channel::ReadBlocks, this));
   WatchSupply();
   MaintainBlocks();
   unseen_log_ = std::make_unique<UnseenOrganizationLog>(context());
 }
 
-void ChannelPeer::OpenPrivateData() {
+void Channel::OpenPrivateData() {
   // Calls wait for all blocks of an orderer in this process, so they would fail during a long wait.
   if (config_.follower.ordered_height) config_.private_data.waits_one_round = true;
   private_data_ = std::make_unique<privatedata::PrivateData>(
@@ -139,7 +138,7 @@ void ChannelPeer::OpenPrivateData() {
   agreement_->YieldWhile([this] { return private_data_->has_slow_pushes(); });
 }
 
-void ChannelPeer::MaintainBlocks() {
+void Channel::MaintainBlocks() {
   const base::Environment environment = base::WithLogger(environment_, "blkstorage");
   upkeep_ = std::make_unique<BlockUpkeep>(environment, setup_.ledger, setup_.name, config_.blocks, parts_.upkeep,
                                           setup_.state);
@@ -153,7 +152,7 @@ void ChannelPeer::MaintainBlocks() {
 }
 
 // Starts the monitor that updates the supply at each interval.
-void ChannelPeer::WatchSupply() {
+void Channel::WatchSupply() {
   if (parts_.relay != nullptr && setup_.configuration.config != nullptr) {
     OfferToPeers();
   } else {
@@ -162,35 +161,35 @@ void ChannelPeer::WatchSupply() {
   }
 }
 
-Supply ChannelPeer::UpdateSupply() { return supply_->Update(serving_->orderers_height()); }
+Supply Channel::UpdateSupply() { return supply_->Update(serving_->orderers_height()); }
 
-ChannelPeer::~ChannelPeer() = default;
+Channel::~Channel() = default;
 
-ChannelContext ChannelPeer::context() const { return {environment_, parts_, setup_, config_}; }
+ChannelContext Channel::context() const { return {environment_, parts_, setup_, config_}; }
 
-void ChannelPeer::UpdateServing(const std::string& peer_fault) {
+void Channel::UpdateServing(const std::string& peer_fault) {
   const PeerHeights peers = follower_ ? FindPeerHeights(parts_.gossip, setup_.name) : PeerHeights();
   serving_->Update(peer_fault, peers, supply_->is_refused());
   if (follower_) supply_->SetPeersHeight(peers.greatest);
 }
 
-ChannelProgress ChannelPeer::progress() const {
+ChannelProgress Channel::progress() const {
   return serving_->FindProgress(FindPeerHeights(parts_.gossip, setup_.name));
 }
 
-std::vector<UnseenOrganization> ChannelPeer::FindUnseenOrganizations() const {
+std::vector<UnseenOrganization> Channel::FindUnseenOrganizations() const {
   return ExplainUnseenOrganizations(context());
 }
 
-const ServingStatus& ChannelPeer::serving() const { return serving_->status(); }
-void ChannelPeer::UpdateWithdrawal() { serving_->UpdateWithdrawal(); }
-void ChannelPeer::ResumeServing() { serving_->Resume(); }
+const ServingStatus& Channel::serving() const { return serving_->status(); }
+void Channel::UpdateWithdrawal() { serving_->UpdateWithdrawal(); }
+void Channel::ResumeServing() { serving_->Resume(); }
 
-std::string ChannelPeer::rescue_trouble() const { return supply_->rescue_trouble(); }
-bool ChannelPeer::Resign() { return supply_->election().Resign(); }
-void ChannelPeer::SetStaticLeader(bool leads) { supply_->election().SetStaticLeader(leads); }
+std::string Channel::rescue_trouble() const { return supply_->rescue_trouble(); }
+bool Channel::Resign() { return supply_->election().Resign(); }
+void Channel::SetStaticLeader(bool leads) { supply_->election().SetStaticLeader(leads); }
 
-void ChannelPeer::OfferToApplications() {
+void Channel::OfferToApplications() {
   if (private_data_) {
     private_blocks_ =
         std::make_unique<HeldPrivateBlocks>(environment_, *private_data_, *follower_, ChainOf(*follower_),
@@ -206,7 +205,7 @@ void ChannelPeer::OfferToApplications() {
                               .orderers = [this] { return context().FindOrderers(); }});
 }
 
-void ChannelPeer::OfferToPeers() {
+void Channel::OfferToPeers() {
   ordered_ = std::make_unique<OrderedLedger>(
       base::WithLogger(environment_, "peer"), setup_.name, setup_.ledger, [this] { return UpdateSupply(); },
       config_.supply);
@@ -214,15 +213,15 @@ void ChannelPeer::OfferToPeers() {
   relayed_ = parts_.relay->Offer(setup_.name, *ordered_);
 }
 
-void ChannelPeer::ConfigureOrdered() { ordered_->Configure(setup_.configuration.config, context().FindOrderers()); }
+void Channel::ConfigureOrdered() { ordered_->Configure(setup_.configuration.config, context().FindOrderers()); }
 
-void ChannelPeer::SetDeclaredOrderers(std::vector<delivery::OrdererAddress> orderers) {
+void Channel::SetDeclaredOrderers(std::vector<delivery::OrdererAddress> orderers) {
   setup_.configuration.orderers.declared = std::move(orderers);
   supply_->OrderersChanged();
 }
 
-base::Handle ChannelPeer::ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
-                                     ledger::Done<std::vector<base::Bytes>> done) const {
+base::Handle Channel::ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
+                                 ledger::Done<std::vector<base::Bytes>> done) const {
   return environment_.workers.Run(
       base::WorkKind::kDisk,
       [blocks = follower_ ? follower_->blocks() : follower::JudgedBlocks(setup_.ledger.reader(), nullptr, 0), first,
@@ -231,7 +230,7 @@ base::Handle ChannelPeer::ReadBlocks(std::uint64_t first, std::uint64_t last, st
 }
 
 // Hands a newly verified block that did not come by gossip to the components that pass blocks on.
-void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin) {
+void Channel::PassOn(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin) {
   if (parts_.arrivals != nullptr && parts_.arrivals->is_read()) {
     parts_.arrivals->Add(setup_.name, number, origin, supply_->source());
   }
@@ -239,7 +238,7 @@ void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::
   if (origin == ledger::BlockOrigin::kOrderer) supply_->PassOn(number, block);
 }
 
-void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool is_config) {
+void Channel::Committed(std::uint64_t number, const base::Bytes& block, bool is_config) {
   if (is_config) {
     if (const auto applied = ApplyConfiguration(block); !applied) {
       const auto stopped = setup_.stopped;  // Call a copy, because the callback destroys this object.
@@ -257,7 +256,7 @@ void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool
   if (committed) committed(number);
 }
 
-base::Result<void> ChannelPeer::ApplyConfiguration(const base::Bytes& block) {
+base::Result<void> Channel::ApplyConfiguration(const base::Bytes& block) {
   auto configuration = setup_.apply(block);
   if (!configuration) return std::unexpected(configuration.error());
   setup_.configuration = std::move(*configuration);
@@ -269,7 +268,7 @@ base::Result<void> ChannelPeer::ApplyConfiguration(const base::Bytes& block) {
   return {};
 }
 
-ChannelStatus ChannelPeer::status() const {
+ChannelStatus Channel::status() const {
   ChannelStatus status;
   status.height = setup_.ledger.height();
   status.current_hash = setup_.ledger.current_hash();

@@ -25,7 +25,7 @@ inline constexpr char kShortHistoryNotice[] =
 
 // The functions of runtime::Peer with similar names end here, and describe the errors. Use it on one executor.
 // Destroying it suppresses every `done`.
-class ChannelSet {
+class ChannelTable {
  public:
   using Joined = std::move_only_function<void(base::Result<std::string> channel)>;
   using Done = std::move_only_function<void(base::Result<void>)>;
@@ -33,10 +33,10 @@ class ChannelSet {
   // A ledger that a disk error has kept from opening is tried again after this time.
   static constexpr base::Duration kOpeningRetry = std::chrono::seconds(10);
 
-  ChannelSet(base::Environment environment, std::shared_ptr<ChannelHost> host, ledger::LedgerConfig ledgers = {});
-  ~ChannelSet();
-  ChannelSet(const ChannelSet&) = delete;
-  ChannelSet& operator=(const ChannelSet&) = delete;
+  ChannelTable(base::Environment environment, std::shared_ptr<ChannelHost> host, ledger::LedgerConfig ledgers = {});
+  ~ChannelTable();
+  ChannelTable(const ChannelTable&) = delete;
+  ChannelTable& operator=(const ChannelTable&) = delete;
 
   // The channels joined earlier: their ledgers are opened now, which blocks on the disk, or a few at a time by jobs.
   base::Result<void> Open(bool in_background);
@@ -65,7 +65,7 @@ class ChannelSet {
 
   // What takes part in them from now on, and what hears of new configurations; it knows those of Configs(). Null:
   // nothing.
-  void SetNode(Node* node, msp::MspMessageCrypto* crypto, ApplicationServices* services);
+  void SetNode(Incarnation* node, msp::MspMessageCrypto* crypto, ApplicationServices* services);
 
   // Returns whether the channel is running, opening, stopped, paused or left out by a take-over.
   bool Has(const std::string& name) const;
@@ -93,7 +93,7 @@ class ChannelSet {
     kJoining,  // its ledger is opened, and gets its first block or is compared with that
     kRunning,
   };
-  struct Channel {
+  struct Entry {
     State state = State::kLeft;
     bool is_leaving = false;                    // set once the disk has the mark
     bool is_open = false;                       // It has a ledger that is not being closed.
@@ -153,7 +153,7 @@ class ChannelSet {
   const std::shared_ptr<ChannelHost> host_;
   const ledger::LedgerConfig ledger_config_;
   base::Logger& log_ = environment_.log;
-  std::map<std::string, Channel> channels_;
+  std::map<std::string, Entry> channels_;
   std::map<std::string, base::Error> stopped_;                       // why; also while they are joined again
   std::map<std::string, std::weak_ptr<const void>> private_stores_;  // by channel, also after it was left
   std::map<std::string, std::vector<delivery::OrdererAddress>> declared_orderers_;
@@ -162,7 +162,7 @@ class ChannelSet {
   std::vector<base::Task> when_open_;
   bool is_closed_ = false;
   msp::MspMessageCrypto* crypto_ = nullptr;
-  Node* node_ = nullptr;
+  Incarnation* node_ = nullptr;
   ApplicationServices* services_ = nullptr;
   base::Lifetime lifetime_;
 };

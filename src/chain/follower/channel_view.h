@@ -17,7 +17,7 @@
 namespace grapevine::follower {
 
 // Its owner moves it forward; node::FollowedChannel does so behind a follower. One executor.
-class JudgedChannel : public ChannelBlocks {
+class ChannelView : public ChannelBlocks {
  public:
   // A request waits so long for a height without which it fails.
   static constexpr base::Duration kMaxWait = std::chrono::seconds(5);
@@ -34,13 +34,13 @@ class JudgedChannel : public ChannelBlocks {
   using GetCurrentHeight = std::function<std::optional<std::uint64_t>()>;
 
   // The results of `state` are not null.
-  JudgedChannel(const base::Environment& environment, GetJudgedState state, GetCurrentHeight current_height)
+  ChannelView(const base::Environment& environment, GetJudgedState state, GetCurrentHeight current_height)
       : executor_(&environment.executor),
         workers_(&environment.workers),
         state_(std::move(state)),
         current_height_(std::move(current_height)) {}
-  JudgedChannel(const JudgedChannel&) = delete;
-  JudgedChannel& operator=(const JudgedChannel&) = delete;
+  ChannelView(const ChannelView&) = delete;
+  ChannelView& operator=(const ChannelView&) = delete;
 
   // Tells the observers of growth within this call, unless the height stays the same. It must not fall.
   void Advance(Tip tip);

@@ -16,14 +16,14 @@
 #include "node/arrivals/arrival_log.h"
 #include "node/arrivals/arrival_service.h"
 #include "node/arrivals/arrival_survey.h"
-#include "node/channel_peer.h"
+#include "node/channel.h"
 #include "node/serving/listing.h"
 
 namespace grapevine::node {
 
 struct NodeConfig {
   channel::GossipConfig gossip;
-  ChannelPeerConfig channel;
+  ChannelSettings channel;
   // If this names an external endpoint, it decides when that is published. Otherwise gossip's configuration does.
   ListingConfig listing{};
 };
@@ -38,14 +38,14 @@ struct NodeParts {
   OrdererServices* relay = nullptr;         // serves blocks to other peers as an orderer would; may be null
 };
 
-// Construct it, call Start, and call JoinChannel for each channel. The node owns the gossip service and one ChannelPeer
+// Construct it, call Start, and call JoinChannel for each channel. The node owns the gossip service and one Channel
 // per channel. Use it only on the executor of `environment`. Destroying it stops it.
-class Node {
+class Incarnation {
  public:
   // `identity` is this peer's serialised identity.
-  Node(base::Environment environment, NodeParts parts, base::Bytes identity, NodeConfig config);
-  Node(const Node&) = delete;
-  Node& operator=(const Node&) = delete;
+  Incarnation(base::Environment environment, NodeParts parts, base::Bytes identity, NodeConfig config);
+  Incarnation(const Incarnation&) = delete;
+  Incarnation& operator=(const Incarnation&) = delete;
 
   void Start();
 
@@ -55,7 +55,7 @@ class Node {
   // joined again.
   void LeaveChannel(const std::string& channel);
   // Returns null if the channel is not joined.
-  ChannelPeer* FindChannel(const std::string& channel);
+  Channel* FindChannel(const std::string& channel);
   std::vector<std::string> Channels() const;
 
   // Updates the serving states of all channels, and what follows from them. The node also does so periodically.
@@ -87,7 +87,7 @@ class Node {
   ArrivalService arrival_service_{environment_, parts_.server, parts_.crypto, gossip_.organization(), arrivals_};
   ArrivalSurvey arrival_survey_;
   UpkeepPace upkeep_;
-  std::map<std::string, std::unique_ptr<ChannelPeer>> channels_;
+  std::map<std::string, std::unique_ptr<Channel>> channels_;
   base::Handle stray_pushes_;
   std::string host_fault_;
   std::string listing_obstacle_;

@@ -87,11 +87,11 @@ struct ChannelSetup {
 };
 
 // The settings of a channel's components. All channels of a node share them.
-struct ChannelPeerConfig {
-  BlockCommitterConfig committer;  // ChannelPeer fills in the channel's name.
+struct ChannelSettings {
+  BlockCommitterConfig committer;  // Channel fills in the channel's name.
   election::ElectionConfig election;
   statetransfer::StateTransferConfig state;
-  // Node sets small_gap_blocks to the largest gap that gossip can repair by itself.
+  // Incarnation sets small_gap_blocks to the largest gap that gossip can repair by itself.
   statetransfer::StateTransferLimits state_limits;
   delivery::DeliverClientConfig deliver;
   std::vector<delivery::OrdererOverride> orderer_overrides;
@@ -100,9 +100,9 @@ struct ChannelPeerConfig {
   follower::FollowerConfig follower{};
   AgreementConfig agreement{};
   SupplyConfig supply{};
-  ListingConfig listing{};  // Node sets this to its own.
+  ListingConfig listing{};  // Incarnation sets this to its own.
   config::BlockFilesConfig blocks{.scrub_interval = {}};
-  base::Duration state_info_interval = std::chrono::seconds(4);  // Node sets this to that of gossip.
+  base::Duration state_info_interval = std::chrono::seconds(4);  // Incarnation sets this to that of gossip.
 };
 
 // Lets the channels of a node take turns with the background work on their block files.
@@ -112,7 +112,7 @@ struct UpkeepPace {
 };
 
 // The components that a channel uses. They are borrowed and must outlive it.
-struct ChannelPeerParts {
+struct ChannelParts {
   channel::GossipService& gossip;
   msp::MessageCrypto& crypto;
   delivery::Dialer& orderers;
@@ -161,18 +161,18 @@ struct ChannelStatus {
   std::string awaited_private_data{};  // names what applications wait for, or is empty
 };
 
-// Node owns one for each joined channel. The constructor joins the channel's gossip and starts all components, so there
-// is nothing else to call. Errors appear in status(), except that a configuration block that cannot be applied is
-// reported through ChannelSetup::stopped, which must be set.
+// Incarnation owns one for each joined channel. The constructor joins the channel's gossip and starts all components,
+// so there is nothing else to call. Errors appear in status(), except that a configuration block that cannot be applied
+// is reported through ChannelSetup::stopped, which must be set.
 //
 // Use it on one executor. Destroying it keeps the ledger, and does not leave the channel's gossip: the owner calls
 // GossipService::LeaveChannel for that.
-class ChannelPeer {
+class Channel {
  public:
-  ChannelPeer(base::Environment environment, ChannelPeerParts parts, ChannelSetup setup, ChannelPeerConfig config);
-  ~ChannelPeer();
-  ChannelPeer(const ChannelPeer&) = delete;
-  ChannelPeer& operator=(const ChannelPeer&) = delete;
+  Channel(base::Environment environment, ChannelParts parts, ChannelSetup setup, ChannelSettings config);
+  ~Channel();
+  Channel(const Channel&) = delete;
+  Channel& operator=(const Channel&) = delete;
 
   ChannelStatus status() const;
   // Returns them in the order of their MSP ids. They are no fault, because an organisation need not have peers.
@@ -234,9 +234,9 @@ class ChannelPeer {
   void ConfigureOrdered();
 
   base::Environment environment_;
-  ChannelPeerParts parts_;
+  ChannelParts parts_;
   ChannelSetup setup_;
-  ChannelPeerConfig config_;
+  ChannelSettings config_;
   BlockCommitter committer_;
   std::unique_ptr<follower::Follower> follower_;  // null if validation is off
   base::Handle growth_;

@@ -1,32 +1,32 @@
-#include "follower/judged_channel.h"
+#include "follower/channel_view.h"
 
 #include <vector>
 
 namespace grapevine::follower {
 
-void JudgedChannel::Advance(Tip tip) {
+void ChannelView::Advance(Tip tip) {
   const bool has_grown = tip.height > tip_.height;
   tip_ = std::move(tip);
   if (has_grown) observers_.Tell();
 }
 
-base::Handle JudgedChannel::ReadBlock(std::uint64_t number, BlockDone done) {
+base::Handle ChannelView::ReadBlock(std::uint64_t number, BlockDone done) {
   return ReadOne([number](const JudgedState& state) { return state.Read(number); }, std::move(done));
 }
 
-base::Handle JudgedChannel::ReadBlockByTransactionId(std::string id, BlockDone done) const {
+base::Handle ChannelView::ReadBlockByTransactionId(std::string id, BlockDone done) const {
   return ReadOne([id = std::move(id)](const JudgedState& state) { return state.ReadByTransactionId(id); },
                  std::move(done));
 }
 
-base::Handle JudgedChannel::ReadOne(std::move_only_function<base::Result<base::Bytes>(const JudgedState&)> read,
-                                    BlockDone done) const {
+base::Handle ChannelView::ReadOne(std::move_only_function<base::Result<base::Bytes>(const JudgedState&)> read,
+                                  BlockDone done) const {
   return workers_->Run(
       base::WorkKind::kQuery, [state = state_(), read = std::move(read)]() mutable { return read(*state); },
       std::move(done));
 }
 
-base::Handle JudgedChannel::RunJob(StateTask job, base::Task done) const {
+base::Handle ChannelView::RunJob(StateTask job, base::Task done) const {
   return workers_->Run(
       base::WorkKind::kQuery,
       [state = state_(), job = std::move(job)]() mutable {
@@ -36,23 +36,23 @@ base::Handle JudgedChannel::RunJob(StateTask job, base::Task done) const {
       [done = std::move(done)](bool) mutable { done(); });
 }
 
-base::Result<base::Bytes> JudgedChannel::StateIsNotOpen() {
+base::Result<base::Bytes> ChannelView::StateIsNotOpen() {
   return base::Fail(base::ErrorCode::kUnavailable, "the world state is not open");
 }
 
-base::Error JudgedChannel::NotCurrent() const {
+base::Error ChannelView::NotCurrent() const {
   if (auto undisputed = CheckUndisputed(first_disputed()); !undisputed) return std::move(undisputed.error());
   return {base::ErrorCode::kUnavailable, "the world state is not up to date: ask another peer"};
 }
 
-base::Result<void> JudgedChannel::CheckUndisputed(std::uint64_t block) const {
+base::Result<void> ChannelView::CheckUndisputed(std::uint64_t block) const {
   if (!is_disputed() || block < first_disputed()) return {};
   return base::Fail(base::ErrorCode::kUnavailable,
                     "this peer's world state differs from that of others from block {} on: ask another peer",
                     first_disputed());
 }
 
-base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
+base::Handle ChannelView::OpenState(UseState use, base::Task done) {
   const std::optional<std::uint64_t> wanted = current_height();
   if (wanted && tip_.height >= *wanted) return Freeze(std::move(use), std::move(done));
   auto step = std::make_unique<base::Handle>();
@@ -71,16 +71,15 @@ base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
   });
 }
 
-std::optional<base::Handle> JudgedChannel::AwaitHeight(std::optional<std::uint64_t> wanted, Reached done) {
+std::optional<base::Handle> ChannelView::AwaitHeight(std::optional<std::uint64_t> wanted, Reached done) {
   return WaitFor(wanted, !wanted || !answers_while_behind() || wanted > current_height(), std::move(done));
 }
 
-std::optional<base::Handle> JudgedChannel::RequireHeight(std::uint64_t wanted, Reached done) {
+std::optional<base::Handle> ChannelView::RequireHeight(std::uint64_t wanted, Reached done) {
   return WaitFor(wanted, /*is_required=*/true, std::move(done));
 }
 
-std::optional<base::Handle> JudgedChannel::WaitFor(std::optional<std::uint64_t> wanted, bool is_required,
-                                                   Reached done) {
+std::optional<base::Handle> ChannelView::WaitFor(std::optional<std::uint64_t> wanted, bool is_required, Reached done) {
   if (wanted && tip_.height >= *wanted) return std::nullopt;
   struct Wait {
     Reached done;
@@ -123,7 +122,7 @@ std::optional<base::Handle> JudgedChannel::WaitFor(std::optional<std::uint64_t> 
   return base::Handle([owned = std::move(owned)]() mutable { owned.reset(); });
 }
 
-base::Handle JudgedChannel::Freeze(UseState use, base::Task done) const {
+base::Handle ChannelView::Freeze(UseState use, base::Task done) const {
   return RunJob([use = std::move(use)](const JudgedState& state) mutable { use(state.Freeze()); }, std::move(done));
 }
 

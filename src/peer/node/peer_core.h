@@ -17,9 +17,9 @@
 #include "config/configuration.h"
 #include "node/applications/application_services.h"
 #include "node/applications/call_gate.h"
-#include "node/channels/channel_set.h"
+#include "node/channels/channel_table.h"
 #include "node/channels/declarations.h"
-#include "node/node.h"
+#include "node/incarnation.h"
 #include "node/relay/orderer_services.h"
 #include "node/serving/failed_check.h"
 #include "node/stores/store_supervisor.h"
@@ -38,7 +38,7 @@ struct HostCondition {
 };
 
 // What a host provides for as long as it listens. It is borrowed.
-struct AssemblyHost {
+struct CoreHost {
   base::Server& server;
   base::ServerControl& control;
   std::size_t processors = 2;
@@ -73,16 +73,16 @@ struct NodeSetup {
 // Call SuperviseStores, OpenChannels, Listen, CreateNode, StartNode and Declare. The node can be replaced while clients
 // stay connected, as for a renewed identity. To shut down, call BeginDrain and then Stop. Destroying it is like a
 // crash. Use it only on the executor of `environment`.
-class PeerAssembly {
+class PeerCore {
  public:
   // `configuration` must outlive it.
-  PeerAssembly(base::Environment environment, const config::Configuration& configuration);
-  ~PeerAssembly();
-  PeerAssembly(const PeerAssembly&) = delete;
-  PeerAssembly& operator=(const PeerAssembly&) = delete;
+  PeerCore(base::Environment environment, const config::Configuration& configuration);
+  ~PeerCore();
+  PeerCore(const PeerCore&) = delete;
+  PeerCore& operator=(const PeerCore&) = delete;
 
   void SuperviseStores(StoreHost host);
-  // Opens the channels that were joined earlier, as ChannelSet::Open does.
+  // Opens the channels that were joined earlier, as ChannelTable::Open does.
   base::Result<void> OpenChannels(std::shared_ptr<ChannelHost> host, bool in_background,
                                   ledger::LedgerConfig ledgers = {});
   // Undoes the previous two calls. There must be neither a node nor declarations.
@@ -90,11 +90,11 @@ class PeerAssembly {
 
   // Answers on the host's server until the handle is destroyed, which must happen before the assembly is. That also
   // destroys the node and the declarations, while the ledgers stay open.
-  base::Handle Listen(AssemblyHost host);
+  base::Handle Listen(CoreHost host);
   bool is_listening() const { return host_.has_value(); }
 
   // Makes the node and its services. There must be no node yet.
-  Node& CreateNode(NodeSetup setup);
+  Incarnation& CreateNode(NodeSetup setup);
   // Starts the node and its channels. `crypto` is told of new configurations, and may be null.
   void StartNode(msp::MspMessageCrypto* crypto);
   // Begins to join and install what the configuration declares, unless that has begun already.
@@ -112,11 +112,11 @@ class PeerAssembly {
   void Stop(base::Task done);
 
   // The channels exist from OpenChannels until CloseStores.
-  ChannelSet& channels() const { return *channels_; }
+  ChannelTable& channels() const { return *channels_; }
   // These return null while there is no such part.
   StoreSupervisor* stores() const { return stores_.get(); }
   const Declarations* declarations() const { return declarations_.get(); }
-  Node* node() const { return node_.get(); }
+  Incarnation* node() const { return node_.get(); }
   const ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
   PeerReadiness* readiness() const { return readiness_.get(); }
 
@@ -138,8 +138,8 @@ class PeerAssembly {
   const base::Environment environment_;
   const config::Configuration& configuration_;
   std::unique_ptr<StoreSupervisor> stores_;
-  std::unique_ptr<ChannelSet> channels_;
-  std::optional<AssemblyHost> host_;  // It and all later members are empty while the peer does not listen.
+  std::unique_ptr<ChannelTable> channels_;
+  std::optional<CoreHost> host_;  // It and all later members are empty while the peer does not listen.
   std::unique_ptr<Declarations> declarations_;
   std::unique_ptr<endorsement::Admission> admission_;
   std::optional<CallGate> endorse_gate_;
@@ -147,7 +147,7 @@ class PeerAssembly {
   std::unique_ptr<base::Server> application_server_;  // null without its hook
   std::unique_ptr<OrdererServices> relay_;
   std::unique_ptr<ApplicationServices> services_;
-  std::unique_ptr<Node> node_;
+  std::unique_ptr<Incarnation> node_;
   std::unique_ptr<PeerReadiness> readiness_;
   std::unique_ptr<Drain> drain_;
   base::Handle leaving_;  // continues Stop

@@ -1,4 +1,4 @@
-#include "node/peer_assembly.h"
+#include "node/peer_core.h"
 
 #include <algorithm>
 #include <limits>
@@ -35,27 +35,27 @@ std::set<std::string> GatedMethods() {
 
 }  // namespace
 
-PeerAssembly::PeerAssembly(base::Environment environment, const config::Configuration& configuration)
+PeerCore::PeerCore(base::Environment environment, const config::Configuration& configuration)
     : environment_(std::move(environment)), configuration_(configuration) {}
 
-PeerAssembly::~PeerAssembly() = default;
+PeerCore::~PeerCore() = default;
 
-void PeerAssembly::SuperviseStores(StoreHost host) {
+void PeerCore::SuperviseStores(StoreHost host) {
   stores_ = std::make_unique<StoreSupervisor>(environment_, *this, std::move(host));
 }
 
-base::Result<void> PeerAssembly::OpenChannels(std::shared_ptr<ChannelHost> host, bool in_background,
-                                              ledger::LedgerConfig ledgers) {
-  channels_ = std::make_unique<ChannelSet>(environment_, std::move(host), ledgers);
+base::Result<void> PeerCore::OpenChannels(std::shared_ptr<ChannelHost> host, bool in_background,
+                                          ledger::LedgerConfig ledgers) {
+  channels_ = std::make_unique<ChannelTable>(environment_, std::move(host), ledgers);
   return channels_->Open(in_background);
 }
 
-void PeerAssembly::CloseStores() {
+void PeerCore::CloseStores() {
   stores_.reset();
   channels_.reset();
 }
 
-base::Handle PeerAssembly::Listen(AssemblyHost host) {
+base::Handle PeerCore::Listen(CoreHost host) {
   host_.emplace(std::move(host));
   admission_ = std::make_unique<endorsement::Admission>(
       environment_.executor, environment_.metrics,
@@ -72,7 +72,7 @@ base::Handle PeerAssembly::Listen(AssemblyHost host) {
   return base::Handle([this] { StopListening(); });
 }
 
-void PeerAssembly::StopListening() {
+void PeerCore::StopListening() {
   DestroyNode();
   host_->control.ExpectMethods([] { return true; });
   leaving_.Reset();
@@ -86,7 +86,7 @@ void PeerAssembly::StopListening() {
   host_.reset();
 }
 
-HostCondition PeerAssembly::host_condition() const {
+HostCondition PeerCore::host_condition() const {
   HostCondition condition;
   if (declarations_) condition.awaited = declarations_->Awaited();
   if (stores_) condition.faults = stores_->faults();
@@ -99,7 +99,7 @@ HostCondition PeerAssembly::host_condition() const {
   return condition;
 }
 
-Node& PeerAssembly::CreateNode(NodeSetup setup) {
+Incarnation& PeerCore::CreateNode(NodeSetup setup) {
   if (setup.services) services_ = MakeServices(setup, *setup.services);
   if (setup.relay)
     relay_ = std::make_unique<OrdererServices>(environment_, host_->server, setup.orderers, *setup.relay);
@@ -109,13 +109,13 @@ Node& PeerAssembly::CreateNode(NodeSetup setup) {
                         .orderers = setup.orderers,
                         .services = services_.get(),
                         .relay = relay_.get()};
-  node_ = std::make_unique<Node>(base::WithLogger(environment_, "gossip"),
-                                 setup.wrap_network ? setup.wrap_network(parts) : parts, std::move(setup.identity),
-                                 std::move(setup.config));
+  node_ = std::make_unique<Incarnation>(base::WithLogger(environment_, "gossip"),
+                                        setup.wrap_network ? setup.wrap_network(parts) : parts,
+                                        std::move(setup.identity), std::move(setup.config));
   return *node_;
 }
 
-std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup& setup, const ServiceSetup& given) {
+std::unique_ptr<ApplicationServices> PeerCore::MakeServices(const NodeSetup& setup, const ServiceSetup& given) {
   const config::Configuration& configuration = configuration_;
   const base::Duration window = configuration.authentication_time_window;
   const bool mutual_tls = configuration.tls.enabled && configuration.tls.client_auth_required;
@@ -158,31 +158,31 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
       std::move(more));
 }
 
-void PeerAssembly::StartNode(msp::MspMessageCrypto* crypto) {
+void PeerCore::StartNode(msp::MspMessageCrypto* crypto) {
   node_->Start();
   channels_->SetNode(node_.get(), crypto, services_.get());
 }
 
-void PeerAssembly::Declare(DeclarationHost host) {
+void PeerCore::Declare(DeclarationHost host) {
   if (declarations_) return;
   declarations_ = std::make_unique<Declarations>(environment_, configuration_, *channels_, std::move(host));
 }
 
-void PeerAssembly::StopServices() {
+void PeerCore::StopServices() {
   if (services_) services_->Stop();
   if (relay_) relay_->Stop();
 }
 
-void PeerAssembly::DestroyNode() {
+void PeerCore::DestroyNode() {
   if (channels_) channels_->SetNode(nullptr, nullptr, nullptr);
   node_.reset();
   services_.reset();
   relay_.reset();
 }
 
-bool PeerAssembly::is_in_use() const { return admission_ && admission_->is_in_use(); }
+bool PeerCore::is_in_use() const { return admission_ && admission_->is_in_use(); }
 
-void PeerAssembly::BeginDrain(base::Task done) {
+void PeerCore::BeginDrain(base::Task done) {
   const auto resign = [this] {
     if (node_ == nullptr) return;
     for (const std::string& name : node_->Channels()) {
@@ -196,7 +196,7 @@ void PeerAssembly::BeginDrain(base::Task done) {
   if (readiness_) readiness_->Check();
 }
 
-void PeerAssembly::Stop(base::Task done) {
+void PeerCore::Stop(base::Task done) {
   EndDeclarations();
   StopServices();
   if (channels_) channels_->SetNode(nullptr, nullptr, nullptr);
@@ -212,7 +212,7 @@ void PeerAssembly::Stop(base::Task done) {
 // Gossip has no message for a peer that stops, but a state info can say that it has left a channel. Other peers then
 // stop choosing it as an endorser at once, and its followers elect a leader. The only peer of an organisation says
 // nothing, so that clients are told to try again instead of that their policy cannot be satisfied.
-bool PeerAssembly::AnnounceLeaving() {
+bool PeerCore::AnnounceLeaving() {
   if (!is_draining() || node_ == nullptr || node_->Channels().empty()) return false;
   channel::GossipService& service = node_->gossip();
   if (std::ranges::none_of(service.Peers(), [&](const auto& other) { return service.IsInMyOrg(other); })) return false;

@@ -1,4 +1,4 @@
-#include "node/channels/channel_set.h"
+#include "node/channels/channel_table.h"
 
 #include <fmt/format.h>
 
@@ -80,16 +80,17 @@ std::unexpected<base::Error> NotIn(const std::string& channel) {
 
 }  // namespace
 
-ChannelSet::ChannelSet(base::Environment environment, std::shared_ptr<ChannelHost> host, ledger::LedgerConfig ledgers)
+ChannelTable::ChannelTable(base::Environment environment, std::shared_ptr<ChannelHost> host,
+                           ledger::LedgerConfig ledgers)
     : environment_(std::move(environment)), host_(std::move(host)), ledger_config_(ledgers) {}
 
-ChannelSet::~ChannelSet() {
+ChannelTable::~ChannelTable() {
   for (auto& [name, channel] : channels_) channel.stop.Reset();
 }
 
 // ---- What there is
 
-std::vector<std::string> ChannelSet::NamesOf(bool (*is_wanted)(State)) const {
+std::vector<std::string> ChannelTable::NamesOf(bool (*is_wanted)(State)) const {
   std::vector<std::string> names;
   for (const auto& [name, channel] : channels_) {
     if (is_wanted(channel.state)) names.push_back(name);
@@ -97,26 +98,26 @@ std::vector<std::string> ChannelSet::NamesOf(bool (*is_wanted)(State)) const {
   return names;
 }
 
-ChannelSet::State ChannelSet::StateOf(const std::string& name) const {
+ChannelTable::State ChannelTable::StateOf(const std::string& name) const {
   const auto found = channels_.find(name);
   return found == channels_.end() ? State::kLeft : found->second.state;
 }
 
-bool ChannelSet::Has(const std::string& name) const {
+bool ChannelTable::Has(const std::string& name) const {
   return IsIn(name) || FindConfig(name) != nullptr || stopped_.contains(name) || left_out_.contains(name) ||
          std::ranges::count(paused_, name) > 0;
 }
 
-ledger::Ledger* ChannelSet::FindLedger(const std::string& name) const {
+ledger::Ledger* ChannelTable::FindLedger(const std::string& name) const {
   return IsRunning(StateOf(name)) ? channels_.at(name).ledger.get() : nullptr;
 }
 
-msp::ChannelConfigPtr ChannelSet::FindConfig(const std::string& name) const {
+msp::ChannelConfigPtr ChannelTable::FindConfig(const std::string& name) const {
   const auto found = channels_.find(name);
   return found != channels_.end() ? found->second.config : nullptr;
 }
 
-std::vector<msp::ChannelConfigPtr> ChannelSet::Configs() const {
+std::vector<msp::ChannelConfigPtr> ChannelTable::Configs() const {
   std::vector<msp::ChannelConfigPtr> configs;
   for (const auto& [name, channel] : channels_) {
     if (channel.config != nullptr) configs.push_back(channel.config);
@@ -126,7 +127,7 @@ std::vector<msp::ChannelConfigPtr> ChannelSet::Configs() const {
 
 // ---- At the start of the peer
 
-Result<void> ChannelSet::Open(bool in_background) {
+Result<void> ChannelTable::Open(bool in_background) {
   const auto stored = host_->ListChannels();
   if (!stored) return std::unexpected(stored.error());
   left_out_ = stored->left_out;
@@ -144,11 +145,11 @@ Result<void> ChannelSet::Open(bool in_background) {
   return {};
 }
 
-void ChannelSet::OpenNow(const std::string& name) {
+void ChannelTable::OpenNow(const std::string& name) {
   if (channels_[name].users == 0) Opened(name, host_->OpenLedger(name, {}, {}));
 }
 
-void ChannelSet::Close() {
+void ChannelTable::Close() {
   is_closed_ = true;
   for (auto& [name, channel] : channels_) {
     if (!IsRunning(channel.state) && !IsOpening(channel.state)) continue;
@@ -158,23 +159,23 @@ void ChannelSet::Close() {
   }
 }
 
-bool ChannelSet::UsesLedgers() const {
+bool ChannelTable::UsesLedgers() const {
   return std::ranges::any_of(channels_, [](const auto& entry) { return entry.second.users > 0; });
 }
 
-void ChannelSet::Reopen() {
+void ChannelTable::Reopen() {
   is_closed_ = false;
   for (const auto& [name, reason] : stopped_) channels_.at(name).state = State::kQueued;
   for (std::size_t i = 0; i < kLedgersOpenedAtATime; ++i) OpenNext();
 }
 
-Result<void> ChannelSet::Dismiss(const std::string& name) {
+Result<void> ChannelTable::Dismiss(const std::string& name) {
   auto dismissed = host_->Dismiss(name);
   if (dismissed) left_out_.erase(name);
   return dismissed;
 }
 
-void ChannelSet::OpenNext() {
+void ChannelTable::OpenNext() {
   const auto next = std::ranges::find(channels_, State::kQueued, [](const auto& entry) { return entry.second.state; });
   if (is_closed_ || next == channels_.end()) return;
   auto& [name, channel] = *next;
@@ -190,7 +191,7 @@ void ChannelSet::OpenNext() {
       });
 }
 
-void ChannelSet::Opened(const std::string& name, Result<StoredChannel> stored) {
+void ChannelTable::Opened(const std::string& name, Result<StoredChannel> stored) {
   if (stored && stored->is_empty()) {
     log_.With("channel", name).Warn("channel '{}' was never joined completely: join it again", name);
     ForgetReason(name);
@@ -207,8 +208,8 @@ void ChannelSet::Opened(const std::string& name, Result<StoredChannel> stored) {
   TellOpen();
 }
 
-void ChannelSet::RetryOpening(const std::string& name) {
-  Channel& channel = channels_.at(name);
+void ChannelTable::RetryOpening(const std::string& name) {
+  Entry& channel = channels_.at(name);
   channel.retry = environment_.executor.After(kOpeningRetry, [this, name, &channel] {
     if (!stopped_.contains(name)) return;
     if (channel.users > 0) return RetryOpening(name);
@@ -217,12 +218,12 @@ void ChannelSet::RetryOpening(const std::string& name) {
   });
 }
 
-void ChannelSet::WhenOpen(base::Task done) {
+void ChannelTable::WhenOpen(base::Task done) {
   when_open_.push_back(std::move(done));
   TellOpen();
 }
 
-void ChannelSet::TellOpen() {
+void ChannelTable::TellOpen() {
   if (!Opening().empty()) return;
   // Tools ask a new peer for its channels, to see whether it is there.
   if (services_ != nullptr && NamesOf(IsIdle).size() == channels_.size()) services_->OfferQueries();
@@ -231,7 +232,7 @@ void ChannelSet::TellOpen() {
 
 // ---- Joining
 
-void ChannelSet::Join(base::Bytes block, Joined done) {
+void ChannelTable::Join(base::Bytes block, Joined done) {
   Post([this, block = std::move(block), done = std::move(done)]() mutable {
     auto name = host_->ReadName(block, Configs());
     if (!name) return done(std::move(name));
@@ -239,7 +240,7 @@ void ChannelSet::Join(base::Bytes block, Joined done) {
   });
 }
 
-void ChannelSet::JoinAs(const std::string& name, base::Bytes block, Joined done) {
+void ChannelTable::JoinAs(const std::string& name, base::Bytes block, Joined done) {
   if (IsRunning(StateOf(name))) return RefuseJoin(name, block, std::move(done));
   OpenToJoin(
       name, [host = host_, name, block = std::move(block)] { return OpenWithFirst(*host, name, block); },
@@ -247,7 +248,7 @@ void ChannelSet::JoinAs(const std::string& name, base::Bytes block, Joined done)
 }
 
 // The peer is in a channel of this name. It may be that of an earlier network, whose volume was kept.
-void ChannelSet::RefuseJoin(const std::string& name, const base::Bytes& block, Joined done) {
+void ChannelTable::RefuseJoin(const std::string& name, const base::Bytes& block, Joined done) {
   Run(
       name,
       [reader = channels_.at(name).ledger->reader(), block] {
@@ -268,7 +269,7 @@ void ChannelSet::RefuseJoin(const std::string& name, const base::Bytes& block, J
       .Detach();
 }
 
-void ChannelSet::JoinBySnapshot(std::string folder, Joined done) {
+void ChannelTable::JoinBySnapshot(std::string folder, Joined done) {
   environment_.workers
       .Run(base::WorkKind::kDisk, host_->CopySnapshot(std::move(folder), Running()),
            lifetime_.Guard([this, done = std::move(done)](Result<ChannelHost::Draft> draft) mutable {
@@ -283,9 +284,9 @@ void ChannelSet::JoinBySnapshot(std::string folder, Joined done) {
 }
 
 // `open` is a job, which begins when nothing else uses the folder.
-void ChannelSet::OpenToJoin(const std::string& name, OpenFolder open, Joined done) {
+void ChannelTable::OpenToJoin(const std::string& name, OpenFolder open, Joined done) {
   if (is_closed_) return done(Fail(ErrorCode::kUnavailable, "the peer is reopening its ledgers: repeat the join"));
-  Channel& channel = channels_[name];
+  Entry& channel = channels_[name];
   if (!IsIdle(channel.state)) {
     return done(Fail(ErrorCode::kInvalid, "the peer is in channel '{}' already", name));
   }
@@ -307,7 +308,7 @@ void ChannelSet::OpenToJoin(const std::string& name, OpenFolder open, Joined don
       });
 }
 
-void ChannelSet::FinishJoin(const std::string& name, const Result<void>& outcome, Joined done) {
+void ChannelTable::FinishJoin(const std::string& name, const Result<void>& outcome, Joined done) {
   if (!outcome) {
     End(name);
     return done(base::Wrap(outcome.error(), "channel '{}' is not joined", name));
@@ -323,10 +324,10 @@ void ChannelSet::FinishJoin(const std::string& name, const Result<void>& outcome
 // ---- Taking part
 
 // Takes up a stored channel, which fails if it has no configuration.
-Result<void> ChannelSet::Take(const std::string& name, Result<StoredChannel> stored) {
+Result<void> ChannelTable::Take(const std::string& name, Result<StoredChannel> stored) {
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (auto used = UseConfig(name, host_->Trust(name, *stored, Configs(), crypto_)); !used) return used;
-  Channel& channel = channels_.at(name);
+  Entry& channel = channels_.at(name);
   GRAPEVINE_INVARIANT(channel.ledger == nullptr);
   channel.is_open = true;
   channel.check_configs = std::move(stored->check_configs);
@@ -336,29 +337,29 @@ Result<void> ChannelSet::Take(const std::string& name, Result<StoredChannel> sto
   return {};
 }
 
-Result<void> ChannelSet::UseConfig(const std::string& name, Result<msp::ChannelConfigPtr> trusted) {
+Result<void> ChannelTable::UseConfig(const std::string& name, Result<msp::ChannelConfigPtr> trusted) {
   if (!trusted) return std::unexpected(trusted.error());
   channels_.at(name).config = std::move(*trusted);
   CheckOwnCertificates(name);
   return {};
 }
 
-void ChannelSet::CheckOwnCertificates(const std::string& name) const {
-  const Channel& channel = channels_.at(name);
+void ChannelTable::CheckOwnCertificates(const std::string& name) const {
+  const Entry& channel = channels_.at(name);
   if (channel.config == nullptr) return;
   channel.warnings = host_->CheckCertificates(*channel.config);
   for (const std::string& warning : channel.warnings) log_.With("channel", name).Warn("channel {}: {}", name, warning);
 }
 
-std::vector<std::string> ChannelSet::CertificateWarnings(const std::string& name) const {
+std::vector<std::string> ChannelTable::CertificateWarnings(const std::string& name) const {
   return IsRunning(StateOf(name)) ? channels_.at(name).warnings : std::vector<std::string>();
 }
 
-void ChannelSet::CheckOwnCertificates() const {
+void ChannelTable::CheckOwnCertificates() const {
   for (const auto& [name, channel] : channels_) CheckOwnCertificates(name);
 }
 
-void ChannelSet::SetNode(Node* node, msp::MspMessageCrypto* crypto, ApplicationServices* services) {
+void ChannelTable::SetNode(Incarnation* node, msp::MspMessageCrypto* crypto, ApplicationServices* services) {
   node_ = node;
   crypto_ = crypto;
   services_ = services;
@@ -366,8 +367,8 @@ void ChannelSet::SetNode(Node* node, msp::MspMessageCrypto* crypto, ApplicationS
   TellOpen();
 }
 
-void ChannelSet::TakePart(const std::string& name) {
-  Channel& channel = channels_.at(name);
+void ChannelTable::TakePart(const std::string& name) {
+  Entry& channel = channels_.at(name);
   channel.state = State::kRunning;
   left_out_.erase(name);
   if (node_ == nullptr) return;
@@ -387,25 +388,25 @@ void ChannelSet::TakePart(const std::string& name) {
   if (!joined) log_.With("channel", name).Error("channel {}: {}", name, joined.error().message);
 }
 
-AppliedConfiguration ChannelSet::Describe(const std::string& name) {
+AppliedConfiguration ChannelTable::Describe(const std::string& name) {
   return host_->Describe(name, channels_.at(name).config, declared_orderers_[name]);
 }
 
-void ChannelSet::SetDeclaredOrderers(const std::string& name, const std::vector<delivery::OrdererAddress>& orderers) {
+void ChannelTable::SetDeclaredOrderers(const std::string& name, const std::vector<delivery::OrdererAddress>& orderers) {
   declared_orderers_[name] = orderers;
   if (auto* running = node_ != nullptr ? node_->FindChannel(name) : nullptr) running->SetDeclaredOrderers(orderers);
 }
 
 // ---- Leaving, and whatever else ends it
 
-Result<void> ChannelSet::Leave(const std::string& name) {
+Result<void> ChannelTable::Leave(const std::string& name) {
   if (!IsIn(name) && left_out_.contains(name)) return Dismiss(name);
   if (!IsIn(name)) return NotIn(name);
   if (auto marked = host_->MarkLeft(name); !marked) return marked;
   return Drop(name);
 }
 
-void ChannelSet::Leave(const std::string& name, Done done) {
+void ChannelTable::Leave(const std::string& name, Done done) {
   if (!IsIn(name) && left_out_.contains(name)) {
     return Post([dismissed = Dismiss(name), done = std::move(done)]() mutable { done(dismissed); });
   }
@@ -422,9 +423,9 @@ void ChannelSet::Leave(const std::string& name, Done done) {
 }
 
 // It is marked as left already.
-Result<void> ChannelSet::Drop(const std::string& name) {
+Result<void> ChannelTable::Drop(const std::string& name) {
   if (!IsIn(name)) return NotIn(name);
-  Channel& channel = channels_.at(name);
+  Entry& channel = channels_.at(name);
   if (node_ != nullptr && IsRunning(channel.state)) node_->LeaveChannel(name);
   channel.stop.Reset();
   ForgetReason(name);
@@ -435,7 +436,7 @@ Result<void> ChannelSet::Drop(const std::string& name) {
 }
 
 // What is wrong with a configuration is that the channel has accepted it and this program does not understand it.
-void ChannelSet::Stop(const std::string& name, const base::Error& reason) {
+void ChannelTable::Stop(const std::string& name, const base::Error& reason) {
   const std::string remedy = reason.code == ErrorCode::kInvalid
                                  ? "upgrade grapevine and start it again: the channel then goes on from its ledger"
                                  : fmt::format("repair its ledger in '{}', or remove that folder and join it again",
@@ -451,17 +452,17 @@ void ChannelSet::Stop(const std::string& name, const base::Error& reason) {
   End(name);
 }
 
-void ChannelSet::ForgetReason(const std::string& name) {
+void ChannelTable::ForgetReason(const std::string& name) {
   if (stopped_.erase(name) > 0) StoppedGauge(environment_.metrics, name).Set(0);
 }
 
 // Nobody is trusted through it any more, and nothing is written. It is stopped if there is a reason, else left.
-void ChannelSet::End(const std::string& name) {
+void ChannelTable::End(const std::string& name) {
   CloseLedger(name, stopped_.contains(name) ? State::kStopped : State::kLeft);
 }
 
-void ChannelSet::CloseLedger(const std::string& name, State next) {
-  Channel& channel = channels_.at(name);
+void ChannelTable::CloseLedger(const std::string& name, State next) {
+  Entry& channel = channels_.at(name);
   channel.state = next;
   channel.config = nullptr;
   if (!std::exchange(channel.is_open, false)) return Settle(name);
@@ -474,14 +475,14 @@ void ChannelSet::CloseLedger(const std::string& name, State next) {
   }));
 }
 
-void ChannelSet::Release(const std::string& name) {
+void ChannelTable::Release(const std::string& name) {
   GRAPEVINE_INVARIANT(channels_.at(name).users > 0);
   --channels_.at(name).users;
   Settle(name);
 }
 
 // When nothing uses its folder any more, the operations that wait for it go on.
-void ChannelSet::Settle(const std::string& name) {
+void ChannelTable::Settle(const std::string& name) {
   const auto found = channels_.find(name);
   if (found->second.users > 0) return;
   for (auto& task : std::exchange(found->second.waiting, {})) Post(std::move(task));
