@@ -43,7 +43,6 @@ struct DiscoveryClient : ConnectedClient {
                                  .chaincodes = {{"a", "1", {}}, {"b", "1", {}}},
                                  .alive = base::Bytes(i == 1 ? kHiddenPeer : "alive")});
     }
-    service.AddChannel("mychannel", chain, members);
   }
 
   // Returns whether any result is not an error.
@@ -71,7 +70,8 @@ struct DiscoveryClient : ConnectedClient {
                                   .value();
   services::JudgedChain chain{peer.environment()};
   services::GivenMembers members;
-  services::Discovery service{peer.environment(), peer.server(), local.msp};
+  services::GivenChannels channels{"mychannel", chain};
+  services::Discovery service{peer.environment(), peer.server(), local.msp, {channels, members}};
 };
 
 }  // namespace

@@ -10,15 +10,12 @@ namespace grapevine::fuzz {
 namespace {
 
 struct CountedSnapshotRequests final : services::SnapshotRequests {
-  void Submit(const std::string& channel, std::uint64_t /*block*/, Done done) override {
-    Require(!channel.empty(), "a request names a channel");
+  void Submit(std::uint64_t /*block*/, Done done) override {
     ++count;
     done({});
   }
-  void Cancel(const std::string& channel, std::uint64_t block, Done done) override {
-    Submit(channel, block, std::move(done));
-  }
-  base::Result<std::vector<std::uint64_t>> Pending(const std::string& /*channel*/) const override { return {}; }
+  void Cancel(std::uint64_t block, Done done) override { Submit(block, std::move(done)); }
+  std::vector<std::uint64_t> Pending() const override { return {}; }
 
   int count = 0;
 };
@@ -44,7 +41,11 @@ bool Fuzz(std::string_view input) {
                                        .msp;
   ConnectedClient client;
   CountedSnapshotRequests requests;
-  const services::SnapshotService service(client.peer.environment(), client.peer.server(), local, requests);
+  const services::SnapshotService service(client.peer.environment(), client.peer.server(), local,
+                                          [&](const std::string& channel) {
+                                            Require(!channel.empty(), "a request names a channel");
+                                            return &requests;
+                                          });
   constexpr char kMethod[] = "/protos.Snapshot/Generate";
   Require(!client.Call(kMethod, input).status.ok() && requests.count == 0, "an unsigned request has no effect");
   const std::string signed_request = wire::FieldWriter().Bytes(1, input).Bytes(2, own.admin().key.Sign(input)).Take();

@@ -10,26 +10,23 @@ void ChannelView::Advance(Tip tip) {
   if (has_grown) observers_.Tell();
 }
 
-base::Handle ChannelView::ReadBlock(std::uint64_t number, BlockDone done) {
-  return ReadOne([number](const JudgedState& state) { return state.Read(number); }, std::move(done));
+msp::ChannelConfigPtr ChannelView::config() const {
+  msp::ChannelConfigPtr stored = sources_.stored_config();
+  const bool is_newer = tip_.config != nullptr && stored != nullptr && stored->sequence() >= tip_.config->sequence();
+  return is_newer ? stored : tip_.config;
 }
 
-base::Handle ChannelView::ReadBlockByTransactionId(std::string id, BlockDone done) const {
-  return ReadOne([id = std::move(id)](const JudgedState& state) { return state.ReadByTransactionId(id); },
-                 std::move(done));
-}
-
-base::Handle ChannelView::ReadOne(std::move_only_function<base::Result<base::Bytes>(const JudgedState&)> read,
-                                  BlockDone done) const {
+base::Handle ChannelView::ReadBlockByTransactionId(
+    std::string id, std::move_only_function<void(base::Result<base::Bytes>)> done) const {
   return workers_->Run(
-      base::WorkKind::kQuery, [state = state_(), read = std::move(read)]() mutable { return read(*state); },
+      base::WorkKind::kQuery, [state = sources_.state(), id = std::move(id)] { return state->ReadByTransactionId(id); },
       std::move(done));
 }
 
 base::Handle ChannelView::RunJob(StateTask job, base::Task done) const {
   return workers_->Run(
       base::WorkKind::kQuery,
-      [state = state_(), job = std::move(job)]() mutable {
+      [state = sources_.state(), job = std::move(job)]() mutable {
         job(*state);
         return true;
       },

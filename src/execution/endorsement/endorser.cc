@@ -15,24 +15,16 @@ Endorser::Endorser(const base::Environment& environment, EndorserParts parts, En
                                                                         .chaincodes = &parts.chaincodes,
                                                                         .packages = &parts.packages,
                                                                         .private_sets = &parts.private_sets,
-                                                                        .signing_workers = parts.signing_workers},
-                                                 config)) {}
+                                                                        .signing_workers = parts.signing_workers,
+                                                                        .find_indexes = std::move(parts.find_indexes)},
+                                                 config, parts.channels)) {}
 Endorser::Endorser(const base::Environment& environment, const EndorserConfig& config, QueryParts parts)
     : context_(std::make_unique<EndorserContext>(
           environment,
           EndorserContext::Parts{
               .msp = std::move(parts.msp), .identity = std::move(parts.identity), .crypto = &parts.crypto},
-          config)) {}
+          config, parts.channels)) {}
 Endorser::~Endorser() = default;
-
-void Endorser::AddChannel(const std::string& name, follower::ChannelView& channel) {
-  context_->channels[name] = &channel;
-}
-
-void Endorser::RemoveChannel(const std::string& name) {
-  context_->channels.erase(name);
-  Leave(name);
-}
 
 void Endorser::AddSystemChaincode(const std::string& name, SystemChaincode& chaincode) {
   context_->system_chaincodes[name] = &chaincode;
@@ -42,26 +34,17 @@ void Endorser::RemoveSystemChaincode(const std::string& name) { context_->system
 
 std::shared_ptr<const PackageIndexes> Endorser::FindIndexes(const std::string& channel,
                                                             const std::string& chaincode) const {
-  return context_->index_source ? context_->index_source(channel, chaincode) : nullptr;
+  return context_->parts.find_indexes ? context_->parts.find_indexes(channel, chaincode) : nullptr;
 }
 
-void Endorser::SetIndexSource(IndexSource source) { context_->index_source = std::move(source); }
-
-void Endorser::SetQueriedChannel(const std::string& name, follower::ChannelView* channel) {
-  if (channel != nullptr) {
-    context_->queried_channels[name] = channel;
-  } else if (context_->queried_channels.erase(name) > 0) {
-    Leave(name);
-  }
-}
-
-void Endorser::Leave(const std::string& channel) {
-  context_->creators.Forget(channel);
-  context_->chaincodes.Forget(channel);
-  context_->values.Forget(channel);
-  for (const auto& [id, run] : runs_) {
-    if (run->Concerns(channel)) run->Abort(base::StatusCode::kUnavailable, "the peer leaves the channel");
-  }
+// Ends the proposals of each channel that closes.
+base::Handle Endorser::WatchChannels() {
+  return context_->channels.closed.Add([this](const std::string& channel, const follower::ChannelView&) {
+    context_->values.Forget(channel);
+    for (const auto& [id, run] : runs_) {
+      if (run->Concerns(channel)) run->Abort(base::StatusCode::kUnavailable, "the peer leaves the channel");
+    }
+  });
 }
 
 base::Handle Endorser::Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {

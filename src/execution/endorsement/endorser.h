@@ -70,21 +70,26 @@ struct EndorserParts {
   chaincode::Chaincodes& chaincodes;
   chaincode::InstalledPackages& packages;
   PrivateSetSink& private_sets;
+  follower::ChannelViews& channels;
   // These workers make signatures that take long, such as those of an HSM. If it is null, the job that finishes the
   // simulation also signs.
   base::Workers* signing_workers = nullptr;
+  // This optional function provides the results of Endorser::FindIndexes.
+  std::function<std::shared_ptr<const PackageIndexes>(const std::string& channel, const std::string& chaincode)>
+      find_indexes{};
 };
 
 // The components of an endorser that runs only system chaincodes.
 struct QueryParts {
-  msp::MspPtr msp;             // the peer's local MSP
-  base::Bytes identity;        // the peer's serialised identity
-  msp::MessageCrypto& crypto;  // signs; borrowed
+  msp::MspPtr msp;                   // the peer's local MSP
+  base::Bytes identity;              // the peer's serialised identity
+  msp::MessageCrypto& crypto;        // signs; borrowed
+  follower::ChannelViews& channels;  // borrowed
 };
 
-// Handles all proposals of a peer. Its owner registers channels with AddChannel and system chaincodes with
-// AddSystemChaincode, and passes each proposal to Process or Start. Errors are part of the answer, as a gRPC status
-// or as the response's status.
+// Handles all proposals of a peer. Its owner registers system chaincodes with AddSystemChaincode, and passes each
+// proposal to Process or Start. Errors are part of the answer, as a gRPC status or as the response's status. When a
+// channel closes, its proposals in progress end with UNAVAILABLE.
 //
 // An execution that a chaincode has begun goes on without its caller, until it ends or times out, because a failed read
 // can end the chaincode's process. A repeated proposal waits for that end, and is then executed anew.
@@ -99,17 +104,9 @@ class Endorser {
   Endorser(const Endorser&) = delete;
   Endorser& operator=(const Endorser&) = delete;
 
-  // Starts endorsing on a channel, which is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, follower::ChannelView& channel);
-  // Stops endorsing on a channel. Its proposals are answered with UNAVAILABLE, including those in progress.
-  void RemoveChannel(const std::string& name);
   // Lets `chaincode` answer under a system chaincode's name. It is borrowed until RemoveSystemChaincode.
   void AddSystemChaincode(const std::string& name, SystemChaincode& chaincode);
   void RemoveSystemChaincode(const std::string& name);
-  // Lets proposals to system chaincodes name this channel, whether or not transactions are endorsed in it. `channel` is
-  // borrowed until the next call with this name. Passing null ends the channel's proposals in progress with
-  // UNAVAILABLE.
-  void SetQueriedChannel(const std::string& name, follower::ChannelView* channel);
 
   // Endorses a serialised protos.SignedProposal. `done` runs once, in a later event, with the answer of
   // /protos.Endorser/ProcessProposal. Destroying the handle suppresses it.
@@ -121,18 +118,16 @@ class Endorser {
                      std::move_only_function<void(base::UnaryResult)> done, std::function<bool()> is_cancelled = {});
 
   // Returns the indexes of the package that runs a chaincode, for queries that no chaincode makes. The result is null
-  // if the peer keeps no indexes for that chaincode, or no source is set.
+  // if the peer keeps no indexes for that chaincode.
   std::shared_ptr<const PackageIndexes> FindIndexes(const std::string& channel, const std::string& chaincode) const;
-  using IndexSource =
-      std::function<std::shared_ptr<const PackageIndexes>(const std::string& channel, const std::string& chaincode)>;
-  void SetIndexSource(IndexSource source);
 
  private:
-  void Leave(const std::string& channel);
+  base::Handle WatchChannels();
 
   std::unique_ptr<EndorserContext> context_;
   std::uint64_t next_id_ = 0;
   std::map<std::uint64_t, std::unique_ptr<ProposalRun>> runs_;
+  base::Handle closed_ = WatchChannels();
   base::Lifetime lifetime_;
 };
 

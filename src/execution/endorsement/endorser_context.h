@@ -26,6 +26,18 @@ namespace grapevine::endorsement {
 
 struct Execution;
 
+// What the endorser remembers of one channel.
+struct ChannelCaches {
+  // Returns null if nothing is known.
+  KnownChaincodePtr FindChaincode(const std::string& name) const {
+    const auto found = chaincodes.find(name);
+    return found == chaincodes.end() ? nullptr : found->second;
+  }
+
+  KnownCreators creators;
+  std::map<std::string, KnownChaincodePtr> chaincodes;  // by name; at most as many as the channel defines
+};
+
 // Outlives them.
 struct EndorserContext {
   // An endorser that only answers queries has `crypto`, and nothing of what follows it.
@@ -38,38 +50,27 @@ struct EndorserContext {
     chaincode::InstalledPackages* packages = nullptr;
     PrivateSetSink* private_sets = nullptr;
     base::Workers* signing_workers = nullptr;
+    decltype(EndorserParts::find_indexes) find_indexes{};
   };
 
   base::Environment environment;
   Parts parts;
   EndorserConfig config;
+  follower::ChannelViews& channels;
   EndorserMetrics metrics{environment.metrics};
   // Endorsements change these, and only read the rest.
-  mutable KnownCreators creators{};
-  mutable KnownChaincodes chaincodes{};
+  follower::PerChannel<follower::ChannelView, ChannelCaches> caches{
+      channels, [](const auto&, const auto&) { return std::make_unique<ChannelCaches>(); }, nullptr};
   mutable KnownIndexes indexes{};
   mutable ValueCache values{config.database == state::StateDatabase::kCouchDb ? config.cache_bytes : 0};
   mutable Searches searches{config.max_searches};
   mutable Searches reads{config.max_reads};
   mutable Searches collection_scans{1};  // A collection without an index takes long to read, and tens of megabytes.
   mutable std::set<std::string> told_of_index{};  // the chaincodes whose missing index the log has named
-  std::map<std::string, follower::ChannelView*> channels{};
-  std::map<std::string, follower::ChannelView*> queried_channels{};
   std::map<std::string, SystemChaincode*> system_chaincodes{};
-  Endorser::IndexSource index_source{};
   mutable std::map<std::string, base::LogLimit> scan_warnings{};           // by chaincode
   mutable std::unordered_map<std::string_view, ProposalRun*> executing{};  // by transaction id, which the run owns
 
-  follower::ChannelView* Find(const std::string& channel) const {
-    const auto found = channels.find(channel);
-    return found == channels.end() ? nullptr : found->second;
-  }
-  // Returns the channel in which a proposal to this chaincode is answered; null if there is none.
-  follower::ChannelView* FindFor(const std::string& chaincode, const std::string& channel) const {
-    if (executes() && !system_chaincodes.contains(chaincode)) return Find(channel);
-    const auto found = queried_channels.find(channel);
-    return found == queried_channels.end() ? Find(channel) : found->second;
-  }
   bool executes() const { return parts.chaincodes != nullptr; }
   std::shared_ptr<const chaincode::PackageList> installed() const {
     return executes() ? parts.packages->list() : std::make_shared<const chaincode::PackageList>();

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 
@@ -22,25 +21,5 @@ struct KnownChaincode {
   }
 };
 using KnownChaincodePtr = std::shared_ptr<const KnownChaincode>;
-
-// One executor. As many as a channel defines, at most.
-class KnownChaincodes {
- public:
-  // Null: nothing is known.
-  KnownChaincodePtr Find(const std::string& channel, const std::string& name) const {
-    const auto found = channels_.find(channel);
-    if (found == channels_.end()) return nullptr;
-    const auto known = found->second.find(name);
-    return known == found->second.end() ? nullptr : known->second;
-  }
-  void Remember(const std::string& channel, KnownChaincode known) {
-    auto shared = std::make_shared<const KnownChaincode>(std::move(known));
-    channels_[channel][shared->name] = shared;
-  }
-  void Forget(const std::string& channel) { channels_.erase(channel); }
-
- private:
-  std::map<std::string, std::map<std::string, KnownChaincodePtr>> channels_;
-};
 
 }  // namespace grapevine::endorsement

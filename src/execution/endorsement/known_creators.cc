@@ -12,10 +12,10 @@ msp::IdentityPtr IdentityOf(const KnownCreator& known) {
 }
 
 // Halving the counts lets creators go that were frequent long ago.
-void KnownCreators::MakeRoom(Channel& channel) {
-  while (channel.creators.size() > kMaxKnown / 2) {
-    std::erase_if(channel.creators, [](const auto& creator) { return creator.second.proposals == 0; });
-    for (auto& [serialized, creator] : channel.creators) creator.proposals /= 2;
+void KnownCreators::MakeRoom() {
+  while (creators_.size() > kMaxKnown / 2) {
+    std::erase_if(creators_, [](const auto& creator) { return creator.second.proposals == 0; });
+    for (auto& [serialized, creator] : creators_) creator.proposals /= 2;
   }
 }
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "msp/channel_config.h"
@@ -23,15 +24,14 @@ struct KnownCreator {
 // Returns the known identity, with a precomputed key if it asks much and there is room for one. Run it on a worker.
 msp::IdentityPtr IdentityOf(const KnownCreator& known);
 
-// One executor.
+// Holds the clients of one channel. Use it on one executor.
 class KnownCreators {
  public:
   // Looks up the creator of another proposal. `config` is the one in force in its channel.
   KnownCreator Find(const msp::ChannelConfigPtr& config, base::ByteView serialized) {
-    const auto channel = channels_.find(config->channel_id());
-    if (channel == channels_.end() || channel->second.config != config) return {};
-    const auto found = channel->second.creators.find(serialized);
-    if (found == channel->second.creators.end()) return {};
+    if (config_ != config) return {};
+    const auto found = creators_.find(serialized);
+    if (found == creators_.end()) return {};
     return {.serialized = found->first,
             .identity = found->second.identity,
             .asks_much = ++found->second.proposals % kManyProposals == 0,
@@ -40,14 +40,12 @@ class KnownCreators {
   void Remember(const msp::ChannelConfigPtr& config, base::ByteView serialized, const msp::IdentityPtr& identity,
                 bool may_propose = false) {
     if (serialized.size() > msp::kMaxIdentitySize) return;  // with text around the certificate it may be any
-    Channel& channel = channels_[config->channel_id()];
-    if (channel.config != config) channel = {.config = config, .creators = {}};
-    if (channel.creators.size() >= kMaxKnown) MakeRoom(channel);
-    Creator& creator = channel.creators[std::string(serialized)];
+    if (std::exchange(config_, config) != config) creators_.clear();
+    if (creators_.size() >= kMaxKnown) MakeRoom();
+    Creator& creator = creators_[std::string(serialized)];
     creator.identity = identity;
     creator.may_propose = may_propose;
   }
-  void Forget(const std::string& channel) { channels_.erase(channel); }
 
  private:
   // Rare creators are forgotten here when there are more than this. The process still knows their identities.
@@ -60,14 +58,11 @@ class KnownCreators {
     std::size_t proposals = 0;
     bool may_propose = false;
   };
-  struct Channel {
-    msp::ChannelConfigPtr config;
-    std::map<std::string, Creator, std::less<>> creators;
-  };
 
-  static void MakeRoom(Channel& channel);
+  void MakeRoom();
 
-  std::map<std::string, Channel> channels_;
+  msp::ChannelConfigPtr config_;
+  std::map<std::string, Creator, std::less<>> creators_;
 };
 
 }  // namespace grapevine::endorsement

@@ -64,20 +64,20 @@ void PackageCall::Query(const std::string& arguments) {
                    .message = fmt::format("could not find chaincode with package id '{}'", package_id_)});
     }
   }
-  for (const auto& [name, unused] : context_.channels) channels_.push_back(name);
+  channels_ = context_.channels.Names();
   FindReferences();
 }
 
 void PackageCall::FindReferences() {
   // A channel may have been left meanwhile.
-  while (!channels_.empty() && context_.Find(channels_.back()) == nullptr) channels_.pop_back();
+  while (!channels_.empty() && context_.channels.Find(channels_.back()) == nullptr) channels_.pop_back();
   if (channels_.empty()) {
     pending_ = context_.environment.executor.After({}, [this] { Describe(); });
     return;
   }
   const std::string name = std::move(channels_.back());
   channels_.pop_back();
-  follower::ChannelView& channel = *context_.Find(name);
+  follower::ChannelView& channel = *context_.channels.Find(name);
   using Invocable = Result<std::map<std::string, InvocableChaincode>>;
   const auto list = [config = channel.config(), organization = context_.parts.msp->id(),
                      packages = context_.installed()](const follower::JudgedState& state) -> Invocable {

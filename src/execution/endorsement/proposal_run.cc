@@ -105,7 +105,8 @@ void ProposalRun::Check(const ProposalTarget& target) {
   GRAPEVINE_INVARIANT(invocation_ == nullptr && scope_ == nullptr);
   proposal_ = nullptr;
   config_ = nullptr;
-  judged_ = context_.FindFor(target.chaincode, channel_);
+  judged_ = context_.channels.Find(channel_);
+  caches_ = context_.caches.Find(channel_);
   if (judged_ != nullptr) {
     config_ = judged_->config();
     if (config_ == nullptr)
@@ -118,7 +119,7 @@ void ProposalRun::Check(const ProposalTarget& target) {
                       .known = {},
                       .refuses_expired = context_.config.refuses_expired,
                       .needs_hash = !is_evaluation_};
-  if (config_ != nullptr) terms.known = context_.creators.Find(config_, target.creator);
+  if (config_ != nullptr) terms.known = caches_->creators.Find(config_, target.creator);
   known_ = terms.known.identity;
   const auto admitted = call_.lock();
   auto check = [bytes = signed_proposal_, decoded = admitted != nullptr ? admitted->proposal() : nullptr,
@@ -160,7 +161,7 @@ bool ProposalRun::Accept(CheckedProposal proposal) {
   proposal_ = std::move(*proposal);
   outcome_.chaincode = proposal_->chaincode;
   if (config_ != nullptr && proposal_->creator != known_) {
-    context_.creators.Remember(config_, proposal_->request.identity, proposal_->creator, proposal_->access.has_value());
+    caches_->creators.Remember(config_, proposal_->request.identity, proposal_->creator, proposal_->access.has_value());
   }
   return true;
 }
@@ -196,7 +197,7 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
   const auto found = std::make_shared<LookUp>(LookUp{.config = config_,
                                                      .organization = context_.parts.msp->id(),
                                                      .packages = context_.installed(),
-                                                     .known = context_.chaincodes.Find(channel_, chaincode),
+                                                     .known = caches_->FindChaincode(chaincode),
                                                      .is_evaluation = is_evaluation_});
   if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace) {
     return LookUpId(found, std::move(check));
@@ -286,12 +287,11 @@ void ProposalRun::LookedUp(LookUp found) {
                             proposal_->chaincode, channel_, found.invocable.error().message));
   }
   const std::uint64_t height = found.simulation->state().height();
-  const KnownChaincodePtr known = context_.chaincodes.Find(channel_, proposal_->chaincode);
+  const KnownChaincodePtr known = caches_->FindChaincode(proposal_->chaincode);
   if (!is_system && (known == nullptr || known->height != height || known->packages != found.packages)) {
     context_.metrics.Found(channel_, proposal_->chaincode);
-    context_.chaincodes.Remember(
-        channel_,
-        {.name = proposal_->chaincode, .height = height, .packages = found.packages, .invocable = *found.invocable});
+    caches_->chaincodes[proposal_->chaincode] = std::make_shared<const KnownChaincode>(KnownChaincode{
+        .name = proposal_->chaincode, .height = height, .packages = found.packages, .invocable = *found.invocable});
   }
   message_ = std::move(found.message);
   invocable_ = std::move(*found.invocable);
@@ -469,7 +469,7 @@ void ProposalRun::ExecuteAgainAfter(const CollectionChange& change) {
   const auto reached = [this](const Result<void>& outcome) {
     outcome ? Check(TargetOf(signed_proposal_)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
   };
-  follower::ChannelView* const channel = context_.Find(change.channel);
+  follower::ChannelView* const channel = context_.channels.Find(change.channel);
   auto waiting = channel != nullptr ? channel->RequireHeight(channel->collections_height(change.chaincode), reached)
                                     : std::nullopt;
   if (!waiting) return reached({});

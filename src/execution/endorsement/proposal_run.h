@@ -131,6 +131,7 @@ class ProposalRun {
 
   std::string channel_;                      // the channel that it names
   follower::ChannelView* judged_ = nullptr;  // that channel; null if it is not served
+  ChannelCaches* caches_ = nullptr;          // null in the same case
   msp::ChannelConfigPtr config_;             // that channel's configuration
   msp::IdentityPtr known_;                   // the creator, if its earlier proposals were valid
   std::shared_ptr<const Proposal> proposal_;

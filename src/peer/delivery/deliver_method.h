@@ -58,6 +58,8 @@ class DeliverSource {
   virtual bool is_supplied() const { return true; }
 };
 
+using FindSource = std::function<DeliverSource*(const std::string& channel)>;
+
 struct DeliverServiceConfig {
   base::Duration time_window = std::chrono::minutes(15);  // how far a request's timestamp may be from now
   bool mutual_tls = true;                                 // the request's tls_cert_hash must be the client's

@@ -22,11 +22,17 @@ base::Handle BlockChain::ReadResponse(std::uint64_t number, bool headers_only,
 
 DeliverService::DeliverService(const base::Environment& environment, base::Server& server, DeliverServiceConfig config)
     : streams_(environment, server, config) {
-  streams_.Serve({.path = kOrdererMethod});
+  streams_.Serve({.path = kOrdererMethod}, [this](const std::string& channel) {
+    const auto found = chains_.find(channel);
+    return found == chains_.end() ? nullptr : found->second;
+  });
 }
 
-void DeliverService::AddChannel(std::string channel, BlockChain& chain) {
-  streams_.AddChannel(kOrdererMethod, std::move(channel), chain);
+void DeliverService::AddChannel(std::string channel, BlockChain& chain) { chains_[std::move(channel)] = &chain; }
+
+void DeliverService::RemoveChannel(const std::string& channel) {
+  chains_.erase(channel);
+  streams_.EndStreams(channel);
 }
 
 }  // namespace grapevine::delivery

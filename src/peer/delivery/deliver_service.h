@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "base/environment.h"
@@ -34,9 +35,10 @@ class DeliverService {
   // Starts serving a channel. `chain` is borrowed and must outlive its use. An unknown channel is NOT_FOUND.
   void AddChannel(std::string channel, BlockChain& chain);
   // Streams that read the channel end with NOT_FOUND, and its chain is no longer used.
-  void RemoveChannel(const std::string& channel) { streams_.RemoveChannel(channel); }
+  void RemoveChannel(const std::string& channel);
 
  private:
+  std::map<std::string, BlockChain*> chains_;
   DeliverStreams streams_;
 };
 

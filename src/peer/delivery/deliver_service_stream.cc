@@ -89,23 +89,23 @@ SeekResult<void> DeliverStream::Accept(const base::Bytes& message) {
   const base::WallTime now = context_.environment.executor.WallNow();
   if (auto fresh = CheckTimestamp(*envelope, now, context_.config.time_window); !fresh) return fresh;
   if (auto bound = CheckCertificateHash(*envelope); !bound) return bound;
-  const auto channel = method_.channels.find(envelope->channel);
-  if (channel == method_.channels.end()) {
+  DeliverSource* const source = method_.find_source(envelope->channel);
+  if (source == nullptr) {
     return std::unexpected(SeekRefusal{DeliverStatus::kNotFound, "unknown_channel"});
   }
   const auto seek = ParseSeekInfo(envelope->seek_info);
   if (!seek) return std::unexpected(seek.error());
-  if (IsCutOff(*channel->second, *seek)) return std::unexpected(kCutOff);
+  if (IsCutOff(*source, *seek)) return std::unexpected(kCutOff);
 
   base::Metrics& metrics = context_.environment.metrics;
-  const base::Labels labels = ChannelLabels(channel->first);
+  const base::Labels labels = ChannelLabels(envelope->channel);
   Count(metrics, "deliver_requests_received", "Requests to the Deliver service for a known channel.", labels).Add();
   request_.emplace(
       Request{.envelope = std::move(*envelope),
               .seek = *seek,
-              .source = *channel->second,
+              .source = *source,
               .blocks_sent = Count(metrics, "deliver_blocks_sent", "Blocks that the Deliver service sent.", labels)});
-  ++context_.requests[channel->second];
+  ++context_.requests[source];
   return {};
 }
 

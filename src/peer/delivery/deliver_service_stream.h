@@ -33,7 +33,7 @@ struct DeliverContext {
 // A method with its channels. Outlives its streams.
 struct ServedMethod {
   DeliverMethod method;
-  std::map<std::string, DeliverSource*> channels;
+  FindSource find_source;
   base::Handle handle;
 };
 

@@ -33,20 +33,16 @@ class DeliverStreams::Impl {
     context_.environment.log = environment.log.Renamed("common.deliver");
   }
 
-  void Serve(DeliverMethod method) {
+  void Serve(DeliverMethod method, FindSource find) {
     const std::string path = method.path;
     ServedMethod& served = methods_[path];
     served.method = std::move(method);
+    served.find_source = std::move(find);
     served.handle = server_.ServeStream(
         path, [this, &served](std::unique_ptr<base::Stream> stream) { Accept(served, std::move(stream)); });
   }
 
-  void AddChannel(const std::string& path, std::string channel, DeliverSource& source) {
-    methods_.at(path).channels[std::move(channel)] = &source;
-  }
-
-  void RemoveChannel(const std::string& channel) {
-    for (auto& [path, method] : methods_) method.channels.erase(channel);
+  void EndStreams(const std::string& channel) {
     for (auto& [id, open] : streams_) {
       if (open.stream->Reads(channel)) open.stream->Stop({DeliverStatus::kNotFound, "channel_left"});
     }
@@ -166,11 +162,8 @@ DeliverStreams::DeliverStreams(const base::Environment& environment, base::Serve
     : impl_(std::make_unique<Impl>(environment, server, config)) {}
 DeliverStreams::~DeliverStreams() = default;
 
-void DeliverStreams::Serve(DeliverMethod method) { impl_->Serve(std::move(method)); }
-void DeliverStreams::AddChannel(const std::string& path, std::string channel, DeliverSource& source) {
-  impl_->AddChannel(path, std::move(channel), source);
-}
-void DeliverStreams::RemoveChannel(const std::string& channel) { impl_->RemoveChannel(channel); }
+void DeliverStreams::Serve(DeliverMethod method, FindSource find) { impl_->Serve(std::move(method), std::move(find)); }
+void DeliverStreams::EndStreams(const std::string& channel) { impl_->EndStreams(channel); }
 void DeliverStreams::Stop() { impl_->Stop(); }
 
 }  // namespace grapevine::delivery

@@ -21,12 +21,11 @@ class DeliverStreams {
   DeliverStreams(const DeliverStreams&) = delete;
   DeliverStreams& operator=(const DeliverStreams&) = delete;
 
-  // Serves the method until destruction; an unknown channel is NOT_FOUND.
-  void Serve(DeliverMethod method);
-  // Starts serving a channel. `source` is borrowed until RemoveChannel or destruction. Precondition: `path` is served.
-  void AddChannel(const std::string& path, std::string channel, DeliverSource& source);
-  // Removes a channel from every method. Streams that read it end with NOT_FOUND.
-  void RemoveChannel(const std::string& channel);
+  // Serves the method until destruction. `find` returns the source of a channel, which is used until EndStreams; a
+  // channel without one is NOT_FOUND.
+  void Serve(DeliverMethod method, FindSource find);
+  // Ends the streams of every method that read this channel with NOT_FOUND.
+  void EndStreams(const std::string& channel);
   // Every stream, and every later one, ends with SERVICE_UNAVAILABLE. Clients hear of it as long as this object and the
   // server live.
   void Stop();

@@ -7,12 +7,15 @@
 
 #include "channel/config_update.h"
 #include "follower/collection_lookup.h"
+#include "node/applications/follower_view.h"
 #include "node/blocks/block_repair.h"
 #include "node/blocks/block_upkeep.h"
+#include "node/blocks/snapshot_queue.h"
 #include "node/serving/channel_serving.h"
 #include "node/serving/unseen_organizations.h"
 #include "node/supply/block_supply.h"
 #include "privatedata/reading/committed_values.h"
+#include "services/members.h"
 
 namespace grapevine::node {
 
@@ -24,10 +27,6 @@ follower::GetJudgedState ChainOf(const follower::Follower& follower) {
     return follower.height() == 0 ? nullptr : std::make_unique<privatedata::HeldState>(follower.blocks());
   };
 }
-
-}  // namespace
-
-namespace {
 
 BlockCommitterConfig WithChannel(BlockCommitterConfig config, const std::string& channel) {
   config.channel = channel;
@@ -73,7 +72,7 @@ Channel::Channel(base::Environment environment, ChannelParts parts, ChannelSetup
   }
   if (setup_.private_data != nullptr) OpenPrivateData();
   serving_->SetComponents(follower_.get(), private_data_.get());
-  if (follower_ && parts_.services != nullptr) OfferToApplications();
+  if (follower_ && parts_.applications != nullptr) OfferToApplications();
   statetransfer::StateResponderParts responder{
       .gossip = parts_.gossip,
       .crypto = parts_.crypto,
@@ -153,8 +152,11 @@ void Channel::MaintainBlocks() {
 
 // Starts the monitor that updates the supply at each interval.
 void Channel::WatchSupply() {
-  if (parts_.relay != nullptr && setup_.configuration.config != nullptr) {
-    OfferToPeers();
+  if (parts_.is_relay && setup_.configuration.config != nullptr) {
+    ordered_ = std::make_unique<OrderedLedger>(
+        base::WithLogger(environment_, "peer"), setup_.name, setup_.ledger, [this] { return UpdateSupply(); },
+        config_.supply);
+    ConfigureOrdered();
   } else {
     monitor_ = std::make_unique<SupplyMonitor>(
         environment_.executor, config_.supply, [this] { return UpdateSupply(); }, nullptr);
@@ -165,7 +167,7 @@ Supply Channel::UpdateSupply() { return supply_->Update(serving_->orderers_heigh
 
 Channel::~Channel() = default;
 
-ChannelContext Channel::context() const { return {environment_, parts_, setup_, config_}; }
+ChannelContext Channel::context() const { return {environment_, parts_, setup_, config_, chaincodes_}; }
 
 void Channel::UpdateServing(const std::string& peer_fault) {
   const PeerHeights peers = follower_ ? FindPeerHeights(parts_.gossip, setup_.name) : PeerHeights();
@@ -185,6 +187,8 @@ const ServingStatus& Channel::serving() const { return serving_->status(); }
 void Channel::UpdateWithdrawal() { serving_->UpdateWithdrawal(); }
 void Channel::ResumeServing() { serving_->Resume(); }
 
+services::OrderingService Channel::FindOrderers() const { return context().FindOrderers(); }
+services::SnapshotRequests* Channel::snapshots() { return snapshots_.get(); }
 std::string Channel::rescue_trouble() const { return supply_->rescue_trouble(); }
 bool Channel::Resign() { return supply_->election().Resign(); }
 void Channel::SetStaticLeader(bool leads) { supply_->election().SetStaticLeader(leads); }
@@ -195,25 +199,44 @@ void Channel::OfferToApplications() {
         std::make_unique<HeldPrivateBlocks>(environment_, *private_data_, *follower_, ChainOf(*follower_),
                                             HeldPrivateBlocksConfig{.max_wait = private_data_->listener_wait()});
   }
-  offered_ =
-      parts_.services->Offer(setup_.name, *follower_, parts_.members, private_blocks_.get(),
-                             {.endorsed = EndorsedParts{.private_data = private_data_.get(),
-                                                        .advertise =
-                                                            [this](std::vector<wire::Chaincode> chaincodes) {
-                                                              serving_->AdvertiseChaincodes(std::move(chaincodes));
-                                                            }},
-                              .orderers = [this] { return context().FindOrderers(); }});
+  // This observer comes before those of the chaincodes and the snapshots, so that they see the new height in the view.
+  view_growth_ = follower_->OnGrowth([this] { UpdateView(); });
+  view_closing_ = base::Handle([this] { CloseView(); });
+  if (const ApplicationParts& parts = *parts_.applications; parts.snapshots != nullptr) {
+    snapshots_ = std::make_unique<SnapshotQueue>(parts.environment, *parts.snapshots, setup_.name, *follower_);
+  }
 }
 
-void Channel::OfferToPeers() {
-  ordered_ = std::make_unique<OrderedLedger>(
-      base::WithLogger(environment_, "peer"), setup_.name, setup_.ledger, [this] { return UpdateSupply(); },
-      config_.supply);
-  ConfigureOrdered();
-  relayed_ = parts_.relay->Offer(setup_.name, *ordered_);
+// The height of a view never falls, so a rebuilt state gets a new one.
+void Channel::UpdateView() {
+  if (view_ && !MoveToShown(*view_, *follower_)) CloseView();
+  if (!view_ && follower_->height() > 0 && !follower_->is_restored()) OpenView();
 }
 
-void Channel::ConfigureOrdered() { ordered_->Configure(setup_.configuration.config, context().FindOrderers()); }
+void Channel::OpenView() {
+  const ApplicationParts& parts = *parts_.applications;
+  view_ = std::make_unique<follower::ChannelView>(
+      environment_, SourcesOf(*follower_, private_data_ ? std::optional(private_data_->reader()) : std::nullopt));
+  MoveToShown(*view_, *follower_);
+  parts.views.opened.Tell(setup_.name, *view_);
+  chaincodes_ = std::make_unique<ChannelChaincodes>(
+      parts.environment, parts.chaincodes, setup_.name, *follower_, private_data_.get(),
+      std::bind_front(&ChannelServing::AdvertiseChaincodes, serving_.get()));
+  parts.environment.log.With("channel", setup_.name)
+      .Info("channel {}: applications get its blocks and queries, {} blocks are validated", setup_.name,
+            view_->height());
+}
+
+void Channel::CloseView() {
+  const std::unique_ptr<follower::ChannelView> view = std::move(view_);
+  if (view == nullptr) return;
+  parts_.applications->views.closed.Tell(setup_.name, *view);
+  chaincodes_.reset();
+  parts_.applications->chaincodes.changed();
+  serving_->AdvertiseChaincodes({services::LifecycleOfNode()});
+}
+
+void Channel::ConfigureOrdered() { ordered_->Configure(setup_.configuration.config, FindOrderers()); }
 
 void Channel::SetDeclaredOrderers(std::vector<delivery::OrdererAddress> orderers) {
   setup_.configuration.orderers.declared = std::move(orderers);
@@ -246,7 +269,7 @@ void Channel::Committed(std::uint64_t number, const base::Bytes& block, bool is_
     }
   }
   serving_->AdvertiseHeight();
-  if (parts_.services != nullptr) parts_.services->BlockStored(setup_.name, number, block);
+  if (view_) view_->BlockStored(number, block);
   if (follower_) follower_->TakeStoredBlock(number, block);
   // If validation is on, the private data component is told later, when the block has been validated.
   if (private_data_ && !follower_) private_data_->HeightChanged();

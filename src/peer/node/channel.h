@@ -18,21 +18,23 @@
 #include "delivery/deliver_client.h"
 #include "delivery/orderer_stream.h"
 #include "election/leader_election.h"
+#include "follower/channel_view.h"
 #include "follower/follower.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
 #include "node/agreement/agreement.h"
-#include "node/applications/application_services.h"
+#include "node/applications/channel_chaincodes.h"
 #include "node/applications/held_private_blocks.h"
 #include "node/applications/incomplete_collections.h"
 #include "node/arrivals/arrival_log.h"
 #include "node/blocks/block_committer.h"
+#include "node/blocks/snapshot_folder.h"
 #include "node/relay/ordered_ledger.h"
-#include "node/relay/orderer_services.h"
 #include "node/relay/supply_monitor.h"
 #include "node/serving/listing.h"
 #include "node/serving/serving_state.h"
 #include "privatedata/private_data.h"
+#include "services/queries/snapshot_requests.h"
 #include "statetransfer/state_responder.h"
 #include "statetransfer/state_transfer.h"
 
@@ -42,6 +44,7 @@ class BlockRepair;
 class BlockSupply;
 class BlockUpkeep;
 class ChannelServing;
+class SnapshotQueue;
 class UnseenOrganizationLog;
 struct ChannelContext;
 
@@ -111,17 +114,24 @@ struct UpkeepPace {
   bool is_busy = false;
 };
 
+// What the channels of a node need to serve applications.
+struct ApplicationParts {
+  base::Environment environment;  // the peer's
+  follower::ChannelViews& views;  // Each channel reports here when its view opens and closes.
+  ChannelChaincodes::Parts chaincodes;
+  SnapshotFolder* snapshots = nullptr;  // If this is null, no snapshots are made.
+};
+
 // The components that a channel uses. They are borrowed and must outlive it.
 struct ChannelParts {
   channel::GossipService& gossip;
   msp::MessageCrypto& crypto;
   delivery::Dialer& orderers;
-  ApplicationServices* services;               // serves applications; may be null
-  base::Bytes identity;                        // this peer's serialised identity
-  const services::Members* members = nullptr;  // passed to `services`
-  OrdererServices* relay = nullptr;            // serves blocks to other peers as an orderer would; may be null
-  ArrivalLog* arrivals = nullptr;              // records blocks that did not come by gossip; may be null
-  UpkeepPace* upkeep = nullptr;                // may be null
+  base::Bytes identity;                            // this peer's serialised identity
+  const ApplicationParts* applications = nullptr;  // If this is null, applications are not served.
+  bool is_relay = false;                           // Blocks are served to other peers as an orderer would.
+  ArrivalLog* arrivals = nullptr;                  // records blocks that did not come by gossip; may be null
+  UpkeepPace* upkeep = nullptr;                    // may be null
 };
 
 // Says where a channel's blocks come from and how fast, as measured over the last few seconds.
@@ -161,12 +171,12 @@ struct ChannelStatus {
   std::string awaited_private_data{};  // names what applications wait for, or is empty
 };
 
-// Incarnation owns one for each joined channel. The constructor joins the channel's gossip and starts all components,
-// so there is nothing else to call. Errors appear in status(), except that a configuration block that cannot be applied
-// is reported through ChannelSetup::stopped, which must be set.
+// The ChannelTable owns one for each running channel. The constructor joins the channel's gossip and starts all
+// components, so there is nothing else to call. Errors appear in status(), except that a configuration block that
+// cannot be applied is reported through ChannelSetup::stopped, which must be set.
 //
-// Use it on one executor. Destroying it keeps the ledger, and does not leave the channel's gossip: the owner calls
-// GossipService::LeaveChannel for that.
+// Use it on one executor. Destroying it ends the calls of applications, keeps the ledger, and does not leave the
+// channel's gossip: Incarnation::LeaveChannel does that too.
 class Channel {
  public:
   Channel(base::Environment environment, ChannelParts parts, ChannelSetup setup, ChannelSettings config);
@@ -174,6 +184,7 @@ class Channel {
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
+  const std::string& name() const { return setup_.name; }
   ChannelStatus status() const;
   // Returns them in the order of their MSP ids. They are no fault, because an organisation need not have peers.
   std::vector<UnseenOrganization> FindUnseenOrganizations() const;
@@ -216,6 +227,18 @@ class Channel {
   bool DismissDispute() { return agreement_ && agreement_->DismissDispute(); }
   // Returns the component that validates the blocks and keeps the world state, or null if validation is off.
   follower::Follower* follower() { return follower_.get(); }
+  // Returns the orderers that take transactions.
+  services::OrderingService FindOrderers() const;
+  // Returns what applications see, or null unless they are served. The view opens once the genesis block or the
+  // snapshot is validated and the ledger is not being restored. A rebuild of the world state closes it, and opens
+  // another.
+  follower::ChannelView* view() { return view_.get(); }
+  // Returns null while there is no view.
+  ChannelChaincodes* chaincodes() const { return chaincodes_.get(); }
+  // These return null if the channel does not offer that service.
+  services::PrivateBlocks* private_blocks() { return private_blocks_.get(); }
+  services::SnapshotRequests* snapshots();
+  services::OrderedChannel* ordered() { return ordered_.get(); }
   // Reads like Ledger::ReadBlocks. The blocks carry this node's validation results, never another peer's.
   base::Handle ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
                           ledger::Done<std::vector<base::Bytes>> done) const;
@@ -227,10 +250,12 @@ class Channel {
   base::Result<void> ApplyConfiguration(const base::Bytes& block);
   void OpenPrivateData();
   void OfferToApplications();
+  void UpdateView();
+  void OpenView();
+  void CloseView();
   void WatchSupply();
   Supply UpdateSupply();
   void MaintainBlocks();
-  void OfferToPeers();
   void ConfigureOrdered();
 
   base::Environment environment_;
@@ -246,11 +271,14 @@ class Channel {
   std::optional<privatedata::CommittedReader> shown_values_;  // keeps the values that later blocks remove
   std::unique_ptr<IncompleteCollections> incomplete_;         // null without private data or validation
   std::unique_ptr<HeldPrivateBlocks> private_blocks_;         // null without private data or validation
-  base::Handle offered_;                                      // keeps the channel registered with the services
+  std::unique_ptr<follower::ChannelView> view_;
+  std::unique_ptr<ChannelChaincodes> chaincodes_;
+  base::Handle view_growth_;
+  base::Handle view_closing_;  // closes the view while everything that its calls use is still there
+  std::unique_ptr<SnapshotQueue> snapshots_;
   std::unique_ptr<statetransfer::StateResponder> responder_;
   std::unique_ptr<BlockSupply> supply_;
   std::unique_ptr<OrderedLedger> ordered_;  // null unless blocks are served as an orderer would
-  base::Handle relayed_;
   std::unique_ptr<UnseenOrganizationLog> unseen_log_;
   std::unique_ptr<BlockUpkeep> upkeep_;
   std::unique_ptr<BlockRepair> repair_;

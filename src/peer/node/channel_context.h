@@ -1,6 +1,7 @@
 // What the parts of a Channel share.
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "delivery/orderer_endpoints.h"
@@ -15,6 +16,7 @@ struct ChannelContext {
   const ChannelParts& parts;
   const ChannelSetup& setup;
   const ChannelSettings& config;
+  const std::unique_ptr<ChannelChaincodes>& chaincodes;  // null while applications are not served
 
   // Returns the channel's gossip, or null if it has been left.
   channel::Channel* FindChannel() const { return parts.gossip.FindChannel(setup.name); }

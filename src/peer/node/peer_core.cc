@@ -67,8 +67,7 @@ base::Handle PeerCore::Listen(CoreHost host) {
   if (host_->wrap_server) application_server_ = host_->wrap_server(*gate_);
   if (host_->tracks_readiness)
     readiness_ = std::make_unique<PeerReadiness>(environment_, *this, host_->server, host_->control);
-  host_->control.ExpectMethods(
-      [this] { return node_ == nullptr || opens_ledgers() || (services_ && services_->is_starting()); });
+  host_->control.ExpectMethods([this] { return node() == nullptr || opens_ledgers() || node_->is_starting(); });
   return base::Handle([this] { StopListening(); });
 }
 
@@ -100,67 +99,52 @@ HostCondition PeerCore::host_condition() const {
 }
 
 Incarnation& PeerCore::CreateNode(NodeSetup setup) {
-  if (setup.services) services_ = MakeServices(setup, *setup.services);
-  if (setup.relay)
-    relay_ = std::make_unique<OrdererServices>(environment_, host_->server, setup.orderers, *setup.relay);
-  const NodeParts parts{.transport = setup.transport,
-                        .server = host_->server,
-                        .crypto = setup.crypto,
-                        .orderers = setup.orderers,
-                        .services = services_.get(),
-                        .relay = relay_.get()};
-  node_ = std::make_unique<Incarnation>(base::WithLogger(environment_, "gossip"),
-                                        setup.wrap_network ? setup.wrap_network(parts) : parts,
-                                        std::move(setup.identity), std::move(setup.config));
+  if (setup.services) setup.services->settings = MakeServiceSettings(setup.transport);
+  node_ = std::make_unique<Incarnation>(environment_, *channels_, host_->server, std::move(setup));
   return *node_;
 }
 
-std::unique_ptr<ApplicationServices> PeerCore::MakeServices(const NodeSetup& setup, const ServiceSetup& given) {
+ServiceSettings PeerCore::MakeServiceSettings(base::Transport& transport) {
   const config::Configuration& configuration = configuration_;
-  const base::Duration window = configuration.authentication_time_window;
   const bool mutual_tls = configuration.tls.enabled && configuration.tls.client_auth_required;
-  MoreServices more{.transport = config::ServesGateway(configuration) ? &setup.transport : nullptr,
-                    .gateway = {.mutual_tls = mutual_tls,
-                                .max_calls = CallLimit(configuration.limits.gateway),
-                                .max_waiting = std::max(services::GatewayConfig().max_waiting,
-                                                        CallLimit(configuration.limits.gateway)),
-                                .max_event_streams = CallLimit(configuration.limits.gateway_streams),
-                                .endorsement_timeout = configuration.gateway_endorsement_timeout,
-                                .warm_up = configuration.gossip.external_endpoint.empty() ? base::Duration() : kWarmUp,
-                                .long_dial_timeout = configuration.gateway_dial_timeout,
-                                .broadcast_timeout = configuration.gateway_broadcast_timeout,
-                                .admission = admission_.get()},
-                    .discovery = {.enabled = configuration.discovery.enabled,
-                                  .members_see_peers = configuration.discovery.org_members_allowed,
-                                  .mutual_tls = mutual_tls,
-                                  .refuses_expired = configuration.has_expiration_check,
-                                  .admission = admission_.get()},
-                    .orderers = &setup.orderers,
-                    .chaincodes = given.chaincodes,
-                    .chaincode_support = ToChaincodeSupportConfig(configuration),
-                    .control = given.control,
-                    .snapshots = given.snapshots,
-                    .opens_ledgers = [this] { return opens_ledgers(); }};
-  more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_->processors);
+  ServiceSettings settings{
+      .server = application_server_ ? application_server_.get() : &*gate_,
+      .transport = config::ServesGateway(configuration) ? &transport : nullptr,
+      .events = {.time_window = configuration.authentication_time_window,
+                 .mutual_tls = mutual_tls,
+                 .max_streams = CallLimit(configuration.limits.deliver)},
+      .proposals = {.time_window = config::ProposalTimeWindow(configuration),
+                    .max_calls = CallLimit(configuration.limits.endorser),
+                    .mutual_tls = mutual_tls,
+                    .admission = admission_.get()},
+      .gateway = {.mutual_tls = mutual_tls,
+                  .max_calls = CallLimit(configuration.limits.gateway),
+                  .max_waiting =
+                      std::max(services::GatewayConfig().max_waiting, CallLimit(configuration.limits.gateway)),
+                  .max_event_streams = CallLimit(configuration.limits.gateway_streams),
+                  .endorsement_timeout = configuration.gateway_endorsement_timeout,
+                  .warm_up = configuration.gossip.external_endpoint.empty() ? base::Duration() : kWarmUp,
+                  .long_dial_timeout = configuration.gateway_dial_timeout,
+                  .broadcast_timeout = configuration.gateway_broadcast_timeout,
+                  .admission = admission_.get()},
+      .discovery = {.enabled = configuration.discovery.enabled,
+                    .members_see_peers = configuration.discovery.org_members_allowed,
+                    .mutual_tls = mutual_tls,
+                    .refuses_expired = configuration.has_expiration_check,
+                    .admission = admission_.get()},
+      .chaincode_support = ToChaincodeSupportConfig(configuration)};
   const MemoryBudget memory(configuration);
-  more.chaincode_support.endorsing.max_reads = memory.reads();
-  more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
-  delivery::DeliverServiceConfig events{
-      .time_window = window, .mutual_tls = mutual_tls, .max_streams = CallLimit(configuration.limits.deliver)};
-  memory.Fit(events);
-  if (given.adjust) given.adjust(more);
-  return std::make_unique<ApplicationServices>(
-      environment_, application_server_ ? *application_server_ : *gate_, given.identity, events,
-      services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration),
-                               .max_calls = CallLimit(configuration.limits.endorser),
-                               .mutual_tls = mutual_tls,
-                               .admission = admission_.get()},
-      std::move(more));
+  endorsement::EndorserConfig& endorsing = settings.chaincode_support.endorsing;
+  endorsing.max_searches = MaxSearchJobs(host_->processors);
+  endorsing.max_reads = memory.reads();
+  endorsing.cache_bytes = memory.Fit(endorsing.cache_bytes);
+  memory.Fit(settings.events);
+  return settings;
 }
 
 void PeerCore::StartNode(msp::MspMessageCrypto* crypto) {
   node_->Start();
-  channels_->SetNode(node_.get(), crypto, services_.get());
+  channels_->SetNode(node_.get(), crypto);
 }
 
 void PeerCore::Declare(DeclarationHost host) {
@@ -169,24 +153,21 @@ void PeerCore::Declare(DeclarationHost host) {
 }
 
 void PeerCore::StopServices() {
-  if (services_) services_->Stop();
-  if (relay_) relay_->Stop();
+  if (node_) node_->StopServices();
 }
 
 void PeerCore::DestroyNode() {
-  if (channels_) channels_->SetNode(nullptr, nullptr, nullptr);
+  if (channels_) channels_->SetNode(nullptr, nullptr);
   node_.reset();
-  services_.reset();
-  relay_.reset();
 }
 
 bool PeerCore::is_in_use() const { return admission_ && admission_->is_in_use(); }
 
 void PeerCore::BeginDrain(base::Task done) {
   const auto resign = [this] {
-    if (node_ == nullptr) return;
-    for (const std::string& name : node_->Channels()) {
-      if (node_->FindChannel(name)->Resign()) environment_.log.Info("channel {}: handing the leadership over", name);
+    if (node() == nullptr) return;
+    for (Channel* const channel : channels_->All()) {
+      if (channel->Resign()) environment_.log.Info("channel {}: handing the leadership over", channel->name());
     }
   };
   drain_ = std::make_unique<Drain>(
@@ -199,13 +180,14 @@ void PeerCore::BeginDrain(base::Task done) {
 void PeerCore::Stop(base::Task done) {
   EndDeclarations();
   StopServices();
-  if (channels_) channels_->SetNode(nullptr, nullptr, nullptr);
+  if (channels_) channels_->SetNode(nullptr, nullptr);
   if (AnnounceLeaving()) {
     leaving_ =
         environment_.executor.After(kLeavingTime, [this, done = std::move(done)]() mutable { Stop(std::move(done)); });
     return;
   }
-  node_.reset();  // The services stay, so that they can tell event listeners while the server shuts down.
+  if (node_)
+    node_->StopGossip();  // The services stay, so that they can tell event listeners while the server shuts down.
   host_->control.Shutdown(kClosingTime, std::move(done));
 }
 
@@ -213,10 +195,11 @@ void PeerCore::Stop(base::Task done) {
 // stop choosing it as an endorser at once, and its followers elect a leader. The only peer of an organisation says
 // nothing, so that clients are told to try again instead of that their policy cannot be satisfied.
 bool PeerCore::AnnounceLeaving() {
-  if (!is_draining() || node_ == nullptr || node_->Channels().empty()) return false;
+  if (!is_draining() || node() == nullptr || channels_->All().empty()) return false;
   channel::GossipService& service = node_->gossip();
   if (std::ranges::none_of(service.Peers(), [&](const auto& other) { return service.IsInMyOrg(other); })) return false;
-  for (const std::string& name : node_->Channels()) {
+  for (const Channel* const channel : channels_->All()) {
+    const std::string name = channel->name();
     node_->LeaveChannel(name);
     service.UpdateChaincodes(name, {});  // publishes the state info at once
   }

@@ -1,7 +1,6 @@
-// The whole peer: its channels, declarations and stores, the node, the services for applications, admission, readiness
-// and draining. It reaches the outside only through interfaces, so `grapevine node start` and the simulator run this
-// same class. Its host, runtime::RealPeer or simulation::NodePeer, provides the network, the identity, the disk and the
-// chaincodes.
+// The deterministic core of a peer: its channels, declarations and stores, the node, admission, readiness and draining.
+// It reaches the outside only through interfaces, so `grapevine node start` and the simulator run this same class. Its
+// host, runtime::RealPeer or simulation::NodePeer, provides the network, the identity, the disk and the chaincodes.
 #pragma once
 
 #include <cstddef>
@@ -15,12 +14,10 @@
 #include "base/environment.h"
 #include "base/server_control.h"
 #include "config/configuration.h"
-#include "node/applications/application_services.h"
 #include "node/applications/call_gate.h"
 #include "node/channels/channel_table.h"
 #include "node/channels/declarations.h"
 #include "node/incarnation.h"
-#include "node/relay/orderer_services.h"
 #include "node/serving/failed_check.h"
 #include "node/stores/store_supervisor.h"
 
@@ -49,27 +46,6 @@ struct CoreHost {
   std::function<std::unique_ptr<base::Server>(base::Server&)> wrap_server{};
 };
 
-// What a node needs to serve applications. It is borrowed until the node is destroyed.
-struct ServiceSetup {
-  services::EndorserIdentity identity;
-  ChaincodeParts chaincodes;
-  services::ChannelControl* control = nullptr;  // If this is null, administrators cannot join channels.
-  SnapshotFolder* snapshots = nullptr;          // If this is null, no snapshots are made.
-  std::function<void(MoreServices&)> adjust{};  // This optional hook changes the services' settings.
-};
-
-// What one node needs. It is borrowed until the node is destroyed.
-struct NodeSetup {
-  base::Transport& transport;
-  delivery::Dialer& orderers;
-  msp::MessageCrypto& crypto;
-  base::Bytes identity;
-  NodeConfig config;
-  std::optional<ServiceSetup> services{};              // If this is empty, applications are not served.
-  std::optional<OrdererServicesConfig> relay{};        // If this is empty, the peer is no relay.
-  std::function<NodeParts(NodeParts)> wrap_network{};  // This optional hook wraps the node's view of the network.
-};
-
 // Call SuperviseStores, OpenChannels, Listen, CreateNode, StartNode and Declare. The node can be replaced while clients
 // stay connected, as for a renewed identity. To shut down, call BeginDrain and then Stop. Destroying it is like a
 // crash. Use it only on the executor of `environment`.
@@ -88,12 +64,12 @@ class PeerCore {
   // Undoes the previous two calls. There must be neither a node nor declarations.
   void CloseStores();
 
-  // Answers on the host's server until the handle is destroyed, which must happen before the assembly is. That also
+  // Answers on the host's server until the handle is destroyed, which must happen before the core is. That also
   // destroys the node and the declarations, while the ledgers stay open.
   base::Handle Listen(CoreHost host);
   bool is_listening() const { return host_.has_value(); }
 
-  // Makes the node and its services. There must be no node yet.
+  // Makes the node and its services. The channels must be open, and there must be no node yet.
   Incarnation& CreateNode(NodeSetup setup);
   // Starts the node and its channels. `crypto` is told of new configurations, and may be null.
   void StartNode(msp::MspMessageCrypto* crypto);
@@ -108,7 +84,7 @@ class PeerCore {
   // runs once, as an event of its own. Call it once.
   void BeginDrain(base::Task done);
   bool is_draining() const { return drain_ != nullptr; }
-  // Stops the node, closes the connections gracefully, and then calls `done`, which may destroy the assembly.
+  // Stops the node, closes the connections gracefully, and then calls `done`, which may destroy the core.
   void Stop(base::Task done);
 
   // The channels exist from OpenChannels until CloseStores.
@@ -116,8 +92,7 @@ class PeerCore {
   // These return null while there is no such part.
   StoreSupervisor* stores() const { return stores_.get(); }
   const Declarations* declarations() const { return declarations_.get(); }
-  Incarnation* node() const { return node_.get(); }
-  const ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
+  Incarnation* node() const { return node_ && node_->is_running() ? node_.get() : nullptr; }
   PeerReadiness* readiness() const { return readiness_.get(); }
 
   // These gates can hold back proposals and gateway calls. The gateway's Endorse passes both.
@@ -131,7 +106,7 @@ class PeerCore {
  private:
   void StopListening();
   bool opens_ledgers() const { return channels_ && !channels_->Opening().empty(); }
-  std::unique_ptr<ApplicationServices> MakeServices(const NodeSetup& setup, const ServiceSetup& given);
+  ServiceSettings MakeServiceSettings(base::Transport& transport);
   // Returns whether it has given other peers a message that needs time to leave.
   bool AnnounceLeaving();
 
@@ -145,8 +120,6 @@ class PeerCore {
   std::optional<CallGate> endorse_gate_;
   std::optional<CallGate> gate_;
   std::unique_ptr<base::Server> application_server_;  // null without its hook
-  std::unique_ptr<OrdererServices> relay_;
-  std::unique_ptr<ApplicationServices> services_;
   std::unique_ptr<Incarnation> node_;
   std::unique_ptr<PeerReadiness> readiness_;
   std::unique_ptr<Drain> drain_;

@@ -22,7 +22,7 @@ constexpr base::Duration kFolderChecked = std::chrono::seconds(2);
 }  // namespace
 
 follower::Follower* FindBeginning(RealPeer& peer, const std::string& channel) {
-  node::Channel* const joined = peer.node() == nullptr ? nullptr : peer.node()->FindChannel(channel);
+  node::Channel* const joined = peer.FindChannel(channel);
   follower::Follower* const follower = joined == nullptr ? nullptr : joined->follower();
   if (follower == nullptr || follower->height() > 0) return nullptr;
   const follower::FollowerStatus status = follower->status();

@@ -74,14 +74,15 @@ config::ConfigFindings CheckChannelNeeds(base::FileSystem& files, const config::
 }
 
 std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer) {
-  if (peer.chaincodes() == nullptr || peer.node() == nullptr) return {};
+  if (!peer.running() || !peer.configuration().validation.enabled) return {};
   node::NeedsByChannel channels;
   // The approval of a declared package may be in a channel that does not run, or in blocks that one still lacks.
   bool is_complete = peer.OpeningChannels().empty() && peer.PausedChannels().empty() &&
                      peer.StoppedChannels().empty() && peer.LeftOutChannels().empty();
   for (const std::string& name : peer.Channels()) {
-    const node::ChannelNeeds* const needs = peer.chaincodes()->FindNeeds(name);
-    const node::Channel* const channel = peer.node()->FindChannel(name);
+    const node::ChannelChaincodes* const chaincodes = peer.FindChaincodes(name);
+    const node::ChannelNeeds* const needs = chaincodes == nullptr ? nullptr : chaincodes->needs();
+    const node::Channel* const channel = peer.FindChannel(name);
     if (needs != nullptr) channels.emplace(name, *needs);
     is_complete = is_complete && needs != nullptr && channel != nullptr &&
                   channel->serving().state == node::ServingState::kServing;
@@ -95,9 +96,9 @@ std::vector<node::UnmetNeed> ListUnmetNeeds(RealPeer& peer) {
 }
 
 std::vector<std::string> ListLeftBehind(RealPeer& peer, const std::string& channel) {
-  if (peer.chaincodes() == nullptr || peer.node() == nullptr) return {};
-  const node::ChannelNeeds* const needs = peer.chaincodes()->FindNeeds(channel);
-  const node::Channel* const joined = peer.node()->FindChannel(channel);
+  const node::ChannelChaincodes* const chaincodes = peer.FindChaincodes(channel);
+  const node::ChannelNeeds* const needs = chaincodes == nullptr ? nullptr : chaincodes->needs();
+  const node::Channel* const joined = peer.FindChannel(channel);
   if (needs == nullptr || joined == nullptr || joined->serving().state != node::ServingState::kServing) return {};
   return node::FindLeftBehind(*needs, *peer.chaincode_host().packages().list());
 }

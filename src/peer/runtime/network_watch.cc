@@ -124,7 +124,7 @@ class NetworkWatch::Look {
       if (other != view::kNobody && (state.outgoing || state.incoming > 0)) open.insert(other);
     }
     for (const auto& name : peer_.Channels()) {
-      const node::Channel* channel = peer_.node()->FindChannel(name);
+      const node::Channel* channel = peer_.FindChannel(name);
       if (channel == nullptr) continue;
       const auto status = channel->status();
       if (status.deliver && !status.deliver->endpoint.empty()) open.insert(MeetOrderer(status.deliver->endpoint));
@@ -147,7 +147,7 @@ class NetworkWatch::Look {
   }
 
   void LookAtChannel(const std::string& name) {
-    node::Channel* channel = peer_.node()->FindChannel(name);
+    node::Channel* channel = peer_.FindChannel(name);
     if (channel == nullptr) return;
     const node::ChannelStatus status = channel->status();
     record_.SetProgress(Now(), 0, name,

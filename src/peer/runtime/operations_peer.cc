@@ -20,11 +20,11 @@ bool LacksDeclaredChannel(const RealPeer& peer, const std::string& name) {
 
 // Only services count, because the peer launches other chaincodes again at their next invocation.
 std::int64_t CountUnreachableChaincodes(RealPeer& peer, const std::string& channel) {
-  const auto* const invocable = peer.chaincodes() != nullptr ? peer.chaincodes()->Find(channel) : nullptr;
+  const auto* const invocable = peer.FindInvocable(channel);
   if (invocable == nullptr) return 0;
   return std::ranges::count_if(*invocable, [&](const auto& entry) {
     const std::string& id = entry.second.package_id;
-    return !peer.chaincodes()->chaincodes().FailureOf(id).empty() && peer.chaincode_host().launcher().IsService(id);
+    return !peer.running_chaincodes()->FailureOf(id).empty() && peer.chaincode_host().launcher().IsService(id);
   });
 }
 
@@ -67,7 +67,7 @@ std::vector<FailedCheck> CheckHealth(RealPeer& peer) {
     failed.push_back({.component = "token", .reason = std::move(trouble)});
   }
   for (const auto& name : peer.Channels()) {
-    const node::Channel* channel = peer.node()->FindChannel(name);
+    const node::Channel* channel = peer.FindChannel(name);
     if (channel == nullptr) continue;
     const node::ChannelStatus status = channel->status();
     if (!status.obstacle.empty()) {

@@ -11,7 +11,6 @@
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
 #include "msp/msp_message_crypto.h"
-#include "node/applications/application_services.h"
 #include "node/channels/channel_table.h"
 #include "node/incarnation.h"
 #include "runtime/peer_tls.h"

@@ -95,9 +95,9 @@ Result<void> RealPeer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> iden
 
 std::map<std::string, std::size_t> RealPeer::FindKnown() const {
   std::map<std::string, std::size_t> known;
-  if (!running() || chaincodes() == nullptr) return known;
-  for (const std::string& channel : core_->node()->Channels()) {
-    if (chaincodes()->Find(channel) != nullptr) known[channel] = core_->node()->gossip().PeersOfChannel(channel).size();
+  for (const node::Channel* const channel : ActiveChannels()) {
+    const std::string& name = channel->name();
+    if (FindInvocable(name) != nullptr) known[name] = core_->node()->gossip().PeersOfChannel(name).size();
   }
   return known;
 }

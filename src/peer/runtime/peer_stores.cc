@@ -19,22 +19,22 @@ struct StoreInbox {
   bool is_open = true;
 };
 
+bool IsValidated(node::Channel& channel) {
+  return channel.follower() != nullptr && channel.follower()->work_state() != follower::FollowerState::kNotJudged;
+}
+
 std::vector<std::string> RelayedChannelsOf(RealPeer& peer) {
-  std::vector<std::string> names = peer.running() ? peer.node()->Channels() : std::vector<std::string>();
-  std::erase_if(names, [&](const std::string& name) {
-    const follower::Follower* const follower = peer.node()->FindChannel(name)->follower();
-    return follower != nullptr && follower->work_state() != follower::FollowerState::kNotJudged;
-  });
+  std::vector<std::string> names;
+  for (node::Channel* const channel : peer.ActiveChannels()) {
+    if (!IsValidated(*channel)) names.push_back(channel->name());
+  }
   return names;
 }
 
 std::map<std::string, node::Channel*> ChannelsWithPrivateDataOf(RealPeer& peer) {
   std::map<std::string, node::Channel*> channels;
-  for (const std::string& name : peer.running() ? peer.node()->Channels() : std::vector<std::string>()) {
-    node::Channel* const channel = peer.node()->FindChannel(name);
-    const follower::Follower* const follower = channel->follower();
-    const bool validates = follower != nullptr && follower->work_state() != follower::FollowerState::kNotJudged;
-    if (validates && channel->keeps_private_data()) channels[name] = channel;
+  for (node::Channel* const channel : peer.ActiveChannels()) {
+    if (IsValidated(*channel) && channel->keeps_private_data()) channels[channel->name()] = channel;
   }
   return channels;
 }

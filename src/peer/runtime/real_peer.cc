@@ -578,7 +578,7 @@ base::Handle RealPeer::ReadBlock(const std::string& channel, std::uint64_t numbe
       done(Fail(ErrorCode::kNotFound, "the peer has not joined channel {}", channel));
     });
   }
-  const node::Channel* joined = running() ? node()->FindChannel(channel) : nullptr;
+  const node::Channel* joined = FindChannel(channel);
   // Only the ledger reports an error for a block that it does not have.
   const bool is_stored = number >= ledger->first_block() && number < ledger->height();
   if (joined == nullptr || !is_stored) return ledger->ReadBlock(number, std::move(done));
@@ -592,9 +592,26 @@ base::Handle RealPeer::ReadBlock(const std::string& channel, std::uint64_t numbe
 bool RealPeer::is_draining() const { return core_->is_draining(); }
 bool RealPeer::running() const { return core_->node() != nullptr; }
 node::Incarnation* RealPeer::node() { return core_->node(); }
-const node::ChaincodeSupport* RealPeer::chaincodes() const { return core_->chaincodes(); }
 PeerReadiness* RealPeer::readiness() { return core_->readiness(); }
 const Declarations* RealPeer::declarations() const { return core_->declarations(); }
+
+node::Channel* RealPeer::FindChannel(const std::string& channel) const {
+  return running() ? core_->channels().Find(channel) : nullptr;
+}
+
+std::vector<node::Channel*> RealPeer::ActiveChannels() const {
+  return running() ? core_->channels().All() : std::vector<node::Channel*>();
+}
+
+const node::ChannelChaincodes* RealPeer::FindChaincodes(const std::string& channel) const {
+  const node::Channel* const found = FindChannel(channel);
+  return found == nullptr ? nullptr : found->chaincodes();
+}
+
+const node::InvocableChaincodes* RealPeer::FindInvocable(const std::string& channel) const {
+  const node::ChannelChaincodes* const found = FindChaincodes(channel);
+  return found == nullptr ? nullptr : found->invocable();
+}
 
 base::Endpoint RealPeer::external_endpoint() const {
   return running() ? core_->node()->gossip().Self().external_endpoint : base::Endpoint();

@@ -1,4 +1,4 @@
-// A real peer: it gives the assembled peer (node::PeerCore, whose core is "the node" below) sockets, TLS, X.509
+// A real peer: it gives the core (node::PeerCore, whose Incarnation is "the node" below) sockets, TLS, X.509
 // identities and ledgers on disk. It implements runtime::Peer, and adds what the `grapevine` program and the tests
 // need.
 #pragma once
@@ -21,10 +21,8 @@
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
 #include "msp/msp_message_crypto.h"
-#include "node/applications/application_services.h"
 #include "node/applications/call_gate.h"
 #include "node/incarnation.h"
-#include "node/relay/orderer_services.h"
 #include "node/serving/failed_check.h"
 #include "os/tracked_workers.h"
 #include "rpc/client.h"
@@ -45,7 +43,6 @@ class Declarations;
 class PeerCore;
 class PeerReadiness;
 struct HostCondition;
-struct NodeSetup;
 }  // namespace grapevine::node
 
 namespace grapevine::runtime {
@@ -77,7 +74,7 @@ struct RealPeerHooks : PeerHooks {
   std::function<base::KeyValueIndex*(const ChannelStorage&)> private_data = {};
   // These change how chaincodes are run and how applications are served, as a development network does to observe them.
   std::function<void(chaincode::ChaincodeConfig&)> chaincode_config = {};
-  std::function<void(node::MoreServices&)> services_config = {};
+  std::function<void(node::ServiceSettings&)> services_config = {};
   // Decides which programs may register at the port of chaincodes.
   chaincode::Registrations::Admit admit_chaincode = {};
   // Returns a server that wraps the peer's own, and on which the services for applications register. The peer owns it
@@ -189,6 +186,14 @@ class RealPeer final : public Peer {
   ChaincodeHost& chaincode_host() { return *chaincode_host_; }
   // Returns null unless the peer is running. Reload may replace the node.
   node::Incarnation* node();
+  // These return the channels in which the node takes part, and nothing while the peer is not running. A result is
+  // valid until its channel is left or the node is replaced.
+  node::Channel* FindChannel(const std::string& channel) const;
+  std::vector<node::Channel*> ActiveChannels() const;
+  // Returns null unless the channel serves applications.
+  const node::ChannelChaincodes* FindChaincodes(const std::string& channel) const;
+  // Returns what this peer executes in the channel, or null if that is not known.
+  const node::InvocableChaincodes* FindInvocable(const std::string& channel) const;
   // Returns the endpoint that is published to other organisations. It is empty if the peer is hidden from them or is
   // not running.
   base::Endpoint external_endpoint() const;
@@ -205,8 +210,6 @@ class RealPeer final : public Peer {
   // Returns null unless the data folder is open and shared with a Fabric peer.
   const FabricErasureWatch* fabric_erasure() const { return fabric_erasure_.get(); }
   const wire::PkiId& pki_id() const { return pki_id_; }
-  // Returns null unless the peer is running and executes chaincodes.
-  const node::ChaincodeSupport* chaincodes() const;
   // Returns null while the peer does not listen. CheckReadiness in operations_peer.h uses it.
   PeerReadiness* readiness();
   // Returns null unless the peer is running. CheckHealth in operations_peer.h uses it.
@@ -289,7 +292,7 @@ class RealPeer final : public Peer {
   std::unique_ptr<rpc::GrpcTransport> transport_;
   std::unique_ptr<OrdererDialer> orderers_;
   std::unique_ptr<msp::MspMessageCrypto> crypto_;
-  base::Handle serving_;  // holds the parts of the assembly that use the server
+  base::Handle serving_;  // holds the parts of the core that use the server
   base::Handle membership_changes_;
   std::uint64_t durable_incarnation_ = 0;
   std::uint64_t reserved_incarnation_ = 0;            // stored in advance for the next node; 0 if there is none

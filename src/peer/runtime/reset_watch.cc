@@ -52,7 +52,7 @@ std::string ResetWatch::Describe(const std::string& channel) const {
 void ResetWatch::Follow(const std::string& channel) {
   const auto reset = resets_.find(channel);
   if (reset == resets_.end()) return;
-  node::Channel* const joined = peer_.node()->FindChannel(channel);
+  node::Channel* const joined = peer_.FindChannel(channel);
   if (joined == nullptr) return;
   follower::Follower* const follower = joined->follower();
   if (follower != nullptr) reset->second.next = follower->OnGrowth([this, channel] { Look(channel); });
@@ -73,7 +73,7 @@ void ResetWatch::Look(const std::string& channel) {
 
 // Where nothing is judged nobody relies on it either.
 bool ResetWatch::IsComplete(const std::string& channel, std::uint64_t height) const {
-  const follower::Follower* const follower = peer_.node()->FindChannel(channel)->follower();
+  const follower::Follower* const follower = peer_.FindChannel(channel)->follower();
   return follower == nullptr || follower->height() >= height ||
          follower->status().state == follower::FollowerState::kNotJudged;
 }

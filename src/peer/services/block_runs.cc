@@ -2,16 +2,14 @@
 
 #include <algorithm>
 
-#include "follower/channel_view.h"
 #include "ledger/ledger.h"
-#include "services/relay/ordered_channel.h"
 
 namespace grapevine::services {
 
 namespace {
 
-base::Handle VisitRunOfOneBlock(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t number,
-                                UseRun use, base::Task done) {
+base::Handle VisitRunOfOneBlock(base::Workers& workers, OrderedChannel& channel, std::uint64_t number, UseRun use,
+                                base::Task done) {
   auto job = std::make_unique<base::Handle>();
   base::Handle read = channel.ReadBlock(number, [&workers, job = job.get(), use = std::move(use),
                                                  done = std::move(done)](base::Result<base::Bytes> block) mutable {
@@ -28,28 +26,32 @@ base::Handle VisitRunOfOneBlock(base::Workers& workers, follower::ChannelBlocks&
 
 }  // namespace
 
-base::Handle VisitRun(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
-                      UseRun use, base::Task done) {
-  if (const auto* const judged = dynamic_cast<const follower::ChannelView*>(&channel)) {
-    return judged->ReadState(
+VisitRun RunsOf(const follower::ChannelView& channel) {
+  return [&channel](std::uint64_t first, std::uint64_t last, UseRun use, base::Task done) {
+    return channel.ReadState(
         [first, last, use = std::move(use)](const follower::JudgedState& state) mutable {
           use(state.ReadRun(first, last, ledger::kRunBytes));
           return true;
         },
         [done = std::move(done)](bool) mutable { done(); });
-  }
-  const auto* const ordered = dynamic_cast<const OrderedChannel*>(&channel);
-  const ledger::Ledger* const stored = ordered == nullptr ? nullptr : ordered->stored_blocks();
-  if (stored == nullptr || first >= stored->height()) {
-    return VisitRunOfOneBlock(workers, channel, first, std::move(use), std::move(done));
-  }
-  return workers.Run(
-      base::WorkKind::kDisk,
-      [reader = stored->reader(), first, last = std::min(last, stored->height() - 1), use = std::move(use)]() mutable {
-        use(reader.ReadRun(first, last, ledger::kRunBytes));
-        return true;
-      },
-      [done = std::move(done)](bool) mutable { done(); });
+  };
+}
+
+VisitRun RunsOf(base::Workers& workers, OrderedChannel& channel) {
+  return [&workers, &channel](std::uint64_t first, std::uint64_t last, UseRun use, base::Task done) {
+    const ledger::Ledger* const stored = channel.stored_blocks();
+    if (stored == nullptr || first >= stored->height()) {
+      return VisitRunOfOneBlock(workers, channel, first, std::move(use), std::move(done));
+    }
+    return workers.Run(
+        base::WorkKind::kDisk,
+        [reader = stored->reader(), first, last = std::min(last, stored->height() - 1),
+         use = std::move(use)]() mutable {
+          use(reader.ReadRun(first, last, ledger::kRunBytes));
+          return true;
+        },
+        [done = std::move(done)](bool) mutable { done(); });
+  };
 }
 
 }  // namespace grapevine::services

@@ -8,26 +8,30 @@
 #include <vector>
 
 #include "base/workers.h"
-#include "follower/channel_blocks.h"
+#include "follower/channel_view.h"
 #include "ledger/block_run.h"
 #include "services/done.h"
+#include "services/relay/ordered_channel.h"
 
 namespace grapevine::services {
 
 // Gives `use` a run that begins with block `first` and ends at the latest with `last`, which is below the height, or
-// the error of the first block. A channel that offers only ReadBlock yields runs of one block. `use` may run on any
-// thread. Then `done` runs as an event of its own; destroying the handle suppresses it.
+// the error of the first block. `use` may run on any thread. Then `done` runs as an event of its own; destroying the
+// handle suppresses it.
 using UseRun = std::move_only_function<void(base::Result<ledger::BlockRun>)>;
-base::Handle VisitRun(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first, std::uint64_t last,
-                      UseRun use, base::Task done);
+using VisitRun = std::function<base::Handle(std::uint64_t first, std::uint64_t last, UseRun use, base::Task done)>;
+
+// The results borrow the arguments. A block that is not in the ledger yet is a run of its own.
+VisitRun RunsOf(const follower::ChannelView& channel);
+VisitRun RunsOf(base::Workers& workers, OrderedChannel& channel);
 
 // Passes such a run to `encode` on a worker, and its result to `done`.
 template <typename T, typename Encode>
-base::Handle EncodeRun(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first,
-                       std::uint64_t last, Encode encode, Done<std::vector<T>> done) {
+base::Handle EncodeRun(const VisitRun& visit, std::uint64_t first, std::uint64_t last, Encode encode,
+                       Done<std::vector<T>> done) {
   const auto result = std::make_shared<base::Result<std::vector<T>>>();
-  return VisitRun(
-      workers, channel, first, last,
+  return visit(
+      first, last,
       [result, encode = std::move(encode)](base::Result<ledger::BlockRun> run) mutable {
         *result = run ? encode(*run) : std::unexpected(run.error());
       },
@@ -36,8 +40,8 @@ base::Handle EncodeRun(base::Workers& workers, follower::ChannelBlocks& channel,
 
 // Passes each block of such a run to `encode`. The result ends before a block that fails, unless that is the first.
 template <typename T, typename Encode>
-base::Handle EncodeEachBlock(base::Workers& workers, follower::ChannelBlocks& channel, std::uint64_t first,
-                             std::uint64_t last, Encode encode, Done<std::vector<T>> done) {
+base::Handle EncodeEachBlock(const VisitRun& visit, std::uint64_t first, std::uint64_t last, Encode encode,
+                             Done<std::vector<T>> done) {
   auto each = [encode = std::move(encode)](ledger::BlockRun& run) -> base::Result<std::vector<T>> {
     std::vector<T> all;
     all.reserve(run.blocks.size());
@@ -49,7 +53,7 @@ base::Handle EncodeEachBlock(base::Workers& workers, follower::ChannelBlocks& ch
     }
     return all;
   };
-  return EncodeRun<T>(workers, channel, first, last, std::move(each), std::move(done));
+  return EncodeRun<T>(visit, first, last, std::move(each), std::move(done));
 }
 
 }  // namespace grapevine::services

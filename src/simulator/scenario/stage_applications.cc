@@ -73,7 +73,7 @@ void Stage::AddServices(const config::Configuration& core, std::size_t index, co
   }
   if (scenario_.is_strict) {
     static constexpr std::size_t kUnsentEventBytes = 1000;  // A short run reaches this bound.
-    applications.adjust = [](node::MoreServices& more) { more.gateway.max_unsent_bytes = kUnsentEventBytes; };
+    applications.adjust = [](node::ServiceSettings& more) { more.gateway.max_unsent_bytes = kUnsentEventBytes; };
     applications.configuration.tls.enabled = applications.configuration.tls.client_auth_required = true;
   }
   applications.gossips_with_identity = true;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/channels/channel_table.h"
 #include "statetransfer/nonces.h"
 
 namespace grapevine::simulation {
@@ -54,7 +55,7 @@ void ModelFabricChannel::SetLeader(bool leads) {
   delivery_.reset();
   if (delivery_setup_) {
     if (leads) delivery_.emplace(node_, *delivery_setup_);
-  } else if (node::Channel* peer = node_.FindChannel(channel_)) {
+  } else if (node::Channel* peer = node_.channels().Find(channel_)) {
     peer->SetStaticLeader(leads);
   }
 }
@@ -72,7 +73,7 @@ void ModelFabricChannel::AwaitCheck() {
 void ModelFabricChannel::Request(std::uint64_t retries) {
   nonce_.reset();
   last_offer_.Reset();
-  node::Channel* const peer = node_.FindChannel(channel_);
+  node::Channel* const peer = node_.channels().Find(channel_);
   if (peer == nullptr || peer->blocks().next() >= goal_ || retries > state_config_.max_retries) return AwaitCheck();
   const std::uint64_t first = peer->blocks().next();
   const wire::StateRequest request{.start = first, .end = std::min(goal_ - 1, first + state_config_.batch_blocks)};
@@ -87,7 +88,7 @@ void ModelFabricChannel::Request(std::uint64_t retries) {
 
 // Unlike Fabric's peer, the model uses a late response. Otherwise it could never catch up behind a thin link.
 void ModelFabricChannel::HandleResponse(const wire::Message& message) {
-  node::Channel* const peer = node_.FindChannel(channel_);
+  node::Channel* const peer = node_.channels().Find(channel_);
   if (peer == nullptr || statetransfer::IsComparisonNonce(message.nonce)) return;
   for (const wire::BlockPayload& payload : message.As<wire::StateResponse>()->payloads) {
     last_offer_ = peer->blocks().Offer(payload.number, payload.block, ledger::BlockOrigin::kStateTransfer,

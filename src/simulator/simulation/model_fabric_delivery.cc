@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "delivery/backoff.h"
+#include "node/channels/channel_table.h"
 
 namespace grapevine::simulation {
 
@@ -13,7 +14,7 @@ ModelFabricDelivery::ModelFabricDelivery(node::Incarnation& node, Setup setup) :
 }
 
 void ModelFabricDelivery::Connect() {
-  const node::Channel* const peer = node_.FindChannel(setup_.context.channel);
+  const node::Channel* const peer = node_.channels().Find(setup_.context.channel);
   if (peer == nullptr || setup_.orderers.empty()) return;
   const std::uint64_t height = peer->ledger().height();
   if (!expected_ || !setup_.counts_blocks) expected_ = height;
@@ -24,7 +25,7 @@ void ModelFabricDelivery::Connect() {
 }
 
 void ModelFabricDelivery::OnBlock(std::uint64_t number, msp::Block block) {
-  node::Channel* const peer = node_.FindChannel(setup_.context.channel);
+  node::Channel* const peer = node_.channels().Find(setup_.context.channel);
   if (peer == nullptr) return;
   if (number != expected_) {
     return OnStreamFailed({.message = fmt::format("it sends block {}, not {}", number, expected_.value_or(0))});

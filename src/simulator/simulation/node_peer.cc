@@ -242,6 +242,9 @@ void NodePeer::AddApplications(const ApplicationOptions& applications, node::Nod
 
 bool NodePeer::running() const { return core_ && core_->node() != nullptr; }
 node::Incarnation& NodePeer::node() { return *core_->node(); }
+node::Channel* NodePeer::Find(const std::string& channel) {
+  return running() ? core_->channels().Find(channel) : nullptr;
+}
 bool NodePeer::is_ready() { return running() && options_.applications && core_->readiness()->Check().empty(); }
 
 void NodePeer::Drain(base::Task done) {

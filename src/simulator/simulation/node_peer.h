@@ -1,4 +1,4 @@
-// Runs the assembled peer (node::PeerCore) on a simulated host, with its ledgers on a virtual disk.
+// Runs the core of a peer (node::PeerCore) on a simulated host, with its ledgers on a virtual disk.
 #pragma once
 
 #include <cstdint>
@@ -12,9 +12,7 @@
 #include "base/server_control.h"
 #include "config/configuration.h"
 #include "ledger/ledger.h"
-#include "node/applications/application_services.h"
 #include "node/incarnation.h"
-#include "node/relay/orderer_services.h"
 #include "simulation/authority.h"
 #include "simulation/host.h"
 #include "simulation/orderer_dialer.h"
@@ -25,7 +23,6 @@
 
 namespace grapevine::node {
 class PeerCore;
-struct NodeSetup;
 }  // namespace grapevine::node
 
 namespace grapevine::simulation {
@@ -40,8 +37,8 @@ struct ApplicationOptions {
   msp::Signer sign;
   // Makes the launcher of chaincodes, once for each process.
   std::function<std::unique_ptr<chaincode::Launcher>(Host& host)> make_launcher;
-  std::map<std::string, std::string> packages{};      // the labels of the installed packages, by package id
-  std::function<void(node::MoreServices&)> adjust{};  // This optional hook changes the services' settings.
+  std::map<std::string, std::string> packages{};         // the labels of the installed packages, by package id
+  std::function<void(node::ServiceSettings&)> adjust{};  // This optional hook changes the services' settings.
   // Gateways and discovery recognise only peers that use `identity` in gossip. Its signatures there stay simulated.
   bool gossips_with_identity = false;
 };
@@ -115,7 +112,7 @@ class NodePeer {
   node::Incarnation& node();
   channel::GossipService& gossip() { return node().gossip(); }
   // Null if it is not joined, or its genesis block not durable yet.
-  node::Channel* Find(const std::string& channel) { return running() ? node().FindChannel(channel) : nullptr; }
+  node::Channel* Find(const std::string& channel);
   // Returns null unless the peer is a model of Fabric's, and takes part in the channel.
   ModelFabricChannel* FindModel(const std::string& channel);
   // Returns whether the peer is a static or elected leader in the channel.

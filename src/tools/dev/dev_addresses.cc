@@ -56,9 +56,9 @@ void DialNodesLocally(const DevPlan& plan, const DevKeys& keys, runtime::RealPee
   const auto transport = std::make_shared<LocalPeersTransport>(plan);
   hooks.network = [transport](const node::NodeParts& parts) {
     transport->inner = &parts.transport;
-    return node::NodeParts{*transport, parts.server, parts.crypto, parts.orderers, parts.services, parts.relay};
+    return node::NodeParts{*transport, parts.server, parts.crypto, parts.orderers};
   };
-  hooks.services_config = [transport, adjust = std::move(hooks.services_config)](node::MoreServices& services) {
+  hooks.services_config = [transport, adjust = std::move(hooks.services_config)](node::ServiceSettings& services) {
     adjust(services);
     services.transport = transport.get();
   };

@@ -453,7 +453,7 @@ Result<void> DevChaincode::Relaunch(const DevNodes& nodes) {
   for (const std::size_t i : peers) {
     // Changed indexes make another package, which the peer launches by itself once it is installed and approved.
     const auto runs_package = [&](const Definition& definition) {
-      const auto* const invocable = nodes.peer(i).chaincodes()->Find(definition.planned->channel);
+      const auto* const invocable = nodes.peer(i).FindInvocable(definition.planned->channel);
       return invocable != nullptr && invocable->contains(name()) && invocable->at(name()).package_id == package_id_;
     };
     if (std::ranges::none_of(definitions_, runs_package)) continue;

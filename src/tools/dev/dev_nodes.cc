@@ -256,8 +256,7 @@ Result<void> DevNodes::Join(const std::map<std::string, std::string>& blocks, co
 }
 
 node::Channel* DevNodes::FindChannel(std::size_t index, const std::string& channel) const {
-  node::Incarnation* const running = peer(index).node();
-  return running == nullptr ? nullptr : running->FindChannel(channel);
+  return peer(index).FindChannel(channel);
 }
 
 follower::Follower* DevNodes::FindFollower(std::size_t index, const std::string& channel) const {
@@ -302,7 +301,7 @@ std::string DevNodes::FindOwnObstacle(std::size_t index, const std::string& chan
   if ((follower->height() < height(channel) && !IsInMaintenance(channel)) || follower->height() == 0) {
     return fmt::format("has committed {} of {} blocks", follower->height(), height(channel));
   }
-  const auto* const invocable = peer(index).chaincodes()->Find(channel);
+  const auto* const invocable = peer(index).FindInvocable(channel);
   if (invocable == nullptr) return "does not know the channel's chaincodes";
   for (const DevDefinition& chaincode : world_.plan.chaincodes) {
     if (!has_chaincodes || chaincode.channel != channel || invocable->contains(chaincode.name)) continue;
@@ -422,7 +421,9 @@ Result<void> DevNodes::AwaitReady(bool has_chaincodes) {
       return met;
     }
     // What a peer said before it met the others would reach them only with the next round, seconds later.
-    for (const std::size_t i : present) peer(i).chaincodes()->Advertise(channel.name);
+    for (const std::size_t i : present) {
+      if (const auto* chaincodes = peer(i).FindChaincodes(channel.name)) chaincodes->Advertise();
+    }
   }
   for (const DevChannel& channel : world_.plan.channels) {
     const std::vector<std::size_t> present = PeersIn(channel.name);

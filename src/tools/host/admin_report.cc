@@ -82,7 +82,7 @@ using SharedChannels = std::map<wire::PkiId, std::vector<Shared>>;
 SharedChannels FindShared(runtime::RealPeer& peer) {
   SharedChannels shared;
   for (const std::string& name : peer.Channels()) {
-    node::Channel* channel = peer.node()->FindChannel(name);
+    node::Channel* channel = peer.FindChannel(name);
     if (channel == nullptr) continue;
     const auto status = channel->status();
     shared[peer.pki_id()].push_back({name, status.height, status.leader});
@@ -136,17 +136,17 @@ base::Error NotInChannel(const runtime::RealPeer& peer, const std::string& chann
               : fmt::format("the peer is not in channel '{}'; it is in {}", channel, fmt::join(channels, ", "))};
 }
 
-json DescribeChaincodes(const node::ChaincodeSupport& support, const std::string& channel) {
+json DescribeChaincodes(runtime::RealPeer& peer, const std::string& channel) {
   json chaincodes = json::array();
-  const auto* const invocable = support.Find(channel);
+  const auto* const invocable = peer.FindInvocable(channel);
   if (invocable == nullptr) return chaincodes;
   for (const auto& [name, chaincode] : *invocable) {
     json entry = {{"name", name},
                   {"version", chaincode.version},
                   {"sequence", chaincode.sequence},
                   {"packageId", chaincode.package_id},
-                  {"running", support.chaincodes().IsRunning(chaincode.package_id)}};
-    std::string failure = support.chaincodes().FailureOf(chaincode.package_id);
+                  {"running", peer.running_chaincodes()->IsRunning(chaincode.package_id)}};
+    std::string failure = peer.running_chaincodes()->FailureOf(chaincode.package_id);
     if (!failure.empty()) entry["failure"] = std::move(failure);
     chaincodes.push_back(std::move(entry));
   }
@@ -160,7 +160,7 @@ json DescribeChannel(runtime::RealPeer& peer, const std::string& name) {
                {"firstBlock", ledger.first_block()},
                {"currentBlockHash", base::EncodePaddedBase64(ledger.current_hash())}};
   if (const auto config = peer.FindConfig(name)) info["configSequence"] = config->sequence();
-  node::Channel* channel = peer.node() != nullptr ? peer.node()->FindChannel(name) : nullptr;
+  node::Channel* channel = peer.FindChannel(name);
   if (channel == nullptr) return info;
   const auto status = channel->status();
   info["serving"] = {{"state", node::NameOf(channel->serving().state)}, {"reason", channel->serving().reason}};
@@ -201,7 +201,7 @@ json DescribeChannel(runtime::RealPeer& peer, const std::string& name) {
   }
   if (!warnings.empty()) info["warnings"] = std::move(warnings);
   if (std::string rollback = peer.DescribeRollback(name); !rollback.empty()) info["rollback"] = std::move(rollback);
-  if (peer.chaincodes() != nullptr) info["chaincodes"] = DescribeChaincodes(*peer.chaincodes(), name);
+  if (peer.configuration().validation.enabled) info["chaincodes"] = DescribeChaincodes(peer, name);
   return info;
 }
 

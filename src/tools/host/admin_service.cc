@@ -84,7 +84,7 @@ json DescribeSnapshot(const runtime::MadeSnapshot& made) {
 
 Result<node::Channel*> FindPrivateChannel(runtime::RealPeer& peer, const std::string& channel) {
   if (peer.FindLedger(channel) == nullptr) return std::unexpected(NotInChannel(peer, channel));
-  node::Channel* joined = peer.node() != nullptr ? peer.node()->FindChannel(channel) : nullptr;
+  node::Channel* joined = peer.FindChannel(channel);
   if (joined != nullptr && joined->keeps_private_data() && joined->follower() != nullptr) return joined;
   return base::Fail(ErrorCode::kUnavailable, "this peer keeps no committed private data of the channel");
 }
@@ -186,7 +186,7 @@ void AdminService::GetInfo(const CallPtr& call) {
   // A ledger that was joined by snapshot may have no block yet.
   if (ledger->height() == ledger->first_block()) {
     json info = DescribeChannel(peer_, channel);
-    node::Channel* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+    node::Channel* joined = peer_.FindChannel(channel);
     if (joined != nullptr && joined->follower() != nullptr) {
       const follower::JudgedBlocks blocks = joined->follower()->blocks();
       if (blocks.beginning() != nullptr)
@@ -235,7 +235,7 @@ void AdminService::Leave(const CallPtr& call) {
 
 void AdminService::DismissDispute(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
-  node::Channel* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  node::Channel* joined = peer_.FindChannel(channel);
   if (joined == nullptr) return Refuse(*call, NotInChannel(peer_, channel));
   Answer(*call, json{{"dismissed", joined->DismissDispute()}});
 }
@@ -257,7 +257,7 @@ void AdminService::Peers(const CallPtr& call) {
 
 void AdminService::AnswerFromState(const CallPtr& call, const std::string& channel, Describe describe) {
   if (peer_.FindLedger(channel) == nullptr) return Refuse(*call, NotInChannel(peer_, channel));
-  node::Channel* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  node::Channel* joined = peer_.FindChannel(channel);
   if (joined == nullptr || joined->follower() == nullptr) {
     return Refuse(*call, {ErrorCode::kUnavailable,
                           "this peer does not validate transactions: grapevine.validation.enabled is false"});
@@ -284,7 +284,7 @@ void AdminService::AnswerFromState(const CallPtr& call, const std::string& chann
 void AdminService::Transaction(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
   const bool is_whole = EntryOf(*call, "whole") == json(true);
-  node::Channel* const joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  node::Channel* const joined = peer_.FindChannel(channel);
   ConflictSources sources;
   if (joined != nullptr && joined->private_data() != nullptr)
     sources.private_sets = StoredPrivateSets(joined->private_data()->reader());
@@ -321,14 +321,14 @@ void AdminService::Query(const CallPtr& call) {
   if (const json limit = EntryOf(*call, "limit"); limit.is_number_unsigned()) {
     query.max_rows = std::clamp<std::size_t>(limit.get<std::size_t>(), 1, services::kMaxDirectQueryRows);
   }
-  if (peer_.chaincodes() != nullptr) query.indexes = peer_.chaincodes()->FindIndexes(channel, query.chaincode);
+  if (const auto* chaincodes = peer_.FindChaincodes(channel)) query.indexes = chaincodes->FindIndexes(query.chaincode);
   AnswerFromState(call, channel,
                   [query](const follower::JudgedBlocks& blocks) { return services::RunDirectQuery(blocks, query); });
 }
 
 void AdminService::PrivateData(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
-  node::Channel* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  node::Channel* joined = peer_.FindChannel(channel);
   if (joined != nullptr && !joined->keeps_private_data()) {
     return Refuse(*call, {ErrorCode::kUnavailable, "this peer keeps no private data"});
   }

@@ -147,7 +147,7 @@ class RelayReport {
   }
 
   void DescribeSupply(const std::string& name, json& described) {
-    const node::Channel* channel = peer_.node() == nullptr ? nullptr : peer_.node()->FindChannel(name);
+    const node::Channel* channel = peer_.FindChannel(name);
     if (channel == nullptr) return;
     if (channel->progress().known > described["height"].get<std::uint64_t>()) {
       Add("warning", fmt::format("channel {}: the relay has not caught up, and may know former orderers", name),

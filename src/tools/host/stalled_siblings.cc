@@ -16,7 +16,7 @@ constexpr std::uint64_t kSamplesOfStall = 4;
 
 // No peer pushes with BFT ordering, whatever the key says.
 bool CouldPushIn(runtime::RealPeer& peer, const std::string& name) {
-  const node::Channel* const channel = peer.node() != nullptr ? peer.node()->FindChannel(name) : nullptr;
+  const node::Channel* const channel = peer.FindChannel(name);
   const auto current = peer.FindConfig(name);
   return channel != nullptr && current != nullptr && channel->status().leader &&
          !delivery::IsByzantine(peer.configuration().deliver, delivery::MakeOrdererSources(*current));

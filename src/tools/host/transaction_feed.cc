@@ -21,7 +21,7 @@ namespace {
 Result<follower::Follower*> FindJudge(runtime::RealPeer& peer, const FeedQuestion& question) {
   const ledger::Ledger* ledger = peer.FindLedger(question.channel);
   if (ledger == nullptr) return std::unexpected(NotInChannel(peer, question.channel));
-  node::Channel* joined = peer.node() != nullptr ? peer.node()->FindChannel(question.channel) : nullptr;
+  node::Channel* joined = peer.FindChannel(question.channel);
   if (joined == nullptr) return Fail(ErrorCode::kUnavailable, "channel '{}' is not running yet", question.channel);
   if (joined->follower() == nullptr) {
     return Fail(ErrorCode::kNotFound,

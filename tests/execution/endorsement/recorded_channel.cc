@@ -39,7 +39,7 @@ RecordedChannel::RecordedChannel(SimulatedWorld& world, const std::string& name,
   for (const auto& [organization, unused] : chain.private_data) {
     auto& index = private_data_[organization] = disk_.OpenIndex(organization).value();
     views_[organization] =
-        std::make_unique<node::FollowedChannel>(*follower_, privatedata::CommittedReader(*index, "channel"));
+        std::make_unique<node::FollowingView>(*follower_, privatedata::CommittedReader(*index, "channel"));
   }
 }
 

@@ -12,7 +12,7 @@
 #include "follower/follower.h"
 #include "follower/simulated_state_folder.h"
 #include "ledger/ledger.h"
-#include "node/applications/followed_channel.h"
+#include "node/following_view.h"
 #include "simulation/scheduler.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/workers.h"
@@ -60,7 +60,7 @@ class RecordedChannel {
   std::unique_ptr<ledger::Ledger> ledger_;
   std::unique_ptr<follower::Follower> follower_;
   std::map<std::string, std::unique_ptr<base::KeyValueIndex>> private_data_;  // by organisation, as all that follows
-  std::map<std::string, std::unique_ptr<node::FollowedChannel>> views_;
+  std::map<std::string, std::unique_ptr<node::FollowingView>> views_;
 };
 
 }  // namespace grapevine::endorsement::testing

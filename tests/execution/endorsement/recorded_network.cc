@@ -77,7 +77,7 @@ RecordedNetwork::RecordedNetwork(const RecordedFamily& family, base::Random* ran
   }
   for (const std::string& organization : organizations) {
     auto& peer = *(peers_[organization] = std::make_unique<RecordedPeer>(world_, family, organization, random));
-    for (const auto& [name, channel] : channels_) peer.AddChannel(name, *channel);
+    for (const auto& [name, channel] : channels_) peer.channels.Open(name, channel->Of(organization));
   }
 }
 

@@ -83,7 +83,7 @@ RecordedPeer::RecordedPeer(SimulatedWorld& in, const RecordedFamily& family, con
   older = MakeEndorser(family, {});
   const auto serve = [&](Endorser& endorser) {
     return std::make_unique<services::ProposalService>(
-        world.environment(), server,
+        world.environment(), server, channels,
         services::EndorserIdentity{.msp = local.msp, .identity = local.serialized_identity, .crypto = crypto},
         services::EndorserConfig(), &endorser);
   };
@@ -113,15 +113,9 @@ std::unique_ptr<Endorser> RecordedPeer::MakeEndorser(const RecordedFamily& famil
                                                   .sign = msp::SignerOf(local),
                                                   .chaincodes = chaincodes,
                                                   .packages = packages,
-                                                  .private_sets = others},
+                                                  .private_sets = others,
+                                                  .channels = channels},
                                     config);
-}
-
-void RecordedPeer::AddChannel(const std::string& name, RecordedChannel& channel) {
-  newer->AddChannel(name, channel.Of(organization));
-  older->AddChannel(name, channel.Of(organization));
-  newer_service->AddChannel(name, channel.Of(organization));
-  older_service->AddChannel(name, channel.Of(organization));
 }
 
 }  // namespace grapevine::endorsement::testing

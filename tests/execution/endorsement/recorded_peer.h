@@ -15,6 +15,7 @@
 #include "endorsement/recorded_channel.h"
 #include "endorsement/recorded_family.h"
 #include "msp/msp_message_crypto.h"
+#include "services/given_channels.h"
 #include "services/queries/endorser.h"
 
 namespace grapevine::endorsement::testing {
@@ -59,8 +60,6 @@ struct RecordedPeer {
   RecordedPeer(SimulatedWorld& world, const RecordedFamily& family, const std::string& organization,
                base::Random* random);
 
-  void AddChannel(const std::string& name, RecordedChannel& channel);
-
   std::unique_ptr<Endorser> MakeEndorser(const RecordedFamily& family, base::Duration time_window);
 
   SimulatedWorld& world;
@@ -72,6 +71,7 @@ struct RecordedPeer {
   PlayedChaincodes players;
   chaincode::Chaincodes chaincodes;
   GivenPeers others;
+  services::GivenChannels channels;
   std::unique_ptr<Endorser> newer;
   std::unique_ptr<Endorser> older;  // does not look at the time
   // Proposals come in by these, as they do in the program.

@@ -14,6 +14,7 @@
 #include "peer/configuration.pb.h"
 #include "services/defined_chaincodes.h"
 #include "services/discovery/discovery_access.h"
+#include "services/given_channels.h"
 #include "services/permission.h"
 #include "simulation/world.h"
 #include "testnet/transactions.h"
@@ -30,20 +31,21 @@ class AccessChecksTest : public ::testing::Test {
   using TestChannel = ordering::TestChannel;
   using Request = const msp::SignedData&;
 
-  struct Channel final : follower::ChannelView {
-    Channel(const base::Environment& environment, msp::ChannelConfigPtr first)
-        : ChannelView(
-              environment, [] { return std::make_unique<follower::testing::EmptyState>(); }, [] { return 1; }),
-          executor(environment.executor) {
+  struct GivenView final : follower::ChannelView {
+    // Freezing it gives the view's `state`.
+    struct Current final : follower::testing::EmptyState {
+      explicit Current(const GivenView& of) : view(of) {}
+      base::Result<std::shared_ptr<const JudgedState>> Freeze() const override { return view.state; }
+      const GivenView& view;
+    };
+
+    GivenView(const base::Environment& environment, msp::ChannelConfigPtr first)
+        : ChannelView(environment, {.state = [this] { return std::make_unique<Current>(*this); },
+                                    .current_height = std::identity()}) {
       Configure(std::move(first));
     }
     void Configure(msp::ChannelConfigPtr next) { Advance({.height = 1, .config = std::move(next)}); }
-    base::Handle OpenState(UseState use, base::Task done) override {
-      use(state);
-      return executor.After(1s, std::move(done));
-    }
 
-    base::Executor& executor;
     base::Result<std::shared_ptr<const follower::JudgedState>> state =
         std::make_shared<follower::testing::EmptyState>();
   };
@@ -99,7 +101,7 @@ class AccessChecksTest : public ::testing::Test {
                                  .msp;
   simulation::World world_{1};
   simulation::Host& host_ = world_.AddHost("peer");
-  Channel channel_{host_.environment(), config_};
+  GivenView channel_{host_.environment(), config_};
 };
 
 TEST_F(AccessChecksTest, TheChannelsPoliciesAdmitOnlyValidSigners) {
@@ -327,8 +329,6 @@ TEST_F(ProposalAccessTest, TheTimeWindowAndTheCertificateIncludeTheirLastSecond)
 // A chaincode in the channel "home" calls another one. No chaincode is defined, so an admitted call is "not found".
 class ChaincodeCallAccessTest : public AccessChecksTest {
  protected:
-  ChaincodeCallAccessTest() { context_.channels["mychannel"] = &channel_; }
-
   // Runs `meanwhile` during the call's first wait.
   std::string Send(const std::string& request, const std::function<void()>& meanwhile = [] {}) {
     const auto proposal = std::make_shared<endorsement::Proposal>();
@@ -351,8 +351,11 @@ class ChaincodeCallAccessTest : public AccessChecksTest {
   }
 
   const testnet::Member* client_ = &user_;
-  endorsement::EndorserContext context_{
-      .environment = host_.environment(), .parts = {.msp = local_, .identity = {}}, .config = {}};
+  services::GivenChannels channels_{"mychannel", channel_};
+  endorsement::EndorserContext context_{.environment = host_.environment(),
+                                        .parts = {.msp = local_, .identity = {}},
+                                        .config = {},
+                                        .channels = channels_};
   const std::shared_ptr<endorsement::Scope> scope_ =
       std::make_shared<endorsement::Scope>(host_.workers(), ConfigOf(TestChannel("home").blocks.genesis()),
                                            std::make_shared<endorsement::Simulation>(*channel_.state, "transaction"));
@@ -370,7 +373,8 @@ TEST_F(ChaincodeCallAccessTest, TheOtherChannelIsCheckedAsItIsAfterTheWait) {
   EXPECT_THAT(Send(request), HasSubstr("not found"));
   EXPECT_THAT(Send(request, [&] { channel_.Configure(SetAcl("peer/ChaincodeToChaincode", "Org2MSP/Admins")); }),
               HasSubstr("[Org2MSP/Admins]"));
-  EXPECT_THAT(Send(request, [&] { context_.channels.clear(); }), HasSubstr("policy manager for channel [mychannel]"));
+  EXPECT_THAT(Send(request, [&] { channels_.Close("mychannel"); }),
+              HasSubstr("policy manager for channel [mychannel]"));
 }
 
 TEST_F(ChaincodeCallAccessTest, TheOwnChannelChecksTheProposalsSigners) {

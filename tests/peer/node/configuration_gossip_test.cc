@@ -5,10 +5,10 @@
 
 #include "channel/gossip_service.h"
 #include "config/check.h"
-#include "node/applications/chaincode_support.h"
 #include "node/channel.h"
 #include "node/settings/config_channel.h"
 #include "node/settings/config_gossip.h"
+#include "node/settings/service_settings.h"
 
 namespace grapevine::node {
 namespace {

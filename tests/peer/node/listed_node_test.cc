@@ -4,6 +4,7 @@
 
 #include "follower/follower_world.h"
 #include "node/applications/gossip_members.h"
+#include "node/channels/channel_table.h"
 #include "node/given_channel.h"
 #include "node/incarnation.h"
 #include "node/serving/chain_heights.h"
@@ -40,6 +41,7 @@ class ListedNodeTest : public ::testing::Test {
     std::unique_ptr<base::KeyValueIndex> side_index = disk.OpenIndex("side_index").value();
     std::unique_ptr<ledger::Ledger> side_ledger =
         ledger::Ledger::Open(host.environment(), disk, *side_index, {"side_chain", kChannel, {}, {}}).value();
+    ChannelTable channels{host.environment(), nullptr};
     std::unique_ptr<Incarnation> node;
   };
 
@@ -61,12 +63,12 @@ class ListedNodeTest : public ::testing::Test {
     NodeConfig config;
     config.gossip.membership.endpoint = machine.host.endpoint();
     config.listing = listing;
-    machine.node = std::make_unique<Incarnation>(machine.host.environment(),
-                                                 NodeParts{.transport = machine.host.transport(),
-                                                           .server = machine.host.server(),
+    machine.node = std::make_unique<Incarnation>(machine.host.environment(), machine.channels, machine.host.server(),
+                                                 NodeSetup{.transport = machine.host.transport(),
+                                                           .orderers = machine.orderers,
                                                            .crypto = machine.crypto,
-                                                           .orderers = machine.orderers},
-                                                 machine.identity, config);
+                                                           .identity = machine.identity,
+                                                           .config = config});
     machine.node->Start();
     const channel::JoinMessage join{
         .organizations = {"Org1MSP", "Org2MSP"},
@@ -123,7 +125,7 @@ class ListedNodeTest : public ::testing::Test {
 TEST_F(ListedNodeTest, StaysListedAtItsValidatedHeightWhileItIsBehind) {
   StartBoth();
   EXPECT_FALSE(own_.node->gossip().Self().has_external_endpoint());
-  follower::Follower& follower = *own_.node->FindChannel(kChannel)->follower();
+  follower::Follower& follower = *own_.channels.Find(kChannel)->follower();
   ASSERT_TRUE(world_.scheduler().RunUntil([&] { return follower.height() == 10; }, 1min));
   Store(own_, 12);
   EXPECT_NE(own_.node->listing_obstacle(), "");
@@ -150,8 +152,8 @@ TEST_F(ListedNodeTest, AChannelThatDoesNotServeIsWithdrawnAlone) {
 TEST_F(ListedNodeTest, AWithdrawnPeerKeepsItsMembersAndReturns) {
   StartBoth();
   ASSERT_TRUE(Sees(10));
-  follower::Follower& follower = *own_.node->FindChannel(kChannel)->follower();
-  const ServingStatus& serving = own_.node->FindChannel(kChannel)->serving();
+  follower::Follower& follower = *own_.channels.Find(kChannel)->follower();
+  const ServingStatus& serving = own_.channels.Find(kChannel)->serving();
   ASSERT_TRUE(world_.scheduler().RunUntil([&] { return serving.state == ServingState::kServing; }, 1min));
   follower.SetDispute("others differ", 5);
   EXPECT_TRUE(world_.scheduler().RunUntil([&] { return HeightSeen() == 0; }, 2s));
@@ -166,7 +168,7 @@ TEST_F(ListedNodeTest, APeerThatIsAlwaysListedIsNotWithdrawn) {
   Start(own_, {.endpoint = own_.host.endpoint(), .always = true}, &own_.state);
   Start(foreign_, {.endpoint = foreign_.host.endpoint(), .always = true}, nullptr);
   ASSERT_TRUE(Sees(10));
-  Channel& joined = *own_.node->FindChannel(kChannel);
+  Channel& joined = *own_.channels.Find(kChannel);
   joined.follower()->SetDispute("others differ", 5);
   EXPECT_FALSE(world_.scheduler().RunUntil([&] { return HeightSeen() == 0; }, 10s));
   EXPECT_EQ(joined.serving().state, ServingState::kDisputed);

@@ -376,7 +376,7 @@ TEST_F(NodeTest, LeavesAChannelAndComesBack) {
   ASSERT_TRUE(AllSee(0, 2));
   const auto chain = Chain(3);
   peers_[1]->node().LeaveChannel(kChannel);
-  EXPECT_EQ(peers_[1]->node().FindChannel(kChannel), nullptr);
+  EXPECT_EQ(peers_[1]->Find(kChannel), nullptr);
   const wire::LeadershipMessage declaration{.pki_id = peers_[1]->node().pki_id(), .timestamp = {1, 1}};
   const auto said = peers_[1]->gossip().Gossip(wire::NewMessage(declaration, kChannel));
   ASSERT_FALSE(said);

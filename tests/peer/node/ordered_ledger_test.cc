@@ -80,8 +80,8 @@ TEST_F(OrderedLedgerTest, OneJobReadsTheStoredBlocksOfARun) {
     std::vector<base::Bytes> read;
     const std::uint64_t jobs = host_.workers().submitted();
     const base::Handle reading =
-        responses.ReadRun(ordered_, {.first = first, .last = 4}, services::ResponseForm::kOrderedBlock,
-                          [&](const auto& run) { read = run.value(); });
+        responses.ReadRun("mychannel", services::RunsOf(host_.workers(), ordered_), {.first = first, .last = 4},
+                          services::ResponseForm::kOrderedBlock, [&](const auto& run) { read = run.value(); });
     EXPECT_TRUE(world_.scheduler().RunUntil([&] { return !read.empty(); }, 1min));
     EXPECT_EQ(host_.workers().submitted(), jobs + 1);
     return read;

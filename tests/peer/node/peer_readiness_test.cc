@@ -35,7 +35,34 @@ class ReadyPeerTest : public ::testing::Test {
     std::unique_ptr<ledger::Ledger> ledger;
   };
 
+  // The test owns the ledgers, and joins their channels itself.
+  struct NoStoredChannels final : ChannelHost {
+    base::Result<Inventory> ListChannels() override { return {}; }
+    std::string LedgerFolder(const std::string&) const override { return {}; }
+    base::Result<node::StoredChannel> OpenLedger(const std::string&, ledger::ChainStart,
+                                                 const ledger::StopAsked&) override {
+      return Unused();
+    }
+    base::Result<std::string> ReadName(const base::Bytes&, Relatives) override { return Unused(); }
+    base::Result<msp::ChannelConfigPtr> Trust(const std::string&, const node::StoredChannel&, Relatives,
+                                              msp::MspMessageCrypto*) override {
+      return Unused();
+    }
+    base::Result<msp::ChannelConfigPtr> Trust(const std::string&, const base::Bytes&, Relatives,
+                                              msp::MspMessageCrypto*) override {
+      return Unused();
+    }
+    AppliedConfiguration Describe(const std::string&, const msp::ChannelConfigPtr&,
+                                  const std::vector<delivery::OrdererAddress>&) override {
+      return {};
+    }
+    base::Result<void> Attach(Incarnation&, ChannelSetup) override { return Unused(); }
+    void Detach(const std::string&, const std::shared_ptr<ledger::Ledger>&) override {}
+    static std::unexpected<base::Error> Unused() { return base::Fail(base::ErrorCode::kInvalid, "not in this test"); }
+  };
+
   ReadyPeerTest() {
+    EXPECT_TRUE(peer_.OpenChannels(std::make_shared<NoStoredChannels>(), /*in_background=*/false));
     StartNode();
     Join("a");
   }
@@ -65,8 +92,8 @@ class ReadyPeerTest : public ::testing::Test {
     const base::Handle commit = channels_.at(name).ledger->Commit(base::Bytes(block), [](const auto&) {});
     world_.scheduler().RunFor(100ms);
   }
-  follower::Follower& FollowerOf(const std::string& name) { return *peer_.node()->FindChannel(name)->follower(); }
-  std::string StateOf(const std::string& name) { return NameOf(peer_.node()->FindChannel(name)->serving().state); }
+  follower::Follower& FollowerOf(const std::string& name) { return *peer_.channels().Find(name)->follower(); }
+  std::string StateOf(const std::string& name) { return NameOf(peer_.channels().Find(name)->serving().state); }
   bool IsReadyAfter(base::Duration time) {
     world_.scheduler().RunFor(time);
     return peer_.readiness()->Check().empty();

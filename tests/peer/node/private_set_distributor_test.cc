@@ -8,8 +8,8 @@
 
 #include "endorsement/collections.h"
 #include "endorsement/endorser.h"
-#include "node/applications/chaincode_support.h"
 #include "node/settings/config_channel.h"
+#include "node/settings/service_settings.h"
 #include "simulation/peer_network.h"
 #include "support/private_sets.h"
 
@@ -25,7 +25,6 @@ class PrivateSetDistributorTest : public ::testing::Test {
     network_.StartAll();
     ASSERT_TRUE(
         network_.RunUntil([&] { return network_.peer(0).gossip().PeersOfChannel(kChannel).size() == 1; }, 120s));
-    distributor_.AddChannel(kChannel, data(0));
   }
 
   privatedata::PrivateData& data(std::size_t peer) { return *network_.peer(peer).Find(kChannel)->private_data(); }
@@ -58,7 +57,9 @@ class PrivateSetDistributorTest : public ::testing::Test {
 
   static constexpr const char* kChannel = PeerNetwork::kChannel;
   PeerNetwork network_{1, {.peers = {2}}};
-  PrivateSetDistributor distributor_{network_.peer(0).host().executor()};
+  PrivateSetDistributor distributor_{network_.peer(0).host().executor(), [this](const std::string& channel) {
+                                       return channel == kChannel ? &data(0) : nullptr;
+                                     }};
   std::optional<base::Result<void>> outcome_;
 };
 
@@ -74,33 +75,11 @@ TEST_F(PrivateSetDistributorTest, AChannelWithoutPrivateDataIsNamed) {
             "it");
 }
 
-TEST_F(PrivateSetDistributorTest, AChannelThatIsLeftMeanwhileAnswersWithAnError) {
-  network_.network().Partition({&network_.peer(1).host()}, false);
-  const base::Handle distribution = Begin(kChannel, "tx");
-  network_.RunFor(1s);
-  EXPECT_FALSE(outcome_);
-  distributor_.RemoveChannel(kChannel);
-  network_.peer(0).Leave(kChannel);
-  EXPECT_FALSE(outcome_) << "an event of its own";
-  EXPECT_EQ(Outcome(), "this peer has left channel mychannel meanwhile");
-  EXPECT_NE(Distribute(kChannel, "tx"), "");
-}
-
-TEST_F(PrivateSetDistributorTest, AChannelMayComeBack) {
-  distributor_.RemoveChannel(kChannel);
-  distributor_.RemoveChannel("never added");
-  distributor_.AddChannel(kChannel, data(0));
-  EXPECT_EQ(Distribute(kChannel, "tx"), "");
-}
-
 TEST_F(PrivateSetDistributorTest, WhoeverGivesUpHearsNothingMore) {
   Begin(kChannel, "tx").Reset();
   Begin("elsewhere", "tx").Reset();
-  const base::Handle left = Begin(kChannel, "another");
-  distributor_.RemoveChannel(kChannel);
-  Begin("elsewhere", "tx").Reset();
-  EXPECT_EQ(Outcome(), "this peer has left channel mychannel meanwhile");
   network_.RunFor(10s);
+  EXPECT_FALSE(outcome_);
 }
 
 TEST(ConfigEndorserTest, EveryKeyReachesItsLibrary) {

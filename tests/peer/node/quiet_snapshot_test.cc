@@ -8,7 +8,7 @@
 #include "follower/snapshot_reader.h"
 #include "follower/snapshot_writer.h"
 #include "gateway/gateway.pb.h"
-#include "node/applications/application_services.h"
+#include "node/following_view.h"
 #include "services/discovery_world.h"
 #include "services/gateway_world.h"
 #include "services/query_world.h"
@@ -50,9 +50,7 @@ struct JudgedLedger {
 class QuietSnapshotTest : public ::testing::Test {
  protected:
   QuietSnapshotTest() {
-    // The world's own services are for a chain in memory.
-    world_.endorser.reset();
-    world_.service.reset();
+    world_.channels.Close("mychannel");  // It has a chain in memory.
     JudgedLedger whole(world_.peer.environment(), elsewhere_, {}, {});
     for (std::uint64_t number = 0; number < kSnapshotHeight; ++number) {
       whole.Commit(world_.chain.block(number).ToString());
@@ -72,9 +70,10 @@ class QuietSnapshotTest : public ::testing::Test {
                                 .external_endpoint = "peer:7051",
                                 .height = kSnapshotHeight,
                                 .is_self = true});
-    offered_ = services_.Offer("mychannel", *judged_->follower, &members_);
     EXPECT_TRUE(RunUntil([&] { return judged_->follower->height() == kSnapshotHeight; }));
+    world_.channels.Open("mychannel", view_.emplace(*judged_->follower));
   }
+  ~QuietSnapshotTest() override { world_.channels.Close("mychannel"); }
 
   bool RunUntil(const std::function<bool()>& condition) { return world_.world.scheduler().RunUntil(condition, 1min); }
   void AddBlock() { judged_->Commit(world_.blocks.Next()); }
@@ -105,19 +104,20 @@ class QuietSnapshotTest : public ::testing::Test {
   simulation::SimulatedDisk disk_;
   std::unique_ptr<JudgedLedger> judged_;
   services::GivenMembers members_;
-  ApplicationServices services_{
+  std::optional<FollowingView> view_;
+  services::Discovery discovery_{
+      world_.peer.environment(), world_.peer.server(), world_.local->msp, {world_.channels, members_}};
+  services::Gateway gateway_{
       world_.peer.environment(),
-      world_.peer.server(),
-      {.msp = world_.local->msp, .identity = world_.local->serialized_identity, .crypto = *world_.crypto},
-      {},
-      {},
-      {.transport = &world_.peer.transport()}};
-  base::Handle offered_;
+      {.server = world_.peer.server(),
+       .transport = world_.peer.transport(),
+       .channels = world_.channels,
+       .members = members_},
+      {.msp = world_.local->msp, .identity = world_.local->serialized_identity, .crypto = *world_.crypto}};
 };
 
 TEST_F(QuietSnapshotTest, EventsBeginWithTheNextBlock) {
   using namespace delivery;  // NOLINT(google-build-using-namespace)
-  EXPECT_FALSE(services_.is_starting());
   const auto newest = world_.Listen(services::kBlocks, From(Newest(), services::Forever()));
   const auto only_newest = world_.Listen(services::kBlocks, From(Newest(), Newest()));
   const auto filtered = world_.Listen(services::kFilteredBlocks, From(NextCommit(), services::Forever()));

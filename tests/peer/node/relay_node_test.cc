@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "node/channels/channel_table.h"
 #include "node/incarnation.h"
-#include "node/relay/orderer_services.h"
 #include "services/relay_world.h"
 #include "simulation/orderer_dialer.h"
 #include "simulation/simulated_crypto.h"
@@ -46,13 +46,13 @@ class RelayNodeTest : public ::testing::Test {
     NodeConfig config;
     config.gossip.membership.endpoint = host_.endpoint();
     config.channel.election.org_leader = true;
-    node_ = std::make_unique<Incarnation>(host_.environment(),
-                                          NodeParts{.transport = host_.transport(),
-                                                    .server = host_.server(),
-                                                    .crypto = trusting_crypto_,
+    node_ = std::make_unique<Incarnation>(host_.environment(), channels_, host_.server(),
+                                          NodeSetup{.transport = host_.transport(),
                                                     .orderers = dialer_,
-                                                    .relay = &relay_},
-                                          identity_, config);
+                                                    .crypto = trusting_crypto_,
+                                                    .identity = identity_,
+                                                    .config = config,
+                                                    .relay = OrdererServicesConfig()});
     node_->Start();
   }
 
@@ -75,7 +75,7 @@ class RelayNodeTest : public ::testing::Test {
   }
   void Commit(const std::string& block) {
     const std::uint64_t height = ledger_->height();
-    node_->FindChannel("mychannel")
+    channels_.Find("mychannel")
         ->blocks()
         .Offer(height, base::Bytes(block), ledger::BlockOrigin::kOrderer, [](const base::Result<void>&) {})
         .Detach();
@@ -118,7 +118,7 @@ class RelayNodeTest : public ::testing::Test {
   std::unique_ptr<base::KeyValueIndex> index_ = disk_.OpenIndex("index").value();
   std::unique_ptr<ledger::Ledger> ledger_ =
       ledger::Ledger::Open(host_.environment(), disk_, *index_, {"chain", "mychannel", {}, {}}).value();
-  OrdererServices relay_{host_.environment(), host_.server(), dialer_};
+  ChannelTable channels_{host_.environment(), nullptr};
   std::unique_ptr<QuietOrderer> orderer_;
   std::unique_ptr<Incarnation> node_;
   std::unique_ptr<base::Connection> connection_;
@@ -150,7 +150,7 @@ TEST_F(RelayNodeTest, SendsPeersAwayWhileItsOrdererIsGone) {
 
   orderer_host_.Restart();
   orderer_ = std::make_unique<QuietOrderer>(orderer_host_);
-  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return node_->FindChannel("mychannel")->is_supplied(); }, 20s));
+  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return channels_.Find("mychannel")->is_supplied(); }, 20s));
   EXPECT_THAT(Follow()->heard(), ElementsAre("block 1", "block 2"));
 }
 
@@ -225,22 +225,22 @@ TEST_F(RelayNodeTest, ServesOnWhenItComesBackAtOnce) {
 TEST_F(RelayNodeTest, SendsPeersAwayWhileItsDiskIsFull) {
   Join();
   disk_.SetCapacity(0);
-  node_->FindChannel("mychannel")
+  channels_.Find("mychannel")
       ->blocks()
       .Offer(3, base::Bytes(blocks_.Next()), ledger::BlockOrigin::kOrderer, [](const base::Result<void>&) {})
       .Detach();
-  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return !node_->FindChannel("mychannel")->is_supplied(); }, 1min));
+  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return !channels_.Find("mychannel")->is_supplied(); }, 1min));
   EXPECT_THAT(Follow()->heard(), ElementsAre("SERVICE_UNAVAILABLE", "end OK"));
   disk_.SetCapacity(std::uint64_t{1} << 30);
-  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return node_->FindChannel("mychannel")->is_supplied(); }, 1min));
+  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return channels_.Find("mychannel")->is_supplied(); }, 1min));
   EXPECT_THAT(Follow()->heard(), ElementsAre("block 1", "block 2", "block 3"));
 }
 
 TEST_F(RelayNodeTest, SaysThatItStops) {
   Join();
   const auto listener = Follow();
-  relay_.Stop();
-  node_.reset();
+  node_->StopServices();
+  node_->StopGossip();
   world_.scheduler().RunFor(1s);
   EXPECT_THAT(listener->heard(), ElementsAre("block 1", "block 2", "SERVICE_UNAVAILABLE", "end OK"));
 }

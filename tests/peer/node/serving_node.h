@@ -15,10 +15,10 @@
 #include "chaincode/given_stream.h"
 #include "discovery/protocol.pb.h"
 #include "ledger/transaction_id.h"
+#include "node/channels/channel_table.h"
 #include "node/given_channel.h"
 #include "node/incarnation.h"
 #include "node/join_message.h"
-#include "node/relay/orderer_services.h"
 #include "services/gateway_world.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/simulated_state_folder.h"
@@ -32,8 +32,8 @@ namespace grapevine::node {
 using namespace std::chrono_literals;  // NOLINT
 
 // Takes its arguments as steps, and answers with their results. "range" counts the rows of the collection, "read:KEY"
-// reads a private key, "pause" takes a second, "call:NAME STEP" calls a chaincode, and "in:NAME" chooses another
-// collection. It goes on after errors.
+// reads a private key, "scan" begins a range over the public keys, "pause" takes a second, "call:NAME STEP" calls a
+// chaincode, and "in:NAME" chooses another collection. It goes on after errors.
 class CountingChaincode final : public chaincode::Launcher {
  public:
   using Message = protos::ChaincodeMessage;
@@ -70,6 +70,9 @@ class CountingChaincode final : public chaincode::Launcher {
         EXPECT_TRUE(rows.ParseFromString(message.payload()));
         result = std::to_string(rows.results_size()) + " rows";
       }
+      if (protos::QueryResponse rows; script.step == "scan" && message.type() == Message::RESPONSE) {
+        result = rows.ParseFromString(message.payload()) && rows.has_more() ? "open" : "closed";
+      }
       script.results += (script.results.empty() ? "" : ", ") + (result.empty() ? "none" : result);
       Continue(message);
     }
@@ -84,6 +87,8 @@ class CountingChaincode final : public chaincode::Launcher {
         return Reply(message, Message::GET_STATE_BY_RANGE,
                      wire::FieldWriter().Bytes(1, "a").Bytes(2, "z").Bytes(3, script.collection).Take());
       }
+      if (step == "scan")
+        return Reply(message, Message::GET_STATE_BY_RANGE, wire::FieldWriter().Bytes(1, "a").Bytes(2, "z").Take());
       if (step.starts_with("read:")) {
         return Reply(message, Message::GET_STATE,
                      wire::FieldWriter().Bytes(1, step.substr(5)).Bytes(2, script.collection).Take());
@@ -119,18 +124,18 @@ class CountingChaincode final : public chaincode::Launcher {
   std::map<std::string, Script> scripts_;  // by transaction
 };
 
-// Runs one such process for each package.
+// Runs a new such process for each launch.
 class CountingLauncher final : public chaincode::Launcher {
  public:
   explicit CountingLauncher(base::Executor& executor) : executor_(executor) {}
 
   base::Handle Launch(const std::string& package_id, Launched launched) override {
-    return processes_.try_emplace(package_id, executor_).first->second.Launch(package_id, std::move(launched));
+    return processes_.emplace_back(executor_).Launch(package_id, std::move(launched));
   }
 
  private:
   base::Executor& executor_;
-  std::map<std::string, CountingChaincode> processes_;
+  std::list<CountingChaincode> processes_;
 };
 
 // The node belongs to the first of four organisations, which are all members of the chaincode's two collections. The
@@ -177,33 +182,23 @@ class ServingNode {
   explicit ServingNode(const privatedata::StoreConfig& private_data) {
     const base::Handle genesis = ledger_->Commit(base::Bytes(blocks.genesis()), [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger_->height() == 1; }));
-    NodeConfig config;
-    config.gossip.membership.endpoint = host.endpoint();
-    config.listing = {.endpoint = host.endpoint(), .always = true};
-    config.channel.private_data = private_data;
-    node_.emplace(host.environment(),
-                  NodeParts{.transport = host.transport(),
-                            .server = host.server(),
-                            .crypto = crypto_,
-                            .orderers = dialer_,
-                            .services = &services_,
-                            .relay = &relay_},
-                  local_.serialized_identity, config);
-    node_->Start();
-    Join();
+    node_config_.gossip.membership.endpoint = host.endpoint();
+    node_config_.listing = {.endpoint = host.endpoint(), .always = true};
+    node_config_.channel.private_data = private_data;
+    StartNode();
     DefineChaincode();
     const base::Handle dial = world.AddHost("client").transport().Dial(
         host.endpoint(), 3s, [&](auto connection) { connection_ = std::move(connection.value()); });
     EXPECT_TRUE(RunUntil([&] { return connection_ != nullptr; }));
   }
   ~ServingNode() {
-    services_.Stop();
+    node_->StopServices();
     node_.reset();
   }
   ServingNode(const ServingNode&) = delete;
   ServingNode& operator=(const ServingNode&) = delete;
 
-  Channel& channel() { return *node_->FindChannel(kChannel); }
+  Channel& channel() { return *channels_.Find(kChannel); }
   std::uint64_t height() const { return ledger_->height(); }
   bool RunUntil(const std::function<bool()>& reached) { return world.scheduler().RunUntil(reached, 2min); }
   void RunFor(base::Duration duration) { world.scheduler().RunFor(duration); }
@@ -223,6 +218,14 @@ class ServingNode {
     Join();
     channel().follower()->HoldAt(rebuilds_to.value_or(UINT64_MAX));
     EXPECT_TRUE(RunUntil([&] { return channel().follower()->height() == rebuilds_to.value_or(height()); }));
+  }
+  // Replaces the node while its clients stay connected and its chaincodes run, as for a renewed identity.
+  void ReplaceNode() {
+    const base::Handle retained = chaincodes_.Retain();
+    node_->StopServices();
+    node_.reset();
+    StartNode();
+    ReleaseValidation();
   }
 
   void WriteLedgerNote(const std::string& name, base::ByteView text) {
@@ -375,6 +378,24 @@ class ServingNode {
     join.anchor_peers.clear();
     return {.join = std::move(join), .orderers = orderers, .config = config_};
   }
+  void StartNode() {
+    ServiceSetup services{.identity = {.msp = local_.msp,
+                                       .identity = local_.serialized_identity,
+                                       .crypto = crypto_,
+                                       .sign = msp::SignerOf(local_)},
+                          .chaincodes = {.launcher = chaincode_, .packages = packages_, .chaincodes = &chaincodes_},
+                          .settings = {.transport = &host.transport()}};
+    node_.emplace(host.environment(), channels_, host.server(),
+                  NodeSetup{.transport = host.transport(),
+                            .orderers = dialer_,
+                            .crypto = crypto_,
+                            .identity = local_.serialized_identity,
+                            .config = node_config_,
+                            .services = std::move(services),
+                            .relay = OrdererServicesConfig()});
+    node_->Start();
+    Join();
+  }
   void Join() {
     EXPECT_TRUE(node_->JoinChannel({.name = kChannel,
                                     .ledger = *ledger_,
@@ -408,14 +429,9 @@ class ServingNode {
   CountingLauncher chaincode_{host.executor()};
   chaincode::InstalledPackages packages_{
       host.environment(), disk_, "packages", chaincode::PackageList().InDevelopment(), {}};
-  ApplicationServices services_{
-      host.environment(),
-      host.server(),
-      {.msp = local_.msp, .identity = local_.serialized_identity, .crypto = crypto_, .sign = msp::SignerOf(local_)},
-      {},
-      {},
-      {.transport = &host.transport(), .chaincodes = ChaincodeParts{.launcher = chaincode_, .packages = packages_}}};
-  OrdererServices relay_{host.environment(), host.server(), dialer_};
+  chaincode::Chaincodes chaincodes_{host.environment(), chaincode_};
+  NodeConfig node_config_;
+  ChannelTable channels_{host.environment(), nullptr};
   std::optional<Incarnation> node_;
   base::Handle approval_;
   std::list<OtherPeer> others_;

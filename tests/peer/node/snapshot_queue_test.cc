@@ -48,8 +48,7 @@ class SnapshotQueueTest : public ::testing::Test {
   void Start() {
     queue_.reset();
     ASSERT_TRUE(world_.Start());
-    queue_ = std::make_unique<SnapshotQueue>(world_.environment(), folder_);
-    queue_->AddChannel("mychannel", *world_.follower);
+    queue_ = std::make_unique<SnapshotQueue>(world_.environment(), folder_, "mychannel", *world_.follower);
     world_.Run();
   }
   void TearDown() override { queue_.reset(); }
@@ -59,15 +58,13 @@ class SnapshotQueueTest : public ::testing::Test {
   }
   std::string Submit(std::uint64_t block) {
     std::string text = "no answer";
-    queue_->Submit("mychannel", block,
-                   [&](const base::Result<void>& done) { text = done ? "" : done.error().message; });
+    queue_->Submit(block, [&](const base::Result<void>& done) { text = done ? "" : done.error().message; });
     world_.Run();
     return text;
   }
   std::string Cancel(std::uint64_t block) {
     std::string text = "no answer";
-    queue_->Cancel("mychannel", block,
-                   [&](const base::Result<void>& done) { text = done ? "" : done.error().message; });
+    queue_->Cancel(block, [&](const base::Result<void>& done) { text = done ? "" : done.error().message; });
     world_.Run();
     return text;
   }
@@ -82,13 +79,13 @@ TEST_F(SnapshotQueueTest, EachIsOfTheMomentAfterItsBlockHoweverManyComeTogether)
   Commit(3);
   EXPECT_EQ(Submit(5), "");
   EXPECT_EQ(Submit(9), "");
-  EXPECT_THAT(queue_->Pending("mychannel").value(), ElementsAre(5, 9));
+  EXPECT_THAT(queue_->Pending(), ElementsAre(5, 9));
   EXPECT_THAT(folder_.requests, ElementsAre(5, 9));
   Commit(20);
   EXPECT_EQ(world_.follower->height(), 23U);
   EXPECT_THAT(folder_.made, ElementsAre(5, 9));
   EXPECT_THAT(folder_.requests, IsEmpty());
-  EXPECT_THAT(queue_->Pending("mychannel").value(), IsEmpty());
+  EXPECT_THAT(queue_->Pending(), IsEmpty());
 }
 
 TEST_F(SnapshotQueueTest, TheNewestBlockAtOnce) {
@@ -114,8 +111,7 @@ TEST_F(SnapshotQueueTest, WhatCannotBeMadeIsRefusedInFabricsWords) {
   EXPECT_EQ(Cancel(8), "no snapshot request exists for block number 8");
   folder_.refuses = true;
   EXPECT_EQ(Submit(8), "the disk is full");
-  EXPECT_THAT(queue_->Pending("mychannel").value(), IsEmpty());
-  EXPECT_EQ(queue_->Pending("other").error().message, "cannot find ledger for channel other");
+  EXPECT_THAT(queue_->Pending(), IsEmpty());
   Commit(10);
   EXPECT_EQ(world_.follower->height(), 14U) << "nothing holds it up";
 }
@@ -125,14 +121,14 @@ TEST_F(SnapshotQueueTest, RequestsSurviveARestart) {
   Commit(3);
   EXPECT_EQ(Submit(6), "");
   Start();
-  EXPECT_THAT(queue_->Pending("mychannel").value(), ElementsAre(6));
+  EXPECT_THAT(queue_->Pending(), ElementsAre(6));
   Commit(10);
   EXPECT_THAT(folder_.made, ElementsAre(6));
 
   // The snapshot of block 2 was interrupted, and cannot be made any more. That of block 6 is complete.
   folder_.requests = {2, 6, 20};
   Start();
-  EXPECT_THAT(queue_->Pending("mychannel").value(), ElementsAre(2, 20));
+  EXPECT_THAT(queue_->Pending(), ElementsAre(2, 20));
   Commit(10);
   EXPECT_THAT(folder_.made, ElementsAre(6, 20));
   EXPECT_THAT(folder_.requests, ElementsAre(2)) << "it must not look fulfilled";
@@ -147,7 +143,7 @@ TEST_F(SnapshotQueueTest, OneThatCannotBeWrittenHoldsNobodyUp) {
   EXPECT_EQ(Submit(9), "");
   folder_.is_full = true;
   Commit(5);
-  EXPECT_THAT(queue_->Pending("mychannel").value(), ElementsAre(9));
+  EXPECT_THAT(queue_->Pending(), ElementsAre(9));
   folder_.is_full = false;
   Commit(5);
   EXPECT_EQ(world_.follower->height(), 13U);
@@ -160,7 +156,7 @@ TEST_F(SnapshotQueueTest, NothingWaitsForAChannelThatWasRemoved) {
   Start();
   Commit(3);
   EXPECT_EQ(Submit(5), "");
-  queue_->RemoveChannel("mychannel");
+  queue_.reset();
   Commit(10);
   EXPECT_EQ(world_.follower->height(), 13U);
   EXPECT_THAT(folder_.made, IsEmpty());
@@ -182,10 +178,10 @@ TEST_F(SnapshotQueueTest, ARequestThatIsRefusedIsNotWrittenByTheNext) {
   Commit(4);
   EXPECT_EQ(Submit(0), "");
   EXPECT_THAT(folder_.made, ElementsAre(3));
-  queue_->Submit("mychannel", 3, [](const base::Result<void>& done) { EXPECT_FALSE(done); });
-  queue_->Submit("mychannel", 9, [](const base::Result<void>& done) { EXPECT_TRUE(done); });
+  queue_->Submit(3, [](const base::Result<void>& done) { EXPECT_FALSE(done); });
+  queue_->Submit(9, [](const base::Result<void>& done) { EXPECT_TRUE(done); });
   world_.Run();
-  EXPECT_THAT(queue_->Pending("mychannel").value(), ElementsAre(9));
+  EXPECT_THAT(queue_->Pending(), ElementsAre(9));
   EXPECT_THAT(folder_.requests, ElementsAre(9));
 }
 

@@ -44,7 +44,7 @@ class ApplicationsTest : public ::testing::Test {
     return peer;
   }
   bool Judges(RealPeer& peer, std::uint64_t height) {
-    return world_.AdvanceUntil([&] { return peer.node()->FindChannel("mychannel")->follower()->height() >= height; });
+    return world_.AdvanceUntil([&] { return peer.FindChannel("mychannel")->follower()->height() >= height; });
   }
   void Dial(const RealPeer& peer) {
     connection_.reset();
@@ -254,7 +254,7 @@ TEST_F(ApplicationsTest, GetTheLimitsAndTimesOfTheConfiguration) {
   options.configuration.chaincode_keepalive_seconds = 7;
   services::GatewayConfig gateway;
   base::Duration keepalive{};
-  options.hooks.services_config = [&](node::MoreServices& more) { gateway = more.gateway; };
+  options.hooks.services_config = [&](node::ServiceSettings& more) { gateway = more.gateway; };
   options.hooks.chaincode_config = [&](chaincode::ChaincodeConfig& config) { keepalive = config.stream.keepalive; };
   const auto peer = world_.Start(std::move(options));
   EXPECT_EQ(gateway.max_event_streams, 20U);

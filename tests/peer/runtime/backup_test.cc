@@ -421,7 +421,7 @@ TEST_F(BackupTest, ARestoredPeerIsNotReadyWithoutTheChainsEnd) {
     if (peer->Channels().empty()) {
       EXPECT_TRUE(world_.Join(*peer, testnet::BlockMaker(world_.network, world_.UnreachableChannel()).genesis()));
     }
-    const node::ServingStatus& serving = peer->node()->FindChannel("mychannel")->serving();
+    const node::ServingStatus& serving = peer->FindChannel("mychannel")->serving();
     EXPECT_TRUE(world_.AdvanceUntil([&] { return serving.state == node::ServingState::kServing || serving.is_stuck; },
                                     std::chrono::minutes(2)));
     const bool is_ready = serving.state == node::ServingState::kServing;

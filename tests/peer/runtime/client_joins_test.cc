@@ -27,7 +27,7 @@ class ClientJoinsTest : public ::testing::Test {
 
 TEST_F(ClientJoinsTest, ByTheGenesisBlockTheChannelIsServedThen) {
   Join(world_.blocks.genesis());
-  EXPECT_GT(peer_->node()->FindChannel("mychannel")->follower()->height(), 0U);
+  EXPECT_GT(peer_->FindChannel("mychannel")->follower()->height(), 0U);
 }
 
 // Without the blocks before it nothing will ever be judged: there is nothing to wait for.

@@ -244,7 +244,7 @@ class WholePeers final : public Driver {
 
  private:
   struct Slot {
-    node::Channel& channel() const { return *peer->node()->FindChannel(kChannel); }
+    node::Channel& channel() const { return *peer->FindChannel(kChannel); }
     std::uint64_t height() const { return peer->FindLedger(kChannel)->height(); }
 
     testing::KeptLog log;
@@ -341,7 +341,7 @@ class WholePeers final : public Driver {
     };
     options.hooks.network = [&slot](node::NodeParts parts) {
       slot.transport.real = &parts.transport;
-      return node::NodeParts{slot.transport, parts.server, parts.crypto, parts.orderers, parts.services, parts.relay};
+      return node::NodeParts{slot.transport, parts.server, parts.crypto, parts.orderers};
     };
     auto opened = runtime::RealPeer::Open(
         {.loop = world_.manual_time, .workers = world_.workers, .files = world_.files, .log = slot.log},

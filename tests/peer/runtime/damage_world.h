@@ -109,9 +109,7 @@ class DamageWorld : public ::testing::Test {
     return text;
   }
 
-  static node::Channel* ChannelOf(RealPeer& peer) {
-    return peer.running() ? peer.node()->FindChannel("mychannel") : nullptr;
-  }
+  static node::Channel* ChannelOf(RealPeer& peer) { return peer.FindChannel("mychannel"); }
 
   // The value cannot be compressed, so tables have several blocks.
   static std::string ValueOf(std::size_t number) {

@@ -59,7 +59,7 @@ class DeclarationsTest : public ::testing::Test {
   }
   bool Until(const std::function<bool()>& is_done) { return world_.loop.RunUntil(is_done, test::kDeadline); }
   bool Validates(const std::string& name) {
-    return Until([&] { return peer_->chaincodes()->Find(name) != nullptr; });
+    return Until([&] { return peer_->FindInvocable(name) != nullptr; });
   }
   std::vector<std::string> AwaitErrors(std::size_t count) {
     EXPECT_TRUE(Until([&] { return peer_->declarations()->Errors().size() == count; }));
@@ -207,7 +207,7 @@ TEST_F(DeclarationsTest, AsksTheOrderersInTurnUntilOneHasTheChannel) {
   ASSERT_TRUE(Validates("mychannel"));
   EXPECT_THAT(peer_->declarations()->Errors(), IsEmpty());
   CheckReadiness(*peer_);
-  EXPECT_TRUE(Until([&] { return peer_->node()->FindChannel("mychannel")->progress().is_compared; }))
+  EXPECT_TRUE(Until([&] { return peer_->FindChannel("mychannel")->progress().is_compared; }))
       << "a declared orderer tells the chain's height";
 }
 

@@ -197,7 +197,7 @@ TEST(PeerDrainTest, TheOtherPeerHearsThatItsLeaderLeavesAndLeads) {
     return peer;
   };
   const auto until = [&](const auto& is_done) { return world.AdvanceUntil(is_done); };
-  const auto leader = [](RealPeer& peer) { return peer.node()->FindChannel("mychannel")->status().leader_pki_id; };
+  const auto leader = [](RealPeer& peer) { return peer.FindChannel("mychannel")->status().leader_pki_id; };
   const auto members = [](RealPeer& peer) { return peer.node()->gossip().PeersOfChannel("mychannel").size(); };
   const auto first = start(0, 2s, {});
   const auto second = start(1, 1h, {first->endpoint()});

@@ -51,7 +51,7 @@ TEST_F(FabricImportTest, TheNodeHasBlocksPrivateDataAndPackagesOfThePeer) {
 
   const auto peer = world_.Start(world_.Options(0, 0, "data"));
   ASSERT_NE(peer, nullptr);
-  const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+  const auto& data = *peer->FindChannel("mychannel")->private_data();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return data.gathered_to() == kHeight && data.use().sets == 0; }));
   std::uint64_t held = 0;
   for (const auto& [collection, use] : data.collections()) held += use.held;

@@ -127,7 +127,7 @@ class FabricImportWorld : public ::testing::Test {
   bool NodeHolds(std::uint64_t sets, const std::vector<std::string>& blocks = {}) {
     auto peer = world_.Start(world_.Options(0, 0, "data"));
     for (std::size_t i = 0; i < blocks.size(); ++i) world_.Offer(*peer, kHeight - blocks.size() + i, blocks[i]);
-    const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+    const auto& data = *peer->FindChannel("mychannel")->private_data();
     const auto is_complete = [&] {
       std::uint64_t held = 0;
       for (const auto& [collection, use] : data.collections()) held += use.held;

@@ -133,9 +133,7 @@ class GrownStoreWorld : public ::testing::Test {
     return lost;
   }
 
-  node::Channel* channel() const {
-    return peer_ && peer_->running() ? peer_->node()->FindChannel("mychannel") : nullptr;
-  }
+  node::Channel* channel() const { return peer_ && peer_->FindChannel("mychannel"); }
   std::string Troubles() const {
     std::string text;
     for (const auto& trouble : peer_->StoreTroubles()) text += trouble.reason + "\n";

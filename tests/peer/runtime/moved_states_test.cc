@@ -51,7 +51,7 @@ class StoredFolderTest : public ::testing::Test {
     ASSERT_TRUE(peer) << peer.error().message;
     const auto started = (*peer)->Start();
     ASSERT_TRUE(started) << started.error().message;
-    const follower::Follower* judged = (*peer)->node()->FindChannel("mychannel")->follower();
+    const follower::Follower* judged = (*peer)->FindChannel("mychannel")->follower();
     EXPECT_TRUE(world_.AdvanceUntil([&] { return judged->height() == 22; }));
   }
 

@@ -43,7 +43,7 @@ class PeerChannelsTest : public ::testing::Test {
     ASSERT_TRUE(world_.Await([&] { return (outcomes->has_value() && ...); }));
   }
   bool IsJudged(std::uint64_t height) {
-    return world_.AdvanceUntil([&] { return peer_->node()->FindChannel("mychannel")->follower()->height() == height; });
+    return world_.AdvanceUntil([&] { return peer_->FindChannel("mychannel")->follower()->height() == height; });
   }
 
   test::PeerWorld world_;

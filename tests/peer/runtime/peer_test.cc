@@ -426,7 +426,7 @@ TEST_F(PeerTest, TakesUpARenewedIdentityWithoutANewStart) {
       peer->Reload(world_.Files(organization, world_.network.Issue(organization, testnet::Role::kPeer, "renewed"))));
   EXPECT_NE(peer->pki_id(), before);
   EXPECT_EQ(peer->endpoint(), endpoint);
-  ASSERT_NE(peer->node()->FindChannel("mychannel"), nullptr);
+  ASSERT_NE(peer->FindChannel("mychannel"), nullptr);
   world_.Offer(*peer, 1, world_.blocks.Next());
   EXPECT_TRUE(world_.Reaches(*peer, 2));
 }

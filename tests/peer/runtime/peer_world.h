@@ -98,8 +98,7 @@ class PeerWorld {
 
   // As if an ordering service had given it.
   void Offer(runtime::RealPeer& peer, std::uint64_t number, const std::string& block) {
-    peer.node()
-        ->FindChannel("mychannel")
+    peer.FindChannel("mychannel")
         ->blocks()
         .Offer(number, base::Bytes(block), ledger::BlockOrigin::kOrderer, [](const base::Result<void>&) {})
         .Detach();

@@ -374,10 +374,10 @@ TEST_F(PreparationTest, TakesOverAChannelThatWasJoinedFromASnapshot) {
   EXPECT_THAT(DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5).error().message, HasSubstr("too early"));
   EXPECT_GT(HeldSets(), 0U);
   const auto peer = world_.Start(world_.Options(0, 0, "data"));
-  const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+  const auto& data = *peer->FindChannel("mychannel")->private_data();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return data.gathered_to() == kHeight; }));
   EXPECT_EQ(data.health().missing(), 0U);
-  const follower::JudgedBlocks blocks = peer->node()->FindChannel("mychannel")->follower()->blocks();
+  const follower::JudgedBlocks blocks = peer->FindChannel("mychannel")->follower()->blocks();
   EXPECT_EQ(blocks.first_block(), 3U);
   std::size_t writes = 0;
   for (std::size_t number = 3; number < kHeight; ++number) {
@@ -440,7 +440,7 @@ TEST_F(PreparationTest, JoiningAChannelThatWasLeftOutImportsItsPrivateData) {
   peer->JoinBySnapshot(world_.folder / "snapshot", [&](base::Result<std::string> name) { joined = std::move(name); });
   ASSERT_TRUE(world_.Await([&] { return joined.has_value(); }));
   ASSERT_EQ(*joined, "mychannel");
-  const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+  const auto& data = *peer->FindChannel("mychannel")->private_data();
   EXPECT_TRUE(world_.AdvanceUntil([&] { return !data.collections().empty() && data.health().missing() == 0; }));
   peer.reset();
   EXPECT_TRUE(world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline));

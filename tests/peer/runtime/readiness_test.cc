@@ -42,7 +42,7 @@ class PeerReadinessTest : public ::testing::Test {
   std::vector<std::string> Reasons() { return ReadinessReasons(CheckReadiness(*peer_)); }
   void BecomeReady() {
     ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
-    ASSERT_TRUE(Until([&] { return peer_->chaincodes()->Find("mychannel") != nullptr; }));
+    ASSERT_TRUE(Until([&] { return peer_->FindInvocable("mychannel") != nullptr; }));
     EXPECT_THAT(Reasons(), ElementsAre(HasSubstr("whether others have more blocks")));
     world_.manual_time.Advance(node::ListingConfig().settling);
     EXPECT_THAT(Reasons(), ElementsAre("channel mychannel: no peer of Org2MSP is known yet"));
@@ -75,7 +75,7 @@ TEST_F(PeerReadinessTest, TheMetricsFollowTheServingState) {
   };
   EXPECT_EQ(peer_->metrics().Snapshot().at("grapevine_ready"), 1);
   EXPECT_EQ(gauge("serving"), 1);
-  peer_->node()->FindChannel("mychannel")->follower()->SetDispute("another world state", 0);
+  peer_->FindChannel("mychannel")->follower()->SetDispute("another world state", 0);
   EXPECT_THAT(Reasons(), ElementsAre("channel mychannel: another world state"));
   EXPECT_EQ(peer_->metrics().Snapshot().at("grapevine_ready"), 0);
   EXPECT_EQ(gauge("serving"), 0);

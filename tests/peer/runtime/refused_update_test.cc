@@ -54,8 +54,7 @@ class RefusedUpdateTest : public ::testing::Test {
   base::Result<void> Offer(std::uint64_t number, const std::string& block, ledger::BlockOrigin origin) {
     std::optional<base::Result<void>> verdict;
     const base::Handle offer =
-        peer_->node()
-            ->FindChannel("mychannel")
+        peer_->FindChannel("mychannel")
             ->blocks()
             .Offer(number, base::Bytes(block), origin, [&](base::Result<void> result) { verdict = std::move(result); });
     EXPECT_TRUE(world_.Await([&] { return verdict.has_value(); }));
@@ -132,7 +131,7 @@ TEST_F(RefusedUpdateTest, AnUpdateThatOvertakesItsPredecessorWaitsForItsTurn) {
   world_.Offer(*peer_, 1, first);
   ASSERT_TRUE(world_.Reaches(*peer_, 4));
   EXPECT_EQ(Sequence(), 3U);
-  EXPECT_FALSE(peer_->node()->FindChannel("mychannel")->last_refusal());
+  EXPECT_FALSE(peer_->FindChannel("mychannel")->last_refusal());
 }
 
 TEST_F(RefusedUpdateTest, AStoredOneStopsItsChannelAndNothingIsDeleted) {

@@ -193,8 +193,8 @@ class BusyClient {
 TEST_F(RenewalTest, NoCallFailsAndTheChaincodesStay) {
   const auto peer = world_.Start(world_.Options(0, 0, "peer"));
   ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
-  ASSERT_TRUE(world_.AdvanceUntil([&] { return peer->chaincodes()->Find("mychannel") != nullptr; }));
-  const chaincode::Chaincodes* const chaincodes = &peer->chaincodes()->chaincodes();
+  ASSERT_TRUE(world_.AdvanceUntil([&] { return peer->FindInvocable("mychannel") != nullptr; }));
+  const chaincode::Chaincodes* const chaincodes = peer->running_chaincodes();
   BusyClient client(world_, *peer);
   const auto is_served = [&] {
     const int before = client.answers[base::StatusCode::kUnknown];
@@ -213,7 +213,7 @@ TEST_F(RenewalTest, NoCallFailsAndTheChaincodesStay) {
   }
   EXPECT_THAT(client.answers, ElementsAre(::testing::Key(base::StatusCode::kUnknown),
                                           ::testing::Key(base::StatusCode::kInvalidArgument)));
-  EXPECT_EQ(&peer->chaincodes()->chaincodes(), chaincodes);
+  EXPECT_EQ(peer->running_chaincodes(), chaincodes);
 }
 
 TEST_F(RenewalTest, NewerFilesOrAStopOvertakeARenewalThatWaits) {

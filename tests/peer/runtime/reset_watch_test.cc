@@ -32,7 +32,7 @@ class ResetWatchTest : public ::testing::Test {
 TEST_F(ResetWatchTest, EndsWhenTheLedgerHasTheBlocksThatItHad) {
   EXPECT_FALSE(watch_.is_over());
   world_.Offer(*peer_, 1, world_.blocks.Next());
-  const follower::Follower* judged = peer_->node()->FindChannel("mychannel")->follower();
+  const follower::Follower* judged = peer_->FindChannel("mychannel")->follower();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return judged->height() == 2; }));
   EXPECT_FALSE(watch_.is_over());
   EXPECT_TRUE(std::filesystem::exists(mark_));

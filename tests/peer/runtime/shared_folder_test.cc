@@ -52,7 +52,7 @@ class SharedFolderTest : public ::testing::Test {
     RealPeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
     if (attached != nullptr) attached->Attach(options.hooks);
     const auto peer = world_.Start(std::move(options));
-    const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+    const auto& data = *peer->FindChannel("mychannel")->private_data();
     EXPECT_TRUE(world_.AdvanceUntil([&] { return data.gathered_to() == kBlocks; }));
     std::uint64_t held = 0;
     for (const auto& [collection, use] : data.collections()) held += use.held;
@@ -256,7 +256,7 @@ TEST_F(SharedFolderTest, ARunningNodeTellsWhenTheFabricPeersStoresHaveNoRemovedV
   shared->Attach(options.hooks);
   const auto peer = world_.Start(std::move(options));
   const auto is_pending = [&] {
-    return peer->fabric_erasure()->IsPending("mychannel", *peer->node()->FindChannel("mychannel"));
+    return peer->fabric_erasure()->IsPending("mychannel", *peer->FindChannel("mychannel"));
   };
   EXPECT_TRUE(is_pending());
   EXPECT_TRUE(world_.AdvanceUntil([&] { return !is_pending(); }));

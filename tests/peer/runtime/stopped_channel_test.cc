@@ -43,7 +43,7 @@ class StoppedChannelTest : public ::testing::Test {
     EXPECT_THAT(peer.StoppedChannels().at("mychannel").message, reason);
     EXPECT_EQ(peer.FindLedger("mychannel"), nullptr);
     EXPECT_EQ(peer.FindConfig("mychannel"), nullptr);
-    EXPECT_EQ(peer.node()->FindChannel("mychannel"), nullptr);
+    EXPECT_EQ(peer.FindChannel("mychannel"), nullptr);
     EXPECT_EQ(Metric(peer), 1);
     const auto health = CheckHealth(peer);
     ASSERT_EQ(health.size(), 1U);

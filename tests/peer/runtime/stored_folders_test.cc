@@ -38,7 +38,7 @@ TEST_P(StoredFolder, OpensWholeAndItsTransactionsAreJudged) {
   const ledger::Ledger& ledger = *peer->FindLedger("mychannel");
   EXPECT_EQ(ledger.height(), GetParam().height);
   EXPECT_EQ(base::ToHex(ledger.current_hash()).substr(0, 8), GetParam().newest_hash);
-  node::Channel* channel = peer->node()->FindChannel("mychannel");
+  node::Channel* channel = peer->FindChannel("mychannel");
   ASSERT_TRUE(world.AdvanceUntil([&] { return channel->status().judgement->height == GetParam().height; }));
   EXPECT_EQ(channel->status().judgement->state, follower::FollowerState::kCurrent);
 }

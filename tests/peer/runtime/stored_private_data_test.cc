@@ -30,7 +30,7 @@ class StoredPrivateDataTest : public ::testing::Test {
     ASSERT_TRUE(world_.AdvanceUntil([&] { return data().gathered_to() == 22; }));
   }
   const privatedata::PrivateData& data(const char* channel = "mychannel") {
-    return *peer_->node()->FindChannel(channel)->private_data();
+    return *peer_->FindChannel(channel)->private_data();
   }
   std::uint64_t CountHeld() {
     std::uint64_t held = 0;

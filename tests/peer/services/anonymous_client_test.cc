@@ -130,11 +130,10 @@ TEST(AnonymousClient, UsesTheEndorser) {
   QueryWorld world;
   endorsement::Admission admission(world.peer.executor(), world.peer.metrics(), {});
   world.endorser.reset();
-  ProposalService endorser(
-      world.peer.environment(), world.peer.server(),
+  const ProposalService endorser(
+      world.peer.environment(), world.peer.server(), world.channels,
       EndorserIdentity{.msp = world.local->msp, .identity = world.local->serialized_identity, .crypto = *world.crypto},
       EndorserConfig{.admission = &admission});
-  endorser.AddChannel("mychannel", world.chain);
   AnonymousCaller caller(world, "/protos.Endorser/ProcessProposal", [&](const std::string& identity) {
     const Question question{.arguments = {"GetBlockByNumber", "mychannel", "0"},
                             .transaction_id = testnet::MakeTransactionId("nonce", identity)};

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "delivery/run_source.h"
 #include "ledger/block_run.h"
 #include "peer/configuration.pb.h"
 #include "services/event_world.h"
@@ -153,15 +154,14 @@ TEST(BlockEvents, AChannelThatIsLeft) {
   world.Settle();
   const auto reading = world.Listen(kBlocks, From(Oldest(), Forever()));
   world.world.scheduler().RunUntil([&] { return !reading->heard().empty(); }, 5s);
-  world.service->RemoveChannel("mychannel");
-  EXPECT_EQ(world.chain.subscribers(), 0U);
+  world.channels.Close("mychannel");
   world.Settle();
   EXPECT_THAT(waiting->heard(), ElementsAre("block 3", "NOT_FOUND", "end OK"));
   EXPECT_THAT(idle->heard(), ElementsAre("filtered 3", "SUCCESS"));
   EXPECT_EQ(reading->heard().back(), "end OK");
   EXPECT_THAT(world.Answer(kBlocks, From(Newest(), Newest())), ElementsAre("NOT_FOUND", "end OK"));
   const std::size_t reads = world.chain.reads();
-  world.service->AddChannel("mychannel", world.chain);
+  world.channels.Open("mychannel", world.chain);
   EXPECT_THAT(world.Answer(kBlocks, From(Newest(), Newest())), ElementsAre("block 3", "SUCCESS"));
   EXPECT_EQ(world.chain.reads(), reads + 1) << "nothing is kept of a channel that was left";
 }
@@ -187,9 +187,11 @@ TEST(BlockEvents, ABlockIsReadOnceForAllListeners) {
     listeners.push_back(world.Listen(kFilteredBlocks, From(NextCommit(), Forever())));
   }
   world.Settle();
-  for (int i = 0; i < 20; ++i) {
-    world.AddBlock();
-    if (i % 4 == 0) world.world.scheduler().RunFor(10ms);
+  for (const int blocks : {1, 4, 4, 4, 4, 3}) {
+    world.chain.Group([&] {
+      for (int i = 0; i < blocks; ++i) world.AddBlock();
+    });
+    world.world.scheduler().RunFor(10ms);
   }
   world.Settle();
   EXPECT_EQ(world.chain.reads(), 12U) << "the blocks have come in six groups, and are sent in two forms";
@@ -203,8 +205,9 @@ TEST(BlockEvents, TheNewestResponsesAreKept) {
   BlockResponses responses(world.peer.environment(), one_and_a_half);
   const auto reads_for = [&](std::uint64_t number) {
     const std::size_t before = world.chain.reads();
-    const base::Handle read = responses.Read(world.chain, number, ResponseForm::kBlock,
-                                             [](const base::Result<base::Bytes>& response) { EXPECT_TRUE(response); });
+    const base::Handle read =
+        responses.ReadRun("mychannel", RunsOf(world.chain), {.first = number, .last = number}, ResponseForm::kBlock,
+                          [](const auto& response) { EXPECT_TRUE(response); });
     world.Settle();
     return world.chain.reads() - before;
   };
@@ -213,7 +216,7 @@ TEST(BlockEvents, TheNewestResponsesAreKept) {
       EXPECT_EQ(reads_for(number), 1U) << number;
       EXPECT_EQ(reads_for(number), 0U) << number;
     }
-    responses.Forget(world.chain);
+    responses.Forget("mychannel");
   }
 }
 

@@ -17,8 +17,9 @@ using ::testing::HasSubstr;
 
 struct ChangeWorld : QueryWorld {
   ChangeWorld() {
+    channels.Close("mychannel");
     endorser.reset();
-    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(),
+    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(), channels,
                                                  EndorserIdentity{.msp = local->msp,
                                                                   .identity = local->serialized_identity,
                                                                   .crypto = *crypto,
@@ -102,7 +103,7 @@ TEST(ServedChannelChangeTest, AllChannelsOfThePeerAreListed) {
 
 TEST(ServedChannelChangeTest, NothingIsEndorsedWhileLedgersAreIncomplete) {
   ChangeWorld world;
-  world.endorser->AddChannel("mychannel", world.chain);
+  world.channels.Open("mychannel", world.chain);
   world.control.incomplete = true;
   const Question info{.arguments = {"GetChainInfo", "mychannel"}};
   EXPECT_EQ(world.Send(info).status.message, "endorse requests are blocked while ledgers are being rebuilt");
@@ -112,7 +113,7 @@ TEST(ServedChannelChangeTest, NothingIsEndorsedWhileLedgersAreIncomplete) {
 
 TEST(ServedChannelChangeTest, AnAdministratorOfAnotherOrganisationJoinsNothing) {
   ChangeWorld world;
-  world.endorser->AddChannel("mychannel", world.chain);  // Its members pass the check of the creator.
+  world.channels.Open("mychannel", world.chain);  // Its members pass the check of the creator.
   const Question join{.chaincode = "cscc", .arguments = {"JoinChain", world.genesis}};
   EXPECT_THAT(world.Ask(join, world.network.organizations()[1].admin()).response().message(),
               HasSubstr("expected MSP ID Org1MSP, received Org2MSP"));

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,7 +32,7 @@ TEST(CommitWatchTest, WhoGoesWhileABlockIsReadHoldsUpNobody) {
   ASSERT_TRUE(committed);
   EXPECT_EQ(committed->block, world.chain.height() - 1);
   EXPECT_EQ(committed->code, 11);
-  EXPECT_EQ(world.chain.subscribers(), 0U);
+  EXPECT_FALSE(world.ReadsNextBlock());
 }
 
 TEST(CommitWatchTest, ANewWaiterDoesNotMakeAnEarlierOneMissItsBlock) {
@@ -58,7 +59,8 @@ TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
   };
   GatewayWorld world;
   follower::ChannelView channel(
-      world.peer.environment(), [] { return std::make_unique<StateWithoutBlocks>(); }, [] { return 20; });
+      world.peer.environment(),
+      {.state = [] { return std::make_unique<StateWithoutBlocks>(); }, .current_height = std::identity()});
   channel.Advance({.height = 20, .config = nullptr});
   OutcomeReader outcomes(world.peer.environment(), channel);
   CommitWatch watch(channel, outcomes);
@@ -83,7 +85,8 @@ TEST(CommitWatchTest, OneClientDoesNotMakeAPeerReadTheBlocksOnWhichItCatchesUp) 
   GatewayWorld world;
   std::uint64_t height = 20;
   follower::ChannelView channel(
-      world.peer.environment(), [&] { return std::make_unique<GrowingState>(height); }, [&] { return height; });
+      world.peer.environment(),
+      {.state = [&] { return std::make_unique<GrowingState>(height); }, .current_height = std::identity()});
   channel.Advance({.height = height, .config = nullptr});
   OutcomeReader outcomes(world.peer.environment(), channel);
   CommitWatch watch(channel, outcomes);
@@ -111,21 +114,22 @@ TEST(CommitWatchTest, ADuplicateThatOvertakesTheSearchDoesNotHideTheFirstCommit)
     const JudgedChain& chain;
   };
   // The first two jobs, which are the searches, take a second.
-  struct SlowSearchChannel final : follower::ChannelView {
-    explicit SlowSearchChannel(GatewayWorld& of)
-        : ChannelView(
-              of.peer.environment(), [&of] { return std::make_unique<State>(of.chain); }, [] { return 0; }),
-          world(of) {}
-    base::Handle RunJob(StateTask job, base::Task done) const override {
-      if (++jobs > 2) return ChannelView::RunJob(std::move(job), std::move(done));
-      return world.peer.executor().After(1s, [this, job = std::move(job), done = std::move(done)]() mutable {
-        job(State(world.chain));
+  struct SlowSearches final : base::Workers {
+    explicit SlowSearches(simulation::Host& of) : host(of) {}
+    base::Handle Submit(base::WorkKind kind, base::Task job, base::Task done) override {
+      if (++jobs > 2) return host.workers().Submit(kind, std::move(job), std::move(done));
+      return host.executor().After(1s, [job = std::move(job), done = std::move(done)]() mutable {
+        job();
         done();
       });
     }
-    GatewayWorld& world;
-    mutable int jobs = 0;
-  } channel(world);
+    simulation::Host& host;
+    int jobs = 0;
+  } workers(world.peer);
+  const base::Environment usual = world.peer.environment();
+  follower::ChannelView channel(
+      {usual.executor, workers, usual.random, usual.metrics, usual.log},
+      {.state = [&] { return std::make_unique<State>(world.chain); }, .current_height = std::identity()});
   channel.Advance({.height = 5, .config = nullptr});
   OutcomeReader outcomes(world.peer.environment(), channel);
   CommitWatch watch(channel, outcomes);
@@ -163,8 +167,9 @@ class HeldBlockTest : public ::testing::Test {
     world_.Run();
     channel_.emplace(
         world_.environment(),
-        [this] { return std::make_unique<ReadCountingBlocks>(world_.follower->shown_blocks(), reads_); },
-        [this] { return channel_->height(); });
+        follower::ChannelView::Sources{
+            .state = [this] { return std::make_unique<ReadCountingBlocks>(world_.follower->shown_blocks(), reads_); },
+            .current_height = std::identity()});
     const auto follow = [this] { channel_->Advance({.height = world_.follower->shown().height, .config = nullptr}); };
     follow();
     growth_ = world_.follower->OnGrowth(follow);

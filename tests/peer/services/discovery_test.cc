@@ -259,9 +259,10 @@ TEST(Discovery, PeersOfAPeerWithoutChannels) {
   DiscoveryWorld world;
   bool opens = false;
   world.discoverer.reset();
+  world.channels.Close("mychannel");
   world.discoverer = std::make_unique<Discovery>(
-      world.peer.environment(), world.peer.server(), world.own_msp, DiscoveryConfig{},
-      DiscoverySources{.everybody = &world.members, .opens_channels = [&] { return opens; }});
+      world.peer.environment(), world.peer.server(), world.own_msp,
+      DiscoverySources{.channels = world.channels, .members = world.members, .opens_channels = [&] { return opens; }});
   discovery::Query query;
   query.mutable_local_peers();
   EXPECT_EQ(world.Ask(query, world.admin).members().peers_by_org().size(), 2U);
@@ -332,7 +333,7 @@ TEST(Discovery, AChannelThatIsLeftEndsItsCalls) {
   const auto call = world.connection->Unary(DiscoveryWorld::kMethod, DiscoveryWorld::Signed(request, world.user), {},
                                             [&](const base::UnaryResult& result) { code = result.status.code; });
   ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return world.chain.reads() > 0; }, 5s));
-  world.discoverer->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return code.has_value(); }, 5s));
   EXPECT_EQ(code, base::StatusCode::kUnavailable);
   EXPECT_EQ(world.Ask(ForPeers()).error().content(), "access denied");
@@ -390,8 +391,8 @@ TEST(Discovery, DecodedRequestsWaitForMemoryAndGiveItBack) {
   DiscoveryWorld world;
   endorsement::Admission admission(world.peer.executor(), world.peer.metrics(), {.memory_bytes = kMemory});
   world.discoverer.reset();
-  Discovery discoverer(world.peer.environment(), world.peer.server(), world.own_msp, {.admission = &admission});
-  discoverer.AddChannel("mychannel", world.chain, world.members);
+  const Discovery discoverer(world.peer.environment(), world.peer.server(), world.own_msp,
+                             {world.channels, world.members}, {.admission = &admission});
   const base::Gauge& held = world.peer.metrics().GetGauge("grapevine_admission_memory_bytes", "");
   const base::Gauge& waiting =
       world.peer.metrics().GetGauge("grapevine_admission_waiting_calls", "", {{"resource", "memory"}});
@@ -423,10 +424,6 @@ TEST(Discovery, AQueryThatCannotBeAnsweredGetsAnError) {
   query.mutable_config_query();
   world.Write("", std::string(state::kConfigurationKey), "\xff");
   EXPECT_TRUE(world.Ask(query).has_error());
-  world.discoverer->RemoveChannel("mychannel");
-  query.clear_channel();
-  query.mutable_local_peers();
-  EXPECT_THAT(world.Ask(query, world.admin).error().content(), HasSubstr("serves no channel"));
 }
 
 }  // namespace

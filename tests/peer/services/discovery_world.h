@@ -31,8 +31,8 @@ struct DiscoveryWorld : EventWorld {
     const auto local = msp::LoadLocalMsp(testnet::LocalMspFolder(own, own.nodes[0]), "Org1MSP",
                                          msp::MspVersion::kV1_4_3, peer.executor().WallNow());
     own_msp = local->msp;
-    discoverer = std::make_unique<Discovery>(peer.environment(), peer.server(), own_msp, config);
-    discoverer->AddChannel("mychannel", chain, members);
+    discoverer = std::make_unique<Discovery>(peer.environment(), peer.server(), own_msp,
+                                             DiscoverySources{channels, members}, config);
   }
 
   void Write(const std::string& name_space, const std::string& key, const std::string& value) {

@@ -108,18 +108,16 @@ struct OtherEndorser {
   base::Handle serving{};
 };
 
-struct OwnEndorserFirst {  // it must be there before the gateway
+struct OwnEndorserFirst {  // These must be there before the gateway.
   OwnEndorser own;
+  OrderingService ordering_service;
 };
 
 struct EndorseWorld : OwnEndorserFirst, GatewayWorld {
-  explicit EndorseWorld(const GatewayConfig& config = {}) : GatewayWorld(config, &own) {
+  explicit EndorseWorld(const GatewayConfig& config = {}) : GatewayWorld(config, &own, &ordering_service) {
     own.executor = &peer.executor();
     DefineChaincode(chain, "basic", 1, ReferenceTo("/Channel/Application/Endorsement"));
     members.members[0].chaincodes = {LifecycleOfNode(), {"basic", "1", {}}};
-    gateway->RemoveChannel("mychannel");
-    gateway->AddChannel("mychannel", chain, &members,
-                        {.state = &chain, .orderers = [this] { return ordering_service; }});
   }
 
   // peerINDEX of that organisation, with chaincode "basic".
@@ -177,7 +175,6 @@ struct EndorseWorld : OwnEndorserFirst, GatewayWorld {
   std::vector<std::string> Endorse(const std::string& request) { return EndorsersOf(*Ask("Endorse", request)); }
   std::vector<std::string> Endorse() { return Endorse(EndorseRequest()); }
 
-  OrderingService ordering_service;
   std::vector<std::unique_ptr<GivenOrderer>> orderers;
   std::vector<std::unique_ptr<OtherEndorser>> others;
 };

@@ -17,10 +17,9 @@ struct BusyQueryWorld : QueryWorld {
   BusyQueryWorld() {
     endorser.reset();
     endorser = std::make_unique<ProposalService>(
-        peer.environment(), peer.server(),
+        peer.environment(), peer.server(), channels,
         EndorserIdentity{.msp = local->msp, .identity = local->serialized_identity, .crypto = *crypto},
         EndorserConfig{.admission = &admission});
-    endorser->AddChannel("mychannel", chain);
   }
   ~BusyQueryWorld() { endorser.reset(); }
 

@@ -126,7 +126,7 @@ TEST(Endorser, WhatCannotBeAnswered) {
 // The configuration is in the state; its block is not in the ledger.
 TEST(Endorser, AfterASnapshot) {
   QueryWorld world;
-  world.chain.beginning = 2;
+  world.chain.BeginAt(2);
   state::BlockChanges changes;
   changes.updates[""].keys.Set("CHANNEL_CONFIG_ENV_BYTES",
                                {.version = {}, .value = "\x0a\x02\x08\x07", .metadata = {}});
@@ -219,7 +219,7 @@ TEST(Endorser, ATransactionIdThatIsTaken) {
 
 TEST(Endorser, AChannelThatIsLeft) {
   QueryWorld world;
-  world.endorser->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   EXPECT_EQ(world.Ask({.arguments = {"GetChainInfo", "mychannel"}}).response().status(), 500);
 }
 
@@ -244,7 +244,7 @@ TEST(Endorser, AQueryIsRefusedIfTheAclChangesOrTheChannelIsLeftDuringItsRead) {
           if (!result.status.ok()) answer.mutable_response()->set_message(result.status.message);
         });
     world.AwaitRead();
-    leaves ? world.endorser->RemoveChannel("mychannel") : world.Restrict("qscc/GetChainInfo");
+    leaves ? world.channels.Close("mychannel") : world.Restrict("qscc/GetChainInfo");
     world.Settle();
     EXPECT_THAT(answer.response().message(), HasSubstr(leaves ? "the channel" : "access denied"));
     EXPECT_EQ(answer.response().payload(), "");

@@ -33,8 +33,8 @@ struct EventWorld {
     peer.SetLog(&log);
     chain.Add(Judged(blocks.genesis()));
     for (int i = 0; i < 3; ++i) AddBlock();
-    service = std::make_unique<BlockEvents>(peer.environment(), peer.server(), config);
-    service->AddChannel("mychannel", chain);
+    service = std::make_unique<BlockEvents>(
+        peer.environment(), peer.server(), channels, [this](const std::string&) { return private_blocks; }, config);
     connection = Dial(application);
   }
 
@@ -82,6 +82,13 @@ struct EventWorld {
     const std::size_t reads = chain.reads();
     EXPECT_TRUE(world.scheduler().RunUntil([&] { return chain.reads() > reads; }, 1s));
   }
+  // Adds a block, and returns whether any service reads it.
+  bool ReadsNextBlock() {
+    const std::size_t reads = chain.reads();
+    AddBlock();
+    Settle();
+    return chain.reads() > reads;
+  }
   void Settle() { world.scheduler().RunFor(5s); }
 
   grapevine::testing::KeptLog log;
@@ -93,6 +100,8 @@ struct EventWorld {
   simulation::Host& peer = world.AddHost("peer");
   simulation::Host& application = world.AddHost("application");
   JudgedChain chain{peer.environment()};
+  GivenChannels channels{"mychannel", chain};
+  PrivateBlocks* private_blocks = nullptr;  // It applies when the channel opens.
   std::unique_ptr<BlockEvents> service;
   std::unique_ptr<base::Connection> connection;
 };

@@ -40,13 +40,12 @@ class NoPeers final : public endorsement::PrivateSetSink {
 struct ExecutingWorld : QueryWorld {
   explicit ExecutingWorld(const EndorserConfig& config = {}, ChannelControl* control = nullptr) {
     endorser.reset();  // there is one for each server
-    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(),
+    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(), channels,
                                                  EndorserIdentity{.msp = local->msp,
                                                                   .identity = local->serialized_identity,
                                                                   .crypto = *crypto,
                                                                   .sign = msp::SignerOf(*local)},
                                                  config, &executor, control);
-    endorser->AddChannel("mychannel", chain);
   }
   ~ExecutingWorld() { endorser.reset(); }  // before the executor, which it borrows
 
@@ -61,14 +60,15 @@ struct ExecutingWorld : QueryWorld {
                                   .sign = msp::SignerOf(*local),
                                   .chaincodes = chaincodes,
                                   .packages = packages,
-                                  .private_sets = peers}};
+                                  .private_sets = peers,
+                                  .channels = channels}};
 };
 
 TEST(ExecutedChaincodes, AreAskedAndNotPassedOn) {
   ExecutingWorld world;
   const protos::ProposalResponse answer = world.Ask({.chaincode = "basic", .arguments = {"put"}});
   EXPECT_EQ(answer.response().status(), 500);
-  EXPECT_EQ(answer.response().message(), "channel 'mychannel' not found");  // the executor was not told of it
+  EXPECT_THAT(answer.response().message(), ::testing::HasSubstr("chaincode basic not found"));
 }
 
 // Libraries turn to another peer after an error of gRPC only.
@@ -189,8 +189,6 @@ class ProposalAccess : public ::testing::Test, public ExecutingWorld {
   // Sends a request as this client, and returns the error, if any.
   using Attempt = std::function<std::string(const testnet::Member&)>;
 
-  ProposalAccess() { executor.AddChannel("mychannel", chain); }
-
   // A refusal must be repeated, also after the administrator was admitted.
   void ExpectRefused(const testnet::Member& client, const Attempt& attempt, const std::string& refusal) {
     for (const testnet::Member* caller : {&client, &client, &admin, &client}) {
@@ -219,10 +217,11 @@ class ProposalAccess : public ::testing::Test, public ExecutingWorld {
   Attempt Calling(const std::string& target, const msp::ChannelConfigPtr& config,
                   const endorsement::EndorserConfig& settings = {}) {
     return [this, target, config, settings](const testnet::Member& client) {
+      GivenChannels called("other", chain);
       const endorsement::EndorserContext context{.environment = peer.environment(),
                                                  .parts = {.msp = local->msp, .identity = {}},
                                                  .config = settings,
-                                                 .channels = {{"other", &chain}}};
+                                                 .channels = called};
       const auto proposal = std::make_shared<endorsement::Proposal>();
       proposal->request = {.data = base::Bytes("data"),
                            .identity = client.SerializedIdentity(),

@@ -1,6 +1,4 @@
 // Listeners of a chain that Fabric peers have judged too, given by a follower.
-#include "node/applications/followed_channel.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -10,22 +8,12 @@
 #include "crypto/hash.h"
 #include "follower/follower_world.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
+#include "node/following_view.h"
 #include "privatedata/store/committed_store.h"
 #include "services/event_world.h"
 
 namespace grapevine::services {
 namespace {
-
-// The keys of the chain's members were not kept: others are admitted.
-class OpenChannel final : public node::FollowedChannel {
- public:
-  OpenChannel(follower::Follower& follower, msp::ChannelConfigPtr admitted)
-      : FollowedChannel(follower), admitted_(std::move(admitted)) {}
-  msp::ChannelConfigPtr config() const override { return admitted_; }
-
- private:
-  msp::ChannelConfigPtr admitted_;
-};
 
 // By transaction id, in the order of the chain: some ids occur twice. Without the genesis block, whose id is not
 // recorded.
@@ -63,9 +51,13 @@ TEST_P(FollowedChannelTest, ListenersHearTheCodesOfFabricPeers) {
   const std::uint64_t height = golden.blocks().size();
   ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return follower.height() == height; }, 10min));
 
-  OpenChannel judged(follower, world.chain.config());
-  world.service->RemoveChannel("mychannel");
-  world.service->AddChannel("mychannel", judged);
+  // The keys of the chain's members were not kept, so another configuration admits the listener.
+  follower::ChannelView::Sources sources = node::SourcesOf(follower, std::nullopt);
+  sources.stored_config = [] { return nullptr; };
+  follower::ChannelView judged(world.peer.environment(), std::move(sources));
+  judged.Advance({.height = height, .config = world.chain.config()});
+  world.channels.Close("mychannel");
+  world.channels.Open("mychannel", judged);
   const auto listener = world.Listen(kFilteredBlocks, From(Oldest(), Specified(height - 1)));
   ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return listener->heard().size() > height; }, 10min));
   EXPECT_EQ(listener->heard().back(), "SUCCESS");
@@ -91,7 +83,7 @@ TEST(FollowedState, ListsPrivateKeysThatAreHere) {
       world.scheduler.RunUntil([&] { return world.follower->height() == world.golden->blocks().size(); }, 10min));
   const auto index = world.disk.OpenIndex("private").value();
   privatedata::CommittedStore store(*index, "mychannel");
-  node::FollowedChannel channel(*world.follower, privatedata::CommittedReader(*index, "mychannel"));
+  node::FollowingView channel(*world.follower, privatedata::CommittedReader(*index, "mychannel"));
   const auto read = [&](auto job) {
     std::optional<std::invoke_result_t<decltype(job), const follower::JudgedState&>> result;
     const base::Handle reading = channel.ReadState(job, [&](auto value) { result = std::move(value); });
@@ -144,7 +136,7 @@ TEST(FollowedChannel, KnowsTheNewestConfigurationBlock) {
   world.Start();
   world.Commit(1);
   ASSERT_TRUE(world.Reaches(1));
-  node::FollowedChannel judged(*world.follower);
+  node::FollowingView judged(*world.follower);
   EXPECT_EQ(judged.config_number(), 0U);
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size()));
@@ -157,7 +149,7 @@ TEST(FollowedChannel, KeepsItsHeightAndEndorsesNothingWhileTheStateIsBuiltAnew) 
   world.Start();
   world.Commit(3);
   ASSERT_TRUE(world.Reaches(3));
-  node::FollowedChannel judged(*world.follower);
+  node::FollowingView judged(*world.follower);
   const auto open = [&] {
     bool is_open = false;
     bool is_over = false;
@@ -167,7 +159,7 @@ TEST(FollowedChannel, KeepsItsHeightAndEndorsesNothingWhileTheStateIsBuiltAnew) 
     return is_open;
   };
   world.follower->Rebuild("a test wants it");
-  EXPECT_FALSE(judged.Refresh());
+  EXPECT_FALSE(node::MoveToShown(judged, *world.follower));
   EXPECT_EQ(judged.height(), 3U);
   EXPECT_FALSE(open());
   ASSERT_TRUE(world.Reaches(3));
@@ -179,7 +171,7 @@ TEST(FollowedChannelState, AJobDoesNotRunWhileTheStateIsClosed) {
   ASSERT_TRUE(world.Start());
   world.Commit(3);
   ASSERT_TRUE(world.Reaches(3));
-  const node::FollowedChannel channel(*world.follower);
+  const node::FollowingView channel(*world.follower);
   int runs = 0;
   const auto read = [&] {
     std::optional<base::Result<base::Bytes>> result;

@@ -26,10 +26,8 @@ constexpr std::size_t kStoredValueBytes = 3'000'000;
 struct SmallPeer final : chaincode::Launcher, endorsement::PrivateSetSink {
   SmallPeer(QueryWorld& in, std::size_t index)
       : world(in), organization(in.network.organizations()[index]), member(in.network.peer(index, 0)) {
-    endorser.AddChannel("mychannel", world.chain);
     members.members.push_back(AsMember());
     members.members[0].is_self = true;
-    gateway.AddChannel("mychannel", world.chain, &members, {.state = &world.chain});
     const base::Handle dial = world.application.transport().Dial(
         host.endpoint(), 3s, [this](auto dialled) { connection = std::move(dialled.value()); });
     EXPECT_TRUE(world.world.scheduler().RunUntil([this] { return connection != nullptr; }, 3s));
@@ -105,12 +103,18 @@ struct SmallPeer final : chaincode::Launcher, endorsement::PrivateSetSink {
                                   .sign = msp::SignerOf(local),
                                   .chaincodes = chaincodes,
                                   .packages = packages,
-                                  .private_sets = *this},
+                                  .private_sets = *this,
+                                  .channels = world.channels},
                                  {.time_window = {}, .implicit_collections = {}, .max_reads = 2}};
-  ProposalService service{host.environment(), host.server(), identity, {.admission = &admission}, &endorser};
+  ProposalService service{host.environment(),        host.server(), world.channels, identity,
+                          {.admission = &admission}, &endorser};
   GivenMembers members;
   Gateway gateway{host.environment(),
-                  {.server = host.server(), .transport = host.transport(), .queries = &service},
+                  {.server = host.server(),
+                   .transport = host.transport(),
+                   .channels = world.channels,
+                   .members = members,
+                   .queries = &service},
                   identity,
                   {.admission = &admission}};
   std::unique_ptr<base::Connection> connection;

@@ -59,10 +59,13 @@ TEST(GatewayCalls, LeavingAChannelEndsOnlyItsOwnCalls) {
   const Listener without_request(world.connection->Open("/gateway.Gateway/Evaluate", {}), 1);
   std::map<std::string, std::unique_ptr<ClientCall>> calls;
   for (const auto& [method, request] : world.requests) calls[method] = world.CallFor(100ms, method, request);
-  world.gateway->RemoveChannel("other");
+  JudgedChain other(world.peer.environment());
+  other.Add(world.chain.block(0).ToString());
+  world.channels.Open("other", other);
+  world.channels.Close("other");
   world.world.scheduler().RunFor(1s);
   for (const auto& [method, call] : calls) EXPECT_FALSE(call->end()) << method;
-  world.gateway->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   world.gateway->Stop();
   world.Settle();
   for (const auto& [method, call] : calls) {
@@ -107,7 +110,7 @@ TEST(GatewayCalls, AClientThatDoesNotReadToTheEndFreesItsPlaceAndIsCutOff) {
   world.Settle();
   for (std::size_t i = 0; i < kEvents; ++i) world.AddTransactions({{.id = "t", .event = std::string(70'000, 'x')}});
   world.Settle();
-  world.gateway->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   EXPECT_EQ(world.CallFor(1min, "ChaincodeEvents", world.EventsRequest())->code(), StatusCode::kPermissionDenied);
   stalled->stream().Read(kEvents);
   world.Settle();
@@ -127,16 +130,6 @@ TEST(GatewayCalls, AnObserverLearnsOnceHowEachCallEnds) {
   world.Ask("Evaluate", world.ProposalRequest());
   world.Settle();
   EXPECT_THAT(observer.codes, ElementsAre(StatusCode::kInvalidArgument, StatusCode::kCancelled));
-}
-
-TEST(GatewayCalls, AChannelWithoutMembersOrStateRefusesEndorsements) {
-  EndorseWorld world;
-  world.gateway->RemoveChannel("mychannel");
-  world.gateway->AddChannel("mychannel", world.chain, nullptr, {.state = &world.chain});
-  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kUnavailable);
-  world.gateway->RemoveChannel("mychannel");
-  world.gateway->AddChannel("mychannel", world.chain, &world.members);
-  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kUnavailable);
 }
 
 TEST(GatewayCalls, ErrorDetailsNameEachPeerAndIncludeItsOwnDetails) {

@@ -48,7 +48,7 @@ TEST(GatewayCommitStatus, WaitsAndReadsEachBlockOnceForAll) {
   world.Settle();
   for (int i = 0; i < 20; ++i) EXPECT_THAT(StatusOf(*calls[i]), Pair(i % 2 * kMvccConflict, 5));
   EXPECT_EQ(world.chain.reads(), reads + 2);
-  EXPECT_EQ(world.chain.subscribers(), 0U);
+  EXPECT_FALSE(world.ReadsNextBlock());
 }
 
 TEST(GatewayCommitStatus, TheFirstUseOfAnIdCounts) {
@@ -152,10 +152,10 @@ TEST(GatewayCommitStatus, AClientThatGoesLeavesNothing) {
   GatewayWorld world;
   auto call = world.Call("CommitStatus", world.StatusRequest("t"));
   world.Settle();
-  EXPECT_EQ(world.chain.subscribers(), 1U);
+  EXPECT_TRUE(world.ReadsNextBlock());
   call.reset();
   world.Settle();
-  EXPECT_EQ(world.chain.subscribers(), 0U);
+  EXPECT_FALSE(world.ReadsNextBlock());
 }
 
 TEST(GatewayCommitStatus, OneClientDoesNotUseUpAllPlaces) {
@@ -192,10 +192,10 @@ TEST(GatewayCommitStatus, AChannelThatIsLeftAndAPeerThatStops) {
   GatewayWorld world;
   const auto left = world.Call("CommitStatus", world.StatusRequest("t"));
   world.Settle();
-  world.gateway->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   world.Settle();
   EXPECT_EQ(left->code(), StatusCode::kUnavailable);
-  world.gateway->AddChannel("mychannel", world.chain, &world.members);
+  world.channels.Open("mychannel", world.chain);
   const auto stopped = world.Call("CommitStatus", world.StatusRequest("t"));
   world.Settle();
   world.gateway->Stop();
@@ -243,7 +243,7 @@ TEST(GatewayCommitStatus, AStoredBlockGivesTheStatusOnlyWhenItIsValidated) {
   const std::string block = world.blocks.Next({});
   const auto call = world.Ask(
       "CommitStatus", world.StatusRequest(ledger::TransactionId(ledger::ParseBlock(block).value().transactions.at(0))));
-  for (const char* channel : {"other", "mychannel"}) world.gateway->BlockStored(channel, 4, base::Bytes(block));
+  world.chain.BlockStored(4, base::Bytes(block));
   world.Settle();
   EXPECT_FALSE(call->end());
   world.chain.Add(Judged(block, kMvccConflict));

@@ -388,7 +388,7 @@ TEST(GatewayEndorse, AChannelThatIsLeft) {
   other.answers.is_silent = true;
   const auto call = world.Call("Endorse", world.EndorseRequest());
   ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return !other.waiting.empty(); }, 5s));
-  world.gateway->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   other.waiting[0]->Respond(other.answers.Answer());
   world.Settle();
   EXPECT_EQ(call->code(), StatusCode::kUnavailable);
@@ -619,9 +619,9 @@ TEST(GatewayEndorse, AnUnansweredDialIsReportedOnceAndDoesNotDelayARejection) {
 
 TEST(GatewayEndorse, TheWaitForOtherOrganisationsBeginsWithTheFirstChannelAndKeepsTheDeadline) {
   EndorseWorld world({.warm_up = 1min});
-  world.gateway->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   world.world.scheduler().RunFor(2min);
-  world.gateway->AddChannel("mychannel", world.chain, &world.members, {.state = &world.chain});
+  world.channels.Open("mychannel", world.chain);
   const ClientCall urgent(world.connection->Open("/gateway.Gateway/Endorse", {.metadata = {}, .timeout = 2s}),
                           base::Bytes(world.EndorseRequest()), 1);
   const auto patient = world.Ask("Endorse", world.EndorseRequest());
@@ -632,8 +632,11 @@ TEST(GatewayEndorse, TheWaitForOtherOrganisationsBeginsWithTheFirstChannelAndKee
   EXPECT_EQ(patient->code(), StatusCode::kFailedPrecondition) << "all organisations are seen";
   world.members.members.pop_back();
   world.world.scheduler().RunFor(2min);
-  world.gateway->AddChannel("second", world.chain, &world.members);
+  JudgedChain second(world.peer.environment());
+  second.Add(world.chain.block(0).ToString());
+  world.channels.Open("second", second);
   EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kFailedPrecondition);
+  world.channels.Close("second");
 }
 
 TEST(GatewayEndorse, AnEndorsersTlsCaMayBeAnIntermediateButMustBeInAChannel) {

@@ -84,7 +84,7 @@ TEST(GatewayChaincodeEvents, Starts) {
 // Fabric's gateways say the same.
 TEST(GatewayChaincodeEvents, BlocksBeforeTheSnapshotAreGone) {
   GatewayWorld world;
-  world.chain.beginning = 2;
+  world.chain.BeginAt(2);
   EXPECT_EQ(world.Ask("ChaincodeEvents", world.EventsRequest(FromBlock(1)))->code(), StatusCode::kAborted);
   EXPECT_FALSE(world.Ask("ChaincodeEvents", world.EventsRequest(FromBlock(2)))->end());
 }
@@ -132,13 +132,13 @@ TEST(GatewayChaincodeEvents, ListenersAtTheHeadShareOneRead) {
   for (int i = 0; i < 20; ++i) calls.push_back(world.Call("ChaincodeEvents", world.EventsRequest()));
   world.Settle();
   const std::size_t reads = world.chain.reads();
-  AddEvents(world);
+  world.chain.Group([&] { AddEvents(world); });
   world.Settle();
   for (const auto& call : calls) EXPECT_THAT(HeardEvents(*call), ElementsAre("4: one three", "6: five"));
   EXPECT_EQ(world.chain.reads(), reads + 1) << "the three blocks are one run";
   calls.clear();
   world.Settle();
-  EXPECT_EQ(world.chain.subscribers(), 0U);
+  EXPECT_FALSE(world.ReadsNextBlock());
 }
 
 TEST(GatewayChaincodeEvents, ARunEndsBeforeADisputedBlock) {

@@ -23,10 +23,14 @@ struct LoadedWorld : EndorseWorld {
     gateway.reset();
     gateway = std::make_unique<Gateway>(
         peer.environment(),
-        GatewayParts{.server = peer.server(), .transport = peer.transport(), .queries = &own, .orderers = &dialer},
+        GatewayParts{.server = peer.server(),
+                     .transport = peer.transport(),
+                     .channels = channels,
+                     .members = members,
+                     .queries = &own,
+                     .orderers = &dialer,
+                     .find_orderers = [this](const std::string&) { return ordering_service; }},
         EndorserIdentity{.msp = local->msp, .identity = local->serialized_identity, .crypto = *crypto}, config);
-    gateway->AddChannel("mychannel", chain, &members,
-                        {.state = &chain, .orderers = [this] { return ordering_service; }});
   }
   ~LoadedWorld() { gateway.reset(); }
 

@@ -133,7 +133,7 @@ TEST(GatewayRelay, AnUnknownChannel) {
   world.opens_channels = true;  // as after a restart
   EXPECT_EQ(world.Ask("Endorse", request)->code(), StatusCode::kUnavailable);
   EXPECT_EQ(world.Ask("CommitStatus", world.StatusRequest("t", world.user, "other"))->code(), StatusCode::kUnavailable);
-  world.gateway->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   EXPECT_EQ(world.Ask("ChaincodeEvents", world.EventsRequest())->code(), StatusCode::kUnavailable);
   EXPECT_EQ(world.Ask("Submit", world.SubmitRequest())->code(), StatusCode::kUnavailable);
 }

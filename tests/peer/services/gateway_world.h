@@ -112,7 +112,9 @@ struct MadeTransaction {
 };
 
 struct GatewayWorld : EventWorld {
-  explicit GatewayWorld(GatewayConfig config = {}, LocalQueries* queries = nullptr) {
+  // Without `orderers`, transactions are passed on to other peers.
+  explicit GatewayWorld(GatewayConfig config = {}, LocalQueries* queries = nullptr,
+                        const OrderingService* orderers = nullptr) {
     const auto& organization = network.organizations()[0];
     local = msp::LoadLocalMsp(testnet::LocalMspFolder(organization, organization.nodes[0]), "Org1MSP",
                               msp::MspVersion::kV1_4_3, peer.executor().WallNow())
@@ -120,18 +122,21 @@ struct GatewayWorld : EventWorld {
     crypto = std::make_unique<msp::MspMessageCrypto>(peer.environment(), *local);
     members.members.push_back(
         {.organization = "Org1MSP", .identity = {}, .endpoint = "peer:7051", .external_endpoint = {}, .is_self = true});
-    gateway = std::make_unique<Gateway>(peer.environment(),
-                                        GatewayParts{.server = peer.server(),
-                                                     .transport = peer.transport(),
-                                                     .queries = queries,
-                                                     .opens_channels = [this] { return opens_channels; },
-                                                     .orderers = &dialer},
-                                        EndorserIdentity{.msp = local->msp,
-                                                         .identity = local->serialized_identity,
-                                                         .crypto = *crypto,
-                                                         .sign = msp::SignerOf(*local)},
-                                        config);
-    gateway->AddChannel("mychannel", chain, &members);
+    gateway =
+        std::make_unique<Gateway>(peer.environment(),
+                                  GatewayParts{.server = peer.server(),
+                                               .transport = peer.transport(),
+                                               .channels = channels,
+                                               .members = members,
+                                               .queries = queries,
+                                               .opens_channels = [this] { return opens_channels; },
+                                               .orderers = orderers == nullptr ? nullptr : &dialer,
+                                               .find_orderers = [orderers](const std::string&) { return *orderers; }},
+                                  EndorserIdentity{.msp = local->msp,
+                                                   .identity = local->serialized_identity,
+                                                   .crypto = *crypto,
+                                                   .sign = msp::SignerOf(*local)},
+                                  config);
   }
 
   // With a TLS certificate of that organisation, and chaincode "basic".
@@ -159,7 +164,7 @@ struct GatewayWorld : EventWorld {
     }
     ledger::BlockView block;
     block.has_header = true;
-    block.header.number = chain.height();
+    block.header.number = chain.size();
     block.transactions.assign(envelopes.begin(), envelopes.end());
     block.metadata = {"", "", codes, "", ""};
     chain.Add(ledger::SerializeBlock(block));

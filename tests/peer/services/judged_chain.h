@@ -17,6 +17,7 @@
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "services/done.h"
+#include "services/given_channels.h"
 #include "state/memory_state.h"
 
 namespace grapevine::services {
@@ -43,17 +44,15 @@ struct GivenState {
   std::map<std::string, std::string, std::less<>> private_data;  // of whatever collection
 };
 
-// Configuration blocks take effect as they are added. It counts reads and subscribers.
+// Configuration blocks take effect as they are added. It counts reads.
 class JudgedChain final : public follower::ChannelView {
  public:
   explicit JudgedChain(const base::Environment& environment)
-      : ChannelView(
-            environment,
-            [this] {
-              ++reads_;
-              return std::make_unique<View>(*this);
-            },
-            [this] { return std::max(height(), stored_height); }),
+      : ChannelView(environment,
+                    {.state = [this] { return State(); },
+                     .current_height = [this](std::uint64_t shown) { return std::max(shown, stored_height); },
+                     .collections_height = [this](const std::string&) { return new_collections_height; },
+                     .first_disputed = [this] { return disputed_block; }}),
         executor_(environment.executor) {}
 
   void Add(std::string block) {
@@ -66,35 +65,35 @@ class JudgedChain final : public follower::ChannelView {
       state.Apply(changes);
     }
     blocks_.emplace_back(std::move(block));
-    Advance({.height = blocks_.size(), .config = config_, .config_number = config_number_});
-    growth_ = executor_.After({}, [this] {
-      const auto told = subscribers_;  // a subscriber may go while it is told
-      for (const auto& [id, subscriber] : told) {
-        if (subscribers_.contains(id)) subscriber();
-      }
-    });
+    if (!is_grouping_) BeginAt(first_block());
+  }
+  // Shows the blocks that `add` adds in one growth.
+  void Group(const std::function<void()>& add) {
+    is_grouping_ = true;
+    add();
+    is_grouping_ = false;
+    BeginAt(first_block());
+  }
+  // Pretends that there was a snapshot of the blocks before `first`.
+  void BeginAt(std::uint64_t first) {
+    Advance({.height = blocks_.size(), .first_block = first, .config = config_, .config_number = config_number_});
+  }
+  std::unique_ptr<follower::JudgedState> State() {
+    ++reads_;
+    return std::make_unique<View>(*this);
   }
   const base::Bytes& block(std::uint64_t number) const { return blocks_.at(number); }
+  std::uint64_t size() const { return blocks_.size(); }  // It includes the blocks of an unfinished Group.
   std::size_t reads() const { return reads_; }
-  std::size_t subscribers() const { return subscribers_.size(); }
 
   GivenState state;
-  std::uint64_t beginning = 0;      // above 0: there was a snapshot of the blocks before it
   std::uint64_t stored_height = 0;  // Validation is behind while this is above the height.
   std::uint64_t new_collections_height = 0;
   std::uint64_t disputed_block = UINT64_MAX;
   bool is_unreadable = false;  // Every read of a block fails.
 
-  std::uint64_t collections_height(const std::string&) const override { return new_collections_height; }
-  std::uint64_t first_disputed() const override { return disputed_block; }
-  base::Handle OnGrowth(std::function<void()> grown) override {
-    const std::uint64_t id = next_id_++;
-    subscribers_[id] = std::move(grown);
-    return base::Handle([this, id] { subscribers_.erase(id); });
-  }
-  std::uint64_t first_block() const override { return beginning; }
   // It needs no worker, so that a test may add blocks meanwhile.
-  base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) override {
+  base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) {
     ++reads_;
     return executor_.After(
         std::chrono::microseconds(100),
@@ -109,7 +108,7 @@ class JudgedChain final : public follower::ChannelView {
     }
 
     std::uint64_t height() const override { return height_; }
-    std::uint64_t first_block() const override { return chain_.beginning; }
+    std::uint64_t first_block() const override { return chain_.first_block(); }
     base::Result<std::shared_ptr<const follower::JudgedState>> Freeze() const override {
       return std::make_shared<const View>(chain_);
     }
@@ -161,10 +160,8 @@ class JudgedChain final : public follower::ChannelView {
   std::deque<base::Bytes> blocks_;
   msp::ChannelConfigPtr config_;
   std::uint64_t config_number_ = 0;
-  std::map<std::uint64_t, std::function<void()>> subscribers_;
-  std::uint64_t next_id_ = 0;
   std::size_t reads_ = 0;
-  base::Handle growth_;
+  bool is_grouping_ = false;
 };
 
 }  // namespace grapevine::services

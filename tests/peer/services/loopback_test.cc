@@ -42,8 +42,7 @@ class ServicesLoopback : public ::testing::Test {
     service_ = std::make_unique<BlockEvents>(
         base::Environment{
             .executor = loop_, .workers = workers_, .random = random_, .metrics = metrics_, .log = base::Logger()},
-        *server_);
-    service_->AddChannel("mychannel", chain_);
+        *server_, channels_, [](const std::string&) { return nullptr; });
     rpc::ClientOptions client;
     client.tls = {.identity = IdentityOf(user_), .trust = [trust = trust_] { return trust; }};
     transport_ = std::make_unique<rpc::GrpcTransport>(loop_, workers_, client);
@@ -77,6 +76,7 @@ class ServicesLoopback : public ::testing::Test {
   base::Random random_{1};
   base::Metrics metrics_;
   JudgedChain chain_{{loop_, workers_, random_, metrics_, {}}};
+  GivenChannels channels_{"mychannel", chain_};
   std::unique_ptr<rpc::GrpcServer> server_;
   std::unique_ptr<BlockEvents> service_;
   std::unique_ptr<rpc::GrpcTransport> transport_;

@@ -121,8 +121,7 @@ TEST(OrdererBlocks, AReaderWithoutARoleIsServedWithAWarningUnlessRolesAreRequire
   base::Environment environment = world.node.environment();
   environment.log = base::Logger(&log, "peer");
   world.deliver.reset();
-  OrdererBlocks deliver(environment, world.node.server());
-  deliver.AddChannel("mychannel", world.ledger);
+  const OrdererBlocks deliver(environment, world.node.server(), world.channels);
   testnet::Organization plain = world.network.orderer_organization();  // Its members are Readers, but get no events.
   plain.has_node_ous = false;
   world.chain.Add(Judged(world.blocks.NextConfig({{{"Orderer", "OrdererOrg"}, "MSP", testnet::MspValue(plain, {})}})));
@@ -186,10 +185,10 @@ TEST(OrdererBlocks, AChannelThatIsLeftAndANodeThatStops) {
   RelayWorld world;
   const auto left = world.Listen(Following(3));
   world.Run();
-  world.deliver->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   world.Run();
   EXPECT_THAT(left->heard(), ElementsAre("block 3", "NOT_FOUND", "end OK"));
-  world.deliver->AddChannel("mychannel", world.ledger);
+  world.channels.Open("mychannel", world.ledger);
   const auto stopped = world.Listen(Following(3));
   world.Run();
   world.deliver->Stop();

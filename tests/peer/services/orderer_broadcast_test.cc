@@ -227,9 +227,8 @@ TEST(OrdererBroadcast, TheQuorumCountsConsenters) {
 // With orderers that do not answer.
 void ServeWith(const OrdererBroadcastConfig& config, RelayWorld& world) {
   world.broadcast.reset();
-  world.broadcast =
-      std::make_unique<OrdererBroadcast>(world.node.environment(), world.node.server(), world.dialer, config);
-  world.broadcast->AddChannel("mychannel", world.ledger);
+  world.broadcast = std::make_unique<OrdererBroadcast>(world.node.environment(), world.node.server(), world.dialer,
+                                                       world.channels, config);
   for (const auto& orderer : world.orderers) orderer->is_silent = true;
 }
 

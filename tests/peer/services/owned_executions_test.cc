@@ -17,14 +17,14 @@ using base::StatusCode;
 // Shows the state of a chain, and may have stored more blocks than that.
 struct CommittingChannel final : follower::ChannelView {
   CommittingChannel(const base::Environment& environment, JudgedChain& shown)
-      : ChannelView(environment, nullptr, [this] { return stored; }), chain(shown), stored(shown.height()) {
+      : ChannelView(environment, {.state = [&shown] { return shown.State(); },
+                                  .current_height = [this](std::uint64_t) { return stored; },
+                                  .answers_while_behind = [](std::uint64_t) { return true; }}),
+        chain(shown),
+        stored(shown.height()) {
     Validate();
   }
   void Validate() { Advance({.height = stored, .config = chain.config()}); }
-  bool answers_while_behind() const override { return true; }
-  base::Handle RunJob(StateTask job, base::Task done) const override {
-    return chain.OpenState([job = std::move(job)](const auto& state) mutable { job(**state); }, std::move(done));
-  }
 
   JudgedChain& chain;
   std::uint64_t stored;
@@ -41,12 +41,14 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
   explicit ScriptedWorld(std::size_t places = 10) {
     Approve();
     WriteKey(chain, "basic", "key", "old");
-    endorser.AddChannel("mychannel", channel);
     gateway.reset();
-    gateway = std::make_unique<Gateway>(
-        peer.environment(), GatewayParts{.server = peer.server(), .transport = peer.transport(), .queries = &service},
-        identity, GatewayConfig{.max_calls = places, .admission = &admission});
-    gateway->AddChannel("mychannel", chain, &members, {.state = &chain});
+    gateway = std::make_unique<Gateway>(peer.environment(),
+                                        GatewayParts{.server = peer.server(),
+                                                     .transport = peer.transport(),
+                                                     .channels = channels,
+                                                     .members = members,
+                                                     .queries = &service},
+                                        identity, GatewayConfig{.max_calls = places, .admission = &admission});
   }
   ~ScriptedWorld() override { gateway.reset(); }
 
@@ -123,6 +125,7 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
   chaincode::InstalledPackages packages{
       peer.environment(), disk, "packages", chaincode::PackageList().InDevelopment(), {}};
   CommittingChannel channel{peer.environment(), chain};
+  GivenChannels endorsed{"mychannel", channel};
   endorsement::Admission admission{peer.executor(), peer.metrics(), {}};
   EndorserIdentity identity{.msp = local->msp, .identity = local->serialized_identity, .crypto = *crypto};
   endorsement::Endorser endorser{peer.environment(),
@@ -131,9 +134,10 @@ struct ScriptedWorld final : EndorseWorld, chaincode::Launcher, endorsement::Pri
                                   .sign = msp::SignerOf(*local),
                                   .chaincodes = chaincodes,
                                   .packages = packages,
-                                  .private_sets = *this},
+                                  .private_sets = *this,
+                                  .channels = endorsed},
                                  {.time_window = {}, .implicit_collections = {}}};
-  ProposalService service{peer.environment(), peer.server(), identity, {.admission = &admission}, &endorser};
+  ProposalService service{peer.environment(), peer.server(), endorsed, identity, {.admission = &admission}, &endorser};
 };
 
 TEST(OwnedExecutions, AnEvaluationNeitherStoresNorSignsPrivateWrites) {
@@ -197,7 +201,7 @@ TEST(OwnedExecutions, AnExecutionOutlivesItsCallAndARepeatIsThenExecutedAnew) {
 TEST(OwnedExecutions, AnExecutionKeepsItsClientsShareHoweverItEnds) {
   const std::vector<std::function<void(ScriptedWorld&)>> ends = {
       [](auto& world) { world.ReadAndComplete(); }, [](auto& world) { world.Run(30s); },
-      [](auto& world) { world.process.HangUp(); }, [](auto& world) { world.endorser.RemoveChannel("mychannel"); }};
+      [](auto& world) { world.process.HangUp(); }, [](auto& world) { world.endorsed.Close("mychannel"); }};
   for (const auto& end : ends) {
     ScriptedWorld world(/*places=*/1);
     world.BeginAndLeave("Evaluate");

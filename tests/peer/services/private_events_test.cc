@@ -34,8 +34,9 @@ class GivenPrivateBlocks final : public PrivateBlocks {
 TEST(PrivateEvents, EverybodySeesHisOwn) {
   EventWorld world;
   GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
-  world.service->RemoveChannel("mychannel");
-  world.service->AddChannel("mychannel", world.chain, &data);
+  world.channels.Close("mychannel");
+  world.private_blocks = &data;
+  world.channels.Open("mychannel", world.chain);
   Ask ask = From(Specified(2), Specified(3));
   ask.headers_only = true;  // there is no private data without the block
   EXPECT_THAT(world.Answer(kPrivateBlocks, world.Request(ask, world.user)),
@@ -48,7 +49,7 @@ TEST(PrivateEvents, EverybodySeesHisOwn) {
   EXPECT_THAT(other->heard(), ElementsAre("private 3", "private 4"));
   EXPECT_EQ(other->responses()[0].block_and_private_data().block().SerializeAsString(),
             world.chain.block(3).ToString());
-  world.service->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
   world.Settle();
   EXPECT_THAT(other->heard(), ElementsAre("private 3", "private 4", "NOT_FOUND", "end OK"));
 }
@@ -56,8 +57,9 @@ TEST(PrivateEvents, EverybodySeesHisOwn) {
 TEST(PrivateEvents, EachKindOfEventsChecksItsAclEveryTime) {
   EventWorld world;
   GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
-  world.service->RemoveChannel("mychannel");
-  world.service->AddChannel("mychannel", world.chain, &data);
+  world.channels.Close("mychannel");
+  world.private_blocks = &data;
+  world.channels.Open("mychannel", world.chain);
   const Ask ask = From(Newest(), Newest());
   for (const auto& [method, resource] :
        {std::pair{kBlocks, "event/Block"}, {kFilteredBlocks, "event/FilteredBlock"}, {kPrivateBlocks, "event/Block"}}) {
@@ -67,7 +69,7 @@ TEST(PrivateEvents, EachKindOfEventsChecksItsAclEveryTime) {
       EXPECT_EQ(world.Answer(method, world.Request(ask, world.admin)).back(), "SUCCESS") << method;
     }
   }
-  world.service->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
 }
 
 TEST(PrivateEvents, APeerWithoutPrivateData) {
@@ -79,8 +81,9 @@ TEST(PrivateEvents, NoKindOfEventsSendsABlockIfAccessEndsDuringItsRead) {
   for (const bool expires : {false, true}) {
     EventWorld world;
     GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
-    world.service->RemoveChannel("mychannel");
-    world.service->AddChannel("mychannel", world.chain, &data);
+    world.channels.Close("mychannel");
+    world.private_blocks = &data;
+    world.channels.Open("mychannel", world.chain);
     for (const auto& [method, resource] : {std::pair{kBlocks, "event/Block"},
                                            {kFilteredBlocks, "event/FilteredBlock"},
                                            {kPrivateBlocks, "event/Block"}}) {
@@ -92,21 +95,22 @@ TEST(PrivateEvents, NoKindOfEventsSendsABlockIfAccessEndsDuringItsRead) {
       EXPECT_THAT(listener->heard(), ElementsAre("FORBIDDEN", "end OK")) << method << expires;
       world.peer.SetWallOffset({});
     }
-    world.service->RemoveChannel("mychannel");
+    world.channels.Close("mychannel");
   }
 }
 
 TEST(PrivateEvents, ABlockIsNotSentIfItOrItsPrivateDataIsUnreadable) {
   EventWorld world;
   GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
-  world.service->RemoveChannel("mychannel");
-  world.service->AddChannel("mychannel", world.chain, &data);
+  world.channels.Close("mychannel");
+  world.private_blocks = &data;
+  world.channels.Open("mychannel", world.chain);
   for (bool* fault : {&world.chain.is_unreadable, &data.is_unreadable}) {
     *fault = true;
     EXPECT_THAT(world.Answer(kPrivateBlocks, From(Newest(), Newest())), ElementsAre("SERVICE_UNAVAILABLE", "end OK"));
     *fault = false;
   }
-  world.service->RemoveChannel("mychannel");
+  world.channels.Close("mychannel");
 }
 
 }  // namespace

@@ -37,12 +37,11 @@ struct QueryWorld : EventWorld {
                               msp::MspVersion::kV1_4_3, peer.executor().WallNow())
                 .value();
     crypto = std::make_unique<msp::MspMessageCrypto>(peer.environment(), *local);
-    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(),
+    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(), channels,
                                                  EndorserIdentity{.msp = local->msp,
                                                                   .identity = local->serialized_identity,
                                                                   .crypto = *crypto,
                                                                   .sign = msp::SignerOf(*local)});
-    endorser->AddChannel("mychannel", chain);
   }
 
   std::string ProposalOf(const Question& question, const testnet::Member& signer) {

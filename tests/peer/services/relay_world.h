@@ -172,10 +172,8 @@ struct RelayWorld {
       orderers.push_back(std::make_unique<GivenOrderer>(*orderer_hosts.back()));
       ledger.service.orderers.push_back(orderers.back()->address());
     }
-    deliver = std::make_unique<OrdererBlocks>(node.environment(), node.server());
-    deliver->AddChannel("mychannel", ledger);
-    broadcast = std::make_unique<OrdererBroadcast>(node.environment(), node.server(), dialer);
-    broadcast->AddChannel("mychannel", ledger);
+    deliver = std::make_unique<OrdererBlocks>(node.environment(), node.server(), channels);
+    broadcast = std::make_unique<OrdererBroadcast>(node.environment(), node.server(), dialer, channels);
     connection = Dial(peer_host);
   }
 
@@ -231,6 +229,7 @@ struct RelayWorld {
   simulation::OrdererDialer dialer{node};
   JudgedChain chain{node.environment()};
   GivenLedger ledger{chain};
+  GivenDirectory<OrderedChannel> channels{"mychannel", ledger};
   std::vector<simulation::Host*> orderer_hosts;
   std::vector<std::unique_ptr<GivenOrderer>> orderers;
   std::unique_ptr<OrdererBlocks> deliver;

@@ -20,17 +20,15 @@ using ::testing::HasSubstr;
 
 class GivenRequests final : public SnapshotRequests {
  public:
-  void Submit(const std::string& channel, std::uint64_t block, Done done) override {
-    heard.push_back(fmt::format("submit {} {}", channel, block));
+  void Submit(std::uint64_t block, Done done) override {
+    heard.push_back(fmt::format("submit {}", block));
     done({});
   }
-  void Cancel(const std::string& channel, std::uint64_t block, Done done) override {
-    heard.push_back(fmt::format("cancel {} {}", channel, block));
+  void Cancel(std::uint64_t block, Done done) override {
+    heard.push_back(fmt::format("cancel {}", block));
     done(base::Fail(base::ErrorCode::kInvalid, "no snapshot request exists for block number {}", block));
   }
-  base::Result<std::vector<std::uint64_t>> Pending(const std::string& /*channel*/) const override {
-    return std::vector<std::uint64_t>{7, 300};
-  }
+  std::vector<std::uint64_t> Pending() const override { return {7, 300}; }
 
   std::vector<std::string> heard;
 };
@@ -51,7 +49,9 @@ struct SnapshotWorld : QueryWorld {
   }
 
   GivenRequests requests;
-  SnapshotService snapshots{peer.environment(), peer.server(), local->msp, requests};
+  SnapshotService snapshots{peer.environment(), peer.server(), local->msp, [this](const std::string& channel) {
+                              return channel == "mychannel" ? &requests : nullptr;
+                            }};
 };
 
 TEST(SnapshotServiceTest, AdministratorsAskForSnapshots) {
@@ -60,7 +60,8 @@ TEST(SnapshotServiceTest, AdministratorsAskForSnapshots) {
   const base::UnaryResult cancelled = world.Call("Cancel", "mychannel", 6, world.admin);
   EXPECT_EQ(cancelled.status.code, base::StatusCode::kUnknown);
   EXPECT_EQ(cancelled.status.message, "no snapshot request exists for block number 6");
-  EXPECT_THAT(world.requests.heard, ElementsAre("submit mychannel 5", "cancel mychannel 6"));
+  EXPECT_THAT(world.requests.heard, ElementsAre("submit 5", "cancel 6"));
+  EXPECT_EQ(world.Call("Generate", "other", 5, world.admin).status.message, "cannot find ledger for channel other");
   EXPECT_EQ(world.Call("QueryPendings", "mychannel", 0, world.admin).response.ToString(), "\x0a\x03\x07\xac\x02");
 }
 

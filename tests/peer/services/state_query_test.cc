@@ -81,7 +81,7 @@ TEST(StateQueries, TheHistoryOfAKey) {
   add("t1", "old");
   add("t2", "");
   world.chain.state.history = {{.block = 5, .transaction = 0}, {.block = 4, .transaction = 0}};
-  world.chain.beginning = 2;
+  world.chain.BeginAt(2);
   EXPECT_EQ(world.Read({"GetHistory", "basic", "a"}), json::parse(R"({"history": [
               {"block": 5, "transaction": 0, "id": "t2", "seconds": 5, "deleted": true},
               {"block": 4, "transaction": 0, "id": "t1", "seconds": 5, "deleted": false, "value": "old"}],

@@ -20,7 +20,7 @@ using ::testing::HasSubstr;
 
 class ConflictExplainerTest : public JudgingPeer {
  protected:
-  follower::JudgedBlocks Ledger() const { return peer_->node()->FindChannel("mychannel")->follower()->blocks(); }
+  follower::JudgedBlocks Ledger() const { return peer_->FindChannel("mychannel")->follower()->blocks(); }
 
   // Expects that a conflict with an earlier block is one with the state before the transaction's block.
   static void ExpectOutdated(const ReadConflict& conflict, const state::StateReader& state) {

@@ -45,7 +45,7 @@ class JudgingPeer : public ::testing::Test {
     for (std::uint64_t number = first; number < height; ++number) {
       world_.Offer(*peer_, number, ContentOf(chain_ / "blocks" / (std::to_string(number) + ".block")));
     }
-    const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
+    const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
     ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height; }))
         << follower->height() << ": " << follower->status().reason;
   }

@@ -52,8 +52,9 @@ class KeptStreamsTest : public ::testing::Test, public delivery::DeliverSource {
   void Settle() { world_.scheduler().RunFor(std::chrono::seconds(1)); }
   void Serve() {
     service_.emplace(host_.environment(), kept_, delivery::DeliverServiceConfig{.mutual_tls = false});
-    service_->Serve({.path = kMethod});
-    service_->AddChannel(kMethod, "trade", *this);
+    service_->Serve({.path = kMethod}, [this](const std::string& channel) -> delivery::DeliverSource* {
+      return channel == "trade" ? this : nullptr;
+    });
     kept_.Attach();
     Settle();
   }

@@ -28,7 +28,7 @@ class LedgerViewsTest : public JudgingPeer {
 
   void SetUp() override { Follow("state"); }
 
-  follower::JudgedBlocks Blocks() const { return peer_->node()->FindChannel("mychannel")->follower()->blocks(); }
+  follower::JudgedBlocks Blocks() const { return peer_->FindChannel("mychannel")->follower()->blocks(); }
 
   // Returns the error as {"error"}.
   json Ask(View view, const Arguments& arguments, const LedgerViewBounds& bounds = {}) const {

@@ -23,10 +23,10 @@ class MixedChannelsTest : public JudgingPeer {
     std::ofstream(folder / "ledgersData/chains/chains/broken") << "no folder";
     Start("peer");
     for (const auto& [channel, height] : {std::pair("mychannel", 22U), std::pair("snapped", 18U)}) {
-      const privatedata::PrivateData* data = peer_->node()->FindChannel(channel)->private_data();
+      const privatedata::PrivateData* data = peer_->FindChannel(channel)->private_data();
       ASSERT_TRUE(world_.AdvanceUntil([&] { return data->gathered_to() == height; }));
     }
-    const privatedata::PrivateData* data = peer_->node()->FindChannel("relayed")->private_data();
+    const privatedata::PrivateData* data = peer_->FindChannel("relayed")->private_data();
     ASSERT_TRUE(world_.AdvanceUntil([&] { return data->use().sets == 1; }));
   }
   static const json& Of(const json& channels, const std::string& name) {

@@ -47,7 +47,7 @@ class NoBlocksTest : public JudgingPeer {
     admin_ = AdminService::Listen(world_.manual_time, *peer_, Socket(), "1.2.3").value();
     const auto joined = world_.Join(*peer_, world_.blocks.genesis());
     EXPECT_TRUE(joined) << joined.error().message;
-    const node::Channel* channel = peer_->node()->FindChannel("mychannel");
+    const node::Channel* channel = peer_->FindChannel("mychannel");
     EXPECT_TRUE(world_.AdvanceUntil([&] { return !channel->is_supplied(); }));
     return channel->status().obstacle;
   }
@@ -131,7 +131,7 @@ TEST_F(NoBlocksTest, AnOrdererThatWantsAClientCertificateIsToldWithTheKey) {
   peer_ = world_.Start(std::move(options));
   admin_ = AdminService::Listen(world_.manual_time, *peer_, Socket(), "1.2.3").value();
   ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
-  const node::Channel* channel = peer_->node()->FindChannel("mychannel");
+  const node::Channel* channel = peer_->FindChannel("mychannel");
   ASSERT_TRUE(
       world_.AdvanceUntil([&] { return channel->status().deliver && channel->status().deliver->failures > 0; }));
   EXPECT_THAT(channel->status().deliver->last_failure, HasSubstr("set peer.tls.clientAuthRequired to true"));

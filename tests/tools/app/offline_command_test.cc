@@ -205,7 +205,7 @@ TEST_F(OfflineCommandTest, DatabasesAreMadeAnew) {
   EXPECT_EQ(Change({"rebuild-dbs"}).status, 0);
   Start("peer");
   EXPECT_EQ(Height(), height_);
-  const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
+  const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
   EXPECT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; }));
   Stop();
   EXPECT_THAT(Change({"upgrade-dbs"}).err, HasSubstr("No upgrade is required"));

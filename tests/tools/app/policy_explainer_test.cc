@@ -36,7 +36,7 @@ class OnlyBlocks final : public follower::testing::EmptyState {
 
 class PolicyExplainerTest : public JudgingPeer {
  protected:
-  follower::JudgedBlocks Ledger() const { return peer_->node()->FindChannel("mychannel")->follower()->blocks(); }
+  follower::JudgedBlocks Ledger() const { return peer_->FindChannel("mychannel")->follower()->blocks(); }
 
   // Expects that the earlier state has the metadata of each key that the block writes.
   static void ExpectSameMetadata(const validation::ParsedBlock& block, const state::StateReader& state,

@@ -85,7 +85,7 @@ TEST_F(SnapshotCommandTest, KeepsNoRequestedSnapshotFromBeingMade) {
   EXPECT_FALSE(fs::exists(temp / "requested_unfinished"));
   EXPECT_TRUE(fs::is_empty(completed));
   EXPECT_TRUE(fs::exists(draft->path())) << "somebody works on it";
-  const auto moment = peer_->node()->FindChannel("mychannel")->follower()->blocks().AtOneMoment();
+  const auto moment = peer_->FindChannel("mychannel")->follower()->blocks().AtOneMoment();
   const auto made = store.Make("mychannel", *moment);
   EXPECT_TRUE(made) << made.error().message;
   EXPECT_TRUE(fs::exists(completed / "45/public_state.data"));
@@ -97,7 +97,7 @@ TEST_F(SnapshotCommandTest, WritesNothingBelowCompletedBeforeItIsComplete) {
   runtime::PosixFileSystem files;
   runtime::SnapshotStore store(files, peer_->configuration());
   store.Stop();
-  EXPECT_FALSE(store.Make("mychannel", *peer_->node()->FindChannel("mychannel")->follower()->blocks().AtOneMoment()));
+  EXPECT_FALSE(store.Make("mychannel", *peer_->FindChannel("mychannel")->follower()->blocks().AtOneMoment()));
   EXPECT_TRUE(fs::exists(world_.folder / "peer/snapshots/temp"));
   EXPECT_FALSE(fs::exists(world_.folder / "peer/snapshots/completed"));
 }
@@ -138,7 +138,7 @@ TEST_F(SnapshotCommandTest, JoinsByFabricsSnapshot) {
   EXPECT_THAT(joined.out, AllOf(StartsWith("joined channel mychannel: height 46\nnote: "),
                                 HasSubstr("grapevine.acceptShortHistories")))
       << joined.err;
-  const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
+  const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->height() == height_; }));
   EXPECT_EQ(Run({"state", "get", "-c", "mychannel", "s", "a"}).out, "value    5\nversion  block 9, transaction 0\n");
   EXPECT_THAT(Run({"channel", "getinfo", "-c", "mychannel"}).out, HasSubstr("{\"height\":46,"));
@@ -176,7 +176,7 @@ TEST_F(SnapshotCommandTest, GoesOnBehindAPeersSnapshot) {
   EXPECT_THAT(Run({"tx", IdOf(5, 0)}).err, HasSubstr("no transaction"));
   EXPECT_EQ(RunJson({"state", "get", "-c", "mychannel", "s", "a", "--history"})["historyComplete"], false);
 
-  const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
+  const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->shown().height == height_; }, std::chrono::minutes(5)));
   // The failed command must leave no position that overrides --from.
   const std::string position = world_.folder / "position";

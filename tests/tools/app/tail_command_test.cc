@@ -257,7 +257,7 @@ TEST_F(TailCommandTest, BeginsWhereItIsTold) {
 
 TEST_F(TailCommandTest, AnswersInPartsOfAnySize) {
   Follow("state");
-  const follower::JudgedBlocks blocks = peer_->node()->FindChannel("mychannel")->follower()->blocks();
+  const follower::JudgedBlocks blocks = peer_->FindChannel("mychannel")->follower()->blocks();
   for (const FeedBounds& bounds : {FeedBounds{.answer_bytes = 1, .read_bytes = 1UL << 20},
                                    FeedBounds{.answer_bytes = 10'000, .read_bytes = 1UL << 20},
                                    FeedBounds{.answer_bytes = 1UL << 20, .read_bytes = 1}}) {
@@ -307,8 +307,7 @@ TEST_F(TailCommandTest, WaitsForBlocksAndForTheNode) {
   Offer(10, 20);
   ASSERT_TRUE(has_all_of(20)) << errors_.str();
   Start("peer");
-  ASSERT_TRUE(
-      world_.loop.RunUntil([&] { return peer_->node()->FindChannel("mychannel") != nullptr; }, test::kDeadline));
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return peer_->FindChannel("mychannel") != nullptr; }, test::kDeadline));
   Offer(20, height_);
   ASSERT_TRUE(has_all_of(height_)) << errors_.str();
   ASSERT_EQ(kill(getpid(), SIGTERM), 0);
@@ -344,7 +343,7 @@ TEST_F(TailCommandTest, WithoutWaitingItStillPrintsEveryStoredBlock) {
   Start("peer");
   ASSERT_TRUE(world_.Join(*peer_, ContentOf(chain_ / "genesis.block")));
   Offer(1, 2);
-  follower::Follower& follower = *peer_->node()->FindChannel("mychannel")->follower();
+  follower::Follower& follower = *peer_->FindChannel("mychannel")->follower();
   follower.HoldAt(2);
   world_.Offer(*peer_, 2, ContentOf(chain_ / "blocks" / "2.block"));
   ASSERT_TRUE(world_.Reaches(*peer_, 3));

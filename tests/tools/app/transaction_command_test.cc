@@ -109,7 +109,7 @@ TEST_F(TransactionCommandTest, CountsTheCodesInTheStatus) {
 
 TEST_F(TransactionCommandTest, AnswersAgainOnceTheStateIsBuiltAnew) {
   Follow("state");
-  follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
+  follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
   follower->Rebuild("a test wants it");
   const Outcome meanwhile = Run({"tx", IdOf(5, 0)});
   EXPECT_THAT(meanwhile.out + meanwhile.err,
@@ -123,7 +123,7 @@ TEST_F(TransactionCommandTest, AnswersAgainOnceTheStateIsBuiltAnew) {
 // The recorded network's private data is gone, and nobody is there who could have it.
 TEST_F(TransactionCommandTest, ShowsWhatPrivateDataIsMissing) {
   Follow("state");
-  const privatedata::PrivateData* data = peer_->node()->FindChannel("mychannel")->private_data();
+  const privatedata::PrivateData* data = peer_->FindChannel("mychannel")->private_data();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return data->gathered_to() == height_; }));
   const json channel = RunJson({"privatedata", "status"})["channels"][0];
   EXPECT_EQ(channel["channel"], "mychannel");
@@ -151,7 +151,7 @@ TEST_F(TransactionCommandTest, ShowsWhatPrivateDataIsMissing) {
 
 TEST_F(TransactionCommandTest, ShowsALossAndAcceptsIt) {
   Follow("state");
-  const follower::Follower* follower = peer_->node()->FindChannel("mychannel")->follower();
+  const follower::Follower* follower = peer_->FindChannel("mychannel")->follower();
   ASSERT_TRUE(world_.AdvanceUntil([&] { return follower->shown().height == height_; }, std::chrono::minutes(2)));
   const json loss = RunJson({"privatedata", "accept-loss", "-c", "mychannel", "s", "c"});
   ASSERT_EQ(loss["state"], "incomplete");

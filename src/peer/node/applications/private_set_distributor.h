@@ -3,9 +3,9 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/executor.h"
@@ -14,17 +14,15 @@
 
 namespace grapevine::node {
 
-// One executor.
+// The caller destroys the handle of a distribution before its channel closes. Use it on one executor.
 class PrivateSetDistributor final : public endorsement::PrivateSetSink {
  public:
-  explicit PrivateSetDistributor(base::Executor& executor) : executor_(executor) {}
+  // Returns null if the channel is not open, or has no store for private data.
+  using FindPrivateData = std::function<privatedata::PrivateData*(const std::string& channel)>;
 
-  // Starts distributing for a channel. `private_data` is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, privatedata::PrivateData& private_data);
-  // What is under way there ends with an error. A channel that was not added is none.
-  void RemoveChannel(const std::string& name);
+  PrivateSetDistributor(base::Executor& executor, FindPrivateData find) : executor_(executor), find_(std::move(find)) {}
 
-  // See privatedata::SetDistributor. kNotFound: the channel was not added.
+  // See privatedata::SetDistributor. It fails with kNotFound if the channel's private data is not found.
   base::Handle Distribute(const std::string& channel, const std::string& transaction_id, std::uint64_t height,
                           std::vector<endorsement::DistributedSet> sets,
                           std::move_only_function<void(base::Result<void>)> done) override;
@@ -33,20 +31,8 @@ class PrivateSetDistributor final : public endorsement::PrivateSetSink {
                                                       Awaited done) override;
 
  private:
-  struct Distribution {
-    std::string channel;
-    std::move_only_function<void(base::Result<void>)> done;
-    base::Handle step;
-  };
-
-  void FailSoon(std::uint64_t id, base::Error error);
-  void End(std::uint64_t id, base::Result<void> outcome);
-
   base::Executor& executor_;
-  std::map<std::string, privatedata::PrivateData*> channels_;
-  std::map<std::uint64_t, Distribution> distributions_;
-  std::uint64_t next_ = 1;
-  base::Lifetime lifetime_;
+  const FindPrivateData find_;
 };
 
 }  // namespace grapevine::node

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace grapevine::node {
 
@@ -9,84 +10,69 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-namespace {
-
-base::Logger SnapshotLogger(const base::Environment& environment, const std::string& channel) {
-  return environment.log.Renamed("kvledger").With("channel", channel);
-}
-
-}  // namespace
-
-void SnapshotQueue::AddChannel(const std::string& name, follower::Follower& follower) {
-  Channel& channel = channels_.try_emplace(name, environment_.workers, follower).first->second;
+SnapshotQueue::SnapshotQueue(const base::Environment& environment, SnapshotFolder& folder, std::string channel,
+                             follower::Follower& follower)
+    : workers_(environment.workers),
+      log_(environment.log.Renamed("kvledger").With("channel", channel)),
+      folder_(folder),
+      name_(std::move(channel)),
+      follower_(follower) {
   follower.HoldAt(0);  // until it is known where to stop
-  channel.growth = follower.OnGrowth([this, name] { MakeNext(name); });
-  channel.changes
+  growth_ = follower.OnGrowth([this] { MakeNext(); });
+  changes_
       .Run(
-          [&folder = folder_, name] {
+          [&folder = folder_, name = name_] {
             auto requests = folder.ReadRequests(name);
             // The peer may have stopped between finishing a snapshot and removing its request.
             if (requests) std::erase_if(*requests, [&](std::uint64_t block) { return folder.Has(name, block); });
             return requests;
           },
-          [this, name](Result<std::set<std::uint64_t>> pending) { WasRead(name, std::move(pending)); })
+          [this](Result<std::set<std::uint64_t>> pending) { WasRead(std::move(pending)); })
       .Detach();
 }
 
-void SnapshotQueue::WasRead(const std::string& name, Result<std::set<std::uint64_t>> pending) {
-  Channel& channel = channels_.at(name);
-  channel.is_read = true;
+SnapshotQueue::~SnapshotQueue() { follower_.HoldAt(std::numeric_limits<std::uint64_t>::max()); }
+
+void SnapshotQueue::WasRead(Result<std::set<std::uint64_t>> pending) {
+  is_read_ = true;
   if (pending) {
-    channel.pending = std::move(*pending);
-    *channel.accepted = channel.pending;
+    pending_ = std::move(*pending);
+    *accepted_ = pending_;
   } else {
-    SnapshotLogger(environment_, name)
-        .Error("channel {}: requests for snapshots are forgotten: {}", name, pending.error().message);
+    log_.Error("channel {}: requests for snapshots are forgotten: {}", name_, pending.error().message);
   }
-  Hold(channel);
-  MakeNext(name);
+  Hold();
+  MakeNext();
 }
 
-void SnapshotQueue::RemoveChannel(const std::string& name) {
-  const auto found = channels_.find(name);
-  if (found == channels_.end()) return;
-  found->second.follower.HoldAt(std::numeric_limits<std::uint64_t>::max());
-  channels_.erase(found);
-}
-
-Result<SnapshotQueue::Channel*> SnapshotQueue::Find(const std::string& name) {
-  const auto found = channels_.find(name);
-  if (found == channels_.end()) return Fail(ErrorCode::kNotFound, "cannot find ledger for channel {}", name);
-  Channel& channel = found->second;
-  if (channel.is_read && channel.follower.height() > 0) return &channel;
-  return Fail(ErrorCode::kUnavailable, "nothing of channel {} is validated here yet: try again later", name);
+Result<void> SnapshotQueue::CheckReady() const {
+  if (is_read_ && follower_.height() > 0) return {};
+  return Fail(ErrorCode::kUnavailable, "nothing of channel {} is validated here yet: try again later", name_);
 }
 
 // The state waits behind the first block of which a snapshot is still to be begun.
-void SnapshotQueue::Hold(Channel& channel) {
-  auto next = channel.pending.lower_bound(std::max<std::uint64_t>(channel.follower.height(), 1) - 1);
-  if (next != channel.pending.end() && channel.making == *next) ++next;
-  channel.follower.HoldAt(next == channel.pending.end() ? std::numeric_limits<std::uint64_t>::max() : *next + 1);
+void SnapshotQueue::Hold() {
+  auto next = pending_.lower_bound(std::max<std::uint64_t>(follower_.height(), 1) - 1);
+  if (next != pending_.end() && making_ == *next) ++next;
+  follower_.HoldAt(next == pending_.end() ? std::numeric_limits<std::uint64_t>::max() : *next + 1);
 }
 
-void SnapshotQueue::Submit(const std::string& name, std::uint64_t block, Done done) {
-  const auto found = Find(name);
-  if (!found) return done(std::unexpected(found.error()));
-  Channel& channel = **found;
-  const std::uint64_t newest = channel.follower.reach() - 1;
+void SnapshotQueue::Submit(std::uint64_t block, Done done) {
+  if (auto ready = CheckReady(); !ready) return done(std::move(ready));
+  const std::uint64_t newest = follower_.reach() - 1;
   if (block == 0) block = newest;
   if (block < newest) {
     return done(Fail(ErrorCode::kInvalid,
                      "requested snapshot for block number {} cannot be less than the last committed block number {}",
                      block, newest));
   }
-  if (!channel.pending.insert(block).second) {
+  if (!pending_.insert(block).second) {
     return done(Fail(ErrorCode::kInvalid, "duplicate snapshot request for block number {}", block));
   }
-  Hold(channel);
-  channel.changes
+  Hold();
+  changes_
       .Run(
-          [&folder = folder_, name, block, accepted = channel.accepted]() -> Result<void> {
+          [&folder = folder_, name = name_, block, accepted = accepted_]() -> Result<void> {
             if (folder.Has(name, block)) {
               return Fail(ErrorCode::kInvalid, "snapshot already generated for block number {}", block);
             }
@@ -95,40 +81,31 @@ void SnapshotQueue::Submit(const std::string& name, std::uint64_t block, Done do
             if (!written) accepted->erase(block);
             return written;
           },
-          [this, name, block, done = std::move(done)](const Result<void>& written) mutable {
-            Channel& changed = channels_.at(name);
-            if (!written) changed.pending.erase(block);
-            Hold(changed);
+          [this, block, done = std::move(done)](const Result<void>& written) mutable {
+            if (!written) pending_.erase(block);
+            Hold();
             done(written);
-            MakeNext(name);
+            MakeNext();
           })
       .Detach();
 }
 
-void SnapshotQueue::Cancel(const std::string& name, std::uint64_t block, Done done) {
-  const auto found = Find(name);
-  if (!found) return done(std::unexpected(found.error()));
-  Channel& channel = **found;
-  if (channel.making == block) {
+void SnapshotQueue::Cancel(std::uint64_t block, Done done) {
+  if (auto ready = CheckReady(); !ready) return done(std::move(ready));
+  if (making_ == block) {
     return done(Fail(ErrorCode::kInvalid, "cannot cancel the snapshot request because it is under processing"));
   }
-  if (channel.pending.erase(block) == 0) {
+  if (pending_.erase(block) == 0) {
     return done(Fail(ErrorCode::kInvalid, "no snapshot request exists for block number {}", block));
   }
-  Hold(channel);
-  Withdraw(name, channel, block, std::move(done));
+  Hold();
+  Withdraw(block, std::move(done));
 }
 
-Result<std::vector<std::uint64_t>> SnapshotQueue::Pending(const std::string& name) const {
-  const auto found = channels_.find(name);
-  if (found == channels_.end()) return Fail(ErrorCode::kNotFound, "cannot find ledger for channel {}", name);
-  return std::vector<std::uint64_t>(found->second.pending.begin(), found->second.pending.end());
-}
-
-void SnapshotQueue::Withdraw(const std::string& name, Channel& channel, std::uint64_t block, Done done) {
-  channel.changes
+void SnapshotQueue::Withdraw(std::uint64_t block, Done done) {
+  changes_
       .Run(
-          [&folder = folder_, name, block, accepted = channel.accepted] {
+          [&folder = folder_, name = name_, block, accepted = accepted_] {
             accepted->erase(block);
             return folder.WriteRequests(name, *accepted);
           },
@@ -136,57 +113,52 @@ void SnapshotQueue::Withdraw(const std::string& name, Channel& channel, std::uin
       .Detach();
 }
 
-void SnapshotQueue::Forget(const std::string& name, Channel& channel, std::uint64_t block) {
-  channel.pending.erase(block);
-  Withdraw(name, channel, block, [log = SnapshotLogger(environment_, name), name](const Result<void>& written) {
+void SnapshotQueue::Forget(std::uint64_t block) {
+  pending_.erase(block);
+  Withdraw(block, [log = log_, name = name_](const Result<void>& written) {
     if (!written) log.Warn("channel {}: requests for snapshots are not stored: {}", name, written.error().message);
   });
 }
 
-void SnapshotQueue::MakeNext(const std::string& name) {
-  Channel& channel = channels_.at(name);
-  if (!channel.is_read || channel.making) return;
-  const std::uint64_t height = channel.follower.height();
-  for (const std::uint64_t block : channel.pending) {
+void SnapshotQueue::MakeNext() {
+  if (!is_read_ || making_) return;
+  const std::uint64_t height = follower_.height();
+  for (const std::uint64_t block : pending_) {
     if (block + 1 >= height) break;
-    if (block < channel.reported_below) continue;
-    channel.reported_below = block + 1;
-    SnapshotLogger(environment_, name)
-        .Warn(
-            "channel {}: the snapshot of block {} was not complete when the peer stopped: cancel its request, and ask "
-            "for another",
-            name, block);
+    if (block < reported_below_) continue;
+    reported_below_ = block + 1;
+    log_.Warn(
+        "channel {}: the snapshot of block {} was not complete when the peer stopped: cancel its request, and ask "
+        "for another",
+        name_, block);
   }
-  Hold(channel);
-  if (height == 0 || !channel.pending.contains(height - 1)) return;
-  channel.making = height - 1;
-  SnapshotLogger(environment_, name).Info("channel {}: Generating snapshot, last block {}", name, *channel.making);
-  channel.job = environment_.workers.Run(
-      base::WorkKind::kDisk, [blocks = channel.follower.blocks()] { return blocks.AtOneMoment(); },
-      [this, name](const Result<follower::JudgedBlocks>& moment) {
-        Hold(channels_.at(name));
-        moment ? Make(name, *moment) : Made(name, std::unexpected(moment.error()));
+  Hold();
+  if (height == 0 || !pending_.contains(height - 1)) return;
+  making_ = height - 1;
+  log_.Info("channel {}: Generating snapshot, last block {}", name_, *making_);
+  job_ = workers_.Run(
+      base::WorkKind::kDisk, [blocks = follower_.blocks()] { return blocks.AtOneMoment(); },
+      [this](const Result<follower::JudgedBlocks>& moment) {
+        Hold();
+        moment ? Make(*moment) : Made(std::unexpected(moment.error()));
       });
 }
 
-void SnapshotQueue::Make(const std::string& name, const follower::JudgedBlocks& blocks) {
-  Channel& channel = channels_.at(name);
-  channel.job = environment_.workers.Run(
-      base::WorkKind::kDisk, [&folder = folder_, name, blocks] { return folder.Make(name, blocks); },
-      [this, name](const Result<void>& made) { Made(name, made); });
+void SnapshotQueue::Make(const follower::JudgedBlocks& blocks) {
+  job_ = workers_.Run(
+      base::WorkKind::kDisk, [&folder = folder_, name = name_, blocks] { return folder.Make(name, blocks); },
+      [this](const Result<void>& made) { Made(made); });
 }
 
-void SnapshotQueue::Made(const std::string& name, const Result<void>& made) {
-  Channel& channel = channels_.at(name);
-  const std::uint64_t block = *std::exchange(channel.making, std::nullopt);
+void SnapshotQueue::Made(const Result<void>& made) {
+  const std::uint64_t block = *std::exchange(making_, std::nullopt);
   if (made) {
-    SnapshotLogger(environment_, name).Info("channel {}: Generated snapshot, last block {}", name, block);
+    log_.Info("channel {}: Generated snapshot, last block {}", name_, block);
   } else {
-    SnapshotLogger(environment_, name)
-        .Error("channel {}: Failed to generate snapshot, last block {}: {}", name, block, made.error().message);
+    log_.Error("channel {}: Failed to generate snapshot, last block {}: {}", name_, block, made.error().message);
   }
-  Forget(name, channel, block);
-  MakeNext(name);
+  Forget(block);
+  MakeNext();
 }
 
 }  // namespace grapevine::node

@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "msp/msp_message_crypto.h"
+#include "node/channel.h"
 #include "node/channels/stored_channel.h"
-#include "node/incarnation.h"
 
 namespace grapevine::node {
+
+class Incarnation;
 
 // Jobs share its ownership. It is called on the executor unless a comment says otherwise. The defaults suit a host
 // without certificates, snapshots and marks on the disk.

@@ -9,6 +9,7 @@
 #include "base/inspection.h"
 #include "base/work_queue.h"
 #include "msp/block.h"
+#include "node/incarnation.h"
 
 namespace grapevine::node {
 
@@ -101,6 +102,19 @@ std::vector<std::string> ChannelTable::NamesOf(bool (*is_wanted)(State)) const {
 ChannelTable::State ChannelTable::StateOf(const std::string& name) const {
   const auto found = channels_.find(name);
   return found == channels_.end() ? State::kLeft : found->second.state;
+}
+
+Channel* ChannelTable::Find(const std::string& name) const {
+  const auto found = channels_.find(name);
+  return found == channels_.end() ? nullptr : found->second.running.get();
+}
+
+std::vector<Channel*> ChannelTable::All() const {
+  std::vector<Channel*> all;
+  for (const auto& [name, channel] : channels_) {
+    if (channel.running != nullptr) all.push_back(channel.running.get());
+  }
+  return all;
 }
 
 bool ChannelTable::Has(const std::string& name) const {
@@ -226,7 +240,7 @@ void ChannelTable::WhenOpen(base::Task done) {
 void ChannelTable::TellOpen() {
   if (!Opening().empty()) return;
   // Tools ask a new peer for its channels, to see whether it is there.
-  if (services_ != nullptr && NamesOf(IsIdle).size() == channels_.size()) services_->OfferQueries();
+  if (node_ != nullptr && NamesOf(IsIdle).size() == channels_.size()) node_->OfferQueries();
   for (auto& done : std::exchange(when_open_, {})) Post(std::move(done));
 }
 
@@ -359,10 +373,9 @@ void ChannelTable::CheckOwnCertificates() const {
   for (const auto& [name, channel] : channels_) CheckOwnCertificates(name);
 }
 
-void ChannelTable::SetNode(Incarnation* node, msp::MspMessageCrypto* crypto, ApplicationServices* services) {
+void ChannelTable::SetNode(Incarnation* node, msp::MspMessageCrypto* crypto) {
   node_ = node;
   crypto_ = crypto;
-  services_ = services;
   for (const std::string& name : Running()) TakePart(name);
   TellOpen();
 }
@@ -388,13 +401,25 @@ void ChannelTable::TakePart(const std::string& name) {
   if (!joined) log_.With("channel", name).Error("channel {}: {}", name, joined.error().message);
 }
 
+void ChannelTable::Insert(std::unique_ptr<Channel> channel) {
+  Channel& inserted = *channel;
+  channels_[inserted.name()].running = std::move(channel);
+  if (inserted.ordered() != nullptr) ordered_.opened.Tell(inserted.name(), *inserted.ordered());
+}
+
+void ChannelTable::Erase(const std::string& name) {
+  if (Find(name) == nullptr) return;
+  const std::unique_ptr<Channel> erased = std::move(channels_.at(name).running);
+  if (erased->ordered() != nullptr) ordered_.closed.Tell(name, *erased->ordered());
+}
+
 AppliedConfiguration ChannelTable::Describe(const std::string& name) {
   return host_->Describe(name, channels_.at(name).config, declared_orderers_[name]);
 }
 
 void ChannelTable::SetDeclaredOrderers(const std::string& name, const std::vector<delivery::OrdererAddress>& orderers) {
   declared_orderers_[name] = orderers;
-  if (auto* running = node_ != nullptr ? node_->FindChannel(name) : nullptr) running->SetDeclaredOrderers(orderers);
+  if (Channel* const running = Find(name)) running->SetDeclaredOrderers(orderers);
 }
 
 // ---- Leaving, and whatever else ends it

@@ -1,4 +1,4 @@
-// The channels of a peer, each from joining to leaving.
+// The one table of a peer's channels, each from joining to leaving.
 // Internal to the library.
 #pragma once
 
@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "node/applications/application_services.h"
+#include "node/channel.h"
 #include "node/channels/channel_host.h"
 
 namespace grapevine::node {
@@ -23,6 +23,9 @@ inline constexpr char kShortHistoryNotice[] =
     "the peer lacks the earlier blocks, so the histories of the snapshot's chaincodes fail here, unless "
     "grapevine.acceptShortHistories is set (docs/operate/snapshots.md)";
 
+// It owns the ledger of each channel, which outlives an Incarnation, and the Channel that runs on it, which does not.
+// Everything else looks channels up here.
+//
 // The functions of runtime::Peer with similar names end here, and describe the errors. Use it on one executor.
 // Destroying it suppresses every `done`.
 class ChannelTable {
@@ -63,9 +66,21 @@ class ChannelTable {
   // Tells which of them do not accept the identity and the files in force, as each configuration block does.
   void CheckOwnCertificates() const;
 
-  // What takes part in them from now on, and what hears of new configurations; it knows those of Configs(). Null:
-  // nothing.
-  void SetNode(Incarnation* node, msp::MspMessageCrypto* crypto, ApplicationServices* services);
+  // Sets the node that takes part in the channels from now on, and `crypto`, which knows the configurations of
+  // Configs() and is told of new ones. Both may be null.
+  void SetNode(Incarnation* node, msp::MspMessageCrypto* crypto);
+  // The node calls these as it joins and leaves the gossip of a channel. Erase ends the channel's calls, and keeps its
+  // ledger.
+  void Insert(std::unique_ptr<Channel> channel);
+  void Erase(const std::string& name);
+
+  // Returns null unless the node takes part in the channel.
+  Channel* Find(const std::string& name) const;
+  // Lists the channels in which the node takes part, in order of name.
+  std::vector<Channel*> All() const;
+  // Services find their channels in these: those for applications in the first, and the relay in the second.
+  follower::ChannelViews& views() { return views_; }
+  services::OrderedChannels& ordered() { return ordered_; }
 
   // Returns whether the channel is running, opening, stopped, paused or left out by a take-over.
   bool Has(const std::string& name) const;
@@ -106,6 +121,29 @@ class ChannelTable {
     base::Handle opening;                       // what is open goes with it: nobody else could open it
     decltype(StoredChannel::check_configs) check_configs;  // It is set if the opening has left updates unchecked.
     base::Handle retry;                                    // opens the ledger again after a disk error
+    std::unique_ptr<Channel> running;                      // null unless the node takes part
+  };
+  // Shows services the part of each channel that `part` returns, unless that is null.
+  template <typename View>
+  class Directory final : public follower::ChannelDirectory<View> {
+   public:
+    Directory(const ChannelTable& table, View* (Channel::*part)()) : table_(table), part_(part) {}
+
+    View* Find(const std::string& name) const override {
+      Channel* const channel = table_.Find(name);
+      return channel == nullptr ? nullptr : (channel->*part_)();
+    }
+    std::vector<std::string> Names() const override {
+      std::vector<std::string> names;
+      for (Channel* const channel : table_.All()) {
+        if ((channel->*part_)() != nullptr) names.push_back(channel->name());
+      }
+      return names;
+    }
+
+   private:
+    const ChannelTable& table_;
+    View* (Channel::* const part_)();
   };
   using OpenFolder = ChannelHost::Job<StoredChannel>;
 
@@ -163,7 +201,8 @@ class ChannelTable {
   bool is_closed_ = false;
   msp::MspMessageCrypto* crypto_ = nullptr;
   Incarnation* node_ = nullptr;
-  ApplicationServices* services_ = nullptr;
+  Directory<follower::ChannelView> views_{*this, &Channel::view};
+  Directory<services::OrderedChannel> ordered_{*this, &Channel::ordered};
   base::Lifetime lifetime_;
 };
 

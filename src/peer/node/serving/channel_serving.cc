@@ -20,7 +20,7 @@ ChannelServing::ChannelServing(ChannelContext context)
       heights_(context_.environment.executor, std::bind_front(&ChannelServing::AskOrderers, this)),
       rule_(context_.config.listing, heights_, context_.environment.executor.Now()) {
   if (context_.setup.state == nullptr ||
-      (context_.config.listing.endpoint.empty() && context_.parts.services == nullptr))
+      (context_.config.listing.endpoint.empty() && context_.parts.applications == nullptr))
     return;
   if (auto* joined = context_.FindChannel()) joined->state_infos().SetRole(channel::kStartingRole, true);
   const bool has_just_joined =
@@ -75,8 +75,7 @@ bool ChannelServing::ShowsChainsEnd() const {
 }
 
 ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const PeerHeights& peers) const {
-  const ChaincodeSupport* const support =
-      context_.parts.services != nullptr ? context_.parts.services->chaincodes() : nullptr;
+  const bool has_found_chaincodes = context_.chaincodes && context_.chaincodes->invocable() != nullptr;
   ServingFacts facts{.refusal = follower_ ? FindRefusingState(*follower_) : ServingState::kStopped,
                      .peer_fault = peer_fault,
                      .exclusion = exclusion_,
@@ -85,7 +84,7 @@ ServingFacts ChannelServing::FindFacts(const std::string& peer_fault, const Peer
                      // A program that offers the blocks itself has no orderer to ask.
                      .is_new_ledger = is_new_ledger_.value_or(true) && !context_.FindBlockSources().empty(),
                      .awaits_private_data = follower_ && follower_->shown().height < follower_->height(),
-                     .knows_chaincodes = support == nullptr || support->Find(context_.setup.name) != nullptr};
+                     .knows_chaincodes = context_.parts.applications == nullptr || has_found_chaincodes};
   facts.is_restored = follower_ && follower_->is_restored();
   // Blocks after the chain's end do not count, because under load some set is always being fetched.
   facts.fetches_private_data = facts.is_new_ledger && follower_ && private_data_ &&

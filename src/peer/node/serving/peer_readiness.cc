@@ -28,7 +28,7 @@ std::map<std::string, ServingStatus> FindServingStates(Incarnation& node, const 
   for (const auto& [name, reason] : host.stopped) channels[name] = {ServingState::kStopped, reason};
   for (const std::string& name : host.opening)
     channels[name] = {ServingState::kRecovering, "its ledger is being opened"};
-  for (const std::string& name : node.Channels()) channels[name] = node.FindChannel(name)->serving();
+  for (const Channel* const channel : node.channels().All()) channels[channel->name()] = channel->serving();
   return channels;
 }
 
@@ -74,7 +74,7 @@ std::vector<FailedCheck> PeerReadiness::FindReasons() {
   if (peer_.is_draining()) return {{.component = "drain", .reason = "the peer is stopping"}};
   if (peer_.node() == nullptr) return {{.component = "gossip", .reason = "the peer is not running"}};
   for (const std::string& name : served_) {
-    if (Channel* const channel = peer_.node()->FindChannel(name)) channel->ResumeServing();
+    if (Channel* const channel = peer_.channels().Find(name)) channel->ResumeServing();
   }
   const HostCondition host = peer_.host_condition();
   const std::map<std::string, ServingStatus> channels = FindServingStates(*peer_.node(), host);

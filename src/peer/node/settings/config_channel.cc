@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <limits>
 
-#include "node/applications/chaincode_support.h"
 #include "node/channel.h"
+#include "node/settings/service_settings.h"
 
 namespace grapevine::node {
 

@@ -15,10 +15,10 @@ constexpr base::Duration kIndexUsersInterval = std::chrono::milliseconds(10);
 // Adds what the channels say about their parts of a store.
 std::vector<std::string> ChannelTroublesOf(PeerCore& peer, StoreKind store, std::vector<std::string> troubles = {}) {
   if (peer.node() == nullptr) return troubles;
-  for (const std::string& name : peer.node()->Channels()) {
-    const ChannelStatus status = peer.node()->FindChannel(name)->status();
+  for (const Channel* const channel : peer.channels().All()) {
+    const ChannelStatus status = channel->status();
     const auto add = [&](const std::string& text) {
-      if (!text.empty()) troubles.push_back("channel " + name + ": " + text);
+      if (!text.empty()) troubles.push_back("channel " + channel->name() + ": " + text);
     };
     if (store == StoreKind::kBlockFiles && status.trouble) add(status.trouble->message);
     add(store == StoreKind::kBlockFiles ? status.block_damage : status.private_data_trouble);
@@ -49,7 +49,7 @@ void StoreSupervisor::SetTreatments() {
 
 // A report about a closed state is outdated, or the follower gets the same error while it opens the state.
 void StoreSupervisor::RebuildState(const StoreError& report) {
-  Channel* const channel = peer_.node() != nullptr ? peer_.node()->FindChannel(report.channel) : nullptr;
+  Channel* const channel = peer_.node() != nullptr ? peer_.channels().Find(report.channel) : nullptr;
   follower::Follower* const follower = channel != nullptr ? channel->follower() : nullptr;
   if (follower != nullptr && follower->blocks().is_open()) follower->Rebuild(report.error.message);
 }
@@ -57,7 +57,7 @@ void StoreSupervisor::RebuildState(const StoreError& report) {
 // The next call repairs the store. All channels share it, so each must find out what it has lost.
 void StoreSupervisor::RecoverPrivateData() {
   if (peer_.node() == nullptr) return;
-  for (const std::string& name : peer_.node()->Channels()) peer_.node()->FindChannel(name)->PrivateDataWasRepaired();
+  for (Channel* const channel : peer_.channels().All()) channel->PrivateDataWasRepaired();
 }
 
 // All channels share the index, so all are opened again as at a start. No job may see the empty index, because

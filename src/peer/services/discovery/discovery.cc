@@ -20,35 +20,33 @@ constexpr char kDiscover[] = "/discovery.Discovery/Discover";
 class Discovery::Impl {
  public:
   Impl(const base::Environment& environment, base::Server& server, msp::MspPtr own, const DiscoveryConfig& config,
-       DiscoverySources sources)
+       const DiscoverySources& sources)
       : context_{.environment = environment,
                  .own = std::move(own),
                  .config = config,
-                 .sources = std::move(sources),
-                 .channels = {}},
+                 .sources = sources,
+                 .channels = {sources.channels,
+                              [](const std::string&, follower::ChannelView& view) {
+                                return std::make_unique<DiscoveryChannel>(view);
+                              },
+                              std::bind_front(&Impl::EndCalls, this)}},
         places_(config.max_calls),
         method_(
             server.ServeUnary(kDiscover, [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
-
-  void AddChannel(const std::string& name, follower::ChannelView& channel, const Members& members) {
-    context_.channels.erase(name);
-    context_.channels.emplace(name, DiscoveryChannel{.judged = channel, .members = members});
-  }
-
-  void RemoveChannel(const std::string& name) {
-    std::vector<DiscoveryCall*> concerned;
-    for (const auto& [id, running] : calls_) {
-      if (running.call->Concerns(name)) concerned.push_back(running.call.get());
-    }
-    for (DiscoveryCall* call : concerned) call->Refuse(base::StatusCode::kUnavailable, "the peer leaves the channel");
-    context_.channels.erase(name);
-  }
 
  private:
   struct Running {
     base::Handle place;
     std::unique_ptr<DiscoveryCall> call;
   };
+
+  void EndCalls(const std::string& channel) {
+    std::vector<DiscoveryCall*> concerned;
+    for (const auto& [id, running] : calls_) {
+      if (running.call->Concerns(channel)) concerned.push_back(running.call.get());
+    }
+    for (DiscoveryCall* call : concerned) call->Refuse(base::StatusCode::kUnavailable, "the peer leaves the channel");
+  }
 
   void Serve(std::unique_ptr<base::UnaryCall> call) {
     auto place =
@@ -74,13 +72,8 @@ class Discovery::Impl {
 };
 
 Discovery::Discovery(const base::Environment& environment, base::Server& server, msp::MspPtr own,
-                     DiscoveryConfig config, DiscoverySources sources)
-    : impl_(std::make_unique<Impl>(environment, server, std::move(own), config, std::move(sources))) {}
+                     const DiscoverySources& sources, DiscoveryConfig config)
+    : impl_(std::make_unique<Impl>(environment, server, std::move(own), config, sources)) {}
 Discovery::~Discovery() = default;
-
-void Discovery::AddChannel(const std::string& name, follower::ChannelView& channel, const Members& members) {
-  impl_->AddChannel(name, channel, members);
-}
-void Discovery::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
 
 }  // namespace grapevine::services

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <string>
 
 #include "base/environment.h"
 #include "base/transport.h"
@@ -34,10 +33,10 @@ struct DiscoveryConfig {
   endorsement::Admission* admission = nullptr;
 };
 
+// The references are borrowed, and must outlive the service.
 struct DiscoverySources {
-  // The members for queries that concern no channel. Borrowed, and must outlive the service; null: they are answered
-  // while a channel is served.
-  const Members* everybody = nullptr;
+  follower::ChannelViews& channels;  // Calls that ask about a channel that closes are answered with UNAVAILABLE.
+  const Members& members;
   // Whether channels are still to come, as while a peer starts: a client that asks for an unknown one is told to try
   // again.
   std::function<bool()> opens_channels = {};
@@ -48,16 +47,11 @@ struct DiscoverySources {
 class Discovery {
  public:
   // `server` is borrowed and must outlive it. `own` is the MSP of the peer's organisation.
-  Discovery(const base::Environment& environment, base::Server& server, msp::MspPtr own, DiscoveryConfig config = {},
-            DiscoverySources sources = {});
+  Discovery(const base::Environment& environment, base::Server& server, msp::MspPtr own,
+            const DiscoverySources& sources, DiscoveryConfig config = {});
   ~Discovery();
   Discovery(const Discovery&) = delete;
   Discovery& operator=(const Discovery&) = delete;
-
-  // Starts serving a channel. All arguments are borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, follower::ChannelView& channel, const Members& members);
-  // Calls that ask about it are answered with UNAVAILABLE.
-  void RemoveChannel(const std::string& name);
 
  private:
   class Impl;

@@ -151,12 +151,12 @@ void DiscoveryCall::AnswerNext() {
   const std::string& name = channels_[answered_];
   if (denied_.contains(name)) return AddError(kDiscoveryDenied);
   if (name.empty()) return AnswerAboutPeer();
-  const auto found = context_.channels.find(name);
-  if (found == context_.channels.end()) {
+  DiscoveryChannel* const found = context_.channels.Find(name);
+  if (found == nullptr) {
     const bool may_come = context_.sources.opens_channels && context_.sources.opens_channels();
     return may_come ? Refuse(StatusCode::kUnavailable, kOpeningChannels) : Deny("the peer is not in that channel");
   }
-  DiscoveryChannel& channel = found->second;
+  DiscoveryChannel& channel = *found;
   checked_channel_ = &channel.judged;
   checked_sequence_ = channel.judged.config()->sequence();
   const auto check = [this, &channel, config = channel.judged.config()] {
@@ -189,10 +189,7 @@ void DiscoveryCall::AnswerAboutPeer() {
         if (!allowed) return Deny(allowed.error().message);
         Decode([this](const discovery::Query& query) {
           if (!query.has_local_peers()) return AddError("a query of this kind needs a channel");
-          const Members* members = context_.sources.everybody;
-          if (members == nullptr && !context_.channels.empty()) members = &context_.channels.begin()->second.members;
-          if (members == nullptr) return AddError("the peer serves no channel");
-          Add(DescribePeers(Listed(members->Known())));
+          Add(DescribePeers(Listed(context_.sources.members.Known())));
         });
       });
 }
@@ -246,7 +243,7 @@ void DiscoveryCall::DescribeChannel(DiscoveryChannel& channel) {
 
 void DiscoveryCall::ListMembers(const protos::ChaincodeInterest& filter, DiscoveryChannel& channel) {
   if (filter.chaincodes().empty()) {
-    return Add(DescribePeers(Listed(channel.members.OfChannel(channel.judged.config()->channel_id()))));
+    return Add(DescribePeers(Listed(context_.sources.members.OfChannel(channel.judged.config()->channel_id()))));
   }
   ReadTerms({filter}, channel,
             [](const Terms& terms, const msp::ChannelConfig& config, std::vector<Candidate>& candidates) {
@@ -308,7 +305,7 @@ void DiscoveryCall::RunSearch(std::shared_ptr<Terms> terms, DiscoveryChannel& ch
   };
   const msp::ChannelConfigPtr config = channel.judged.config();
   std::vector<Candidate> candidates =
-      channel.identities.Recognize(Listed(channel.members.OfChannel(config->channel_id())), config);
+      channel.identities.Recognize(Listed(context_.sources.members.OfChannel(config->channel_id())), config);
   pending_ = context_.environment.workers.Run(
       base::WorkKind::kBlock,
       [terms = std::move(terms), config, search = std::move(search), candidates = std::move(candidates)]() mutable {

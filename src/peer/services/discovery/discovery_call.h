@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -27,7 +26,6 @@ namespace grapevine::services {
 
 struct DiscoveryChannel {
   follower::ChannelView& judged;
-  const Members& members;
   MemberIdentities identities{};
 };
 
@@ -37,7 +35,7 @@ struct DiscoveryContext {
   msp::MspPtr own;
   DiscoveryConfig config;
   DiscoverySources sources;
-  std::map<std::string, DiscoveryChannel> channels;
+  follower::PerChannel<follower::ChannelView, DiscoveryChannel> channels;
   msp::ProofTurns proofs{environment.executor};
 };
 

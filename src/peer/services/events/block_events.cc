@@ -1,8 +1,7 @@
 #include "services/events/block_events.h"
 
 #include <algorithm>
-#include <array>
-#include <list>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -23,26 +22,25 @@ struct EventMethod {
   const char* data_type;
   bool filtered;
 };
-constexpr std::array kMethods = {
-    EventMethod{"/protos.Deliver/Deliver", "event/Block", "block", false},
-    EventMethod{"/protos.Deliver/DeliverFiltered", "event/FilteredBlock", "filtered_block", true},
-};
+constexpr EventMethod kBlockMethod{"/protos.Deliver/Deliver", "event/Block", "block", false};
+constexpr EventMethod kFilteredMethod{"/protos.Deliver/DeliverFiltered", "event/FilteredBlock", "filtered_block", true};
 constexpr EventMethod kPrivateMethod{"/protos.Deliver/DeliverWithPrivateData", "event/Block", "block_and_pvtdata",
                                      false};
 
 // Provides the blocks of one channel in the form that one of the methods sends.
 class EventSource : public delivery::RunSource {
  public:
-  EventSource(const base::Environment& environment, BlockResponses& responses, follower::ChannelView& channel,
-              const EventMethod& method)
-      : environment_(environment), responses_(responses), channel_(channel), method_(method) {}
+  EventSource(const base::Environment& environment, BlockResponses& responses, std::string name,
+              follower::ChannelView& channel, const EventMethod& method)
+      : environment_(environment), responses_(responses), name_(std::move(name)), channel_(channel), method_(method) {}
 
   std::uint64_t height() const override { return channel_.height(); }
   std::uint64_t first_block() const override { return channel_.first_block(); }
   base::Handle ReadResponses(const delivery::DeliverReader& /*reader*/, const delivery::WantedRun& wanted,
                              ResponsesDone done) override {
     const ResponseForm unfiltered = wanted.headers_only ? ResponseForm::kHeader : ResponseForm::kBlock;
-    return responses_.ReadRun(channel_, wanted, method_.filtered ? ResponseForm::kFilteredBlock : unfiltered,
+    return responses_.ReadRun(name_, RunsOf(channel_), wanted,
+                              method_.filtered ? ResponseForm::kFilteredBlock : unfiltered,
                               UnlessDisputed(wanted.first, std::move(done)));
   }
   base::Handle OnGrowth(std::function<void()> grown) override { return channel_.OnGrowth(std::move(grown)); }
@@ -76,6 +74,7 @@ class EventSource : public delivery::RunSource {
  private:
   const base::Environment& environment_;
   BlockResponses& responses_;
+  const std::string name_;
   follower::ChannelView& channel_;
   const EventMethod& method_;
 };
@@ -83,10 +82,10 @@ class EventSource : public delivery::RunSource {
 // An event source with private data. Each client gets its own responses, because its rights decide their content.
 class PrivateEventSource final : public EventSource {
  public:
-  PrivateEventSource(const base::Environment& environment, BlockResponses& responses, follower::ChannelView& channel,
-                     PrivateBlocks& private_blocks)
-      : EventSource(environment, responses, channel, kPrivateMethod),
-        private_responses_(environment, channel, private_blocks) {}
+  PrivateEventSource(const base::Environment& environment, BlockResponses& responses, const std::string& name,
+                     follower::ChannelView& channel, PrivateBlocks& private_blocks)
+      : EventSource(environment, responses, name, channel, kPrivateMethod),
+        private_responses_(channel, private_blocks) {}
 
   base::Handle ReadResponses(const delivery::DeliverReader& reader, const delivery::WantedRun& wanted,
                              ResponsesDone done) override {
@@ -99,43 +98,50 @@ class PrivateEventSource final : public EventSource {
   PrivateResponses private_responses_;
 };
 
-delivery::DeliverMethod ToDeliverMethod(const EventMethod& method) {
-  return {.path = method.path, .data_type = method.data_type, .filtered = method.filtered};
-}
-
 }  // namespace
 
+// Holds the source of each method for one channel.
 struct BlockEvents::Served {
-  follower::ChannelView& channel;
-  std::list<EventSource> sources{};
-  std::optional<PrivateEventSource> private_source{};
+  Served(BlockEvents& service, const std::string& name, follower::ChannelView& view, PrivateBlocks* private_blocks)
+      : blocks(service.environment_, service.responses_, name, view, kBlockMethod),
+        filtered(service.environment_, service.responses_, name, view, kFilteredMethod) {
+    if (private_blocks != nullptr)
+      with_private_data.emplace(service.environment_, service.responses_, name, view, *private_blocks);
+  }
+
+  delivery::DeliverSource* SourceOf(const EventMethod& method) {
+    if (&method == &kPrivateMethod) return with_private_data ? &*with_private_data : nullptr;
+    return method.filtered ? &filtered : &blocks;
+  }
+
+  EventSource blocks;
+  EventSource filtered;
+  std::optional<PrivateEventSource> with_private_data;
 };
 
-BlockEvents::BlockEvents(const base::Environment& environment, base::Server& server,
-                         delivery::DeliverServiceConfig config)
-    : environment_(environment), responses_(environment, kMaxKeptBytes), streams_(environment, server, config) {
-  for (const EventMethod& method : kMethods) streams_.Serve(ToDeliverMethod(method));
-  streams_.Serve(ToDeliverMethod(kPrivateMethod));
+BlockEvents::BlockEvents(const base::Environment& environment, base::Server& server, follower::ChannelViews& channels,
+                         const FindPrivateBlocks& find_private_blocks, delivery::DeliverServiceConfig config)
+    : environment_(environment),
+      responses_(environment, kMaxKeptBytes),
+      channels_(
+          channels,
+          [this, find_private_blocks](const std::string& name, follower::ChannelView& view) {
+            return std::make_unique<Served>(*this, name, view, find_private_blocks(name));
+          },
+          [this](const std::string& name) {
+            streams_.EndStreams(name);
+            responses_.Forget(name);
+          }),
+      streams_(environment, server, config) {
+  for (const EventMethod* method : {&kBlockMethod, &kFilteredMethod, &kPrivateMethod}) {
+    streams_.Serve({.path = method->path, .data_type = method->data_type, .filtered = method->filtered},
+                   [this, method](const std::string& name) {
+                     Served* const served = channels_.Find(name);
+                     return served == nullptr ? nullptr : served->SourceOf(*method);
+                   });
+  }
 }
 
 BlockEvents::~BlockEvents() = default;
-
-void BlockEvents::AddChannel(const std::string& name, follower::ChannelView& channel, PrivateBlocks* private_blocks) {
-  Served& served = *channels_.emplace(name, std::make_unique<Served>(channel)).first->second;
-  for (const EventMethod& method : kMethods) {
-    streams_.AddChannel(method.path, name, served.sources.emplace_back(environment_, responses_, channel, method));
-  }
-  if (private_blocks == nullptr) return;
-  streams_.AddChannel(kPrivateMethod.path, name,
-                      served.private_source.emplace(environment_, responses_, channel, *private_blocks));
-}
-
-void BlockEvents::RemoveChannel(const std::string& name) {
-  const auto found = channels_.find(name);
-  if (found == channels_.end()) return;
-  streams_.RemoveChannel(name);
-  responses_.Forget(found->second->channel);
-  channels_.erase(found);
-}
 
 }  // namespace grapevine::services

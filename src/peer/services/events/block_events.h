@@ -2,8 +2,7 @@
 // /protos.Deliver/DeliverFiltered and /protos.Deliver/DeliverWithPrivateData.
 #pragma once
 
-#include <map>
-#include <memory>
+#include <functional>
 #include <string>
 
 #include "base/environment.h"
@@ -16,26 +15,24 @@
 
 namespace grapevine::services {
 
-// Serves the three methods from construction until destruction. node::ApplicationServices owns it, calls AddChannel and
-// RemoveChannel as the peer joins and leaves channels, and calls Stop at shutdown. Use it on one executor.
+// Serves the three methods for all open channels, from construction until destruction. node::Incarnation owns it, and
+// calls Stop at shutdown. Use it on one executor.
 //
 // A client must satisfy the channel's ACL "event/Block" or "event/FilteredBlock", and gets only the private data of
-// collections that it is a member of. Errors are sent to the client as the stream's status. The limits in the
-// configuration apply to the three methods together.
+// collections that it is a member of. Errors are sent to the client as the stream's status, which is NOT_FOUND if
+// the channel is not open or closes. The limits in the configuration apply to the three methods together.
 class BlockEvents {
  public:
-  // `server` is borrowed and must outlive it.
-  BlockEvents(const base::Environment& environment, base::Server& server, delivery::DeliverServiceConfig config = {});
+  // Returns the private data of an open channel. If that is null, clients that ask for private data get NOT_FOUND.
+  using FindPrivateBlocks = std::function<PrivateBlocks*(const std::string& channel)>;
+
+  // `server` and `channels` are borrowed and must outlive it.
+  BlockEvents(const base::Environment& environment, base::Server& server, follower::ChannelViews& channels,
+              const FindPrivateBlocks& find_private_blocks, delivery::DeliverServiceConfig config = {});
   ~BlockEvents();
   BlockEvents(const BlockEvents&) = delete;
   BlockEvents& operator=(const BlockEvents&) = delete;
 
-  // Starts serving a channel. `channel` provides its validated blocks; it and `private_blocks` are borrowed until
-  // RemoveChannel or destruction. Clients get NOT_FOUND for a channel that was not added, and also if they ask for
-  // private data and `private_blocks` is null.
-  void AddChannel(const std::string& name, follower::ChannelView& channel, PrivateBlocks* private_blocks = nullptr);
-  // Stops serving a channel. Its listeners get NOT_FOUND.
-  void RemoveChannel(const std::string& name);
   // Answers all current and future clients with SERVICE_UNAVAILABLE. Call it before the server shuts down.
   void Stop() { streams_.Stop(); }
 
@@ -44,7 +41,7 @@ class BlockEvents {
 
   base::Environment environment_;
   BlockResponses responses_;
-  std::map<std::string, std::unique_ptr<Served>> channels_;
+  follower::PerChannel<follower::ChannelView, Served> channels_;
   delivery::DeliverStreams streams_;
 };
 

@@ -10,7 +10,6 @@
 #include "delivery/seek_request.h"
 #include "ledger/ordered_block.h"
 #include "peer/events.pb.h"
-#include "services/block_runs.h"
 #include "services/events/filtered_block.h"
 #include "wire/field_writer.h"
 
@@ -47,18 +46,9 @@ std::size_t BytesOfResponses(const BlockResponses::Run& run) {
 
 }  // namespace
 
-base::Handle BlockResponses::Read(follower::ChannelBlocks& channel, std::uint64_t number, ResponseForm form,
-                                  Done<base::Bytes> done) {
-  return ReadRun(channel, {.first = number, .last = number}, form,
-                 [done = std::move(done)](const base::Result<Run>& run) mutable {
-                   if (!run) return done(std::unexpected(run.error()));
-                   done(run->front());
-                 });
-}
-
-base::Handle BlockResponses::ReadRun(follower::ChannelBlocks& channel, const delivery::WantedRun& wanted,
-                                     ResponseForm form, Done<Run> done) {
-  const Key key{.channel = &channel, .form = form, .first = wanted.first};
+base::Handle BlockResponses::ReadRun(const std::string& channel, const VisitRun& blocks,
+                                     const delivery::WantedRun& wanted, ResponseForm form, Done<Run> done) {
+  const Key key{.channel = channel, .form = form, .first = wanted.first};
   if (Run kept = FindKept(key, wanted.last); !kept.empty()) {
     return environment_.executor.After(
         {}, [kept = std::move(kept), done = std::move(done)]() mutable { done(std::move(kept)); });
@@ -68,15 +58,13 @@ base::Handle BlockResponses::ReadRun(follower::ChannelBlocks& channel, const del
     std::uint64_t last = wanted.last;
     // The run ends where a kept one begins, so that clients keep sharing that.
     if (const auto next = kept_.upper_bound(key);
-        next != kept_.end() && next->first.channel == &channel && next->first.form == form) {
+        next != kept_.end() && next->first.channel == channel && next->first.form == form) {
       last = std::min(last, next->first.first - 1);
     }
     pending = std::make_shared<Pending>();
     pending->work = EncodeEachBlock<base::Bytes>(
-        environment_.workers, channel, wanted.first, last,
-        [name = channel.config()->channel_id(), form](ledger::BlockView& block) {
-          return EncodeResponse(name, block, form);
-        },
+        blocks, wanted.first, last,
+        [channel, form](ledger::BlockView& block) { return EncodeResponse(channel, block, form); },
         [this, key](const base::Result<Run>& run) { Complete(key, run); });
   }
   // A replay that nobody shares reuses its memory, because filling new pages costs more than reading the blocks.
@@ -119,11 +107,11 @@ void BlockResponses::Keep(const Key& key, const Run& run) {
   }
 }
 
-void BlockResponses::Forget(const follower::ChannelBlocks& channel) {
-  std::erase_if(pending_, [&](const auto& entry) { return entry.first.channel == &channel; });
-  std::erase_if(kept_order_, [&](const Key& key) { return key.channel == &channel; });
+void BlockResponses::Forget(const std::string& channel) {
+  std::erase_if(pending_, [&](const auto& entry) { return entry.first.channel == channel; });
+  std::erase_if(kept_order_, [&](const Key& key) { return key.channel == channel; });
   std::erase_if(kept_, [&](const auto& entry) {
-    if (entry.first.channel != &channel) return false;
+    if (entry.first.channel != channel) return false;
     kept_bytes_ -= BytesOfResponses(entry.second);
     return true;
   });

@@ -7,10 +7,11 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "base/environment.h"
-#include "follower/channel_blocks.h"
+#include "services/block_runs.h"
 #include "services/done.h"
 
 namespace grapevine::delivery {
@@ -35,19 +36,17 @@ class BlockResponses {
   BlockResponses(const base::Environment& environment, std::size_t max_kept_bytes)
       : environment_(environment), max_kept_bytes_(max_kept_bytes) {}
 
-  // The serialised protos.DeliverResponse with block `number`, below the channel's height. `done` runs as an event of
-  // its own; destroying the handle suppresses it.
-  base::Handle Read(follower::ChannelBlocks& channel, std::uint64_t number, ResponseForm form, Done<base::Bytes> done);
-  // Reads likewise the responses of a run, as delivery::RunSource says. That interface is internal to the libraries.
+  // Reads the serialised protos.DeliverResponse messages of a run of the channel's `blocks`, as delivery::RunSource
+  // says. `done` runs as an event of its own; destroying the handle suppresses it.
   using Run = std::vector<base::Bytes>;
-  base::Handle ReadRun(follower::ChannelBlocks& channel, const delivery::WantedRun& wanted, ResponseForm form,
-                       Done<Run> done);
-  // The channel goes: nobody waits for it any more.
-  void Forget(const follower::ChannelBlocks& channel);
+  base::Handle ReadRun(const std::string& channel, const VisitRun& blocks, const delivery::WantedRun& wanted,
+                       ResponseForm form, Done<Run> done);
+  // Drops the responses and the jobs of a channel for which no client waits any more.
+  void Forget(const std::string& channel);
 
  private:
   struct Key {
-    const follower::ChannelBlocks* channel = nullptr;
+    std::string channel;
     ResponseForm form = ResponseForm::kBlock;
     std::uint64_t first = 0;
 

@@ -58,7 +58,7 @@ base::Handle PrivateResponses::Encode(std::uint64_t first, std::uint64_t last, P
       responses.push_back(EncodeWithPrivateData(run.blocks[i], (*sets)[i]));
     return responses;
   };
-  return EncodeRun<base::Bytes>(environment_.workers, channel_, first, last, std::move(encode), std::move(done));
+  return EncodeRun<base::Bytes>(RunsOf(channel_), first, last, std::move(encode), std::move(done));
 }
 
 }  // namespace grapevine::services

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/environment.h"
 #include "follower/channel_view.h"
 #include "services/done.h"
 #include "services/events/private_blocks.h"
@@ -16,8 +15,7 @@ namespace grapevine::services {
 class PrivateResponses {
  public:
   // All borrowed.
-  PrivateResponses(const base::Environment& environment, follower::ChannelView& channel, PrivateBlocks& blocks)
-      : environment_(environment), channel_(channel), blocks_(blocks) {}
+  PrivateResponses(follower::ChannelView& channel, PrivateBlocks& blocks) : channel_(channel), blocks_(blocks) {}
 
   // Reads the serialised protos.DeliverResponse with block `first`, and those of following blocks up to `last` whose
   // private data needs no wait. `done` runs as an event of its own; destroying the handle suppresses it.
@@ -28,7 +26,6 @@ class PrivateResponses {
   base::Handle Encode(std::uint64_t first, std::uint64_t last, PrivateBlocks::ReadRun read_sets,
                       Done<std::vector<base::Bytes>> done);
 
-  const base::Environment& environment_;
   follower::ChannelView& channel_;
   PrivateBlocks& blocks_;
 };

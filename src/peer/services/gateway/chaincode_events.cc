@@ -25,7 +25,7 @@ void ChaincodeEvents::Start() {
   channel_name_ = request.channel_id();
   chaincode_ = request.chaincode_id();
   after_transaction_ = request.after_transaction_id();
-  channel_ = context_.Find(channel_name_);
+  channel_ = context_.channels.Find(channel_name_);
   // This looks like a refusal, so that a client that may not read a channel does not learn whether it exists.
   if (channel_ == nullptr) {
     return context_.RefuseChannel(call_,

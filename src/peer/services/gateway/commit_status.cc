@@ -26,7 +26,7 @@ void CommitStatus::Start() {
     return call_.Fail(StatusCode::kInvalidArgument,
                       "a commit status request needs a transaction id, a channel and an identity");
   }
-  channel_ = context_.Find(channel_name_);
+  channel_ = context_.channels.Find(channel_name_);
   // This looks like a refusal, so that a client that may not read a channel does not learn whether it exists.
   if (channel_ == nullptr) {
     return context_.RefuseChannel(call_,

@@ -189,7 +189,7 @@ void EndorseCall::FindOthers(bool is_guess) {
                                                             .height = channel_.judged.height(),
                                                             .outcomes = Outcomes(),
                                                             .random = context_.environment.random.Split()});
-  pending_ = channel_.state->ReadState(
+  pending_ = channel_.judged.ReadState(
       [search](const follower::JudgedState& state) {
         search->Run(state);
         return true;

@@ -33,6 +33,7 @@ class Gateway::Impl {
       : context_{.environment = environment,
                  .config = config,
                  .identity = std::move(identity),
+                 .members = parts.members,
                  .queries = parts.queries,
                  .opens_channels = parts.opens_channels,
                  .peers = PeerConnections(environment, parts.transport,
@@ -48,8 +49,19 @@ class Gateway::Impl {
                                  : std::make_unique<OrdererLinks>(
                                        environment, *parts.orderers,
                                        OrdererLinksConfig{.answer_timeout = config.broadcast_timeout,
-                                                          .long_dial_timeout = config.long_dial_timeout})},
-        server_(parts.server) {
+                                                          .long_dial_timeout = config.long_dial_timeout}),
+                 .find_orderers = parts.find_orderers,
+                 .channels = {parts.channels,
+                              [environment](const std::string&, follower::ChannelView& view) {
+                                return std::make_unique<GatewayChannel>(environment, view);
+                              },
+                              std::bind_front(&Impl::EndCalls, this)}},
+        server_(parts.server),
+        views_(parts.channels) {
+    // A peer without channels has had no reason to meet other organisations.
+    first_channel_ = views_.opened.Add([this](const std::string&, const follower::ChannelView&) {
+      if (views_.Names().size() == 1) context_.started = context_.environment.executor.Now();
+    });
     Serve(kRelayedEvaluate.path, [this](GatewayCall& call) {
       AdmitProposal(call, AdmittedCall::Kind::kEvaluation, [this, &call] { Relay(call, kRelayedEvaluate); });
     });
@@ -68,25 +80,6 @@ class Gateway::Impl {
     Serve("/gateway.Gateway/ChaincodeEvents", [this](GatewayCall& call) {
       if (Enter(call, context_.event_streams)) call.Run(std::make_unique<ChaincodeEvents>(context_, call));
     });
-  }
-
-  void AddChannel(const std::string& name, follower::ChannelView& channel, const Members* members,
-                  GatewaySources sources) {
-    // A peer without channels has had no reason to meet other organisations.
-    if (context_.channels.empty()) context_.started = context_.environment.executor.Now();
-    context_.channels.emplace(
-        name, std::make_unique<GatewayChannel>(context_.environment, channel, members, std::move(sources)));
-  }
-
-  void RemoveChannel(const std::string& name) {
-    for (const auto& call : calls_) {
-      if (call->Concerns(name)) call->Fail(StatusCode::kUnavailable, "the peer leaves the channel");
-    }
-    context_.channels.erase(name);
-  }
-
-  void BlockStored(const std::string& name, std::uint64_t number, const base::Bytes& block) {
-    if (GatewayChannel* const channel = context_.Find(name)) channel->commits.BlockStored(number, block);
   }
 
   void Stop() {
@@ -112,6 +105,12 @@ class Gateway::Impl {
               context_.environment.executor, std::move(stream), std::move(caller), context_.config.finish_timeout,
               GatewayCall::Owner{.begin = start, .over = [this, entry] { calls_.erase(entry); }});
         }));
+  }
+
+  void EndCalls(const std::string& channel) {
+    for (const auto& call : calls_) {
+      if (call->Concerns(channel)) call->Fail(StatusCode::kUnavailable, "the peer leaves the channel");
+    }
   }
 
   // Returns false if the call is refused for lack of a place.
@@ -153,8 +152,8 @@ class Gateway::Impl {
   // RelayedCall refuses wrong requests, too.
   void Endorse(GatewayCall& call) {
     auto request = ReadProposalRequest(call.request(), call.admitted().get());
-    GatewayChannel* const channel = request ? context_.Find(request->channel) : nullptr;
-    if (channel == nullptr || channel->members == nullptr || channel->state == nullptr || context_.queries == nullptr) {
+    GatewayChannel* const channel = request ? context_.channels.Find(request->channel) : nullptr;
+    if (channel == nullptr || context_.queries == nullptr) {
       return Relay(call, kRelayedEndorse);
     }
     call.Run(std::make_unique<EndorseCall>(context_, call, *channel, std::move(*request)));
@@ -164,8 +163,8 @@ class Gateway::Impl {
   base::Result<void> CheckPeer(const std::string& organization, const base::PeerInfo& peer) const {
     std::vector<msp::CertificatePtr> authorities;
     bool is_known = false;
-    for (const auto& [name, channel] : context_.channels) {
-      const msp::ChannelConfigPtr config = channel->judged.config();
+    for (const std::string& name : views_.Names()) {
+      const msp::ChannelConfigPtr config = views_.Find(name)->config();
       const msp::Msp* msp = config->msp_manager().Find(organization);
       if (msp == nullptr || msp->is_idemix()) continue;
       is_known = true;
@@ -178,6 +177,8 @@ class Gateway::Impl {
 
   GatewayContext context_;
   base::Server& server_;
+  follower::ChannelViews& views_;
+  base::Handle first_channel_;
   bool stopped_ = false;
   RefusalPace refusals_;
   std::list<std::unique_ptr<GatewayCall>> calls_;
@@ -189,14 +190,6 @@ Gateway::Gateway(const base::Environment& environment, const GatewayParts& parts
     : impl_(std::make_unique<Impl>(base::WithLogger(environment, "gateway"), parts, std::move(identity), config)) {}
 Gateway::~Gateway() = default;
 
-void Gateway::AddChannel(const std::string& name, follower::ChannelView& channel, const Members* members,
-                         GatewaySources sources) {
-  impl_->AddChannel(name, channel, members, std::move(sources));
-}
-void Gateway::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
-void Gateway::BlockStored(const std::string& name, std::uint64_t number, const base::Bytes& block) {
-  impl_->BlockStored(name, number, block);
-}
 void Gateway::Stop() { impl_->Stop(); }
 
 }  // namespace grapevine::services

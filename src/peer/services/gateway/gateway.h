@@ -57,20 +57,16 @@ struct GatewayConfig {
 // What it is made from; borrowed, and must outlive it.
 struct GatewayParts {
   base::Server& server;
-  base::Transport& transport;       // to other peers
+  base::Transport& transport;        // to other peers
+  follower::ChannelViews& channels;  // Calls about a channel that closes end with UNAVAILABLE.
+  const Members& members;
   LocalQueries* queries = nullptr;  // null: all are passed on
   // Whether channels are still to come, as while a peer starts: a client that asks for an unknown one is told to try
   // again.
   std::function<bool()> opens_channels = {};
   delivery::Dialer* orderers = nullptr;  // to the ordering service; null: transactions are passed on
-};
-
-// The sources that let the gateway do more for a channel than forward calls.
-struct GatewaySources {
-  // The channel's state, borrowed as long as the channel. It tells which endorsements a transaction needs. Null:
-  // Endorse is passed on.
-  const follower::ChannelView* state = nullptr;
-  std::function<OrderingService()> orderers = {};  // in force now; empty: Submit is passed on
+  // Returns the ordering service that is in force in an open channel. It is needed with `orderers`.
+  std::function<OrderingService(const std::string& channel)> find_orderers = {};
 };
 
 // Serves the methods from construction to destruction. CommitStatus and ChaincodeEvents are answered from the judged
@@ -86,15 +82,6 @@ class Gateway {
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
-  // Starts serving a channel. `channel` and `members` are borrowed until RemoveChannel or destruction. Without members
-  // nothing can be passed on.
-  void AddChannel(const std::string& name, follower::ChannelView& channel, const Members* members,
-                  GatewaySources sources = {});
-  // Calls that concern it end with UNAVAILABLE.
-  void RemoveChannel(const std::string& name);
-  // Reports a block that is stored and not validated yet. This is optional: it saves reading the block for the clients
-  // that wait for a commit status.
-  void BlockStored(const std::string& name, std::uint64_t number, const base::Bytes& block);
   // Ends every call, and every later one, with UNAVAILABLE for as long as this object and the server live. Call it
   // before the server shuts down.
   void Stop();

@@ -26,29 +26,25 @@
 
 namespace grapevine::services {
 
+// What the gateway keeps in each channel.
 struct GatewayChannel {
-  GatewayChannel(const base::Environment& environment, follower::ChannelView& channel, const Members* known,
-                 GatewaySources sources)
+  GatewayChannel(const base::Environment& environment, follower::ChannelView& channel)
       : judged(channel),
-        members(known),
-        state(sources.state),
-        find_orderers(std::move(sources.orderers)),
         outcomes(environment, channel),
         commits(channel, outcomes),
-        settled(environment.executor, channel) {}
+        settled(environment.executor, channel),
+        stored_blocks(channel.OnBlockStored(std::bind_front(&CommitWatch::BlockStored, &commits))) {}
 
   // Returns whether a peer may lack a commit that this gateway has told a client of.
   bool IsBehind(const Member& peer) const { return peer.is_self ? is_behind() : progress.IsBehind(peer); }
   bool is_behind() const { return judged.height() < progress.height(); }
 
   follower::ChannelView& judged;
-  const Members* members;                          // null: nothing is passed on
-  const follower::ChannelView* state;              // null: Endorse is passed on
-  std::function<OrderingService()> find_orderers;  // empty: Submit is passed on
   OutcomeReader outcomes;
   CommitWatch commits;
   PeerProgress progress{};
   SettledHeight settled;
+  base::Handle stored_blocks;
   std::map<base::Endpoint, base::Handle> probes{};  // PeerQuestion's open questions for a commit status
   RecentMembers recent_members{};
   std::shared_ptr<const MemberIdentities> identities = std::make_shared<const MemberIdentities>();  // Workers read it.
@@ -65,11 +61,13 @@ struct GatewayContext {
   base::Environment environment;
   GatewayConfig config;
   EndorserIdentity identity;
+  const Members& members;
   LocalQueries* queries;                 // may be null
   std::function<bool()> opens_channels;  // may be empty
   PeerConnections peers;
   std::unique_ptr<OrdererLinks> orderers;  // null: not reached from here
-  std::map<std::string, std::unique_ptr<GatewayChannel>> channels{};
+  std::function<OrderingService(const std::string& channel)> find_orderers;
+  follower::PerChannel<follower::ChannelView, GatewayChannel> channels;
   base::SteadyTime started = environment.executor.Now();
   SharedLimit running{config.max_calls};  // evaluations and endorsements
   SharedLimit submissions{config.max_waiting};
@@ -85,11 +83,6 @@ struct GatewayContext {
       return call.Fail(base::StatusCode::kUnavailable, kOpeningChannels);
     }
     call.Finish({.status = std::move(status), .response = {}});
-  }
-  // Null if it is not served.
-  GatewayChannel* Find(const std::string& channel) const {
-    const auto found = channels.find(channel);
-    return found == channels.end() ? nullptr : found->second.get();
   }
 };
 

@@ -68,7 +68,7 @@ base::Handle OutcomeReader::Begin(std::uint64_t first, std::uint64_t last) {
   }
   // The run ends before a block that is held, which would otherwise keep its place.
   if (const auto held = held_.upper_bound(first); held != held_.end()) last = std::min(last, held->first - 1);
-  return EncodeEachBlock<BlockOutcomePtr>(environment_.workers, channel_, first, last, OutcomeOfView, complete);
+  return EncodeEachBlock<BlockOutcomePtr>(RunsOf(channel_), first, last, OutcomeOfView, complete);
 }
 
 void OutcomeReader::Complete(std::uint64_t first, const base::Result<Run>& run) {

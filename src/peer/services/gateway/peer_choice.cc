@@ -32,10 +32,8 @@ Member TakeSelf(const Members& known, std::vector<Member>& members) {
 
 MemberList ListMembers(const GatewayContext& context, const GatewayChannel& channel) {
   MemberList list;
-  if (channel.members != nullptr) {
-    list.others = channel.members->OfChannel(channel.judged.config()->channel_id());
-    list.self = TakeSelf(*channel.members, list.others);
-  }
+  list.others = context.members.OfChannel(channel.judged.config()->channel_id());
+  list.self = TakeSelf(context.members, list.others);
   if (channel.is_behind()) {
     for (Member& member : list.others) member.height = channel.progress.HeightOf(member);
   }

@@ -60,7 +60,7 @@ base::Status Unreachable(const base::Error& error) {
 
 void RelayedCall::Start() {
   if (!Read()) return;
-  channel_ = context_.Find(request_.channel);
+  channel_ = context_.channels.Find(request_.channel);
   if (channel_ == nullptr) return RefuseChannel();
   ChoosePeers();
   may_answer_&& IsBestHere() ? AskHere() : AskNext();
@@ -124,7 +124,7 @@ void RelayedCall::ChoosePeers() {
     is_guess_ = !has_it && peers_.empty() && MayAsk(own);
     may_answer_ = context_.queries != nullptr && (has_it || is_guess_);
   } else {
-    may_answer_ = !method_.has_proposal && context_.orderers != nullptr && channel_->find_orderers;
+    may_answer_ = !method_.has_proposal && context_.orderers != nullptr;
   }
 }
 
@@ -168,7 +168,7 @@ void RelayedCall::AskHere() {
 
 void RelayedCall::AskOrderers() {
   submission_.emplace(
-      context_.environment, *context_.orderers, channel_->find_orderers(), envelope_,
+      context_.environment, *context_.orderers, context_.find_orderers(request_.channel), envelope_,
       [this](const base::Result<BroadcastAnswer>& answer) { TakeOrderersAnswer(answer); },
       msp::CountConsenters(*channel_->judged.config()));
   if (!peers_.empty()) WatchUpload();
@@ -180,7 +180,8 @@ void RelayedCall::AvoidOrderers(base::Duration at_least) {
 }
 
 bool RelayedCall::AllOrderers(bool (OrdererLinks::*has)(const delivery::OrdererAddress&) const) const {
-  return std::ranges::all_of(channel_->find_orderers().orderers, std::bind_front(has, context_.orderers.get()));
+  return std::ranges::all_of(context_.find_orderers(request_.channel).orderers,
+                             std::bind_front(has, context_.orderers.get()));
 }
 
 void RelayedCall::WatchUpload() {

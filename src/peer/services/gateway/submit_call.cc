@@ -12,7 +12,7 @@ namespace grapevine::services {
 // RelayedCall refuses wrong requests.
 void SubmitCall::Start() {
   request_ = ReadSubmitRequest(call_.request()).value_or(SubmitRequest());
-  GatewayChannel* const channel = context_.Find(request_.channel);
+  GatewayChannel* const channel = context_.channels.Find(request_.channel);
   std::string id = RepeatableIdOf(request_.envelope, request_.channel);
   if (channel == nullptr || id.empty()) return Relay();
   lookup_limit_ = context_.environment.executor.After(kMaxIdLookup, [this] { Relay(); });

@@ -28,26 +28,30 @@ base::UnaryResult RefusalWith(base::StatusCode code, std::string message) {
 }
 
 std::unique_ptr<endorsement::Endorser> MakeQueryEndorser(const base::Environment& environment,
+                                                         follower::ChannelViews& channels,
                                                          const EndorserIdentity& identity, base::Duration time_window) {
   endorsement::EndorserConfig config;
   config.time_window = time_window;
   return std::make_unique<endorsement::Endorser>(
       environment, config,
-      endorsement::QueryParts{.msp = identity.msp, .identity = identity.identity, .crypto = identity.crypto});
+      endorsement::QueryParts{
+          .msp = identity.msp, .identity = identity.identity, .crypto = identity.crypto, .channels = channels});
 }
 
 }  // namespace
 
-ProposalService::ProposalService(const base::Environment& environment, base::Server& server, EndorserIdentity identity,
-                                 EndorserConfig config, endorsement::Endorser* chaincodes, ChannelControl* control)
+ProposalService::ProposalService(const base::Environment& environment, base::Server& server,
+                                 follower::ChannelViews& channels, EndorserIdentity identity, EndorserConfig config,
+                                 endorsement::Endorser* chaincodes, ChannelControl* control)
     : executor_(environment.executor),
       log_(environment.log),
       config_(config),
       control_(control),
       metrics_(environment.metrics),
-      own_endorser_(chaincodes == nullptr ? MakeQueryEndorser(environment, identity, config.time_window) : nullptr),
+      own_endorser_(chaincodes == nullptr ? MakeQueryEndorser(environment, channels, identity, config.time_window)
+                                          : nullptr),
       endorser_(chaincodes == nullptr ? *own_endorser_ : *chaincodes),
-      system_(environment, endorser_, std::move(identity.msp), control),
+      system_(environment, endorser_, channels, std::move(identity.msp), control),
       places_(config.max_calls),
       method_(server.ServeUnary("/protos.Endorser/ProcessProposal",
                                 [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}

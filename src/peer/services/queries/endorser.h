@@ -49,19 +49,15 @@ struct EndorserIdentity {
 // executor.
 class ProposalService final : public LocalQueries {
  public:
-  // `server` is borrowed and must outlive it, as must `chaincodes`, which then has its own time window. Without
-  // `chaincodes` only queries of system chaincodes are answered, all else with UNIMPLEMENTED, so that clients turn to
-  // another peer. `control` lets administrators join channels; it is borrowed too.
-  ProposalService(const base::Environment& environment, base::Server& server, EndorserIdentity identity,
-                  EndorserConfig config = {}, endorsement::Endorser* chaincodes = nullptr,
+  // `server` and `channels` are borrowed and must outlive it, as must `chaincodes`, which then has its own time window
+  // and the same channels. Without `chaincodes` only queries of system chaincodes are answered, all else with
+  // UNIMPLEMENTED, so that clients turn to another peer. `control` lets administrators join channels; it is borrowed
+  // too.
+  ProposalService(const base::Environment& environment, base::Server& server, follower::ChannelViews& channels,
+                  EndorserIdentity identity, EndorserConfig config = {}, endorsement::Endorser* chaincodes = nullptr,
                   ChannelControl* control = nullptr);
   ProposalService(const ProposalService&) = delete;
   ProposalService& operator=(const ProposalService&) = delete;
-
-  // Answers queries about a channel. `channel` is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, follower::ChannelView& channel) { system_.AddChannel(name, channel); }
-  // Proposals in the channel that are under way end with UNAVAILABLE.
-  void RemoveChannel(const std::string& name) { system_.RemoveChannel(name); }
 
   // The caller has its own limit for its clients.
   base::Handle Ask(base::Bytes signed_proposal, bool is_evaluation,

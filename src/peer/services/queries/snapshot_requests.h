@@ -1,9 +1,8 @@
-// Snapshots of channels that are asked for: of the newest block, or of one to come.
+// The snapshots of a channel that are asked for: of the newest block, or of one to come.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <string>
 #include <vector>
 
 #include "base/result.h"
@@ -18,10 +17,10 @@ class SnapshotRequests {
 
   virtual ~SnapshotRequests() = default;
   // Durable when `done` runs; the snapshot is made when the block is there. Block 0: the newest one.
-  virtual void Submit(const std::string& channel, std::uint64_t block, Done done) = 0;
-  virtual void Cancel(const std::string& channel, std::uint64_t block, Done done) = 0;
+  virtual void Submit(std::uint64_t block, Done done) = 0;
+  virtual void Cancel(std::uint64_t block, Done done) = 0;
   // Returns the requested block numbers in order, including that of the snapshot being made.
-  virtual base::Result<std::vector<std::uint64_t>> Pending(const std::string& channel) const = 0;
+  virtual std::vector<std::uint64_t> Pending() const = 0;
 };
 
 }  // namespace grapevine::services

@@ -43,6 +43,21 @@ SnapshotRequests::Done Answering(std::shared_ptr<base::UnaryCall> call) {
   };
 }
 
+void GenerateSnapshot(const std::shared_ptr<base::UnaryCall>& call, SnapshotRequests& requests, std::uint64_t block) {
+  requests.Submit(block, Answering(call));
+}
+
+void CancelSnapshot(const std::shared_ptr<base::UnaryCall>& call, SnapshotRequests& requests, std::uint64_t block) {
+  requests.Cancel(block, Answering(call));
+}
+
+// protos.QueryPendingSnapshotsResponse: packed numbers.
+void ListPendingSnapshots(const std::shared_ptr<base::UnaryCall>& call, SnapshotRequests& requests, std::uint64_t) {
+  std::string numbers;
+  for (const std::uint64_t number : requests.Pending()) ledger::AppendVarint(numbers, number);
+  End(*call, wire::FieldWriter().Bytes(1, numbers).Take());
+}
+
 // Checks that an administrator has signed the request. Runs on a worker.
 Result<void> CheckRequest(const msp::Msp& own, const msp::SignedData& request, base::WallTime now) {
   auto allowed = endorsement::CheckAdmin(own, request.identity, endorsement::SignedPart::kData);
@@ -87,15 +102,15 @@ Result<SnapshotService::Request> SnapshotService::Request::Parse(const base::Byt
 }
 
 SnapshotService::SnapshotService(const base::Environment& environment, base::Server& server, msp::MspPtr own,
-                                 SnapshotRequests& requests)
-    : environment_(environment), own_(std::move(own)), requests_(requests) {
+                                 FindRequests find_requests)
+    : environment_(environment), own_(std::move(own)), find_requests_(std::move(find_requests)) {
   const auto serve = [&](const char* method, Handler handler) {
     methods_.push_back(server.ServeUnary(
         method, [this, handler](std::unique_ptr<base::UnaryCall> call) { Check(std::move(call), handler); }));
   };
-  serve("/protos.Snapshot/Generate", &SnapshotService::Generate);
-  serve("/protos.Snapshot/Cancel", &SnapshotService::Cancel);
-  serve("/protos.Snapshot/QueryPendings", &SnapshotService::QueryPendings);
+  serve("/protos.Snapshot/Generate", GenerateSnapshot);
+  serve("/protos.Snapshot/Cancel", CancelSnapshot);
+  serve("/protos.Snapshot/QueryPendings", ListPendingSnapshots);
 }
 
 void SnapshotService::Check(const CallPtr& call, Handler handler) {
@@ -114,25 +129,10 @@ void SnapshotService::Check(const CallPtr& call, Handler handler) {
         const auto check = checks_.extract(id);
         if (!allowed) return End(*call, std::unexpected(allowed.error()));
         if (request.channel.empty()) return End(*call, Fail(ErrorCode::kInvalid, "missing channel ID"));
-        (this->*handler)(call, request);
+        SnapshotRequests* const requests = find_requests_(request.channel);
+        if (requests != nullptr) return handler(call, *requests, request.block);
+        End(*call, Fail(ErrorCode::kNotFound, "cannot find ledger for channel {}", request.channel));
       });
-}
-
-void SnapshotService::Generate(const CallPtr& call, const Request& request) {
-  requests_.Submit(request.channel, request.block, Answering(call));
-}
-
-void SnapshotService::Cancel(const CallPtr& call, const Request& request) {
-  requests_.Cancel(request.channel, request.block, Answering(call));
-}
-
-// protos.QueryPendingSnapshotsResponse: packed numbers.
-void SnapshotService::QueryPendings(const CallPtr& call, const Request& request) {
-  const auto pending = requests_.Pending(request.channel);
-  if (!pending) return End(*call, std::unexpected(pending.error()));
-  std::string numbers;
-  for (const std::uint64_t number : *pending) ledger::AppendVarint(numbers, number);
-  End(*call, wire::FieldWriter().Bytes(1, numbers).Take());
 }
 
 }  // namespace grapevine::services

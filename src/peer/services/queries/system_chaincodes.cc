@@ -49,7 +49,7 @@ Result<void> CheckReadAccess(const msp::ChannelConfig& config, const std::string
 
 }  // namespace
 
-// Answers one query from a channel's world state. The channel may be removed meanwhile.
+// Answers one query from a channel's world state. The channel may close meanwhile.
 class SystemChaincodes::Reading {
  public:
   // It runs on a worker, and checks the client against `config`.
@@ -57,32 +57,22 @@ class SystemChaincodes::Reading {
                                                std::uint64_t config_number)>;
 
   // The query waits until the stored blocks are validated if `needs_current` is set.
-  static base::Handle Start(SystemChaincodes& owner, const std::string& name, bool needs_current, Query query,
-                            Respond done) {
-    auto reading = std::make_unique<Reading>(owner, name, std::move(query), std::move(done));
+  static base::Handle Start(const follower::ChannelViews& channels, const std::string& name, bool needs_current,
+                            Query query, Respond done) {
+    auto reading = std::make_unique<Reading>(channels, name, std::move(query), std::move(done));
     reading->Begin(needs_current);
     return base::Handle([reading = std::move(reading)]() mutable { reading.reset(); });
   }
 
-  Reading(SystemChaincodes& owner, std::string name, Query query, Respond done)
-      : owner_(owner),
-        owner_lives_(owner.lifetime_.Watch()),
-        name_(std::move(name)),
-        query_(std::move(query)),
-        done_(std::move(done)) {}
+  Reading(const follower::ChannelViews& channels, std::string name, Query query, Respond done)
+      : channels_(channels), name_(std::move(name)), query_(std::move(query)), done_(std::move(done)) {}
 
  private:
-  follower::ChannelView* FindChannel() const {
-    if (owner_lives_.expired()) return nullptr;
-    const auto found = owner_.channels_.find(name_);
-    return found == owner_.channels_.end() ? nullptr : found->second;
-  }
-
   void Begin(bool needs_current) {
-    follower::ChannelView& channel = *FindChannel();
+    follower::ChannelView& channel = *channels_.Find(name_);
     if (!needs_current && !channel.is_disputed()) return Read(channel);
     auto waiting = channel.AwaitHeight(channel.current_height(), [this](const Result<void>& reached) {
-      const follower::ChannelView* const now = FindChannel();
+      const follower::ChannelView* const now = channels_.Find(name_);
       if (reached && now != nullptr) return Read(*now);
       End(ErrorResponse(reached ? kLeft : reached.error().message, kUnavailable));
     });
@@ -95,7 +85,7 @@ class SystemChaincodes::Reading {
     pending_ = channel.ReadState([query = query_, config, number = channel.config_number()](
                                      const follower::JudgedState& state) { return query(state, *config, number); },
                                  [this, config](protos::Response response) {
-                                   const follower::ChannelView* const now = FindChannel();
+                                   const follower::ChannelView* const now = channels_.Find(name_);
                                    if (now == nullptr) return End(ErrorResponse(kLeft, kUnavailable));
                                    // A configuration block that came meanwhile may have revoked the client, and the
                                    // state may already be newer.
@@ -109,8 +99,7 @@ class SystemChaincodes::Reading {
 
   static constexpr const char* kLeft = "the peer leaves the channel";
 
-  SystemChaincodes& owner_;
-  const std::weak_ptr<const bool> owner_lives_;
+  const follower::ChannelViews& channels_;
   const std::string name_;
   const Query query_;
   Respond done_;
@@ -118,32 +107,21 @@ class SystemChaincodes::Reading {
 };
 
 SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser,
-                                   msp::MspPtr own, ChannelControl* control)
-    : environment_(environment), endorser_(endorser), own_(std::move(own)), control_(control) {
+                                   const follower::ChannelViews& channels, msp::MspPtr own, ChannelControl* control)
+    : environment_(environment), endorser_(endorser), channels_(channels), own_(std::move(own)), control_(control) {
   for (const validation::SystemName& system : validation::kSystemNames) {
     if (NeedsNoSimulation(system.name)) endorser_.AddSystemChaincode(std::string(system.name), *this);
   }
 }
 
 SystemChaincodes::~SystemChaincodes() {
-  for (const auto& [name, unused] : channels_) endorser_.SetQueriedChannel(name, nullptr);
   for (const validation::SystemName& system : validation::kSystemNames) {
     if (NeedsNoSimulation(system.name)) endorser_.RemoveSystemChaincode(std::string(system.name));
   }
 }
 
-void SystemChaincodes::AddChannel(const std::string& name, follower::ChannelView& channel) {
-  channels_[name] = &channel;
-  endorser_.SetQueriedChannel(name, &channel);
-}
-
-void SystemChaincodes::RemoveChannel(const std::string& name) {
-  channels_.erase(name);
-  endorser_.SetQueriedChannel(name, nullptr);
-}
-
 std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& channel) const {
-  if (control_ == nullptr || channels_.contains(channel)) return std::nullopt;
+  if (control_ == nullptr || channels_.Find(channel) != nullptr) return std::nullopt;
   if (!std::ranges::binary_search(control_->Channels(), channel)) return std::nullopt;
   return fmt::format(
       "channel '{}' is not served here yet: try again, or ask another peer; `grapevine node status` says why", channel);
@@ -177,8 +155,8 @@ base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, c
     return Refuse(std::move(done), fmt::format("this peer does not answer '{}' of {}", function, proposal.chaincode),
                   kUnimplemented);
   }
-  const auto channel = channels_.find(proposal.channel);
-  if (channel == channels_.end()) return Refuse(std::move(done), proposal.chaincode + " is asked in a channel");
+  if (channels_.Find(proposal.channel) == nullptr)
+    return Refuse(std::move(done), proposal.chaincode + " is asked in a channel");
   std::vector arguments(proposal.input.args().begin() + 1, proposal.input.args().end());
   const std::size_t expected = std::clamp(arguments.size(), query->min_arguments, query->max_arguments);
   if (arguments.size() != expected) {
@@ -195,7 +173,7 @@ base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, c
     indexes = endorser_.FindIndexes(proposal.channel, arguments[0]);
   }
   return Reading::Start(
-      *this, channel->first, /*needs_current=*/true,
+      channels_, proposal.channel, /*needs_current=*/true,
       [query, indexes, slot, arguments = std::move(arguments), request = proposal.request](
           const follower::JudgedState& state, const msp::ChannelConfig& config, std::uint64_t) {
         if (const auto allowed = CheckReadAccess(config, query->resource, request); !allowed) {
@@ -221,17 +199,17 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
   if (auto why = DescribeUnready(arguments[1])) return Refuse(std::move(done), std::move(*why), kUnavailable);
   const std::string name = Printable(arguments[1]);
   const std::string denied = fmt::format("access denied for [{}][{}]: ", function, name);
-  const auto channel = channels_.find(arguments[1]);
-  if (channel == channels_.end()) {
+  const follower::ChannelView* const channel = channels_.Find(arguments[1]);
+  if (channel == nullptr) {
     return Refuse(std::move(done), is_qscc
                                        ? "Invalid chain ID, " + name
                                        : denied + fmt::format("Failed to get policy manager for channel [{}]", name));
   }
   if (query == nullptr) return Refuse(std::move(done), fmt::format("{}[Unmapped policy for {}]", denied, resource));
   // Validated blocks never change, so qscc answers at any height. cscc waits for a stored configuration block.
-  const bool needs_current = !is_qscc && !channel->second->is_config_validated();
+  const bool needs_current = !is_qscc && !channel->is_config_validated();
   return Reading::Start(
-      *this, channel->first, needs_current,
+      channels_, arguments[1], needs_current,
       [query, resource, denied, is_qscc, argument = arguments.size() > 2 ? arguments[2] : "",
        request = proposal.request](const follower::JudgedState& state, const msp::ChannelConfig& config,
                                    std::uint64_t number) {
@@ -245,10 +223,8 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
 // Members of the peer's own organisation may ask.
 base::Handle SystemChaincodes::ListChannels(const endorsement::Proposal& proposal, Respond done) {
   protos::ChannelQueryResponse list;
-  if (control_ != nullptr) {
-    for (const std::string& name : control_->Channels()) list.add_channels()->set_channel_id(name);
-  } else {
-    for (const auto& [name, unused] : channels_) list.add_channels()->set_channel_id(name);
+  for (const std::string& name : control_ != nullptr ? control_->Channels() : channels_.Names()) {
+    list.add_channels()->set_channel_id(name);
   }
   return environment_.workers.Run(
       base::WorkKind::kVerify,

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,17 +18,14 @@ struct ChannelChange;
 // They answer within an endorser from construction to destruction. One executor.
 class SystemChaincodes final : public endorsement::SystemChaincode {
  public:
-  // `own` is the MSP of the peer's organisation. `endorser` is borrowed, and must outlive this object.
+  // `own` is the MSP of the peer's organisation. `endorser` and `channels` are borrowed, and must outlive it.
   // `control` is borrowed too; null: clients join no channels.
-  SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser, msp::MspPtr own,
-                   ChannelControl* control);
+  SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser,
+                   const follower::ChannelViews& channels, msp::MspPtr own, ChannelControl* control);
   ~SystemChaincodes() override;
   SystemChaincodes(const SystemChaincodes&) = delete;
   SystemChaincodes& operator=(const SystemChaincodes&) = delete;
 
-  // `channel` is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, follower::ChannelView& channel);
-  void RemoveChannel(const std::string& name);
   // Returns what clients are told if the peer is in the channel and has judged nothing of it yet.
   std::optional<std::string> DescribeUnready(const std::string& channel) const;
 
@@ -47,12 +43,11 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
 
   const base::Environment environment_;
   endorsement::Endorser& endorser_;
+  const follower::ChannelViews& channels_;
   const msp::MspPtr own_;
   ChannelControl* const control_;
-  std::map<std::string, follower::ChannelView*> channels_;
   // Each rich query holds a copy until its job has ended, even if its client has left.
   const std::shared_ptr<const int> rich_queries_ = std::make_shared<const int>();
-  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::services

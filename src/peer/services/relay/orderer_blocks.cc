@@ -1,5 +1,6 @@
 #include "services/relay/orderer_blocks.h"
 
+#include <memory>
 #include <utility>
 
 #include "delivery/run_source.h"
@@ -46,16 +47,16 @@ base::Result<base::WallTime> CheckRelayReader(const CheckReader& check, const ms
 
 class OrdererBlocks::Source final : public delivery::RunSource {
  public:
-  Source(OrdererBlocks& service, OrderedChannel& channel) : service_(service), channel_(channel) {}
-
-  const OrderedChannel& channel() const { return channel_; }
+  Source(OrdererBlocks& service, std::string name, OrderedChannel& channel)
+      : service_(service), name_(std::move(name)), channel_(channel) {}
 
   std::uint64_t height() const override { return channel_.height(); }
   std::uint64_t first_block() const override { return channel_.first_block(); }
   base::Handle ReadResponses(const delivery::DeliverReader& /*reader*/, const delivery::WantedRun& wanted,
                              ResponsesDone done) override {
     const ResponseForm form = wanted.headers_only ? ResponseForm::kOrderedHeader : ResponseForm::kOrderedBlock;
-    return service_.responses_.ReadRun(channel_, wanted, form, std::move(done));
+    return service_.responses_.ReadRun(name_, RunsOf(service_.environment_.workers, channel_), wanted, form,
+                                       std::move(done));
   }
   base::Handle OnGrowth(std::function<void()> grown) override { return channel_.OnGrowth(std::move(grown)); }
   base::Handle CheckAccess(base::Bytes identity, base::Bytes signature, base::Bytes message,
@@ -75,31 +76,29 @@ class OrdererBlocks::Source final : public delivery::RunSource {
 
  private:
   OrdererBlocks& service_;
+  const std::string name_;
   OrderedChannel& channel_;
 };
 
-OrdererBlocks::OrdererBlocks(const base::Environment& environment, base::Server& server,
+OrdererBlocks::OrdererBlocks(const base::Environment& environment, base::Server& server, OrderedChannels& channels,
                              delivery::DeliverServiceConfig config, CheckReader check)
     : environment_(environment),
       check_(std::move(check)),
       responses_(environment, kMaxSharedBytes),
+      sources_(
+          channels,
+          [this](const std::string& name, OrderedChannel& channel) {
+            return std::make_unique<Source>(*this, name, channel);
+          },
+          [this](const std::string& name) {
+            streams_.EndStreams(name);
+            responses_.Forget(name);
+          }),
       streams_(environment, server, config) {
-  streams_.Serve({.path = kDeliver, .data_type = "ordered_block"});
+  streams_.Serve({.path = kDeliver, .data_type = "ordered_block"},
+                 [this](const std::string& name) { return sources_.Find(name); });
 }
 
 OrdererBlocks::~OrdererBlocks() = default;
-
-void OrdererBlocks::AddChannel(const std::string& name, OrderedChannel& channel) {
-  const auto added = sources_.try_emplace(name, std::make_unique<Source>(*this, channel));
-  streams_.AddChannel(kDeliver, name, *added.first->second);
-}
-
-void OrdererBlocks::RemoveChannel(const std::string& name) {
-  const auto found = sources_.find(name);
-  if (found == sources_.end()) return;
-  streams_.RemoveChannel(name);
-  responses_.Forget(found->second->channel());
-  sources_.erase(found);
-}
 
 }  // namespace grapevine::services

@@ -2,8 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
-#include <memory>
 #include <string>
 
 #include "base/environment.h"
@@ -26,17 +24,13 @@ using CheckReader = std::function<base::Result<base::WallTime>(
 // another orderer. One executor.
 class OrdererBlocks {
  public:
-  // `server` is borrowed and must outlive it.
-  OrdererBlocks(const base::Environment& environment, base::Server& server, delivery::DeliverServiceConfig config = {},
-                CheckReader check = endorsement::CheckPolicy);
+  // `server` and `channels` are borrowed and must outlive it. A channel that is not open, or closes, is NOT_FOUND.
+  OrdererBlocks(const base::Environment& environment, base::Server& server, OrderedChannels& channels,
+                delivery::DeliverServiceConfig config = {}, CheckReader check = endorsement::CheckPolicy);
   ~OrdererBlocks();
   OrdererBlocks(const OrdererBlocks&) = delete;
   OrdererBlocks& operator=(const OrdererBlocks&) = delete;
 
-  // Starts serving a channel, which is borrowed until RemoveChannel or destruction. An unknown channel is NOT_FOUND.
-  void AddChannel(const std::string& name, OrderedChannel& channel);
-  // Stops serving a channel. Its readers get NOT_FOUND.
-  void RemoveChannel(const std::string& name);
   // Tells all clients SERVICE_UNAVAILABLE for as long as this object and the server live. Call it before the server
   // shuts down.
   void Stop() { streams_.Stop(); }
@@ -47,7 +41,7 @@ class OrdererBlocks {
   base::Environment environment_;
   const CheckReader check_;
   BlockResponses responses_;
-  std::map<std::string, std::unique_ptr<Source>> sources_;
+  follower::PerChannel<OrderedChannel, Source> sources_;
   delivery::DeliverStreams streams_;
 };
 

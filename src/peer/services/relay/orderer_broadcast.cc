@@ -71,8 +71,8 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
       return Finish({.code = base::StatusCode::kResourceExhausted, .message = parsed.error().message, .details = {}});
     }
     if (!parsed) return Answer(common::BAD_REQUEST, parsed.error().message);
-    const auto channel = service_.channels_.find(parsed->channel);
-    if (channel == service_.channels_.end()) {
+    const Relayed* const relayed = service_.channels_.Find(parsed->channel);
+    if (relayed == nullptr) {
       return Answer(common::SERVICE_UNAVAILABLE, "this peer is not in the channel of the envelope");
     }
     if (service_.pending_bytes_ > 0 && service_.pending_bytes_ + message.size() > service_.config_.max_pending_bytes) {
@@ -80,7 +80,7 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
     }
     envelope_ = std::move(message);
     service_.pending_bytes_ += envelope_.size();
-    auto check = [this, request = parsed->request, name = parsed->channel, config = channel->second->config()] {
+    auto check = [this, request = parsed->request, name = parsed->channel, config = relayed->channel.config()] {
       return CheckAccess(request, name, config);
     };
     check_ =
@@ -107,9 +107,8 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
   }
 
   void LookUpId(const std::string& name) {
-    const auto channel = service_.channels_.find(name);
-    const ledger::Ledger* const ledger =
-        channel != service_.channels_.end() ? channel->second->stored_blocks() : nullptr;
+    const Relayed* const relayed = service_.channels_.Find(name);
+    const ledger::Ledger* const ledger = relayed != nullptr ? relayed->channel.stored_blocks() : nullptr;
     std::string id = RepeatableIdOf(envelope_, name);
     if (ledger == nullptr || id.empty()) return Submit(name);
     lookup_limit_ = service_.environment_.executor.After(kMaxIdLookup, [this, name] { Submit(name); });
@@ -126,25 +125,21 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
 
   void Submit(const std::string& name) {
     check_.Reset();
-    const auto channel = service_.channels_.find(name);
-    if (channel == service_.channels_.end())
-      return Answer(common::SERVICE_UNAVAILABLE, "this peer is leaving the channel");
+    const Relayed* const relayed = service_.channels_.Find(name);
+    if (relayed == nullptr) return Answer(common::SERVICE_UNAVAILABLE, "this peer is leaving the channel");
     // No blocks come from the orderers either, so the outage is a longer one: gateways need not wait for another
     // attempt.
-    if (!channel->second->is_supplied() && service_.unreached_.contains(name)) {
+    if (!relayed->channel.is_supplied() && relayed->is_unreached) {
       return Answer(common::SERVICE_UNAVAILABLE, "no orderer takes envelopes from this peer at the moment");
     }
     submission_.emplace(
-        service_.environment_, service_.links_, channel->second->ordering_service(), envelope_,
+        service_.environment_, service_.links_, relayed->channel.ordering_service(), envelope_,
         [this, name](const Result<BroadcastAnswer>& answer) {
-          if (answer) {
-            service_.unreached_.erase(name);
-            return Answer(answer->status, answer->info);
-          }
-          service_.unreached_.insert(name);
+          if (Relayed* const now = service_.channels_.Find(name)) now->is_unreached = !answer;
+          if (answer) return Answer(answer->status, answer->info);
           Answer(common::SERVICE_UNAVAILABLE, answer.error().message);
         },
-        msp::CountConsenters(*channel->second->config()));
+        msp::CountConsenters(*relayed->channel.config()));
   }
 
   void Answer(int status, const std::string& info) {
@@ -191,18 +186,18 @@ void OrdererBroadcast::Accept(std::unique_ptr<base::Stream> stream) {
 }
 
 OrdererBroadcast::OrdererBroadcast(const base::Environment& environment, base::Server& server, delivery::Dialer& dialer,
-                                   OrdererBroadcastConfig config)
-    : environment_(environment), config_(config), links_(environment, dialer, config.links) {
+                                   OrderedChannels& channels, OrdererBroadcastConfig config)
+    : environment_(environment),
+      config_(config),
+      links_(environment, dialer, config.links),
+      channels_(
+          channels, [](const std::string&, OrderedChannel& channel) { return std::make_unique<Relayed>(channel); },
+          nullptr) {
   environment_.log = environment.log.Named("broadcast");
   serving_ =
       server.ServeStream(kServedBroadcast, [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
 }
 
 OrdererBroadcast::~OrdererBroadcast() = default;
-
-void OrdererBroadcast::RemoveChannel(const std::string& name) {
-  channels_.erase(name);
-  unreached_.erase(name);
-}
 
 }  // namespace grapevine::services

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "base/environment.h"
@@ -35,27 +34,26 @@ struct OrdererBroadcastConfig {
 // executor.
 class OrdererBroadcast {
  public:
-  // `server` and `dialer` are borrowed and must outlive it.
+  // `server`, `dialer` and `channels` are borrowed and must outlive it.
   OrdererBroadcast(const base::Environment& environment, base::Server& server, delivery::Dialer& dialer,
-                   OrdererBroadcastConfig config = {});
+                   OrderedChannels& channels, OrdererBroadcastConfig config = {});
   ~OrdererBroadcast();
   OrdererBroadcast(const OrdererBroadcast&) = delete;
   OrdererBroadcast& operator=(const OrdererBroadcast&) = delete;
 
-  // Starts serving a channel, which is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, const OrderedChannel& channel) { channels_[name] = &channel; }
-  void RemoveChannel(const std::string& name);
-
  private:
   class Client;
+  struct Relayed {
+    const OrderedChannel& channel;
+    bool is_unreached = false;  // Its orderers did not answer the last envelope.
+  };
 
   void Accept(std::unique_ptr<base::Stream> stream);
 
   base::Environment environment_;
   OrdererBroadcastConfig config_;
   OrdererLinks links_;
-  std::map<std::string, const OrderedChannel*> channels_;
-  std::set<std::string> unreached_;  // channels whose orderers did not answer the last envelope
+  follower::PerChannel<OrderedChannel, Relayed> channels_;  // Clients look their channel up again after each wait.
   std::size_t pending_bytes_ = 0;
   SharedLimit streams_{config_.max_streams};
   msp::ProofTurns proofs_{environment_.executor};

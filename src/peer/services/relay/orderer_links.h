@@ -11,7 +11,6 @@
 
 #include "base/environment.h"
 #include "delivery/orderer_sources.h"
-#include "follower/channel_blocks.h"
 #include "services/done.h"
 
 namespace grapevine::services {

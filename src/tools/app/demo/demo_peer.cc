@@ -113,11 +113,8 @@ runtime::RealPeerHooks DemoPeer::MakeHooks(OnCommitted committed) {
   return {{.network =
                [this](node::NodeParts parts) {
                  cable_ = std::make_unique<Cable>(world_.host.loop, parts.transport, parts.server, parts.orderers);
-                 return node::NodeParts{.transport = *cable_,
-                                        .server = *cable_,
-                                        .crypto = parts.crypto,
-                                        .orderers = *cable_,
-                                        .services = parts.services};
+                 return node::NodeParts{
+                     .transport = *cable_, .server = *cable_, .crypto = parts.crypto, .orderers = *cable_};
                },
            .configuration =
                [this](const std::string&, node::AppliedConfiguration& applied) {
@@ -152,7 +149,7 @@ void DemoPeer::SetCut(bool cut) {
 }
 
 node::Channel* DemoPeer::channel() const {
-  return running() ? peer().node()->FindChannel(world_.genesis_config->channel_id()) : nullptr;
+  return running() ? peer().FindChannel(world_.genesis_config->channel_id()) : nullptr;
 }
 
 bool DemoPeer::leads() const {

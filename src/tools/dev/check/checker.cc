@@ -32,7 +32,7 @@ std::shared_ptr<const Execution> InChannel(const std::string& channel, std::shar
 }
 
 std::string FindPackageId(runtime::RealPeer& peer, const LoggedCall& call) {
-  const auto* const invocable = peer.chaincodes()->Find(call.channel);
+  const auto* const invocable = peer.FindInvocable(call.channel);
   return invocable != nullptr && invocable->contains(call.chaincode) ? invocable->at(call.chaincode).package_id : "";
 }
 

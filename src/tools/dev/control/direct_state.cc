@@ -101,7 +101,7 @@ Result<CollectionHolders> FindCollectionHolders(const DevWorld& world, const Sta
 // A peer can leave the channel whenever the loop runs, so the result must not be kept.
 Result<node::Channel*> FindServingChannel(const DevNodes& nodes, std::size_t peer, const std::string& channel) {
   if (nodes.FindFollower(peer, channel) != nullptr) {
-    node::Channel* const joined = nodes.peer(peer).node()->FindChannel(channel);
+    node::Channel* const joined = nodes.peer(peer).FindChannel(channel);
     if (joined->private_data() != nullptr) return joined;
   }
   return Fail(ErrorCode::kUnavailable, "a peer no longer serves channel {}", channel);

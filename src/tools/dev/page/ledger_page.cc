@@ -34,7 +34,7 @@ namespace {
 
 // Returns null unless the peer validates the channel's blocks.
 node::Channel* FindBrowsedChannel(const BrowsedPeer& one, const std::string& channel) {
-  node::Channel* const joined = one.peer->node() == nullptr ? nullptr : one.peer->node()->FindChannel(channel);
+  node::Channel* const joined = one.peer->FindChannel(channel);
   return joined != nullptr && joined->follower() != nullptr ? joined : nullptr;
 }
 
@@ -112,8 +112,10 @@ base::Handle AnswerView(const LedgerPageSources& page, const LedgerView& view, c
 Result<json> DescribePackageIndexes(const LedgerPageSources& page, const HttpRequest& request) {
   const auto peer = ChooseBrowsedPeer(page, request);
   if (!peer) return std::unexpected(peer.error());
-  const auto indexes = peer->peer->chaincodes()->FindIndexes(EntryOrEmpty(request.arguments, "channel"),
-                                                             EntryOrEmpty(request.arguments, "chaincode"));
+  const node::ChannelChaincodes* const chaincodes =
+      peer->peer->FindChaincodes(EntryOrEmpty(request.arguments, "channel"));
+  const auto indexes =
+      chaincodes == nullptr ? nullptr : chaincodes->FindIndexes(EntryOrEmpty(request.arguments, "chaincode"));
   if (indexes == nullptr) return json::object();
   json rows = json::array();
   for (const auto& [collection, list] : *indexes) {

@@ -20,6 +20,7 @@
 #include "peer/lifecycle/lifecycle.pb.h"
 #include "peer/proposal.pb.h"
 #include "peer/transaction.pb.h"
+#include "services/given_channels.h"
 #include "testnet/block_maker.h"
 #include "testnet/chaincode_definition.h"
 #include "wire/decode.h"
@@ -164,9 +165,9 @@ class Peer::Impl {
                                                                            .sign = msp::SignerOf(local_),
                                                                            .chaincodes = chaincodes_,
                                                                            .packages = packages_,
-                                                                           .private_sets = sets_},
+                                                                           .private_sets = sets_,
+                                                                           .channels = channels_},
                                                 config_);
-    endorser_->AddChannel(kChannel, channel_.Of(kOrganization));
   }
 
   Endorsed Endorse(const std::string& name, const Chaincode& chaincode, const Arguments& arguments) {
@@ -333,6 +334,7 @@ class Peer::Impl {
   ChaincodeLink link_{world_.executor};
   chaincode::Chaincodes chaincodes_{environment_, link_};
   KeptSets sets_{world_.executor};
+  services::GivenChannels channels_{kChannel, channel_.Of(kOrganization)};
   std::unique_ptr<endorsement::Endorser> endorser_;
   std::uint64_t proposals_ = 0;
 };

@@ -1,5 +1,5 @@
 // Which chaincodes a node says that it executes.
-#include "node/applications/chaincode_support.h"
+#include "node/applications/channel_chaincodes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -19,11 +19,13 @@ class SupportedChannel : public ::testing::Test {
       : family_(grapevine::testing::TestData() / family), channel_(world_, name_, chain_, config) {}
 
   void CommitAll() { channel_.CommitTo(chain_.blocks.size() - 1); }
-  void AddChannel() {
-    support_.AddChannel(name_, channel_.follower(),
-                        {.private_data = nullptr, .advertise = [this](std::vector<wire::Chaincode> chaincodes) {
-                           advertised_.push_back(std::move(chaincodes));
-                         }});
+  void Start() {
+    chaincodes_.emplace(
+        world_.environment(),
+        node::ChannelChaincodes::Parts{.organization = "Org1MSP", .packages = packages_, .changed = [] {}}, name_,
+        channel_.follower(), nullptr,
+        [this](std::vector<wire::Chaincode> chaincodes) { advertised_.push_back(std::move(chaincodes)); });
+    packages_.OnInstall([this] { chaincodes_->Look(); });
     Settle();
   }
   void Settle() { world_.scheduler.RunFor(std::chrono::seconds(2)); }
@@ -38,37 +40,31 @@ class SupportedChannel : public ::testing::Test {
   const RecordedChain& chain_{family_.chains.at(name_)};
   SimulatedWorld world_;
   RecordedChannel channel_;
-  RecordedPeer peer_{world_, family_, "Org1MSP", nullptr};
   simulation::SimulatedDisk disk_;
   chaincode::InstalledPackages packages_{world_.environment(), disk_, "packages", {}, {}};
   std::vector<std::vector<wire::Chaincode>> advertised_;
-  node::ChaincodeSupport support_{world_.environment(),
-                                  {.msp = peer_.local.msp,
-                                   .identity = peer_.local.serialized_identity,
-                                   .crypto = peer_.crypto,
-                                   .sign = msp::SignerOf(peer_.local)},
-                                  {.launcher = peer_.players, .packages = packages_}};
+  std::optional<node::ChannelChaincodes> chaincodes_;
 };
 
-class ChaincodeSupportTest : public SupportedChannel {
+class ChannelChaincodesTest : public SupportedChannel {
  protected:
-  ChaincodeSupportTest() {
+  ChannelChaincodesTest() {
     CommitAll();
-    AddChannel();
+    Start();
   }
 };
 
-TEST_F(ChaincodeSupportTest, NothingButTheLifecycleWithoutPackages) {
+TEST_F(ChannelChaincodesTest, NothingButTheLifecycleWithoutPackages) {
   ASSERT_THAT(advertised_, SizeIs(1));
   ASSERT_THAT(advertised_[0], SizeIs(1));
   EXPECT_EQ(advertised_[0][0].name, "_lifecycle");
 }
 
-TEST_F(ChaincodeSupportTest, AnInstalledPackageMakesItsDefinitionsExecutable) {
+TEST_F(ChannelChaincodesTest, AnInstalledPackageMakesItsDefinitionsExecutable) {
   Install('a');
   ASSERT_THAT(advertised_, SizeIs(2));
   ASSERT_GT(advertised_[1].size(), 1U);
-  const auto* invocable = support_.Find(name_);
+  const auto* invocable = chaincodes_->invocable();
   ASSERT_NE(invocable, nullptr);
   EXPECT_EQ(invocable->size() + 1, advertised_[1].size());
   const wire::Chaincode& chaincode = advertised_[1].front();
@@ -76,86 +72,76 @@ TEST_F(ChaincodeSupportTest, AnInstalledPackageMakesItsDefinitionsExecutable) {
   EXPECT_TRUE(packages_.list()->labels().contains(invocable->at(chaincode.name).package_id));
 }
 
-TEST_F(ChaincodeSupportTest, WhatStaysTheSameIsToldOnce) {
+TEST_F(ChannelChaincodesTest, WhatStaysTheSameIsToldOnce) {
   Install('a');
   channel_.follower().HeightChanged();
   world_.scheduler.RunFor(std::chrono::hours(1));
   EXPECT_THAT(advertised_, SizeIs(2));
 }
 
-TEST_F(ChaincodeSupportTest, AChannelThatIsLeftIsForgotten) {
-  Install('a');
-  ASSERT_GT(advertised_.back().size(), 1U);
-  support_.RemoveChannel(name_);
-  EXPECT_THAT(advertised_.back(), SizeIs(1));
-  Install('b');
-  EXPECT_THAT(advertised_, SizeIs(3));
-  EXPECT_EQ(support_.Find(name_), nullptr);
-}
-
-TEST_F(ChaincodeSupportTest, APackageThatComesRightBehindAnotherCounts) {
+TEST_F(ChannelChaincodesTest, APackageThatComesRightBehindAnotherCounts) {
   for (const char package : {'b', 'a'}) Install(package, std::chrono::milliseconds(10));
   Settle();
   EXPECT_GT(advertised_.back().size(), 1U);
 }
 
-class ChaincodeSupportIndexes : public SupportedChannel {
+class ChannelChaincodesIndexes : public SupportedChannel {
  protected:
-  ChaincodeSupportIndexes() : SupportedChannel("endorsement/public", {.database = state::StateDatabase::kCouchDb}) {}
+  ChannelChaincodesIndexes() : SupportedChannel("endorsement/public", {.database = state::StateDatabase::kCouchDb}) {}
 };
 
-TEST_F(ChaincodeSupportIndexes, OnlyADefinedChaincodeKeepsItsIndexesWithoutAPackage) {
+TEST_F(ChannelChaincodesIndexes, OnlyADefinedChaincodeKeepsItsIndexesWithoutAPackage) {
   CommitAll();
   const std::string defined = channel_.follower().blocks().Chaincodes().value().at(0);
   channel_.follower().KeepIndexes(
       {{.chaincode = "gone", .columns = {"owner"}}, {.chaincode = defined, .columns = {"owner"}}});
   Settle();
   ASSERT_THAT(world_.log.With(R"(the index of chaincode 'gone' on "owner" is complete)"), SizeIs(1));
-  AddChannel();
+  Start();
   EXPECT_THAT(world_.log.With(R"(the index of chaincode 'gone' on "owner" is removed)"), SizeIs(1));
   EXPECT_THAT(world_.log.With("is removed"), SizeIs(1));
 }
 
-using ChaincodeSupportReads = SupportedChannel;
+using ChannelChaincodesReads = SupportedChannel;
 
-TEST_F(ChaincodeSupportReads, DefinitionsAreReadAgainOnlyIfTheyMayHaveChanged) {
+TEST_F(ChannelChaincodesReads, DefinitionsAreReadAgainOnlyIfTheyMayHaveChanged) {
   channel_.CommitTo(0);
-  AddChannel();
+  Start();
   Install('a');
   follower::Follower& follower = channel_.follower();
   std::size_t reads = 0;
   const auto count_read = [&](const std::function<void()>& change) {
-    const node::ChannelNeeds* const before = support_.FindNeeds(name_);  // Each read replaces this object.
+    const node::ChannelNeeds* const before = chaincodes_->needs();  // Each read replaces this object.
     change();
-    world_.scheduler.RunUntil([&] { return support_.FindNeeds(name_) != before; }, std::chrono::seconds(30));
-    reads += support_.FindNeeds(name_) != before ? 1 : 0;
+    world_.scheduler.RunUntil([&] { return chaincodes_->needs() != before; }, std::chrono::seconds(30));
+    reads += chaincodes_->needs() != before ? 1 : 0;
     world_.scheduler.RunFor(std::chrono::seconds(30));
-    EXPECT_EQ(*support_.Find(name_),
+    EXPECT_EQ(*chaincodes_->invocable(),
               ListInvocable(follower.blocks(), *follower.config(), "Org1MSP", *packages_.list()).value());
   };
   for (std::size_t number = 1; number < chain_.blocks.size(); ++number) {
     count_read([&] { channel_.CommitTo(number); });
   }
   EXPECT_LT(reads, chain_.blocks.size() - 1);
-  EXPECT_FALSE(support_.Find(name_)->empty());
+  EXPECT_FALSE(chaincodes_->invocable()->empty());
   const std::size_t before_rebuild = reads;
   count_read([&] { follower.Rebuild("a test"); });
   EXPECT_EQ(reads, before_rebuild + 1);
 }
 
-class ChaincodeSupportLog : public SupportedChannel {
+class ChannelChaincodesLog : public SupportedChannel {
  protected:
-  ChaincodeSupportLog() : SupportedChannel("endorsement/calls") {}
+  ChannelChaincodesLog() : SupportedChannel("endorsement/calls") {}
 };
 
-TEST_F(ChaincodeSupportLog, TellsOfEachChaincodeOnceHoweverManyFollow) {
+TEST_F(ChannelChaincodesLog, TellsOfEachChaincodeOnceHoweverManyFollow) {
   CommitAll();
-  AddChannel();
+  Start();
   std::size_t known = 0;
   for (const char package : {'a', 'b'}) {
     Install(package);
-    ASSERT_GT(support_.Find(name_)->size(), known);
-    known = support_.Find(name_)->size();
+    ASSERT_GT(chaincodes_->invocable()->size(), known);
+    known = chaincodes_->invocable()->size();
     EXPECT_THAT(world_.log.With("is executed here"), SizeIs(known));
   }
 }
