@@ -1,6 +1,6 @@
 #include "dev/imported_values.h"
 
-#include "node/channel_peer.h"
+#include "node/channel.h"
 #include "privatedata/store/imported_sets.h"
 #include "storage/data_folder.h"
 
@@ -23,8 +23,7 @@ struct WaitingSetsReader : privatedata::CommittedReader {
 Result<bool> HasTakenImports(const DevNodes& nodes, std::size_t peer, const std::string& channel,
                              std::uint64_t& first) {
   const privatedata::PrivateData* store = nullptr;
-  if (nodes.FindFollower(peer, channel) != nullptr)
-    store = nodes.peer(peer).node()->FindChannel(channel)->private_data();
+  if (nodes.FindFollower(peer, channel) != nullptr) store = nodes.peer(peer).FindChannel(channel)->private_data();
   if (store == nullptr) return Fail(ErrorCode::kUnavailable, "it no longer serves the channel");
   if (store->health().is_failing()) return Fail(ErrorCode::kIo, "{}", store->health().trouble());
   const auto block = WaitingSetsReader{store->reader()}.FindBlock(channel, first);
