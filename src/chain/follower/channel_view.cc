@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include "base/error_texts.h"
+
 namespace grapevine::follower {
 
 void ChannelView::Advance(Tip tip) {
@@ -39,7 +41,7 @@ base::Result<base::Bytes> ChannelView::StateIsNotOpen() {
 
 base::Error ChannelView::NotCurrent() const {
   if (auto undisputed = CheckUndisputed(first_disputed()); !undisputed) return std::move(undisputed.error());
-  return {base::ErrorCode::kUnavailable, "the world state is not up to date: ask another peer"};
+  return {base::ErrorCode::kUnavailable, fmt::format("{}: ask another peer", texts::kStateIsBehind)};
 }
 
 base::Result<void> ChannelView::CheckUndisputed(std::uint64_t block) const {

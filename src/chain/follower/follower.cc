@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/log_event.h"
 #include "follower/channel_view.h"
 #include "follower/collection_changes.h"
 #include "follower/dispute_note.h"
@@ -196,7 +197,8 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     LogCommitted(outcome.blocks, writes_since_ - since, now - writes_since_);
     for (const std::string& line : outcome.idemix_problems) environment_.log.Warn("channel {}: {}", channel_, line);
     for (const std::string& line : outcome.policy_failures)
-      environment_.log.Warn("channel {}: {}; `grapevine tx` says more", channel_, line);
+      environment_.log.With(base::kEventField, base::kCallEvent)
+          .Warn("channel {}: {}; `grapevine tx` says more", channel_, line);
     for (const auto& [kind, count] : outcome.transactions) codes_.transactions[kind.code] += count;
     for (FrozenChain& step : outcome.steps) {
       if (unshown_.size() == kMaxUnshownSteps) unshown_.pop_back();

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_cause.h"
 #include "common/common.pb.h"
 #include "ledger/transaction_codes.h"
 #include "msp/config_update.h"
@@ -45,8 +46,10 @@ Result<void> MatchRecordedHash(const ParsedBlock& block, state::StateDatabase da
   // A peer that joined before Fabric 1.4.2 records no commit hashes, and none can be computed after its snapshot.
   if (changes.commit_hash.empty() || (recorded && (recorded->empty() || *recorded == changes.commit_hash))) return {};
   if (!recorded || !HasAmbiguousCommitHash(block, changes.codes, database)) {
-    return Fail(ErrorCode::kInvalid, "block {} has the commit hash {}, but its valid transactions give {}",
-                block.number(), recorded ? base::ToHex(*recorded) : "(damaged)", base::ToHex(changes.commit_hash));
+    return base::WithCause(
+        base::ErrorCause::kOtherCommitHash,
+        Fail(ErrorCode::kInvalid, "block {} has the commit hash {}, but its valid transactions give {}", block.number(),
+             recorded ? base::ToHex(*recorded) : "(damaged)", base::ToHex(changes.commit_hash)));
   }
   changes.commit_hash = *recorded;
   return {};

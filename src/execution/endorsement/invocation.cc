@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/log_event.h"
 #include "base/read_attempt.h"
 #include "endorsement/admission.h"
 #include "endorsement/answer_memory.h"
@@ -215,10 +216,11 @@ class RequestAnswer {
 
   void TellOfMissingIndex(const std::vector<std::string>& fields) const {
     if (fields.empty() || !context_.told_of_index.insert(requests_->chaincode()).second) return;
-    context_.environment.log.Warn(
-        "chaincode {} sorts by {:.200}, and no index of its package serves that query: this Grapevine peer answers, "
-        "but a Fabric peer with CouchDB refuses; add the index to META-INF/statedb/couchdb",
-        requests_->chaincode(), fmt::to_string(fmt::join(fields, ", ")));
+    context_.environment.log.With(base::kEventField, base::kCallEvent)
+        .Warn(
+            "chaincode {} sorts by {:.200}, and no index of its package serves that query: this Grapevine peer "
+            "answers, but a Fabric peer with CouchDB refuses; add the index to META-INF/statedb/couchdb",
+            requests_->chaincode(), fmt::to_string(fmt::join(fields, ", ")));
   }
 
   const EndorserContext& context_;

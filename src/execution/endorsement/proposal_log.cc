@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/error_texts.h"
+#include "base/log_event.h"
 #include "endorsement/proposal.h"
 #include "endorsement/system_chaincode.h"
 #include "msp/certificate.h"
@@ -58,12 +59,16 @@ std::string DescribeProposal(base::ByteView signed_proposal) {
 }
 
 base::Logger WithProposal(const base::Logger& log, base::ByteView signed_proposal) {
-  return log.With("channel", ShortenForLog(ChannelOf(signed_proposal), kMaxLoggedName))
-      .With("txID", ShortenForLog(TransactionIdOf(signed_proposal), kMaxLoggedName));
+  const base::Logger named = log.With("channel", ShortenForLog(ChannelOf(signed_proposal), kMaxLoggedName))
+                                 .With("txID", ShortenForLog(TransactionIdOf(signed_proposal), kMaxLoggedName));
+  return IsSystemChaincode(TargetOf(signed_proposal).chaincode) ? named
+                                                                : named.With(base::kEventField, base::kCallEvent);
 }
 
-void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason) {
+void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason, bool is_observed) {
+  const bool is_call = is_observed && !IsSystemChaincode(TargetOf(signed_proposal).chaincode);
   WithProposal(log.Renamed(kEndorserLogger), signed_proposal)
+      .With(base::kEventField, is_call ? base::kCallEvent : base::kRefusalEvent)
       .Warn("refused {}: {}", LoggedProposal{signed_proposal}, ShortenForLog(reason));
 }
 

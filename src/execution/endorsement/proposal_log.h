@@ -23,12 +23,14 @@ struct LoggedProposal {
   base::ByteView signed_proposal;
 };
 
-// Returns `log` with the fields `channel` and `txID` that a serialised protos.SignedProposal claims.
+// Returns `log` with the fields `channel` and `txID` that a serialised protos.SignedProposal claims. Unless
+// it is for a system chaincode, the lines have the event base::kCallEvent.
 base::Logger WithProposal(const base::Logger& log, base::ByteView signed_proposal);
 
 // Each function writes one line with the logger `endorser`. The log rations each kind of line by itself.
-// The peer has not run the proposal.
-void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason);
+// The peer has not run the proposal. `is_observed` is false if it was turned away before an observer could see it.
+void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason,
+                bool is_observed = true);
 // The peer has accepted the proposal and could not finish it.
 void LogFailure(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason);
 // The chaincode has answered with an error status, which is part of its normal work.

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/error_texts.h"
 #include "base/inspection.h"
 #include "endorsement/admission.h"
 #include "endorsement/disabled_calls.h"
@@ -172,10 +173,9 @@ void ProposalRun::Checked(CheckedProposal proposal) {
     return AwaitCollections(proposal_->chaincode, [checked = proposal_]() -> CheckedProposal { return checked; });
   }
   if (IsSystemChaincode(proposal_->chaincode)) return Invoke();
-  Fail(
-      fmt::format("make sure the chaincode {} has been successfully defined on channel  and try again: could not get "
-                  "channel config for channel ''",
-                  proposal_->chaincode));
+  Fail(fmt::format(
+      "{}{} has been successfully defined on channel  and try again: could not get channel config for channel ''",
+      texts::kUndefinedChaincode, proposal_->chaincode));
 }
 
 // The members of a collection decide which clients may read it, and which peers get its new values. A call waits for a
@@ -283,8 +283,9 @@ void ProposalRun::LookedUp(LookUp found) {
     return Refuse(StatusCode::kUnknown, proposal_->access.error().message);
   }
   if (!found.invocable) {
-    return Fail(fmt::format("make sure the chaincode {} has been successfully defined on channel {} and try again: {}",
-                            proposal_->chaincode, channel_, found.invocable.error().message));
+    return Fail(fmt::format("{}{} has been successfully defined on channel {} and try again: {}",
+                            texts::kUndefinedChaincode, proposal_->chaincode, channel_,
+                            found.invocable.error().message));
   }
   const std::uint64_t height = found.simulation->state().height();
   const KnownChaincodePtr known = caches_->FindChaincode(proposal_->chaincode);
@@ -309,15 +310,14 @@ void ProposalRun::LookedUp(LookUp found) {
 void ProposalRun::Invoke() {
   if (const auto enabled = CheckEnabled(context_.config, proposal_->chaincode, proposal_->input); !enabled) {
     return FailSimulation(
-        fmt::format("failed to execute transaction {}: {}", proposal_->transaction_id, enabled.error().message));
+        fmt::format("{}{}: {}", texts::kExecutionFailed, proposal_->transaction_id, enabled.error().message));
   }
   const auto system = context_.system_chaincodes.find(proposal_->chaincode);
   if (system != context_.system_chaincodes.end()) return InvokeSystemChaincode(*system->second);
   if (proposal_->chaincode == validation::kLifecycleNamespace) return InvokeLifecycle();
   if (IsSystemChaincode(proposal_->chaincode)) {
-    return FailSimulation(
-        fmt::format("failed to execute transaction {}: could not launch chaincode {}.syscc: it does not run here",
-                    proposal_->transaction_id, proposal_->chaincode));
+    return FailSimulation(fmt::format("{}{}: could not launch chaincode {}.syscc: it does not run here",
+                                      texts::kExecutionFailed, proposal_->transaction_id, proposal_->chaincode));
   }
   Execute();
 }
@@ -418,11 +418,11 @@ void ProposalRun::Ended(Result<Message> message) {
   }
   if (!message) {
     return FailSimulation(
-        fmt::format("failed to execute transaction {}: {}", proposal_->transaction_id, message.error().message));
+        fmt::format("{}{}: {}", texts::kExecutionFailed, proposal_->transaction_id, message.error().message));
   }
   if (!IsAwaited() || scope_->lacks_memory) return Refuse(StatusCode::kCancelled, kNotAwaited);
   if (message->type() == Message::ERROR) {
-    return FailSimulation("transaction returned with failure: " + message->payload());
+    return FailSimulation(fmt::format("{}: {}", texts::kChaincodeFailed, message->payload()));
   }
   auto response = wire::Decode<protos::Response>(std::exchange(*message->mutable_payload(), {}));
   if (!response) {
@@ -583,8 +583,8 @@ void ProposalRun::Distribute(Endorsement endorsement) {
       channel_, proposal_->transaction_id, height_, std::move(sets),
       [this, endorsement = std::move(endorsement)](const Result<void>& done) mutable {
         if (done) return Endorse(std::move(endorsement));
-        FailSimulation(fmt::format("failed to distribute private collection, txID {}, channel {}: {}",
-                                   proposal_->transaction_id, channel_, done.error().message));
+        FailSimulation(fmt::format("{}, txID {}, channel {}: {}", texts::kNotDistributed, proposal_->transaction_id,
+                                   channel_, done.error().message));
       });
 }
 
@@ -610,7 +610,7 @@ void ProposalRun::Endorse(Endorsement endorsement) {
 
 void ProposalRun::FailSimulation(const std::string& reason) {
   context_.metrics.NotSimulated(channel_, proposal_->chaincode);
-  Fail("error in simulation: " + reason);
+  Fail(texts::kSimulationFailed + reason);
 }
 
 void ProposalRun::Fail(std::string message) {

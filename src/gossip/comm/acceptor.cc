@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "base/log_event.h"
+
 namespace grapevine::comm {
 
 Acceptor::Acceptor(const Context& context, base::Server& server, OnAuthenticated authenticated)
@@ -55,8 +57,10 @@ void Acceptor::Completed(std::uint64_t id, std::expected<void, HandshakeError> o
       context_.log().Debug("{} left during the handshake: {}", (*stream)->peer().address, error.text);
     } else if (refusals_.Allow(&suppressed)) {
       const std::string more = suppressed == 0 ? "" : fmt::format(" ({} more were not logged)", suppressed);
-      context_.log().Warn("refused a stream from {}: {}: {}{}", (*stream)->peer().address, ToString(error.failure),
-                          error.text, more);
+      context_.log()
+          .With(base::kEventField, base::kRefusalEvent)
+          .Warn("refused a stream from {}: {}: {}{}", (*stream)->peer().address, ToString(error.failure), error.text,
+                more);
     }
     Refuse(std::move(stream), {base::StatusCode::kUnknown, error.text, {}});
   } else if (handshake.remote_probes()) {

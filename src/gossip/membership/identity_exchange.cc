@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/log_event.h"
 #include "gossip/select_peers.h"
 #include "wire/message.h"
 
@@ -241,8 +242,9 @@ void IdentityExchange::DropRest(std::uint64_t id, const char* reason, const std:
   Refuse(reason);
   Refuse("behind_a_refused_one", behind);
   if (log_limit_.Allow()) {
-    environment_.log.Warn("identity update of {}: item {} is refused ({}), {} behind it are dropped: {}",
-                          update.mapped().sender.Short(), update.mapped().next - 1, reason, behind, details);
+    environment_.log.With(base::kEventField, base::kRefusalEvent)
+        .Warn("identity update of {}: item {} is refused ({}), {} behind it are dropped: {}",
+              update.mapped().sender.Short(), update.mapped().next - 1, reason, behind, details);
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/log_event.h"
 #include "crypto/hash.h"
 #include "delivery/resumable_stream.h"
 #include "delivery/run_source.h"
@@ -282,8 +283,9 @@ void DeliverStream::Refuse(const SeekRefusal& refusal, const std::string& detail
         {{"type", "seek"}, {"reason", refusal.reason}})
       .Add();
   if (context_.refusals.Allow()) {
-    context_.environment.log.Warn("request of {} refused with {}: {}{}{}", stream_->peer().address,
-                                  ToString(refusal.status), refusal.reason, detail.empty() ? "" : ": ", detail);
+    context_.environment.log.With(base::kEventField, base::kRefusalEvent)
+        .Warn("request of {} refused with {}: {}{}{}", stream_->peer().address, ToString(refusal.status),
+              refusal.reason, detail.empty() ? "" : ": ", detail);
   }
   EndRequest(false);
   Send(StatusResponse(refusal.status));

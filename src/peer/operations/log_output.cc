@@ -8,6 +8,7 @@
 
 #include "base/characters.h"
 #include "base/duration.h"
+#include "base/log_event.h"
 #include "base/utc_time.h"
 #include "os/log_writer.h"
 
@@ -48,6 +49,7 @@ void AppendQuoted(std::string& output, std::string_view text) {
 
 // A duration is a number of seconds in the structured formats, as at Fabric.
 void AppendLogField(std::string& line, LogFormat format, const base::LogField& field) {
+  if (field.key == base::kEventField) return;
   const bool is_json = format == LogFormat::kJson;
   if (format == LogFormat::kConsole && (field.key == "channel" || field.key == "txID")) return;
   line += is_json ? ",\"" + field.key + "\":" : " " + field.key + "=";

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/log_event.h"
 #include "ordering/join_block.h"
 #include "ordering/raft_metadata.h"
 
@@ -159,7 +160,8 @@ void OrderingService::Report(const std::string& channel, const char* type, const
                   {{"channel", channel}, {"status", ToString(answer.status)}, {"type", type}})
       .Add();
   if (answer.ok() || !refusal_lines_.Allow()) return;
-  environment_.log.Warn("channel {}: refused a broadcast with {}: {}", channel, ToString(answer.status), answer.info);
+  environment_.log.With(base::kEventField, base::kRefusalEvent)
+      .Warn("channel {}: refused a broadcast with {}: {}", channel, ToString(answer.status), answer.info);
 }
 
 std::vector<std::string> OrderingService::Channels() const {

@@ -124,11 +124,13 @@ void Recorder::Sent(MachineIndex from, MachineIndex to, const base::Bytes& messa
 }
 
 void Recorder::Said(MachineIndex machine, base::LogLevel level, const std::string& line) {
-  if (!has_begun_ || (level < base::LogLevel::kWarn && !line.starts_with("Elected as a leader"))) return;
-  view::Severity severity = view::Severity::kInfo;
-  if (level == base::LogLevel::kWarn) severity = view::Severity::kWarning;
-  if (level == base::LogLevel::kError) severity = view::Severity::kError;
+  if (!has_begun_ || level < base::LogLevel::kWarn) return;
+  const auto severity = level == base::LogLevel::kWarn ? view::Severity::kWarning : view::Severity::kError;
   record_.AddEvent(Time(), {.text = line, .severity = severity, .peer = machine});
+}
+
+void Recorder::Elected(MachineIndex peer, const std::string& line) {
+  if (has_begun_) record_.AddEvent(Time(), {.text = line, .severity = view::Severity::kInfo, .peer = peer});
 }
 
 void Recorder::AddCall(const std::string& peer, const std::string& text, view::Severity severity) {

@@ -31,6 +31,7 @@ class Recorder final : public Meter {
   void Reachable(MachineIndex machine, bool reachable) override;
   void Sent(MachineIndex from, MachineIndex to, const base::Bytes& message) override;
   void Said(MachineIndex machine, base::LogLevel level, const std::string& line) override;
+  void Elected(MachineIndex peer, const std::string& line) override;
 
  private:
   struct Bringer {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <iterator>
 
+#include "base/log_event.h"
 #include "node/settings/config_channel.h"
 #include "node/settings/config_gossip.h"
 #include "scenario/machines.h"
@@ -41,9 +42,10 @@ simulation::NetworkConfig NetworkOf(const Scenario& scenario) {
 
 }  // namespace
 
-void MachineLog::Write(base::LogLevel level, std::string_view, std::string_view line) {
+void MachineLog::WriteWithFields(base::LogLevel level, std::string_view, std::string_view line,
+                                 std::span<const base::LogField> fields) {
   if (lines_.size() == kMaxLines) lines_.pop_front();
-  lines_.push_back({scheduler_.Now(), level, std::string(line)});
+  lines_.push_back({scheduler_.Now(), level, std::string(line), base::EventOf(fields) == base::kElectionEvent});
   told_(lines_.back());
 }
 
@@ -88,7 +90,10 @@ Stage::~Stage() {
 
 std::unique_ptr<MachineLog> Stage::MakeLog(MachineIndex index) {
   return std::make_unique<MachineLog>(world_.scheduler(), [this, index](const MachineLog::Line& line) {
-    for (StageObserver* observer : observers_) observer->Said(index, line.level, line.text);
+    for (StageObserver* observer : observers_) {
+      observer->Said(index, line.level, line.text);
+      if (line.is_election) observer->Elected(index, line.text);
+    }
   });
 }
 

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,6 +33,7 @@ class MachineLog final : public base::LogSink {
     base::SteadyTime time;
     base::LogLevel level;
     std::string text;
+    bool is_election;
   };
 
   // `told` hears of each line, too.
@@ -41,7 +43,11 @@ class MachineLog final : public base::LogSink {
   bool Enabled(base::LogLevel level, std::string_view logger) const override {
     return level >= base::LogLevel::kInfo && !logger.ends_with("kvledger");
   }
-  void Write(base::LogLevel level, std::string_view logger, std::string_view line) override;
+  void Write(base::LogLevel level, std::string_view logger, std::string_view line) override {
+    WriteWithFields(level, logger, line, {});
+  }
+  void WriteWithFields(base::LogLevel level, std::string_view logger, std::string_view line,
+                       std::span<const base::LogField> fields) override;
   const std::deque<Line>& lines() const { return lines_; }
 
  private:
@@ -70,6 +76,8 @@ class StageObserver {
   virtual void Authenticated(MachineIndex /*initiator*/, MachineIndex /*responder*/) {}
   // A line of a machine's log.
   virtual void Said(MachineIndex /*machine*/, base::LogLevel /*level*/, const std::string& /*line*/) {}
+  // A peer was elected as a leader, and has logged this line.
+  virtual void Elected(MachineIndex /*peer*/, const std::string& /*line*/) {}
 };
 
 // Single-threaded, like the world. Calls come from outside of events or from events of the world.

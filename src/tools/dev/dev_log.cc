@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/log_event.h"
 #include "dev/calls/remedies.h"
-#include "endorsement/system_chaincode.h"
 
 namespace grapevine::app {
 
@@ -14,18 +14,6 @@ namespace {
 
 // A peer logs what the programs of the builder `dev` write under this name, followed by the package's label.
 constexpr std::string_view kBuilderLogger = "chaincode.externalbuilder.dev.";
-
-// Returns whether a warning is about a proposal of which the log of calls says more. That log has no proposals for
-// system chaincodes, and none that a peer turns away because it has too many.
-bool IsToldAsCall(std::string_view line) {
-  if (line.contains("no index of its package serves that query")) return true;
-  if (line.contains(" is invalid, ENDORSEMENT_POLICY_FAILURE: ")) return true;
-  constexpr std::string_view kBeforeName = "] for chaincode '";
-  const std::size_t position = line.find(kBeforeName);
-  if (position == std::string_view::npos || line.contains("too many proposals at a time")) return false;
-  const std::string_view name = line.substr(position + kBeforeName.size());
-  return !endorsement::IsSystemChaincode(name.substr(0, name.find('\'')));
-}
 
 }  // namespace
 
@@ -53,8 +41,9 @@ void DevLog::WriteWithFields(base::LogLevel level, std::string_view logger, std:
                              std::span<const base::LogField> fields) {
   output_.WriteWithFields(level, logger, line, fields);
   if (logger.starts_with(kBuilderLogger)) return listener_.chaincode_said(logger.substr(kBuilderLogger.size()), line);
-  if (level < base::LogLevel::kWarn || IsToldAsCall(line)) return;
-  if (!line.contains("refused ")) return listener_.warned(line);
+  const std::string_view event = base::EventOf(fields);
+  if (level < base::LogLevel::kWarn || event == base::kCallEvent) return;  // The log of calls says more.
+  if (event != base::kRefusalEvent) return listener_.warned(line);
   std::string remedy = listener_.find_correction ? listener_.find_correction(line) : "";
   if (remedy.empty()) remedy = FindRemedy(line);
   listener_.warned(remedy.empty() ? std::string(line) : fmt::format("{}; {}", line, remedy));

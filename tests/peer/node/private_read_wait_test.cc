@@ -1,6 +1,7 @@
 // Chaincodes read the last whole state while private data is late. If that is gone, reads that need the data wait.
 #include <gtest/gtest.h>
 
+#include "base/damage_mark.h"
 #include "node/private_data_node.h"
 #include "state/read_write_set.h"
 
@@ -20,6 +21,21 @@ TEST(WholeStates, ReadsGetTheOlderStateAlsoIfLaterBlocksPurgeItsValues) {
   EXPECT_EQ(node.Ask({"read:a", "read:b", "read:c", "range"}), "1, secret, 1, 3 rows");
   node.Push(late);
   EXPECT_EQ(node.Ask({"read:a", "read:b", "read:c", "range"}), "2, none, 2, 2 rows");
+}
+
+TEST(WholeStates, AChaincodeCannotIgnoreTheRefusalOfFurtherRows) {
+  PrivateDataNode node(testing::kCollection);
+  std::vector<testing::PrivateWrite> writes(300);
+  for (std::size_t i = 0; i < writes.size(); ++i) writes[i] = {"k" + std::to_string(i), "1"};
+  node.Write(writes);
+  node.RunFor(10s);
+  EXPECT_EQ(node.Ask({"range"}), "100 rows");
+  const auto call = node.Begin({"range", "pause", "next"});
+  base::IndexBatch damage;
+  damage.Put(std::string(base::kDamageMark), "new");
+  ASSERT_TRUE(node.private_index().Write(damage, true));
+  node.RunFor(2s);
+  EXPECT_EQ(PrivateDataNode::ResultOf(call), "refused");
 }
 
 TEST(WholeStates, TheWaitsOfManyBlocksOverlap) {

@@ -33,7 +33,7 @@ using namespace std::chrono_literals;  // NOLINT
 
 // Takes its arguments as steps, and answers with their results. "range" counts the rows of the collection, "read:KEY"
 // reads a private key, "scan" begins a range over the public keys, "pause" takes a second, "call:NAME STEP" calls a
-// chaincode, and "in:NAME" chooses another collection. It goes on after errors.
+// chaincode, and "in:NAME" chooses another collection. "next" continues the first range. It goes on after errors.
 class CountingChaincode final : public chaincode::Launcher {
  public:
   using Message = protos::ChaincodeMessage;
@@ -89,6 +89,7 @@ class CountingChaincode final : public chaincode::Launcher {
       }
       if (step == "scan")
         return Reply(message, Message::GET_STATE_BY_RANGE, wire::FieldWriter().Bytes(1, "a").Bytes(2, "z").Take());
+      if (step == "next") return Reply(message, Message::QUERY_STATE_NEXT, wire::FieldWriter().Bytes(1, "1").Take());
       if (step.starts_with("read:")) {
         return Reply(message, Message::GET_STATE,
                      wire::FieldWriter().Bytes(1, step.substr(5)).Bytes(2, script.collection).Take());
@@ -356,6 +357,8 @@ class ServingNode {
           .collection_config = base::Bytes(testing::ConfigsFor({"Org1MSP"}, implicit))}},
         [](const base::Result<void>& stored) { EXPECT_TRUE(stored) << stored.error().message; });
   }
+
+  base::KeyValueIndex& private_index() { return *private_data_; }
 
   const testnet::Network network{{.organizations = 4}};
   testnet::BlockMaker blocks{network, testnet::LoopbackChannel(network, 17050)};

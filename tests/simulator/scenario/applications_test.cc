@@ -55,6 +55,13 @@ TEST(ScenarioApplications, ABrokenGuaranteeFailsTheRun) {
   EXPECT_FALSE(outcome.broken_guarantees.empty());
 }
 
+TEST(ScenarioRecord, HasTheElectionOfANewLeader) {
+  const char* const text = "organizations: {org1: 2}\nevents: [{at: 1s, powerLoss: leader.org1}]";
+  view::Record record({.title = "test"});
+  (void)scenario::Run(ReadScenario(text, "test.yaml").value(), 1, {.record = &record});
+  EXPECT_TRUE(record.ToJson().contains("Elected as a leader"));
+}
+
 // The damaged peer is gone before it has compared hashes itself, which Fabric's peer never does.
 TEST(ScenarioApplications, ADamagedPeerDoesNotStopItsSibling) {
   ExpectGuarantees(R"(

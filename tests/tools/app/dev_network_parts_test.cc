@@ -8,14 +8,18 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "app/temporary_folder.h"
 #include "dev/dev_files.h"
+#include "dev/dev_log.h"
 #include "dev/dev_world.h"
 #include "dev/running_networks.h"
 #include "dev/saved_states.h"
+#include "endorsement/proposal_log.h"
 #include "os/read_file.h"
 #include "simulation/scheduler.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::app {
 namespace {
@@ -86,6 +90,26 @@ TEST_F(DevPartsTest, AFolderOfEntriesThatOthersControlIsRefused) {
   constexpr uid_t kOtherUser = 65534;
   ASSERT_EQ(chown(entries.c_str(), kOtherUser, kOtherUser), 0);
   expect_refusals("another owner");
+}
+
+TEST_F(DevPartsTest, TheTerminalGetsTheWarningsThatTheLogOfCallsLacks) {
+  const auto proposal_for = [](const std::string& chaincode) {
+    std::string bytes = chaincode;
+    for (const std::uint32_t field : {2U, 2U, 7U, 1U, 1U, 1U}) bytes = wire::FieldWriter().Bytes(field, bytes).Take();
+    return bytes;
+  };
+  std::vector<std::string> shown;
+  DevLog sink(layout_.root + "/log", runtime::ParseLogSpec("info").value(),
+              {.chaincode_said = {}, .warned = [&](std::string_view line) { shown.emplace_back(line); }});
+  const base::Logger log(&sink, "gossip");
+  endorsement::LogRefusal(log, proposal_for("cc"), "a call");
+  endorsement::LogFailure(log, proposal_for("cc"), "a call");
+  endorsement::LogRefusal(log, proposal_for("cc"), "too many", /*is_observed=*/false);
+  endorsement::LogRefusal(log, proposal_for("qscc"), "channel 'c' not found");
+  endorsement::LogFailure(log, proposal_for("qscc"), "channel 'c' not found");
+  using ::testing::EndsWith;
+  EXPECT_THAT(shown, ::testing::ElementsAre(EndsWith("too many"), EndsWith("--channel NAME"), EndsWith("not found")));
+  EXPECT_THAT(Get("log"), ::testing::HasSubstr(": a call\n"));
 }
 
 TEST(DevWaitingNotesTest, AWaitIsNotedUntilItEnds) {

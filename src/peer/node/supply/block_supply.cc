@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/error_cause.h"
+#include "base/log_event.h"
 #include "node/serving/chain_heights.h"
 
 namespace grapevine::node {
@@ -89,8 +90,8 @@ void BlockSupply::StartWatches() {
 
 void BlockSupply::StartDelivery(std::optional<election::Term> term) {
   if (term) {
-    context_.environment.log.Info("Elected as a leader, starting delivery service for channel {} (term {})",
-                                  context_.setup.name, *term);
+    context_.environment.log.With(base::kEventField, base::kElectionEvent)
+        .Info("Elected as a leader, starting delivery service for channel {} (term {})", context_.setup.name, *term);
   }
   push_->ExpectBacklog();
   deliver_ = std::make_unique<delivery::DeliverClient>(

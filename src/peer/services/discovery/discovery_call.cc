@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/log_event.h"
 #include "delivery/client_name.h"
 #include "endorsement/access.h"
 #include "endorsement/admission.h"
@@ -45,6 +46,7 @@ std::string DescribeFailure(const Chaincodes& chaincodes, Name name, const base:
 void LogMissingEndorsers(const DiscoveryContext& context, base::ByteView client, const std::string& error) {
   if (!context.config.logs_missing_endorsers) return;
   context.environment.log.Renamed("discovery")
+      .With(base::kEventField, base::kRefusalEvent)
       .Warn("refused to name endorsers to {}: {}", endorsement::DescribeCreator(client),
             endorsement::ShortenForLog(error));
 }
@@ -327,6 +329,7 @@ void DiscoveryCall::Deny(std::string_view reason) {
   denied_.insert(channel);
   if (!std::exchange(has_logged_denial_, true)) {
     context_.environment.log.Renamed("discovery")
+        .With(base::kEventField, base::kRefusalEvent)
         .Warn("refused discovery of {} by {}: {}",
               channel.empty() ? "local peers" : "channel '" + endorsement::ShortenForLog(channel) + "'",
               endorsement::DescribeCreator(signature_.identity), endorsement::ShortenForLog(reason));

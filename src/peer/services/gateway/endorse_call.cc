@@ -8,6 +8,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "base/inspection.h"
 #include "endorsement/proposal_log.h"
 #include "msp/peer_organizations.h"
@@ -150,8 +151,7 @@ void EndorseCall::AskNamed() {
     }
   }
   if (!missing.empty()) {
-    Guess(StatusCode::kUnavailable,
-          fmt::format("failed to find any endorsing peers for org(s): {}", fmt::join(missing, ", ")));
+    Guess(StatusCode::kUnavailable, fmt::format("{}{}", texts::kNoEndorsers, fmt::join(missing, ", ")));
   }
   plan_ = EndorsementPlan(StandingsOf(endorsers_, {}), std::move(groups), {std::move(layout)});
   Continue();
@@ -411,7 +411,7 @@ base::Status EndorseCall::Check(const Member& peer, const EndorserAnswer& answer
     } else if (!failed_.contains(AddressOf(peer))) {  // It executes the proposal once more at most.
       outdated_.insert(AddressOf(peer));
     }
-    return fail("ProposalResponsePayloads do not match");
+    return fail(texts::kPayloadsDiffer);
   }
   return {};
 }

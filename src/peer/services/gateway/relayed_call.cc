@@ -4,12 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <iterator>
 #include <utility>
 
+#include "base/error_texts.h"
 #include "common/common.pb.h"
 #include "endorsement/refused_query.h"
 #include "endorsement/system_chaincode.h"
@@ -38,13 +38,10 @@ bool RunsChaincode(const RankedPeer& peer, const std::string& chaincode) {
 }
 
 // Returns whether an evaluation that has failed at this peer must stay in the peer's organisation. A peer outside a
-// collection would answer a range over it with no rows and no error. The Endorser protocol has only Fabric's texts
-// for these causes, whether a peer or a chaincode reports them.
+// collection would answer a range over it with no rows and no error.
 bool MayConcernCollection(const Member& endorser, const base::Status& failure) {
   if (endorser.is_self && failure.code == StatusCode::kUnavailable) return true;
-  // An execution that has timed out, or still has the id, may have been reading a collection.
-  constexpr std::array kCauses = {"private data", "private collection", "timeout expired while executing", "txid: "};
-  return std::ranges::any_of(kCauses, [&](const char* cause) { return failure.message.contains(cause); });
+  return texts::MayConcernCollection(failure.message);
 }
 
 // The peer was not asked, or has nobody else to ask: the next one may.
@@ -96,8 +93,7 @@ void RelayedCall::RefuseChannel() {
                       .details = {}};
   if (!method_.is_query && !request_.organizations.empty()) {
     status.code = StatusCode::kUnavailable;
-    status.message =
-        fmt::format("failed to find any endorsing peers for org(s): {}", fmt::join(request_.organizations, ", "));
+    status.message = fmt::format("{}{}", texts::kNoEndorsers, fmt::join(request_.organizations, ", "));
   }
   context_.RefuseChannel(call_, std::move(status));
 }
@@ -210,8 +206,8 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
   }
   PeerFailure failure{.address = "ordering service", .organization = {}, .status = {}};
   if (answer) {
-    std::string reason = fmt::format("received unsuccessful response from orderer: status={}, info={}",
-                                     common::Status_Name(answer->status), answer->info);
+    std::string reason = fmt::format("received unsuccessful response from orderer: {}{}, info={}",
+                                     texts::kOrderersStatus, common::Status_Name(answer->status), answer->info);
     failure.status.message = reason;
     return call_.Finish(
         {.status = WithDetails(StatusCode::kAborted, std::move(reason), {std::move(failure)}), .response = {}});

@@ -64,7 +64,8 @@ void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
   auto place = TakePlace(places_, client, call->peer());
   if (!place) {
     endorsement::LogRefusal(log_, call->request(),
-                            "too many proposals at a time (peer.limits.concurrency.endorserService)");
+                            "too many proposals at a time (peer.limits.concurrency.endorserService)",
+                            /*is_observed=*/false);
     return call->Respond(
         RefusalWith(base::StatusCode::kResourceExhausted,
                     fmt::format("too many requests for /protos.Endorser, exceeding concurrency limit ({}), "

@@ -36,8 +36,7 @@ endorsement::ExecutionObserver::Ended PeerTap::Begin(const base::Bytes& signed_p
 
 // An application sees neither the terminal nor the remedies that `grapevine chaincode` adds.
 void PeerTap::AmendRefusal(std::string& message) const {
-  if (lacks_private_values_ && FindRemedy(message).contains("--private"))
-    message += " (this fork was made without --private)";
+  if (lacks_private_values_ && IsAboutMissingValue(message)) message += " (this fork was made without --private)";
 }
 
 services::GatewayObserver::Ended PeerTap::Begin(std::string_view method, const base::Bytes& request) {

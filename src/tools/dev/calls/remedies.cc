@@ -101,6 +101,9 @@ std::string_view FindRemedy(std::string_view error) {
 
 bool IsAboutUnknownChannel(std::string_view error) { return FindRemedy(error) == kAddChannel; }
 bool IsAboutUnknownChaincode(std::string_view error) { return FindRemedy(error) == kAddChaincode; }
+bool IsAboutMissingValue(std::string_view error) {
+  return FindRemedy(error) == kAskMembers || FindRemedy(error) == kHasOnlyHashes;
+}
 
 std::string ShownError(std::string_view error, std::string_view transaction_id) {
   const std::array<std::string, 4> prefixes = {texts::kSimulationFailed, fmt::format("{}: ", texts::kChaincodeFailed),

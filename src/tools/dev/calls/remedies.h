@@ -10,6 +10,7 @@ namespace grapevine::app {
 std::string_view FindRemedy(std::string_view error);
 bool IsAboutUnknownChannel(std::string_view error);
 bool IsAboutUnknownChaincode(std::string_view error);
+bool IsAboutMissingValue(std::string_view error);
 
 // Removes the prefixes that each layer of a peer adds to an error, and the transaction's id. The result is printable,
 // and its length is bounded.

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "client/printable.h"
 #include "dev/adopted_snapshot.h"
 #include "dev/fork/forked_state.h"
@@ -96,7 +97,7 @@ Result<void> ForkSource::Fetch(const DevWorld& world) {
   if (done) done = WriteSnapshot(world);
   if (done) return {};
   if (waiter_.is_interrupted()) world.Say("The fork was interrupted, and nothing of it is kept");
-  if (done.error().message.contains("commit hash") && !world.plan.has_couchdb_rules)
+  if (done.error().cause == base::ErrorCause::kOtherCommitHash && !world.plan.has_couchdb_rules)
     done.error().message += "; if the real peers use CouchDB, add --couchdb";
   return Fail(done.error().code, "--fork: {}; nothing of the fork is kept", Printable(done.error().message));
 }
