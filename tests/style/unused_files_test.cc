@@ -73,7 +73,6 @@ TEST(UnusedFiles, AreNotInTheSourceTree) {
     if (path.ends_with(".h") || path.ends_with(".cc")) sources[path] = TextOf(testing::SourceFolder() / path);
   }
   ASSERT_FALSE(sources.empty());
-  sources.erase("src/peer/node/no_orderers.h");  // Nothing includes it; remove this line together with the file.
   std::set<std::string> documented;
   std::istringstream list(TextOf(testing::SourceFolder() / "cmake/installed_headers.txt"));
   for (std::string line; std::getline(list, line);) documented.insert(line);
