@@ -33,7 +33,7 @@ grapevine_component(follower DEPENDS validation query PRIVATE_LIBRARIES nlohmann
 grapevine_component(endorsement DEPENDS chaincode query follower)
 grapevine_component(privatedata DEPENDS statetransfer follower)
 grapevine_component(services DEPENDS delivery endorsement PRIVATE_LIBRARIES nlohmann_json::nlohmann_json)
-grapevine_component(config DEPENDS statetransfer election delivery PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
+grapevine_component(config DEPENDS privatedata election delivery chaincode PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
 grapevine_component(ca DEPENDS config PRIVATE_LIBRARIES OpenSSL::Crypto nlohmann_json::nlohmann_json)
 grapevine_component(node DEPENDS config privatedata services follower)
 grapevine_component(http DEPENDS os rpc PRIVATE_LIBRARIES PkgConfig::MICROHTTPD)

@@ -92,8 +92,12 @@ std::string EncodeInvocation(bool is_init, base::ByteView channel, base::ByteVie
 Message Request::Decode() const { return wire::Decode<Message>(message).value_or(Message()); }
 
 ChaincodeStream::ChaincodeStream(const base::Environment& environment, std::unique_ptr<base::Stream> stream,
-                                 StreamConfig config, Observer observer)
-    : environment_(environment), stream_(std::move(stream)), config_(config), observer_(std::move(observer)) {
+                                 ChaincodeConfig keys, StreamConfig config, Observer observer)
+    : environment_(environment),
+      stream_(std::move(stream)),
+      keys_(std::move(keys)),
+      config_(config),
+      observer_(std::move(observer)) {
   stream_->SetHandler(*this);
   ReadNext();
 }
@@ -201,11 +205,14 @@ void ChaincodeStream::Register(base::ByteView payload) {
   Message registered;
   registered.set_type(Message::REGISTERED);
   Send(registered);
+  const auto size_of = [](std::uint64_t size) {
+    return size > UINT32_MAX ? UINT32_MAX : static_cast<std::uint32_t>(size);
+  };
   protos::ChaincodeAdditionalParams batches;
-  batches.set_use_write_batch(config_.max_write_batch > 0);
-  batches.set_max_size_write_batch(config_.max_write_batch);
-  batches.set_use_get_multiple_keys(config_.max_read_batch > 0);
-  batches.set_max_size_get_multiple_keys(config_.max_read_batch);
+  if (keys_.use_write_batch) batches.set_max_size_write_batch(size_of(keys_.max_write_batch));
+  if (keys_.use_read_batch) batches.set_max_size_get_multiple_keys(size_of(keys_.max_read_batch));
+  batches.set_use_write_batch(batches.max_size_write_batch() > 0);
+  batches.set_use_get_multiple_keys(batches.max_size_get_multiple_keys() > 0);
   Message ready;
   ready.set_type(Message::READY);
   ready.set_payload(batches.SerializeAsString());

@@ -17,6 +17,7 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
+#include "chaincode/config.h"
 #include "peer/chaincode_shim.pb.h"
 
 namespace grapevine::chaincode {
@@ -29,9 +30,6 @@ struct StreamConfig {
   base::Duration keepalive{};  // between messages that only keep the stream in use; zero: there are none
   // Answers that the chaincode has not taken yet; with so many nothing more is read from it.
   std::size_t max_unsent = 100;
-  // What the chaincode may put into one message; 0: single requests only.
-  std::uint32_t max_write_batch = 1000;
-  std::uint32_t max_read_batch = 1000;
   // The largest message to the chaincode. A larger one fails its transaction, where gRPC would end the whole stream.
   std::size_t max_message_bytes = std::size_t{100} << 20;
   ChaincodeMonitor* monitor = nullptr;  // borrowed; only a development network has one
@@ -85,8 +83,8 @@ class ChaincodeStream final : private base::StreamHandler {
   };
 
   // Takes part in the protocol from now on. `stream` was dialled or accepted; nobody has read from it.
-  ChaincodeStream(const base::Environment& environment, std::unique_ptr<base::Stream> stream, StreamConfig config,
-                  Observer observer);
+  ChaincodeStream(const base::Environment& environment, std::unique_ptr<base::Stream> stream, ChaincodeConfig keys,
+                  StreamConfig config, Observer observer);
   ~ChaincodeStream() override;
   ChaincodeStream(const ChaincodeStream&) = delete;
   ChaincodeStream& operator=(const ChaincodeStream&) = delete;
@@ -157,6 +155,7 @@ class ChaincodeStream final : private base::StreamHandler {
 
   base::Environment environment_;
   std::unique_ptr<base::Stream> stream_;
+  const ChaincodeConfig keys_;
   const StreamConfig config_;
   Observer observer_;
   State state_ = State::kCreated;

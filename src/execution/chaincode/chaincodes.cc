@@ -15,8 +15,24 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-Chaincodes::Chaincodes(const base::Environment& environment, Launcher& launcher, ChaincodeConfig config)
-    : environment_(environment), launcher_(launcher), config_(config), metrics_(environment.metrics) {
+namespace {
+
+// Fabric's peers take no shorter timeouts.
+ChaincodeSettings WithMinimalTimeouts(ChaincodeSettings config) {
+  constexpr base::Duration kMinExecution = std::chrono::seconds(1);
+  constexpr base::Duration kMinStartup = std::chrono::seconds(5);
+  if (config.keys.execute_timeout < kMinExecution) config.keys.execute_timeout = ChaincodeConfig().execute_timeout;
+  config.keys.startup_timeout = std::max(config.keys.startup_timeout, kMinStartup);
+  return config;
+}
+
+}  // namespace
+
+Chaincodes::Chaincodes(const base::Environment& environment, Launcher& launcher, ChaincodeSettings config)
+    : environment_(environment),
+      launcher_(launcher),
+      config_(WithMinimalTimeouts(std::move(config))),
+      metrics_(environment.metrics) {
   launcher_.OnArrival([this](const std::string& id) {
     if (kept_ && kept_->contains(id) && !packages_.contains(id)) Launch(id);
   });
@@ -136,7 +152,7 @@ void Chaincodes::Launch(const std::string& id) {
   queued_.erase(id);
   Package& package = packages_[id];
   package.since = environment_.executor.Now();
-  package.timer = environment_.executor.After(config_.startup_timeout, [this, id = id] {
+  package.timer = environment_.executor.After(config_.keys.startup_timeout, [this, id = id] {
     if (!packages_[id].is_redial) metrics_.LaunchTimedOut(id);
     Failed(id, fmt::format("timeout expired while starting chaincode {} for transaction", id));
   });
@@ -150,7 +166,7 @@ void Chaincodes::Launched(const std::string& id, Result<std::unique_ptr<base::St
     return Failed(id, stream.error().message);
   }
   packages_[id].stream = std::make_unique<ChaincodeStream>(
-      environment_, std::move(*stream), config_.stream,
+      environment_, std::move(*stream), config_.keys, config_.stream,
       ChaincodeStream::Observer{.registers = [this, id](const std::string& registered) -> Result<void> {
                                   if (registered == id) return {};
                                   // A service may be deployed before the peer has derived its package's id.
@@ -221,7 +237,7 @@ void Chaincodes::Stuck(const std::string& id, const std::string& transaction_id)
 void Chaincodes::Start(const std::string& id, const std::shared_ptr<Call>& call) {
   ChaincodeMetrics::Requests* const requests = &metrics_.RequestsOf(id, call->invocation.channel);
   call->running = packages_[id].stream->Execute(
-      std::move(call->invocation), config_.execute_timeout,
+      std::move(call->invocation), config_.keys.execute_timeout,
       [this, requests, answer = std::move(call->answer)](const Request& request, Responder respond) {
         const Message::Type type = request.type;
         requests->Asked(type);

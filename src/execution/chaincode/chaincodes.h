@@ -12,14 +12,14 @@
 #include "base/environment.h"
 #include "chaincode/chaincode_metrics.h"
 #include "chaincode/chaincode_stream.h"
+#include "chaincode/config.h"
 #include "chaincode/launcher.h"
 
 namespace grapevine::chaincode {
 
-struct ChaincodeConfig {
-  StreamConfig stream;
-  base::Duration execute_timeout = std::chrono::seconds(30);   // per invocation, without the launch
-  base::Duration startup_timeout = std::chrono::seconds(300);  // until a launched chaincode has registered
+struct ChaincodeSettings {
+  ChaincodeConfig keys{};
+  StreamConfig stream{};
   // Chaincodes that no invocation waits for are launched one after another. A slow launch delays the next one by at
   // most this long.
   base::Duration launch_turn = std::chrono::seconds(5);
@@ -34,7 +34,7 @@ struct ChaincodeConfig {
 class Chaincodes {
  public:
   // `launcher` must outlive it.
-  Chaincodes(const base::Environment& environment, Launcher& launcher, ChaincodeConfig config = {});
+  Chaincodes(const base::Environment& environment, Launcher& launcher, ChaincodeSettings config = {});
   ~Chaincodes();
   Chaincodes(const Chaincodes&) = delete;
   Chaincodes& operator=(const Chaincodes&) = delete;
@@ -98,7 +98,7 @@ class Chaincodes {
 
   base::Environment environment_;
   Launcher& launcher_;
-  const ChaincodeConfig config_;
+  const ChaincodeSettings config_;
   ChaincodeMetrics metrics_;
   std::map<std::string, Package> packages_;      // by id
   std::map<std::string, std::string> failures_;  // by id

@@ -13,6 +13,6 @@ namespace grapevine::endorsement {
 base::Result<void> CheckEnabled(const EndorserConfig& config, const std::string& chaincode,
                                 const protos::ChaincodeInput& input);
 // Fails with kDenied and Fabric's message if the history of keys is disabled.
-base::Result<void> CheckHistoryEnabled(const EndorserConfig& config);
+base::Result<void> CheckHistoryEnabled(bool answers_history);
 
 }  // namespace grapevine::endorsement

@@ -17,7 +17,7 @@ Endorser::Endorser(const base::Environment& environment, EndorserParts parts, En
                                                                         .private_sets = &parts.private_sets,
                                                                         .signing_workers = parts.signing_workers,
                                                                         .find_indexes = std::move(parts.find_indexes)},
-                                                 config, parts.channels)) {}
+                                                 std::move(config), parts.channels)) {}
 Endorser::Endorser(const base::Environment& environment, const EndorserConfig& config, QueryParts parts)
     : context_(std::make_unique<EndorserContext>(
           environment,

@@ -2,6 +2,7 @@
 // signs the result (docs/protocol/endorsement.md).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -13,6 +14,7 @@
 #include "base/environment.h"
 #include "base/transport.h"
 #include "chaincode/chaincodes.h"
+#include "chaincode/config.h"
 #include "chaincode/installed_packages.h"
 #include "endorsement/collections.h"
 #include "endorsement/package_indexes.h"
@@ -32,34 +34,23 @@ struct EndorserContext;
 class ExecutionObserver;
 class ProposalRun;
 
-// Says which system chaincodes are enabled. Calling a disabled one fails as if it could not be started.
-struct EnabledSystemChaincodes {
-  bool lifecycle = true;
-  bool cscc = true;
-  bool lscc = true;
-  bool qscc = true;
-  bool state = true;
-};
-
 struct EndorserConfig {
+  chaincode::ChaincodeConfig keys{};
   // A proposal's timestamp may differ from this peer's clock by at most this much. Zero disables the check.
   base::Duration time_window = std::chrono::minutes(15);
-  // A proposal fails if its chaincode reads more rows of a query. All endorsers of a channel should use the same value.
-  std::size_t total_query_limit = 100'000;
   // This is the kind of state database that the channel's peers use. It decides which queries are supported.
   state::StateDatabase database = state::StateDatabase::kLevelDb;
   ImplicitCollections implicit_collections;
   bool refuses_expired = true;  // whether proposals of clients with expired certificates are refused
   // The size of the cache of a Fabric peer with CouchDB affects its answers (docs/develop/rich-queries.md).
-  std::size_t cache_bytes = std::size_t{64} << 20;
+  std::size_t cache_bytes = std::min<std::uint64_t>(keys.cache_megabytes, 1U << 30) << 20;
   // This limits an answer to a chaincode, because its stream accepts no larger message.
   std::size_t max_answer_bytes = std::size_t{100} << 20;
   ExecutionObserver* observer = nullptr;  // borrowed; only a development network has one
-  EnabledSystemChaincodes system_chaincodes{};
-  bool answers_history = true;           // whether chaincodes and `_state` may read the history of a key
-  bool accepts_short_histories = false;  // whether a chaincode's history may end at the peer's snapshot
-  std::size_t max_searches = 4;          // jobs of rich queries that run at a time
-  std::size_t max_reads = 0;             // jobs of other reads that run at a time; 0: as many as the workers take
+  chaincode::SystemChaincodeKeys system_chaincodes{};
+  bool answers_history = true;   // whether chaincodes and `_state` may read the history of a key
+  std::size_t max_searches = 4;  // jobs of rich queries that run at a time
+  std::size_t max_reads = 0;     // jobs of other reads that run at a time; 0: as many as the workers take
 };
 
 // The components that the endorser uses. The references are borrowed and must outlive it.

@@ -187,7 +187,7 @@ class RequestAnswer {
     std::optional<base::Error>& noted = scope_->root().short_query;
     if (refusal > (noted ? RefusalOf(*noted) : QueryRefusal::kNone)) noted = error;
     if (refusal == QueryRefusal::kOverLimit && scope_->record != nullptr)
-      scope_->record->reached_query_limit = context_.config.total_query_limit;
+      scope_->record->reached_query_limit = context_.config.keys.total_query_limit;
   }
 
   // An observer gives its own warning about a scan.

@@ -203,7 +203,7 @@ Result<std::string> StateRequests::GetMultiple(const protos::GetStateMultiple& r
     auto value = Get(request.collection(), key);
     if (!value) return value;
     bytes += value->size();
-    if (bytes > config_.max_answer_bytes) return AnswerTooLarge(config_.max_answer_bytes);
+    if (bytes > max_answer_bytes_) return AnswerTooLarge(max_answer_bytes_);
     result.add_values(std::move(*value));
   }
   return result.SerializeAsString();
@@ -257,17 +257,16 @@ Result<QueryAnswer> StateRequests::GetRange(const protos::GetStateByRange& reque
   if (!page) return std::unexpected(page.error());
   if (!request.collection().empty()) {
     if (auto begun = BeginPrivateQuery(request.collection()); !begun) return std::unexpected(begun.error());
-    return queries_.Open(PrivateRangeOf(simulation_->state(), config_.database, caller_.chaincode, request.collection(),
+    return queries_.Open(PrivateRangeOf(simulation_->state(), database_, caller_.chaincode, request.collection(),
                                         request.start_key(), request.end_key(), queries_.RowsNeeded()));
   }
   if (page->page_size() == 0 && page->bookmark().empty()) {
-    return queries_.Open(
-        RangeOf(*simulation_, config_.database, caller_.chaincode, request.start_key(), request.end_key()));
+    return queries_.Open(RangeOf(*simulation_, database_, caller_.chaincode, request.start_key(), request.end_key()));
   }
   if (auto begun = simulation_->BeginPage(); !begun) return std::unexpected(begun.error());
   const std::string& start = page->bookmark().empty() ? request.start_key() : page->bookmark();
   return queries_.OpenPage(
-      RangeOf(*simulation_, config_.database, caller_.chaincode, start, request.end_key(), page->page_size()),
+      RangeOf(*simulation_, database_, caller_.chaincode, start, request.end_key(), page->page_size()),
       page->page_size());
 }
 
@@ -306,9 +305,9 @@ Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& 
 }
 
 Result<QueryAnswer> StateRequests::GetHistory(const protos::GetHistoryForKey& request) {
-  if (auto enabled = CheckHistoryEnabled(config_); !enabled) return std::unexpected(enabled.error());
+  if (auto enabled = CheckHistoryEnabled(answers_history_); !enabled) return std::unexpected(enabled.error());
   return queries_.Open(HistoryOf(simulation_->state(), caller_.chaincode, request.key(), queries_.RowsNeeded(),
-                                 config_.accepts_short_histories));
+                                 accepts_short_histories_));
 }
 
 // ---- Writing

@@ -44,8 +44,11 @@ class StateRequests {
       : simulation_(std::move(simulation)),
         caller_(std::move(caller)),
         collections_(*simulation_, *caller_.config, caller_.chaincode),
-        config_(config),
-        queries_(config.total_query_limit, config.max_answer_bytes) {}
+        database_(config.database),
+        max_answer_bytes_(config.max_answer_bytes),
+        answers_history_(config.answers_history),
+        accepts_short_histories_(config.keys.accepts_short_histories),
+        queries_(config.keys.total_query_limit, config.max_answer_bytes) {}
 
   // The payload of the response, or what the chaincode gets as an error. Nothing: queries may take several jobs, and
   // Continue does the next one. A request that begins a rich query fills in the optional `report`.
@@ -94,14 +97,17 @@ class StateRequests {
   base::Result<void> BeginWrite(const std::string& collection);
   base::Result<void> CheckMetadata() const;
   std::span<const query::Index> IndexesOf(const std::string& collection) const;
-  bool has_couchdb() const { return config_.database == state::StateDatabase::kCouchDb; }
+  bool has_couchdb() const { return database_ == state::StateDatabase::kCouchDb; }
   // Checks whether the peers' database could have the key and the value.
   base::Result<void> CheckFits(base::ByteView key, base::ByteView value = {}) const;
 
   std::shared_ptr<Simulation> simulation_;
   const Caller caller_;
   Collections collections_;
-  const EndorserConfig config_;
+  const state::StateDatabase database_;
+  const std::size_t max_answer_bytes_;
+  const bool answers_history_;
+  const bool accepts_short_histories_;
   StateQueries queries_;
   CachedForms forms_;
   bool has_searched_ = false;

@@ -3,34 +3,42 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "base/executor.h"
 
 namespace grapevine::privatedata {
 
 // Keys of peer.gossip.pvtData, unless another key is named.
-struct StoreConfig {
-  // transientstoreMaxBlockRetention: sets are kept while the ledger grows by so many blocks.
-  std::uint64_t retention_blocks = 20000;
-  // pushAckTimeout: so long an endorsement waits for others to have a set.
+struct PrivateDataConfig {
+  // Applications see a block without its private data after this time. 0 implies `waits_one_round`.
+  base::Duration pull_retry_threshold = std::chrono::minutes(1);
+  // Uncommitted sets are kept while the ledger grows by so many blocks.
+  std::uint64_t transient_store_blocks = 20000;
+  // An endorsement waits so long for other peers to have a set.
   base::Duration push_ack_timeout = std::chrono::seconds(3);
-  // pullRetryThreshold: applications see a block without its private data after this time. 0 implies `waits_one_round`.
-  base::Duration pull_time = std::chrono::seconds(60);
-  // reconciliationEnabled: what is missing is asked for until it is here; else only for that long, and 0 is not at all.
-  bool reconciles = true;
+  // A block waits only for one round of asking for a set whose blockToLive is at most this.
+  std::uint64_t btl_pull_margin_blocks = 0;
+  std::uint64_t reconcile_batch_blocks = 10;                          // no effect
+  base::Duration reconcile_sleep_interval = std::chrono::minutes(1);  // no effect
+  // What is missing is asked for until it is here; else only for `pull_retry_threshold`, and 0 is not at all.
+  bool reconciliation_enabled = true;
+  // Listeners wait only for one round of asking for the set of an invalid transaction, even while a member is
+  // unreachable.
+  bool skip_pulling_invalid_transactions = false;
+  // The endorser gives these counts to the implicit collections of the peer's organisation.
+  std::uint64_t implicit_required_peers = 0;
+  std::uint64_t implicit_max_peers = 1;
   // ledger.pvtdataStore.purgedKeyAuditLogging: the log names each purged key, instead of its hash.
   bool logs_purged_keys = false;
-  // A block waits only for one short round of asking. It has no key: a development network sets it.
-  bool waits_one_round = false;
-  // btlPullMargin: a block waits only for one round of asking for a set whose blockToLive is at most this.
-  std::uint64_t pull_margin_blocks = 0;
-  // skipPullingInvalidTransactionsDuringCommit: listeners wait only for one round of asking for the set of an invalid
-  // transaction, even while a member is unreachable.
-  bool skips_invalid_transactions = false;
   // grapevine.privateData.eraseExpiredWithin: expired values leave the disk within about this time.
   base::Duration erase_expired_within = std::chrono::hours(1);
-  // grapevine.privateData.incompleteQueries is `answer`: every missing value counts as an accepted loss.
-  bool accepts_every_loss = false;
+  // grapevine.privateData.incompleteQueries: with `answer`, every missing value counts as an accepted loss.
+  std::string incomplete_queries = "refuse";
+  // A block waits only for one short round of asking. It has no key: a development network sets it.
+  bool waits_one_round = false;
+
+  friend bool operator==(const PrivateDataConfig&, const PrivateDataConfig&) = default;
 };
 
 // Bounds without a key. What one sender may take of `max_bytes` and `max_waiting_bytes` is what is free then: nobody

@@ -6,9 +6,9 @@ namespace grapevine::privatedata {
 
 void PrivateData::StartFetching(const PrivateDataParts& parts, const std::string& channel,
                                 const PrivateDataLimits& limits) {
-  const bool pulls = config_.pull_time > base::Duration::zero();
+  const bool pulls = config_.pull_retry_threshold > base::Duration::zero();
   if (!pulls) config_.waits_one_round = true;
-  const base::Duration patience = pulls || config_.reconciles ? listener_wait() : base::Duration::zero();
+  const base::Duration patience = pulls || config_.reconciliation_enabled ? listener_wait() : base::Duration::zero();
   companion_.emplace(
       environment_, parts.crypto, parts.index,
       [this, chain = parts.chain] { return writer_.is_confirmed() ? chain() : nullptr; }, channel);

@@ -62,11 +62,11 @@ class PrivateData {
   // AwaitSets waits at most this long for a store that is failing or not open. It also bounds one short round of
   // asking.
   static constexpr base::Duration kMaxWait = std::chrono::seconds(2);
-  // Event listeners wait this long for the missing data of a new block if StoreConfig::pull_time is 0.
+  // Event listeners wait this long for the missing data of a new block if PrivateDataConfig::pull_retry_threshold is 0.
   static constexpr base::Duration kDefaultListenerWait = std::chrono::seconds(5);
 
   PrivateData(const base::Environment& environment, PrivateDataParts parts, const std::string& channel,
-              StoreConfig config, PrivateDataLimits limits = {})
+              const PrivateDataConfig& config, PrivateDataLimits limits = {})
       : ledger_(parts.ledger),
         config_(config),
         reader_(parts.index, channel, readers_),
@@ -101,7 +101,7 @@ class PrivateData {
                      {.gossip = parts.gossip, .crypto = parts.crypto, .ledger = parts.ledger, .writer = writer_},
                      channel, config) {
     if (parts.chain) StartFetching(parts, channel, limits);
-    readers_->guard().accepts_every_loss = config.accepts_every_loss;
+    readers_->guard().accepts_every_loss = config.incomplete_queries == "answer";
     readers_->guard().organization = parts.gossip.organization();
     writer_.OnChange([this] { changes_.Tell(); });
   }
@@ -128,7 +128,7 @@ class PrivateData {
   // removal count too. `end` is excluded. WaitEnd limits the wait.
   bool IsAwaited(std::uint64_t first, std::uint64_t end) const;
   base::Duration block_wait() const {
-    return config_.waits_one_round ? std::min(kMaxWait, listener_wait()) : config_.pull_time;
+    return config_.waits_one_round ? std::min(kMaxWait, listener_wait()) : config_.pull_retry_threshold;
   }
   // Returns until when the blocks below `end` wait, if the last was validated at `since`. Arriving data prolongs that.
   base::SteadyTime WaitEnd(std::uint64_t end, base::SteadyTime since) const;
@@ -151,7 +151,7 @@ class PrivateData {
 
   // Returns how long an event listener waits for the missing data of a new block.
   base::Duration listener_wait() const {
-    return config_.pull_time > base::Duration::zero() ? config_.pull_time : kDefaultListenerWait;
+    return config_.pull_retry_threshold > base::Duration::zero() ? config_.pull_retry_threshold : kDefaultListenerWait;
   }
   // Returns whether private data of a validated block is still expected: the store has not processed the block, or a
   // set of it has been missing for less than listener_wait(). The observer of OnChange runs when that ends.
@@ -194,7 +194,7 @@ class PrivateData {
   bool IsLate(const CollectionName& collection, const state::Version& first, const state::Version& last) const;
 
   const ledger::Ledger& ledger_;
-  StoreConfig config_;
+  PrivateDataConfig config_;
   std::shared_ptr<ReaderHeights> readers_ = std::make_shared<ReaderHeights>();
   CommittedReader reader_;
   StoreWorkers workers_;

@@ -98,7 +98,7 @@ struct ChannelSettings {
   statetransfer::StateTransferLimits state_limits;
   delivery::DeliverClientConfig deliver;
   std::vector<delivery::OrdererOverride> orderer_overrides;
-  privatedata::StoreConfig private_data{};
+  privatedata::PrivateDataConfig private_data{};
   privatedata::PrivateDataLimits private_data_limits{};
   follower::FollowerConfig follower{};
   AgreementConfig agreement{};

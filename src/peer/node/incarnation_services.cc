@@ -16,7 +16,6 @@ namespace grapevine::node {
 void Incarnation::PrepareServices() {
   ServiceSetup& given = *setup_.services;
   if (given.adjust) given.adjust(given.settings);
-  const ChaincodeSupportConfig& config = given.settings.chaincode_support;
   chaincode::InstalledPackages& packages = given.chaincodes.packages;
   if (given.snapshots != nullptr) {
     snapshots_ = std::make_unique<services::SnapshotService>(
@@ -27,7 +26,7 @@ void Incarnation::PrepareServices() {
   }
   if (given.chaincodes.chaincodes == nullptr) {
     own_chaincodes_ = std::make_unique<chaincode::Chaincodes>(base::WithLogger(environment_, "chaincode"),
-                                                              given.chaincodes.launcher, config.chaincodes);
+                                                              given.chaincodes.launcher, given.settings.chaincodes);
     given.chaincodes.chaincodes = own_chaincodes_.get();
   }
   private_sets_ = std::make_unique<PrivateSetDistributor>(environment_.executor, [this](const std::string& name) {
@@ -49,7 +48,7 @@ void Incarnation::PrepareServices() {
                                  .channels = channels_.views(),
                                  .signing_workers = given.identity.signing_workers,
                                  .find_indexes = find_indexes},
-      config.endorsing);
+      given.settings.endorsing);
   applications_ =
       std::make_unique<ApplicationParts>(ApplicationParts{.environment = environment_,
                                                           .views = channels_.views(),

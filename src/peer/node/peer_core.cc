@@ -113,8 +113,7 @@ ServiceSettings PeerCore::MakeServiceSettings(base::Transport& transport) {
       .events = {.time_window = configuration.authentication_time_window,
                  .mutual_tls = mutual_tls,
                  .max_streams = CallLimit(configuration.limits.deliver)},
-      .proposals = {.time_window = config::ProposalTimeWindow(configuration),
-                    .max_calls = CallLimit(configuration.limits.endorser),
+      .proposals = {.max_calls = CallLimit(configuration.limits.endorser),
                     .mutual_tls = mutual_tls,
                     .admission = admission_.get()},
       .gateway = {.mutual_tls = mutual_tls,
@@ -132,9 +131,10 @@ ServiceSettings PeerCore::MakeServiceSettings(base::Transport& transport) {
                     .mutual_tls = mutual_tls,
                     .refuses_expired = configuration.has_expiration_check,
                     .admission = admission_.get()},
-      .chaincode_support = ToChaincodeSupportConfig(configuration)};
+      .chaincodes = ToChaincodeSettings(configuration),
+      .endorsing = ToEndorserConfig(configuration)};
   const MemoryBudget memory(configuration);
-  endorsement::EndorserConfig& endorsing = settings.chaincode_support.endorsing;
+  endorsement::EndorserConfig& endorsing = settings.endorsing;
   endorsing.max_searches = MaxSearchJobs(host_->processors);
   endorsing.max_reads = memory.reads();
   endorsing.cache_bytes = memory.Fit(endorsing.cache_bytes);

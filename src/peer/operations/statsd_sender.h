@@ -12,7 +12,7 @@
 #include "base/metrics.h"
 #include "base/result.h"
 #include "base/workers.h"
-#include "config/sections.h"
+#include "config/configuration.h"
 #include "operations/log_output.h"
 #include "operations/process_metrics.h"
 #include "operations/statsd_text.h"

@@ -132,7 +132,7 @@ class FolderHost final : public node::ChannelHost {
                         .channels = running,  // the others are found out later
                         .database = {}};
     if (parts_.configuration.validation.enabled) {
-      taker.database = node::ToChannelSettings(parts_.configuration).follower.database;
+      taker.database = node::StateDatabaseOf(parts_.configuration);
     }
     return [&data = parts_.data, &disk = parts_.disk, from = std::move(folder), taker = std::move(taker),
             stop = parts_.stop]() -> Result<Draft> {

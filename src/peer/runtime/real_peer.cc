@@ -67,9 +67,9 @@ rpc::SessionLimits OrdererLimitsOf(const config::Configuration& configuration) {
 
 // Starting a container mostly means waiting for Docker, so the next launch need not wait for it to finish. Processes
 // that external builders start are still launched one after another.
-chaincode::ChaincodeConfig LaunchingOf(const config::Configuration& configuration) {
+chaincode::ChaincodeSettings LaunchingOf(const config::Configuration& configuration) {
   constexpr base::Duration kContainerTurn = std::chrono::milliseconds(100);
-  chaincode::ChaincodeConfig launching = node::ToChaincodeSupportConfig(configuration).chaincodes;
+  chaincode::ChaincodeSettings launching = node::ToChaincodeSettings(configuration);
   if (!configuration.docker.endpoint.empty() && ChaincodeListenAddress(configuration).empty()) {
     launching.launch_turn = kContainerTurn;
   }
@@ -386,10 +386,10 @@ Result<void> RealPeer::Start() {
   orderers_ = std::make_unique<OrdererDialer>(host_.loop, host_.workers, std::move(orderers), &metrics_);
   chaincodes_.reset();
   if (auto started = chaincode_host_->Start(); !started) return started;
-  chaincode::ChaincodeConfig launching = LaunchingOf(configuration_);
+  chaincode::ChaincodeSettings launching = LaunchingOf(configuration_);
   if (hooks_.chaincode_config) hooks_.chaincode_config(launching);
   chaincodes_ = std::make_unique<chaincode::Chaincodes>(base::WithLogger(MakeEnvironment(), "chaincode"),
-                                                        chaincode_host_->launcher(), launching);
+                                                        chaincode_host_->launcher(), std::move(launching));
   return StartNode();
 }
 

@@ -73,7 +73,7 @@ struct RealPeerHooks : PeerHooks {
   // Returns the index through which the channel accesses its private data. The index must live as long as this hook.
   std::function<base::KeyValueIndex*(const ChannelStorage&)> private_data = {};
   // These change how chaincodes are run and how applications are served, as a development network does to observe them.
-  std::function<void(chaincode::ChaincodeConfig&)> chaincode_config = {};
+  std::function<void(chaincode::ChaincodeSettings&)> chaincode_config = {};
   std::function<void(node::ServiceSettings&)> services_config = {};
   // Decides which programs may register at the port of chaincodes.
   chaincode::Registrations::Admit admit_chaincode = {};

@@ -60,7 +60,7 @@ SnapshotStore::SnapshotStore(base::FileSystem& files, const config::Configuratio
     : files_(files),
       root_(config::SnapshotsFolder(configuration)),
       requests_(SnapshotRequestsFolder(configuration.data_folder)),
-      database_(node::ToChannelSettings(configuration).follower.database) {}
+      database_(node::StateDatabaseOf(configuration)) {}
 
 void SnapshotStore::RemoveDrafts(const std::string& channel) {
   for (const char* place : {"temp", "completed"}) {  // earlier releases have their drafts in the latter

@@ -14,7 +14,6 @@
 #include "ledger/block_files.h"
 #include "ledger/store_sharing.h"
 #include "ledger/transaction_codes.h"
-#include "node/settings/config_channel.h"
 #include "scenario/event_kinds.h"
 #include "scenario/leftovers.h"
 #include "scenario/machines.h"
@@ -174,7 +173,7 @@ class Checkup {
         const node::ChannelStatus status = At(i).peer->Find(channel_)->status();
         if (!status.leader && !status.deliver) followers.push_back(i);
         if (!status.leader || At(i).models_fabric || organization.peers == 1) continue;
-        is_pushed = delivery::PassesBlocksOn(node::ToChannelSettings(ConfigurationOf(organization, place - 1)).deliver,
+        is_pushed = delivery::PassesBlocksOn(ConfigurationOf(organization, place - 1).deliver,
                                              stage_.chains().at(channel_).configuration.orderers);
       }
       if (is_pushed) targets.insert(targets.end(), followers.begin(), followers.end());

@@ -368,7 +368,7 @@ void AdminService::AcceptLoss(const CallPtr& call) {
 
 void AdminService::Snapshot(const CallPtr& call) {
   runtime::SnapshotOrder order{.channel = TextOf(*call, "channel"),
-                               .database = node::ToChannelSettings(peer_.configuration()).follower.database,
+                               .database = node::StateDatabaseOf(peer_.configuration()),
                                .folder = TextOf(*call, "folder"),
                                .root = config::SnapshotsFolder(peer_.configuration())};
   const std::string channel = order.channel;

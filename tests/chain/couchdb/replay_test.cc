@@ -72,7 +72,8 @@ TEST(CouchDbQueries, ThePublicIndexesOfThePackageAreStored) {
 }
 
 TEST(CouchDbQueries, AQueryOverTheLimitFailsTheCallEvenIfTheChaincodeIgnoresTheError) {
-  Peer peer({.name = "cc", .collections = {{.name = "own"}}}, {.total_query_limit = 2, .implicit_collections = {}});
+  Peer peer({.name = "cc", .collections = {{.name = "own"}}},
+            {.keys = {.total_query_limit = 2}, .implicit_collections = {}});
   const Chaincode write = [](Stub& stub, const Arguments& keys) {
     for (const char* const collection : {"", "own"}) stub.Put(keys.at(0), "{}", collection);
     stub.Put("0", keys.at(0));

@@ -19,7 +19,7 @@ class ChaincodeStreamTest : public ::testing::Test {
  protected:
   void Open(StreamConfig config = {}) {
     stream_ = std::make_unique<ChaincodeStream>(
-        world_.environment(), chaincode_.MakeStream(), config,
+        world_.environment(), chaincode_.MakeStream(), ChaincodeConfig(), config,
         ChaincodeStream::Observer{.registers = [](const std::string& id) -> base::Result<void> {
                                     if (id == "basic:1") return {};
                                     return base::Fail(base::ErrorCode::kDenied, "nobody asked for {}", id);

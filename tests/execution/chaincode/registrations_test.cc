@@ -18,7 +18,7 @@ class RegistrationsTest : public ::testing::Test {
   void Expect(const std::string& certificate) {
     expected_ = registrations_.Expect("basic:1", base::Bytes(certificate), [this](std::unique_ptr<HeldStream> stream) {
       stream_ = std::make_unique<ChaincodeStream>(
-          world_.environment(), std::move(stream), StreamConfig(),
+          world_.environment(), std::move(stream), ChaincodeConfig(), StreamConfig(),
           ChaincodeStream::Observer{.registers = [](const std::string&) { return base::Result<void>(); },
                                     .ready = [this] { is_ready_ = true; },
                                     .over = [](const std::string&) {}});

@@ -22,17 +22,17 @@ msp::LocalMsp LoadIdentity(const std::filesystem::path& folder, base::WallTime n
   return msp::LoadLocalMsp(msp, folder.filename(), msp::MspVersion::kV1_4_3, now).value();
 }
 
-chaincode::ChaincodeConfig ConfigOf(const RecordedFamily& family) {
-  chaincode::ChaincodeConfig config;
+chaincode::ChaincodeSettings ConfigOf(const RecordedFamily& family) {
+  chaincode::ChaincodeSettings config{.keys = {.use_write_batch = true, .use_read_batch = true}};
   // As "4s".
   if (const auto timeout = family.Setting("chaincode.executetimeout")) {
-    config.execute_timeout = std::chrono::seconds(std::stoi(*timeout));
+    config.keys.execute_timeout = std::chrono::seconds(std::stoi(*timeout));
   }
   if (const auto writes = family.Setting("chaincode.runtimeParams.maxSizeWriteBatch")) {
-    config.stream.max_write_batch = static_cast<std::uint32_t>(std::stoul(*writes));
+    config.keys.max_write_batch = std::stoul(*writes);
   }
   if (const auto reads = family.Setting("chaincode.runtimeParams.maxSizeGetMultipleKeys")) {
-    config.stream.max_read_batch = static_cast<std::uint32_t>(std::stoul(*reads));
+    config.keys.max_read_batch = std::stoul(*reads);
   }
   return config;
 }
@@ -85,7 +85,7 @@ RecordedPeer::RecordedPeer(SimulatedWorld& in, const RecordedFamily& family, con
     return std::make_unique<services::ProposalService>(
         world.environment(), server, channels,
         services::EndorserIdentity{.msp = local.msp, .identity = local.serialized_identity, .crypto = crypto},
-        services::EndorserConfig(), &endorser);
+        services::ProposalServiceConfig(), &endorser);
   };
   newer_service = serve(*newer);
   older_service = serve(*older);
@@ -105,8 +105,9 @@ std::unique_ptr<Endorser> RecordedPeer::MakeEndorser(const RecordedFamily& famil
   constexpr std::size_t kUsualQueryLimit = 100'000;
   EndorserConfig config;
   config.time_window = time_window;
-  config.total_query_limit = kUsualQueryLimit;
-  if (const auto limit = family.Setting("ledger.state.totalQueryLimit")) config.total_query_limit = std::stoul(*limit);
+  config.keys.total_query_limit = kUsualQueryLimit;
+  if (const auto limit = family.Setting("ledger.state.totalQueryLimit"))
+    config.keys.total_query_limit = std::stoul(*limit);
   return std::make_unique<Endorser>(world.environment(),
                                     EndorserParts{.msp = local.msp,
                                                   .identity = local.serialized_identity,

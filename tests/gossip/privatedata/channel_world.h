@@ -39,7 +39,7 @@ class PrivateChannelWorld : public ::testing::Test, public RequesterWorld {
 
   ~PrivateChannelWorld() override { node_->host().SetLog(nullptr); }
 
-  void Open(const PrivateDataLimits& limits = {}, const StoreConfig& config = {}) {
+  void Open(const PrivateDataLimits& limits = {}, const PrivateDataConfig& config = {}) {
     const auto is_undefined = [this](const std::string& chaincode, const std::string&, std::uint64_t, auto done) {
       return node_->host().executor().After(
           {}, [chaincode, done = std::move(done)]() mutable { done(chaincode == "none"); });

@@ -193,7 +193,7 @@ class SimulatedPeers final : public Driver {
                                       .index = peer.indexes.back(),
                                       .chain = chain,
                                       .is_current = [&peer] { return !peer.is_cut_off; }},
-        kChannel, privatedata::StoreConfig{.pull_time = 2s, .erase_expired_within = 1min},
+        kChannel, privatedata::PrivateDataConfig{.pull_retry_threshold = 2s, .erase_expired_within = 1min},
         privatedata::PrivateDataLimits{.max_gathered_blocks = 3, .max_snapshot_keys = 3});
     Validate(peer);
   }

@@ -50,7 +50,7 @@ TEST_F(PrivateFetchingTest, ListenersWaitForAnInvalidSetOnlyWhileAnEndorserOrOrg
   EXPECT_FALSE(is_pending({kOrg1, kOrg2}, giver(1).peer.identity()));
   EXPECT_TRUE(is_pending({kOrg1}, authority_.Issue(kOrg1, "retired")));
   EXPECT_TRUE(is_pending({kOrg1, "Org3MSP"}, node_->identity()));
-  Open({}, {.pull_time = 0s});
+  Open({}, {.pull_retry_threshold = 0s});
   EXPECT_FALSE(is_pending({kOrg1, "Org3MSP"}, node_->identity()));
 }
 
@@ -86,7 +86,7 @@ TEST_F(PrivateFetchingTest, ALatePushEndsTheWaitAndTheAsking) {
 }
 
 TEST_F(PrivateFetchingTest, WithoutReconciliationARestartedPeerAsksUntilTheThreshold) {
-  const StoreConfig config{.pull_time = 4s, .reconciles = false};
+  const PrivateDataConfig config{.pull_retry_threshold = 4s, .reconciliation_enabled = false};
   Open({}, config);
   Commit("tx");
   Open({}, config);
@@ -106,7 +106,7 @@ TEST_F(PrivateFetchingTest, WithoutReconciliationARestartedPeerAsksUntilTheThres
 TEST_F(PrivateFetchingTest, OnlyAReadOfOneOldSetWaitsForTheFirstAttemptAndAtMostForTheThreshold) {
   chain_.AddUnsigned({TransactionWith("old", "1")});
   Open();
-  Open({}, {.pull_time = 3s});
+  Open({}, {.pull_retry_threshold = 3s});
   giver(0).play = PlayedGiver::BeSilent;
   Pass(1s);
   const base::Handle query = Read({});
@@ -120,7 +120,7 @@ TEST_F(PrivateFetchingTest, OnlyAReadOfOneOldSetWaitsForTheFirstAttemptAndAtMost
 }
 
 TEST_F(PrivateFetchingTest, AReadOfABlockThatTheStoreNeverGetsFailsAtTheThreshold) {
-  Open({}, {.pull_time = 3s});
+  Open({}, {.pull_retry_threshold = 3s});
   const base::Handle read = Read({});
   Pass(5s);
   EXPECT_EQ(read_, "failed");
@@ -154,7 +154,7 @@ TEST_F(PrivateFetchingTest, SearchesForStateResponsesOverlapAndCanBeCancelled) {
 TEST_F(PrivateFetchingTest, ALossEndsOnlyAfterALongRoundThatBroughtNothing) {
   for (const char* id : {"found", "gone"}) chain_.AddUnsigned({TransactionWith(id, std::string("of ") + id)});
   ASSERT_TRUE(ledger_->reader().WriteNote(kStoreHeightNote, "3\n"));
-  Open({}, {.pull_time = 1s});
+  Open({}, {.pull_retry_threshold = 1s});
   Pass(10s);
   giver(0).play = [](const PlayedGiver::Request& request) {
     PlayedGiver::Give(request, [](const std::string& id) { return id == "found" ? ContentOf(id) : ""; });
@@ -185,7 +185,7 @@ TEST_F(PrivateFetchingTest, ARequestThatMeetsAnErrorMakesTheStoreLookForDamage) 
 }
 
 TEST_F(PrivateFetchingTest, AfterTheThresholdThePausesGrowUntilAllIsFound) {
-  Open({}, {.pull_time = 10ms});
+  Open({}, {.pull_retry_threshold = 10ms});
   for (const std::string id : {"first", "second"}) {
     giver(0).requests.clear();
     Commit(id);
@@ -198,7 +198,7 @@ TEST_F(PrivateFetchingTest, AfterTheThresholdThePausesGrowUntilAllIsFound) {
 
 TEST_F(PrivateFetchingTest, APeerWithoutValidationWaitsForNothing) {
   data_.emplace(node_->host().environment(), PrivateDataParts{node_->gossip(), *crypto_, *ledger_, index_}, kChannel,
-                StoreConfig());
+                PrivateDataConfig());
   EXPECT_FALSE(data_->IsAwaited(0, 9) || data_->IsPending(1) || data_->AwaitSets(name_, {}, {1, 0}, nullptr));
   EXPECT_TRUE(data_->WaitEnd(9, Now()) == Now() + data_->block_wait());
   EXPECT_EQ(Push(PushOf("tx", "1")), "ok");
@@ -276,7 +276,7 @@ TEST_F(PrivatePushingTest, APushCountsFromAHeightThatAMemberHasAndMayFillEachBou
         .max_name_bytes = names,
         .max_config_bytes = push.collection_configs.size(),
         .max_waiting_bytes = all},
-       {.retention_blocks = 10});
+       {.transient_store_blocks = 10});
   giver(1).peer.gossip().UpdateLedgerHeight(kChannel, 400);
   Pass(6s);
   EXPECT_EQ(Push(push), "ok");

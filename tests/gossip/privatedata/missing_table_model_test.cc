@@ -22,7 +22,7 @@ class PlayedMissingSets {
 
   explicit PlayedMissingSets(std::uint64_t seed)
       : random_(seed),
-        config_{.reconciles = !random_.Chance(1, 4), .waits_one_round = random_.Chance(1, 5)},
+        config_{.reconciliation_enabled = !random_.Chance(1, 4), .waits_one_round = random_.Chance(1, 5)},
         limits_{.max_wanted = 1 + random_.Below(6), .max_missing = random_.Chance(1, 3) ? 4U : 1000U} {
     table_.emplace(kThreshold, config_, limits_);
   }
@@ -207,7 +207,7 @@ class PlayedMissingSets {
   }
 
   base::Random random_;
-  StoreConfig config_;
+  PrivateDataConfig config_;
   PrivateDataLimits limits_;
   std::optional<MissingTable> table_;
   base::SteadyTime now_ = base::SteadyTime() + 1h;

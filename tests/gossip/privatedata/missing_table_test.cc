@@ -16,7 +16,7 @@ class FetchWaitsTest : public ::testing::Test {
  protected:
   FetchWaitsTest() { Start(); }
 
-  void Start(const StoreConfig& config = {.pull_margin_blocks = 10}, const PrivateDataLimits& limits = {}) {
+  void Start(const PrivateDataConfig& config = {.btl_pull_margin_blocks = 10}, const PrivateDataLimits& limits = {}) {
     table_.emplace(20s, config, limits);
     overdue_ = 0;
     Act();
@@ -131,13 +131,13 @@ TEST_F(FetchWaitsTest, TheKindOfASetDecidesWhichWaitsARoundEnds) {
     const char* name;
     MissingSet set;
     const char* waits;  // The letters show the start, and the rounds that ask no member, one member and all members.
-    StoreConfig config{.pull_margin_blocks = 10};
+    PrivateDataConfig config{.btl_pull_margin_blocks = 10};
   } cases[] = {
       {"lasting", Set(At(1)), "AAAA"},
       {"beyond the margin", Set(At(1), 11), "AAAA"},
       {"within the margin", Set(At(1), 10), "AA--"},
       {"invalid", Set(At(1), 0, false), "LLL-"},
-      {"invalid and skipped", Set(At(1), 0, false), "L---", {.skips_invalid_transactions = true}},
+      {"invalid and skipped", Set(At(1), 0, false), "L---", {.skip_pulling_invalid_transactions = true}},
       {"approval", Set({1, 0, "_lifecycle", "c"}), "ALLL"},
       {"one round", Set(At(1)), "ALLL", {.waits_one_round = true}},
   };

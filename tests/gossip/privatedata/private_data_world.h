@@ -38,7 +38,7 @@ class PrivateDataWorld : public ::testing::Test {
   using Sets = std::vector<std::string>;  // private read-write sets
 
   // The node is of Org1MSP, like the endorser and the member; the stranger is of Org2MSP.
-  void Build(PrivateDataLimits limits = {}, StoreConfig config = {}) {
+  void Build(PrivateDataLimits limits = {}, const PrivateDataConfig& config = {}) {
     authority_.SetReaders(kChannel, {kOrg1, kOrg2});
     join_.organizations = {kOrg1, kOrg2};
     simulation::NodePeerOptions options{.name = "node", .organization = kOrg1};

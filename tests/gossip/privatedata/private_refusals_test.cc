@@ -73,7 +73,7 @@ TEST_F(PrivateRefusalsTest, AReconcilerIsToldToAskAgainForAnImportedSetThatWaits
   base::IndexBatch batch;
   ImportedSets(index_, kChannel).Add(PlaceOf(DigestOf("")), PrivateSet("1"), batch);
   ASSERT_TRUE(index_.Write(batch, true));
-  Open({}, {.reconciles = false});
+  Open({}, {.reconciliation_enabled = false});
   chain_.AddUnsigned({testing::TransactionWith("imported", "1")});
   EXPECT_EQ(Request({DigestOf("")}), "0");
   data_->HeightChanged();
@@ -83,7 +83,7 @@ TEST_F(PrivateRefusalsTest, AReconcilerIsToldToAskAgainForAnImportedSetThatWaits
 }
 
 TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
-  Open({}, {.reconciles = false});
+  Open({}, {.reconciliation_enabled = false});
   Commit("committed");
   chain_.SetSnapshot(1);
   const auto deliver = [this] {
@@ -94,7 +94,7 @@ TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
   ASSERT_EQ(deliver().value().size(), 1U);
   chain_.ForgetTransaction("committed");
   index_.left = 0;  // The first job fails, so the store stays unconfirmed until it is repeated.
-  Open({}, {.reconciles = false});
+  Open({}, {.reconciliation_enabled = false});
   EXPECT_EQ(Request({DigestOf("")}), "0");
   EXPECT_EQ(Carried(), 0U);
   Pass(2s);
@@ -104,7 +104,7 @@ TEST_F(PrivateRefusalsTest, AnotherNetworkGetsNoSets) {
 }
 
 TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {
-  Open({}, {.reconciles = false});
+  Open({}, {.reconciliation_enabled = false});
   Commit("committed");
   Push(PushOf("pushed", "1"));
   chain_.SetFirstBlock(2);
@@ -128,7 +128,7 @@ TEST_F(PrivateRefusalsTest, AFailingOrDamagedStoreGivesEmptyAnswers) {
 }
 
 TEST_F(PrivateRefusalsTest, NeitherNewSetsNorRetriesExceedTheBoundOfWantedSets) {
-  Open({.max_wanted = 1}, {.reconciles = false});
+  Open({.max_wanted = 1}, {.reconciliation_enabled = false});
   giver(0).play = giver(1).play = PlayedGiver::Refuse;
   Commit("first");
   Commit("second");

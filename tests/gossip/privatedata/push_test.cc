@@ -147,7 +147,7 @@ TEST_F(PushTest, AFullStoreRefusesTheNewAndKeepsTheOld) {
 }
 
 TEST_F(PushTest, WhatIsPurgedMakesPlaceForOthers) {
-  Build({.max_bytes = 40'000}, {.retention_blocks = 2});
+  Build({.max_bytes = 40'000}, {.transient_store_blocks = 2});
   const auto fill = [&] {
     int taken = 0;
     while (PushAndWait(*endorser_, PushOf(std::to_string(taken), std::string(1000, 'x')))) ++taken;
@@ -180,7 +180,7 @@ TEST_F(PushTest, ADiskThatRefusesIsNamedAndTriedAgain) {
 }
 
 TEST_F(PushTest, OldSetsGoWhenTheChainHasGrownByTheRetention) {
-  Build({.max_purged = 1}, {.retention_blocks = 5});
+  Build({.max_purged = 1}, {.transient_store_blocks = 5});
   for (const char* tx_id : {"old", "as old", "likewise"}) {
     ASSERT_TRUE(PushAndWait(*endorser_, PushOf(tx_id, "1")));  // at height 1
   }
@@ -203,7 +203,7 @@ TEST_F(PushTest, OldSetsGoWhenTheChainHasGrownByTheRetention) {
 // As while the world state is built anew.
 TEST_F(PushTest, NothingIsTooOldForABlockThatIsNotJudged) {
   judges_ = true;
-  Build({}, {.retention_blocks = 2});
+  Build({}, {.transient_store_blocks = 2});
   meaning_->Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
   judged_ = 1;
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
@@ -222,14 +222,14 @@ TEST_F(PushTest, NothingIsTooOldForABlockThatIsNotJudged) {
 TEST_F(PushTest, WhereNoBlockIsEverJudgedOldSetsGoAllTheSame) {
   judges_ = true;
   judged_ = 0;
-  Build({}, {.retention_blocks = 2});
+  Build({}, {.transient_store_blocks = 2});
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   for (int i = 0; i < 6; ++i) Commit({"transaction"});
   EXPECT_TRUE(RunUntil([&] { return node_->Find(kChannel)->status().private_data.sets == 0; }));
 }
 
 TEST_F(PushTest, AFalseHeightKeepsNothingForEver) {
-  Build({}, {.retention_blocks = 2});
+  Build({}, {.transient_store_blocks = 2});
   auto push = PushOf("tx", "1");
   push.simulation_height = ~std::uint64_t{0};
   ASSERT_TRUE(PushAndWait(*endorser_, push));

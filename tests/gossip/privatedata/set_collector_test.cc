@@ -52,7 +52,7 @@ struct BuiltWorld : RequesterWorld {
 
 // A node with an empty chain, and one member of its channel.
 struct CollectorWorld : BuiltWorld {
-  explicit CollectorWorld(StoreConfig config = {}, PrivateDataLimits limits = {}) {
+  explicit CollectorWorld(const PrivateDataConfig& config = {}, PrivateDataLimits limits = {}) {
     const base::Handle commit = ledger->Commit(genesis, [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger->height() == 1; }, 1s));
     meaning.Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection));
@@ -137,7 +137,7 @@ TEST(SetCollectorTest, PausesBrieflyAgainOnceAllWasFound) {
 
 TEST(SetCollectorTest, NoBlockTimesOutWhileABacklogArrivesThatExceedsAllRoom) {
   constexpr std::uint64_t kBlocks = 60;
-  CollectorWorld world({.pull_time = 5s}, {.max_wanted = 8, .max_request_sets = 2});
+  CollectorWorld world({.pull_retry_threshold = 5s}, {.max_wanted = 8, .max_request_sets = 2});
   PlayedGiver& giver = world.giver(0);
   giver.play = PlayedGiver::BeSilent;
   for (std::uint64_t i = 0; i < kBlocks; ++i) world.AddBlock(std::to_string(i));
@@ -173,32 +173,33 @@ base::Duration FetchBacklog(CollectorWorld& world, base::Duration pause, base::D
 }
 
 TEST(SetCollectorTest, NoBlockTimesOutIfTheHolderBrieflyLacksMoreThanThereIsRoomFor) {
-  CollectorWorld world({.pull_time = 6s}, {.max_wanted = 8, .max_request_sets = 2});
+  CollectorWorld world({.pull_retry_threshold = 6s}, {.max_wanted = 8, .max_request_sets = 2});
   EXPECT_GT(FetchBacklog(world, 200ms, 4s, 120), 12s);
   EXPECT_FALSE(world.log.Has("Could not fetch"));
 }
 
 TEST(SetCollectorTest, LostSetsThatExceedTheRoomDoNotHoldUpLaterOnes) {
-  CollectorWorld world({.pull_time = 1min}, {.max_wanted = 8, .max_request_sets = 2});
+  CollectorWorld world({.pull_retry_threshold = 1min}, {.max_wanted = 8, .max_request_sets = 2});
   EXPECT_LT(FetchBacklog(world, 10ms, 1h, 96), 5s);
 }
 
 // Asking once for the lost sets takes longer than the pause between retries.
 TEST(SetCollectorTest, RetriesOfLostSetsDoNotMakeLaterOnesTimeOut) {
   for (const base::Duration outage : {0s, 5s}) {
-    CollectorWorld world({.pull_time = 1min}, {.max_wanted = 16, .max_request_sets = 2});
+    CollectorWorld world({.pull_retry_threshold = 1min}, {.max_wanted = 16, .max_request_sets = 2});
     EXPECT_LT(FetchBacklog(world, 150ms, 1h, 96, outage), 50s);
   }
 }
 
 TEST(SetCollectorTest, SetsBeyondTheBoundOfTheTableArriveInTimeToo) {
-  CollectorWorld world({.pull_time = 6s, .reconciles = false}, {.max_request_sets = 2, .max_missing = 10});
+  CollectorWorld world({.pull_retry_threshold = 6s, .reconciliation_enabled = false},
+                       {.max_request_sets = 2, .max_missing = 10});
   EXPECT_GT(FetchBacklog(world, 200ms, 0s, 120), 12s);
   EXPECT_TRUE(world.data->IsAwaited(120, 121)) << "such a block waits for its whole timeout";
 }
 
 TEST(SetCollectorTest, PurgesDoNotProlongAWait) {
-  CollectorWorld world({.pull_time = 5s});
+  CollectorWorld world({.pull_retry_threshold = 5s});
   world.giver(0).play = PlayedGiver::Refuse;
   world.AddBlock("lost");
   world.Run(3s);
@@ -306,7 +307,7 @@ TEST(SetCollectorTest, AsksAgainWithoutThePauseBetweenRounds) {
 }
 
 TEST(SetCollectorTest, AQueryDoesNotWaitForASetThatIsNeverRequested) {
-  CollectorWorld world({.pull_time = 0s, .reconciles = false});
+  CollectorWorld world({.pull_retry_threshold = 0s, .reconciliation_enabled = false});
   world.Run(1s);
   EXPECT_LT(WaitAsQuery(world), 500ms);
 }
@@ -355,7 +356,7 @@ TEST(SetCollectorTest, NobodyIsBlamedForTheOwnDisk) {
 }
 
 TEST(SetCollectorTest, TellsOfWhatNobodyGivesInTimeAndWhenItIsHere) {
-  CollectorWorld world({.pull_time = 7s});
+  CollectorWorld world({.pull_retry_threshold = 7s});
   world.giver(0).play = PlayedGiver::Refuse;
   world.AddBlock("tx");
   world.Run(5s);
@@ -372,7 +373,7 @@ TEST(SetCollectorTest, TellsOfWhatNobodyGivesInTimeAndWhenItIsHere) {
 }
 
 TEST(SetCollectorTest, AnOverdueBlockNamesTenOfItsSets) {
-  CollectorWorld world({.pull_time = 1s});
+  CollectorWorld world({.pull_retry_threshold = 1s});
   world.giver(0).play = [](const PlayedGiver::Request& request) {
     PlayedGiver::Give(request, [](const std::string& id) { return id == "0" || id == "given" ? ContentOf(id) : ""; });
   };
@@ -388,7 +389,7 @@ TEST(SetCollectorTest, AnOverdueBlockNamesTenOfItsSets) {
 }
 
 TEST(SetCollectorTest, EachReconciliationReportsOnlyItsOwnBlocks) {
-  CollectorWorld world({.pull_time = 1s});
+  CollectorWorld world({.pull_retry_threshold = 1s});
   for (const int block : {1, 3}) {
     world.giver(0).play = PlayedGiver::Refuse;
     for (const int number : {block, block + 1}) world.AddBlock(std::to_string(number));
@@ -403,7 +404,7 @@ TEST(SetCollectorTest, EachReconciliationReportsOnlyItsOwnBlocks) {
 }
 
 TEST(SetCollectorTest, SaysNothingOfWhatComesInTime) {
-  CollectorWorld world({.pull_time = 7s});
+  CollectorWorld world({.pull_retry_threshold = 7s});
   world.AddBlock("tx");
   ASSERT_TRUE(world.RunUntil([&] { return world.Use().held == 1; }, 1s));
   world.Run(10min);
@@ -412,7 +413,7 @@ TEST(SetCollectorTest, SaysNothingOfWhatComesInTime) {
 }
 
 TEST(SetCollectorTest, AsksNobodyIfPullingAndReconciliationAreSwitchedOff) {
-  CollectorWorld world({.pull_time = 0s, .reconciles = false});
+  CollectorWorld world({.pull_retry_threshold = 0s, .reconciliation_enabled = false});
   world.AddBlock("tx");
   world.Run(10min);
   EXPECT_EQ(world.Use().missing, 1U);
@@ -420,7 +421,7 @@ TEST(SetCollectorTest, AsksNobodyIfPullingAndReconciliationAreSwitchedOff) {
 }
 
 TEST(SetCollectorTest, ReconciliationAsksAtOnceAlsoIfPullingIsSwitchedOff) {
-  CollectorWorld world({.pull_time = 0s});
+  CollectorWorld world({.pull_retry_threshold = 0s});
   world.AddBlock("tx");
   EXPECT_TRUE(world.RunUntil([&] { return world.Use().held == 1; }, 100ms));
   world.Run(10min);
@@ -428,7 +429,7 @@ TEST(SetCollectorTest, ReconciliationAsksAtOnceAlsoIfPullingIsSwitchedOff) {
 }
 
 TEST(SetCollectorTest, WithoutReconciliationItAsksForNewBlocksOnly) {
-  CollectorWorld world({.pull_time = 7s, .reconciles = false});
+  CollectorWorld world({.pull_retry_threshold = 7s, .reconciliation_enabled = false});
   world.giver(0).play = PlayedGiver::Refuse;
   world.AddBlock("late");
   world.Run(5s);
@@ -462,7 +463,7 @@ TEST(SetCollectorTest, ForgetsWhatHasLeftTheDisk) {
 }
 
 TEST(SetCollectorTest, TellsOfEachBlockWhenItsTimeIsOver) {
-  CollectorWorld world({.pull_time = 7s});
+  CollectorWorld world({.pull_retry_threshold = 7s});
   world.giver(0).play = PlayedGiver::Refuse;
   world.AddBlock("tx");
   world.Run(3s);

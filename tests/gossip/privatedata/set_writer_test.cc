@@ -16,7 +16,7 @@ class SetWriterJobsTest : public OpenStoreWorld {
  protected:
   SetWriterJobsTest() { host_.SetLog(&log_); }
 
-  void Open(const StoreConfig& config = {}) {
+  void Open(const PrivateDataConfig& config = {}) {
     const auto chain = [this] { return has_state_ ? chain_.View(chain_.height()) : nullptr; };
     writer_.emplace(
         host_.environment(),
@@ -160,7 +160,7 @@ TEST_F(SetWriterJobsTest, IndexesAreRebuiltAndPrunedAsFarAsReadersAllow) {
 }
 
 TEST_F(SetWriterJobsTest, TheRetentionCountsValidatedBlocks) {
-  Open({.retention_blocks = 2});
+  Open({.transient_store_blocks = 2});
   EXPECT_TRUE(writer_->empty() && !writer_->IsFillingUp());
   Push("waits", {{"a", "1"}});
   Update();
@@ -176,7 +176,7 @@ TEST_F(SetWriterJobsTest, WithoutReconciliationALossEndsAtOnce) {
   Commit("lost", {{"a", "1"}});
   ASSERT_TRUE(ledger_->reader().WriteNote(kStoreHeightNote, "2\n"));
   for (const bool reconciles : {true, false}) {
-    Open({.reconciles = reconciles});
+    Open({.reconciliation_enabled = reconciles});
     EXPECT_EQ(writer_->health().loss().has_value(), reconciles);
   }
 }
@@ -196,7 +196,7 @@ TEST_F(SetWriterJobsTest, NoCallbackRunsAfterOneHasDestroyedTheWriter) {
 }
 
 TEST_F(SetWriterJobsTest, OnlyAJobThatLooksForOldSetsCountsAsAPurge) {
-  Open({.retention_blocks = 100});
+  Open({.transient_store_blocks = 100});
   AddEmptyBlocks(100);
   const auto& purges =
       host_.metrics().GetTimeHistogram("gossip_privdata_purge_duration", "", {{"channel", "mychannel"}});

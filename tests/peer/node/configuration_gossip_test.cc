@@ -5,10 +5,7 @@
 
 #include "channel/gossip_service.h"
 #include "config/check.h"
-#include "node/channel.h"
-#include "node/settings/config_channel.h"
 #include "node/settings/config_gossip.h"
-#include "node/settings/service_settings.h"
 
 namespace grapevine::node {
 namespace {
@@ -80,17 +77,6 @@ TEST(ConfigGossipTest, EveryKeyReachesItsLibrary) {
   EXPECT_EQ(config.channel.request_state_info_interval, 17s);
   EXPECT_EQ(config.channel.tracker_interval, 18s);
   EXPECT_EQ(config.channel.leader_alive_threshold, 23s);
-}
-
-TEST(ConfigGossipTest, DefaultsOfPrivateDataAndQueriesAreThoseOfTheKeys) {
-  const privatedata::StoreConfig keys = ToChannelSettings(config::Configuration{}).private_data;
-  const privatedata::StoreConfig defaults;
-  EXPECT_EQ(keys.pull_time, defaults.pull_time);
-  EXPECT_EQ(keys.pull_margin_blocks, defaults.pull_margin_blocks);
-  EXPECT_EQ(keys.erase_expired_within, defaults.erase_expired_within);
-  EXPECT_EQ(keys.accepts_every_loss, defaults.accepts_every_loss);
-  EXPECT_EQ(ToChaincodeSupportConfig(config::Configuration{}).endorsing.total_query_limit,
-            endorsement::EndorserConfig{}.total_query_limit);
 }
 
 TEST(ConfigGossipTest, DefaultsOfTheLibrariesAreThoseOfTheKeys) {

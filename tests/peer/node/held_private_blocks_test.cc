@@ -44,7 +44,7 @@ class HeldPrivateBlocksTest : public ::testing::Test {
                                                 .index = *private_data_,
                                                 .is_undefined = {},
                                                 .chain = chain},
-                  kChannel, privatedata::StoreConfig{.pull_time = 12s});
+                  kChannel, privatedata::PrivateDataConfig{.pull_retry_threshold = 12s});
     held_.emplace(environment_, *data_, *follower_, chain, HeldPrivateBlocksConfig{.max_wait = 5s});
     EXPECT_TRUE(RunUntil([&] { return data_->gathered_to() == 1; }));
   }

@@ -8,7 +8,8 @@ namespace {
 
 // With this margin, the peer waits for the values of the collection "brief" as for any others.
 struct OutageNode : PrivateDataNode {
-  explicit OutageNode(const std::string& name, const privatedata::StoreConfig& config = {.pull_margin_blocks = 2})
+  explicit OutageNode(const std::string& name,
+                      const privatedata::PrivateDataConfig& config = {.btl_pull_margin_blocks = 2})
       : PrivateDataNode(name, config) {}
 
   // Orders blocks that rewrite two keys, one each second, and returns their pushes.
@@ -98,7 +99,7 @@ TEST(PrivateOutage, AfterARestartAListInAGapFails) {
 }
 
 TEST(PrivateOutage, ALifetimeWithinTheMarginDelaysItsBlockBriefly) {
-  OutageNode node("brief", {.pull_margin_blocks = 3});
+  OutageNode node("brief", {.btl_pull_margin_blocks = 3});
   node.Order({{"a", "1"}});
   const auto listener = node.Listen(node.height() - 1);
   node.RunFor(2s);
@@ -129,7 +130,7 @@ TEST(PrivateOutage, AnIncompleteCollectionIsRefusedAndNamedUntilItsLossIsAccepte
 }
 
 TEST(PrivateOutage, APeerThatAcceptsEveryLossOmitsTheKeyAndPassesTheBlock) {
-  OutageNode node(testing::kCollection, {.accepts_every_loss = true});
+  OutageNode node(testing::kCollection, {.incomplete_queries = "answer"});
   node.Write({{"a", "0"}, {"b", "0"}});
   node.Order({{"b", "1"}});
   const auto listener = node.Listen(node.height() - 1);

@@ -9,7 +9,6 @@
 #include "endorsement/collections.h"
 #include "endorsement/endorser.h"
 #include "node/settings/config_channel.h"
-#include "node/settings/service_settings.h"
 #include "simulation/peer_network.h"
 #include "support/private_sets.h"
 
@@ -33,7 +32,7 @@ class PrivateSetDistributorTest : public ::testing::Test {
   base::Handle Begin(const std::string& channel, const std::string& tx_id) {
     protos::CollectionConfigPackage package;
     *package.add_config()->mutable_static_collection_config() = endorsement::ImplicitCollection(
-        "Org1MSP", "Org1MSP", ToChaincodeSupportConfig(config::Configuration{}).endorsing.implicit_collections);
+        "Org1MSP", "Org1MSP", ToEndorserConfig(config::Configuration{}).implicit_collections);
     outcome_.reset();
     return distributor_.Distribute(channel, tx_id, 1,
                                    {{.chaincode = "marbles",
@@ -87,7 +86,7 @@ TEST(ConfigEndorserTest, EveryKeyReachesItsLibrary) {
   configuration.authentication_time_window = 1min;
   configuration.private_data.implicit_required_peers = 2;
   configuration.private_data.implicit_max_peers = 3;
-  const endorsement::EndorserConfig config = ToChaincodeSupportConfig(configuration).endorsing;
+  const endorsement::EndorserConfig config = ToEndorserConfig(configuration);
   EXPECT_EQ(config.time_window, 1min);
   EXPECT_EQ(config.implicit_collections.required_peers, 2);
   EXPECT_EQ(config.implicit_collections.max_peers, 3);

@@ -179,8 +179,8 @@ class ServingNode {
   };
 
   explicit ServingNode(base::Duration pull_retry_threshold = 60s)
-      : ServingNode(privatedata::StoreConfig{.pull_time = pull_retry_threshold}) {}
-  explicit ServingNode(const privatedata::StoreConfig& private_data) {
+      : ServingNode(privatedata::PrivateDataConfig{.pull_retry_threshold = pull_retry_threshold}) {}
+  explicit ServingNode(const privatedata::PrivateDataConfig& private_data) {
     const base::Handle genesis = ledger_->Commit(base::Bytes(blocks.genesis()), [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger_->height() == 1; }));
     node_config_.gossip.membership.endpoint = host.endpoint();

@@ -255,7 +255,7 @@ TEST_F(ApplicationsTest, GetTheLimitsAndTimesOfTheConfiguration) {
   services::GatewayConfig gateway;
   base::Duration keepalive{};
   options.hooks.services_config = [&](node::ServiceSettings& more) { gateway = more.gateway; };
-  options.hooks.chaincode_config = [&](chaincode::ChaincodeConfig& config) { keepalive = config.stream.keepalive; };
+  options.hooks.chaincode_config = [&](chaincode::ChaincodeSettings& config) { keepalive = config.stream.keepalive; };
   const auto peer = world_.Start(std::move(options));
   EXPECT_EQ(gateway.max_event_streams, 20U);
   EXPECT_EQ(gateway.max_waiting, 30'000U);

@@ -318,7 +318,7 @@ class WholePeers final : public Driver {
     runtime::RealPeerOptions options = Options(network_.organizations()[peer], 0);
     options.configuration.data_folder = OwnOf(peer);
     options.hooks.node_config = [&slot](node::NodeConfig& config) {
-      config.channel.private_data.pull_time = 2s;
+      config.channel.private_data.pull_retry_threshold = 2s;
       if (!slot.is_cut_off) config.channel.supply.cut_off_after = 1000h;  // The test stands in for its orderer.
     };
     if (slot.shares_folder) {

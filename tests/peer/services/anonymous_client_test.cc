@@ -133,7 +133,7 @@ TEST(AnonymousClient, UsesTheEndorser) {
   const ProposalService endorser(
       world.peer.environment(), world.peer.server(), world.channels,
       EndorserIdentity{.msp = world.local->msp, .identity = world.local->serialized_identity, .crypto = *world.crypto},
-      EndorserConfig{.admission = &admission});
+      ProposalServiceConfig{.admission = &admission});
   AnonymousCaller caller(world, "/protos.Endorser/ProcessProposal", [&](const std::string& identity) {
     const Question question{.arguments = {"GetBlockByNumber", "mychannel", "0"},
                             .transaction_id = testnet::MakeTransactionId("nonce", identity)};

@@ -24,7 +24,7 @@ struct ChangeWorld : QueryWorld {
                                                                   .identity = local->serialized_identity,
                                                                   .crypto = *crypto,
                                                                   .sign = msp::SignerOf(*local)},
-                                                 EndorserConfig{}, nullptr, &control);
+                                                 ProposalServiceConfig{}, nullptr, &control);
   }
   // As `peer channel ...` asks.
   static Question Change(std::vector<std::string> arguments) {

@@ -19,7 +19,7 @@ struct BusyQueryWorld : QueryWorld {
     endorser = std::make_unique<ProposalService>(
         peer.environment(), peer.server(), channels,
         EndorserIdentity{.msp = local->msp, .identity = local->serialized_identity, .crypto = *crypto},
-        EndorserConfig{.admission = &admission});
+        ProposalServiceConfig{.admission = &admission});
   }
   ~BusyQueryWorld() { endorser.reset(); }
 

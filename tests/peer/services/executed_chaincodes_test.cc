@@ -38,7 +38,7 @@ class NoPeers final : public endorsement::PrivateSetSink {
 };
 
 struct ExecutingWorld : QueryWorld {
-  explicit ExecutingWorld(const EndorserConfig& config = {}, ChannelControl* control = nullptr) {
+  explicit ExecutingWorld(const ProposalServiceConfig& config = {}, ChannelControl* control = nullptr) {
     endorser.reset();  // there is one for each server
     endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(), channels,
                                                  EndorserIdentity{.msp = local->msp,

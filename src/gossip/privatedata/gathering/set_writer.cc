@@ -31,7 +31,7 @@ base::Result<void> AcceptanceOf(const StoreOutcome& outcome) {
 }  // namespace
 
 SetWriter::SetWriter(base::Environment environment, SetWriterParts parts, const std::string& channel,
-                     StoreConfig config, PrivateDataLimits limits)
+                     const PrivateDataConfig& config, PrivateDataLimits limits)
     : environment_(std::move(environment)),
       parts_(std::move(parts)),
       channel_(channel),
@@ -134,8 +134,8 @@ void SetWriter::Suspect() {
 }
 
 bool SetWriter::PurgeIsDue() const {
-  if (height_ <= config_.retention_blocks || empty()) return false;
-  return more_to_purge_ || height_ - purged_at_ > config_.retention_blocks / kPurgesPerRetention;
+  if (height_ <= config_.transient_store_blocks || empty()) return false;
+  return more_to_purge_ || height_ - purged_at_ > config_.transient_store_blocks / kPurgesPerRetention;
 }
 
 void SetWriter::WorkIfNeeded() {
@@ -169,12 +169,12 @@ void SetWriter::Work() {
   work->indexes = indexes_;
   work->sweep = sweep_;
   more_to_gather_ = false;
-  work->loss_is_final = std::exchange(loss_is_final_, false) || !config_.reconciles;
+  work->loss_is_final = std::exchange(loss_is_final_, false) || !config_.reconciliation_enabled;
   work->garbage_is_gone = compaction_.is_done();
   work->now = environment_.executor.WallNow();
-  work->purge_below = PurgeIsDue() ? height_ - config_.retention_blocks : 0;
+  work->purge_below = PurgeIsDue() ? height_ - config_.transient_store_blocks : 0;
   if (work->purge_below > 0) purged_at_ = height_;
-  if (parts_.chain) work->retention = config_.retention_blocks;
+  if (parts_.chain) work->retention = config_.transient_store_blocks;
   if (HasNewBlocks()) {
     work->first_block = checked_to_;
     checked_to_ = std::min(height_, checked_to_ + kMaxBlocksPerJob);

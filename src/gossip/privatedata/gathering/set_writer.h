@@ -50,8 +50,8 @@ class SetWriter {
   using Done = std::move_only_function<void(const base::Result<void>&)>;
   using Compared = std::move_only_function<void(const std::vector<bool>& right)>;
 
-  SetWriter(base::Environment environment, SetWriterParts parts, const std::string& channel, StoreConfig config,
-            PrivateDataLimits limits);
+  SetWriter(base::Environment environment, SetWriterParts parts, const std::string& channel,
+            const PrivateDataConfig& config, PrivateDataLimits limits);
   ~SetWriter();
   SetWriter(const SetWriter&) = delete;
   SetWriter& operator=(const SetWriter&) = delete;
@@ -131,7 +131,7 @@ class SetWriter {
   base::Environment environment_;
   SetWriterParts parts_;
   const std::string channel_;
-  StoreConfig config_;
+  PrivateDataConfig config_;
   PrivateDataLimits limits_;
   std::function<void()> on_change_;
   std::function<void(const StoreOutcome&)> on_outcome_;

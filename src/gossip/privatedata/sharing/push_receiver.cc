@@ -38,7 +38,7 @@ void CountRefusedPush(base::Metrics& metrics, const char* reason) {
 
 PushReceiver::PushReceiver(base::Environment environment, channel::GossipService& gossip, msp::MessageCrypto& crypto,
                            const ledger::Ledger& ledger, SetWriter& writer, FindUndefinedCollection is_undefined,
-                           std::string channel, StoreConfig config, PrivateDataLimits limits)
+                           std::string channel, const PrivateDataConfig& config, PrivateDataLimits limits)
     : environment_(std::move(environment)),
       gossip_(gossip),
       crypto_(crypto),
@@ -146,7 +146,7 @@ void PushReceiver::Answer(const comm::ReceivedMessage& push, const Result<void>&
 // A node that catches up must not count the age of new data from its own old height, and nobody can have data kept for
 // ever by claiming a height that the channel does not have.
 std::uint64_t PushReceiver::HeightOf(const wire::PrivateDataMessage& push) const {
-  std::uint64_t highest = ledger_.height() + config_.retention_blocks;
+  std::uint64_t highest = ledger_.height() + config_.transient_store_blocks;
   if (push.simulation_height > highest) {
     for (const channel::ChannelMember& member : gossip_.PeersOfChannel(channel_)) {
       highest = std::max(highest, member.properties.ledger_height);

@@ -28,7 +28,7 @@ class PushReceiver {
  public:
   PushReceiver(base::Environment environment, channel::GossipService& gossip, msp::MessageCrypto& crypto,
                const ledger::Ledger& ledger, SetWriter& writer, FindUndefinedCollection is_undefined,
-               std::string channel, StoreConfig config, PrivateDataLimits limits);
+               std::string channel, const PrivateDataConfig& config, PrivateDataLimits limits);
 
  private:
   void Received(const comm::ReceivedMessagePtr& push);
@@ -47,7 +47,7 @@ class PushReceiver {
   FindUndefinedCollection is_undefined_;
   std::set<std::pair<std::string, std::string>> defined_;  // chaincode and collection: need not be looked up again
   std::string channel_;
-  StoreConfig config_;
+  PrivateDataConfig config_;
   PrivateDataLimits limits_;
   base::Counter& stored_;
   base::LogLimit log_limit_;

@@ -26,7 +26,7 @@ wire::PkiId AccountOf(const char* kind, const std::string& name) {
 }  // namespace
 
 SetDistributor::SetDistributor(const base::Environment& environment, Parts parts, std::string channel,
-                               StoreConfig config)
+                               const PrivateDataConfig& config)
     : environment_(environment),
       parts_(parts),
       channel_(std::move(channel)),

@@ -49,7 +49,8 @@ class SetDistributor {
   };
   using Done = std::move_only_function<void(base::Result<void>)>;
 
-  SetDistributor(const base::Environment& environment, Parts parts, std::string channel, StoreConfig config);
+  SetDistributor(const base::Environment& environment, Parts parts, std::string channel,
+                 const PrivateDataConfig& config);
   ~SetDistributor();
   SetDistributor(const SetDistributor&) = delete;
   SetDistributor& operator=(const SetDistributor&) = delete;
@@ -106,7 +107,7 @@ class SetDistributor {
   base::Environment environment_;
   Parts parts_;
   std::string channel_;
-  StoreConfig config_;
+  PrivateDataConfig config_;
   base::Histogram& send_durations_;
   base::LogLimit log_limit_;
   std::unique_ptr<PushReceivers> receivers_;

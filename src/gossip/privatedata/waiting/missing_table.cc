@@ -124,8 +124,8 @@ MissingTable::Entry& MissingTable::BeginWait(const MissingSet& set, const SetPla
   if (!IsInFetch(&entry)) {
     // A round can list a set before its block is known to wait for it. The requester must then get it again.
     entry.request = IsInAttempt(entry) ? Request::kDue : Request::kUnread;
-    entry.is_fleeting =
-        place == set.place && set.expires_with != 0 && set.expires_with - place.block - 1 <= config_.pull_margin_blocks;
+    entry.is_fleeting = place == set.place && set.expires_with != 0 &&
+                        set.expires_with - place.block - 1 <= config_.btl_pull_margin_blocks;
     entry.leaves_gap = is_new && set.is_valid && !entry.is_fleeting && !config_.waits_one_round;
   }
   entry.wait = std::min(entry.wait, !is_new ? Wait::kNobody : set.is_valid ? Wait::kBlock : Wait::kListeners);
@@ -199,7 +199,7 @@ void MissingTable::Offer(MissingSet set, bool is_round, bool is_first) {
   Entry* entry = FindEntry(set.place);
   if (entry == nullptr) {
     const bool has_stand_in = IsUrgent(StartOfBlock(set.place.block));
-    if (!has_stand_in && !(is_round && config_.reconciles)) return;
+    if (!has_stand_in && !(is_round && config_.reconciliation_enabled)) return;
     entry = &records_[set.place];
     if (has_stand_in) entry->wait = Wait::kStandIn;
   } else if (!is_round && entry->request != Request::kUnread) {
@@ -265,7 +265,7 @@ bool MissingTable::EndAttempt(Entry& entry, std::size_t asked_peers) {
   if (!IsInFetch(&entry)) return false;
   const Wait before = entry.wait;
   if (!entry.set.is_valid) {
-    if (config_.skips_invalid_transactions || were_all_asked()) EndWait(entry);
+    if (config_.skip_pulling_invalid_transactions || were_all_asked()) EndWait(entry);
   } else if (config_.waits_one_round || entry.set.place.chaincode == validation::kLifecycleNamespace) {
     // Chaincodes run by the hashes of approvals, so only the queries of administrators need their values.
     entry.wait = std::max(entry.wait, Wait::kListeners);
@@ -277,7 +277,7 @@ bool MissingTable::EndAttempt(Entry& entry, std::size_t asked_peers) {
 
 // No member is waited for without a threshold.
 bool MissingTable::Reaches(const Holders& holders) const {
-  return config_.pull_time <= base::Duration::zero() ||
+  return config_.pull_retry_threshold <= base::Duration::zero() ||
          (std::ranges::includes(reached_.endorsers, holders.endorsers) &&
           std::ranges::includes(reached_.organizations, holders.organizations));
 }

@@ -91,7 +91,7 @@ class MissingTable {
     std::uint64_t outage = kNoOutage;         // The present outage has begun at this block.
   };
 
-  MissingTable(base::Duration patience, const StoreConfig& config, const PrivateDataLimits& limits)
+  MissingTable(base::Duration patience, const PrivateDataConfig& config, const PrivateDataLimits& limits)
       : patience_(patience), config_(config), limits_(limits) {}
   MissingTable(const MissingTable&) = delete;
   MissingTable& operator=(const MissingTable&) = delete;
@@ -131,7 +131,9 @@ class MissingTable {
   std::uint64_t SkipGap(std::uint64_t height) const;
   // Returns how many sets are due or asked.
   std::size_t busy() const { return Busy(false) + Busy(true); }
-  bool may_ask() const { return config_.reconciles || config_.pull_time > base::Duration::zero(); }
+  bool may_ask() const {
+    return config_.reconciliation_enabled || config_.pull_retry_threshold > base::Duration::zero();
+  }
   bool has_waits() const { return Count(kFetched) > 0; }
 
  private:
@@ -196,7 +198,7 @@ class MissingTable {
   void FindOutage(std::uint64_t oldest, base::Duration age);
 
   base::Duration patience_;
-  StoreConfig config_;
+  PrivateDataConfig config_;
   PrivateDataLimits limits_;
   base::SteadyTime now_{};
   Holders reached_;

@@ -31,7 +31,7 @@ void WarnOfFetch(const base::Logger& log, const std::string& channel, const Miss
 }  // namespace
 
 SetCollector::SetCollector(const base::Environment& environment, Parts parts, const std::string& channel,
-                           StoreConfig config, PrivateDataLimits limits)
+                           const PrivateDataConfig& config, PrivateDataLimits limits)
     : environment_(environment),
       parts_(std::move(parts)),
       channel_(channel),
@@ -52,7 +52,8 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
                   .not_found = std::bind_front(&SetCollector::NotFound, this),
                   .is_awaited = std::bind_front(&MissingTable::IsUrgent, table_.get())}) {
   parts_.writer.OnOutcome([this](const StoreOutcome& outcome) { Update(outcome); });
-  if (config_.reconciles && rounds_->Start(Now())) LookLater();  // Sets may be missing since an earlier start.
+  if (config_.reconciliation_enabled && rounds_->Start(Now()))
+    LookLater();  // Sets may be missing since an earlier start.
 }
 
 SetCollector::~SetCollector() = default;
@@ -104,12 +105,12 @@ void SetCollector::Update(const StoreOutcome& outcome) {
 bool SetCollector::HasUnasked(std::uint64_t height) const {
   if (parts_.writer.health().is_failing()) return false;
   if (parts_.writer.gathered_to() < height || is_gathering_ || table_->IsFetchingBelow(height)) return true;
-  return config_.reconciles && parts_.writer.health().missing() > 0 &&
+  return config_.reconciliation_enabled && parts_.writer.health().missing() > 0 &&
          (rounds_->is_any_owed() || !std::ranges::includes(members_, requester_.FindReachable()));
 }
 
 void SetCollector::AskAgain() {
-  if (!config_.reconciles || parts_.writer.health().missing() == 0) return;
+  if (!config_.reconciliation_enabled || parts_.writer.health().missing() == 0) return;
   rounds_->Owe();
   rounds_->Start(Now());
   look_ = environment_.executor.After(base::Duration::zero(), [this] { Look(); });
@@ -207,7 +208,7 @@ void SetCollector::Listed(base::Result<std::vector<MissingSet>> sets) {
     parts_.writer.Suspect();
   }
   if (is_full) return Look();
-  const bool is_done = is_empty || (!config_.reconciles && !table_->has_waits());
+  const bool is_done = is_empty || (!config_.reconciliation_enabled && !table_->has_waits());
   const base::Duration duration = rounds_->End(is_done, Now());
   if (is_done) {
     asked_.clear();

@@ -39,8 +39,8 @@ class SetCollector {
     std::function<void()> changed;  // It runs when a wait ends without its data, and may destroy the collector.
     std::shared_ptr<ReaderHeights> readers;
   };
-  SetCollector(const base::Environment& environment, Parts parts, const std::string& channel, StoreConfig config,
-               PrivateDataLimits limits);
+  SetCollector(const base::Environment& environment, Parts parts, const std::string& channel,
+               const PrivateDataConfig& config, PrivateDataLimits limits);
   ~SetCollector();
 
   const AskedPeers& asked() const { return asked_; }
@@ -65,7 +65,7 @@ class SetCollector {
   base::Environment environment_;
   Parts parts_;
   std::string channel_;
-  StoreConfig config_;
+  PrivateDataConfig config_;
   PrivateDataLimits limits_;
   std::unique_ptr<MissingTable> table_;
   std::unique_ptr<Rounds> rounds_;

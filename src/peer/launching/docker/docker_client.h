@@ -10,7 +10,7 @@
 #include "base/io_loop.h"
 #include "base/result.h"
 #include "base/workers.h"
-#include "config/sections.h"
+#include "config/configuration.h"
 #include "rpc/link.h"
 #include "rpc/resolver.h"
 

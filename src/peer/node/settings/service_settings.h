@@ -11,21 +11,17 @@
 
 namespace grapevine::node {
 
-struct ChaincodeSupportConfig {
-  chaincode::ChaincodeConfig chaincodes{};
-  endorsement::EndorserConfig endorsing{};
-};
-
 // The pointers are borrowed, and must outlive the services.
 struct ServiceSettings {
   base::Server* server = nullptr;  // The services register here. If it is null, they use the server of gossip.
   base::Transport* transport =
       nullptr;  // The gateway reaches other peers through it. If it is null, there is no gateway.
   delivery::DeliverServiceConfig events{};
-  services::EndorserConfig proposals{};
+  services::ProposalServiceConfig proposals{};
   services::GatewayConfig gateway{};
   services::DiscoveryConfig discovery{};
-  ChaincodeSupportConfig chaincode_support{};
+  chaincode::ChaincodeSettings chaincodes{};
+  endorsement::EndorserConfig endorsing{};
 };
 
 }  // namespace grapevine::node

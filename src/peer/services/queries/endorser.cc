@@ -29,11 +29,9 @@ base::UnaryResult RefusalWith(base::StatusCode code, std::string message) {
 
 std::unique_ptr<endorsement::Endorser> MakeQueryEndorser(const base::Environment& environment,
                                                          follower::ChannelViews& channels,
-                                                         const EndorserIdentity& identity, base::Duration time_window) {
-  endorsement::EndorserConfig config;
-  config.time_window = time_window;
+                                                         const EndorserIdentity& identity) {
   return std::make_unique<endorsement::Endorser>(
-      environment, config,
+      environment, endorsement::EndorserConfig(),
       endorsement::QueryParts{
           .msp = identity.msp, .identity = identity.identity, .crypto = identity.crypto, .channels = channels});
 }
@@ -41,15 +39,15 @@ std::unique_ptr<endorsement::Endorser> MakeQueryEndorser(const base::Environment
 }  // namespace
 
 ProposalService::ProposalService(const base::Environment& environment, base::Server& server,
-                                 follower::ChannelViews& channels, EndorserIdentity identity, EndorserConfig config,
-                                 endorsement::Endorser* chaincodes, ChannelControl* control)
+                                 follower::ChannelViews& channels, EndorserIdentity identity,
+                                 ProposalServiceConfig config, endorsement::Endorser* chaincodes,
+                                 ChannelControl* control)
     : executor_(environment.executor),
       log_(environment.log),
       config_(config),
       control_(control),
       metrics_(environment.metrics),
-      own_endorser_(chaincodes == nullptr ? MakeQueryEndorser(environment, channels, identity, config.time_window)
-                                          : nullptr),
+      own_endorser_(chaincodes == nullptr ? MakeQueryEndorser(environment, channels, identity) : nullptr),
       endorser_(chaincodes == nullptr ? *own_endorser_ : *chaincodes),
       system_(environment, endorser_, channels, std::move(identity.msp), control),
       places_(config.max_calls),

@@ -27,8 +27,7 @@ class Admission;
 
 namespace grapevine::services {
 
-struct EndorserConfig {
-  base::Duration time_window = std::chrono::minutes(15);  // how far a proposal's time may be from now; zero: any
+struct ProposalServiceConfig {
   // More are answered with gRPC's RESOURCE_EXHAUSTED, and no client uses up what all share.
   std::size_t max_calls = 2500;
   bool mutual_tls = true;                       // clients are told apart by their certificates, else by their hosts
@@ -49,13 +48,12 @@ struct EndorserIdentity {
 // executor.
 class ProposalService final : public LocalQueries {
  public:
-  // `server` and `channels` are borrowed and must outlive it, as must `chaincodes`, which then has its own time window
-  // and the same channels. Without `chaincodes` only queries of system chaincodes are answered, all else with
-  // UNIMPLEMENTED, so that clients turn to another peer. `control` lets administrators join channels; it is borrowed
-  // too.
+  // `server` and `channels` are borrowed and must outlive it, as must `chaincodes`, which has the same channels.
+  // Without `chaincodes` only queries of system chaincodes are answered, all else with UNIMPLEMENTED, so that clients
+  // turn to another peer. `control` lets administrators join channels; it is borrowed too.
   ProposalService(const base::Environment& environment, base::Server& server, follower::ChannelViews& channels,
-                  EndorserIdentity identity, EndorserConfig config = {}, endorsement::Endorser* chaincodes = nullptr,
-                  ChannelControl* control = nullptr);
+                  EndorserIdentity identity, ProposalServiceConfig config = {},
+                  endorsement::Endorser* chaincodes = nullptr, ChannelControl* control = nullptr);
   ProposalService(const ProposalService&) = delete;
   ProposalService& operator=(const ProposalService&) = delete;
 
@@ -80,7 +78,7 @@ class ProposalService final : public LocalQueries {
 
   base::Executor& executor_;
   const base::Logger log_;
-  const EndorserConfig config_;
+  const ProposalServiceConfig config_;
   ChannelControl* const control_;
   const endorsement::EndorserMetrics metrics_;
   std::unique_ptr<endorsement::Endorser> own_endorser_;  // null if one was given

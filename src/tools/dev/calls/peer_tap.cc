@@ -12,9 +12,9 @@
 namespace grapevine::app {
 
 void PeerTap::Attach(runtime::RealPeerHooks& hooks) {
-  hooks.chaincode_config = [this](chaincode::ChaincodeConfig& config) { config.stream.monitor = this; };
+  hooks.chaincode_config = [this](chaincode::ChaincodeSettings& config) { config.stream.monitor = this; };
   hooks.services_config = [this](node::ServiceSettings& services) {
-    services.chaincode_support.endorsing.observer = this;
+    services.endorsing.observer = this;
     services.gateway.observer = this;
     services.discovery.logs_missing_endorsers = true;
   };

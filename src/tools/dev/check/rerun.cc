@@ -82,7 +82,8 @@ void Rerun::Accept(std::unique_ptr<base::Stream> stream) {
     return Result<void>();
   };
   stream_ = std::make_unique<chaincode::ChaincodeStream>(
-      environment_, std::move(stream), chaincode::StreamConfig(),
+      environment_, std::move(stream), chaincode::ChaincodeConfig{.use_write_batch = true, .use_read_batch = true},
+      chaincode::StreamConfig(),
       chaincode::ChaincodeStream::Observer{.registers = registers, .ready = [this] { BeginStep(); }, .over = over});
 }
 

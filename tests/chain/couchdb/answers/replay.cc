@@ -48,7 +48,7 @@ class SessionReplay {
   explicit SessionReplay(const Session& session)
       : session_(session),
         chaincode_(session.is_sample ? RunSample : RunPassThrough),
-        peer_(session.deployment, {.total_query_limit = kQueryLimit, .implicit_collections = {}}) {}
+        peer_(session.deployment, {.keys = {.total_query_limit = kQueryLimit}, .implicit_collections = {}}) {}
 
   void Run(std::size_t number, Verdicts& verdicts) {
     const Request& request = session_.requests[number];
