@@ -439,14 +439,4 @@ Handle Follower::ReadBlock(std::uint64_t number, ledger::Done<Bytes> done) const
   return Read([number](const JudgedBlocks& blocks) { return blocks.Read(number); }, std::move(done));
 }
 
-Handle Follower::ReadBlockByHash(std::string header_hash, ledger::Done<Bytes> done) const {
-  return Read([hash = std::move(header_hash)](const JudgedBlocks& blocks) { return blocks.ReadByHash(hash); },
-              std::move(done));
-}
-
-Handle Follower::ReadBlockByTransactionId(std::string id, ledger::Done<Bytes> done) const {
-  return Read([id = std::move(id)](const JudgedBlocks& blocks) { return blocks.ReadByTransactionId(id); },
-              std::move(done));
-}
-
 }  // namespace grapevine::follower

@@ -135,11 +135,9 @@ class Follower {
     return {ledger_.reader(), shown_.state ? shown_.state : state_, heights_.shown(), ledger_.first_block()};
   }
 
-  // These read a validated block with this peer's validation codes and commit hash; JudgedState lists the errors.
+  // Reads a validated block with this peer's validation codes and commit hash; JudgedState lists the errors.
   // `done` runs in a later event, unless the handle is destroyed. Callers must limit their concurrent reads.
   base::Handle ReadBlock(std::uint64_t number, ledger::Done<base::Bytes> done) const;
-  base::Handle ReadBlockByHash(std::string header_hash, ledger::Done<base::Bytes> done) const;
-  base::Handle ReadBlockByTransactionId(std::string id, ledger::Done<base::Bytes> done) const;
   // Runs `read` on a worker with the blocks that are validated now, and passes its result to `done`.
   template <typename Reader, typename Done>
   base::Handle Read(Reader read, Done done) const {

@@ -337,18 +337,4 @@ Handle Ledger::ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t m
       std::move(done));
 }
 
-Handle Ledger::ReadBlockByHash(std::string header_hash, Done<Bytes> done) const {
-  return environment_.workers.Run(
-      base::WorkKind::kDisk,
-      [reader = reader_, header_hash = std::move(header_hash)] { return reader.ReadByHash(header_hash); },
-      std::move(done));
-}
-
-Handle Ledger::ReadBlockByTransactionId(std::string id, Done<Bytes> done) const {
-  return environment_.workers.Run(
-      base::WorkKind::kDisk,
-      [reader = reader_, id = std::move(id), height = height_] { return reader.ReadByTransactionId(id, height); },
-      std::move(done));
-}
-
 }  // namespace grapevine::ledger

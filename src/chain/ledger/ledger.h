@@ -106,8 +106,6 @@ class Ledger {
   // the block is not stored.
   base::Handle ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
                           Done<std::vector<base::Bytes>> done) const;
-  base::Handle ReadBlockByHash(std::string header_hash, Done<base::Bytes> done) const;
-  base::Handle ReadBlockByTransactionId(std::string id, Done<base::Bytes> done) const;
 
   // Runs `job` on a worker, where it may use the store only through a BlockMaintenance. Close waits for the job, which
   // runs even if the handle is destroyed.

@@ -589,7 +589,6 @@ base::Handle RealPeer::ReadBlock(const std::string& channel, std::uint64_t numbe
                             });
 }
 
-bool RealPeer::is_draining() const { return core_->is_draining(); }
 bool RealPeer::running() const { return core_->node() != nullptr; }
 node::Incarnation* RealPeer::node() { return core_->node(); }
 PeerReadiness* RealPeer::readiness() { return core_->readiness(); }

@@ -121,7 +121,6 @@ class RealPeer final : public Peer {
   const base::Endpoint& endpoint() const override { return endpoint_; }
   base::Metrics& metrics() override { return metrics_; }
 
-  bool is_draining() const;
   // Stops the peer as if its process had died. It cancels the callback of BeginDrain. Start may follow.
   void Kill();
 

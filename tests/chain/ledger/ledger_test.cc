@@ -217,8 +217,6 @@ TEST_F(LedgerTest, Reads) {
   Run();
   handles_.push_back(ledger_->ReadBlock(5, note_one));
   Run();
-  handles_.push_back(ledger_->ReadBlockByHash(ParseBlock(chain[2]).value().header.Hash().ToString(), note_one));
-  Run();
   handles_.push_back(ledger_->ReadBlocks(1, 100, 1 << 20, note_many));
   Run();
   handles_.push_back(ledger_->ReadBlocks(1, 4, 2500, note_many));
@@ -227,8 +225,8 @@ TEST_F(LedgerTest, Reads) {
   Run();
   handles_.push_back(ledger_->ReadBlocks(5, 6, 1, note_many));
   Run();
-  EXPECT_EQ(read, (std::vector<std::string>{"3", "block 5 does not exist yet, the height is 5", "2", "4 blocks",
-                                            "2 blocks", "1 blocks", "block 5 does not exist yet, the height is 5"}));
+  EXPECT_EQ(read, (std::vector<std::string>{"3", "block 5 does not exist yet, the height is 5", "4 blocks", "2 blocks",
+                                            "1 blocks", "block 5 does not exist yet, the height is 5"}));
 }
 
 TEST_F(LedgerTest, ReadsUpToABlockThatCannotBeRead) {

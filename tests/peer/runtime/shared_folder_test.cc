@@ -134,7 +134,8 @@ TEST_F(SharedFolderTest, APausedChannelIsGivenBack) {
   ASSERT_TRUE(TakeOver());
   EXPECT_EQ(FabricLedgers().at(0).height, 1U);
   EXPECT_EQ(TransientEntries('P').size(), kHeldSets);
-  ASSERT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel"), true);
+  std::vector<std::string> warnings;
+  ASSERT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), true);
   for (const char kind : {'G', 'P', 'T', 'H'}) EXPECT_EQ(TransientEntries(kind).size(), 0U) << kind;
 }
 
@@ -239,13 +240,14 @@ TEST_F(SharedFolderTest, UnjoiningErasesTheChannelFromTheFabricPeersFilesOrSaysW
   for (const char* name : databases) {
     ASSERT_TRUE(open(name)->Write({{{"mychannel\0key"s, secret}, {"mychannel2\0key"s, "kept"}}}, true));
   }
-  ASSERT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel"), true);
+  std::vector<std::string> warnings;
+  ASSERT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), true);
   for (const auto& file : fs::recursive_directory_iterator(folder_)) {
     EXPECT_FALSE(ReadFile(file.path(), "a file").value_or("").contains(secret)) << file;
   }
   for (const char* name : databases) EXPECT_EQ(open(name)->Get("mychannel2\0key"s).value(), "kept");
   std::ofstream(folder_ / "ledgersData/stateLeveldb/CURRENT") << "damaged";
-  std::vector<std::string> warnings;
+  warnings.clear();
   EXPECT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings), false);
   EXPECT_THAT(warnings, ElementsAre(HasSubstr("stateLeveldb' may still have private values"), HasSubstr("CouchDB")));
 }
@@ -297,7 +299,8 @@ TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {
   }
   ASSERT_EQ(flock(fabric, LOCK_EX | LOCK_NB), 0);
   EXPECT_THAT(TakeOver().error().message, HasSubstr("a Fabric peer runs there"));
-  EXPECT_THAT(SharedFolder::Unjoin(world_.files, folder_, "mychannel").error().message,
+  std::vector<std::string> warnings;
+  EXPECT_THAT(SharedFolder::Unjoin(world_.files, folder_, "mychannel", warnings).error().message,
               HasSubstr("a Fabric peer runs there"));
   close(fabric);
 }

@@ -192,11 +192,6 @@ OrdererLinks::OrdererLinks(const base::Environment& environment, delivery::Diale
     : environment_(environment), dialer_(dialer), config_(config) {}
 OrdererLinks::~OrdererLinks() = default;
 
-base::Handle OrdererLinks::Send(const delivery::OrdererAddress& address, base::Bytes envelope,
-                                Done<BroadcastAnswer> done) {
-  return StartUpload(address, std::move(envelope), std::move(done)).handle;
-}
-
 OrdererLinks::Upload OrdererLinks::StartUpload(const delivery::OrdererAddress& address, base::Bytes envelope,
                                                Done<BroadcastAnswer> done) {
   return LinkTo(address).Send(std::move(envelope), std::move(done));
@@ -206,14 +201,6 @@ OrdererLinks::Link& OrdererLinks::LinkTo(const delivery::OrdererAddress& address
   std::unique_ptr<Link>& link = links_[{address.endpoint, address.tls_authorities}];
   if (link == nullptr) link = std::make_unique<Link>(*this, address);
   return *link;
-}
-
-base::Handle OrdererLinks::Probe(const delivery::OrdererAddress& address, base::Task reached) {
-  return dialer_.Dial(
-      address, config_.dial_timeout,
-      [reached = std::move(reached)](const Result<std::unique_ptr<base::Connection>>& connection) mutable {
-        if (connection) reached();
-      });
 }
 
 void OrdererLinks::Watch(const delivery::OrdererAddress& address) { LinkTo(address).channel().ProbeBetweenCalls(); }

@@ -44,18 +44,14 @@ class OrdererLinks {
   OrdererLinks(const OrdererLinks&) = delete;
   OrdererLinks& operator=(const OrdererLinks&) = delete;
 
-  // Gives a serialised common.Envelope to the orderer at `address`. `done` runs once, as an event of its own, and must
-  // not destroy this object: it gets the answer, or kUnavailable or kTimeout with the reason why there is none.
-  // Destroying the handle suppresses it; the envelope may be ordered nevertheless.
-  base::Handle Send(const delivery::OrdererAddress& address, base::Bytes envelope, Done<BroadcastAnswer> done);
   struct Upload {
     base::Handle handle;
     std::function<std::uint64_t()> sent;  // the bytes that have left, until the answer; must not outlive the links
   };
-  // Sends like Send, and lets the caller watch the progress.
+  // Gives a serialised common.Envelope to the orderer at `address`. `done` runs once, as an event of its own, and must
+  // not destroy this object: it gets the answer, or kUnavailable or kTimeout with the reason why there is none.
+  // Destroying the handle suppresses it; the envelope may be ordered nevertheless.
   Upload StartUpload(const delivery::OrdererAddress& address, base::Bytes envelope, Done<BroadcastAnswer> done);
-  // Calls `reached` if a new connection to the orderer can be made. Destroying the handle suppresses it.
-  base::Handle Probe(const delivery::OrdererAddress& address, base::Task reached);
   // Probes the orderer between envelopes too, while its connection is open. That pays if another one can replace it.
   void Watch(const delivery::OrdererAddress& address);
   // Returns whether the orderer is unreachable, or has answered neither envelopes nor probes for a second.

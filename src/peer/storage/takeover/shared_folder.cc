@@ -85,11 +85,6 @@ Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& f
   return shared;
 }
 
-Result<bool> SharedFolder::Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel) {
-  std::vector<std::string> warnings;
-  return Unjoin(files, folder, channel, warnings);
-}
-
 Result<bool> SharedFolder::Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel,
                                   std::vector<std::string>& warnings) {
   SharedFolder shared(files, folder, {});

@@ -40,9 +40,8 @@ class SharedFolder {
                                                               const std::string& snapshots_folder = {},
                                                               bool compress = false);
   // Has the Fabric peer delete a channel when it starts, and erases its private data from that peer's files. Returns
-  // whether that peer had the channel. kUnavailable while either program runs there.
-  static base::Result<bool> Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel);
-  // This overload adds to `warnings` where private values may remain, with the remedy.
+  // whether that peer had the channel. Adds to `warnings` where private values may remain, with the remedy.
+  // kUnavailable while either program runs there.
   static base::Result<bool> Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel,
                                    std::vector<std::string>& warnings);
   ~SharedFolder();
