@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/client_channel.h"
+#include "base/grpc_methods.h"
 #include "base/unseen_call.h"
 
 namespace grapevine::base {
@@ -78,7 +79,8 @@ void ClientChannel::Probe() {
     NoteAnswer();
     probing_->not_before = now + std::min(kRoundTripsBetweenProbes * (executor_.Now() - now), kProbeTimeout);
   };
-  current_->probe = current_->connection->Unary(kProbeMethod, {}, {.metadata = {}, .timeout = kProbeOverdue}, answered);
+  current_->probe =
+      current_->connection->Unary(methods::kProbe, {}, {.metadata = {}, .timeout = kProbeOverdue}, answered);
 }
 
 // No call waits for this dial, so each still gets its whole dial timeout.

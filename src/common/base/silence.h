@@ -29,9 +29,6 @@ class Silence {
   SteadyTime since_ = SteadyTime::max();
 };
 
-// A probe calls this method, which no server has. Fabric answers UNIMPLEMENTED without work or a log line, whereas it
-// logs each call of a method that it has, and closes a connection that sends frequent HTTP/2 pings.
-inline constexpr char kProbeMethod[] = "/grapevine.Probe/Probe";
 inline constexpr Duration kProbeTimeout = std::chrono::seconds(5);
 
 // Returns false for the statuses that the transport or a proxy gives to a call in place of a silent server.

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "peer/chaincode_shim.pb.h"
 #include "peer/transaction.pb.h"
 #include "wire/decode.h"
@@ -15,7 +16,6 @@ using base::Result;
 
 namespace {
 
-constexpr char kRegister[] = "/protos.ChaincodeSupport/Register";
 constexpr std::size_t kMaxCallers = 100;
 constexpr std::size_t kMaxFirstMessage = std::size_t{64} << 10;
 constexpr base::Duration kPatience = std::chrono::seconds(30);
@@ -26,8 +26,8 @@ Registrations::Registrations(const base::Environment& environment, base::Server&
     : environment_(environment),
       address_(server.address()),
       admit_(std::move(admit)),
-      method_(
-          server.ServeStream(kRegister, [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); })) {}
+      method_(server.ServeStream(methods::kRegisterChaincode,
+                                 [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); })) {}
 
 base::Handle Registrations::Expect(const std::string& package_id, base::Bytes certificate, Registered registered) {
   const std::uint64_t number = next_number_++;

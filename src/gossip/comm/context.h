@@ -12,9 +12,6 @@
 
 namespace grapevine::comm {
 
-inline constexpr char kGossipStreamMethod[] = "/gossip.Gossip/GossipStream";
-inline constexpr char kPingMethod[] = "/gossip.Gossip/Ping";
-
 // Counters under Fabric's names, and one per reason for everything that is refused or dropped.
 class CommMetrics {
  public:

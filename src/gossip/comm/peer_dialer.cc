@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error_cause.h"
+#include "base/grpc_methods.h"
 
 namespace grapevine::comm {
 namespace {
@@ -117,7 +118,7 @@ void PeerDialer::Dialled(std::uint64_t id, base::Result<std::unique_ptr<base::Co
 void PeerDialer::Ping(std::uint64_t id) {
   Attempt& attempt = attempts_.at(id);
   attempt.pending = attempt.connection->Unary(
-      kPingMethod, base::Bytes(), {.metadata = {}, .timeout = context_.config.conn_timeout},
+      methods::kPing, base::Bytes(), {.metadata = {}, .timeout = context_.config.conn_timeout},
       [this, id](base::UnaryResult answer) {
         if (!answer.status.ok()) {
           context_.metrics.Dial("ping_failed");
@@ -136,7 +137,7 @@ void PeerDialer::Ping(std::uint64_t id) {
 void PeerDialer::OpenStream(std::uint64_t id) {
   Attempt& attempt = attempts_.at(id);
   const auto limit = attempt.probe_flag ? context_.config.handshake_timeout : base::Duration::zero();
-  auto stream = attempt.connection->Open(kGossipStreamMethod, {.metadata = {}, .timeout = limit});
+  auto stream = attempt.connection->Open(methods::kGossipStream, {.metadata = {}, .timeout = limit});
   attempt.handshake = std::make_unique<Handshake>(
       context_, HandshakeRole::kInitiator, attempt.probe_flag,
       std::make_unique<OwnedStream>(std::move(attempt.connection), std::move(stream)),

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/grpc_methods.h"
+
 namespace grapevine::config {
 namespace {
 
@@ -21,32 +23,30 @@ constexpr auto RulesOfPeers() {
   using enum Audience;
   using enum Listener;
   return std::to_array<AccessRule>({
-      {kPeer, "/protos.Endorser/ProcessProposal", kChannelPolicy, kMessageLimit,
+      {kPeer, methods::kProcessProposal, kChannelPolicy, kMessageLimit,
        "`peer/Propose`; system chaincodes have their own rules"},
-      {kPeer, "/gateway.Gateway/Evaluate", kChannelPolicy, kMessageLimit, "`peer/Propose`, at each endorser"},
-      {kPeer, "/gateway.Gateway/Endorse", kChannelPolicy, kMessageLimit, "`peer/Propose`, at each endorser"},
-      {kPeer, "/gateway.Gateway/Submit", kAnyone, kMessageLimit, "the orderer checks the envelope"},
-      {kPeer, "/gateway.Gateway/CommitStatus", kChannelPolicy, kSignedQuestionBytes, "`gateway/CommitStatus`"},
-      {kPeer, "/gateway.Gateway/ChaincodeEvents", kChannelPolicy, kSignedQuestionBytes, "`gateway/ChaincodeEvents`"},
-      {kPeer, "/protos.Deliver/Deliver", kChannelPolicy, kQueryBytes, "`event/Block`"},
-      {kPeer, "/protos.Deliver/DeliverFiltered", kChannelPolicy, kQueryBytes, "`event/FilteredBlock`"},
-      {kPeer, "/protos.Deliver/DeliverWithPrivateData", kChannelPolicy, kQueryBytes,
+      {kPeer, methods::kEvaluate, kChannelPolicy, kMessageLimit, "`peer/Propose`, at each endorser"},
+      {kPeer, methods::kEndorse, kChannelPolicy, kMessageLimit, "`peer/Propose`, at each endorser"},
+      {kPeer, methods::kSubmit, kAnyone, kMessageLimit, "the orderer checks the envelope"},
+      {kPeer, methods::kCommitStatus, kChannelPolicy, kSignedQuestionBytes, "`gateway/CommitStatus`"},
+      {kPeer, methods::kChaincodeEvents, kChannelPolicy, kSignedQuestionBytes, "`gateway/ChaincodeEvents`"},
+      {kPeer, methods::kDeliver, kChannelPolicy, kQueryBytes, "`event/Block`"},
+      {kPeer, methods::kDeliverFiltered, kChannelPolicy, kQueryBytes, "`event/FilteredBlock`"},
+      {kPeer, methods::kDeliverWithPrivateData, kChannelPolicy, kQueryBytes,
        "`event/Block`, and each collection's policy"},
-      {kPeer, "/discovery.Discovery/Discover", kChannelPolicy, kQueryBytes,
-       "Writers; without a channel, own administrators"},
-      {kPeer, "/orderer.AtomicBroadcast/Deliver", kChannelPolicy, kQueryBytes,
+      {kPeer, methods::kDiscover, kChannelPolicy, kQueryBytes, "Writers; without a channel, own administrators"},
+      {kPeer, methods::kOrdererDeliver, kChannelPolicy, kQueryBytes,
        "`/Channel/Readers`; clients also need `event/Block`"},
-      {kPeer, "/orderer.AtomicBroadcast/Broadcast", kChannelPolicy, kMessageLimit,
-       "`/Channel/Writers`; the orderer checks expiry"},
-      {kPeer, "/protos.Snapshot/Generate", kOwnAdmins, kSignedQuestionBytes},
-      {kPeer, "/protos.Snapshot/Cancel", kOwnAdmins, kSignedQuestionBytes},
-      {kPeer, "/protos.Snapshot/QueryPendings", kOwnAdmins, kSignedQuestionBytes},
-      {kPeer, "/grapevine.Network/Arrivals", kOwnOrganization, kSignedQuestionBytes},
-      {kPeer, "/gossip.Gossip/GossipStream", kKnownIdentities, kGreetingBytes, "the limit ends with the handshake"},
-      {kPeer, "/gossip.Gossip/Ping", kAnyone, kEmptyRequestBytes},
-      {kPeer, "/grpc.health.v1.Health/Check", kAnyone, kEmptyRequestBytes},
-      {kPeer, "/grpc.health.v1.Health/Watch", kAnyone, kEmptyRequestBytes},
-      {kChaincodes, "/protos.ChaincodeSupport/Register", kLaunchedChaincode, kGreetingBytes,
+      {kPeer, methods::kBroadcast, kChannelPolicy, kMessageLimit, "`/Channel/Writers`; the orderer checks expiry"},
+      {kPeer, methods::kGenerateSnapshot, kOwnAdmins, kSignedQuestionBytes},
+      {kPeer, methods::kCancelSnapshot, kOwnAdmins, kSignedQuestionBytes},
+      {kPeer, methods::kPendingSnapshots, kOwnAdmins, kSignedQuestionBytes},
+      {kPeer, methods::kArrivals, kOwnOrganization, kSignedQuestionBytes},
+      {kPeer, methods::kGossipStream, kKnownIdentities, kGreetingBytes, "the limit ends with the handshake"},
+      {kPeer, methods::kPing, kAnyone, kEmptyRequestBytes},
+      {kPeer, methods::kHealthCheck, kAnyone, kEmptyRequestBytes},
+      {kPeer, methods::kHealthWatch, kAnyone, kEmptyRequestBytes},
+      {kChaincodes, methods::kRegisterChaincode, kLaunchedChaincode, kGreetingBytes,
        "the limit ends with the registration"},
       {kAdminSocket, "/grapevine.Admin/*", kOwnUser, kMessageLimit},
       {kOperations, "/healthz", kAnyone, kOperationsBodyBytes, "with TLS, the reasons need a certificate"},
@@ -81,9 +81,9 @@ constexpr auto RulesOfTools() {
       {kDevAuthority, "/affiliations", kRegistered, kQueryBytes},
       {kExplorer, "/", kAnyone, kOperationsBodyBytes, "the page has no data"},
       {kExplorer, "/ledger/*", kOwnPage, kOperationsBodyBytes},
-      {kOrderer, "/orderer.AtomicBroadcast/Deliver", kChannelPolicy, kQueryBytes, "`/Channel/Readers`"},
-      {kOrderer, "/orderer.AtomicBroadcast/Broadcast", kChannelPolicy, kMessageLimit, "`/Channel/Writers`"},
-      {kOrderer, "/grpc.health.v1.Health/Check", kAnyone, kEmptyRequestBytes},
+      {kOrderer, methods::kOrdererDeliver, kChannelPolicy, kQueryBytes, "`/Channel/Readers`"},
+      {kOrderer, methods::kBroadcast, kChannelPolicy, kMessageLimit, "`/Channel/Writers`"},
+      {kOrderer, methods::kHealthCheck, kAnyone, kEmptyRequestBytes},
       {kOrdererAdmin, "/participation/v1/*", kOrdererAdmins, kGenesisBlockBytes,
        "web pages get no blocks and change nothing"},
   });

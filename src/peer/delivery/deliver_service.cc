@@ -2,15 +2,10 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "delivery/seek_request.h"
 
 namespace grapevine::delivery {
-
-namespace {
-
-constexpr char kOrdererMethod[] = "/orderer.AtomicBroadcast/Deliver";
-
-}  // namespace
 
 base::Handle BlockChain::ReadResponse(std::uint64_t number, bool headers_only,
                                       std::move_only_function<void(base::Result<base::Bytes>)> done) {
@@ -22,7 +17,7 @@ base::Handle BlockChain::ReadResponse(std::uint64_t number, bool headers_only,
 
 DeliverService::DeliverService(const base::Environment& environment, base::Server& server, DeliverServiceConfig config)
     : streams_(environment, server, config) {
-  streams_.Serve({.path = kOrdererMethod}, [this](const std::string& channel) {
+  streams_.Serve({.path = methods::kOrdererDeliver}, [this](const std::string& channel) {
     const auto found = chains_.find(channel);
     return found == chains_.end() ? nullptr : found->second;
   });

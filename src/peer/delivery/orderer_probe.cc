@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "base/silence.h"
 
 namespace grapevine::delivery {
@@ -40,7 +41,7 @@ void OrdererProbe::Choose(const OrdererAddress& address) {
 // A proxy's error counts as an answer, because a proxy may not know the probe's method.
 void OrdererProbe::AskChosen() {
   const base::Duration timeout = context_.conn_timeout * (channel_->is_connected() ? 1 : 2);
-  call_ = channel_->Ask(base::kProbeMethod, {}, {.metadata = {}, .timeout = timeout},
+  call_ = channel_->Ask(methods::kProbe, {}, {.metadata = {}, .timeout = timeout},
                         [this](const base::Result<base::UnaryResult>& answer) {
                           if (answer && answer->status.code != base::StatusCode::kDeadlineExceeded) return Finish(true);
                           DialAll();

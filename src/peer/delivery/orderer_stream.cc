@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/client_channel.h"
+#include "base/grpc_methods.h"
 #include "base/silence.h"
 #include "base/utc_time.h"
 #include "common/common.pb.h"
@@ -13,7 +14,6 @@ namespace grapevine::delivery {
 
 namespace {
 
-constexpr char kDeliverMethod[] = "/orderer.AtomicBroadcast/Deliver";
 constexpr std::size_t kMaxReasonLength = 256;  // cuts the reason that a remote gives
 
 // What an orderer means by the status with which it ends the delivery of a request that is well-formed.
@@ -66,7 +66,7 @@ void OrdererStream::Connected(base::Result<std::unique_ptr<base::Connection>> co
 
 void OrdererStream::Signed(const base::Bytes& payload, base::Result<base::Bytes> signature) {
   if (!signature) return Fail({"signing", "the request cannot be signed: " + signature.error().message, true});
-  stream_ = connection_->Open(kDeliverMethod, {});
+  stream_ = connection_->Open(methods::kOrdererDeliver, {});
   stream_->SetHandler(*this);
   stream_->SetReceiveLimit(options_.max_message_bytes);
   if (!options_.headers_only) stream_->AllowLargeWindow();
@@ -85,7 +85,7 @@ void OrdererStream::Read() {
 
 // A proxy's error counts as an answer, because a proxy that has lost the orderer also ends the stream.
 base::Handle OrdererStream::Probe(std::move_only_function<void(bool)> done) const {
-  return connection_->Unary(base::kProbeMethod, {}, {.metadata = {}, .timeout = base::kProbeTimeout},
+  return connection_->Unary(methods::kProbe, {}, {.metadata = {}, .timeout = base::kProbeTimeout},
                             [done = std::move(done)](const base::UnaryResult& result) mutable {
                               done(result.status.code != base::StatusCode::kDeadlineExceeded);
                             });

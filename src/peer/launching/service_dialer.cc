@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/client_channel.h"
+#include "base/grpc_methods.h"
 #include "chaincode/held_stream.h"
 #include "rpc/tls.h"
 
@@ -11,8 +12,6 @@ namespace grapevine::runtime {
 using base::Result;
 
 namespace {
-
-constexpr char kConnect[] = "/protos.Chaincode/Connect";
 
 Result<rpc::ClientOptions> OptionsFor(const chaincode::Connection& connection) {
   rpc::ClientOptions options;
@@ -33,7 +32,7 @@ Result<rpc::ClientOptions> OptionsFor(const chaincode::Connection& connection) {
 
 // It takes its connection with it.
 std::unique_ptr<base::Stream> OnlyStream(base::Executor& executor, std::unique_ptr<base::Connection> connection) {
-  auto stream = std::make_unique<chaincode::HeldStream>(executor, connection->Open(kConnect, {}));
+  auto stream = std::make_unique<chaincode::HeldStream>(executor, connection->Open(methods::kConnectChaincode, {}));
   stream->Hold(base::Handle([connection = std::move(connection)]() mutable { connection.reset(); }));
   return stream;
 }

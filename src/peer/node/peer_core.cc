@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "endorsement/admission.h"
 #include "node/serving/drain.h"
 #include "node/serving/peer_readiness.h"
@@ -29,7 +30,7 @@ std::size_t CallLimit(std::uint64_t limit) { return limit == 0 ? std::numeric_li
 
 std::set<std::string> GatedMethods() {
   std::set<std::string> gated(services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end());
-  gated.insert("/protos.Endorser/ProcessProposal");
+  gated.insert(methods::kProcessProposal);
   return gated;
 }
 
@@ -62,7 +63,7 @@ base::Handle PeerCore::Listen(CoreHost host) {
       endorsement::AdmissionConfig{.memory_bytes = MemoryBudget(configuration_).calls(),
                                    .processors = host_->processors,
                                    .largest_call_bytes = MemoryBudget(configuration_).largest_call()});
-  endorse_gate_.emplace(environment_.executor, host_->server, std::set<std::string>{"/gateway.Gateway/Endorse"});
+  endorse_gate_.emplace(environment_.executor, host_->server, std::set<std::string>{methods::kEndorse});
   gate_.emplace(environment_.executor, *endorse_gate_, GatedMethods());
   if (host_->wrap_server) application_server_ = host_->wrap_server(*gate_);
   if (host_->tracks_readiness)

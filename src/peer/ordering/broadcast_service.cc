@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
+
 namespace grapevine::ordering {
 
 class BroadcastService::Client final : public base::StreamHandler {
@@ -46,7 +48,7 @@ class BroadcastService::Client final : public base::StreamHandler {
 };
 
 BroadcastService::BroadcastService(base::Server& server, Handler handler) : handler_(std::move(handler)) {
-  serving_ = server.ServeStream("/orderer.AtomicBroadcast/Broadcast", [this](std::unique_ptr<base::Stream> stream) {
+  serving_ = server.ServeStream(methods::kBroadcast, [this](std::unique_ptr<base::Stream> stream) {
     const std::uint64_t id = next_id_++;
     clients_[id] = std::make_unique<Client>(*this, id, std::move(stream));
   });

@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "config/access_table.h"
 #include "database/storage_memory.h"
 #include "encoding/decode.h"
@@ -89,8 +90,7 @@ void LimitRequests(const node::MemoryBudget& memory, rpc::ServerOptions& options
                             .advice =
                                 "raise the peer's memory limit, or grapevine.memoryMegabytes, to eight times "
                                 "the size of the message",
-                            .continuing_methods = {"/gateway.Gateway/Submit", "/protos.Endorser/ProcessProposal",
-                                                   "/orderer.AtomicBroadcast/Broadcast"},
+                            .continuing_methods = {methods::kSubmit, methods::kProcessProposal, methods::kBroadcast},
                             .max_message_bytes = memory.largest_request()};
 }
 
@@ -109,8 +109,8 @@ base::Handle RefuseRelayCalls(base::Server& server, const base::Logger& log, bas
     if (!std::exchange(*has_warned, true)) log.Warn("a caller has asked for an orderer's service, but {}", kReason);
     stream->Finish({.code = base::StatusCode::kUnimplemented, .message = kReason, .details = {}});
   };
-  return base::Handle([blocks = server.ServeStream("/orderer.AtomicBroadcast/Deliver", refuse),
-                       envelopes = server.ServeStream("/orderer.AtomicBroadcast/Broadcast", refuse),
+  return base::Handle([blocks = server.ServeStream(methods::kOrdererDeliver, refuse),
+                       envelopes = server.ServeStream(methods::kBroadcast, refuse),
                        serving = std::move(serving)]() mutable {
     blocks.Reset();
     envelopes.Reset();

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/client_host.h"
+#include "base/grpc_methods.h"
 #include "base/silence.h"
 #include "rpc/io_threads.h"
 #include "rpc/late_timeout.h"
@@ -284,7 +285,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
                                  [this](std::shared_ptr<StreamCore> request) {
                                    const auto keep = shared_from_this();
                                    if (watched_ && watched_(request->method())) last_watched_call_ = loop_.Now();
-                                   const bool is_probe = request->method() == base::kProbeMethod;
+                                   const bool is_probe = request->method() == methods::kProbe;
                                    if (!methods_.Dispatch(std::move(request)) && !is_probe)
                                      metrics_->Refused("unknown_method");
                                  },

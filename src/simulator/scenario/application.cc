@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "simulation/transport.h"
 
 namespace grapevine::scenario {
@@ -39,7 +40,7 @@ void Application::Propose(std::size_t bytes, std::size_t private_bytes) {
   const std::vector<simulation::Host*> endorsers = find_endorsers_();
   if (endorsers.empty()) return;
   simulation::Host& host = *endorsers[random_.Below(endorsers.size())];
-  const auto endorse = host.accepting().UnaryHandlerOf("/protos.Endorser/ProcessProposal");
+  const auto endorse = host.accepting().UnaryHandlerOf(methods::kProcessProposal);
   if (endorse == nullptr) return;
   const std::string number = std::to_string(++proposed_);
   const Operation order{Operation::Function::kOpen, "order" + number, "price" + number, private_bytes, bytes};

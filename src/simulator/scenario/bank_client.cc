@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "crypto/hash.h"
 #include "scenario/ledger_model.h"
 #include "scenario/machines.h"
@@ -162,7 +163,7 @@ void BankClient::Listen() {
   request.Bytes(1, channel_).Bytes(2, kBank).Bytes(3, user_.SerializedIdentity());
   request.Bytes(4, position).Bytes(5, last.transaction);
   listening_ = link_.Send(
-      {.method = "/gateway.Gateway/ChaincodeEvents",
+      {.method = methods::kChaincodeEvents,
        .message = base::Bytes(Signed(request.written())),
        .on_start = [this, &listener](
                        const std::string& peer) { listener.peer = peer.empty() ? "peer0." + organization_ : peer; },
@@ -179,8 +180,8 @@ void BankClient::TakeEvents(const std::string& peer, const base::Bytes& response
 }
 
 void BankClient::Send(const ClientCall& call, base::Bytes request, std::optional<base::Duration> haste, Done done) {
-  constexpr std::array kPaths = {"/gateway.Gateway/Evaluate", "/gateway.Gateway/Endorse", "/gateway.Gateway/Submit",
-                                 "/gateway.Gateway/CommitStatus", "/protos.Endorser/ProcessProposal"};
+  constexpr std::array kPaths = {methods::kEvaluate, methods::kEndorse, methods::kSubmit, methods::kCommitStatus,
+                                 methods::kProcessProposal};
   const base::Duration timeout =
       haste.value_or(history_.is_strict ? kSampleTimeouts[std::to_underlying(call.method)] : kCallTimeout);
   const auto open = std::make_shared<std::pair<ClientCall, base::Bytes>>(call, base::Bytes());

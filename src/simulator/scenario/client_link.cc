@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "base/unseen_call.h"
 
 namespace grapevine::scenario {
@@ -44,7 +45,8 @@ void ClientLink::Start(const std::shared_ptr<Exchange>& exchange) {
   const Request& request = exchange->request;
   const base::CallOptions options{.metadata = {}, .timeout = request.timeout};
   request.on_start(peer_);
-  if (request.method.starts_with("/gateway.")) {  // The gateway serves all its methods as streams.
+  // The gateway serves all its methods as streams.
+  if (methods::ServiceOf(request.method) == methods::kGatewayService) {
     exchange->stream = connection_->Open(request.method, options);
     exchange->stream->SetHandler(*exchange);
     exchange->stream->Send(request.message);

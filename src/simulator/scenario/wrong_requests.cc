@@ -10,6 +10,7 @@
 #include <set>
 #include <vector>
 
+#include "base/grpc_methods.h"
 #include "crypto/hash.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
@@ -55,9 +56,9 @@ struct AccessRequest {
   AnswerTest is_right{};  // An entitled client must get such an answer. If this is empty, any data will do.
   bool is_private = false;
 
-  bool is_deliver() const { return method.starts_with("/protos.Deliver/"); }
+  bool is_deliver() const { return methods::ServiceOf(method) == methods::kDeliverService; }
   bool is_endless() const { return is_deliver() || method.ends_with("Events"); }
-  bool is_unary() const { return !method.starts_with("/gateway.") && !is_deliver(); }
+  bool is_unary() const { return methods::ServiceOf(method) != methods::kGatewayService && !is_deliver(); }
   bool HasData(base::ByteView response) const {
     // This reads the namespace of a private write set, because an approval also contains the collection's name.
     if (is_private) return NestedField(response, {4, 2, 2, 2, 1}) == kBank;
@@ -233,10 +234,10 @@ class AccessCheck {
     const std::string id = ledger::TransactionId(block.transactions.back());
     const auto has = [](auto part) { return [text = std::string(part)](auto got) { return got.contains(text); }; };
     std::vector<AccessRequest> all = {
-        {"/gateway.Gateway/ChaincodeEvents", listen, "gateway/ChaincodeEvents", kReaders, kExpired},
-        {"/protos.Deliver/Deliver", seek, "event/Block", kReaders, kWrongTlsHash, has(block.transactions.back())},
-        {"/protos.Deliver/DeliverFiltered", seek, "event/FilteredBlock", kReaders, kWrongTlsHash, has(id)},
-        {"/protos.Deliver/DeliverWithPrivateData", seek, "event/Block", kReaders, kWrongTlsHash, {}, true}};
+        {methods::kChaincodeEvents, listen, "gateway/ChaincodeEvents", kReaders, kExpired},
+        {methods::kDeliver, seek, "event/Block", kReaders, kWrongTlsHash, has(block.transactions.back())},
+        {methods::kDeliverFiltered, seek, "event/FilteredBlock", kReaders, kWrongTlsHash, has(id)},
+        {methods::kDeliverWithPrivateData, seek, "event/Block", kReaders, kWrongTlsHash, {}, true}};
     if (follows) return all;
     const ClientFlaw filtered = core_.has_expiration_check ? kWrongTime : kRevoked;
     const auto propose = [&](const std::string& chaincode, const std::vector<std::string>& arguments) {
@@ -244,11 +245,11 @@ class AccessCheck {
     };
     const auto query = [&](const std::string& chaincode, const std::vector<std::string>& arguments, Entitled who,
                            base::ByteView part, const char* resource = nullptr) {
-      all.push_back({"/protos.Endorser/ProcessProposal", propose(chaincode, arguments),
+      all.push_back({methods::kProcessProposal, propose(chaincode, arguments),
                      resource != nullptr ? resource : chaincode + "/" + arguments[0], who, filtered, has(part)});
     };
     const auto discover = [&](const char* what, const std::string& question, Entitled who, AnswerTest test) {
-      all.push_back({"/discovery.Discovery/Discover", sign(Pair(Field(1, identity), question)), what, who,
+      all.push_back({methods::kDiscover, sign(Pair(Field(1, identity), question)), what, who,
                      who == kWriters ? kRevoked : kForged, std::move(test)});
     };
     const std::string balance = EncodeOperation({.first = "a0", .second = "a0"});
@@ -257,10 +258,10 @@ class AccessCheck {
       const auto endorsements = validation::ParseTransaction(NestedField(response, {1})).endorsements;
       return endorsements.size() == 1 && NestedField(endorsements[0].endorser, {1}) == named_;
     };
-    all.push_back({"/gateway.Gateway/Evaluate", named, "peer/Propose", kWriters, kRevoked, has("." + named_)});
-    all.push_back({"/gateway.Gateway/Endorse", named, "peer/Propose", kWriters, kRevoked, is_endorsed_by_named});
-    all.push_back({"/gateway.Gateway/CommitStatus", sign(Pair(id, channel_) + Field(3, identity)),
-                   "gateway/CommitStatus", kReaders, kExpired});
+    all.push_back({methods::kEvaluate, named, "peer/Propose", kWriters, kRevoked, has("." + named_)});
+    all.push_back({methods::kEndorse, named, "peer/Propose", kWriters, kRevoked, is_endorsed_by_named});
+    all.push_back({methods::kCommitStatus, sign(Pair(id, channel_) + Field(3, identity)), "gateway/CommitStatus",
+                   kReaders, kExpired});
     query(kBank, {balance}, kWriters, peer_.name, "peer/Propose");
     query("qscc", {"GetChainInfo", channel_}, kReaders, "");
     query("qscc", {"GetBlockByNumber", channel_, std::to_string(number_)}, kReaders, block.transactions.back());

@@ -2,17 +2,13 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "crypto/hash.h"
 
 namespace grapevine::simulation {
 
 using base::Status;
 using base::StatusCode;
-
-namespace {
-constexpr char kStreamMethod[] = "/gossip.Gossip/GossipStream";
-constexpr char kPingMethod[] = "/gossip.Gossip/Ping";
-}  // namespace
 
 void ModelFabricPeer::Link::Dial(const base::Endpoint& endpoint, const wire::PkiId& expected) {
   expected_ = expected;
@@ -23,13 +19,13 @@ void ModelFabricPeer::Link::Dial(const base::Endpoint& endpoint, const wire::Pki
 void ModelFabricPeer::Link::Opened(base::Result<std::unique_ptr<base::Connection>> connection) {
   if (!connection) return Refuse(connection.error().message);
   connection_ = std::move(*connection);
-  pending_ = connection_->Unary(kPingMethod, {}, {{}, peer_.config_.conn_timeout},
+  pending_ = connection_->Unary(methods::kPing, {}, {{}, peer_.config_.conn_timeout},
                                 [this](const base::UnaryResult& result) { Pinged(result); });
 }
 
 void ModelFabricPeer::Link::Pinged(const base::UnaryResult& result) {
   if (!result.status.ok()) return Refuse(result.status.message);
-  stream_ = connection_->Open(kStreamMethod, {});
+  stream_ = connection_->Open(methods::kGossipStream, {});
   stream_->SetHandler(*this);
   StartHandshake();
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "simulation/model_fabric_link.h"
 
 namespace grapevine::simulation {
@@ -14,10 +15,10 @@ ModelFabricPeer::ModelFabricPeer(Host& host, const Authority& authority, base::B
       config_(config),
       pki_id_(crypto_.own_pki_id()) {
   serve_stream_ = host_.server().ServeStream(
-      "/gossip.Gossip/GossipStream", [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
+      methods::kGossipStream, [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
   // Answered unconditionally, even while stopping.
-  serve_ping_ = host_.server().ServeUnary("/gossip.Gossip/Ping",
-                                          [](std::unique_ptr<base::UnaryCall> call) { call->Respond({}); });
+  serve_ping_ =
+      host_.server().ServeUnary(methods::kPing, [](std::unique_ptr<base::UnaryCall> call) { call->Respond({}); });
 }
 
 ModelFabricPeer::~ModelFabricPeer() = default;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "ledger/block.h"
 #include "simulation/simulated_block.h"
 #include "wire/field_writer.h"
@@ -113,7 +114,7 @@ class ModelOrderer::Delivery final : public base::StreamHandler {
 ModelOrderer::ModelOrderer(Host& host, OrderedChain& chain, OrdererBehaviour behaviour)
     : host_(host), chain_(chain), behaviour_(std::move(behaviour)), chain_slot_(chain.grown_.size()) {
   chain_.grown_.emplace_back([this] { Grown(); });
-  serving_ = host_.server().ServeStream("/orderer.AtomicBroadcast/Deliver",
+  serving_ = host_.server().ServeStream(methods::kOrdererDeliver,
                                         [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
 }
 

@@ -16,8 +16,6 @@
 
 namespace grapevine::app {
 
-inline constexpr char kProcessProposalMethod[] = "/protos.Endorser/ProcessProposal";
-
 struct ChaincodeRequest {
   std::string channel;  // empty: the request is about the peer itself
   std::string chaincode;

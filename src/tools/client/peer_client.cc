@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/error_texts.h"
+#include "base/grpc_methods.h"
 #include "client/profile_files.h"
 #include "client/unknown_outcome.h"
 #include "common/common.pb.h"
@@ -168,7 +169,7 @@ Result<Response> PeerClient::Call(const char* method, const Request& request) {
 Result<std::string> PeerClient::Propose(const ChaincodeRequest& request) {
   protos::SignedProposal proposal;
   if (auto id = user_.MakeProposal(request, connection_->certificate_hash(), proposal); !id) return id;
-  const auto answer = Call<protos::ProposalResponse>(kProcessProposalMethod, proposal);
+  const auto answer = Call<protos::ProposalResponse>(methods::kProcessProposal, proposal);
   if (!answer) return std::unexpected(answer.error());
   last_endorser_ = answer->endorsement().endorser();
   const protos::Response& response = answer->response();
@@ -185,7 +186,7 @@ Result<std::string> PeerClient::Evaluate(const ChaincodeRequest& request) {
   evaluate.set_transaction_id(*id);
   evaluate.set_channel_id(request.channel);
   evaluate.mutable_target_organizations()->Add(request.organizations.begin(), request.organizations.end());
-  const auto answer = Call<::gateway::EvaluateResponse>("/gateway.Gateway/Evaluate", evaluate);
+  const auto answer = Call<::gateway::EvaluateResponse>(methods::kEvaluate, evaluate);
   if (!answer) return std::unexpected(answer.error());
   return answer->result().payload();
 }
@@ -224,7 +225,7 @@ Result<std::vector<DiscoveredPeer>> PeerClient::DiscoverPeers(const std::string&
   const auto signature = user_.Sign(sent.payload());
   if (!signature) return std::unexpected(signature.error());
   sent.set_signature(*signature);
-  const auto result = connection.Call("/discovery.Discovery/Discover", sent.SerializeAsString(), kPeerListTimeout);
+  const auto result = connection.Call(methods::kDiscover, sent.SerializeAsString(), kPeerListTimeout);
   if (!result) return std::unexpected(result.error());
   if (!result->status.ok()) return std::unexpected(ErrorOfStatus(result->status));
   ::discovery::Response response;
@@ -239,7 +240,7 @@ Result<void> PeerClient::Order(const std::string& channel, const std::string& id
   submit.set_transaction_id(id);
   submit.set_channel_id(channel);
   *submit.mutable_prepared_transaction() = std::move(transaction);
-  const auto result = connection_->Call("/gateway.Gateway/Submit", submit.SerializeAsString(), kCallTimeout);
+  const auto result = connection_->Call(methods::kSubmit, submit.SerializeAsString(), kCallTimeout);
   if (result && result->status.ok()) return {};
   const base::Error cause = result ? ErrorOfStatus(result->status) : result.error();
   if (result && IsFinalRefusal(result->status)) {
@@ -258,7 +259,7 @@ Result<SubmittedTransaction> PeerClient::SubmitWithoutWaiting(
   endorse.set_transaction_id(*id);
   endorse.set_channel_id(request.channel);
   endorse.mutable_endorsing_organizations()->Add(request.organizations.begin(), request.organizations.end());
-  const auto endorsed = Call<::gateway::EndorseResponse>("/gateway.Gateway/Endorse", endorse);
+  const auto endorsed = Call<::gateway::EndorseResponse>(methods::kEndorse, endorse);
   if (!endorsed) return std::unexpected(endorsed.error());
   const auto signature = user_.Sign(endorsed->prepared_transaction().payload());
   if (!signature) return std::unexpected(signature.error());
@@ -281,9 +282,8 @@ Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
   signed_question.set_request(question.SerializeAsString());
   const auto signature = user_.Sign(signed_question.request());
   if (signature) signed_question.set_signature(*signature);
-  const auto status = signature
-                          ? Call<::gateway::CommitStatusResponse>("/gateway.Gateway/CommitStatus", signed_question)
-                          : std::unexpected(signature.error());
+  const auto status = signature ? Call<::gateway::CommitStatusResponse>(methods::kCommitStatus, signed_question)
+                                : std::unexpected(signature.error());
   if (!status) {
     return WithAdvice(base::Wrap(status.error(), "the transaction is submitted, but no commit was reported").error(),
                       UnknownTransactionAdvice(request.channel, submitted->id));

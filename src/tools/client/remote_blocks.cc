@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/error_texts.h"
+#include "base/grpc_methods.h"
 #include "ledger/varint.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
@@ -134,9 +135,7 @@ class RemoteBlocks::Stream final : base::StreamHandler {
   const std::unique_ptr<base::Stream> stream_;
 };
 
-const char* RemoteBlocks::method() const {
-  return peer_ != nullptr ? "/protos.Deliver/Deliver" : "/orderer.AtomicBroadcast/Deliver";
-}
+const char* RemoteBlocks::method() const { return peer_ != nullptr ? methods::kDeliver : methods::kOrdererDeliver; }
 
 Result<RemoteBlock> RemoteBlocks::ReadEnd(bool is_newest) const {
   ::orderer::SeekInfo seek;
@@ -190,8 +189,8 @@ base::Error RemoteBlocks::ExplainMissing(std::uint64_t number, base::Error refus
 
 Result<void> RemoteBlocks::ReadRange(const RemoteRange& range, const Visitor& visit) const {
   if (range.first > range.last) return {};
-  const auto stream = Stream::Open(*this, range.with_private_data ? "/protos.Deliver/DeliverWithPrivateData" : method(),
-                                   {SeekOfRange(range)});
+  const auto stream =
+      Stream::Open(*this, range.with_private_data ? methods::kDeliverWithPrivateData : method(), {SeekOfRange(range)});
   if (!stream) return std::unexpected(stream.error());
   for (std::uint64_t number = range.first;; ++number) {
     const auto block = (*stream)->NextBlock(range.waits ? Waiter::kForever : PeerClient::kCallTimeout);
@@ -236,7 +235,7 @@ std::vector<base::Bytes> RemoteBlocks::ReadBatch(const std::set<std::uint64_t>& 
     for (; next != numbers.rend() && *next + 1 == range.first && size > left; ++next, --size) --range.first;
     seeks.push_back(SeekOfRange(range));
   }
-  const auto stream = Stream::Open(*this, is_filtered ? "/protos.Deliver/DeliverFiltered" : method(), seeks);
+  const auto stream = Stream::Open(*this, is_filtered ? methods::kDeliverFiltered : method(), seeks);
   if (!stream) return {};
   const runtime::EventLoop& loop = connection_.waiter().loop();
   base::SteadyTime deadline = loop.Now() + PeerClient::kCallTimeout;

@@ -8,6 +8,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "client/waiter.h"
 #include "dev/control/socket_owner.h"
 #include "dev/dev_ports.h"
@@ -82,8 +83,8 @@ base::Result<void> RunServiceBridge(const std::string& peer, const std::string& 
   BridgeSide peer_side;
   if (dial(address, service_side) && dial(peer, peer_side)) {
     hint.Reset();
-    service_side.Open("/protos.Chaincode/Connect", peer_side);
-    peer_side.Open("/protos.ChaincodeSupport/Register", service_side);
+    service_side.Open(methods::kConnectChaincode, peer_side);
+    peer_side.Open(methods::kRegisterChaincode, service_side);
     (void)waiter.Until([&] { return service_side.has_ended || peer_side.has_ended; }, Waiter::kForever, "the end");
   }
   // A service would outlive a network that was killed. One that is crashing keeps its own exit status.

@@ -30,7 +30,8 @@ TEST_F(ContactRulesTest, AConnectionKeepsItsFourNewestUnauthenticatedStreamsUnti
   std::vector<std::unique_ptr<PlayedStream>> streams;
   streams.push_back(peer_.Open(node_.host, false));
   while (streams.size() < 6) {
-    streams.push_back(std::make_unique<PlayedStream>(peer_.connections.back()->Open(kGossipStreamMethod, {})));
+    streams.push_back(
+        std::make_unique<PlayedStream>(peer_.connections.back()->Open("/gossip.Gossip/GossipStream", {})));
   }
   for (const std::size_t ended : {2U, 6U}) {
     RunFor(100ms);

@@ -452,7 +452,7 @@ TEST_F(NodeTest, WhoeverIsNotToldOfTheWayOfBlocksTakesNoPlace) {
     const base::Bytes question =
         Encode(ArrivalQuestion{.identity = i % 2 == 0 ? base::Bytes("nobody") : member, .signature = {}, .next = 0});
     std::optional<base::StatusCode> code;
-    const base::Handle call = connection->Unary(kArrivalsMethod, question, {},
+    const base::Handle call = connection->Unary("/grapevine.Network/Arrivals", question, {},
                                                 [&](const base::UnaryResult& result) { code = result.status.code; });
     ASSERT_TRUE(world_.scheduler().RunUntil([&] { return code.has_value(); }, 3s));
     ASSERT_EQ(code, base::StatusCode::kPermissionDenied);

@@ -86,7 +86,7 @@ class MockFabricNode {
  public:
   MockFabricNode(runtime::EventLoop& loop, NodeFault fault)
       : fault_(fault), server_(rpc::GrpcServer::Listen(loop, {}).value()) {
-    served_.push_back(server_->ServeUnary(kProcessProposalMethod, [this](auto call) { Endorse(*call); }));
+    served_.push_back(server_->ServeUnary("/protos.Endorser/ProcessProposal", [this](auto call) { Endorse(*call); }));
     served_.push_back(
         server_->ServeStream("/protos.Deliver/DeliverFiltered", [this](auto stream) { Deliver(std::move(stream)); }));
     served_.push_back(
@@ -367,7 +367,8 @@ class GatewaySubmission : public ClientOfMocks {
     const std::array served = {
         answer("/gateway.Gateway/Endorse", {}),
         answer("/gateway.Gateway/CommitStatus", {.status = commit_, .response = {}}),
-        answer(kProcessProposalMethod, {.status = {}, .response = base::Bytes(lookup_.SerializeAsString())}),
+        answer("/protos.Endorser/ProcessProposal",
+               {.status = {}, .response = base::Bytes(lookup_.SerializeAsString())}),
         server->ServeUnary("/gateway.Gateway/Submit", [this](auto call) {
           id_ = wire::Decode<::gateway::SubmitRequest>(call->request().view()).value().transaction_id();
           call->Respond({.status = submit_, .response = {}});

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -50,7 +51,9 @@ std::optional<BlockArrival> DecodeArrival(base::ByteView message) {
 
 }  // namespace
 
-base::Bytes SignedText(const base::Bytes& certificate) { return base::Bytes(kArrivalsMethod + certificate.ToString()); }
+base::Bytes SignedText(const base::Bytes& certificate) {
+  return base::Bytes(methods::kArrivals + certificate.ToString());
+}
 
 base::Bytes Encode(const ArrivalQuestion& question) {
   wire::FieldWriter writer;

@@ -32,7 +32,6 @@
 
 namespace grapevine::node {
 
-inline constexpr char kArrivalsMethod[] = "/grapevine.Network/Arrivals";
 // The limits of an answer; ArrivalLog keeps less.
 inline constexpr std::size_t kMaxAnswerBytes = 4UL << 20;
 inline constexpr std::size_t kMaxAnswerArrivals = 10'000;

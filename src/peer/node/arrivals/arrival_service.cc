@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
+
 namespace grapevine::node {
 
 namespace {
@@ -24,7 +26,7 @@ ArrivalService::ArrivalService(base::Environment environment, base::Server& serv
       crypto_(crypto),
       organization_(std::move(organization)),
       log_(log),
-      served_(server.ServeUnary(kArrivalsMethod,
+      served_(server.ServeUnary(methods::kArrivals,
                                 [this](std::unique_ptr<base::UnaryCall> unary) { Answer(std::move(unary)); })) {}
 
 void ArrivalService::Answer(std::unique_ptr<base::UnaryCall> unary) {

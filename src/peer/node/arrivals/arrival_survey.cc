@@ -4,6 +4,8 @@
 #include <span>
 #include <utility>
 
+#include "base/grpc_methods.h"
+
 namespace grapevine::node {
 
 ArrivalSurvey::ArrivalSurvey(base::Environment environment, Parts parts, base::Bytes identity,
@@ -73,7 +75,7 @@ void ArrivalSurvey::Connect(const gossip::Peer& peer, Asked& asked) {
 void ArrivalSurvey::Ask(wire::PkiId id) {
   Asked& asked = asked_.at(id);
   asked.step =
-      asked.connection->Unary(kArrivalsMethod, Encode(asked.question), {.metadata = {}, .timeout = config_.timeout},
+      asked.connection->Unary(methods::kArrivals, Encode(asked.question), {.metadata = {}, .timeout = config_.timeout},
                               [this, id, began = environment_.executor.Now()](const base::UnaryResult& result) {
                                 Answered(id, began, result);
                               });

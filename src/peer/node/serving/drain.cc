@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "base/inspection.h"
 
 namespace grapevine::node {
@@ -12,15 +13,14 @@ namespace {
 
 constexpr base::Duration kBetweenDrainLooks = std::chrono::milliseconds(20);
 
-bool HasFollowingCall(std::string_view method) {
-  return method == "/gateway.Gateway/Endorse" || method == "/gateway.Gateway/Submit";
-}
+bool HasFollowingCall(std::string_view method) { return method == methods::kEndorse || method == methods::kSubmit; }
 
 // The other methods are streams that last until one side ends them.
 bool EndsByItself(std::string_view method) {
-  if (method.starts_with("/gateway.Gateway/")) return method != "/gateway.Gateway/ChaincodeEvents";
-  return method.starts_with("/protos.Endorser/") || method.starts_with("/discovery.Discovery/") ||
-         method.starts_with("/protos.Snapshot/");
+  const std::string_view service = methods::ServiceOf(method);
+  if (service == methods::kGatewayService) return method != methods::kChaincodeEvents;
+  return service == methods::kEndorserService || service == methods::kDiscoveryService ||
+         service == methods::kSnapshotService;
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ void Drain::AwaitCalls() {
   GRAPEVINE_INVARIANT(done_ != nullptr && retired_ - began_ >= options_.delay);
   base::MarkRecovery("peer-drained");
   // A Fabric peer that stops closes its connections, so this is the code on which applications listen again.
-  server_.FinishStreams([](std::string_view method) { return !method.starts_with("/gossip."); },
+  server_.FinishStreams([](std::string_view method) { return methods::ServiceOf(method) != methods::kGossipService; },
                         {.code = base::StatusCode::kUnavailable, .message = "the peer stops", .details = {}});
   std::exchange(done_, nullptr)();
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::node {
@@ -14,8 +15,8 @@ enum class HealthStatus : char { kServing = 1, kNotServing = 2, kServiceUnknown 
 
 namespace {
 
-constexpr std::array<std::string_view, 5> kHealthCheckedServices = {"", "gateway.Gateway", "protos.Endorser",
-                                                                    "protos.Deliver", "discovery.Discovery"};
+constexpr std::array<std::string_view, 5> kHealthCheckedServices = {
+    "", methods::kGatewayService, methods::kEndorserService, methods::kDeliverService, methods::kDiscoveryService};
 constexpr std::size_t kMaxHealthRequestBytes = 1024;
 
 // Returns whether a HealthCheckRequest names a known service, or nothing if it is malformed.
@@ -78,9 +79,8 @@ class HealthService::Watcher final : private base::StreamHandler {
 
 HealthService::HealthService(base::Server& server, std::function<std::string()> find_reason)
     : find_reason_(std::move(find_reason)),
-      check_(server.ServeUnary("/grpc.health.v1.Health/Check",
-                               [this](std::unique_ptr<base::UnaryCall> call) { Check(*call); })),
-      watch_(server.ServeStream("/grpc.health.v1.Health/Watch", [this](std::unique_ptr<base::Stream> stream) {
+      check_(server.ServeUnary(methods::kHealthCheck, [this](std::unique_ptr<base::UnaryCall> call) { Check(*call); })),
+      watch_(server.ServeStream(methods::kHealthWatch, [this](std::unique_ptr<base::Stream> stream) {
         const std::uint64_t id = next_id_++;
         watchers_.emplace(id, std::make_unique<Watcher>(*this, id, std::move(stream)));
       })) {}

@@ -3,6 +3,7 @@
 #include <random>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "config/access_table.h"
 #include "http/host_name.h"
 #include "msp/signer.h"
@@ -87,7 +88,7 @@ Result<void> Orderer::Listen() {
   auto server = rpc::GrpcServer::Listen(host_.loop, std::move(options), &metrics_);
   if (!server) return base::Wrap(server.error(), "the orderer's port");
   server_ = std::move(*server);
-  health_ = server_->ServeUnary("/grpc.health.v1.Health/Check", AnswerHealthCheck);
+  health_ = server_->ServeUnary(methods::kHealthCheck, AnswerHealthCheck);
   return {};
 }
 

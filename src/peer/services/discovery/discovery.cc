@@ -5,17 +5,12 @@
 #include <utility>
 #include <vector>
 
+#include "base/grpc_methods.h"
 #include "delivery/client_name.h"
 #include "services/discovery/discovery_call.h"
 #include "services/shared_limit.h"
 
 namespace grapevine::services {
-
-namespace {
-
-constexpr char kDiscover[] = "/discovery.Discovery/Discover";
-
-}  // namespace
 
 class Discovery::Impl {
  public:
@@ -31,8 +26,8 @@ class Discovery::Impl {
                               },
                               std::bind_front(&Impl::EndCalls, this)}},
         places_(config.max_calls),
-        method_(
-            server.ServeUnary(kDiscover, [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
+        method_(server.ServeUnary(methods::kDiscover,
+                                  [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
 
  private:
   struct Running {

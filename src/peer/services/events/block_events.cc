@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "delivery/run_source.h"
 #include "endorsement/access.h"
 #include "services/events/private_responses.h"
@@ -22,10 +23,9 @@ struct EventMethod {
   const char* data_type;
   bool filtered;
 };
-constexpr EventMethod kBlockMethod{"/protos.Deliver/Deliver", "event/Block", "block", false};
-constexpr EventMethod kFilteredMethod{"/protos.Deliver/DeliverFiltered", "event/FilteredBlock", "filtered_block", true};
-constexpr EventMethod kPrivateMethod{"/protos.Deliver/DeliverWithPrivateData", "event/Block", "block_and_pvtdata",
-                                     false};
+constexpr EventMethod kBlockMethod{methods::kDeliver, "event/Block", "block", false};
+constexpr EventMethod kFilteredMethod{methods::kDeliverFiltered, "event/FilteredBlock", "filtered_block", true};
+constexpr EventMethod kPrivateMethod{methods::kDeliverWithPrivateData, "event/Block", "block_and_pvtdata", false};
 
 // Provides the blocks of one channel in the form that one of the methods sends.
 class EventSource : public delivery::RunSource {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/grpc_methods.h"
 #include "gateway/gateway.pb.h"
 #include "services/gateway/peer_choice.h"
 #include "services/gateway/peer_question.h"
@@ -61,7 +62,7 @@ void CommitStatus::AskSibling(const PeerAddress& sibling) {
   auto place = context_.forwarded_statuses.Take(call_.client());
   if (!place) return AskSiblingLater();
   base::Handle question = context_.peers.Call(
-      sibling, {.method = kCommitStatusPath, .message = call_.request(), .deadline = call_.deadline()},
+      sibling, {.method = methods::kCommitStatus, .message = call_.request(), .deadline = call_.deadline()},
       [this, sibling](const PeerConnections::Answer& answer) { TakeSiblingsAnswer(sibling, answer); });
   forwarding_ = base::Handle([place = std::move(place), question = std::move(question)]() mutable {
     question.Reset();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "endorsement/admission.h"
 #include "endorsement/purpose.h"
 
@@ -22,7 +23,7 @@ EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& chan
   base::Executor& executor = context.environment.executor;
   const base::Duration limit = context.config.endorsement_timeout;
   PeerConnections::Request request{
-      .method = "/protos.Endorser/ProcessProposal", .message = signed_proposal, .deadline = executor.Now() + limit};
+      .method = methods::kProcessProposal, .message = signed_proposal, .deadline = executor.Now() + limit};
   if (need == Need::kResponse) request.headers.emplace_back(endorsement::kEvaluationHeader, "1");
   other_.emplace(
       context, channel, endorser, std::move(request), [this](const PeerConnections::Answer& answer) { End(answer); },

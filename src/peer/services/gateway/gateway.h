@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/environment.h"
+#include "base/grpc_methods.h"
 #include "base/transport.h"
 #include "delivery/orderer_sources.h"
 #include "follower/channel_view.h"
@@ -21,10 +22,9 @@ namespace grapevine::services {
 
 using namespace std::chrono_literals;  // NOLINT: 3s in the defaults below
 
-// The gateway's methods that have one answer; the other one is /gateway.Gateway/ChaincodeEvents. The server gets them
-// all as streams.
-inline constexpr std::array kUnaryGatewayMethods = {"/gateway.Gateway/Evaluate", "/gateway.Gateway/Endorse",
-                                                    "/gateway.Gateway/Submit", "/gateway.Gateway/CommitStatus"};
+// The gateway's methods that have one answer; the other one is ChaincodeEvents. The server gets them all as streams.
+inline constexpr std::array kUnaryGatewayMethods = {methods::kEvaluate, methods::kEndorse, methods::kSubmit,
+                                                    methods::kCommitStatus};
 
 class GatewayObserver;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "base/inspection.h"
 #include "gateway/gateway.pb.h"
 
@@ -86,7 +87,7 @@ void PeerQuestion::AskForStatus(base::Bytes signed_request) {
     const base::SteadyTime limit = context_.environment.executor.Now() + context_.config.state_wait;
     base::Handle& question = is_probe ? channel_.probes[address_.endpoint] : pending_;
     question = context_.peers.Call(
-        address_, {.method = kCommitStatusPath, .message = std::move(signed_request), .deadline = limit},
+        address_, {.method = methods::kCommitStatus, .message = std::move(signed_request), .deadline = limit},
         std::move(note));
   }
   if (waits_briefly) {

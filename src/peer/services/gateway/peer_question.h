@@ -10,8 +10,6 @@
 
 namespace grapevine::services {
 
-inline constexpr char kCommitStatusPath[] = "/gateway.Gateway/CommitStatus";
-
 // A client that has been told of a commit reads what it wrote: a peer that may be behind is asked for the status of
 // that transaction first, which it gives as soon as it has committed it. No call waits for a peer that has let
 // that question time out, until it has caught up. One executor.

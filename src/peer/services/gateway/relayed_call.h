@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/grpc_methods.h"
 #include "services/gateway/endorser_question.h"
 #include "services/gateway/error_details.h"
 #include "services/gateway/gateway_call.h"
@@ -31,7 +32,7 @@ struct RelayedMethod {
 };
 
 inline constexpr RelayedMethod kRelayedEvaluate = {
-    .path = "/gateway.Gateway/Evaluate",
+    .path = methods::kEvaluate,
     .has_proposal = true,
     .is_query = true,
     .unknown_channel = base::StatusCode::kUnavailable,
@@ -40,7 +41,7 @@ inline constexpr RelayedMethod kRelayedEvaluate = {
     .all_failed = base::StatusCode::kUnavailable,
     .all_failed_text = "failed to evaluate transaction, see attached details for more info"};
 inline constexpr RelayedMethod kRelayedEndorse = {
-    .path = "/gateway.Gateway/Endorse",
+    .path = methods::kEndorse,
     .has_proposal = true,
     .is_query = false,
     .unknown_channel = base::StatusCode::kFailedPrecondition,
@@ -49,7 +50,7 @@ inline constexpr RelayedMethod kRelayedEndorse = {
     .all_failed = base::StatusCode::kAborted,
     .all_failed_text = "failed to endorse transaction, see attached details for more info"};
 inline constexpr RelayedMethod kRelayedSubmit = {
-    .path = "/gateway.Gateway/Submit",
+    .path = methods::kSubmit,
     .has_proposal = false,
     .is_query = false,
     .unknown_channel = base::StatusCode::kFailedPrecondition,

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "endorsement/access.h"
 #include "ledger/varint.h"
 #include "msp/policy.h"
@@ -108,9 +109,9 @@ SnapshotService::SnapshotService(const base::Environment& environment, base::Ser
     methods_.push_back(server.ServeUnary(
         method, [this, handler](std::unique_ptr<base::UnaryCall> call) { Check(std::move(call), handler); }));
   };
-  serve("/protos.Snapshot/Generate", GenerateSnapshot);
-  serve("/protos.Snapshot/Cancel", CancelSnapshot);
-  serve("/protos.Snapshot/QueryPendings", ListPendingSnapshots);
+  serve(methods::kGenerateSnapshot, GenerateSnapshot);
+  serve(methods::kCancelSnapshot, CancelSnapshot);
+  serve(methods::kPendingSnapshots, ListPendingSnapshots);
 }
 
 void SnapshotService::Check(const CallPtr& call, Handler handler) {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "delivery/run_source.h"
 #include "msp/msp_principal.pb.h"
 #include "validation/known_identities.h"
@@ -10,8 +11,6 @@
 namespace grapevine::services {
 
 namespace {
-
-constexpr char kDeliver[] = "/orderer.AtomicBroadcast/Deliver";
 
 // The size of the responses that are kept for peers that come a little later than the first.
 constexpr std::size_t kMaxSharedBytes = 64UL << 20;
@@ -95,7 +94,7 @@ OrdererBlocks::OrdererBlocks(const base::Environment& environment, base::Server&
             responses_.Forget(name);
           }),
       streams_(environment, server, config) {
-  streams_.Serve({.path = kDeliver, .data_type = "ordered_block"},
+  streams_.Serve({.path = methods::kOrdererDeliver, .data_type = "ordered_block"},
                  [this](const std::string& name) { return sources_.Find(name); });
 }
 

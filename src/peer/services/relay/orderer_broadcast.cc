@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "common/common.pb.h"
 #include "delivery/client_name.h"
 #include "endorsement/access.h"
@@ -23,8 +24,6 @@ namespace grapevine::services {
 using base::Result;
 
 namespace {
-
-constexpr char kServedBroadcast[] = "/orderer.AtomicBroadcast/Broadcast";
 
 // What of an envelope decides where it goes.
 struct OrderedEnvelope {
@@ -194,8 +193,8 @@ OrdererBroadcast::OrdererBroadcast(const base::Environment& environment, base::S
           channels, [](const std::string&, OrderedChannel& channel) { return std::make_unique<Relayed>(channel); },
           nullptr) {
   environment_.log = environment.log.Named("broadcast");
-  serving_ =
-      server.ServeStream(kServedBroadcast, [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
+  serving_ = server.ServeStream(methods::kBroadcast,
+                                [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
 }
 
 OrdererBroadcast::~OrdererBroadcast() = default;

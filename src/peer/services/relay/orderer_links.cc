@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/client_channel.h"
+#include "base/grpc_methods.h"
 #include "orderer/ab.pb.h"
 
 namespace grapevine::services {
@@ -15,7 +16,6 @@ using base::Result;
 
 namespace {
 
-constexpr char kOrdererBroadcast[] = "/orderer.AtomicBroadcast/Broadcast";
 constexpr std::size_t kMaxAnswerBytes = 64UL << 10;
 // Further envelopes wait here, where their time does not run, instead of in the orderer's queue.
 constexpr std::size_t kMaxUnansweredBytes = 8UL << 20;
@@ -74,7 +74,7 @@ class OrdererLinks::Link {
 class OrdererLinks::Exchange final : public base::StreamHandler {
  public:
   Exchange(Link& link, std::uint64_t id, base::Bytes envelope, Done<BroadcastAnswer> done)
-      : link_(link), id_(id), done_(std::move(done)), stream_(link.channel_.OpenStream(kOrdererBroadcast, {})) {
+      : link_(link), id_(id), done_(std::move(done)), stream_(link.channel_.OpenStream(methods::kBroadcast, {})) {
     if (link.unanswered_bytes_ == 0 && !link.IsDistrusted()) link.envelopes_.Heard();
     link.envelopes_.Asked(link.executor().Now());
     link.unanswered_bytes_ += envelope.size();

@@ -1,6 +1,7 @@
 #include "app/deploy/chaincode_probe.h"
 
 #include "base/error_texts.h"
+#include "base/grpc_methods.h"
 
 namespace grapevine::app {
 
@@ -19,7 +20,7 @@ ProbeOutcome ProbeChaincode(PeerClient& peer, const std::string& channel, const 
   const auto id = peer.user().MakeProposal({.channel = channel, .chaincode = name, .arguments = {kProbedFunction}},
                                            peer.connection().certificate_hash(), proposal);
   if (!id) return {kUnknown, id.error().message};
-  const auto result = peer.connection().Call(kProcessProposalMethod, proposal.SerializeAsString(), limit);
+  const auto result = peer.connection().Call(methods::kProcessProposal, proposal.SerializeAsString(), limit);
   if (!result) return {kUnknown, result.error().message};
   if (!result->status.ok())
     return {result->status.code == base::StatusCode::kUnavailable ? kNotReady : kUnknown, result->status.message};

@@ -6,6 +6,7 @@
 #include "app/peer/commands.h"
 #include "app/peer/orderers.h"
 #include "base/ascii.h"
+#include "base/grpc_methods.h"
 #include "client/unknown_outcome.h"
 #include "client/user_files.h"
 #include "common/configtx.pb.h"
@@ -48,7 +49,7 @@ Result<std::string> FetchBlock(PeerSession& session, ClientConnection& source, c
   auto request = session.user().MakeEnvelope(common::DELIVER_SEEK_INFO, session.channel(), seek.SerializeAsString(),
                                              source.certificate_hash());
   if (!request) return request;
-  ClientStream stream(source, NamesOneOrderer(session) ? "/orderer.AtomicBroadcast/Deliver" : "/protos.Deliver/Deliver",
+  ClientStream stream(source, NamesOneOrderer(session) ? methods::kOrdererDeliver : methods::kDeliver,
                       std::move(*request));
   const auto answer = stream.Next(limit);
   if (!answer) return base::Wrap(answer.error(), "error receiving");

@@ -6,6 +6,7 @@
 
 #include "app/peer/connection_profile.h"
 #include "app/peer/go_format.h"
+#include "base/grpc_methods.h"
 #include "client/user_files.h"
 
 namespace grapevine::app {
@@ -98,7 +99,7 @@ Result<Endorsed> Endorsers::ProposeTo(std::size_t count, const ChaincodeRequest&
   std::vector<base::Handle> calls;
   for (std::size_t i = 0; i < count; ++i) {
     calls.push_back(
-        peers_[i]->connection().Unary(kProcessProposalMethod, proposal, {}, [&, i](base::UnaryResult result) {
+        peers_[i]->connection().Unary(methods::kProcessProposal, proposal, {}, [&, i](base::UnaryResult result) {
           results[i] = std::move(result);
           ++answered;
         }));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "app/peer/client_stream.h"
+#include "base/grpc_methods.h"
 #include "client/unknown_outcome.h"
 #include "common/configtx.pb.h"
 #include "common/configuration.pb.h"
@@ -92,7 +93,7 @@ Result<Orderers> Orderers::Connect(PeerSession& session, const Endorsers& endors
 Result<void> Orderers::Broadcast(const std::string& envelope, std::string_view if_unknown) const {
   std::list<ClientStream> streams;
   for (const auto& connection : orderers_) {
-    streams.emplace_back(*connection, "/orderer.AtomicBroadcast/Broadcast", envelope);
+    streams.emplace_back(*connection, methods::kBroadcast, envelope);
   }
   Result<void> outcome = Fail(ErrorCode::kInvalid, "there is no orderer");
   const auto is_refused = [&] { return !outcome && outcome.error().code == ErrorCode::kInvalid; };

@@ -6,6 +6,7 @@
 #include "app/peer/commands.h"
 #include "app/peer/go_format.h"
 #include "app/peer/peer_session.h"
+#include "base/grpc_methods.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -42,21 +43,21 @@ Result<std::string> CallSnapshotService(PeerSession& session, const char* method
 }
 
 Result<void> RunSubmitRequest(PeerSession& session) {
-  const auto answer = CallSnapshotService(session, "/protos.Snapshot/Generate", "failed to submit the request");
+  const auto answer = CallSnapshotService(session, methods::kGenerateSnapshot, "failed to submit the request");
   if (!answer) return std::unexpected(answer.error());
   session.out() << "Snapshot request submitted successfully\n";
   return {};
 }
 
 Result<void> RunCancelRequest(PeerSession& session) {
-  const auto answer = CallSnapshotService(session, "/protos.Snapshot/Cancel", "failed to cancel the request");
+  const auto answer = CallSnapshotService(session, methods::kCancelSnapshot, "failed to cancel the request");
   if (!answer) return std::unexpected(answer.error());
   session.out() << "Snapshot request cancelled successfully\n";
   return {};
 }
 
 Result<void> RunListPending(PeerSession& session) {
-  const auto answer = CallSnapshotService(session, "/protos.Snapshot/QueryPendings", "failed to list pending requests");
+  const auto answer = CallSnapshotService(session, methods::kPendingSnapshots, "failed to list pending requests");
   if (!answer) return std::unexpected(answer.error());
   std::vector<std::uint64_t> blocks;
   for (wire::FieldReader fields(*answer); fields.Next();) {  // protos.QueryPendingSnapshotsResponse

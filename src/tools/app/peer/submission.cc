@@ -10,6 +10,7 @@
 
 #include "app/peer/client_stream.h"
 #include "base/base64.h"
+#include "base/grpc_methods.h"
 #include "client/unknown_outcome.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
@@ -53,7 +54,7 @@ class CommitWatch {
       : session_(session),
         address_(peer.address()),
         deadline_(deadline),
-        stream_(peer, "/protos.Deliver/DeliverFiltered", std::move(seek)) {}
+        stream_(peer, methods::kDeliverFiltered, std::move(seek)) {}
 
   Result<void> Begin() { return stream_.Flush(remaining()); }
 

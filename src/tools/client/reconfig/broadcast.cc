@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "base/grpc_methods.h"
 #include "orderer/ab.pb.h"
 
 namespace grapevine::app::reconfig {
@@ -9,7 +10,7 @@ namespace grapevine::app::reconfig {
 base::Result<void> Broadcast(ClientConnection& orderer, const std::string& envelope) {
   using base::ErrorCode;
   constexpr base::Duration kTimeout = std::chrono::seconds(30);
-  const auto answer = orderer.Call("/orderer.AtomicBroadcast/Broadcast", envelope, kTimeout);
+  const auto answer = orderer.Call(methods::kBroadcast, envelope, kTimeout);
   if (!answer) return base::Wrap(answer.error(), "the orderer at {}", orderer.address());
   ::orderer::BroadcastResponse response;
   if (!answer->status.ok() || !response.ParseFromString(answer->response.ToString()))

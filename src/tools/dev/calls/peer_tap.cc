@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/grpc_methods.h"
 #include "client/printable.h"
 #include "dev/calls/remedies.h"
 #include "runtime/real_peer.h"
@@ -40,11 +41,11 @@ void PeerTap::AmendRefusal(std::string& message) const {
 }
 
 services::GatewayObserver::Ended PeerTap::Begin(std::string_view method, const base::Bytes& request) {
-  if (method == services::kRelayedSubmit.path) {
+  if (method == methods::kSubmit) {
     return calls_.BeginSubmit(services::Follow(request, {{1}}).value_or(""));  // the first field is the id
   }
-  const bool is_query = method == services::kRelayedEvaluate.path;
-  if (!is_query && method != services::kRelayedEndorse.path) return nullptr;
+  const bool is_query = method == methods::kEvaluate;
+  if (!is_query && method != methods::kEndorse) return nullptr;
   const auto read = services::ReadProposalRequest(request);
   if (!read) return nullptr;
   return calls_.BeginAtGateway(is_query ? CallKind::kQuery : CallKind::kSubmit, read->signed_proposal);

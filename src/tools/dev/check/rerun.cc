@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/grpc_methods.h"
 #include "config/access_table.h"
 #include "dev/control/socket_owner.h"
 #include "dev/dev_files.h"
@@ -50,7 +51,7 @@ Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
   auto server = rpc::GrpcServer::Listen(world.waiter.loop(), std::move(options));
   if (!server) return std::unexpected(server.error());
   server_ = std::move(*server);
-  serving_ = server_->ServeStream("/protos.ChaincodeSupport/Register",
+  serving_ = server_->ServeStream(methods::kRegisterChaincode,
                                   [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
   const BuiltChaincode& built = task_.chaincode;
   base::Program program{.path = world.layout.builder() + "/bin/check",

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/grpc_methods.h"
 #include "common/common.pb.h"
 #include "delivery/resumable_stream.h"
 #include "delivery/seek_request.h"
@@ -15,10 +16,7 @@ namespace grapevine::app {
 
 namespace {
 
-constexpr char kKeptEventsMethod[] = "/gateway.Gateway/ChaincodeEvents";
-constexpr char kKeptStatusMethod[] = "/gateway.Gateway/CommitStatus";
-
-bool IsDeliverMethod(const std::string& method) { return method.starts_with("/protos.Deliver/"); }
+bool IsDeliverMethod(const std::string& method) { return methods::ServiceOf(method) == methods::kDeliverService; }
 
 bool IsStatusResponse(base::ByteView response) {
   wire::FieldReader fields(response);
@@ -155,7 +153,7 @@ void KeptStreams::Listener::Unlink() {
 }
 
 void KeptStreams::Listener::Rewind(const ChannelHeights& before) {
-  if (method_ == kKeptStatusMethod && !is_finished_) {
+  if (method_ == methods::kCommitStatus && !is_finished_) {
     return Finish({.code = base::StatusCode::kAborted,
                    .message = "`grapevine dev restore` has replaced the chain while this call was waiting",
                    .details = {}});
@@ -256,7 +254,7 @@ KeptStreams::~KeptStreams() = default;
 
 // A method stays served between two services, so that its streams can wait.
 base::Handle KeptStreams::ServeStream(std::string method, std::function<void(std::unique_ptr<base::Stream>)> handler) {
-  if (!IsDeliverMethod(method) && method != kKeptEventsMethod && method != kKeptStatusMethod) {
+  if (!IsDeliverMethod(method) && method != methods::kChaincodeEvents && method != methods::kCommitStatus) {
     return server_.ServeStream(std::move(method), std::move(handler));
   }
   const auto [entry, is_new] = routes_.try_emplace(method);

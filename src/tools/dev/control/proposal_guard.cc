@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/forwarding_stream.h"
+#include "base/grpc_methods.h"
 #include "dev/control/socket_owner.h"
 #include "endorsement/proposal.h"
 #include "services/gateway/proposal_request.h"
@@ -62,7 +63,7 @@ class ProposalGuard::GatewayStream final : public base::ForwardingStream, privat
 
 base::Handle ProposalGuard::ServeStream(std::string method,
                                         std::function<void(std::unique_ptr<base::Stream>)> handler) {
-  if (method != services::kRelayedEvaluate.path && method != services::kRelayedEndorse.path) {
+  if (method != methods::kEvaluate && method != methods::kEndorse) {
     return server_->ServeStream(std::move(method), std::move(handler));
   }
   return server_->ServeStream(std::move(method),
@@ -73,7 +74,7 @@ base::Handle ProposalGuard::ServeStream(std::string method,
 
 base::Handle ProposalGuard::ServeUnary(std::string method,
                                        std::function<void(std::unique_ptr<base::UnaryCall>)> handler) {
-  if (method != "/protos.Endorser/ProcessProposal") return server_->ServeUnary(std::move(method), std::move(handler));
+  if (method != methods::kProcessProposal) return server_->ServeUnary(std::move(method), std::move(handler));
   // A restore may end the service while a call waits.
   const auto service = std::make_shared<decltype(handler)>(std::move(handler));
   return server_->ServeUnary(std::move(method), [this, service](std::unique_ptr<base::UnaryCall> call) {
