@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "peer/chaincode_shim.pb.h"
 #include "peer/transaction.pb.h"
@@ -26,7 +27,7 @@ Registrations::Registrations(const base::Environment& environment, base::Server&
     : environment_(environment),
       address_(server.address()),
       admit_(std::move(admit)),
-      method_(server.ServeStream(methods::kRegisterChaincode,
+      method_(server.ServeStream(ServedTo(base::Audience::kLaunchedChaincode, methods::kRegisterChaincode),
                                  [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); })) {}
 
 base::Handle Registrations::Expect(const std::string& package_id, base::Bytes certificate, Registered registered) {

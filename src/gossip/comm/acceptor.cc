@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "base/log_event.h"
 
@@ -14,10 +15,10 @@ Acceptor::Acceptor(const Context& context, base::Server& server, OnAuthenticated
     : context_(context),
       authenticated_(std::move(authenticated)),
       refusals_(context.executor(), 10, std::chrono::seconds(10)),
-      stream_service_(server.ServeStream(methods::kGossipStream,
+      stream_service_(server.ServeStream(ServedTo(base::Audience::kKnownIdentities, methods::kGossipStream),
                                          [this](std::unique_ptr<base::Stream> stream) { Serve(std::move(stream)); })),
-      ping_service_(
-          server.ServeUnary(methods::kPing, [](std::unique_ptr<base::UnaryCall> call) { call->Respond({}); })) {}
+      ping_service_(server.ServeUnary(ServedTo(base::Audience::kAnyone, methods::kPing),
+                                      [](std::unique_ptr<base::UnaryCall> call) { call->Respond({}); })) {}
 
 Acceptor::Entry& Acceptor::Add(std::uint64_t id, const std::string& address) {
   const auto is_same = [&](const auto& entry) { return entry.second.address == address; };

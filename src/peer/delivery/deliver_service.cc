@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "delivery/seek_request.h"
 
@@ -17,10 +18,11 @@ base::Handle BlockChain::ReadResponse(std::uint64_t number, bool headers_only,
 
 DeliverService::DeliverService(const base::Environment& environment, base::Server& server, DeliverServiceConfig config)
     : streams_(environment, server, config) {
-  streams_.Serve({.path = methods::kOrdererDeliver}, [this](const std::string& channel) {
-    const auto found = chains_.find(channel);
-    return found == chains_.end() ? nullptr : found->second;
-  });
+  streams_.Serve({.path = ServedTo(base::Audience::kChannelPolicy, methods::kOrdererDeliver)},
+                 [this](const std::string& channel) {
+                   const auto found = chains_.find(channel);
+                   return found == chains_.end() ? nullptr : found->second;
+                 });
 }
 
 void DeliverService::AddChannel(std::string channel, BlockChain& chain) { chains_[std::move(channel)] = &chain; }

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "config/access_table.h"
+#include "base/access_table.h"
 #include "config/value.h"
 #include "launching/build_folder.h"
 #include "launching/docker/docker_chaincodes.h"
@@ -197,7 +197,7 @@ Result<void> ChaincodeHost::Listen() {
     options.tls = std::move(*tls);
     options.tls->workers = &parts_.resolvers;
   }
-  options.request_limit = config::RequestLimitsOf(config::Listener::kChaincodes);
+  options.listener = base::Listener::kChaincodes;
   auto server = rpc::GrpcServer::Listen(parts_.loop, std::move(options), &environment_.metrics);
   if (!server) return base::Wrap(server.error(), "peer.chaincodeListenAddress '{}'", wanted);
   server_ = std::move(*server);

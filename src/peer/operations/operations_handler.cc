@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/utc_time.h"
-#include "config/access_table.h"
 #include "http/host_name.h"
 #include "operations/operations_text.h"
 #include "view/page.h"
@@ -62,17 +62,17 @@ void OperationsHandler::CountRefused(const std::string& reason) {
 
 OperationsResponse OperationsHandler::Handle(const OperationsRequest& request) {
   const bool is_page = request.path == "/" || request.path == "/network.json" || request.path == "/transactions.json";
-  const config::AccessRule* const rule = config::FindAccessRule(config::Listener::kOperations, request.path);
+  const base::AccessRule* const rule = base::FindAccessRule(base::Listener::kOperations, request.path);
   if (rule == nullptr || (is_page && !sources_.network)) {
     CountRefused("unknown_path");
     return Text(404,
                 "404 page not found; there are /, /metrics, /healthz, /readyz, /troubles, /version and /logspec\n");
   }
-  if (rule->audience != config::Audience::kAnyone && !request.trusted) {
+  if (rule->audience != base::Audience::kAnyone && !request.trusted) {
     CountRefused("no_client_certificate");
     return Text(401, "a client certificate of a CA in operations.tls.clientRootCAs.files is required\n");
   }
-  if (rule->audience == config::Audience::kOperators && request.is_remote) {
+  if (rule->audience == base::Audience::kOperators && request.is_remote) {
     CountRefused("other_host");
     return Text(401,
                 "without TLS this is served to the peer's own machine only: enable operations.tls, or set "

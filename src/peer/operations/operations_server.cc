@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "config/access_table.h"
+#include "base/access_table.h"
 #include "http/host_name.h"
 
 namespace grapevine::runtime {
@@ -51,8 +51,8 @@ bool IsForeignHost(const OperationsOptions& options, const base::HttpRequest& re
 
 // The table has no rows for the routes of an embedding program, so only the options limit those.
 std::size_t BodyLimitOf(std::string_view path, std::size_t otherwise) {
-  const config::AccessRule* rule = config::FindAccessRule(config::Listener::kOperations, path);
-  if (rule == nullptr) rule = config::FindAccessRule(config::Listener::kDevPage, path);
+  const base::AccessRule* rule = base::FindAccessRule(base::Listener::kOperations, path);
+  if (rule == nullptr) rule = base::FindAccessRule(base::Listener::kDevPage, path);
   return rule != nullptr ? std::min(rule->max_request_bytes, otherwise) : otherwise;
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 
 namespace grapevine::ordering {
@@ -48,10 +49,11 @@ class BroadcastService::Client final : public base::StreamHandler {
 };
 
 BroadcastService::BroadcastService(base::Server& server, Handler handler) : handler_(std::move(handler)) {
-  serving_ = server.ServeStream(methods::kBroadcast, [this](std::unique_ptr<base::Stream> stream) {
-    const std::uint64_t id = next_id_++;
-    clients_[id] = std::make_unique<Client>(*this, id, std::move(stream));
-  });
+  serving_ = server.ServeStream(ServedTo(base::Audience::kChannelPolicy, methods::kBroadcast),
+                                [this](std::unique_ptr<base::Stream> stream) {
+                                  const std::uint64_t id = next_id_++;
+                                  clients_[id] = std::make_unique<Client>(*this, id, std::move(stream));
+                                });
 }
 
 BroadcastService::~BroadcastService() = default;

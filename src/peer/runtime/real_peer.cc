@@ -10,8 +10,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
-#include "config/access_table.h"
 #include "database/storage_memory.h"
 #include "encoding/decode.h"
 #include "launching/service_package.h"
@@ -92,14 +92,6 @@ void LimitRequests(const node::MemoryBudget& memory, rpc::ServerOptions& options
                                 "the size of the message",
                             .continuing_methods = {methods::kSubmit, methods::kProcessProposal, methods::kBroadcast},
                             .max_message_bytes = memory.largest_request()};
-}
-
-// An embedding program gets the server through these hooks, and may serve methods of its own there.
-rpc::RequestLimit MethodLimitsOf(const RealPeerHooks& hooks) {
-  rpc::RequestLimit listed = config::RequestLimitsOf(config::Listener::kPeer);
-  if (!hooks.network && !hooks.application_server) return listed;
-  return
-      [listed = std::move(listed)](std::string_view method) { return listed(method).value_or(config::kMessageLimit); };
 }
 
 // Tells the callers of a relay that is off how to switch it on, and warns once. The handle also owns `serving`.
@@ -324,7 +316,7 @@ Result<void> RealPeer::Listen() {
   options.limits.window_budget = window_budget_;
   options.io_threads = io_threads_;
   LimitRequests(node::MemoryBudget(configuration_), options);
-  options.request_limit = MethodLimitsOf(hooks_);
+  options.listener = base::Listener::kPeer;
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
   options.min_ping_interval = configuration_.keepalive.server_min_interval;
   options.max_connection_age = configuration_.max_connection_age;

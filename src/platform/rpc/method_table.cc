@@ -118,7 +118,7 @@ Handle MethodTable::ServeStream(std::string method, std::function<void(std::uniq
 Handle MethodTable::Serve(std::string method, MethodKind kind, Handler handler) {
   const auto limit = request_limit_ ? request_limit_(method) : base::Stream::kTransportLimit;
   if (!limit) {
-    std::fprintf(stderr, "the server's table of access rules has no row for %s\n", method.c_str());
+    std::fprintf(stderr, "the table of access rules has no row for %s that suits this server\n", method.c_str());
     std::abort();
   }
   const std::uint64_t id = state_->next_id++;

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +19,9 @@
 #include "rpc/stream_core.h"
 
 namespace grapevine::rpc {
+
+// Returns the size of a method's largest request, or nothing if the server must not have that method.
+using RequestLimit = std::function<std::optional<std::size_t>(std::string_view method)>;
 
 // Takes requests from connections to handlers. Unary calls are streams with one message in each direction; the table
 // keeps them until they are over. Destroying it forgets them.

@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/executor.h"
@@ -15,6 +14,10 @@
 #include "base/transport.h"
 #include "rpc/proxy.h"
 #include "rpc/tls.h"
+
+namespace grapevine::base {
+enum class Listener : std::uint8_t;
+}  // namespace grapevine::base
 
 namespace grapevine::rpc {
 
@@ -97,9 +100,6 @@ struct RequestBudgetOptions {
   std::size_t max_message_bytes = 0;
 };
 
-// Returns the size of a method's largest request, or nothing if the server must not have that method.
-using RequestLimit = std::function<std::optional<std::size_t>(std::string_view method)>;
-
 struct ServerOptions {
   // Numeric host or empty host for every interface, port 0 for any; or "unix:/path" for the own user
   // and root (unix_socket.h).
@@ -129,9 +129,9 @@ struct ServerOptions {
   // A connection is retired at this age, give or take a tenth. Its open calls and streams go on. 0: never.
   base::Duration max_connection_age = {};
   std::shared_ptr<const IoThreads> io_threads = nullptr;  // null: TLS and HTTP/2 run on the loop
-  // Optional. A stream's handler can change the limit with SetReceiveLimit. Serving a method that has no limit is an
-  // error of the program, and aborts it.
-  RequestLimit request_limit = {};
+  // Grapevine's own servers name their rows of base/access_table.h. Serving a method that the table does not allow at
+  // this server is an error of the program, and aborts it.
+  std::optional<base::Listener> listener = {};
 };
 
 }  // namespace grapevine::rpc

@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/client_host.h"
 #include "base/grpc_methods.h"
 #include "base/silence.h"
@@ -89,6 +90,17 @@ Result<Listener> ListenAt(const Endpoint& address) {
       .socket = std::move(*socket), .file = nullptr, .address = fmt::format("{}:{}", DialableHost(parts->host), port)};
 }
 
+// Returns the limit in the method's row, or nothing if there is no row or the server cannot keep to its audience.
+std::optional<std::size_t> FindRequestLimit(const ServerOptions& options, base::Listener listener,
+                                            std::string_view method) {
+  const base::AccessRule* const rule = base::FindAccessRule(listener, method);
+  if (rule == nullptr) return std::nullopt;
+  if (rule->audience == base::Audience::kOwnUser && !UnixPath(options.listen_address)) return std::nullopt;
+  const bool accepts_any_certificate = options.tls && !options.tls->require_client_certificate;
+  if (rule->audience == base::Audience::kLaunchedChaincode && accepts_any_certificate) return std::nullopt;
+  return rule->max_request_bytes;
+}
+
 }  // namespace
 
 class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
@@ -101,7 +113,11 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
         file_(std::move(listener.file)),
         address_(std::move(listener.address)),
         methods_(metrics, options_.unary_methods) {
-    methods_.LimitRequests(options_.request_limit);
+    if (options_.listener) {
+      methods_.LimitRequests([this, own = *options_.listener](std::string_view method) {
+        return FindRequestLimit(options_, own, method);
+      });
+    }
   }
 
   void Start() {

@@ -7,8 +7,8 @@
 
 #include "app/client_choice.h"
 #include "app/subcommands.h"
+#include "base/access_table.h"
 #include "client/remote_ledger.h"
-#include "config/access_table.h"
 #include "dev/page/page_routes.h"
 #include "os/signal_watch.h"
 
@@ -81,18 +81,17 @@ base::Result<void> Explore(const ExploreOptions& options, std::ostream& out) {
   for (const LedgerView& view : kLedgerViews) add(view.name, std::bind_front(AnswerRemotely, view));
   for (const PeerView& view : kPeerViews) add(view.name, view.answer);
   add("overview", std::bind_front(DescribeExplored, options.client.channel));
-  const auto server =
-      runtime::HttpServer::Listen(loop,
-                                  {.listen_address = fmt::format("127.0.0.1:{}", options.port),
-                                   .connection_time = kExplorerRequestTimeout,
-                                   .max_body_bytes = config::LargestRequestOf(config::Listener::kExplorer)},
-                                  [&table](const base::HttpRequest& request, RespondToPage respond) {
-                                    if (!table.contains(request.path) ||
-                                        config::FindAccessRule(config::Listener::kExplorer, request.path) == nullptr) {
-                                      return RefusePage(respond, {ErrorCode::kNotFound, "there is no such route"});
-                                    }
-                                    return table.at(request.path)(request, std::move(respond));
-                                  });
+  const auto server = runtime::HttpServer::Listen(
+      loop,
+      {.listen_address = fmt::format("127.0.0.1:{}", options.port),
+       .connection_time = kExplorerRequestTimeout,
+       .max_body_bytes = base::LargestRequestOf(base::Listener::kExplorer)},
+      [&table](const base::HttpRequest& request, RespondToPage respond) {
+        if (!table.contains(request.path) || base::FindAccessRule(base::Listener::kExplorer, request.path) == nullptr) {
+          return RefusePage(respond, {ErrorCode::kNotFound, "there is no such route"});
+        }
+        return table.at(request.path)(request, std::move(respond));
+      });
   if (!server) return std::unexpected(server.error());
   fmt::print(out, "Exploring {} as a user of {}, read-only:\n\n  http://{}/?token={}\n\nCtrl-C ends it.\n",
              Printable(chosen->profile.address), Printable(chosen->profile.msp_id), (*server)->address(), token);

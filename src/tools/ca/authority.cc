@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include "base/access_table.h"
 #include "base/ascii.h"
 #include "ca/call.h"
 #include "ca/rights.h"
-#include "config/access_table.h"
 #include "config/value.h"
 
 namespace grapevine::ca {
@@ -45,8 +45,8 @@ constexpr std::array<Route, 19> kRoutes = {{
 // A route is served only if its row in the table of access rules agrees on whether callers are authenticated.
 bool HasAccessRule(const Route& route) {
   const std::string path = fmt::format("/{}", route.path.substr(0, route.path.find('/')));
-  const config::AccessRule* const rule = config::FindAccessRule(config::Listener::kDevAuthority, path);
-  return rule != nullptr && (rule->audience == config::Audience::kAnyone) == (route.authenticate == nullptr);
+  const base::AccessRule* const rule = base::FindAccessRule(base::Listener::kDevAuthority, path);
+  return rule != nullptr && (rule->audience == base::Audience::kAnyone) == (route.authenticate == nullptr);
 }
 
 Outcome Serve(const Route& route, Call& call) {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "config/access_table.h"
+#include "base/access_table.h"
 
 namespace grapevine::app {
 namespace {
@@ -37,7 +37,7 @@ base::Result<void> AuthorityServer::Start(Listener& listener) {
   listener.watch.reset();
   auto identity = owner_.tls_identity();
   if (!identity) return std::unexpected(identity.error());
-  const std::size_t largest = config::LargestRequestOf(config::Listener::kDevAuthority);
+  const std::size_t largest = base::LargestRequestOf(base::Listener::kDevAuthority);
   const auto refused = [this, largest](const std::string& reason) {
     if (reason != "body_too_large") return;
     owner_.report(fmt::format("refused a request of more than {} bytes", largest));

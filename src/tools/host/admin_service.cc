@@ -10,9 +10,9 @@
 #include <ranges>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/ascii.h"
 #include "base/base64.h"
-#include "config/access_table.h"
 #include "host/admin_call.h"
 #include "host/admin_protocol.h"
 #include "host/admin_report.h"
@@ -96,7 +96,7 @@ Result<std::unique_ptr<AdminService>> AdminService::Listen(base::IoLoop& loop, r
   rpc::ServerOptions options;
   options.listen_address = "unix:" + socket;
   options.limits.max_send_message_bytes = kMaxAdminAnswer;
-  options.request_limit = config::RequestLimitsOf(config::Listener::kAdminSocket);
+  options.listener = base::Listener::kAdminSocket;
   auto server = rpc::GrpcServer::Listen(loop, std::move(options));
   if (!server) {
     return base::Wrap(server.error(), "the socket for the command line (grapevine.admin.socket) '{}'", socket);

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "config/access_table.h"
+#include "base/access_table.h"
 #include "config/keys.h"
 #include "support/paths.h"
 
@@ -49,7 +49,7 @@ TEST(ConfigDocumentTest, ShowsTheTablesOfTheCode) {
 }
 
 // Returns the cells that follow the path.
-std::string AccessCells(const AccessRule& rule) {
+std::string AccessCells(const base::AccessRule& rule) {
   constexpr std::array kListeners = {"peer",           "chaincodes",   "admin socket", "operations",
                                      "`dev`'s socket", "`dev`'s page", "orderer",      "the orderer's admin port",
                                      "`explore`",      "`dev`'s CAs"};
@@ -65,7 +65,7 @@ std::string AccessCells(const AccessRule& rule) {
                                      "own page",
                                      "a client certificate, or the own machine",
                                      "registered identities"};
-  const bool is_limited = rule.max_request_bytes != kMessageLimit;
+  const bool is_limited = rule.max_request_bytes != base::kMessageLimit;
   return fmt::format(" | {} | {}{}{} | {} |\n", kListeners.at(static_cast<std::size_t>(rule.listener)),
                      kAudiences.at(static_cast<std::size_t>(rule.audience)), rule.check.empty() ? "" : ": ", rule.check,
                      is_limited ? fmt::format("{} KiB", rule.max_request_bytes >> 10) : "message");
@@ -79,7 +79,7 @@ TEST(ConfigDocumentTest, ShowsTheTableOfAccessRules) {
   }
   std::string expected;
   // Neighbours that differ only in their paths share a row.
-  for (const AccessRule& rule : AccessRules()) {
+  for (const base::AccessRule& rule : base::AccessRules()) {
     const std::string cells = AccessCells(rule);
     const bool is_like_last = expected.ends_with(cells);
     if (is_like_last) expected.resize(expected.size() - cells.size());

@@ -1,5 +1,6 @@
 // Walks the table of access rules at the port of a real peer, with every kind of caller.
-#include "config/access_table.h"
+
+#include "base/access_table.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -23,7 +24,7 @@ namespace {
 
 class AccessTableTest : public ::testing::Test {
  protected:
-  using Audience = config::Audience;
+  using Audience = base::Audience;
   using Member = testnet::Member;
 
   // One call. `text` has all that the peer has answered.
@@ -141,7 +142,7 @@ class AccessTableTest : public ::testing::Test {
   }
 
   // Returns the names of the callers that the row admits.
-  static std::vector<std::string> AdmittedBy(const config::AccessRule& rule) {
+  static std::vector<std::string> AdmittedBy(const base::AccessRule& rule) {
     if (rule.audience == Audience::kAnyone) return {"admin", "client", "foreign", "expired", "revoked", "stranger"};
     if (rule.audience == Audience::kOwnAdmins) return {"admin"};
     if (rule.audience == Audience::kOwnOrganization) return {"admin", "client"};
@@ -174,8 +175,8 @@ TEST_F(AccessTableTest, EachMethodAdmitsTheCallersOfItsRow) {
       {"expired", testnet::IssueMember({.lifetime = std::chrono::hours(1)}, own_, testnet::Role::kAdmin, "expired")},
       {"revoked", revoked_},
       {"stranger", testnet::MakeOrganization({.seed = 2}, {own_.domain, own_.msp_id}).admin()}};
-  for (const config::AccessRule& rule : config::AccessRules()) {
-    if (rule.listener != config::Listener::kPeer) continue;
+  for (const base::AccessRule& rule : base::AccessRules()) {
+    if (rule.listener != base::Listener::kPeer) continue;
     for (const auto& [name, caller] : callers) {
       SCOPED_TRACE(std::string(rule.path) + " by " + name);
       const auto call = Send(rule.path, RequestFor(rule.path, caller));
@@ -194,8 +195,8 @@ TEST_F(AccessTableTest, EachMethodAdmitsTheCallersOfItsRow) {
 }
 
 TEST_F(AccessTableTest, ARequestBeyondALimitIsToldTheLimit) {
-  for (const config::AccessRule& rule : config::AccessRules()) {
-    if (rule.listener != config::Listener::kPeer || rule.max_request_bytes == config::kMessageLimit) continue;
+  for (const base::AccessRule& rule : base::AccessRules()) {
+    if (rule.listener != base::Listener::kPeer || rule.max_request_bytes == base::kMessageLimit) continue;
     ExpectExhausted(rule.path, std::string(rule.max_request_bytes + 1, 'x'), std::to_string(rule.max_request_bytes));
   }
   const std::string divided = Proposal(client_, Repeated(Field(1, ""), endorsement::kMaxProposalFields));
@@ -228,17 +229,25 @@ TEST_F(AccessTableTest, OnlyTheDataOfARequestMayBeLarge) {
   }
 }
 
-TEST(AccessTableDeathTest, AMethodWithoutARowCannotBeServed) {
+TEST(AccessTableDeathTest, AMethodIsServedOnlyWhereItsRowAllows) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
-  const auto serve = [](const char* method) {
+  const auto serve = [](base::Listener listener, const char* method,
+                        std::optional<rpc::TlsServerConfig> tls = std::nullopt) {
     EventLoop loop;
     rpc::ServerOptions options;
-    options.request_limit = config::RequestLimitsOf(config::Listener::kPeer);
+    options.listener = listener;
+    options.tls = std::move(tls);
     const auto server = rpc::GrpcServer::Listen(loop, options).value();
     const base::Handle served = server->ServeUnary(method, [](auto) {});
   };
-  serve("/gossip.Gossip/Ping");
-  EXPECT_DEATH(serve("/grapevine.Admin/Status"), "has no row for /grapevine.Admin/Status");
+  serve(base::Listener::kPeer, "/gossip.Gossip/Ping");
+  EXPECT_DEATH(serve(base::Listener::kPeer, "/grapevine.Admin/Status"), "has no row for /grapevine.Admin/Status");
+  // A TCP port cannot tell the own user from others.
+  EXPECT_DEATH(serve(base::Listener::kAdminSocket, "/grapevine.Admin/Status"), "that suits this server");
+  rpc::TlsServerConfig tls;
+  EXPECT_DEATH(serve(base::Listener::kChaincodes, "/protos.ChaincodeSupport/Register", tls), "that suits this server");
+  tls.require_client_certificate = true;
+  serve(base::Listener::kChaincodes, "/protos.ChaincodeSupport/Register", tls);
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
-#include "config/access_table.h"
+#include "base/access_table.h"
 #include "os/event_loop.h"
 #include "rpc/socket.h"
 #include "runtime/curl.h"
@@ -303,8 +303,8 @@ TEST_F(OperationsServerTest, AForeignHostNameGetsThePageWithoutTheLog) {
 
 TEST_F(OperationsServerTest, EachRouteHasTheAudienceAndTheLimitOfItsRow) {
   network_ = [](std::string_view) { return "{}"; };
-  for (const config::AccessRule& rule : config::AccessRules()) {
-    if (rule.listener != config::Listener::kOperations) continue;
+  for (const base::AccessRule& rule : base::AccessRules()) {
+    if (rule.listener != base::Listener::kOperations) continue;
     const std::string path(rule.path);
     SCOPED_TRACE(path);
     Start({.tls = {}, .limits = {.max_body_bytes = 1UL << 20}});
@@ -316,9 +316,9 @@ TEST_F(OperationsServerTest, EachRouteHasTheAudienceAndTheLimitOfItsRow) {
                 ::testing::AllOf(StartsWith("HTTP/1.1 413 "),
                                  HasSubstr(fmt::format("limit is {} bytes", rule.max_request_bytes))));
     client_host_ = "127.0.0.2";
-    EXPECT_EQ(Get(path).starts_with("HTTP/1.1 401 "), rule.audience == config::Audience::kOperators);
+    EXPECT_EQ(Get(path).starts_with("HTTP/1.1 401 "), rule.audience == base::Audience::kOperators);
     Start(SecureOptions(false));
-    EXPECT_EQ(Curl(CurlTls(), path).ends_with(" 401"), rule.audience != config::Audience::kAnyone);
+    EXPECT_EQ(Curl(CurlTls(), path).ends_with(" 401"), rule.audience != base::Audience::kAnyone);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 
 namespace grapevine::node {
@@ -26,7 +27,7 @@ ArrivalService::ArrivalService(base::Environment environment, base::Server& serv
       crypto_(crypto),
       organization_(std::move(organization)),
       log_(log),
-      served_(server.ServeUnary(methods::kArrivals,
+      served_(server.ServeUnary(ServedTo(base::Audience::kOwnOrganization, methods::kArrivals),
                                 [this](std::unique_ptr<base::UnaryCall> unary) { Answer(std::move(unary)); })) {}
 
 void ArrivalService::Answer(std::unique_ptr<base::UnaryCall> unary) {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "wire/field_reader.h"
 
@@ -79,11 +80,13 @@ class HealthService::Watcher final : private base::StreamHandler {
 
 HealthService::HealthService(base::Server& server, std::function<std::string()> find_reason)
     : find_reason_(std::move(find_reason)),
-      check_(server.ServeUnary(methods::kHealthCheck, [this](std::unique_ptr<base::UnaryCall> call) { Check(*call); })),
-      watch_(server.ServeStream(methods::kHealthWatch, [this](std::unique_ptr<base::Stream> stream) {
-        const std::uint64_t id = next_id_++;
-        watchers_.emplace(id, std::make_unique<Watcher>(*this, id, std::move(stream)));
-      })) {}
+      check_(server.ServeUnary(ServedTo(base::Audience::kAnyone, methods::kHealthCheck),
+                               [this](std::unique_ptr<base::UnaryCall> call) { Check(*call); })),
+      watch_(server.ServeStream(ServedTo(base::Audience::kAnyone, methods::kHealthWatch),
+                                [this](std::unique_ptr<base::Stream> stream) {
+                                  const std::uint64_t id = next_id_++;
+                                  watchers_.emplace(id, std::make_unique<Watcher>(*this, id, std::move(stream)));
+                                })) {}
 
 HealthService::~HealthService() = default;
 

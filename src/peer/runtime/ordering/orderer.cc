@@ -3,8 +3,8 @@
 #include <random>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
-#include "config/access_table.h"
 #include "http/host_name.h"
 #include "msp/signer.h"
 #include "rpc/socket.h"
@@ -84,11 +84,11 @@ Result<void> Orderer::Listen() {
   options.refused = [this](const std::string& client, const base::Error& reason) {
     log_.Warn("client {} did not get through TLS: {}", client, reason.message);
   };
-  options.request_limit = config::RequestLimitsOf(config::Listener::kOrderer);
+  options.listener = base::Listener::kOrderer;
   auto server = rpc::GrpcServer::Listen(host_.loop, std::move(options), &metrics_);
   if (!server) return base::Wrap(server.error(), "the orderer's port");
   server_ = std::move(*server);
-  health_ = server_->ServeUnary(methods::kHealthCheck, AnswerHealthCheck);
+  health_ = server_->ServeUnary(ServedTo(base::Audience::kAnyone, methods::kHealthCheck), AnswerHealthCheck);
   return {};
 }
 
@@ -108,14 +108,14 @@ Result<void> Orderer::ListenForAdmins() {
                 "TLS, or listen on 127.0.0.1",
                 address);
   }
-  static constexpr config::Listener kListener = config::Listener::kOrdererAdmin;
+  static constexpr base::Listener kListener = base::Listener::kOrdererAdmin;
   const auto serve = [this, is_secure](base::HttpRequest request, HttpServer::Respond respond) {
     if (!is_secure && AsksForBlockUnderForeignName(request)) {
       respond(RefuseForeignName());
       return base::Handle();
     }
     // A path without a row gets the answer for an unknown one.
-    if (config::FindAccessRule(kListener, request.path) == nullptr) request.path.clear();
+    if (base::FindAccessRule(kListener, request.path) == nullptr) request.path.clear();
     return participation_->Serve(request, std::move(respond));
   };
   auto admin = HttpServer::Listen(host_.loop,
@@ -124,7 +124,7 @@ Result<void> Orderer::ListenForAdmins() {
                                    .client_authorities = options_.admin_client_authorities,
                                    .require_client_certificate = is_secure,
                                    .connection_time = kAdminConnectionTime,
-                                   .max_body_bytes = config::LargestRequestOf(kListener)},
+                                   .max_body_bytes = base::LargestRequestOf(kListener)},
                                   serve);
   if (!admin) return base::Wrap(admin.error(), "the orderer's admin port");
   admin_ = std::move(*admin);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "delivery/client_name.h"
 #include "services/discovery/discovery_call.h"
@@ -26,7 +27,7 @@ class Discovery::Impl {
                               },
                               std::bind_front(&Impl::EndCalls, this)}},
         places_(config.max_calls),
-        method_(server.ServeUnary(methods::kDiscover,
+        method_(server.ServeUnary(ServedTo(base::Audience::kChannelPolicy, methods::kDiscover),
                                   [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
 
  private:

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "delivery/run_source.h"
 #include "endorsement/access.h"
@@ -23,9 +24,12 @@ struct EventMethod {
   const char* data_type;
   bool filtered;
 };
-constexpr EventMethod kBlockMethod{methods::kDeliver, "event/Block", "block", false};
-constexpr EventMethod kFilteredMethod{methods::kDeliverFiltered, "event/FilteredBlock", "filtered_block", true};
-constexpr EventMethod kPrivateMethod{methods::kDeliverWithPrivateData, "event/Block", "block_and_pvtdata", false};
+constexpr EventMethod kBlockMethod{ServedTo(base::Audience::kChannelPolicy, methods::kDeliver), "event/Block", "block",
+                                   false};
+constexpr EventMethod kFilteredMethod{ServedTo(base::Audience::kChannelPolicy, methods::kDeliverFiltered),
+                                      "event/FilteredBlock", "filtered_block", true};
+constexpr EventMethod kPrivateMethod{ServedTo(base::Audience::kChannelPolicy, methods::kDeliverWithPrivateData),
+                                     "event/Block", "block_and_pvtdata", false};
 
 // Provides the blocks of one channel in the form that one of the methods sends.
 class EventSource : public delivery::RunSource {

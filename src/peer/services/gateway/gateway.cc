@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "delivery/client_name.h"
 #include "endorsement/admission.h"
@@ -63,22 +64,22 @@ class Gateway::Impl {
     first_channel_ = views_.opened.Add([this](const std::string&, const follower::ChannelView&) {
       if (views_.Names().size() == 1) context_.started = context_.environment.executor.Now();
     });
-    Serve(methods::kEvaluate, [this](GatewayCall& call) {
+    Serve(ServedTo(base::Audience::kChannelPolicy, methods::kEvaluate), [this](GatewayCall& call) {
       AdmitProposal(call, AdmittedCall::Kind::kEvaluation, [this, &call] { Relay(call, kRelayedEvaluate); });
     });
-    Serve(methods::kEndorse, [this](GatewayCall& call) {
+    Serve(ServedTo(base::Audience::kChannelPolicy, methods::kEndorse), [this](GatewayCall& call) {
       AdmitProposal(call, AdmittedCall::Kind::kNew, [this, &call] { Endorse(call); });
     });
-    Serve(methods::kSubmit, [this](GatewayCall& call) {
+    Serve(ServedTo(base::Audience::kAnyone, methods::kSubmit), [this](GatewayCall& call) {
       if (!Enter(call, context_.submissions)) return;
       call.Admit(MakeAdmitted(call.request().size(), PathOf(call.client(), {}, call.stream().peer()),
                               AdmittedCall::Kind::kSubmit),
                  [this, &call] { call.Run(std::make_unique<SubmitCall>(context_, call)); });
     });
-    Serve(methods::kCommitStatus, [this](GatewayCall& call) {
+    Serve(ServedTo(base::Audience::kChannelPolicy, methods::kCommitStatus), [this](GatewayCall& call) {
       if (Enter(call, context_.waiting)) call.Run(std::make_unique<CommitStatus>(context_, call));
     });
-    Serve(methods::kChaincodeEvents, [this](GatewayCall& call) {
+    Serve(ServedTo(base::Audience::kChannelPolicy, methods::kChaincodeEvents), [this](GatewayCall& call) {
       if (Enter(call, context_.event_streams)) call.Run(std::make_unique<ChaincodeEvents>(context_, call));
     });
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "delivery/client_name.h"
 #include "endorsement/admission.h"
@@ -52,7 +53,7 @@ ProposalService::ProposalService(const base::Environment& environment, base::Ser
       endorser_(chaincodes == nullptr ? *own_endorser_ : *chaincodes),
       system_(environment, endorser_, channels, std::move(identity.msp), control),
       places_(config.max_calls),
-      method_(server.ServeUnary(methods::kProcessProposal,
+      method_(server.ServeUnary(ServedTo(base::Audience::kChannelPolicy, methods::kProcessProposal),
                                 [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
 
 void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {

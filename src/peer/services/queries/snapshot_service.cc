@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "endorsement/access.h"
 #include "ledger/varint.h"
@@ -109,9 +110,9 @@ SnapshotService::SnapshotService(const base::Environment& environment, base::Ser
     methods_.push_back(server.ServeUnary(
         method, [this, handler](std::unique_ptr<base::UnaryCall> call) { Check(std::move(call), handler); }));
   };
-  serve(methods::kGenerateSnapshot, GenerateSnapshot);
-  serve(methods::kCancelSnapshot, CancelSnapshot);
-  serve(methods::kPendingSnapshots, ListPendingSnapshots);
+  serve(ServedTo(base::Audience::kOwnAdmins, methods::kGenerateSnapshot), GenerateSnapshot);
+  serve(ServedTo(base::Audience::kOwnAdmins, methods::kCancelSnapshot), CancelSnapshot);
+  serve(ServedTo(base::Audience::kOwnAdmins, methods::kPendingSnapshots), ListPendingSnapshots);
 }
 
 void SnapshotService::Check(const CallPtr& call, Handler handler) {

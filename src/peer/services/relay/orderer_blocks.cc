@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "delivery/run_source.h"
 #include "msp/msp_principal.pb.h"
@@ -94,8 +95,9 @@ OrdererBlocks::OrdererBlocks(const base::Environment& environment, base::Server&
             responses_.Forget(name);
           }),
       streams_(environment, server, config) {
-  streams_.Serve({.path = methods::kOrdererDeliver, .data_type = "ordered_block"},
-                 [this](const std::string& name) { return sources_.Find(name); });
+  streams_.Serve(
+      {.path = ServedTo(base::Audience::kChannelPolicy, methods::kOrdererDeliver), .data_type = "ordered_block"},
+      [this](const std::string& name) { return sources_.Find(name); });
 }
 
 OrdererBlocks::~OrdererBlocks() = default;

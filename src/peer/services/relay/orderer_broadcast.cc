@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
 #include "common/common.pb.h"
 #include "delivery/client_name.h"
@@ -193,7 +194,7 @@ OrdererBroadcast::OrdererBroadcast(const base::Environment& environment, base::S
           channels, [](const std::string&, OrderedChannel& channel) { return std::make_unique<Relayed>(channel); },
           nullptr) {
   environment_.log = environment.log.Named("broadcast");
-  serving_ = server.ServeStream(methods::kBroadcast,
+  serving_ = server.ServeStream(ServedTo(base::Audience::kChannelPolicy, methods::kBroadcast),
                                 [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
 }
 

@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "config/access_table.h"
+#include "base/access_table.h"
 #include "rpc/tls.h"
 
 namespace grapevine::app {
@@ -39,7 +39,7 @@ base::Result<std::unique_ptr<ReplayOrderer>> ReplayOrderer::Start(base::Environm
   server_options.listen_address = options.listen;
   server_options.tls = std::move(*tls);
   if (server_options.tls) server_options.tls->workers = &environment.workers;
-  server_options.request_limit = config::RequestLimitsOf(config::Listener::kOrderer);
+  server_options.listener = base::Listener::kOrderer;
   auto server = rpc::GrpcServer::Listen(loop, std::move(server_options), &environment.metrics);
   if (!server) return std::unexpected(server.error());
 

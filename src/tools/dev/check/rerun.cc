@@ -3,8 +3,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/grpc_methods.h"
-#include "config/access_table.h"
 #include "dev/control/socket_owner.h"
 #include "dev/dev_files.h"
 #include "dev/dev_nodes.h"
@@ -47,7 +47,7 @@ Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
   if (error)
     return Fail(ErrorCode::kIo, "cannot make a temporary folder in '{}': {}", world.layout.own(), error.message());
   rpc::ServerOptions options;
-  options.request_limit = config::RequestLimitsOf(config::Listener::kChaincodes);
+  options.listener = base::Listener::kChaincodes;
   auto server = rpc::GrpcServer::Listen(world.waiter.loop(), std::move(options));
   if (!server) return std::unexpected(server.error());
   server_ = std::move(*server);

@@ -5,9 +5,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/error_cause.h"
 #include "client/printable.h"
-#include "config/access_table.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/control/direct_state.h"
 #include "dev/dev_protocol.h"
@@ -53,7 +53,7 @@ base::Error WithDiskRemedy(base::Error error) {
 Result<std::unique_ptr<ControlSocket>> ControlSocket::Listen(DevNetwork& network, Options options) {
   rpc::ServerOptions listening;
   listening.listen_address = "unix:" + network.setup().entry->socket();
-  listening.request_limit = config::RequestLimitsOf(config::Listener::kDevSocket);
+  listening.listener = base::Listener::kDevSocket;
   auto server = rpc::GrpcServer::Listen(network.world().waiter.loop(), std::move(listening));
   if (!server) return std::unexpected(server.error());
   return std::unique_ptr<ControlSocket>(new ControlSocket(network, std::move(options), std::move(*server)));

@@ -8,10 +8,10 @@
 #include <ranges>
 #include <utility>
 
+#include "base/access_table.h"
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "client/printable.h"
-#include "config/access_table.h"
 #include "dev/calls/shown_text.h"
 #include "dev/page/ledger_views.h"
 #include "dev/page/page_call.h"
@@ -286,12 +286,11 @@ void GuardLogSpec(const DevWorld& world, const PageAccess& access, runtime::Oper
 void RefuseUnlistedRoutes(std::map<std::string, PageRoute>& routes) {
   for (auto& [name, route] : routes) {
     const std::string path = name.substr(name.find('/'));  // The name may begin with a method.
-    if (config::FindAccessRule(config::Listener::kDevPage, path) != nullptr ||
-        config::FindAccessRule(config::Listener::kOperations, path) != nullptr)
+    if (base::FindAccessRule(base::Listener::kDevPage, path) != nullptr ||
+        base::FindAccessRule(base::Listener::kOperations, path) != nullptr)
       continue;
     route = [path](const HttpRequest&, RespondToPage respond) {
-      return RefusePage(respond,
-                        {ErrorCode::kInternal, path + " is not served: add its rule to config/access_table.cc"});
+      return RefusePage(respond, {ErrorCode::kInternal, path + " is not served: add its rule to base/access_table.h"});
     };
   }
 }
@@ -301,7 +300,7 @@ void RefuseUnlistedRoutes(std::map<std::string, PageRoute>& routes) {
 void AddLedgerPage(LedgerPageSources page_sources, runtime::OperationsOptions& options,
                    runtime::OperationsSources& sources) {
   options.has_guarded_routes = true;
-  options.limits.max_body_bytes = config::FindAccessRule(config::Listener::kDevPage, "/ledger/")->max_request_bytes;
+  options.limits.max_body_bytes = base::FindAccessRule(base::Listener::kDevPage, "/ledger/")->max_request_bytes;
   options.limits.connection_time = PeerClient::kCallTimeout;
   const auto page = std::make_shared<const LedgerPageSources>(std::move(page_sources));
   PageRoutes routes(page->world.waiter.loop(), sources.routes, page->access);
