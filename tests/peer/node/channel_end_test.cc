@@ -133,5 +133,21 @@ TEST_P(ChannelEnd, EndsEveryCallThatHasJustBegun) {
 INSTANTIATE_TEST_SUITE_P(Ways, ChannelEnd, ::testing::Bool(),
                          [](const auto& way) { return way.param ? "Replaced" : "Left"; });
 
+TEST(LeftChannelChaincodes, OnlyTheLifecycleIsAdvertised) {
+  ServingNode peer;
+  const auto advertised = [&] {
+    std::vector<std::string> names;
+    if (auto* const found = peer.incarnation().gossip().FindChannel(kChannel)) {
+      for (const wire::Chaincode& one : found->state_infos().own_chaincodes()) names.push_back(one.name);
+    }
+    return names;
+  };
+  ASSERT_TRUE(peer.RunUntil([&] { return advertised().size() > 1; }));
+  ASSERT_THAT(advertised(), ::testing::ElementsAre(testing::kChaincode, "_lifecycle"));
+  peer.incarnation().LeaveChannel(kChannel);
+  peer.RunFor(1s);
+  EXPECT_THAT(advertised(), ::testing::ElementsAre("_lifecycle"));
+}
+
 }  // namespace
 }  // namespace grapevine::node

@@ -199,6 +199,7 @@ class ServingNode {
   ServingNode(const ServingNode&) = delete;
   ServingNode& operator=(const ServingNode&) = delete;
 
+  Incarnation& incarnation() { return *node_; }
   Channel& channel() { return *channels_.Find(kChannel); }
   std::uint64_t height() const { return ledger_->height(); }
   bool RunUntil(const std::function<bool()>& reached) { return world.scheduler().RunUntil(reached, 2min); }
