@@ -1,11 +1,11 @@
 // Says who may use each gRPC method and HTTP route, and how large its request may be (docs/reference/access.md).
 // Constant data and pure functions; any thread.
 //
-// A gRPC server that names its listener (rpc::ServerOptions) serves only the methods of that listener's rows, with
-// their limits. It also refuses to serve a method to an audience that its socket or its TLS cannot tell from other
-// callers. The table checks no signature, because that needs the request and a channel. Each handler of a peer or an
-// orderer declares with ServedTo whom it admits, and does not compile if a row differs. Only a test with every kind of
-// caller shows that the handlers do what they declare. The column `check` is text for the manual.
+// A gRPC server that names its listener (rpc::ServerOptions) serves only that listener's rows, with their limits, and
+// only if its socket and its TLS can keep to the row's audience. The HTTP servers look up each request's row.
+// The table checks no signature: that needs the request and a channel. Each gRPC service of a peer or an orderer
+// declares with ServedTo whom it admits, and does not compile if a row differs. Only tests show that a service does
+// what it declares. The column `check` is text for the manual.
 #pragma once
 
 #include <algorithm>

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "peer/chaincode_shim.pb.h"
 #include "peer/transaction.pb.h"
 #include "wire/decode.h"

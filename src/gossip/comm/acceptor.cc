@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "base/log_event.h"
 
 namespace grapevine::comm {

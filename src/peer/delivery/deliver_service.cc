@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "delivery/seek_request.h"
 
 namespace grapevine::delivery {

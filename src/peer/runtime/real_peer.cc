@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "database/storage_memory.h"
 #include "encoding/decode.h"
 #include "launching/service_package.h"

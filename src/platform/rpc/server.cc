@@ -12,7 +12,6 @@
 
 #include "base/access_table.h"
 #include "base/client_host.h"
-#include "base/grpc_methods.h"
 #include "base/silence.h"
 #include "rpc/io_threads.h"
 #include "rpc/late_timeout.h"

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 
 namespace grapevine::node {
 

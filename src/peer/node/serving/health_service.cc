@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::node {

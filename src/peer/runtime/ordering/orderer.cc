@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "http/host_name.h"
 #include "msp/signer.h"
 #include "rpc/socket.h"

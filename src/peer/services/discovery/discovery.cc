@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "delivery/client_name.h"
 #include "services/discovery/discovery_call.h"
 #include "services/shared_limit.h"

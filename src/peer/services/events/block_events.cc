@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "delivery/run_source.h"
 #include "endorsement/access.h"
 #include "services/events/private_responses.h"

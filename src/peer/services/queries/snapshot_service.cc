@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "endorsement/access.h"
 #include "ledger/varint.h"
 #include "msp/policy.h"

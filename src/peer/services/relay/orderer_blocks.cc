@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "delivery/run_source.h"
 #include "msp/msp_principal.pb.h"
 #include "validation/known_identities.h"

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "common/common.pb.h"
 #include "delivery/client_name.h"
 #include "endorsement/access.h"

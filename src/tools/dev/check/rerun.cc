@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/access_table.h"
-#include "base/grpc_methods.h"
 #include "dev/control/socket_owner.h"
 #include "dev/dev_files.h"
 #include "dev/dev_nodes.h"
