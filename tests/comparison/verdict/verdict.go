@@ -51,7 +51,7 @@ type Goal struct {
 // Goals returns the checks that the tested side is no worse than the controls.
 func Goals(rows []Row) []Goal {
 	return []Goal{
-		{"no wrong answer where the control gives none", wrongAnswers(rows)},
+		{"no wrong answer at a tested peer, and none at Fabric's where the control gives none", wrongAnswers(rows)},
 		{"no crashed chaincode or lasting outage where the control has none", breakdowns(rows)},
 		{"no Fabric peer worse off", append(strandedNeighbours(rows), surplus(rows, failedAtNeighbours)...)},
 		{"no surplus of failed calls", surplus(rows, failedAtHealthy, failedAtFailed)},
@@ -61,15 +61,15 @@ func Goals(rows []Row) []Goal {
 
 func wrongAnswers(rows []Row) (breaches []string) {
 	for _, row := range rows {
-		skipped := map[string]bool{}
+		reported := map[string]bool{}
 		for _, mistake := range row.Sides[0].Mistakes {
 			hasKind := func(f history.Figures) bool {
 				return slices.ContainsFunc(f.Mistakes, func(other history.Mistake) bool { return other.Kind == mistake.Kind })
 			}
-			if !skipped[mistake.Kind] && row.onlyTested(hasKind) {
+			if !reported[mistake.Kind] && (mistake.Peer.IsTested || row.onlyTested(hasKind)) {
 				breaches = append(breaches, fmt.Sprintf("%v: %s at %v (%s)", row, mistake.Kind, mistake.Peer, mistake.Evidence))
+				reported[mistake.Kind] = true
 			}
-			skipped[mistake.Kind] = true
 		}
 	}
 	return breaches

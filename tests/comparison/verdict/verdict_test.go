@@ -33,6 +33,7 @@ func TestOnlyTheControlExcuses(t *testing.T) {
 		want    []int
 	}{
 		{sides{{Mistakes: short}, {}, {Mistakes: short}}, nil},
+		{sides{{Mistakes: append(short, history.Mistake{Kind: "short", Peer: plan.Peer{IsTested: true}})}, {Mistakes: short}}, []int{1}},
 		{sides{{Mistakes: short}, {Mistakes: stale}, {}}, []int{1}},
 		{sides{{Crashes: 1}, {}}, []int{2}},
 		{sides{{Unhealed: 1}, {}}, []int{2}},
