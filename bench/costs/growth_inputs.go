@@ -62,6 +62,7 @@ func writeInputs(folder string, size sizes, seed uint64) (key string) {
 		}))
 	}
 	writeFile(folder+"/sources/package.json", []byte(`{"name":"other","version":"1.0.0","scripts":{"start":"fabric-chaincode-node start"}}`))
+	writeFile(folder+"/sources/index.js", []byte("exports.contracts = [];"))
 	for i := range size.folders {
 		path := fmt.Sprintf("%s/sources/%s/%s%d/", folder, word(1), word(6), i)
 		writeFile(path+".gitignore", []byte(strings.Join([]string{"*." + word(4), word(8) + "/", "/" + word(8)}, "\n")))
