@@ -53,3 +53,31 @@ std::unexpected<Error> Wrap(const Error& cause, fmt::format_string<Args...> form
 }
 
 }  // namespace grapevine::base
+
+// Evaluates a Result, or another std::expected, once. If it is an error, the enclosing function or lambda returns that
+// error. Otherwise the value is dropped at once.
+//   GRAPEVINE_TRY(file.Sync());
+#define GRAPEVINE_TRY(...)                                                  \
+  do {                                                                      \
+    GRAPEVINE_INTERNAL_TRY(GRAPEVINE_INTERNAL_NAME(__LINE__), __VA_ARGS__); \
+  } while (false)
+
+// Returns an error as GRAPEVINE_TRY does, and otherwise gives the value to a new or an existing variable. The Result
+// lives until the end of the block, so a reference may bind to its value; any other target gets the value by a move.
+// The macro is several statements, so the `if` or loop around it needs braces.
+//   GRAPEVINE_ASSIGN(const auto& block, ledger.ReadBlock(number));
+//   GRAPEVINE_ASSIGN(auto&& file, files.Open(path));
+//   GRAPEVINE_ASSIGN(height_, ledger.Height());
+#define GRAPEVINE_ASSIGN(target, ...) GRAPEVINE_INTERNAL_ASSIGN(GRAPEVINE_INTERNAL_NAME(__LINE__), target, __VA_ARGS__)
+
+// These are parts of the two macros above. A declaration cannot stand in parentheses.
+// NOLINTBEGIN(bugprone-macro-parentheses)
+#define GRAPEVINE_INTERNAL_JOIN(a, b) a##b
+#define GRAPEVINE_INTERNAL_NAME(line) GRAPEVINE_INTERNAL_JOIN(grapevine_result_, line)
+#define GRAPEVINE_INTERNAL_TRY(result, ...) \
+  auto result = __VA_ARGS__;                \
+  if (!result) return std::unexpected(std::move(result).error())
+#define GRAPEVINE_INTERNAL_ASSIGN(result, target, ...) \
+  GRAPEVINE_INTERNAL_TRY(result, __VA_ARGS__);         \
+  target = *std::move(result)
+// NOLINTEND(bugprone-macro-parentheses)
